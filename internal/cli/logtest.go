@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/term"
 
-	"testudo/internal/analysis/logtest"
+	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/platform/textfile"
 )
 

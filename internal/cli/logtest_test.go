@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"testudo/internal/analysis/logtest"
+	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
 )

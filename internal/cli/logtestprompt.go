@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/term"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 )
 
 const promptHelp = `  :explain        show or hide the matching steps

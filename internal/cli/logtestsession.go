@@ -9,10 +9,10 @@ import (
 	"strings"
 	"syscall"
 
-	"testudo/internal/analysis/alert"
-	"testudo/internal/analysis/engine"
-	"testudo/internal/analysis/explain"
-	"testudo/internal/analysis/logtest"
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/author/explain"
+	"testudo/internal/analysis/author/logtest"
+	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
 )

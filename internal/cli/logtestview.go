@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/explain"
-	"testudo/internal/analysis/logtest"
+	"testudo/internal/analysis/author/explain"
+	"testudo/internal/analysis/author/logtest"
 )
 
 // maxWarnings is the maximum number of warnings to print. A ruleset whose CDB lists are

@@ -3,8 +3,8 @@ package cli
 import (
 	"fmt"
 
+	"testudo/internal/analysis/author/workspace"
 	"testudo/internal/analysis/service"
-	"testudo/internal/analysis/workspace"
 	"testudo/internal/installation/config"
 )
 

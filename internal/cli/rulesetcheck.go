@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/rulecheck"
+	"testudo/internal/analysis/author/rulecheck"
 )
 
 // rulesetCheckCmd finds mistakes in rules and decoders.

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"testudo/internal/analysis/rule"
-	"testudo/internal/analysis/ruletest"
+	"testudo/internal/analysis/author/ruletest"
+	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/installation/home"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"testudo/internal/agents/db/agenttable"
-	"testudo/internal/analysis/ruleset"
-	"testudo/internal/analysis/ruletest"
+	"testudo/internal/analysis/author/ruletest"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
 )
 

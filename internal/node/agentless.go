@@ -3,7 +3,7 @@ package node
 import (
 	"context"
 
-	"testudo/internal/analysis/agentless"
+	"testudo/internal/analysis/input/agentless"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"

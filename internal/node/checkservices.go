@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolport"
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"testudo/internal/analysis/daily"
-	"testudo/internal/analysis/mail"
+	"testudo/internal/analysis/notify/mail"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"

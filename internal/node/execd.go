@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/analysis/execd"
+	"testudo/internal/analysis/respond/execd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/logging"

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"testudo/internal/analysis/localfile"
+	"testudo/internal/analysis/input/localfile"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/analysis/forward"
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/unixsock"
 )

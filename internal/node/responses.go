@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/groups"
-	"testudo/internal/analysis/response"
+	"testudo/internal/analysis/respond/response"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"

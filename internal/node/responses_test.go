@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
-	"testudo/internal/analysis/execd"
+	"testudo/internal/analysis/respond/execd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fakeagent"

@@ -1,7 +1,7 @@
 package node
 
 import (
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/certificate"

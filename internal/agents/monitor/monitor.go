@@ -16,8 +16,8 @@ import (
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/sqlitedb"
-	"testudo/internal/platform/steady"
 )
 
 // Store queries the agent database. agentdb.Store implements it.
@@ -150,7 +150,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 			err = m.report(ctx, now)
 		case <-remove.C:
 			now := time.Now()
-			m.noteStep(now, steady.Step(looked, now))
+			m.noteStep(now, monotime.Step(looked, now))
 			looked = now
 			err = m.removeOld(ctx, now)
 		}

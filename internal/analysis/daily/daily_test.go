@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/analysis/forward"
-	"testudo/internal/analysis/journal"
+	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/confine"
 )
 

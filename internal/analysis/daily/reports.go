@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/analysis/forward"
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/report"
 	"testudo/internal/installation/config"
 )

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/database"
 )
 

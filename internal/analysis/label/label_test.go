@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/event"
 )
 

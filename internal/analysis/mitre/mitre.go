@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/database"
 )
 

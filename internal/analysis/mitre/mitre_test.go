@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/platform/sqlitedb"
 
 	"github.com/google/go-cmp/cmp"

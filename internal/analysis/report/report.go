@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/analysis/forward"
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 )
 

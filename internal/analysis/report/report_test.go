@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/analysis/forward"
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 )
 

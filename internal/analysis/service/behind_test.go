@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/analysis/journal"
+	"testudo/internal/analysis/alerts/journal"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )

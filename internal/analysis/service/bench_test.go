@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/lab/eventmix"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/recording"

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/status"
 )
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/analysis/engine"
-	"testudo/internal/analysis/output"
+	"testudo/internal/analysis/alerts/output"
+	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/platform/logging"
 )
 

@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"strings"
 
+	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/output"
 	"testudo/internal/platform/logging"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/status"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/label"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/recording"

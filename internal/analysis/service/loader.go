@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/logging"
 )
 

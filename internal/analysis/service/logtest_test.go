@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/testkit/recording"
 )
 

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"testudo/internal/analysis/alert"
-	"testudo/internal/analysis/engine"
-	"testudo/internal/analysis/journal"
-	"testudo/internal/analysis/logtest"
-	"testudo/internal/analysis/output"
-	"testudo/internal/analysis/statistics"
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/output"
+	"testudo/internal/analysis/alerts/statistics"
+	"testudo/internal/analysis/author/logtest"
+	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/platform/status"
 )
 

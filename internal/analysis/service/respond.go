@@ -3,9 +3,9 @@ package service
 import (
 	"context"
 
+	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/output"
-	"testudo/internal/analysis/response"
+	"testudo/internal/analysis/respond/response"
 	"testudo/internal/installation/config"
 )
 

@@ -3,7 +3,7 @@ package service
 import (
 	"context"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/status"
 )
 

@@ -3,7 +3,7 @@ package service
 import (
 	"time"
 
-	"testudo/internal/analysis/journal"
+	"testudo/internal/analysis/alerts/journal"
 )
 
 // Statistics holds the counters of a Service since its start, and its current load.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/analysis/journal"
+	"testudo/internal/analysis/alerts/journal"
 )
 
 // daemonName is the service's name in the statistics and the state file.

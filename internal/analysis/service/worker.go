@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
-	"testudo/internal/analysis/output"
+	"testudo/internal/analysis/rules/engine"
 )
 
 // worker analyses the events of a fixed subset of the agents and syslog devices (see

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/rule"
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/alert"
-	"testudo/internal/analysis/match"
-	"testudo/internal/analysis/rule"
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
 )

@@ -23,7 +23,7 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/steady"
+	"testudo/internal/platform/monotime"
 )
 
 var (
@@ -118,9 +118,9 @@ type Tree struct {
 	// the cache file and from Apply, and are discarded when that scan completes.
 	known map[stamp]manifest.Digest
 
-	watched    atomic.Bool // all directories are being watched
-	warned     atomic.Bool // a failure to watch the directories has already been logged
-	lastChange steady.Time // time of the last known change
+	watched    atomic.Bool   // all directories are being watched
+	warned     atomic.Bool   // a failure to watch the directories has already been logged
+	lastChange monotime.Time // time of the last known change
 
 	applying atomic.Int32 // number of Apply calls that are replacing files
 }

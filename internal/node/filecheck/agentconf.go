@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/platform/textfile"
 )
 

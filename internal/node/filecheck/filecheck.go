@@ -8,7 +8,7 @@ import (
 	"path"
 	"strings"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/config"

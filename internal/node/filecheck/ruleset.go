@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/pcre"
-	"testudo/internal/analysis/ruleset"
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/pattern/pcre"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/files/manifest"
 	"testudo/internal/platform/textfile"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/ruleset"
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/installation/config"
 )
 

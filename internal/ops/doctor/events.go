@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/unixsock"

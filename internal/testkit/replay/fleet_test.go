@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/analysis/builtin"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/module/builtin"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/shortdir"
 )

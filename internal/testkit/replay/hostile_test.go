@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/wdb"
-	"testudo/internal/analysis/alert"
-	"testudo/internal/analysis/builtin"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/module/builtin"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/shortdir"
 )

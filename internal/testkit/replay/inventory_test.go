@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/analysis/alert"
-	"testudo/internal/analysis/builtin"
-	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/module/builtin"
+	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/testkit/recording"
 )

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/analysis/alert"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
-	"testudo/internal/analysis/response"
+	"testudo/internal/analysis/respond/response"
 	"testudo/internal/installation/config"
 )
 

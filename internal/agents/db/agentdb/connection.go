@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/steady"
+	"testudo/internal/platform/monotime"
 )
 
 // The values of status_code that this package sets on disconnection
@@ -43,7 +43,7 @@ func (s *Store) DisconnectAgents(ctx context.Context, after agent.ID, before int
 // changed for longer than silence. It uses the monotonic clock, so wrong wall clocks
 // don't affect it.
 func (s *Store) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (Page, error) {
-	now := steady.Seconds()
+	now := monotime.Seconds()
 	return s.disconnectIf(ctx, after, sync, func(r *record) bool { return time.Duration(now-r.heardAt)*time.Second > silence })
 }
 

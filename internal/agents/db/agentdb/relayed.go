@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/steady"
+	"testudo/internal/platform/monotime"
 )
 
 const (
@@ -49,7 +49,7 @@ type nodeClock struct {
 
 // observe records that a keep-alive from node was lead seconds ahead of our clock.
 func (c *nodeClocks) observe(node string, lead int64) {
-	now := steady.Seconds()
+	now := monotime.Seconds()
 	switch n := c.byNode[node]; {
 	case n == nil:
 		if c.byNode == nil || len(c.byNode) == maxClocks {

@@ -13,7 +13,7 @@ import (
 	"unique"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/steady"
+	"testudo/internal/platform/monotime"
 )
 
 const (
@@ -184,7 +184,7 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 		if i, ok := r.indexLocked(c.id); ok {
 			r.storeLocked(&r.records[i], c)
 		} else {
-			added = append(added, record{id: c.id, heardAt: steady.Seconds()})
+			added = append(added, record{id: c.id, heardAt: monotime.Seconds()})
 			r.countLocked(&added[len(added)-1], 1) // storeLocked expects the record that it overwrites to be counted
 			r.storeLocked(&added[len(added)-1], c)
 		}
@@ -205,7 +205,7 @@ func (r *roster) storeLocked(dst, src *record) {
 	*dst = *src
 	dst.heardAt = old.heardAt
 	if dst.keepalive != old.keepalive {
-		dst.heardAt = steady.Seconds()
+		dst.heardAt = monotime.Seconds()
 	}
 	dst.ownStrings(&old)
 	if dst.node != old.node || dst.status != old.status {

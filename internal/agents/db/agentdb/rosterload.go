@@ -5,8 +5,8 @@ import (
 	"log/slog"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/sqlitedb"
-	"testudo/internal/platform/steady"
 )
 
 const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_keepalive, date_add, disconnection_time," +
@@ -27,7 +27,7 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 		return err
 	}
 	var previous record
-	now := steady.Seconds()
+	now := monotime.Seconds()
 	err = sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
 		r := readRecord(st)
 		r.ownStrings(&previous)

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/steady"
+	"testudo/internal/platform/monotime"
 )
 
 // registration is an agent's entry in client.keys. It is immutable.
@@ -96,7 +96,7 @@ type agentState struct {
 	id           string
 	registration atomic.Pointer[registration] // nil once the agent is removed
 	link         atomic.Pointer[link]         // nil until the first control message
-	heard        steady.Time                  // time of the latest valid message
+	heard        monotime.Time                // time of the latest valid message
 	firstHeard   atomic.Int64                 // time of the first valid message, in Unix nanoseconds
 	cipher       atomic.Uint32                // envelope.Cipher of the latest message
 	events       atomic.Uint64

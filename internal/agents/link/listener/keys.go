@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/steady"
+	"testudo/internal/platform/monotime"
 )
 
 const keysPath = home.KeysPath
@@ -38,7 +38,7 @@ type keyTable struct {
 	failing    logging.Recurring
 
 	version   atomic.Uint64 // incremented each time the file is read
-	lastCheck steady.Time   // when the file was last checked for changes
+	lastCheck monotime.Time // when the file was last checked for changes
 
 	mu        sync.RWMutex // guards the fields below; a goroutine holding loadMu may read them without it
 	agents    map[string]*agentState

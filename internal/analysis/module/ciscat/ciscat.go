@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
-	"testudo/internal/analysis/decoder"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/platform/cjson"
 )
 
 var identity = &event.Decoder{Name: "ciscat", Type: module.Type}

@@ -11,10 +11,10 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/fold"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/fold"
 )
 
 // maxMessage is the size in bytes of the largest database request or reply to an agent.

@@ -12,10 +12,10 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/cjson"
 )
 
 // The types of events, and of the entries that they are about.

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/fold"
+	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/fold"
 )
 
 // These errors use Wazuh's wording, which operators search for.

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/analysis/alert"
-	"testudo/internal/analysis/engine"
+	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/testkit/recording"
 )
 

@@ -1,8 +1,8 @@
 package fim
 
 import (
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/cjson"
 )
 
 // Wazuh's limits for the parts of a summary, in bytes. The limit of a line includes its

@@ -7,9 +7,9 @@ import (
 	"iter"
 	"strconv"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
 )
 
 // The numbers of compliance standards and rules that are read from one check. They bound

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"testudo/internal/analysis/cjson"
+	"testudo/internal/platform/cjson"
 )
 
 // members reads the members of a message, and keeps the first error. The zero value is

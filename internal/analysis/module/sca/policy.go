@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
 )
 
 // requestDump asks an agent to send all checks of a policy. If first is set, the agent

@@ -13,9 +13,9 @@ import (
 	"log/slog"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/logging"
 )
 

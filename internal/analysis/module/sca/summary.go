@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/logging"
 )
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
 )
 
 // delta stores a changed row. It adds a field for every column of the table, even an

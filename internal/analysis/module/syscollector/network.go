@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
 )
 
 // maxAddresses is the number of addresses that an interface can have for each protocol.

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
 )
 
 // scanKind describes one type of the messages of old agents.

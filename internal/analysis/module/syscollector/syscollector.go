@@ -11,9 +11,9 @@ import (
 	"errors"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
 )
 
 // name is the name of the decoder, and the location of its messages.

@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"strconv"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/fold"
 	"testudo/internal/analysis/module"
+	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/fold"
 )
 
 // reportCommand is the only command that agents send. The module's socket also takes the

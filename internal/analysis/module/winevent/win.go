@@ -3,7 +3,7 @@ package winevent
 import (
 	"strings"
 
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/platform/jsontext"
 )
 

@@ -9,11 +9,11 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/analysis/cjson"
-	"testudo/internal/analysis/decoder"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
 )
 

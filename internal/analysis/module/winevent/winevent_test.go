@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/analysis/cjson"
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/cjson"
 )
 
 func decode(t *testing.T, xml string) (*event.Event, error) {

@@ -11,15 +11,15 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/steady"
+	"testudo/internal/platform/monotime"
 )
 
 // conn is the server's end of a client connection.
 type conn struct {
 	link
 	server     *Server
-	id         uint32      // identifies the client in requests to other nodes
-	lastActive steady.Time // when the last complete frame arrived or the last task ended
+	id         uint32        // identifies the client in requests to other nodes
+	lastActive monotime.Time // when the last complete frame arrived or the last task ended
 
 	tasks   sync.WaitGroup
 	running atomic.Int32 // number of this client's requests that run in the background

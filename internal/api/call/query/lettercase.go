@@ -5,7 +5,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"testudo/internal/analysis/fold"
+	"testudo/internal/platform/fold"
 )
 
 // folded returns a text that is the same for all texts that differ only in letter case.

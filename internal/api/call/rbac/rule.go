@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/pcre"
+	"testudo/internal/analysis/pattern/pcre"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 )

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/redact"

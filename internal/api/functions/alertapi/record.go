@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/analysis/fold"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/fold"
 	"testudo/internal/platform/jsontext"
 )
 

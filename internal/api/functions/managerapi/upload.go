@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/api/functions/ossecjson"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"

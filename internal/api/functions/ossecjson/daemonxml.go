@@ -3,7 +3,7 @@ package ossecjson
 import (
 	"strings"
 
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/installation/ossecxml"
 )
 

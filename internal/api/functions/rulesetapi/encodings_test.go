@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"testudo/internal/analysis/engine"
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/ruleset"
+	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/fault"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/rbac"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"testudo/internal/analysis/rulexml"
+	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/api/functions/ossecjson"
 	"testudo/internal/installation/ossecxml"
 	"testudo/internal/platform/jsontext"

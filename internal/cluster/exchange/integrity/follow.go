@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/files/filetree"
-	"testudo/internal/platform/steady"
+	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -43,7 +43,7 @@ func (l lastScan) isCurrent(tree Tree, age time.Duration) bool {
 
 // scanThrottle delays scans after large changes. Without it, a large client.keys would
 // be hashed and sent to every node continuously while many agents enrol.
-type scanThrottle struct{ until steady.Time }
+type scanThrottle struct{ until monotime.Time }
 
 const (
 	// throttleBytes limits how many bytes of changed files are hashed per second, on

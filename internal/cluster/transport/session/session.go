@@ -16,9 +16,9 @@ import (
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/runners"
 	"testudo/internal/platform/status"
-	"testudo/internal/platform/steady"
 )
 
 var (
@@ -77,7 +77,7 @@ type Session struct {
 	sealing     sealing
 
 	opened    time.Time
-	lastHeard steady.Time // when the last complete frame arrived
+	lastHeard monotime.Time // when the last complete frame arrived
 	peer      atomic.Pointer[Capabilities]
 	version   atomic.Pointer[string] // the worker's, if it has changed since the hello
 }

@@ -1,0 +1,138 @@
+package alert
+
+import (
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/platform/fold"
+	"testudo/internal/platform/jsontext"
+)
+
+// complianceField is the prefix of the fields that list the compliance requirements of
+// a security configuration assessment (SCA) check.
+const complianceField = "sca.check.compliance."
+
+// ruleMembers lists the members of an alert's rule that aren't compliance standards. A
+// standard can't have one of these names, or an agent could override the rule's level
+// for readers that take the last of two equal keys.
+var ruleMembers = []string{"level", "description", "id", "mitre", "cve", "info", "frequency", "firedtimes", "mail", "groups"}
+
+// appendGroups appends the arrays that an alert derives from its rule's groups, and one
+// for each compliance standard that the event lists. If the rule has the standard too,
+// an SCA check adds to the rule's requirements, and a rootcheck finding replaces them.
+// Wazuh writes the key twice in that case, and JSON readers take the last one or fail.
+func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck bool) []byte {
+	var few [16]event.Named
+	standards := appendStandards(few[:0], e.Dynamic)
+	if isRootcheck {
+		standards = appendBenchmarks(standards, e.Full)
+	}
+	for _, group := range groups {
+		i := indexFold(standards, group.name)
+		if i >= 0 && isRootcheck {
+			dst = append(jsontext.AppendRaw(append(dst, ','), group.name), ":["...)
+		} else {
+			dst = append(dst, group.open...)
+		}
+		if i >= 0 {
+			dst = appendRequirements(dst, standards[i].Value)
+			standards = slices.Delete(standards, i, i+1)
+		}
+		dst = append(dst, ']')
+	}
+	for _, standard := range standards {
+		start := len(dst)
+		dst = append(jsontext.AppendRaw(append(dst, ','), standard.Name), ":["...)
+		if dst = appendRequirements(dst, standard.Value); dst[len(dst)-1] == '[' {
+			dst = dst[:start]
+		} else {
+			dst = append(dst, ']')
+		}
+	}
+	return dst
+}
+
+// appendStandards appends the compliance fields of an SCA check, without their prefix.
+// Like Wazuh, it takes the first of two equal names, and skips names with a dot, which
+// are nested objects in the alert's data.
+func appendStandards(standards, fields []event.Named) []event.Named {
+	for _, field := range fields {
+		if name, ok := strings.CutPrefix(field.Name, complianceField); ok && !strings.Contains(name, ".") {
+			standards = appendStandard(standards, name, field.Value)
+		}
+	}
+	return standards
+}
+
+// appendStandard appends a standard with its comma-separated requirements, unless it has
+// none, is there already or has a reserved name.
+func appendStandard(standards []event.Named, name, requirements string) []event.Named {
+	isReserved := slices.ContainsFunc(ruleMembers, func(member string) bool { return fold.Equal(name, member) })
+	if requirements == "" || isReserved || indexFold(standards, name) >= 0 {
+		return standards
+	}
+	return append(standards, event.Named{Name: name, Value: requirements})
+}
+
+// indexFold returns the index of the field with this name, ignoring case, or -1.
+func indexFold(fields []event.Named, name string) int {
+	return slices.IndexFunc(fields, func(f event.Named) bool { return fold.EqualFold(f.Name, name) })
+}
+
+// appendRequirements appends the items of a comma-separated list to the unclosed JSON
+// array at the end of dst.
+func appendRequirements(dst []byte, list string) []byte {
+	for item := range strings.SplitSeq(list, ",") {
+		if item = strings.TrimSpace(item); item == "" {
+			continue
+		}
+		if dst[len(dst)-1] != '[' {
+			dst = append(dst, ',')
+		}
+		dst = jsontext.AppendRaw(dst, item)
+	}
+	return dst
+}
+
+// maxBenchmarks is the number of bytes of a rootcheck log that are searched for
+// compliance data.
+const maxBenchmarks = 1023
+
+// appendBenchmarks appends the standards that a rootcheck log has in braces, such as
+// "{CIS: 4.1 Debian, 4.2}".
+func appendBenchmarks(standards []event.Named, full string) []event.Named {
+	full = full[:min(len(full), maxBenchmarks)]
+	for {
+		_, rest, ok := strings.Cut(full, "{")
+		if !ok {
+			return standards
+		}
+		full = rest
+		name, rest, ok := strings.Cut(rest, ": ")
+		if !ok || name == "" || !consistsOf(name, isWord) {
+			continue
+		}
+		list, rest, ok := strings.Cut(rest, "}")
+		if !ok || !consistsOf(list, isListed) {
+			continue
+		}
+		standards = appendStandard(standards, strings.ToLower(name), list)
+		full = rest
+	}
+}
+
+func consistsOf(s string, fits func(c byte) bool) bool {
+	for i := range len(s) {
+		if !fits(s[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+func isWord(c byte) bool {
+	return c == '_' || c >= '0' && c <= '9' || fold.IsLetter(fold.Lower[c])
+}
+
+func isListed(c byte) bool { return isWord(c) || c == '.' || c == ',' || c == ' ' }

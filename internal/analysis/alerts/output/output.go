@@ -1,0 +1,171 @@
+// Package output writes the results of the analysis: alerts, archives, the firewall log
+// and the statistics.
+//
+// Each analysis worker has its own Worker, which renders records without locking and
+// passes them to the journal in batches.
+package output
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/statistics"
+	"testudo/internal/analysis/event"
+)
+
+// Options configures an Output. The comments name the corresponding settings in
+// ossec.conf and internal_options.conf.
+type Options struct {
+	Alert      alert.Options
+	Journal    journal.Options // its field Use is ignored: Open derives it from the settings below
+	Statistics statistics.Options
+
+	AlertsLog, AlertsJSON     bool // alerts_log, jsonout_output
+	ArchivesLog, ArchivesJSON bool // logall, logall_json
+	Firewall                  bool // analysisd.log_fw
+	StatsLevel                int  // <stats>: level of the alert for an unusually busy hour; 0 disables it
+
+	Labels Labels // nil: no agent has labels
+}
+
+// Labels looks up the labels of agents.
+type Labels interface {
+	// Labels returns the labels of an agent, or nil if it has none. now is the event's
+	// arrival time.
+	Labels(agent string, now time.Time) *alert.Labels
+}
+
+// Output writes events. It is safe for concurrent use.
+type Output struct {
+	o          Options
+	use        journal.Files
+	rules      statistics.Rules
+	renderer   *alert.Renderer
+	journal    *journal.Journal
+	statistics *statistics.Statistics
+	excessive  *event.Rule
+	opened     time.Time
+
+	mu      sync.Mutex
+	workers []*Worker
+}
+
+// excessiveID is the rule id of the alert about an excessive number of events.
+const excessiveID = 11
+
+// Open opens the files. The statistics read their hit counts from rules, which is
+// normally an engine.Engine.
+func Open(o Options, rules statistics.Rules) (*Output, error) {
+	now := time.Now()
+	out := &Output{o: o, rules: rules, renderer: alert.New(o.Alert), opened: now}
+	for _, f := range []struct {
+		on   bool
+		file journal.Files
+	}{
+		{o.AlertsLog || o.Alert.Custom != "", journal.AlertsLog},
+		{o.AlertsJSON, journal.AlertsJSON},
+		{o.ArchivesLog, journal.ArchivesLog},
+		{o.ArchivesJSON, journal.ArchivesJSON},
+		{o.Firewall, journal.FirewallLog},
+	} {
+		if f.on {
+			out.use |= f.file
+		}
+	}
+	if o.StatsLevel > 0 {
+		out.excessive = ExcessiveRule(o.StatsLevel)
+	}
+	var err error
+	o.Statistics.Averages = o.StatsLevel > 0
+	if out.statistics, err = statistics.Open(o.Statistics, now); err != nil {
+		return nil, err
+	}
+	o.Journal.Use = out.use
+	if out.journal, err = journal.Open(o.Journal, now); err != nil {
+		return nil, fmt.Errorf("open log files: %w", err)
+	}
+	return out, nil
+}
+
+// Run writes the hourly statistics and rotates the files until ctx ends. It checks once
+// a second, using the arrival time of the latest event as its clock.
+func (o *Output) Run(ctx context.Context) error {
+	second := time.NewTicker(time.Second)
+	defer second.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-second.C:
+		}
+		if last := o.lastArrival(); !last.IsZero() {
+			o.statistics.Advance(last, o.rules)
+		}
+		o.journal.Rotate(o.rotationTime())
+	}
+}
+
+// quietDelay is how long after midnight the files are rotated if no event of the new day
+// has done it. Until then the daily work can't sign and compress them.
+const quietDelay = time.Minute
+
+// rotationTime returns the arrival time of the latest event, or the current time if that
+// event is of an earlier day or in the future.
+func (o *Output) rotationTime() time.Time {
+	clock := o.lastArrival()
+	if clock.IsZero() {
+		clock = o.opened
+	}
+	if time.Until(clock) > quietDelay { // the clock was set back, and an idle worker hasn't had an event since
+		return time.Now()
+	}
+	now := time.Now().Add(-quietDelay)
+	if zone := cmp.Or(o.o.Journal.Zone, time.Local); now.After(clock) && now.In(zone).YearDay() != clock.In(zone).YearDay() {
+		return now
+	}
+	return clock
+}
+
+func (o *Output) lastArrival() time.Time {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	last := int64(0)
+	for _, w := range o.workers {
+		last = max(last, w.last.Load())
+	}
+	if last == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, last)
+}
+
+// Journal returns the journal, which has the record counters and the position of the
+// last alert.
+func (o *Output) Journal() *journal.Journal { return o.journal }
+
+// Renderer returns the renderer used for events.
+func (o *Output) Renderer() *alert.Renderer { return o.renderer }
+
+// CountConsumed counts an event that a built-in decoder handled completely, so that it
+// reaches neither the rules nor a Worker. The kind is the first byte of the event's
+// message.
+func (o *Output) CountConsumed(kind byte) { o.statistics.CountConsumed(kind) }
+
+// Close writes the buffered records and closes the files. Flush all workers first. If a
+// file can't be written, Close retries until ctx ends.
+func (o *Output) Close(ctx context.Context) error {
+	if err := o.journal.Close(ctx); err != nil {
+		return fmt.Errorf("close log files: %w", err)
+	}
+	return nil
+}
+
+// ExcessiveRule returns the rule of the alert for an unusually busy hour.
+func ExcessiveRule(level int) *event.Rule {
+	return &event.Rule{ID: excessiveID, Level: level, Groups: "stats,", Description: "Excessive number of events (above normal)."}
+}

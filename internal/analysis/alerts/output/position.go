@@ -1,0 +1,24 @@
+package output
+
+import (
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/event"
+)
+
+// Position flushes the worker and returns the position of the alert that it has just
+// written, which is the second part of the alert's id. If the last event wasn't an
+// alert, it returns the position of an earlier alert.
+func (w *Worker) Position() int64 {
+	w.Flush()
+	return w.batch.Position
+}
+
+// Render returns the object that alerts.json has for an alert at the given position.
+func (w *Worker) Render(e *event.Event, v *event.Verdict, position int64) []byte {
+	var labels *alert.Labels
+	if w.out.o.Labels != nil {
+		labels = w.out.o.Labels.Labels(e.AgentID, e.Received)
+	}
+	text, gap := w.out.renderer.AppendJSON(nil, e, v, labels, alert.Alert)
+	return alert.InsertPosition(text, gap, position)
+}

@@ -1,0 +1,165 @@
+package output
+
+import (
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/event"
+)
+
+const (
+	// maxBatch is the batch size in bytes at which a worker flushes.
+	maxBatch = 64 << 10
+	// maxAge is the maximum time between the first and the last event of a batch.
+	maxAge = 10 * time.Millisecond
+)
+
+// Worker writes the events of one analysis worker. It is not safe for concurrent use.
+type Worker struct {
+	out   *Output
+	batch journal.Batch
+	first time.Time    // arrival of the first event since the last Flush
+	seen  time.Time    // arrival of the last event
+	last  atomic.Int64 // copy of seen, updated by Flush; Output.Run uses it as its clock
+}
+
+// Worker returns a new worker.
+func (o *Output) Worker() *Worker {
+	w := &Worker{out: o}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.workers = append(o.workers, w)
+	return w
+}
+
+// Write renders an event for all files that it belongs in, and counts it. Call it for
+// every event that reached the rules, even if none fired. Records may stay buffered in
+// the worker, so call Flush when no more events are waiting.
+//
+// Write blocks while the log files can't be written and the journal's buffer is full.
+func (w *Worker) Write(e *event.Event, v *event.Verdict) {
+	o := w.out
+	if w.first.IsZero() {
+		w.first = e.Received
+	}
+	w.seen = e.Received
+	if v.Dropped {
+		o.statistics.CountDropped()
+		return
+	}
+	if o.use&journal.FirewallLog != 0 && e.IsFirewall() && e.HasFirewallFields() {
+		w.batch.Text = o.renderer.AppendFirewall(w.batch.Text, e)
+		w.batch.End(journal.FirewallLog, -1)
+	}
+	isAlert := o.renderer.IsAlert(v.Rule)
+	var labels *alert.Labels
+	if o.o.Labels != nil && (isAlert || o.use&journal.ArchivesJSON != 0) {
+		labels = o.o.Labels.Labels(e.AgentID, e.Received)
+	}
+	if excess := o.statistics.Count(e); excess != "" {
+		w.alertExcess(e, excess, labels)
+	}
+	archives := o.use & (journal.ArchivesLog | journal.ArchivesJSON)
+	if archives != 0 && isKeepalive(e.Location) {
+		archives = 0
+	}
+	if isAlert {
+		archives &^= w.alert(e, v, labels, archives&journal.ArchivesJSON)
+	}
+	w.archive(e, v, labels, archives)
+	if w.batch.Len() >= maxBatch || w.seen.Sub(w.first) >= maxAge {
+		w.Flush()
+	}
+}
+
+// WriteAlert writes and flushes an alert without counting or archiving its event. It is
+// for additional alerts about an event that a node of the cluster has already
+// processed.
+func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
+	if !w.out.renderer.IsAlert(v.Rule) {
+		return
+	}
+	var labels *alert.Labels
+	if w.out.o.Labels != nil {
+		labels = w.out.o.Labels.Labels(e.AgentID, e.Received)
+	}
+	w.first, w.seen = e.Received, e.Received
+	w.alert(e, v, labels, 0)
+	w.Flush()
+}
+
+// alert writes an alert. The parameter "also" names archive files that need the same
+// event. To avoid rendering the event twice, alert writes its JSON to those files too,
+// unless the archived form would differ. It returns the archive files that it wrote to.
+func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, also journal.Files) journal.Files {
+	o := w.out
+	if w.batch.OldestAlert.IsZero() {
+		w.batch.OldestAlert = e.Received
+	}
+	var gap int
+	if o.use&journal.AlertsLog != 0 {
+		w.batch.Text, gap = o.renderer.AppendText(w.batch.Text, e, v, labels)
+		w.batch.End(journal.AlertsLog, gap)
+	}
+	if o.use&journal.AlertsJSON == 0 {
+		return 0
+	}
+	if v.Rule.NoFullLog {
+		also = 0
+	}
+	w.batch.Text, gap = o.renderer.AppendJSON(w.batch.Text, e, v, labels, alert.Alert)
+	w.batch.Text = append(w.batch.Text, '\n')
+	w.batch.End(journal.AlertsJSON|also, gap)
+	return also
+}
+
+// Cut discards the partial record left by a Write that panicked.
+func (w *Worker) Cut() { w.batch.Cut() }
+
+func (w *Worker) archive(e *event.Event, v *event.Verdict, labels *alert.Labels, files journal.Files) {
+	r := w.out.renderer
+	if files&journal.ArchivesLog != 0 {
+		w.batch.Text = r.AppendArchive(w.batch.Text, e)
+		w.batch.End(journal.ArchivesLog, -1)
+	}
+	if files&journal.ArchivesJSON != 0 {
+		var gap int
+		w.batch.Text, gap = r.AppendJSON(w.batch.Text, e, v, labels, alert.Archive)
+		w.batch.Text = append(w.batch.Text, '\n')
+		w.batch.End(journal.ArchivesJSON, gap)
+	}
+}
+
+// keepalive is the location of the heartbeat messages of log collectors. They aren't
+// archived.
+const keepalive = "ossec-keepalive"
+
+func isKeepalive(location string) bool {
+	return location == keepalive || strings.Contains(location, "->"+keepalive)
+}
+
+// alertExcess writes the alert that says that this hour has far more events than usual.
+// The alert is a copy of the event that crossed the threshold, with text as its log.
+func (w *Worker) alertExcess(e *event.Event, text string, labels *alert.Labels) {
+	rule := w.out.excessive
+	if !w.out.renderer.IsAlert(rule) {
+		return
+	}
+	excess := *e
+	excess.Full = text
+	w.alert(&excess, &event.Verdict{Rule: rule, Description: rule.Description}, labels, 0)
+}
+
+// Flush passes the worker's batch to the journal. The records appear in the files a few
+// milliseconds later.
+func (w *Worker) Flush() {
+	if w.first.IsZero() {
+		return
+	}
+	w.out.journal.Append(&w.batch)
+	w.last.Store(w.seen.UnixNano())
+	w.first = time.Time{}
+}

@@ -1,0 +1,168 @@
+// Package explain puts into words why an event got its decoder and its rule, and
+// why another rule didn't fire. The facts come from engine.Worker.Explain.
+package explain
+
+import (
+	"fmt"
+	"slices"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/ruleset"
+)
+
+// Question selects the optional parts of a Report.
+type Question struct {
+	Steps bool `json:"steps,omitempty"` // list the decoders and rules that were tried
+	Rule  *int `json:"rule,omitempty"`  // id of a rule: explain why it fired or didn't
+}
+
+// Report explains the verdict on one event.
+type Report struct {
+	Alert       bool   `json:"alert"` // a node would write an alert; unlike Wazuh's logtest, this considers no_log and log_alert
+	AlertReason string `json:"alert_reason"`
+
+	GaveUp []string `json:"gave_up,omitempty"` // see event.Event.GaveUp
+
+	Reason      string        `json:"reason,omitempty"` // why this rule fired, or why none did
+	Predecoding *Predecoding  `json:"predecoding,omitempty"`
+	Decoders    []DecoderStep `json:"decoders,omitempty"`
+	Rules       []RuleStep    `json:"rules,omitempty"`
+	Omitted     int           `json:"omitted,omitempty"` // number of steps dropped because of maxStepBytes
+
+	Rule *RuleAnswer `json:"rule,omitempty"`
+}
+
+// Predecoding holds the fields parsed from a log's syslog header.
+type Predecoding struct {
+	Timestamp string  `json:"timestamp,omitempty"`
+	Hostname  string  `json:"hostname"`
+	Program   *string `json:"program_name,omitempty"`
+	Location  string  `json:"location"`
+	Log       string  `json:"log"`
+}
+
+// Place is where a decoder or rule is defined.
+type Place struct {
+	File string `json:"file,omitempty"`
+	Line int    `json:"line,omitempty"`
+}
+
+func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
+
+// Explainer explains the events of one test session.
+type Explainer struct {
+	Worker   *engine.Worker
+	Tree     *rule.Tree         // the rules that Worker applies
+	Problems []*ruleset.Problem // warnings from loading the ruleset
+
+	IsAlert      func(*event.Rule) bool
+	LogLevel     int  // minimum rule level for writing an alert (log_alert_level)
+	DropFirewall bool // engine.Options.DropFirewall of the node; test sessions ignore it
+}
+
+// inquiry is the state of explaining one event.
+type inquiry struct {
+	*Explainer
+	*engine.Explanation
+	event  *event.Event
+	report Report
+	size   int // JSON size of the report's steps, in bytes
+}
+
+// Process analyses an event like engine.Worker.Process. It also returns a report with
+// the explanations that q asks for.
+func (x *Explainer) Process(e *event.Event, q Question) (v event.Verdict, report *Report) {
+	t := &inquiry{Explainer: x, event: e}
+	if q == (Question{}) {
+		v = x.Worker.Process(e)
+	} else {
+		v, t.Explanation = x.Worker.Explain(e)
+		t.report.Reason = t.reason(&v)
+	}
+	t.report.GaveUp = e.GaveUp
+	t.report.Alert, t.report.AlertReason = t.alert(&v)
+	if q.Steps {
+		t.report.Predecoding = &Predecoding{Timestamp: e.Stamp, Hostname: e.Hostname, Location: e.Location, Log: e.Log}
+		if e.HasProgram {
+			t.report.Predecoding.Program = new(e.Program)
+		}
+		t.addDecoders()
+		t.addRules(t.Roots, 0)
+	}
+	if q.Rule != nil {
+		t.report.Rule = t.answer(*q.Rule, &v)
+	}
+	return v, &t.report
+}
+
+// find returns a rule of the tree, nil for an unknown id.
+func (x *Explainer) find(id int) *rule.Rule {
+	if at := slices.IndexFunc(x.Tree.Rules, func(r *rule.Rule) bool { return r.ID == id }); at >= 0 {
+		return x.Tree.Rules[at]
+	}
+	return nil
+}
+
+// alert reports whether a node would write an alert for the verdict, and why.
+func (t *inquiry) alert(v *event.Verdict) (alert bool, reason string) {
+	r := v.Rule
+	switch {
+	case t.DropFirewall && engine.NodeDrops(t.event):
+		return false, "a node drops firewall events that lack one of action, srcip, dstip, srcport, dstport and protocol (analysisd.log_fw)"
+	case r == nil:
+		return false, "no rule fired"
+	case v.Ignored:
+		return false, fmt.Sprintf("the rule has ignore=\"%d\" and fired within that time; a node gives the event to its parent", t.find(r.ID).Ignore)
+	case r.Level == 0:
+		reason = "the rule has level 0"
+	case r.NoLog:
+		reason = "the rule has the option no_log"
+	case r.Level >= t.LogLevel:
+		reason = fmt.Sprintf("level %d reaches log_alert_level %d", r.Level, t.LogLevel)
+	case r.AlwaysLog:
+		reason = "the rule has the option log_alert"
+	default:
+		reason = fmt.Sprintf("level %d is below log_alert_level %d", r.Level, t.LogLevel)
+	}
+	return t.IsAlert(r), reason
+}
+
+// reason explains why the verdict's rule fired, or why none did.
+func (t *inquiry) reason(v *event.Verdict) string {
+	s := t.Winner
+	switch {
+	case s == nil && v.Rule != nil:
+		return fmt.Sprintf("the event is an alert of rule %d that another manager forwarded, so no rule is tried", v.Rule.ID)
+	case len(t.Roots) == 0:
+		return "the ruleset has no root rule for decoders of type " + t.Category
+	case s == nil:
+		return "no rule without noalert matched"
+	}
+	text := fmt.Sprintf("%d matched and has no children", s.Node.Rule.ID)
+	if len(s.Children) > 0 {
+		text = fmt.Sprintf("%d matched and none of its children fired", s.Node.Rule.ID)
+	}
+	if p := s.Parent; p != nil && len(p.Node.Children) > 1 {
+		text += fmt.Sprintf("; it is the first of the %d children of %d to fire (level 0 is tried first, then the highest)", len(p.Node.Children), p.Node.Rule.ID)
+	}
+	return text
+}
+
+// tookFirst returns the explanation that rule second wasn't tried because its sibling
+// first matched earlier. The text also says why the siblings are tried in this order.
+func tookFirst(first, second *rule.Rule) string {
+	why := "overwrite or accuracy puts it first"
+	switch {
+	case first.Level == second.Level:
+		why = fmt.Sprintf("both have level %d and %d was loaded earlier", first.Level, first.ID)
+	case first.Level == 0:
+		why = "level 0 is tried before all others"
+	case first.Level > second.Level && second.Level > 0:
+		why = fmt.Sprintf("level %d is tried before level %d", first.Level, second.Level)
+	}
+	return fmt.Sprintf("its sibling %d (%s) took the event: %s", first.ID, placeOf(first), why)
+}
+
+func placeOf(r *rule.Rule) Place { return Place{r.File, r.Line} }

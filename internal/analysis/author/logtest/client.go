@@ -1,0 +1,105 @@
+package logtest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/author/explain"
+	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/unixsock"
+)
+
+// answerTime is the timeout for one request. It is long because the first request may
+// have to load the ruleset.
+const answerTime = time.Minute
+
+// Client tests log lines in a single session, so that frequency rules can count them.
+type Client struct {
+	call  func(ctx context.Context, request []byte) ([]byte, error)
+	token string
+}
+
+// Client returns a client that calls the server directly, without a socket.
+func (s *Server) Client() *Client {
+	return &Client{call: func(_ context.Context, request []byte) ([]byte, error) { return s.answer(request) }}
+}
+
+// Dial returns a client for the logtest socket of a Testudo or Wazuh node. It fails if
+// nothing listens there.
+func Dial(ctx context.Context, path string) (*Client, error) {
+	if err := unixsock.Probe(ctx, path); err != nil {
+		return nil, err
+	}
+	return &Client{call: func(ctx context.Context, request []byte) ([]byte, error) {
+		ctx, cancel := context.WithTimeout(ctx, answerTime)
+		defer cancel()
+		return unixsock.Ask(ctx, path, unixsock.Limits{Read: answerTime, Message: maxReply, Reply: maxReply}, request)
+	}}, nil
+}
+
+// Answer is the server's reply for one log line.
+type Answer struct {
+	JSON string `json:"-"` // the whole answer, as valid UTF-8
+
+	Error   int // non-zero if the request was rejected; Message gives the reason
+	Message string
+	Data    struct {
+		Token       string
+		Messages    []string
+		Alert       bool
+		Output      *Output      // nil if the line wasn't analysed
+		Explanation *Explanation // nil if the server is Wazuh
+	}
+}
+
+// Output holds selected fields of the alert that a line would raise.
+type Output struct {
+	Rule struct {
+		ID, Description string
+		Level           int
+	}
+	Decoder struct{ Name string }
+	Data    map[string]json.RawMessage
+}
+
+// Try analyses a log line. The first call after Dial or Reset starts a session with the
+// current ruleset files.
+func (c *Client) Try(ctx context.Context, location, line string, q explain.Question) (*Answer, error) {
+	option, err := json.Marshal(q)
+	if err != nil {
+		return nil, err
+	}
+	// Build the JSON by hand: encoding/json would replace bytes that aren't UTF-8.
+	request := fmt.Appendf(nil, `{"command":"log_processing","parameters":{"log_format":"syslog","location":%s,"event":%s,"options":{"explain":%s}`,
+		jsontext.AppendRaw(nil, location), jsontext.AppendRaw(nil, line), option)
+	if c.token != "" {
+		request = jsontext.AppendRaw(append(request, `,"token":`...), c.token)
+	}
+	text, err := c.call(ctx, append(request, "}}"...))
+	if err != nil {
+		return nil, fmt.Errorf("ask the test socket: %w", err)
+	}
+	a := &Answer{JSON: strings.ToValidUTF8(string(text), "\ufffd")}
+	if err := json.Unmarshal(text, a); err != nil {
+		return nil, fmt.Errorf("read the answer of the test socket: %w", err)
+	}
+	if a.Error == codeOK {
+		c.token = a.Data.Token
+	}
+	return a, nil
+}
+
+// Reset ends the session, even if ctx is already cancelled.
+func (c *Client) Reset(ctx context.Context) {
+	if c.token == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	request := fmt.Appendf(nil, `{"command":"remove_session","parameters":{"token":%s}}`, jsontext.AppendRaw(nil, c.token))
+	_, _ = c.call(ctx, request) // ignore errors: an unused session times out anyway
+	c.token = ""
+}

@@ -1,0 +1,42 @@
+package ruletest
+
+import (
+	"io"
+	"log/slog"
+
+	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/module/builtin"
+	"testudo/internal/installation/config"
+)
+
+// source is a kind of message: its first byte, and the location that agents give it.
+type source struct {
+	kind     byte
+	location string
+}
+
+// logLines is the source of a case's logs unless the key "module" names another.
+var logLines = source{'1', "/var/log/test"}
+
+// sources has the values of the key "module".
+var sources = map[string]source{
+	none: logLines, "syscheck": {'8', "syscheck"}, "syscollector": {'d', "syscollector"}, "sca": {'p', "sca"}, "rootcheck": {'9', "rootcheck"},
+	"ciscat": {'e', "wodle_cis-cat"}, "eventchannel": {'f', "EventChannel"}, "hostinfo": {'3', "/var/log/nmap"},
+}
+
+// Database holds the agents' tables of one case.
+type Database interface {
+	module.Database
+	io.Closer
+}
+
+// newModules returns decoders for the module messages of one case.
+func newModules(settings *config.Analysis, db Database) module.Decoder {
+	env := module.Env{Database: db, Sender: nowhere{}, Log: slog.New(slog.DiscardHandler)}
+	return builtin.New(builtin.Options{Env: env, Settings: settings}).Worker()
+}
+
+// nowhere drops the messages that decoders send to agents.
+type nowhere struct{}
+
+func (nowhere) Send(module.Socket, string) {}

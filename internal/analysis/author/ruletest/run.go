@@ -1,0 +1,175 @@
+package ruletest
+
+import (
+	"context"
+	"os"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/installation/config"
+)
+
+// Result is the outcome of a case.
+type Result struct {
+	File     string    `json:"file"`
+	Line     int       `json:"line"`
+	Name     string    `json:"name"`
+	Status   string    `json:"status"`
+	Failures []Failure `json:"failures,omitempty"`
+
+	tested []int // ids of the rules that the case covers
+}
+
+// The statuses of a result.
+const (
+	Passed = "passed"
+	Failed = "failed"
+	// Skipped is the status of a case that must fail (written "log N fail") and that
+	// leaves an expected value empty. Wazuh's test runner accepts any result for such a
+	// case, so it tests nothing.
+	Skipped = "skipped"
+)
+
+// Failure is an expectation that a case didn't meet.
+type Failure struct {
+	Line     int    `json:"line"`
+	Expected string `json:"expected"`
+	Got      string `json:"got"`
+}
+
+// host is the host name given to events that have none.
+const host = "manager"
+
+// ReadFiles parses test files. An unreadable file is reported as a Mistake.
+func ReadFiles(paths []string) (cases []Case, mistakes []Mistake) {
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			mistakes = append(mistakes, Mistake{File: path, Text: err.Error()})
+			continue
+		}
+		good, bad := Parse(path, text)
+		cases, mistakes = append(cases, good...), append(mistakes, bad...)
+	}
+	return cases, mistakes
+}
+
+// Options configures Run.
+type Options struct {
+	Settings    *config.Analysis
+	NewDatabase func() Database // returns an empty database
+}
+
+// Run runs each case with its own engine and database, and returns the results in the
+// same order.
+func Run(ctx context.Context, rules *ruleset.Ruleset, o Options, cases []Case) ([]Result, error) {
+	results := make([]Result, len(cases))
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i := range cases {
+		group.Go(func() (err error) {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			results[i], err = cases[i].run(ctx, rules, o)
+			return err
+		})
+	}
+	return results, group.Wait()
+}
+
+func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Result, error) {
+	r := Result{File: c.File, Line: c.Line, Name: c.Name, Status: Skipped}
+	if c.inverted && slices.ContainsFunc(c.expected, func(x expectation) bool { return x.empty }) {
+		return r, nil
+	}
+	set := &o.Settings.Options
+	fresh, err := engine.New(rules, engine.Options{
+		FTSListSize: set.FTSListSize, FTSMinSizeStr: set.FTSMinSize, DropFirewall: set.LogFirewall && !c.original, TestSession: c.original,
+	})
+	if err != nil {
+		return r, err
+	}
+	defer fresh.Close()
+	db := o.NewDatabase()
+	defer db.Close()
+	last, err := c.feed(ctx, fresh.Worker(), newModules(o.Settings, db))
+	if err != nil {
+		r.Status, r.Failures = Failed, []Failure{{c.Line, "valid messages", err.Error()}}
+		return r, nil // a malformed message fails only its own case
+	}
+	if r.Status, r.Failures = Passed, c.failures(rules.Rules, last.event, &last.verdict); r.Failures != nil {
+		r.Status = Failed
+	} else if !c.inverted {
+		r.tested = testedRules(&last.verdict, last.roots)
+	}
+	return r, nil
+}
+
+// outcome is what became of one log.
+type outcome struct {
+	event   *event.Event
+	verdict event.Verdict
+	roots   []*engine.Step
+}
+
+// feed processes all logs of the case, and returns the outcome of the last.
+func (c *Case) feed(ctx context.Context, w *engine.Worker, modules module.Decoder) (last outcome, err error) {
+	for i, l := range c.logs {
+		for n := range l.count {
+			last = outcome{event: new(event.Event)}
+			if err := last.event.Parse(l.message(), l.at, host); err != nil {
+				return last, err
+			}
+			analyse, toRules := w.Process, true
+			if l.kind != logLines.kind {
+				analyse = w.Evaluate
+				if toRules, err = modules.Decode(ctx, last.event); err != nil {
+					return last, err
+				}
+			}
+			switch {
+			case !toRules:
+			case i < len(c.logs)-1 || n < l.count-1:
+				analyse(last.event)
+			default:
+				last.roots = w.Steps(func() { last.verdict = analyse(last.event) })
+			}
+		}
+	}
+	return last, nil
+}
+
+// failures compares the last event with the expectations.
+func (c *Case) failures(tree *rule.Tree, e *event.Event, v *event.Verdict) (failures []Failure) {
+	all := make([]string, len(c.expected))
+	for i, x := range c.expected {
+		met, got := x.check(e, v)
+		if v.Dropped && x.key == "rule" {
+			got += " (a firewall event without action, protocol, addresses and ports is dropped)"
+		}
+		isExpected := func(r *rule.Rule) bool { return strconv.Itoa(r.ID) == x.value }
+		if !met && x.key == "rule" && x.value != none && !slices.ContainsFunc(tree.Rules, isExpected) {
+			got += "; rule " + x.value + " isn't loaded, see 'testudo ruleset check'"
+		}
+		if all[i] = got; !met {
+			failures = append(failures, Failure{x.line, x.String(), got})
+		}
+	}
+	switch {
+	case !c.inverted:
+		return failures
+	case len(failures) == 0:
+		return []Failure{{c.Line, "another result", strings.Join(all, ", ")}}
+	}
+	return nil
+}

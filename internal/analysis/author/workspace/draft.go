@@ -1,0 +1,93 @@
+package workspace
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/rulexml"
+)
+
+// addDraft adds a draft (a rule or decoder file that isn't installed) to the ruleset
+// and selects it. The draft gets the position in the load order that it would have once
+// installed.
+func (w *Workspace) addDraft(path string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if !hasExt(path, xmlExt) && !bytes.Contains(text, []byte("<")) {
+		return fmt.Errorf("%s isn't a rule, decoder or test file; if it is a new list, name it in <ruleset> of ossec.conf first", path)
+	}
+	files := &w.Source.Rules
+	if hasDecoders(text) || filepath.Base(path) == filepath.Base(decoder.LocalFile) {
+		files = &w.Source.Decoders
+	}
+	*files = w.withoutNamesake(*files, path)
+	if !isUnusedLocalDecoder(ruleset.File{Name: "etc/decoders/" + filepath.Base(path), Text: text}) {
+		*files = append(*files, ruleset.File{Name: path, Text: text})
+	}
+	slices.SortStableFunc(*files, func(a, b ruleset.File) int { return cmp.Compare(filepath.Base(a.Name), filepath.Base(b.Name)) })
+	w.names[resolve(path)], w.selected[path] = path, true
+	return nil
+}
+
+// withoutNamesake removes the installed file that the draft would replace, which is the
+// one with the same base name. The removed file's tests are then run against the draft,
+// unless the draft has tests of its own.
+func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []ruleset.File {
+	for i, f := range slices.Backward(files) {
+		if filepath.Base(f.Name) != filepath.Base(draft) || w.selected[f.Name] {
+			continue
+		}
+		if test, ok := beside(f.Name, testExt); ok {
+			w.selected[test] = true
+			if _, ok := beside(draft, testExt); ok {
+				w.Tests = slices.DeleteFunc(w.Tests, func(name string) bool { return name == test })
+			}
+		}
+		return slices.Delete(files, i, i+1)
+	}
+	return files
+}
+
+// list returns the lookup list in the ruleset that has the same base name as path, or
+// nil. If there are several, it prefers the one whose full path matches.
+func (w *Workspace) list(path string) (found *ruleset.File) {
+	for i, f := range w.Source.Lists {
+		if filepath.Base(f.Name) == filepath.Base(path) && (found == nil || resolve(ruleset.InHome(w.home, f.Name)) == resolve(path)) {
+			found = &w.Source.Lists[i]
+		}
+	}
+	return found
+}
+
+// isUnusedLocalDecoder reports whether f is decoder.LocalFile and contains no decoders.
+// Such a file must be left out: the workspace changes the files' paths, and the loader
+// accepts an empty decoder file only under that exact path.
+func isUnusedLocalDecoder(f ruleset.File) bool {
+	if f.Name != decoder.LocalFile || f.Err != nil {
+		return false
+	}
+	roots, err := rulexml.Parse(f.Name, f.Text)
+	return err == nil && len(roots) == 0
+}
+
+var commentOrRoot = regexp.MustCompile(`(?is)<!.*?(?:-->|!>)|<(decoder|group)\s`)
+
+// hasDecoders reports whether text is a decoder file rather than a rule file, even if
+// it is broken or in UTF-16.
+func hasDecoders(text []byte) bool {
+	for _, found := range commentOrRoot.FindAllSubmatch(bytes.ReplaceAll(text, []byte{0}, nil), -1) {
+		if found[1] != nil {
+			return bytes.EqualFold(found[1], []byte("decoder"))
+		}
+	}
+	return false
+}

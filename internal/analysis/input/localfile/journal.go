@@ -1,0 +1,188 @@
+package localfile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/lifecycle"
+)
+
+const (
+	journalProgram = "journalctl"
+	maxEntryBytes  = 8 << 20
+	journalRetry   = 5 * time.Second
+)
+
+// cursor is the content of cursorFile.
+type cursor struct {
+	Version int    `json:"version"`
+	Cursor  string `json:"cursor"` // of the last entry that was read; "" before the first
+	Since   int64  `json:"since"`  // where to start without a cursor, in Unix microseconds
+}
+
+// journal reads systemd's journal through journalctl.
+type journal struct {
+	c        *Collector
+	sections []*section
+	out      *outlet
+	at       atomic.Pointer[cursor] // all entries up to it have been submitted
+	entry    cjson.Document
+	reported reporter
+}
+
+// newJournal returns nil if no section reads the journal. Then it removes the saved cursor,
+// unless keepUnknown is set.
+func newJournal(c *Collector, keepUnknown bool) *journal {
+	j := &journal{c: c, sections: slices.DeleteFunc(slices.Clone(c.sections), func(s *section) bool { return s.Format != config.FormatJournal })}
+	if len(j.sections) == 0 {
+		if !keepUnknown {
+			_ = c.o.Home.Remove(cursorFile) // usually there is none
+		}
+		return nil
+	}
+	at := new(cursor)
+	if !c.load(cursorFile, at) {
+		at = &cursor{Version: formatVersion, Since: c.started.UnixMicro()}
+		if !c.files.hasRun && slices.ContainsFunc(j.sections, func(s *section) bool { return s.ReadsPast }) {
+			at.Since = 0
+		}
+		c.save(cursorFile, at)
+	}
+	j.at.Store(at)
+	j.out = c.outlet(config.FormatJournal)
+	return j
+}
+
+func (j *journal) run(ctx context.Context, s *sender) {
+	var saver sync.WaitGroup
+	reading, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer saver.Wait()
+	defer stop()
+	saved := j.at.Load()
+	saver.Go(func() {
+		for goesOn := true; goesOn; {
+			goesOn = lifecycle.Sleep(reading, saveTime)
+			if at := j.at.Load(); at != saved && j.c.flush(s.ctx) && j.c.save(cursorFile, at) {
+				saved = at
+			}
+		}
+	})
+	for {
+		obstacles := journalObstacles()
+		if len(obstacles) == 0 {
+			obstacles = []obstacle{{detail: fmt.Sprintf("Can't read the journal with journalctl: %q.", j.follow(ctx, s)),
+				remedy: "Run journalctl as the node's account to see why. On a machine without a journal, name its log files in <localfile>."}}
+		}
+		if ctx.Err() != nil || s.err != nil {
+			return
+		}
+		j.reported.update(j.c, "journald-unreadable", obstacles)
+		lifecycle.Sleep(ctx, journalRetry)
+	}
+}
+
+// follow sends entries until journalctl ends, and returns why it has.
+func (j *journal) follow(ctx context.Context, s *sender) error {
+	// Some releases of journalctl follow only the current boot, so catch up first.
+	if err := j.read(ctx, s); err != nil {
+		return err
+	}
+	j.reported.update(j.c, "journald-unreadable", nil)
+	return cmp.Or(j.read(ctx, s, "--follow"), errors.New("it has ended"))
+}
+
+// read runs journalctl from the current position, and sends its entries.
+func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
+	from := j.at.Load()
+	args = append(args, "--output=json", "--all", "--no-tail", "--no-pager")
+	if from.Cursor != "" {
+		// With --after-cursor, journalctl skips an entry even if that of the cursor is gone.
+		args = append(args, "--cursor="+from.Cursor)
+	} else if from.Since > 0 {
+		args = append(args, fmt.Sprintf("--since=@%d.%06d", from.Since/1e6, from.Since%1e6))
+	}
+	isFirst := true
+	complaint, err := runProgram(ctx, s, "/", maxEntryBytes, func(line string) {
+		entry, ok := j.entry.Parse(line)
+		at := entry.Get("__CURSOR").Text()
+		switch {
+		case !strings.HasPrefix(line, "{"): // such as "-- No entries --"
+		case !ok || at == "":
+			j.c.note(j.out, badEntry)
+		case at == from.Cursor:
+			isFirst = false
+		default:
+			if isFirst && from.Cursor != "" {
+				j.c.note(j.out, notFound)
+			}
+			isFirst = false
+			if j.send(s, entry); s.err == nil {
+				j.at.Store(&cursor{Version: formatVersion, Cursor: strings.Clone(at)})
+			}
+		}
+	}, journalProgram, args...)
+	if err != nil && complaint != "" || strings.Contains(complaint, "No journal files were") || strings.Contains(complaint, "not seeing messages") {
+		return errors.New(complaint)
+	}
+	return err
+}
+
+// send passes an entry to the first section whose filters accept it, as a line of syslog.
+func (j *journal) send(s *sender, entry cjson.Value) {
+	at := slices.IndexFunc(j.sections, func(s *section) bool { return s.acceptsEntry(entry) })
+	message, ok := fieldOf(entry, "MESSAGE")
+	if at < 0 || !ok {
+		return
+	}
+	first := func(standard string, names ...string) string {
+		for _, name := range names {
+			if text, ok := fieldOf(entry, name); ok {
+				return text
+			}
+		}
+		return standard
+	}
+	program := first("unknown", "SYSLOG_IDENTIFIER")
+	if pid := first("", "SYSLOG_PID", "_PID"); pid != "" {
+		program += "[" + pid + "]"
+	}
+	micros, _ := strconv.ParseInt(first("", "__REALTIME_TIMESTAMP"), 10, 64)
+	stamp := time.UnixMicro(micros).UTC().Format("Jan 02 15:04:05") // UTC, as in Wazuh
+	s.send(j.sections[at], j.out, s.withoutNUL(j.out, stamp+" "+first(j.c.host, "_HOSTNAME")+" "+program+": "+message))
+}
+
+func (s *section) acceptsEntry(entry cjson.Value) bool {
+	for i, filter := range s.Filters {
+		if text, ok := fieldOf(entry, filter.Field); ok && !mayMatch(s.filters[i], text) || !ok && !filter.IgnoreIfMissing {
+			return false
+		}
+	}
+	return true
+}
+
+// fieldOf returns a field of an entry, and whether it has one. journalctl prints a value that
+// isn't plain text as an array of bytes, and a repeated field as an array of values.
+func fieldOf(entry cjson.Value, name string) (string, bool) {
+	value := entry.Get(name)
+	for first := range value.All() {
+		if !first.IsNumber() {
+			value = first
+		}
+		break
+	}
+	var raw []byte
+	for b := range value.All() {
+		raw = append(raw, byte(b.Int()))
+	}
+	return value.Text() + string(raw), value.Exists()
+}

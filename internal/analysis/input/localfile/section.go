@@ -1,0 +1,152 @@
+package localfile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/installation/config"
+)
+
+// section is a <localfile> section with its patterns compiled.
+type section struct {
+	*config.LocalFile
+	home             string
+	ignore, restrict []*match.Pattern
+	filters          []*match.Pattern // one for each of Filters
+	multiline        *match.Pattern
+	template         []field // nil without <out_format>
+}
+
+func newSection(f *config.LocalFile, home string) (*section, error) {
+	s := &section{LocalFile: f, home: home}
+	var failure error
+	compile := func(option, language, text string) *match.Pattern {
+		l, _ := match.ParseLanguage(language)
+		p, err := match.Compile(l, text)
+		if err != nil {
+			failure = fmt.Errorf("<%s> %.64q for %.64q: %w", option, text, f.Title(), err)
+		}
+		return p
+	}
+	for _, p := range f.Ignore {
+		s.ignore = append(s.ignore, compile("ignore", p.Type, p.Text))
+	}
+	for _, p := range f.Restrict {
+		s.restrict = append(s.restrict, compile("restrict", p.Type, p.Text))
+	}
+	for _, filter := range f.Filters {
+		s.filters = append(s.filters, compile("filter", "pcre2", filter.Pattern))
+	}
+	if f.Format == config.FormatRegex {
+		s.multiline = compile("multiline_regex", "pcre2", f.Multiline.Pattern)
+	}
+	s.template, _ = parseTemplate(f.OutFormat)
+	return s, failure
+}
+
+// accepts reports whether an event matches no <ignore> and every <restrict>.
+func (s *section) accepts(text string) bool {
+	return !slices.ContainsFunc(s.ignore, func(p *match.Pattern) bool { return p.Match(text) }) &&
+		!slices.ContainsFunc(s.restrict, func(p *match.Pattern) bool { return !mayMatch(p, text) })
+}
+
+// mayMatch is like p.Match, but also true if the search gave up, so that filler text can't
+// hide an event.
+func mayMatch(p *match.Pattern, text string) bool {
+	end, ok := p.End(text)
+	return ok || end == match.GaveUp
+}
+
+// outlet is one location of events: a file's path, a command, or the journal.
+type outlet struct {
+	location string
+	title    string // replaces location in the log, if set
+	prefix   string // what its messages begin with
+
+	events, bytes, drops atomic.Int64
+	earlier              counts // the totals when the current interval began; guarded by Collector.mu
+}
+
+func newOutlet(location string) *outlet {
+	escaped := event.EscapeLocation(location)
+	if strings.HasPrefix(escaped, "[") { // the analysis would take that for an agent's id
+		escaped = " " + escaped
+	}
+	return &outlet{location: location, prefix: "1:" + escaped + ":"}
+}
+
+// outlet returns the outlet for a location, and lists it in the statistics.
+func (c *Collector) outlet(location string) *outlet {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.outlets[location] == nil {
+		c.outlets[location] = newOutlet(location)
+	}
+	return c.outlets[location]
+}
+
+// maxMessage is the size of the longest message that wazuh-analysisd takes.
+const maxMessage = 65535
+
+// sender passes the events of one goroutine to the analysis.
+type sender struct {
+	c       *Collector
+	ctx     context.Context // outlasts the context of Run by stopTime
+	err     error           // why the analysis takes no more events; nothing is sent afterwards
+	message []byte
+}
+
+// send submits an event unless it is blank or the section filters it out.
+func (s *sender) send(from *section, o *outlet, text string) {
+	if s.err != nil || strings.TrimSpace(text) == "" || !from.accepts(text) {
+		return
+	}
+	if from.Format == config.FormatJSON && len(text) <= maxMessage {
+		var ok bool
+		if text, ok = formatJSON(text, from.Labels); !ok {
+			s.c.note(o, notJSON)
+		}
+	}
+	s.message = append(s.message[:0], o.prefix...)
+	if from.template == nil {
+		s.message = append(s.message, text...)
+	}
+	for _, appendField := range from.template {
+		s.message = appendField(s.message, fieldValues{text, o.location, s.c.host})
+	}
+	if len(s.message) > maxMessage {
+		s.message = s.message[:maxMessage]
+		s.c.note(o, tooLong)
+	}
+	switch err := s.c.o.Submit(s.ctx, s.message); {
+	case err == nil:
+		o.events.Add(1)
+		o.bytes.Add(int64(len(text) + 1))
+		s.c.o.Metrics.Inc(eventsTotal)
+	case errors.Is(err, syscall.EMSGSIZE): // the socket of an external analysis has a small buffer
+		s.c.note(o, tooLong)
+	default:
+		s.err = err
+	}
+}
+
+// announce submits one of wazuh-logcollector's own events, for which there are rules.
+func (s *sender) announce(what, path string) {
+	s.send(&section{LocalFile: &config.LocalFile{}}, newOutlet("logcollector"), "ossec: "+what+": '"+path+"'.")
+}
+
+// withoutNUL replaces NUL bytes, at which the analysis would stop reading.
+func (s *sender) withoutNUL(o *outlet, text string) string {
+	if strings.IndexByte(text, 0) < 0 {
+		return text
+	}
+	s.c.note(o, hasNUL)
+	return strings.ReplaceAll(strings.TrimRight(text, "\x00"), "\x00", " ")
+}

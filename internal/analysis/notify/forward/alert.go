@@ -1,0 +1,184 @@
+package forward
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/jsontext"
+)
+
+// Source is one of the two files of alerts. Its value is the file's extension.
+type Source string
+
+// The sources.
+const (
+	JSON Source = "json" // alerts.json
+	Text Source = "log"  // alerts.log
+)
+
+// Alert is an alert as read from one of the sources.
+type Alert struct {
+	Record string // the complete text in the file, without the final newline
+	head
+
+	Stamp       string   // the time, as the source writes it
+	Description string   // the rule's description
+	Groups      []string // the rule's groups; for Text, one string with commas
+	Location    string   // where the event was logged, such as "/var/log/auth.log"
+	Origin      string   // agent and location, such as "(web-01) 10.0.0.5->/var/log/auth.log"
+
+	// Only the source Text sets these fields.
+	SrcIP, SrcPort, DstIP, DstPort, User string
+	Lines                                []string // the other lines: labels, log and decoded fields
+}
+
+// head holds the values at the start of a record, which are cheap to read.
+type head struct {
+	Time          time.Time
+	Level, RuleID int
+	Mail          bool // the rule asks for mail
+}
+
+// Tree returns the root of the JSON object of an alert from the source JSON.
+func (a *Alert) Tree() cjson.Value {
+	root, _ := new(cjson.Document).Parse(a.Record)
+	return root
+}
+
+const (
+	jsonTime  = "2006-01-02T15:04:05.000-0700"
+	textStart = "** Alert "
+	maxDepth  = 16  // nesting of the members before and inside "rule"
+	maxLines  = 100 // length of Alert.Lines
+)
+
+// readHead reads the start of a record. It reports false if the record isn't an alert.
+func (s Source) readHead(record []byte) (h head, ok bool) {
+	if s == Text {
+		return textHead(record)
+	}
+	in := jsontext.NewScanner(record, jsontext.Lenient)
+	hasRule := false
+	for in.Enter('{'); (h.Time.IsZero() || !hasRule) && in.More('}'); {
+		switch string(in.Key()) {
+		case "timestamp":
+			h.Time, _ = time.Parse(jsonTime, string(in.String())) // checked below
+		case "rule":
+			h.readRule(&in)
+			hasRule = true
+		default:
+			in.Skip(maxDepth)
+		}
+	}
+	return h, in.OK() && hasRule && !h.Time.IsZero()
+}
+
+func (h *head) readRule(in *jsontext.Scanner[[]byte]) {
+	for in.Enter('{'); in.More('}'); {
+		switch string(in.Key()) {
+		case "level":
+			h.Level = leadingNumber(in.Number())
+		case "id":
+			h.RuleID = leadingNumber(in.String())
+		case "mail":
+			h.Mail = string(in.Literal()) == "true"
+		default:
+			in.Skip(maxDepth)
+		}
+	}
+}
+
+// textHead reads the first and the third line of a record such as this:
+//
+//	** Alert 1700000000.512: mail  - syslog,sshd,
+//	2023 Nov 14 22:13:20 (web-01) 10.0.0.5->/var/log/auth.log
+//	Rule: 5712 (level 10) -> 'Brute force.'
+func textHead(record []byte) (h head, ok bool) {
+	rest, isAlert := bytes.CutPrefix(record, []byte(textStart))
+	h.Time = time.Unix(int64(leadingNumber(rest)), 0)
+	_, rest, _ = bytes.Cut(rest, []byte(" "))
+	h.Mail = bytes.HasPrefix(rest, []byte("mail"))
+	_, rest, _ = bytes.Cut(rest, []byte("\nRule: "))
+	h.RuleID = leadingNumber(rest)
+	_, rest, hasLevel := bytes.Cut(rest, []byte(" (level "))
+	h.Level = leadingNumber(rest)
+	return h, isAlert && hasLevel
+}
+
+// leadingNumber returns the value of the digits at the start of text, or 0.
+func leadingNumber(text []byte) int {
+	end := 0
+	for end < len(text) && text[end] >= '0' && text[end] <= '9' {
+		end++
+	}
+	number, _ := strconv.Atoi(string(text[:end]))
+	return number
+}
+
+// Parse reads a whole record. It reports false if the record isn't an alert.
+func (s Source) Parse(record string) (*Alert, bool) {
+	h, ok := s.readHead([]byte(record))
+	if !ok {
+		return nil, false
+	}
+	return s.readRest(record, h, new(cjson.Document))
+}
+
+func (s Source) readRest(record string, h head, scratch *cjson.Document) (a *Alert, ok bool) {
+	a = &Alert{Record: record, head: h}
+	if s == Text {
+		return a, a.readText()
+	}
+	root, ok := scratch.Parse(record)
+	rule, agent := root.Get("rule"), root.Get("agent")
+	a.Stamp, a.Description, a.Location = root.Get("timestamp").Text(), rule.Get("description").Text(), root.Get("location").Text()
+	for group := range rule.Get("groups").All() {
+		a.Groups = append(a.Groups, group.Text())
+	}
+	sender := agent.Get("name").Text()
+	if device := root.Get("agentless"); device.Exists() {
+		sender = "(" + device.Get("script").Text() + ") " + device.Get("user").Text() + "@" + device.Get("host").Text()
+	} else if ip := agent.Get("ip"); ip.Exists() {
+		sender = "(" + sender + ") " + ip.Text()
+	}
+	a.Origin = sender + "->" + a.Location
+	return a, ok
+}
+
+// readText reads the lines of a record of alerts.log.
+func (a *Alert) readText() bool {
+	const stampLength = len("2006 Jan 02 15:04:05")
+	first, rest, _ := strings.Cut(a.Record, "\n")
+	second, rest, _ := strings.Cut(rest, "\n")
+	labels, rest, hasRule := strings.Cut("\n"+rest, "\nRule: ")
+	if len(second) <= stampLength || !hasRule {
+		return false
+	}
+	_, groups, _ := strings.Cut(first, "-")
+	a.Groups = []string{strings.TrimLeft(groups, " ")}
+	a.Stamp, a.Origin = second[:stampLength], second[stampLength+1:]
+	a.Location = a.Origin
+	if _, location, ok := strings.Cut(a.Origin, "->"); ok {
+		a.Location = location
+	}
+	title, rest, _ := strings.Cut(rest, "\n")
+	_, description, _ := strings.Cut(title, "'")
+	a.Description = strings.TrimSuffix(description, "'")
+	for _, field := range []struct {
+		prefix string
+		value  *string
+	}{{"Src IP: ", &a.SrcIP}, {"Src Port: ", &a.SrcPort}, {"Dst IP: ", &a.DstIP}, {"Dst Port: ", &a.DstPort}, {"User: ", &a.User}} {
+		if line, ok := strings.CutPrefix(rest, field.prefix); ok {
+			*field.value, rest, _ = strings.Cut(line, "\n")
+		}
+	}
+	if labels != "" {
+		rest = labels[1:] + "\n" + rest
+	}
+	a.Lines = strings.SplitN(rest, "\n", maxLines+1)
+	a.Lines = a.Lines[:min(len(a.Lines), maxLines)]
+	return true
+}

@@ -1,0 +1,209 @@
+package forward
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+const (
+	pollInterval = 200 * time.Millisecond // pause at the end of the file
+	firstPause   = time.Second            // before the first retry; it doubles up to maxPause
+	maxPause     = time.Minute
+	stopGrace    = 2 * time.Second // time that a delivery gets to finish when the node stops
+
+	// A group of alerts ends at either of these limits.
+	maxGroupAlerts = 1000
+	maxGroupBytes  = 2 << 20
+
+	// maxUnwanted is the number of unwanted records after which a Forwarder saves its position
+	// and checks whether it should stop.
+	maxUnwanted = 4096
+)
+
+// Forwarder delivers alerts to one destination.
+type Forwarder struct {
+	o   Options
+	d   Destination
+	log *slog.Logger
+
+	in       reader
+	document cjson.Document
+	atEnd    bool // the reader has returned all records that exist
+	held     bool // alerts have waited for the hourly limit, so they are sent in groups
+
+	stateFile string
+	state     state // its position is behind all alerts that were sent or given up
+	saved     state // what stateFile holds
+	savedAt   time.Time
+	hasSent   bool // there was a delivery since the last save
+
+	sendLog, readLog, saveLog, lossLog logging.Recurring
+	losses                             status.Losses
+	lastLoss                           string // why alerts were lost most recently
+
+	mu     sync.Mutex
+	status Status
+	oldest time.Time // the time of the first alert that is waiting for delivery, or zero
+}
+
+func (f *Forwarder) run(ctx context.Context) {
+	// Interrupting a delivery that is almost done would repeat it after the next start.
+	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })()
+	defer f.stop()
+	for ctx.Err() == nil {
+		first := f.next(ctx)
+		if first != nil && !f.deliver(ctx, sending, f.gather(ctx, first)) {
+			return
+		}
+		f.state.position = f.in.at
+		f.saveIfDue()
+		f.warnOfLosses()
+		if first == nil && f.atEnd {
+			f.held = false
+			lifecycle.Sleep(ctx, pollInterval)
+		}
+	}
+}
+
+func (f *Forwarder) stop() {
+	f.save()
+	f.in.close()
+	if f.d.Close != nil {
+		f.d.Close()
+	}
+}
+
+// next returns the next alert for the destination. It returns nil at the end of the
+// file, which sets f.atEnd, and after maxUnwanted other records.
+func (f *Forwarder) next(ctx context.Context) *Alert {
+	for range maxUnwanted {
+		record, err := f.in.next(ctx)
+		if f.atEnd = record == nil; f.atEnd {
+			if ctx.Err() == nil {
+				f.reportRead(err)
+			}
+			return nil
+		}
+		h, ok := f.d.Source.readHead(record)
+		if ok && !f.d.WantsRule(h.RuleID, h.Level, h.Mail) {
+			continue
+		}
+		var a *Alert
+		if ok {
+			a, ok = f.d.Source.readRest(string(record), h, &f.document)
+		}
+		if !ok {
+			f.lose(&f.status.Unreadable, 1, "A record in the file of alerts is damaged; it is skipped.", "see "+f.in.at.File)
+		} else if f.d.Wants(a) && !f.skipIfOld(a) {
+			return a
+		}
+	}
+	return nil
+}
+
+// skipIfOld counts a as skipped and reports true if it is older than Options.MaxAge.
+func (f *Forwarder) skipIfOld(a *Alert) bool {
+	isOld := time.Since(a.Time) > f.o.MaxAge
+	if isOld {
+		f.lose(&f.status.Skipped, 1, "A destination of alerts is too far behind; its oldest alerts are skipped.",
+			"older than notifications.max_age")
+	}
+	return isOld
+}
+
+// gather waits until first may be sent, and returns it with the alerts that join it.
+func (f *Forwarder) gather(ctx context.Context, first *Alert) []*Alert {
+	f.setOldest(first.Time)
+	if f.d.Delay > 0 {
+		f.wait(ctx, min(f.d.Delay, time.Until(first.Time.Add(f.d.Delay))))
+	}
+	f.waitForQuota(ctx)
+	alerts, size := []*Alert{first}, len(first.Record)
+	for (f.d.Group || f.held) && len(alerts) < maxGroupAlerts && size < maxGroupBytes && ctx.Err() == nil {
+		if a := f.next(ctx); a != nil {
+			alerts, size = append(alerts, a), size+len(a.Record)
+		} else if f.atEnd {
+			f.held = false
+			break
+		}
+	}
+	return alerts
+}
+
+// waitForQuota waits until the hourly limit allows another delivery.
+func (f *Forwarder) waitForQuota(ctx context.Context) {
+	if f.d.PerHour == 0 {
+		return
+	}
+	condition := "alerts-held:" + f.d.Name
+	defer f.o.Health.Clear(condition)
+	for logged := false; ctx.Err() == nil; logged = true {
+		hour := time.Now().Truncate(time.Hour)
+		if f.state.Hour != hour.Unix() {
+			f.state.Hour, f.state.Sent = hour.Unix(), 0
+		}
+		if f.state.Sent < f.d.PerHour {
+			return
+		}
+		if !logged {
+			f.log.Info("The hourly limit is reached; further alerts are sent together in the next hour.", "limit", f.d.PerHour)
+			f.o.Health.Raise(condition, status.Warning, "Alerts for "+f.d.Name+" wait for the next hour, because the hourly limit is reached.",
+				"If that is too late, raise <email_maxperhour> or <email_alert_level>.")
+		}
+		f.held = true
+		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), maxPause)) // check again in case the clock is set
+	}
+}
+
+// wait saves the position and sleeps.
+func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
+	if d > 0 {
+		f.save()
+		f.warnOfLosses()
+		lifecycle.Sleep(ctx, d)
+	}
+}
+
+// deliver sends alerts, with retries, or gives up on them. It reports false if ctx ended
+// before that. Send gets the context sending.
+func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool {
+	defer f.setOldest(time.Time{})
+	retries := f.d.Retries
+	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, maxPause) {
+		if alerts = slices.DeleteFunc(alerts, f.skipIfOld); len(alerts) == 0 {
+			return true
+		}
+		err := f.d.Send(sending, alerts)
+		if err != nil && ctx.Err() != nil {
+			break
+		}
+		f.reportSend(len(alerts), err)
+		if err == nil {
+			f.state.Sent++
+			f.hasSent = true
+			return true
+		}
+		if unavailable, ok := errors.AsType[*unavailableError](err); ok {
+			f.wait(ctx, max(pause, min(unavailable.pause, time.Hour)))
+			continue
+		}
+		if _, isRejected := errors.AsType[*rejectedError](err); isRejected || retries == 0 {
+			f.lose(&f.status.Failed, len(alerts), "A destination didn't accept an alert; it is not sent again.", err.Error())
+			return true
+		}
+		retries--
+		f.wait(ctx, pause)
+	}
+	return false
+}

@@ -1,0 +1,214 @@
+package integration
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/release"
+	"testudo/internal/platform/confine"
+)
+
+const (
+	record = `{"timestamp":"2026-12-18T21:38:02.882+0000","rule":{"level":10,"description":"It's <bad>","id":"5712","groups":["syslog","sshd"]},` +
+		`"agent":{"id":"001","name":"web-01"},"id":"1797629882.0","full_log":"a'b;c\\d $(e) <!here>","data":{"srcip":"192.0.2.7'"},"location":"auth.log"}`
+	key  = "the-key 1"
+	hook = "http://127.0.0.1:1/the/token"
+)
+
+var unavailable, rejected = forward.Unavailable(nil, 0), forward.Rejected(nil)
+
+// send delivers record to an integration in a new home with the given programs. It
+// returns the content of the file "out" in that home.
+func send(t *testing.T, c config.Integration, programs map[string]string) (out string, err error) {
+	t.Helper()
+	dir := t.TempDir()
+	home, err := confine.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer home.Close()
+	if err := home.Mkdir("integrations", 0o750); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range programs {
+		if err := home.WriteFile("integrations/"+name, []byte(text), 0o750); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if c.Timeout == 0 {
+		c.Timeout = time.Minute
+	}
+	d, err := Destination(&c, Options{Home: home, UID: -1, GID: -1, Debug: func() bool { return false }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	a, _ := forward.JSON.Parse(record)
+	err = d.Send(t.Context(), []*forward.Alert{a})
+	if left, _ := filepath.Glob(filepath.Join(dir, forward.StateDir, "*")); left != nil {
+		t.Errorf("files are left: %q", left)
+	}
+	text, _ := home.ReadFile("out")
+	return string(text), err
+}
+
+// The scripts write their arguments, the files, and how often a secret occurs in their
+// command line and environment.
+const (
+	shellScript = `#!/bin/sh -e
+{ echo "$#|$2|$3|$4|$6"; cat "$1" "$5"; ls -l "$1" | cut -c1-10
+grep -c the-key /proc/$$/cmdline || :; env | grep -c the-key || :; } > out`
+
+	pythonScript = `#!/usr/bin/env python3
+import os, stat, sys, neighbour
+if __name__ == "__main__" and __file__ == sys.argv[0]:
+    a = sys.argv
+    with open("out", "w") as out:
+        print(len(a) - 1, a[2], a[3], a[4], a[6], sep="|", file=out)
+        print(open(a[1]).read() + open(a[5]).read() + stat.filemode(os.stat(a[1]).st_mode), file=out)
+        print(open("/proc/self/cmdline").read().count("the-key"), str(os.environ).count("the-key"), sep="\n", file=out)`
+
+	launcher = `#!/bin/sh
+PYTHON_SCRIPT=$0.py
+framework/python/bin/python3 "$PYTHON_SCRIPT" "$@"`
+)
+
+func TestProgram_GetsSecretsWithoutShowingThem(t *testing.T) {
+	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
+		t.Skip("needs /proc")
+	}
+	const secrets = key + "|" + hook
+	for _, test := range []struct {
+		name, program, secrets string
+		arguments, visible     string
+	}{
+		{"shell", shellScript, "", secrets, "0\n0\n"},
+		{"python", pythonScript, "", secrets, "0\n0\n"},
+		{"python behind a launcher", launcher, "", secrets, "0\n0\n"},
+		{"in arguments", shellScript, config.SecretsInArguments, secrets, "1\n0\n"},
+		{"in the environment", shellScript, config.SecretsInEnvironment, "|", "0\n1\n"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if _, err := exec.LookPath("python3"); err != nil && strings.HasPrefix(test.name, "python") {
+				t.Skip("needs python3")
+			}
+			c := config.Integration{Name: "custom-x", APIKey: key, HookURL: hook, Format: "json", Options: `{"a": 1}`, Secrets: test.secrets}
+			got, err := send(t, c, map[string]string{"custom-x": test.program, "custom-x.py": pythonScript, "neighbour.py": ""})
+			if want := "6|" + test.arguments + "||> /dev/null 2>&1\n" + record + "\n{\"a\": 1}\n-rw-------\n" + test.visible; err != nil || got != want {
+				t.Errorf("error %v\n got %q\nwant %q", err, got, want)
+			}
+		})
+	}
+}
+
+func TestProgram_GetsLimitsInLaterReleases(t *testing.T) {
+	for debug, want := range map[bool]string{true: "debug|o|30|3", false: "|o|30|3|> /dev/null 2>&1"} {
+		i := integration{
+			Integration: &config.Integration{Timeout: 30 * time.Second, Retries: 3},
+			o:           Options{Debug: func() bool { return debug }, Release: release.NewCurrent(release.Newest)},
+		}
+		if got := strings.Join(i.lastArguments("o"), "|"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+// Some copies of the launcher lack the quotes around $@, and their scripts count on that.
+func TestProgram_LauncherWithoutQuotes(t *testing.T) {
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("needs python3")
+	}
+	got, err := send(t, config.Integration{Name: "custom-x", HookURL: hook, Format: "json"}, map[string]string{
+		"custom-x":    strings.Replace(launcher, `"$@"`, "$@", 1),
+		"custom-x.py": `import sys; open("out", "w").write(sys.argv[2])`,
+	})
+	if err != nil || got != hook {
+		t.Errorf("the second argument is %q: %v", got, err)
+	}
+}
+
+func TestProgram_ReadsAssignments(t *testing.T) {
+	const script = `#!/bin/sh
+. "$1"; echo "$alertdate|$alertlocation|$ruleid|$alertlevel|$ruledescription|$alertlog|$srcip" > out`
+	got, err := send(t, config.Integration{Name: "custom-x", MaxLog: 19}, map[string]string{"custom-x": script})
+	if want := "2026-12-18T21:38:02.882+0000|auth.log|5712|10|It s <bad>|a b,c/d  (e) < h...|192.0.2.7 \n"; err != nil || got != want {
+		t.Errorf("error %v\n got %q\nwant %q", err, got, want)
+	}
+}
+
+func TestProgram_Failures(t *testing.T) {
+	for name, test := range map[string]struct {
+		script        string
+		timeout       time.Duration
+		want          string
+		isUnavailable bool
+	}{
+		"quotes secrets":     {script: "#!/bin/sh\necho first; echo \"$2 $3 url: /the/token\" >&2; exit 3", want: "exit status 3: *** *** url: ***"},
+		"quotes an option":   {script: "#!/bin/sh\necho \"bad token 'the-option'\"; exit 1", want: "exit status 1: bad token '***'"},
+		"writes much":        {script: "#!/bin/sh\nhead -c 1000000 /dev/zero | tr '\\0' x; exit 1", want: "exit status 1: " + strings.Repeat("x", 250)},
+		"hangs":              {script: "#!/bin/sh\nsleep 600 | sleep 600", timeout: 100 * time.Millisecond, want: "the program was killed after 100ms"},
+		"isn't a script":     {script: "\x7fELF", want: `write secrets="environment"`, isUnavailable: true},
+		"a changed launcher": {script: launcher + "\nexport A=1", want: `write secrets="environment"`, isUnavailable: true},
+		"has no interpreter": {script: "#!/missing/sh\n", want: "no such file or directory", isUnavailable: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := config.Integration{Name: "custom-x", APIKey: key, HookURL: hook, Format: "json", Options: `{"token": "the-option", "a": "bad"}`, Timeout: test.timeout}
+			_, err := send(t, c, map[string]string{"custom-x": test.script, "custom-x.py": ""})
+			if err == nil || !strings.HasSuffix(err.Error(), test.want) || (reflect.TypeOf(err) == reflect.TypeOf(unavailable)) != test.isUnavailable {
+				t.Errorf("error is %T: %v", err, err)
+			}
+		})
+	}
+}
+
+func TestCheck(t *testing.T) {
+	home := t.TempDir()
+	if err := os.Mkdir(filepath.Join(home, "integrations"), 0o750); err != nil {
+		t.Fatal(err)
+	}
+	for name, mode := range map[string]os.FileMode{"good": 0o750, "plain": 0o640, "open": 0o777} {
+		path := filepath.Join(home, "integrations", name)
+		if os.WriteFile(path, nil, 0o600) != nil || os.Chmod(path, mode) != nil {
+			t.Fatal("can't write", path)
+		}
+	}
+	for _, test := range []struct {
+		integration config.Integration
+		want        string
+	}{
+		{config.Integration{Name: "good"}, ""},
+		{config.Integration{Name: "hook", HookURL: hook}, ""},
+		{config.Integration{Name: "plain"}, "not an executable file"},
+		{config.Integration{Name: "open"}, "everyone may change"},
+		{config.Integration{Name: "missing"}, "there is no program"},
+		{config.Integration{Name: "maltiverse", HookURL: hook}, "there is no program"},
+		{config.Integration{Name: "hook", HookURL: "WEBHOOK_URL"}, "must be a URL"},
+		{config.Integration{Name: "hook", HookURL: hook, Options: "[]"}, "must be a JSON object"},
+	} {
+		if err := Check(&test.integration, home); (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s: error is %v, want %q", test.integration.Name, err, test.want)
+		}
+	}
+}
+
+func TestDestination_GroupsAreWholeNames(t *testing.T) {
+	home, err := confine.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer home.Close()
+	a, _ := forward.JSON.Parse(record)
+	for groups, want := range map[string]bool{"": true, "sshd": true, "web, sshd,": true, "ssh": false} {
+		d, err := Destination(&config.Integration{AlertFilter: config.AlertFilter{Group: groups, Location: "^auth"}}, Options{Home: home})
+		if err != nil || d.Wants(a) != want {
+			t.Errorf("%q: error %v, or the alert is wanted: %t", groups, err, !want)
+		}
+	}
+}

@@ -1,0 +1,225 @@
+package mail
+
+import (
+	"fmt"
+	"io"
+	"mime"
+	"mime/quotedprintable"
+	"net/mail"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/jsontext"
+)
+
+// alert returns an alert with the given level and further members.
+func alert(t *testing.T, level int, description, members string) *forward.Alert {
+	t.Helper()
+	a, ok := forward.JSON.Parse(fmt.Sprintf(`{"timestamp":"2026-12-18T21:38:02.882+0000","rule":{"level":%d,"description":%s,"id":"5712","mail":true,"groups":["sshd"]},`+
+		`"agent":{"name":"web-01","ip":"192.0.2.5"},%s,"location":"auth.log"}`, level, jsontext.AppendRaw(nil, description), members))
+	if !ok {
+		t.Fatal("not an alert")
+	}
+	return a
+}
+
+func settings(server string) *config.Mail {
+	return &config.Mail{Server: server, From: "from@example.com", To: []string{"ops@example.com"}, MaxPerHour: 12, StrictChecking: true, Grouping: true}
+}
+
+func send(t *testing.T, c *config.Mail, alerts ...*forward.Alert) error {
+	t.Helper()
+	destinations, err := Destinations(c, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return destinations[0].Send(t.Context(), alerts)
+}
+
+func TestCompose(t *testing.T) {
+	c := settings("")
+	c.ReplyTo, c.IDSName = "reply@example.com", "hq"
+	alerts := []*forward.Alert{alert(t, 7, "Low.", `"full_log":"one"`), alert(t, 10, "High.", `"full_log":"two\nlines"`)}
+	got := compose(c, recipient{address: "ops@example.com"}, alerts, time.Date(2026, 12, 18, 21, 38, 7, 0, time.UTC))
+	const notification = "\nWazuh Notification.\n2026-12-18T21:38:02.882+0000\n\nReceived From: (web-01) 192.0.2.5->auth.log\n" +
+		"Rule: 5712 fired (level %d) -> %q\nPortion of the log(s):\n\n%s\n\n\n --END OF NOTIFICATION\n\n\n"
+	want := `To: <ops@example.com>
+From: Wazuh <from@example.com>
+Reply-To: Wazuh <reply@example.com>
+Date: Fri, 18 Dec 2026 21:38:07 +0000
+X-IDS-OSSEC: hq
+Subject: Wazuh notification - (web-01) 192.0.2.5->auth.log - Alert level 10
+Message-ID: <ID@example.com>
+
+` + fmt.Sprintf(notification+notification, 7, "Low.", "one", 10, "High.", "two\nlines")
+	if diff := cmp.Diff(strings.ReplaceAll(want, "\n", "\r\n"), regexp.MustCompile("[0-9a-f]{32}").ReplaceAllString(got, "ID")); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestContent(t *testing.T) {
+	text, _ := forward.Text.Parse("** Alert 1.0: mail  - sshd,\n2026 Dec 18 21:38:02 (web-01) any->auth.log\nRule: 5712 (level 10) -> 'Bad.'\nSrc IP: 192.0.2.7\nUser: root\nthe log\n")
+	for _, test := range []struct {
+		name          string
+		settings      config.Mail
+		format        config.MailFormat
+		alert         *forward.Alert
+		subject, part string
+	}{
+		{
+			name: "from alerts.log", settings: config.Mail{FromText: true, FullSubject: true}, alert: text,
+			subject: "Wazuh alert - (web-01) any - Level 10 - Bad.",
+			part:    "\"Bad.\"\r\nSrc IP: 192.0.2.7\r\nUser: root\r\nPortion of the log(s):\r\n\r\nthe log\r\n\r\n\r\n\r\n\r\n --END",
+		},
+		{
+			name: "sms", format: config.MailSMS, alert: alert(t, 9, strings.Repeat("é", 99), `"full_log":"`+strings.Repeat("x", 126)+`yz"`),
+			subject: "Wazuh 9 - 5712 - " + strings.Repeat("é", 54), part: "xy",
+		},
+		{
+			name: "a changed file",
+			alert: alert(t, 7, "d", `"full_log":"unused","syscheck":{"path":"/etc/a","size_after":"5","inode_after":77,"changed_attributes":["size","md5"],`+
+				`"tags":["t"],"event":"modified","audit":{"user":{"name":"bob"}}}`),
+			part: "File: /etc/a\r\nEvent: modified\r\nChanged attributes: size,md5\r\nSize after: 5\r\n\nAttributes\n - Size: 5\r\n - Inode: 77\r\n" +
+				"- (Audit) User name: bob\r\nTags:\r\n - t\r\n",
+		},
+		{
+			name: "no log", alert: alert(t, 7, "d", `"decoder":{},"data":{"win":{"id":4625,"list":["a",2]}}`),
+			part: "\t\t\tIp: \"192.0.2.5\"\r\n\t\tData\r\n\t\t\tWin\r\n\t\t\t\tId: 4625\r\n\t\t\t\tList: \"a\" 2 \r\n\t\tLocation: \"auth.log\"\r\n",
+		},
+	} {
+		subject, body := content(&test.settings, test.format, []*forward.Alert{test.alert})
+		if test.subject != "" && subject != test.subject || !strings.Contains(body, test.part) || strings.Contains(body, "yz") {
+			t.Errorf("%s: subject %q, body %q", test.name, subject, body)
+		}
+	}
+}
+
+func TestDestinations(t *testing.T) {
+	c := settings("")
+	c.Rules = []config.MailRule{
+		{To: []string{"ops@example.com", "dev@example.com"}, AlertFilter: config.AlertFilter{Level: 8, Group: "sshd"}},
+		{To: []string{"ops@example.com"}, Format: config.MailNoDelay, AlertFilter: config.AlertFilter{Level: 10}},
+		{To: []string{"ops@example.com"}, Format: config.MailNoGroup, AlertFilter: config.AlertFilter{Level: 12, Location: "web-01"}},
+		{To: []string{"ops@example.com"}, Format: config.MailSMS, AlertFilter: config.AlertFilter{Level: 10, RuleIDs: []int{5712}}},
+	}
+	destinations, err := Destinations(c, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := make([]string, 0, len(destinations))
+	for _, d := range destinations {
+		var levels []int
+		for _, level := range []int{7, 8, 10, 12} {
+			if d.WantsRule(5712, level, true) && !d.WantsRule(5712, level, false) && d.Wants(alert(t, level, "d", `"full_log":""`)) {
+				levels = append(levels, level)
+			}
+		}
+		got = append(got, fmt.Sprintf("%s: levels %v, grouped %t, after %v, %d an hour", d.Name, levels, d.Group, d.Delay, d.PerHour))
+	}
+	want := []string{
+		"mail ops@example.com: levels [7 8], grouped true, after 5s, 12 an hour",
+		"mail dev@example.com: levels [8 10 12], grouped true, after 5s, 12 an hour",
+		"mail ops@example.com do_not_delay: levels [10], grouped true, after 0s, 12 an hour",
+		"mail ops@example.com do_not_group: levels [12], grouped false, after 0s, 12 an hour",
+		"mail ops@example.com sms: levels [10 12], grouped false, after 0s, 0 an hour",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+var unavailable, rejected = forward.Unavailable(nil, 0), forward.Rejected(nil)
+
+func TestSMTP(t *testing.T) {
+	const hello, rest = "EHLO hq.example.com|", "MAIL FROM:<from@example.com>|RCPT TO:<ops@example.com>|DATA"
+	for name, test := range map[string]struct {
+		server   *server
+		lenient  bool
+		commands string
+		kind     error
+		text     string
+	}{
+		"plain":                  {server: &server{}, commands: hello + rest},
+		"an old server":          {server: &server{replies: map[string]string{"EHLO": "500 what?"}}, commands: hello + "HELO hq.example.com|" + rest},
+		"a self-signed relay":    {server: &server{offersTLS: true}, commands: hello + "STARTTLS|" + hello + rest},
+		"a relay with wrong TLS": {server: &server{offersTLS: true, breaksTLS: true}, commands: hello + "STARTTLS|" + hello + rest},
+		"busy":                   {server: &server{replies: map[string]string{"": "421 later"}}, kind: unavailable, text: "(1762)"},
+		"an endless banner":      {server: &server{replies: map[string]string{"": strings.Repeat("220-x\r\n", maxReplyBytes)}}, kind: unavailable, text: "(1762)"},
+		"no relaying":            {server: &server{replies: map[string]string{"RCPT": "554 denied"}}, kind: unavailable, text: "denied"},
+		"a full disk":            {server: &server{replies: map[string]string{".": "452 full"}}, kind: unavailable, text: "(1767)"},
+		"spam":                   {server: &server{replies: map[string]string{".": "554 spam"}}, kind: rejected, text: "spam"},
+		"spam, not strict":       {server: &server{replies: map[string]string{".": "554 spam"}}, lenient: true, commands: hello + rest},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test.server.start(t)
+			c := settings(test.server.address)
+			c.Helo, c.StrictChecking = "hq.example.com", !test.lenient
+			err := send(t, c, alert(t, 7, "d", `"full_log":"the log"`))
+			if reflect.TypeOf(err) != reflect.TypeOf(test.kind) || err != nil && !strings.Contains(err.Error(), test.text) {
+				t.Fatalf("error is %T: %v", err, err)
+			}
+			if commands, messages := test.server.received(); err == nil && (commands != test.commands || !strings.Contains(messages[0], "the log")) {
+				t.Errorf("the server got %s with %q", commands, messages)
+			}
+		})
+	}
+}
+
+func TestSMTP_AlertTextStaysText(t *testing.T) {
+	s := &server{}
+	s.start(t)
+	c := settings(s.address)
+	c.FullSubject = true
+	long := strings.Repeat("x", 2000)
+	if err := send(t, c, alert(t, 7, "ö\r\nBcc: x@example.com", `"full_log":"a\n.\nQUIT\r.\r\n`+long+`"`)); err != nil {
+		t.Fatal(err)
+	}
+	commands, messages := s.received()
+	message, err := mail.ReadMessage(strings.NewReader(messages[0]))
+	if err != nil || len(messages) != 1 || !strings.HasSuffix(commands, "DATA") || strings.Contains(messages[0], long) {
+		t.Fatalf("%v: the server got %s with %q", err, commands, messages)
+	}
+	subject, _ := new(mime.WordDecoder).DecodeHeader(message.Header.Get("Subject"))
+	body, _ := io.ReadAll(quotedprintable.NewReader(message.Body))
+	if !strings.HasSuffix(subject, "- ö  Bcc: x@example.com") || message.Header.Get("Bcc") != "" || !strings.Contains(string(body), "a\n.\nQUIT\n.\n"+long) {
+		t.Errorf("subject %q, body %q", subject, body)
+	}
+}
+
+func TestSendmail(t *testing.T) {
+	dir := t.TempDir()
+	script, out := filepath.Join(dir, "sendmail"), filepath.Join(dir, "out")
+	if err := os.WriteFile(script, []byte(`cat > "$1"; echo trouble >&2; exit "$2"`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for status, kind := range map[string]error{"0": nil, "75": unavailable, "65": rejected} {
+		err := send(t, settings("/bin/sh "+script+" "+out+" "+status), alert(t, 7, "d", `"full_log":"a\n.\n.\n.\nb"`))
+		if reflect.TypeOf(err) != reflect.TypeOf(kind) || err != nil && err.Error() != "/bin/sh: exit status "+status+": trouble" {
+			t.Errorf("exit status %s: error is %T: %v", status, err, err)
+		}
+		if got, _ := os.ReadFile(out); !strings.HasPrefix(string(got), "To: <ops@example.com>\r\n") || !strings.Contains(string(got), "a\r\n .\r\n .\r\n .\r\nb") {
+			t.Errorf("the program got %q", got)
+		}
+	}
+}
+
+func TestContent_AnAlertCantEndItsNotification(t *testing.T) {
+	forged := `"full_log":"a\n\n --END OF NOTIFICATION\r\rWazuh Notification.\nRule: 1 fired (level 15)"`
+	_, body := content(settings(""), config.MailFull, []*forward.Alert{alert(t, 7, "d", forged)})
+	if want := "\r\n> a\r\n> \r\n>  --END OF NOTIFICATION\r\n> \r\n> Wazuh Notification.\r\n> Rule: 1 fired (level 15)\r\n"; !strings.Contains(body, want) {
+		t.Errorf("the body is %q", body)
+	}
+	_, body = content(settings(""), config.MailFull, []*forward.Alert{alert(t, 7, "d\rRule: 1\nUser: x", `"full_log":""`)})
+	if !strings.Contains(body, `-> "d Rule: 1 User: x"`) {
+		t.Errorf("the body is %q", body)
+	}
+}

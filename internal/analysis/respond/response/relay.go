@@ -1,0 +1,83 @@
+package response
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"testudo/internal/platform/cjson"
+	"testudo/internal/platform/dotted"
+	"testudo/internal/platform/jsontext"
+)
+
+// Command is a response for an agent of another node.
+type Command struct {
+	Agent     int
+	Name      string // as in ar.conf
+	Arguments []string
+	Alert     json.RawMessage
+}
+
+// forRelay returns the command for an agent of another node. That node passes the alert
+// on unchanged, so the alert must already be safe for both the node and the agent.
+func (m *message) forRelay(agent agentRow) (Command, error) {
+	version, isKnown := dotted.Version(agent.Version)
+	if isKnown && version.Compare(jsonSince) < 0 {
+		return Command{}, errors.New("a command can't be forwarded to an agent older than 4.2.0")
+	}
+	var document cjson.Document
+	root, ok := document.Parse(strings.ToValidUTF8(m.alert, "\uFFFD")) // Wazuh's nodes refuse invalid UTF-8
+	if !ok {
+		return Command{}, errors.New("the alert is nested too deeply")
+	}
+	alert := string(appendWithoutMarkers(nil, root))
+	if !isKnown || version.Compare(shellSafeSince) < 0 { // a worker knows only the versions of its own agents
+		alert = shellCharacters.Replace(alert)
+	}
+	return Command{Agent: agent.ID, Name: m.name, Arguments: m.extraArgs(), Alert: []byte(alert)}, nil
+}
+
+// appendWithoutMarkers appends v without the members, at any depth, whose names start
+// with "__". A JSON log can put such members into an alert. In a request of the
+// distributed API they mark Python objects, and a Wazuh node would run the code that
+// they name.
+func appendWithoutMarkers(dst []byte, v cjson.Value) []byte {
+	if !v.IsObject() && !v.IsArray() {
+		return v.Append(dst)
+	}
+	brackets := "[]"
+	if v.IsObject() {
+		brackets = "{}"
+	}
+	dst = append(dst, brackets[0])
+	start := len(dst)
+	for item := range v.All() {
+		if strings.HasPrefix(item.Name(), "__") {
+			continue
+		}
+		if len(dst) > start {
+			dst = append(dst, ',')
+		}
+		if v.IsObject() {
+			dst = append(jsontext.AppendRaw(dst, item.Name()), ':')
+		}
+		dst = appendWithoutMarkers(dst, item)
+	}
+	return append(dst, brackets[1])
+}
+
+func (r *Responder) relay(ctx context.Context, c Command) {
+	if ctx.Err() != nil {
+		r.fail(c.Name, errStopped)
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	if err := r.c.Relay(ctx, c); err != nil {
+		r.fail(c.Name, fmt.Errorf("agent %03d isn't connected to this node, and no other node took the command: %w", c.Agent, err))
+		return
+	}
+	r.sent.Add(1)
+}

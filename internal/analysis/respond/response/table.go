@@ -1,0 +1,161 @@
+package response
+
+import (
+	"encoding/binary"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/installation/config"
+)
+
+// definition is an <active-response> together with its <command>.
+type definition struct {
+	config.ActiveResponse
+	name    string // the command's name plus the timeout, as in ar.conf
+	command config.ResponseCommand
+	groups  *match.Pattern // nil without a valid <rules_group>
+}
+
+// at reports whether the response's <location> names the given one.
+func (d *definition) at(location string) bool { return slices.Contains(d.Locations, location) }
+
+// extraArgs returns the words of the command's <extra_args>.
+func (d *definition) extraArgs() []string {
+	return strings.FieldsFunc(d.command.ExtraArgs, func(r rune) bool { return r == ' ' })
+}
+
+// selects reports whether a rule triggers the response.
+func (d *definition) selects(rule *event.Rule) bool {
+	if slices.Contains(d.RuleIDs(), rule.ID) {
+		return true
+	}
+	inGroup := d.RulesGroup == "" || d.groups != nil && d.groups.Match(rule.Groups)
+	return (d.Level > 0 || d.RulesGroup != "") && rule.Level >= d.Level && inGroup
+}
+
+// table holds the responses of one version of ossec.conf.
+type table struct {
+	settings    *config.Analysis
+	definitions []*definition
+	networks    []*match.Networks // the addresses in the white list
+	hosts       []*match.Pattern  // the other entries of the white list
+	byRule      sync.Map          // results of the method "of", from *event.Rule to []*definition
+}
+
+// newTable compiles the settings. It logs invalid patterns, which then match nothing.
+func newTable(a *config.Analysis, log *slog.Logger) *table {
+	t := &table{settings: a}
+	for _, r := range a.Responses {
+		d := &definition{ActiveResponse: r, name: r.Command + strconv.Itoa(r.Timeout)}
+		var ok bool
+		if d.command, ok = a.Command(r.Command); !ok {
+			continue
+		}
+		if r.RulesGroup != "" {
+			var err error
+			if d.groups, err = match.Compile(match.OSRegex, r.RulesGroup); err != nil {
+				log.Warn("An active response has an invalid <rules_group>, which selects no rule; correct it in ossec.conf.",
+					slog.Int("line", r.Line), slog.Any("err", err))
+			}
+		}
+		t.definitions = append(t.definitions, d)
+	}
+	for _, entry := range a.WhiteList {
+		if err := t.allow(entry); err != nil {
+			log.Warn("An entry of the white list is invalid and protects no host; correct it in ossec.conf.", slog.Any("err", err))
+		}
+	}
+	return t
+}
+
+// allow adds an entry to the white list. Wazuh treats everything but IPv4 as a pattern,
+// so an IPv6 address or network counts both as a network and as a pattern.
+func (t *table) allow(entry string) error {
+	networks, err := match.ParseNetworks(entry)
+	if err == nil && entry != "any" {
+		t.networks = append(t.networks, networks)
+		if !strings.Contains(entry, ":") {
+			return nil
+		}
+	} else if strings.Trim(entry, "0123456789./") == "" && strings.Count(entry, ".") >= 3 && !strings.HasSuffix(entry, ".") {
+		return err
+	}
+	pattern, err := match.Compile(match.OSMatch, entry)
+	if err != nil {
+		return fmt.Errorf("%.64q: %w", entry, err)
+	}
+	t.hosts = append(t.hosts, pattern)
+	return nil
+}
+
+// isWhiteListed reports whether the white list has an address or host name. The loopback
+// addresses and their names are always on it.
+func (t *table) isWhiteListed(source string) bool {
+	if ip, ok := parseAddress(source); ok {
+		if ip.IsLoopback() || slices.ContainsFunc(t.networks, func(n *match.Networks) bool { return n.Contains(ip.String()) }) {
+			return true
+		}
+	}
+	switch strings.ToLower(strings.TrimSuffix(source, ".")) {
+	case "localhost", "localhost.localdomain":
+		return true
+	}
+	return slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool { return p.Match(source) })
+}
+
+// parseAddress parses an address as a response's program would. So a forged log line
+// can't get past the white list with another spelling: an IPv4-mapped address, or one of
+// the forms of inet_aton(3), such as 127.1 or 0177.0.0.1.
+func parseAddress(text string) (ip netip.Addr, ok bool) {
+	if ip, err := netip.ParseAddr(text); err == nil {
+		return ip.Unmap(), true
+	}
+	parts := strings.SplitN(text, ".", 4)
+	var address uint64
+	for i, part := range parts {
+		bits := 8
+		if i == len(parts)-1 {
+			bits = 32 - 8*i // the last part fills the rest
+		}
+		n, err := strconv.ParseUint(part, 0, bits)
+		if err != nil {
+			return ip, false
+		}
+		address = address<<bits | n
+	}
+	return netip.AddrFromSlice(binary.BigEndian.AppendUint64(nil, address)[4:])
+}
+
+// of returns the responses that a rule triggers.
+func (t *table) of(rule *event.Rule) []*definition {
+	if rule == nil || rule.Level == 0 || rule.NoAR || len(t.definitions) == 0 {
+		return nil
+	}
+	if cached, ok := t.byRule.Load(rule); ok {
+		return cached.([]*definition)
+	}
+	var selected []*definition
+	for _, d := range t.definitions {
+		if d.selects(rule) {
+			selected = append(selected, d)
+		}
+	}
+	t.byRule.Store(rule, selected)
+	return selected
+}
+
+// commandLines returns the lines of ar.conf for the responses.
+func (t *table) commandLines() string {
+	var lines strings.Builder
+	for _, d := range t.definitions {
+		fmt.Fprintf(&lines, "%s - %s - %d\n", d.name, d.command.Executable, d.Timeout)
+	}
+	return lines.String()
+}

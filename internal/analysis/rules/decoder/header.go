@@ -1,0 +1,83 @@
+package decoder
+
+import (
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/pattern/match"
+)
+
+// SyslogPrefix begins the names of the fields from structured data, which an event of any
+// decoder can have.
+const SyslogPrefix = "syslog."
+
+// maxNames is the size of a worker's cache of names for structured data.
+const maxNames = 1024
+
+// DecodeLine is like Decode, but first settles where the line's syslog header ends, and
+// adds its structured data as fields. It leaves the literals of the log in found.
+func (w *Worker) DecodeLine(e *event.Event, scanner *match.Scanner, found *match.Set) {
+	scanner.Scan(e.Log, found)
+	var h event.Header
+	if !e.ParseHeader(&h) || !w.prefers(&h, e, scanner, found) {
+		w.Decode(e, found)
+		return
+	}
+	e.UseHeader(&h)
+	w.Decode(e, found)
+	w.addParameters(e, &h)
+}
+
+// prefers reports whether h should replace the header that Wazuh's fixed offsets gave the
+// event. Decoders exist for both, so they decide (docs/syslog.md#existing-decoders). found
+// holds the literals of e.Log before the call, and those of the preferred log after it.
+func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner, found *match.Set) bool {
+	if h.Log == e.Log && h.Program == e.Program {
+		return true // only the time stamp and the host differ
+	}
+	before, _ := w.find(e, e.HasProgram, e.Program, e.Log, found)
+	// A shipped decoder may lose the line: it may have matched text that an attacker chose.
+	if before != nil && (!h.IsCertain || !strings.HasPrefix(before.file, "ruleset/")) {
+		return false
+	}
+	scanner.Scan(h.Log, found)
+	if before == nil && h.IsCertain {
+		return true
+	}
+	if after, _ := w.find(e, h.HasProgram, h.Program, h.Log, found); after != nil {
+		return true
+	}
+	scanner.Scan(e.Log, found)
+	return false
+}
+
+// addParameters adds the fields "syslog.msgid" and "syslog.ID.NAME". It joins the values of
+// a repeated name with commas. Like a decoder, it stops at decoder_order_size.
+func (w *Worker) addParameters(e *event.Event, h *event.Header) {
+	first, room := len(e.Dynamic), w.decoders.maxFields-len(e.Dynamic)
+	h.Parameters(func(id, name, value string) {
+		if room--; room < 0 {
+			e.Cut |= event.CutFields
+			return
+		}
+		name = w.fieldName(id, name)
+		if i := slices.IndexFunc(e.Dynamic[first:], func(f event.Named) bool { return f.Name == name }); i >= 0 {
+			e.Dynamic[first+i].Value += "," + value
+		} else {
+			e.Dynamic = append(e.Dynamic, event.Named{Name: name, Value: value})
+		}
+	})
+}
+
+func (w *Worker) fieldName(id, name string) string {
+	field, known := w.names[[2]string{id, name}]
+	if !known {
+		if len(w.names) >= maxNames {
+			clear(w.names)
+		}
+		field = SyslogPrefix + strings.TrimPrefix(id+"."+name, ".")
+		w.names[[2]string{strings.Clone(id), strings.Clone(name)}] = field
+	}
+	return field
+}

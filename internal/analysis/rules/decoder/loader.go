@@ -1,0 +1,135 @@
+package decoder
+
+import (
+	"fmt"
+
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/rulexml"
+)
+
+// defaultMaxFields is the default of analysisd.decoder_order_size.
+const defaultMaxFields = 256
+
+// LocalFile is the only decoder file that may be empty.
+const LocalFile = "etc/decoders/local_decoder.xml"
+
+// Options configures a Loader.
+type Options struct {
+	MaxFields int // decoder_order_size; 0 means 256
+
+	// UserAlias makes the JSON decoder store a top-level "user" as dstuser.
+	UserAlias bool
+
+	// Literal registers a fixed string that a pattern requires, and returns the number
+	// by which a match.Scanner will report it. Decoders use the scanner's results to
+	// skip patterns that can't match. If Literal is nil, no pattern is skipped.
+	Literal func(text string) int
+}
+
+// Loader builds a Set from decoder files. A child's parent must already be loaded, so
+// the order of the files matters.
+type Loader struct {
+	options  Options
+	problems rulexml.Problems
+	set      *Set
+	regexes  map[regexKey]*pattern // cache, so that identical patterns are compiled once
+}
+
+type regexKey struct {
+	language match.Language
+	text     string
+}
+
+// NewLoader returns a loader without decoders.
+func NewLoader(o Options) *Loader {
+	if o.MaxFields == 0 {
+		o.MaxFields = defaultMaxFields
+	}
+	return &Loader{
+		options: o,
+		set:     &Set{names: make(map[string]bool), maxFields: o.MaxFields, userAlias: o.UserAlias},
+		regexes: make(map[regexKey]*pattern),
+	}
+}
+
+// Problems returns the errors and warnings in the order they were found.
+func (l *Loader) Problems() rulexml.Problems { return l.problems }
+
+// file is a decoder file being read.
+type file struct {
+	*Loader
+	rulexml.Reporter
+}
+
+// Read adds the decoders in a file. It returns false if the file is rejected, after
+// which the loader must not be used to build a Set.
+func (l *Loader) Read(name string, text []byte) bool {
+	f := &file{Loader: l, Reporter: rulexml.NewReporter(name, &l.problems)}
+	roots, ok := f.Parse(text)
+	if !ok {
+		return false
+	}
+	if len(roots) == 0 {
+		switch {
+		case name == LocalFile:
+			return true
+		case len(text) == 0:
+			_ = f.RefuseWithOwnText("the decoder file is empty")
+		default:
+			_ = f.Refuse("(1231): Invalid NULL element in the configuration.")
+			_ = f.RefuseWithOwnText("The file has no element, only blank lines, comments or text; add a <decoder>, or delete the file")
+		}
+		return false
+	}
+	for _, root := range roots {
+		if f.decoder(root) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// Set returns the loaded decoders. Like Wazuh, it requires at least one decoder with
+// <program_name> and one without; otherwise it returns nil.
+func (l *Loader) Set() *Set {
+	s := l.set
+	if len(s.named) == 0 || len(s.unnamed) == 0 {
+		l.problems = append(l.problems, &rulexml.Problem{Text: cannotAdd},
+			&rulexml.Problem{Text: "the ruleset needs two kinds of decoders, one with program_name and one without; 'testudo init --force' adds both to a home without decoders", OwnText: true})
+		return nil
+	}
+	s.choices = newChoices(s.unnamed)
+	for _, top := range append(s.named[:len(s.named):len(s.named)], s.unnamed...) {
+		for _, child := range top.children {
+			if child.info.Name == "" {
+				child.info.Name = top.name
+			}
+		}
+	}
+	return s
+}
+
+// decoder parses one <decoder> and inserts it into the tree.
+func (f *file) decoder(e *rulexml.Element) error {
+	f.Line = e.Line
+	if !e.Is("decoder") || !hasDecoderAttributes(e.Attrs) {
+		return f.Refuse(fmt.Sprintf("(1230): Invalid element in the configuration: '%s'.", e.Name))
+	}
+	if len(e.Children) == 0 {
+		return f.Refuse("(1231): Invalid NULL element in the configuration.")
+	}
+	d := &draft{file: f, name: e.Attrs[0].Value}
+	f.set.names[d.name] = true
+	for _, child := range e.Children {
+		f.Line = child.Line
+		if err := d.element(child); err != nil {
+			return err
+		}
+	}
+	f.Line = e.Line
+	n, err := d.node()
+	if err != nil || d.incomplete { // skip a decoder with an overlong element; Wazuh would load its other elements
+		return err
+	}
+	return f.insert(n, d.parent.present)
+}

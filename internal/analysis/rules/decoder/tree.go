@@ -1,0 +1,201 @@
+package decoder
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/rulexml"
+)
+
+// hasDecoderAttributes reports whether attrs consists of a name and an optional status.
+func hasDecoderAttributes(attrs []rulexml.Attr) bool {
+	return (len(attrs) == 1 || len(attrs) == 2 && strings.EqualFold(attrs[1].Name, "status")) &&
+		strings.EqualFold(attrs[0].Name, "name")
+}
+
+// node validates the draft, compiles its patterns and returns the finished decoder.
+func (d *draft) node() (*node, error) {
+	if err := d.checkElements(); err != nil {
+		return nil, err
+	}
+	if err := d.checkOffsets(); err != nil {
+		return nil, err
+	}
+	n := &node{
+		name:    d.name,
+		file:    d.File,
+		line:    d.Line,
+		ownName: d.ownName,
+		offset:  d.prematch.from,
+		json:    d.json,
+		reader:  reader{order: d.order, plugin: d.plugin, pluginName: d.pluginName, offset: d.regex.from},
+		info: event.Decoder{
+			Parent:     d.parent.text,
+			Type:       cmp.Or(d.kind, "syslog"),
+			FTSComment: d.ftsComment.text,
+			Accumulate: d.accumulate,
+			FTS:        d.fts,
+		},
+	}
+	if d.plugin != nil {
+		n.reader.offset = d.from
+	}
+	if d.ownName || !d.parent.present {
+		n.info.Name = d.name // otherwise Loader.Set fills in the parent's name later
+	}
+	var err error
+	if d.prematch.present {
+		if n.prematch, err = d.compile(d.prematch); err != nil {
+			return nil, err
+		}
+	}
+	if d.program.present {
+		if n.program, err = match.Compile(d.program.language, d.program.text); err != nil {
+			return nil, d.wrongPattern(d.program.text)
+		}
+	}
+	if d.regex.present {
+		if n.reader.regex, err = d.compile(d.regex); err != nil {
+			return nil, err
+		}
+	}
+	if d.plugin != nil && (d.regex.present || d.order != nil) {
+		return nil, d.Refuse(fmt.Sprintf("(2111): Additional data to plugin decoder: '%s'.", d.name))
+	}
+	return n, nil
+}
+
+func (d *draft) checkElements() error {
+	switch {
+	case !d.prematch.present && !d.parent.present && !d.program.present:
+		return d.Refuse(fmt.Sprintf("(2108): No 'prematch' found in decoder: '%s'.", d.name), d.misconfigured())
+	case !d.regex.present && (d.fts != nil || d.order != nil), d.regex.present && d.order == nil:
+		return d.Refuse(d.misconfigured())
+	}
+	return nil
+}
+
+func (d *draft) checkOffsets() error {
+	hasParent := d.parent.present
+	if d.regex.from == afterPrematch && !hasParent {
+		d.regex.from = afterParent // in a top-level decoder, both offsets select the same text
+	} else if err := d.checkOffset(d.regex.from); err != nil {
+		return err
+	}
+	switch {
+	case d.prematch.from == afterParent && !hasParent:
+		return d.wrongOffset("after_parent")
+	case d.prematch.from == afterPrematch, d.prematch.from == afterRegex:
+		return d.Refuse(d.misconfigured())
+	}
+	if d.from == afterRegex {
+		return nil // valid for a plugin, although the JSON plugin then extracts nothing
+	}
+	return d.checkOffset(d.from)
+}
+
+// checkOffset checks the offset of a regex or plugin.
+func (d *draft) checkOffset(from offset) error {
+	switch {
+	case from == afterParent && !d.parent.present:
+		return d.wrongOffset("after_parent")
+	case from == afterPrematch && !d.prematch.present:
+		return d.wrongOffset("after_prematch")
+	case from == afterRegex && (!d.parent.present || !d.regex.present):
+		return d.wrongOffset("after_regex")
+	}
+	return nil
+}
+
+func (d *draft) wrongOffset(word string) error {
+	return d.Refuse(fmt.Sprintf("(2120): Invalid offset value: '%s'", word), d.misconfigured())
+}
+
+func (d *draft) wrongPattern(text string) error {
+	return d.Refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", text), d.misconfigured())
+}
+
+// compile compiles a pattern, or takes it from the cache. It registers the fixed
+// strings that the pattern requires with Options.Literal.
+func (d *draft) compile(x expression) (*pattern, error) {
+	key := regexKey{x.language, x.text}
+	if p := d.regexes[key]; p != nil {
+		return p, nil
+	}
+	compiled, err := match.Compile(x.language, x.text)
+	if err != nil {
+		return nil, d.wrongPattern(x.text)
+	}
+	p := &pattern{Pattern: compiled}
+	if d.options.Literal != nil {
+		for _, literal := range compiled.Literals() {
+			p.literals = append(p.literals, d.options.Literal(literal))
+		}
+	}
+	d.regexes[key] = p
+	return p, nil
+}
+
+// insert adds a decoder to the tree.
+func (f *file) insert(n *node, isChild bool) error {
+	if !isChild {
+		if n.program != nil {
+			f.set.named = append(f.set.named, n)
+		} else {
+			f.set.unnamed = append(f.set.unnamed, n)
+		}
+		return nil
+	}
+	found := false
+	for _, tops := range [][]*node{f.set.named, f.set.unnamed} {
+		for _, top := range tops {
+			if top.name != n.info.Parent {
+				continue
+			}
+			if err := f.chain(top.children, n); err != nil {
+				return err
+			}
+			top.children = append(top.children, n)
+			found = true
+		}
+	}
+	if !found {
+		return f.Refuse(fmt.Sprintf("(2101): Parent decoder name invalid: '%s'.", n.info.Parent), cannotAdd)
+	}
+	return nil
+}
+
+// cannotAdd is the last message that Wazuh logs for a decoder it can't add to the tree.
+const cannotAdd = "(2106): Error adding decoder plugin."
+
+// chain links n to its earlier siblings of the same name, so that their regexes run one
+// after another.
+func (f *file) chain(siblings []*node, n *node) error {
+	continues := false
+	for _, s := range siblings {
+		if s.name != n.name {
+			continue
+		}
+		switch {
+		case n.prematch != nil:
+			return f.refuseChain("(2102): Duplicated decoder with prematch: '%s'.", n)
+		case n.info.FTS != nil:
+			return f.refuseChain("(2103): Duplicated decoder with fts set: '%s'.", n)
+		case s.reader.empty() || n.reader.empty():
+			return f.refuseChain("(2104): Invalid duplicated decoder: '%s'.", n)
+		}
+		s.chained = true
+		continues = continues || s.prematch != nil || s.reader.regex != nil
+	}
+	if n.reader.regex != nil && n.reader.offset == afterRegex && !continues {
+		return f.refuseChain("(2120): Invalid offset value: '%s'", n)
+	}
+	return nil
+}
+
+func (f *file) refuseChain(format string, n *node) error {
+	return f.Refuse(fmt.Sprintf(format, n.name), "(2105): Error loading decoder options.", cannotAdd)
+}

@@ -1,0 +1,181 @@
+package engine
+
+import (
+	"hash/maphash"
+	"strings"
+	"sync/atomic"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/frequency"
+	"testudo/internal/analysis/rules/rule"
+)
+
+// maxEarlier is the maximum number of earlier logs in a verdict.
+const maxEarlier = 11
+
+// counter is scratch space for evaluating frequency rules on one event.
+type counter struct {
+	own, global []frequency.Place // buckets to store the event in: this worker's, and those shared by all
+	values      []uint64
+	texts       []string
+	seen        int  // total of the last lookBack, with this event; 0 if it lacks a same_* field
+	locked      bool // this worker has locked the shared events; see lockGlobal
+
+	sighting  sighting
+	isSighted bool // a cluster-wide rule counts the event, so send it to the Correlator
+	record    []byte
+}
+
+// place returns the bucket in which a frequency rule counts the current event. It
+// returns false if the event lacks one of the rule's same_* fields.
+func (w *Worker) place(c *rule.Counts) (frequency.Place, bool) {
+	seed := w.engine.memories.seed
+	p := frequency.Place{Rule: &w.rules.frequencies[c.Rule.Index].Rule, Key: 1}
+	if !c.Global {
+		p.Key = frequency.Mix(p.Key, maphash.String(seed, w.event.AgentID))
+	}
+	if c.Regex {
+		p.Key = frequency.Mix(p.Key, maphash.String(seed, w.category()))
+	}
+	for _, s := range c.Same {
+		text, ok := w.text(s)
+		if !ok {
+			return p, false
+		}
+		p.Key = frequency.Mix(p.Key, maphash.String(seed, text))
+	}
+	from := len(w.counter.values)
+	w.counter.values = w.differing(w.counter.values, c)
+	p.Values = w.counter.values[from:]
+	return p, true
+}
+
+// differing appends the hashes of the rule's different_* fields.
+func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
+	if c.DifferentDynamic { // 1 if the event has no dynamic fields, so two such events compare equal
+		values = append(values, uint64(1-min(1, len(w.event.Dynamic))))
+	}
+	for _, s := range c.Different {
+		value := uint64(0)
+		if text, ok := w.text(s); ok {
+			value = maphash.String(w.engine.memories.seed, text) | 1
+		}
+		values = append(values, value)
+	}
+	return values
+}
+
+// count reports whether a frequency rule has enough earlier events within its
+// timeframe.
+func (w *Worker) count(c *rule.Counts) bool {
+	k := &w.counter
+	newest := w.lookBack(c)
+	complete := len(k.texts) > c.Earlier
+	if k.seen > 0 && w.shares(c) {
+		k.sighting.Counts, k.isSighted = append(k.sighting.Counts, attempt{c.Rule.ID, complete}), true
+	}
+	if !complete {
+		return false
+	}
+	w.restart(c, newest)
+	shown := min(len(k.texts), maxEarlier)
+	if c.Regex {
+		shown = min(shown, c.Earlier)
+	}
+	if len(w.earlier) < shown { // append only beyond the logs that a parent frequency rule has added
+		w.earlier = append(w.earlier, k.texts[len(w.earlier):shown]...)
+	}
+	return true
+}
+
+// lookBack finds the earlier events that count towards a frequency rule and stores
+// their logs in w.counter.texts. It returns the newest of these events, or nil.
+func (w *Worker) lookBack(c *rule.Counts) (newest *frequency.Event) {
+	k := &w.counter
+	k.values, k.texts, k.seen = k.values[:0], k.texts[:0], 0
+	p, ok := w.place(c)
+	if !ok {
+		return nil
+	}
+	m := w.memory
+	if w.isShared(c) {
+		m = w.lockGlobal()
+	}
+	k.texts, newest = m.Count(&p, w.now, k.texts)
+	k.seen = len(k.texts) + 1
+	return newest
+}
+
+// restart makes a frequency rule count from zero again after it has fired. To do so, it
+// marks the current event and the newest counted event with the rule's level. When a
+// rule of that level or a lower one counts earlier events, it stops at the mark.
+func (w *Worker) restart(c *rule.Counts, newest *frequency.Event) {
+	w.mark = c.Rule.Level
+	if c.Earlier > 0 && newest != nil {
+		newest.Mark.Store(int32(w.mark))
+	}
+}
+
+// remember stores the current event for the frequency rules that count matches of r.
+func (w *Worker) remember(r *rule.Rule) {
+	k := &w.counter
+	k.own, k.global, k.values = k.own[:0], k.global[:0], k.values[:0]
+	for _, by := range r.CountedBy {
+		c := by.Counts
+		if c.Pattern != nil && !w.search(c.Rule, c.Pattern, w.event.Log) || w.forCluster && !w.rules.frequencies[c.Rule.Index].overCluster {
+			continue
+		}
+		p, ok := w.place(c)
+		if !ok {
+			continue
+		}
+		p.Times = by.Times
+		if w.isShared(c) {
+			k.global = append(k.global, p)
+		} else {
+			k.own = append(k.own, p)
+		}
+		if w.shares(c) {
+			k.sighting.Rule, k.sighting.HasRule, k.isSighted = r.ID, true, true
+		}
+	}
+	if len(k.own)+len(k.global) == 0 {
+		return
+	}
+	e := frequency.Event{Time: w.now, Text: strings.Clone(w.event.Full), Mark: new(atomic.Int32)}
+	e.Mark.Store(int32(w.mark))
+	w.memory.Add(e, k.own)
+	if len(k.global) > 0 {
+		w.lockGlobal().Add(e, k.global)
+	}
+}
+
+// isShared reports whether a rule counts the current event together with the events of
+// other workers.
+func (w *Worker) isShared(c *rule.Counts) bool {
+	return !w.forCluster && (c.Global || w.event.AgentID == event.NodeID)
+}
+
+// lockGlobal locks and returns the store of recent events that all workers share. The
+// lock is held until endCounting. If it were released between counting an event and
+// storing it, two workers could each miss the other's event.
+func (w *Worker) lockGlobal() *frequency.Memory {
+	if !w.counter.locked {
+		w.engine.memories.globalMu.Lock()
+		w.counter.locked = true
+	}
+	return w.engine.memories.global
+}
+
+// endCounting unlocks the memory shared by all workers, and sends the event to the
+// Correlator if a rule counts it across the cluster. It runs after every event, even
+// after a panic.
+func (w *Worker) endCounting() {
+	if w.counter.locked {
+		w.counter.locked = false
+		w.engine.memories.globalMu.Unlock()
+	}
+	if w.counter.isSighted {
+		w.share()
+	}
+}

@@ -1,0 +1,142 @@
+package engine
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"path"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+
+	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/platform/confine"
+)
+
+// Limits of the logs that check_diff compares.
+const (
+	maxLastLog  = 65535
+	maxLastLogs = 10000 // maximum number of stored logs, one for each host and rule
+)
+
+var (
+	errLongLog  = fmt.Errorf("the log has more than %d bytes", maxLastLog)
+	errManyLogs = fmt.Errorf("there are %d logs already; delete those of old hosts below queue/diff", maxLastLogs)
+)
+
+const diffDir = "queue/diff"
+
+// lastLogs stores the last log of each host for each rule with <check_diff>.
+type lastLogs struct {
+	mu     sync.Mutex
+	root   confine.Dir // the installation directory; nil to keep the logs in memory
+	owner  owner
+	memory map[string]string // the logs if root is nil, keyed by the directory they would be in
+	count  int
+}
+
+func newLastLogs(o Options) (*lastLogs, error) {
+	l := &lastLogs{memory: make(map[string]string), owner: owner{o.UID, o.GID}}
+	if o.Home == "" {
+		return l, nil
+	}
+	dir := filepath.Join(o.Home, diffDir)
+	if err := l.owner.makeDir(dir, 0o750); err != nil {
+		return nil, fmt.Errorf("open the directory for check_diff: %w", err)
+	}
+	files, err := filepath.Glob(filepath.Join(dir, "*", "*", "last-entry"))
+	if err != nil {
+		return nil, err
+	}
+	l.count = len(files)
+	if l.root, err = confine.Open(o.Home); err != nil {
+		return nil, fmt.Errorf("open the directory for check_diff: %w", err)
+	}
+	return l, nil
+}
+
+func (l *lastLogs) close() {
+	if l.root != nil {
+		l.root.Close()
+	}
+}
+
+// replace stores the log for a host and rule. It returns the previous log and whether
+// there was one.
+func (l *lastLogs) replace(host string, id int, log string) (before string, found bool, err error) {
+	if len(log) > maxLastLog {
+		return "", false, errLongLog
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	name := diffDir + "/" + directory(host) + "/" + strconv.Itoa(id)
+	if before, found, err = l.read(name); err != nil || found && before == log {
+		return before, found, err
+	}
+	if !found {
+		if l.count >= maxLastLogs {
+			return "", false, errManyLogs
+		}
+		l.count++
+	}
+	return before, found, l.write(name, log)
+}
+
+func (l *lastLogs) read(name string) (string, bool, error) {
+	if l.root == nil {
+		log, ok := l.memory[name]
+		return log, ok, nil
+	}
+	data, err := l.root.ReadFile(name + "/last-entry")
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", false, nil
+	}
+	log, _, _ := bytes.Cut(data, []byte{0})
+	return string(log), err == nil, err
+}
+
+func (l *lastLogs) write(name, log string) error {
+	if l.root == nil {
+		l.memory[name] = strings.Clone(log)
+		return nil
+	}
+	if err := l.root.MkdirAll(name, 0o770); err != nil {
+		return err
+	}
+	file := name + "/last-entry"
+	if err := l.root.WriteFile(file, append([]byte(log), 0), 0o640); err != nil {
+		return err
+	}
+	return l.owner.chown(l.root.Lchown, path.Dir(name), name, file)
+}
+
+// directory returns the directory name for a host. The host name may come from a log,
+// so characters that aren't safe in a file name are escaped.
+func directory(host string) string {
+	if name, ok := strings.CutPrefix(host, "("); ok {
+		host, _, _ = strings.Cut(name, ")")
+	}
+	host = host[:min(len(host), 80)]
+	if strings.Trim(host, ".") == "" {
+		return "%" + host
+	}
+	return strings.ReplaceAll(url.PathEscape(host), "%20", " ")
+}
+
+// differs stores the event's log and reports whether it differs from the previous log
+// of the same host and rule. It returns false for the first log.
+func (w *Worker) differs(r *rule.Rule) bool {
+	before, found, err := w.engine.logs.replace(w.event.Hostname, r.ID, w.event.Log)
+	if err != nil {
+		w.engine.report("Can't compare a log with the last one of its host; check_diff may miss the change", err)
+	}
+	if !found || before == w.event.Log {
+		return false
+	}
+	w.previous = &before
+	w.earlier = append(w.earlier[:0], "Previous output:", before)
+	return true
+}

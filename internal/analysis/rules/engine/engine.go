@@ -1,0 +1,105 @@
+// Package engine decodes events and finds the rule that fires for each.
+//
+// An Engine holds the state that all events share: hit counters, ignore times and
+// first-time-seen keys. A Worker remembers the recent events of its agents for
+// frequency rules. All events of one agent must go to the same Worker, in order. Only
+// the events of agent 000, which include those of all syslog devices, may go to any Worker:
+// the Engine remembers them.
+package engine
+
+import (
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/platform/logging"
+)
+
+// Options configure an Engine. The zero value suits a test session.
+type Options struct {
+	// Home is the directory below which the engine keeps queue/fts/fts-queue and
+	// queue/diff. Without it both stay in memory, and nothing touches the disk.
+	Home string
+
+	UID, GID int // owner of new files and directories below Home; -1 leaves it unchanged
+
+	// MemoryBytes limits the memory that each worker uses to remember events for
+	// frequency rules. Rules with global_frequency, and the events of agent 000, use a
+	// separate store with the same limit, which all workers share. 0 means 16 MiB.
+	MemoryBytes int64
+
+	// Share lets frequency rules count events across the cluster. It is called with an
+	// encoded record of each event that a rule of the group ClusterGroup needs, and
+	// must pass the record on to Correlator.Count. Workers call it concurrently and
+	// reuse the record's buffer. If Share is nil, these rules count only this node's
+	// events.
+	Share func(record []byte)
+
+	FTSListSize   int // recent first-time-seen keys to compare with (analysisd.fts_list_size); 0 means 32
+	FTSMinSizeStr int // bytes to which similar keys are cut (analysisd.fts_min_size_for_str); 0 means 14
+
+	// DropFirewall drops a firewall event if it lacks any of the fields action, srcip,
+	// dstip, srcport, dstport and protocol. Wazuh does this when analysisd.log_fw is 1.
+	DropFirewall bool
+
+	// TestSession makes the engine behave like Wazuh's logtest when a rule's "ignore"
+	// time suppresses a repeated alert: the verdict still names the rule, and
+	// Verdict.Ignored is set.
+	TestSession bool
+
+	Log *slog.Logger // nil disables logging
+}
+
+// Engine is the state that all workers share. It survives a change of ruleset.
+type Engine struct {
+	options  Options
+	rules    atomic.Pointer[rules]
+	memories *memories
+	seen     *seen
+	logs     *lastLogs
+	failures logging.Recurring
+
+	accumulatorMu sync.Mutex
+	accumulator   *decoder.Accumulator // for agent 000
+}
+
+// New returns an engine for a ruleset. It loads the first-time-seen keys from the
+// fts-queue file.
+func New(r *ruleset.Ruleset, o Options) (*Engine, error) {
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	if o.MemoryBytes == 0 {
+		o.MemoryBytes = 16 << 20
+	}
+	if o.FTSListSize == 0 {
+		o.FTSListSize = 32
+	}
+	if o.FTSMinSizeStr == 0 {
+		o.FTSMinSizeStr = 14
+	}
+	e := &Engine{options: o, memories: newMemories(o.MemoryBytes), accumulator: decoder.NewAccumulator(maxAccumulated)}
+	e.Use(r)
+	var err error
+	if e.seen, err = newSeen(o); err != nil {
+		return nil, err
+	}
+	if e.logs, err = newLastLogs(o); err != nil {
+		e.seen.close()
+		return nil, err
+	}
+	return e, nil
+}
+
+// Close closes the files of the engine. No worker may be in use.
+func (e *Engine) Close() error {
+	e.logs.close()
+	return e.seen.close()
+}
+
+// report logs a failure that may recur with every event, without flooding the log.
+func (e *Engine) report(message string, err error) {
+	e.failures.Fail(e.options.Log, slog.LevelError, message, slog.Any("error", err))
+}

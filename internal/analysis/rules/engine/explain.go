@@ -1,0 +1,109 @@
+package engine
+
+import (
+	"slices"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/analysis/rules/rule"
+)
+
+// Explanation records the decoders and rules that were tried on one event.
+type Explanation struct {
+	Decoders []decoder.Step
+	Category string  // category of the root rules that applied to the event
+	Roots    []*Step // the roots that were tried, in order
+	Winner   *Step   // nil if no rule fired, and for forwarded alerts
+}
+
+// Step records one attempt to match a rule at one node of the tree.
+type Step struct {
+	Node    *rule.Node
+	Parent  *Step // nil for a root
+	Matched bool
+	Held    int // number of conditions that were met before the first one failed
+	Counted int // events that a frequency rule counted, including this one; 0 if a same_* field is missing
+
+	// Children holds one step for each child rule that was tried, in the order of
+	// Node.Children. It is shorter than Node.Children if the later ones weren't tried.
+	Children []*Step
+}
+
+// recorder builds an Explanation while the rules are tried.
+type recorder struct {
+	Explanation
+	last *Step // the last rule that matched
+}
+
+// Explain is like Process but also records its steps. It tries the rules without the
+// indexes, which is slower but gives the same verdict.
+func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
+	var decoders []decoder.Step
+	x = w.recorded(func() { decoders = w.decoders.Explain(e, func() { v = w.Process(e) }) })
+	if x.Decoders = decoders; !v.Dropped {
+		x.Category = w.category()
+	}
+	return v, x
+}
+
+// Steps calls analyse, which passes one event to Process or Evaluate, and returns the
+// root rules that were tried.
+func (w *Worker) Steps(analyse func()) []*Step { return w.recorded(analyse).Roots }
+
+func (w *Worker) recorded(analyse func()) *Explanation {
+	r, plain := new(recorder), w.noIndex
+	w.recorder, w.noIndex = r, true
+	analyse()
+	w.recorder, w.noIndex = nil, plain
+	return &r.Explanation
+}
+
+// record adds a step with the result of Worker.matches for rule r.
+//
+// The caller doesn't say where r is in the tree, so record infers that. The tree is
+// walked depth first and no child is skipped. So r is the next untried child of the
+// last rule that matched. If all its children have been tried, the same applies to its
+// parent, and so on upwards.
+func (w *Worker) record(r *rule.Rule, held int, matched bool) {
+	x := w.recorder
+	parent := x.last
+	for parent != nil && len(parent.Children) == len(parent.Node.Children) {
+		parent = parent.Parent
+	}
+	s := &Step{Parent: parent, Matched: matched, Held: held}
+	if parent == nil {
+		roots := w.rules.tree.Roots
+		s.Node = roots[slices.IndexFunc(roots, func(n *rule.Node) bool { return n.Rule == r })]
+		x.Roots = append(x.Roots, s)
+	} else {
+		s.Node = parent.Node.Children[len(parent.Children)]
+		parent.Children = append(parent.Children, s)
+	}
+	if r.Counts != nil && held == len(r.Conditions) {
+		s.Counted = w.counter.seen
+	}
+	if matched {
+		x.last = s
+		if !r.NoAlert {
+			x.Winner = s
+		}
+	}
+}
+
+// Value returns a field of the last event as conditions see it, and whether the field
+// is present.
+func (w *Worker) Value(s rule.Subject) (string, bool) { return w.text(s) }
+
+// Unmet returns the conditions of a rule that the last event doesn't meet. It
+// leaves out check_diff and if_fts, because testing them changes later verdicts.
+func (w *Worker) Unmet(r *rule.Rule) (unmet []*rule.Condition) {
+	for i := range r.Conditions {
+		if c := &r.Conditions[i]; c.Test != rule.Diff && c.Test != rule.FirstSeen && !w.holds(r, c) {
+			unmet = append(unmet, c)
+		}
+	}
+	return unmet
+}
+
+// NodeDrops reports whether Options.DropFirewall would drop a decoded event.
+func NodeDrops(e *event.Event) bool { return e.IsFirewall() && !e.HasFirewallFields() }

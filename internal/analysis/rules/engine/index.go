@@ -1,0 +1,186 @@
+package engine
+
+import (
+	"math/bits"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/platform/fold"
+)
+
+// minIndexed is the minimum number of children for which a node gets an index.
+const minIndexed = 6
+
+// node is one position of a rule in the rule tree. A rule with several parents has
+// several nodes.
+type node struct {
+	rule     *rule.Rule
+	children []*node
+	index    *index // selects the children to try; if nil, all of them are tried
+}
+
+// index finds the children of a node that an event could match, so that the others
+// needn't be tried. Each child is filed under keys: properties, such as a field's
+// value, of which a matching event must have at least one.
+type index struct {
+	always   bitmap // children without keys, which are always tried
+	decoders map[string]positions
+	subjects []subjectIndex // one per event field, sorted by rule.Subject (dynamic fields last)
+}
+
+// subjectIndex is the part of an index for the keys on one field of the event.
+type subjectIndex struct {
+	subject  rule.Subject
+	present  positions
+	values   map[string]positions // keyed by the field's value in lower case
+	literals map[int32]positions
+	networks map[netip.Prefix]positions
+	lengths  []int // distinct prefix lengths in networks
+}
+
+// positions is a list of indexes into a node's children.
+type positions []int32
+
+// bitmap is a set of children. Bit i of word k stands for child 64*k+i.
+type bitmap []uint64
+
+func (b bitmap) add(children ...int32) {
+	for _, i := range children {
+		b[i>>6] |= 1 << (i & 63)
+	}
+}
+
+// newNodes converts the nodes of a rule tree and builds their indexes.
+func newNodes(from []*rule.Node) []*node {
+	nodes := make([]*node, len(from))
+	for i, n := range from {
+		nodes[i] = &node{rule: n.Rule, children: newNodes(n.Children)}
+		if len(n.Children) >= minIndexed {
+			nodes[i].index = newIndex(n.Children)
+		}
+	}
+	return nodes
+}
+
+func newIndex(children []*rule.Node) *index {
+	x := &index{always: make(bitmap, (len(children)+63)/64)}
+	for i, keys := range chooseKeys(children) {
+		if keys == nil {
+			x.always.add(int32(i))
+		}
+		for _, k := range keys {
+			if k.kind == hasDecoder {
+				addPosition(&x.decoders, k.text, int32(i))
+			} else {
+				x.subject(k.subject).add(k, int32(i))
+			}
+		}
+	}
+	return x
+}
+
+// subject returns the part of the index for a field, creating it if necessary.
+func (x *index) subject(s rule.Subject) *subjectIndex {
+	at, found := slices.BinarySearchFunc(x.subjects, s, func(a subjectIndex, b rule.Subject) int { return int(a.subject - b) })
+	if !found {
+		x.subjects = slices.Insert(x.subjects, at, subjectIndex{subject: s})
+	}
+	return &x.subjects[at]
+}
+
+func (s *subjectIndex) add(k key, child int32) {
+	switch k.kind {
+	case hasValue:
+		addPosition(&s.values, k.text, child)
+	case hasLiteral:
+		addPosition(&s.literals, k.literal, child)
+	case inNetwork:
+		addPosition(&s.networks, k.network, child)
+		if !slices.Contains(s.lengths, k.network.Bits()) {
+			s.lengths = append(s.lengths, k.network.Bits())
+		}
+	default:
+		s.present = append(s.present, child)
+	}
+}
+
+// addPosition appends a child to (*to)[k], allocating the map if it is nil.
+func addPosition[K comparable](to *map[K]positions, k K, child int32) {
+	if *to == nil {
+		*to = make(map[K]positions)
+	}
+	(*to)[k] = append((*to)[k], child)
+}
+
+// tryChildren returns the rule that fires among or below the children of a node.
+func (w *Worker) tryChildren(n *node) *rule.Rule {
+	x := n.index
+	if x == nil || w.noIndex || w.Trace != nil {
+		for _, child := range n.children {
+			if fired := w.try(child); fired != nil {
+				return fired
+			}
+		}
+		return nil
+	}
+	start := len(w.candidates)
+	w.candidates = append(w.candidates, x.always...)
+	candidates := w.candidates[start:]
+	w.find(x, candidates)
+	fired := w.tryCandidates(n, candidates)
+	w.candidates = w.candidates[:start]
+	return fired
+}
+
+func (w *Worker) tryCandidates(n *node, candidates bitmap) *rule.Rule {
+	for k, word := range candidates {
+		for ; word != 0; word &= word - 1 {
+			if fired := w.try(n.children[64*k+bits.TrailingZeros64(word)]); fired != nil {
+				return fired
+			}
+		}
+	}
+	return nil
+}
+
+// find adds to candidates every child that the index files under one of the event's
+// keys.
+func (w *Worker) find(x *index, candidates bitmap) {
+	candidates.add(x.decoders[w.decoder()]...)
+	for i := range x.subjects {
+		s := &x.subjects[i]
+		if s.subject >= rule.FirstDynamic && len(w.event.Dynamic) == 0 {
+			return
+		}
+		if w.texts.lacks(s.subject) {
+			continue
+		}
+		if text, ok := w.text(s.subject); ok {
+			w.findByText(s, text, candidates)
+		}
+	}
+}
+
+func (w *Worker) findByText(s *subjectIndex, text string, candidates bitmap) {
+	candidates.add(s.present...)
+	if s.values != nil {
+		// In PCRE2, $ also matches before a trailing newline.
+		w.lower = fold.Append(w.lower[:0], strings.TrimSuffix(text, "\n"))
+		candidates.add(s.values[string(w.lower)]...)
+	}
+	if s.literals != nil {
+		for _, literal := range w.literals(s.subject).Members() {
+			candidates.add(s.literals[literal]...)
+		}
+	}
+	if s.networks != nil {
+		address, _ := netip.ParseAddr(text) // on error, the invalid address matches no network
+		for _, length := range s.lengths {
+			if length <= address.BitLen() {
+				candidates.add(s.networks[netip.PrefixFrom(address, length).Masked()]...)
+			}
+		}
+	}
+}

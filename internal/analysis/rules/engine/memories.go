@@ -1,0 +1,121 @@
+package engine
+
+import (
+	"hash/maphash"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/analysis/rules/frequency"
+	"testudo/internal/analysis/rules/rule"
+)
+
+const (
+	// workerLateness is how long events are kept beyond a rule's timeframe, so that a
+	// [Worker] goroutine that lags behind the others still counts them.
+	workerLateness = 10 * time.Second
+	// NodeLateness is how long a Correlator keeps events beyond a rule's timeframe.
+	// Events that another node delivers late can then still be counted together with
+	// them. The time is long because, after a master outage, the nodes send their
+	// backlogs one after another.
+	NodeLateness = 10 * time.Minute
+)
+
+// memories holds the event stores (memory.Memory) in which frequency rules keep recent
+// events. Each [Worker] has its own store, and all share another for rules with
+// global_frequency and for the events of agent 000.
+type memories struct {
+	seed  maphash.Seed // seed of all hashes kept in the event stores
+	limit int64        // size limit of each event store, in bytes
+
+	globalMu sync.Mutex
+	global   *frequency.Memory
+
+	allMu sync.Mutex
+	all   []*frequency.Memory
+}
+
+func newMemories(limit int64) *memories {
+	m := &memories{seed: maphash.MakeSeed(), limit: limit}
+	m.global = m.add(workerLateness)
+	return m
+}
+
+func (m *memories) add(lateness time.Duration) *frequency.Memory {
+	m.allMu.Lock()
+	defer m.allMu.Unlock()
+	m.all = append(m.all, frequency.New(m.limit, lateness))
+	return m.all[len(m.all)-1]
+}
+
+// MemoryUsage reports how full each store of recent events for frequency rules is. The
+// stores are always listed in the same order.
+func (e *Engine) MemoryUsage() []frequency.Usage {
+	e.memories.allMu.Lock()
+	defer e.memories.allMu.Unlock()
+	usage := make([]frequency.Usage, len(e.memories.all))
+	for i, m := range e.memories.all {
+		usage[i] = m.Usage()
+	}
+	return usage
+}
+
+// ClusterGroup is the rule group that makes a frequency rule count the events of all
+// nodes. It is a group rather than a new element because Wazuh 4.7.5 nodes would reject
+// a file with an unknown element.
+const ClusterGroup = "cluster_frequency"
+
+// frequencyRule holds the counting parameters of a frequency rule.
+type frequencyRule struct {
+	frequency.Rule
+	overCluster bool // the rule is in ClusterGroup
+}
+
+// frequencies holds the counting parameters of all rules, indexed by rule.Rule.Index.
+// The entry is nil if the rule isn't a frequency rule.
+type frequencies []*frequencyRule
+
+func (m *memories) frequencies(t *rule.Tree) frequencies {
+	all := make(frequencies, len(t.Rules))
+	for i, r := range t.Rules {
+		if c := r.Counts; c != nil {
+			groups := strings.Fields(strings.ReplaceAll(r.Groups, ",", " "))
+			all[i] = &frequencyRule{
+				Rule:        frequency.Rule{Identity: m.identify(t, c), ID: r.ID, Level: r.Level, Needed: c.Earlier + 1, Timeframe: c.Timeframe},
+				overCluster: slices.Contains(groups, ClusterGroup),
+			}
+		}
+	}
+	return all
+}
+
+// update applies the timeframes of a new ruleset to the events already stored in m.
+func (all frequencies) update(m *frequency.Memory) {
+	for _, f := range all {
+		if f != nil {
+			m.Update(&f.Rule)
+		}
+	}
+}
+
+// identify returns a hash of a frequency rule's id, the kind of events it counts and
+// the fields it compares. After a change of ruleset, a rule keeps its remembered events
+// only if this hash is unchanged. Its frequency and timeframe may change freely.
+func (m *memories) identify(t *rule.Tree, counts *rule.Counts) uint64 {
+	hash := frequency.Mix(maphash.String(m.seed, counts.Of), uint64(counts.Rule.ID))
+	for _, subjects := range [][]rule.Subject{counts.Same, counts.Different} {
+		hash = frequency.Mix(hash, uint64(len(subjects)))
+		for _, s := range subjects {
+			if s >= rule.FirstDynamic {
+				hash = frequency.Mix(hash, maphash.String(m.seed, t.Subjects[s-rule.FirstDynamic]))
+				continue
+			}
+			hash = frequency.Mix(hash, uint64(s))
+		}
+	}
+	if counts.DifferentDynamic {
+		hash = frequency.Mix(hash, 1)
+	}
+	return hash
+}

@@ -1,0 +1,140 @@
+package engine
+
+import (
+	"sync/atomic"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/ruleset"
+)
+
+// rules is a ruleset in the form that the engine's workers use. It is immutable, except
+// for the per-rule counters in the field "tallies".
+type rules struct {
+	decoders *decoder.Set
+	tree     *rule.Tree
+	roots    []*node
+	byID     map[int]*rule.Rule
+	scanner  *match.Scanner // searches the log for the fixed strings in patterns
+	fields   *match.Scanner // like scanner, but for event fields other than the log
+	tallies  []*tally       // indexed by rule.Rule.Index
+	removed  []removed
+
+	frequencies frequencies
+	overCluster map[int]*node // frequency rules that count the events of all nodes (see ClusterGroup), by id
+}
+
+// tally is the mutable state of one rule. It carries over to the next ruleset.
+type tally struct {
+	hits     atomic.Uint32 // times the rule has fired since the last ResetHits
+	ignoring atomic.Int64  // Unix time at which the "ignore" period began; 0 if it never did
+}
+
+// removed is a rule from an earlier ruleset that the current one lacks. Engine.Hits
+// still reports it.
+type removed struct {
+	rule  event.Rule
+	tally *tally
+}
+
+// Use switches to a new ruleset. Each worker keeps the old one until its next Update. A
+// rule whose id is in both rulesets keeps its hit count, its running "ignore" period
+// and the events counted towards its frequency. Use must not be called concurrently.
+func (e *Engine) Use(r *ruleset.Ruleset) {
+	next, before := compile(r), e.rules.Load()
+	next.frequencies, next.overCluster = e.memories.frequencies(r.Rules), make(map[int]*node)
+	next.findOverCluster(next.roots)
+	if before != nil {
+		next.inherit(before)
+	}
+	e.rules.Store(next)
+	e.memories.globalMu.Lock()
+	defer e.memories.globalMu.Unlock()
+	next.frequencies.update(e.memories.global)
+}
+
+func compile(from *ruleset.Ruleset) *rules {
+	r := &rules{
+		decoders: from.Decoders,
+		tree:     from.Rules,
+		roots:    newNodes(from.Rules.Roots),
+		byID:     make(map[int]*rule.Rule, len(from.Rules.Rules)),
+		scanner:  from.Scanner,
+		fields:   from.FieldScanner,
+		tallies:  make([]*tally, len(from.Rules.Rules)),
+	}
+	for i, rule := range from.Rules.Rules {
+		r.byID[rule.ID], r.tallies[i] = rule, new(tally)
+	}
+	return r
+}
+
+// inherit takes over each rule's hit counter and "ignore" period from the previous
+// ruleset. It shares this state instead of copying it, because workers may still be
+// using that ruleset.
+func (r *rules) inherit(before *rules) {
+	take := func(old *event.Rule, t *tally) (found bool) {
+		rule := r.byID[old.ID]
+		if rule != nil {
+			r.tallies[rule.Index] = t
+		}
+		return rule != nil
+	}
+	for _, old := range before.removed {
+		if !take(&old.rule, old.tally) && old.tally.hits.Load() > 0 {
+			r.removed = append(r.removed, old)
+		}
+	}
+	for i, old := range before.tree.Rules {
+		if t := before.tallies[i]; !take(&old.Rule, t) {
+			r.removed = append(r.removed, removed{old.Rule, t})
+		}
+	}
+}
+
+// Hits calls yield with each rule that has fired since the last ResetHits and the
+// number of times it fired. The rules come in tree order, followed by those that a
+// change of ruleset has removed.
+func (e *Engine) Hits(yield func(r *event.Rule, hits int) bool) {
+	rules := e.rules.Load()
+	reported := make([]bool, len(rules.tallies))
+	var visit func(nodes []*rule.Node) bool
+	visit = func(nodes []*rule.Node) bool {
+		for _, n := range nodes {
+			r := n.Rule
+			if hits := rules.tallies[r.Index].hits.Load(); hits > 0 && !reported[r.Index] {
+				reported[r.Index] = true
+				if !yield(&r.Rule, int(hits)) {
+					return false
+				}
+			}
+			if !visit(n.Children) {
+				return false
+			}
+		}
+		return true
+	}
+	if !visit(rules.tree.Roots) {
+		return
+	}
+	for i := range rules.removed {
+		old := &rules.removed[i]
+		if hits := old.tally.hits.Load(); hits > 0 && !yield(&old.rule, int(hits)) {
+			return
+		}
+	}
+}
+
+// ResetHits sets the hit counters of all rules to zero, so Verdict.Fired starts again
+// at 1. It is called every hour, when the hourly statistics are written.
+func (e *Engine) ResetHits() {
+	rules := e.rules.Load()
+	for _, t := range rules.tallies {
+		t.hits.Store(0)
+	}
+	for _, old := range rules.removed {
+		old.tally.hits.Store(0)
+	}
+}

@@ -1,0 +1,82 @@
+package engine
+
+import (
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/rule"
+)
+
+// verdict returns a new verdict in which no rule is set yet. If a <check_diff>
+// condition found that the log has changed, the verdict includes the previous log, even
+// if the rule with that condition didn't match in the end.
+func (w *Worker) verdict() event.Verdict {
+	if w.previous == nil {
+		return event.Verdict{}
+	}
+	return event.Verdict{HasPrevious: true, Previous: *w.previous}
+}
+
+// conclude builds the verdict for a rule that fired, and remembers the event for
+// frequency rules. The argument hits is the number of times that the rule has fired in
+// the current hour.
+func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
+	v := w.verdict()
+	v.Fired = int(hits)
+	remember := r.Level > 0
+	if remember && r.Ignore > 0 && w.ignored(r) {
+		if w.engine.options.TestSession {
+			v.Ignored, remember = true, false
+		} else if r = w.parent; r == nil {
+			return w.verdict()
+		} else {
+			v.IsParent = true
+			w.earlier = w.earlier[:0]
+		}
+	}
+	v.Rule = &r.Rule
+	v.Description = w.describe(r)
+	if len(w.earlier) > 0 {
+		v.Earlier = slices.Clone(w.earlier)
+	}
+	if remember {
+		w.remember(r)
+	}
+	return v
+}
+
+// ignored reports whether the rule's "ignore" attribute still suppresses it after it
+// last fired. If it doesn't, the rule is about to fire, so a new ignore period begins.
+func (w *Worker) ignored(r *rule.Rule) bool {
+	began := &w.rules.tallies[r.Index].ignoring
+	since := began.Load()
+	if since != 0 && w.now-since < r.Ignore {
+		return true
+	}
+	if since != 0 && w.engine.options.TestSession {
+		began.Store(0) // like Wazuh's logtest: the next match, not this one, starts a new period
+		return false
+	}
+	return !began.CompareAndSwap(since, w.now) // if another worker has just started the period, suppress this event
+}
+
+// describe returns the rule's description with the event's fields substituted. If the
+// result would be too long, it returns the description unchanged.
+func (w *Worker) describe(r *rule.Rule) string {
+	if len(r.Parts) == 0 || len(r.Parts) == 1 && r.Parts[0].Text != "" {
+		return r.Description
+	}
+	var text strings.Builder
+	for _, part := range r.Parts {
+		piece := part.Text
+		if piece == "" {
+			piece, _ = w.text(part.Subject)
+		}
+		text.WriteString(piece)
+		if text.Len() >= rule.MaxDescription {
+			return r.Description
+		}
+	}
+	return text.String()
+}

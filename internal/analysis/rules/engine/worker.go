@@ -1,0 +1,189 @@
+package engine
+
+import (
+	"fmt"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/analysis/rules/frequency"
+	"testudo/internal/analysis/rules/rule"
+)
+
+// Worker analyses the events of a fixed subset of the agents.
+type Worker struct {
+	engine      *Engine
+	rules       *rules
+	decoders    *decoder.Worker
+	accumulator *decoder.Accumulator
+	memory      *frequency.Memory // recent events of the worker's agents
+	forCluster  bool              // set in a Correlator's worker, which stores the events of all agents
+
+	// Trace, if set, receives a line for each step through the rules: "Trying rule: ID
+	// - TEXT", "*Rule ID matched", "*Trying child rules".
+	Trace func(line string)
+
+	// State of the current event.
+	event    *event.Event
+	now      int64     // arrival time in Unix seconds
+	found    match.Set // fixed strings from patterns that the scanner found in the log
+	scanned  bool      // found is up to date
+	texts    texts
+	parent   *rule.Rule // parent of the rule that fired
+	mark     int        // level of the last frequency rule whose count this event completed, or 0
+	earlier  []string   // texts for Verdict.Earlier
+	previous *string    // the previous log found by check_diff, for Verdict.Previous
+	counter  counter
+	lower    []byte // buffer for a lower-cased value
+
+	candidates bitmap // child rules still to try: a stack with one bitmap per tree level
+
+	noIndex  bool      // try all children, without the indexes
+	recorder *recorder // nil outside of Explain
+}
+
+// maxAccumulated is the number of ids that a worker's accumulator remembers.
+const maxAccumulated = 4096
+
+// Worker returns a new worker. A worker is not safe for concurrent use.
+func (e *Engine) Worker() *Worker { return e.newWorker(e.memories.add(workerLateness)) }
+
+func (e *Engine) newWorker(m *frequency.Memory) *Worker {
+	w := &Worker{engine: e, accumulator: decoder.NewAccumulator(maxAccumulated), memory: m}
+	w.Update()
+	return w
+}
+
+// Update switches the worker to the ruleset last passed to Engine.Use. It is cheap if
+// the ruleset hasn't changed.
+func (w *Worker) Update() {
+	newest := w.engine.rules.Load()
+	if newest == w.rules {
+		return
+	}
+	w.rules, w.decoders, w.texts = newest, newest.decoders.Worker(), texts{}
+	w.decoders.HasRule = func(id int) bool { return newest.byID[id] != nil }
+	newest.frequencies.update(w.memory)
+}
+
+// Process decodes a parsed event, fills in accumulated fields and applies the rules. It
+// copies any strings that it keeps, so the caller may reuse the event's buffer
+// afterwards.
+func (w *Worker) Process(e *event.Event) event.Verdict {
+	w.decoders.DecodeLine(e, w.rules.scanner, &w.found)
+	w.scanned = true
+	w.accumulate(e)
+	if w.engine.options.DropFirewall && NodeDrops(e) {
+		return event.Verdict{Dropped: true}
+	}
+	return w.evaluate(e)
+}
+
+// accumulate fills in the fields that the event's decoder carries over from earlier events.
+func (w *Worker) accumulate(e *event.Event) {
+	if e.Decoder == nil || !e.Decoder.Accumulate {
+		return
+	}
+	a := w.accumulator
+	if e.AgentID == event.NodeID {
+		w.engine.accumulatorMu.Lock()
+		defer w.engine.accumulatorMu.Unlock()
+		a = w.engine.accumulator
+	}
+	a.Complete(e)
+}
+
+// Evaluate applies the rules to an event that is decoded already. It scans the log only
+// if an index needs its literals, because the rules for modules' messages mostly test
+// fields.
+func (w *Worker) Evaluate(e *event.Event) event.Verdict {
+	w.scanned = false
+	return w.evaluate(e)
+}
+
+// scan finds the literals in the current event's log.
+func (w *Worker) scan(log string) {
+	w.rules.scanner.Scan(log, &w.found)
+	w.scanned = true
+}
+
+// begin resets the per-event state.
+func (w *Worker) begin(e *event.Event) {
+	w.event, w.now = e, e.Received.Unix()
+	w.texts.reset(e, w.rules.tree.Subjects)
+	w.candidates = w.candidates[:0] // a panic during an earlier event may have left entries
+	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
+}
+
+// evaluate applies the rules. The caller has set w.scanned for this event.
+func (w *Worker) evaluate(e *event.Event) event.Verdict {
+	w.begin(e)
+	defer w.endCounting()
+
+	if e.ForwardedRule != 0 { // 0 means "not forwarded", so don't look up a rule with id 0
+		if r := w.rules.byID[e.ForwardedRule]; r != nil {
+			return w.conclude(r, 0)
+		}
+	}
+	category := w.category()
+	for _, root := range w.rules.roots {
+		if root.rule.Category != category {
+			continue
+		}
+		if fired := w.try(root); fired != nil {
+			return w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1))
+		}
+	}
+	return w.verdict()
+}
+
+// category returns the type of the event's decoder, which selects the root rules to
+// try.
+func (w *Worker) category() string {
+	if d := w.event.Decoder; d != nil {
+		return d.Type
+	}
+	return "syslog"
+}
+
+// decoder returns the name of the event's decoder, for <decoded_as>. It returns "" if
+// no decoder matched.
+func (w *Worker) decoder() string {
+	if d := w.event.Decoder; d != nil {
+		return d.Name
+	}
+	return ""
+}
+
+// try returns the rule that fires at or below a tree node, or nil.
+func (w *Worker) try(n *node) *rule.Rule {
+	r := n.rule
+	if w.Trace != nil {
+		w.Trace(fmt.Sprintf("Trying rule: %d - %s", r.ID, r.Description))
+	}
+	held, matched := w.matches(r)
+	if w.recorder != nil {
+		w.record(r, held, matched)
+	}
+	if !matched {
+		return nil
+	}
+	if w.Trace != nil {
+		w.Trace(fmt.Sprintf("*Rule %d matched", r.ID))
+	}
+	if len(n.children) > 0 {
+		if w.Trace != nil {
+			w.Trace("*Trying child rules")
+		}
+		if fired := w.tryChildren(n); fired != nil {
+			if w.parent == nil {
+				w.parent = r
+			}
+			return fired
+		}
+	}
+	if r.NoAlert {
+		return nil
+	}
+	return r
+}

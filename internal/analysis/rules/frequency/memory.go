@@ -1,0 +1,182 @@
+// Package frequency stores the events that frequency rules count.
+//
+// A chain is a list of events that one rule counts together, because they come from the
+// same agent and have equal values in the rule's same_* fields. A chain keeps only the
+// events that can still affect a count, and is dropped once the rule's timeframe has
+// passed. Unrelated events never displace a chain unless the size limit is reached.
+//
+// Rules and chains are identified by hashes of ids and strings, never by pointers, so
+// the stored events remain usable after a change of ruleset.
+package frequency
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// Rule holds the counting parameters of a frequency rule.
+type Rule struct {
+	Identity  uint64 // hash of the rule's id, the kind of events it counts and the fields it compares
+	ID        int
+	Level     int
+	Needed    int   // earlier events needed for the rule to fire; at least 1
+	Timeframe int64 // seconds
+}
+
+// Event is an event that rules can count.
+type Event struct {
+	Time int64 // arrival time in Unix seconds
+	Text string
+
+	// Mark makes counting start afresh after an alert. When a frequency rule fires, its
+	// level is stored here, both for the event that triggered it and for the newest
+	// earlier event that it counted. Rules of that level or lower then count only newer
+	// events. If several Memory values hold the event, they share one Mark.
+	Mark *atomic.Int32
+}
+
+// Place identifies a chain: the list of events that one rule counts together.
+type Place struct {
+	Rule   *Rule
+	Key    uint64   // hash of the fields that must be equal in all events of the chain
+	Values []uint64 // hashes of the fields that must differ, 0 for a missing field
+	Times  int      // how many times the event counts; used only by Add
+}
+
+// Memory stores the events that frequency rules count, up to a size limit in bytes.
+// Only its Usage method is safe for concurrent use.
+type Memory struct {
+	limit    int64
+	lateness int64              // seconds for which events are kept beyond their timeframe
+	windows  map[uint64]*window // each rule's chains, keyed by Rule.Identity
+	swept    int64              // time of the last sweep
+	bytes    int64
+	pruner   pruner
+
+	published   atomic.Int64 // copy of m.bytes that Usage can read concurrently
+	evicted     atomic.Uint64
+	evictedFrom atomic.Int64 // id of the rule whose events were last evicted
+}
+
+// New returns a memory that uses at most limit bytes. The parameter lateness is how
+// long events are kept after their timeframe has passed, so that a worker or node that
+// lags behind the others can still count them.
+func New(limit int64, lateness time.Duration) *Memory {
+	return &Memory{limit: limit, lateness: int64(lateness.Seconds()), windows: make(map[uint64]*window)}
+}
+
+// Update applies a rule's new timeframe to the events already stored for it.
+func (m *Memory) Update(r *Rule) {
+	if w := m.windows[r.Identity]; w != nil {
+		w.timeframe = r.Timeframe
+	}
+}
+
+// Add appends an event to the chain that each element of places identifies. It keeps a
+// reference to e.Text, but not to the places slice.
+func (m *Memory) Add(e Event, places []Place) {
+	if len(places) == 0 {
+		return
+	}
+	if e.Time != m.swept {
+		m.sweep(e.Time)
+	}
+	r := &record{Event: e, chains: len(places)}
+	m.bytes += r.size()
+	for i := range places {
+		m.link(r, &places[i])
+	}
+	for m.bytes > m.limit {
+		m.evict()
+	}
+	m.published.Store(m.bytes)
+}
+
+// link appends a record to the chain that p identifies.
+func (m *Memory) link(r *record, p *Place) {
+	w := m.windows[p.Rule.Identity]
+	if w == nil {
+		w = newWindow(p.Rule)
+		m.windows[p.Rule.Identity] = w
+	}
+	c := w.chains[p.Key]
+	if c != nil && c.isSpent(p.Rule) {
+		m.drop(w, c)
+		c = nil
+	}
+	if c == nil {
+		c = &chain{key: p.Key}
+	} else {
+		m.bytes -= c.size()
+	}
+	w.touch(c)
+	if len(c.entries) == cap(c.entries) && len(c.entries) > p.Rule.Needed {
+		m.prune(w, c, p.Rule, r.Time)
+		c.entries = slices.Grow(c.entries, len(c.entries)/2) // leave spare capacity, so that pruning is rare
+	}
+	c.entries = append(c.entries, entry{record: r, times: int32(p.Times)})
+	c.values = append(c.values, p.Values...)
+	w.bytes += r.size()
+	m.bytes += c.size()
+}
+
+// Count finds up to Rule.Needed earlier events in the chain that p identifies, newest
+// first, and appends their texts to the given slice. It also returns the newest event
+// found. It stops at an event that already led to an alert of at least the rule's level
+// (see Event.Mark).
+func (m *Memory) Count(p *Place, now int64, texts []string) (found []string, newest *Event) {
+	w := m.windows[p.Rule.Identity]
+	if w == nil {
+		return texts, nil
+	}
+	c := w.chains[p.Key]
+	if c == nil {
+		return texts, nil
+	}
+	missing := p.Rule.Needed
+	for i := len(c.entries) - 1; i >= 0 && missing > 0; i-- {
+		e := c.entries[i]
+		// Don't stop at an event outside the timeframe: events from several workers or
+		// nodes aren't in time order, so the next one may still count.
+		if distance(now, e.Time) > p.Rule.Timeframe || len(p.Values) > 0 && !differ(p.Values, c.valuesAt(i)) {
+			continue
+		}
+		if int(e.Mark.Load()) >= p.Rule.Level {
+			break
+		}
+		if newest == nil {
+			newest = &e.Event
+		}
+		for range min(int(e.times), missing) {
+			texts = append(texts, e.Text)
+			missing--
+		}
+	}
+	return texts, newest
+}
+
+func distance(a, b int64) int64 { return max(a-b, b-a) }
+
+// differ compares the field hashes of two events and reports whether all fields differ.
+// A missing field (hash 0) counts as different.
+func differ(a, b []uint64) bool {
+	for i := range a {
+		if a[i] == b[i] && a[i] != 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// Usage describes how much of its size limit a [Memory] uses.
+type Usage struct {
+	Bytes, Limit int64
+	Evicted      uint64 // events dropped within their timeframe because the memory was full
+	EvictedFrom  int    // id of the rule whose events were last evicted
+}
+
+// Usage returns how full the memory is.
+func (m *Memory) Usage() Usage {
+	return Usage{Bytes: m.published.Load(), Limit: m.limit, Evicted: m.evicted.Load(), EvictedFrom: int(m.evictedFrom.Load())}
+}

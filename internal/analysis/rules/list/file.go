@@ -1,0 +1,85 @@
+package list
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/platform/textfile"
+)
+
+// Read parses a list file in any encoding that package textfile supports. It warns
+// where Wazuh would read the file differently, and about lines that are probably
+// mistakes. The list is nil if the file is rejected.
+func Read(file string, data []byte) (*List, rulexml.Problems) {
+	var problems rulexml.Problems
+	warn := func(line int, text string) {
+		problems = append(problems, &rulexml.Problem{File: file, Line: line, Text: text, Warning: true, OwnText: true})
+	}
+	saved, form, err := textfile.Decode(data)
+	damage, _ := errors.AsType[*textfile.Error](err)
+	text := textfile.UnixLines(saved)
+	switch {
+	case damage != nil && saved == "":
+		return nil, rulexml.Problems{{File: file, Line: damage.Line, Text: fmt.Sprintf("Can't read the list '%s': %s.", file, damage.Cause)}}
+	case damage != nil: // Wazuh uses the undamaged lines, so do the same
+		warn(damage.Line, "Entries may be missing: "+damage.Cause+".")
+		return Parse(text), problems
+	case form.Wide != "":
+		warn(1, "The list is in "+form.Wide+", so a 4.7.5 node finds no key in it; save it as UTF-8.")
+	case form.Mark:
+		warn(1, "The list has a byte-order mark, so a 4.7.5 node misses the first key; save it as UTF-8 without a mark.")
+	}
+	if strings.Count(text, "\n") != strings.Count(saved, "\n") {
+		warn(1, "Lines of the list end in CR, so a 4.7.5 node misses the keys that follow; save it with LF or CRLF.")
+	}
+	warnOfLines(text, warn)
+	return Parse(text), problems
+}
+
+// warnOfLines issues one warning for each kind of suspicious line, at its first
+// occurrence.
+func warnOfLines(text string, warn func(line int, text string)) {
+	var doubts []string
+	first, count, number := map[string]int{}, map[string]int{}, 0
+	for line := range strings.SplitSeq(text, "\n") {
+		number++
+		if d := doubt(line); d != "" {
+			if count[d]++; count[d] == 1 {
+				doubts, first[d] = append(doubts, d), number
+			}
+		}
+	}
+	for _, d := range doubts {
+		if count[d] == 1 {
+			warn(first[d], d)
+		} else {
+			warn(first[d], fmt.Sprintf("%s The list has %d such lines.", d, count[d]))
+		}
+	}
+}
+
+// doubt returns a warning about a suspicious line, or "" if the line looks right.
+func doubt(line string) string {
+	if trimmed := strings.TrimSpace(line); trimmed == "" || trimmed[0] == '#' {
+		return ""
+	}
+	key, value, ok := split(line)
+	padded := func(text string) bool {
+		trimmed := strings.TrimSpace(text)
+		return trimmed != "" && trimmed != text && !strings.Contains(line, `"`+text+`"`)
+	}
+	switch {
+	case !ok:
+		return "The line is left out, because it lacks a colon or a closing quote; write KEY: or KEY:VALUE."
+	case !utf8.ValidString(line):
+		return "The line has bytes of a legacy code page such as Windows-1252 and matches only text in that code page; for logs in UTF-8, save the list as UTF-8."
+	case textfile.HasHiddenSpace(key):
+		return "The key has a no-break or zero-width space; retype it unless the logs have it too."
+	case padded(key) || padded(value):
+		return "Blanks around the key or value count as part of it; remove them, or put it in quotes."
+	}
+	return ""
+}

@@ -1,0 +1,250 @@
+package rule
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/rulexml"
+)
+
+// maxText is the maximum length in bytes of an element's text. The texts of repeated
+// elements are concatenated. In that case we do as Wazuh does: the earlier text and the
+// new text may each have maxText+1 bytes, and their sum isn't checked.
+const maxText = 2047
+
+// textElements lists the elements that hold a pattern, in the order in which Wazuh
+// compiles them.
+var textElements = [...]struct {
+	name     string
+	subject  Subject
+	language match.Language
+}{
+	{"regex", Log, match.OSRegex},
+	{"match", Log, match.OSMatch},
+	{"id", Subject(event.ID), match.OSMatch},
+	{"srcport", Subject(event.SrcPort), match.OSMatch},
+	{"dstport", Subject(event.DstPort), match.OSMatch},
+	{"status", Subject(event.Status), match.OSMatch},
+	{"hostname", Hostname, match.OSMatch},
+	{"data", Subject(event.Data), match.OSMatch},
+	{"extra_data", Subject(event.ExtraData), match.OSMatch},
+	{"program_name", Program, match.OSMatch},
+	{"user", User, match.OSMatch},
+	{"srcgeoip", Absent, match.OSMatch},
+	{"dstgeoip", Absent, match.OSMatch},
+	{"url", Subject(event.URL), match.OSMatch},
+	{"location", Location, match.OSMatch},
+	{"action", Subject(event.Action), match.OSMatch}, // compared as plain text unless it has a type attribute
+	{"protocol", Subject(event.Protocol), match.OSMatch},
+	{"system_name", Subject(event.SystemName), match.OSMatch},
+}
+
+// PatternLanguage returns the default pattern language of a rule element, given its
+// lower-case name. It returns false unless the element holds a pattern for a predefined
+// field, as <match> and <url> do.
+func PatternLanguage(element string) (match.Language, bool) {
+	for _, e := range textElements {
+		if e.name == element {
+			return e.language, true
+		}
+	}
+	return 0, false
+}
+
+// elements parses the elements of a rule. It returns use == false if the rule must be
+// skipped.
+func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err error) {
+	use = true
+	for i := 0; i < len(elements) && use; i++ {
+		e := elements[i]
+		f.Line = e.Line
+		if e.Is("mitre") && len(e.Children) == 0 {
+			f.Warn("Empty Mitre information for rule '%d'", d.id)
+			continue
+		}
+		if use, err = f.element(d, e); err != nil {
+			return false, err
+		}
+	}
+	if d.ifSID != nil && !isIDList(strings.TrimSuffix(*d.ifSID, "\n")) {
+		f.Warn("(7618): Invalid 'if_sid' value: '%s'. Rule '%d' will be ignored.", *d.ifSID, d.id)
+		use = false
+	}
+	return use, nil
+}
+
+// isIDList reports whether an if_sid consists only of digits, commas and spaces.
+func isIDList(text string) bool { return text != "" && strings.Trim(text, "0123456789, ") == "" }
+
+// element reads one element of a rule.
+func (f *file) element(d *draft, e *rulexml.Element) (use bool, err error) {
+	name := strings.ToLower(e.Name)
+	for i := range textElements {
+		if textElements[i].name == name {
+			f.text(d, i, e)
+			return true, nil
+		}
+	}
+	if c, ok := comparisons[name]; ok {
+		if c.exact && name != e.Name {
+			f.Warn("%q is read as %q, but a 4.7.5 node refuses the file; write it in lower case.", e.Name, name)
+		}
+		d.compare(c)
+		return true, nil
+	}
+	switch name {
+	case "decoded_as", "field", "srcip", "dstip", "time", "weekday", "compiled_rule", "list", "check_diff", "if_fts":
+		return f.condition(d, name, e)
+	case "if_sid", "if_level", "if_group", "if_matched_sid", "if_matched_group", "if_matched_regex",
+		"global_frequency", "same_agent", "not_same_agent", "same_field", "different_field", "not_same_field":
+		return f.relation(d, name, e)
+	}
+	return true, f.description(d, name, e)
+}
+
+// text parses an element that holds a pattern. i is its index in textElements.
+func (f *file) text(d *draft, i int, e *rulexml.Element) {
+	t := &d.texts[i]
+	f.require(d, &t.text, e.Text)
+	t.negate = f.negate(d, e)
+	t.language, t.plain = f.language(d, e, textElements[i].language)
+	t.plain = t.plain && e.Is("action")
+}
+
+// require is like join, but for the text of a condition. If the text is too long and
+// gets dropped, require marks the rule as incomplete, so that it is skipped. Wazuh
+// would load the rule without the condition.
+func (f *file) require(d *draft, to **string, text string) {
+	if f.join(to, text); *to == nil {
+		d.incomplete = true
+	}
+}
+
+// join appends the text of an element to that of earlier elements with the same name.
+// If a text is too long, it records the problem and sets *to to nil. Loading continues,
+// as it does in Wazuh.
+func (f *file) join(to **string, text string) {
+	before, limit := "", maxText
+	if *to != nil {
+		before, limit = **to, maxText+1
+	}
+	if len(text) > limit || len(before) > limit {
+		f.Fault("(1104): Maximum string size reached for: %s.", text)
+		*to = nil
+		return
+	}
+	before += text
+	*to = &before
+}
+
+func (f *file) negate(d *draft, e *rulexml.Element) bool {
+	value, ok := e.Attr("negate")
+	if ok && !strings.EqualFold(value, "yes") && !strings.EqualFold(value, "no") {
+		f.Warn("(7600): Invalid value '%s' for attribute 'negate' in rule %d.", value, d.id)
+	}
+	return strings.EqualFold(value, "yes")
+}
+
+// language returns the pattern language that the element's type attribute names. If the
+// attribute is missing or invalid, it returns normal, with isDefault set.
+func (f *file) language(d *draft, e *rulexml.Element, normal match.Language) (language match.Language, isDefault bool) {
+	value, ok := e.Attr("type")
+	if !ok {
+		return normal, true
+	}
+	if language, ok = match.ParseLanguage(value); !ok {
+		f.Warn("(7600): Invalid value '%s' for attribute 'type' in rule %d.", value, d.id)
+		return normal, true
+	}
+	return language, false
+}
+
+// infoTypes lists the valid values of the type attribute of <info>.
+var infoTypes = []string{"text", "link", "cve", "osvdb"}
+
+// description parses the elements that are neither conditions nor references to other
+// rules. Most of them only affect how alerts look.
+func (f *file) description(d *draft, name string, e *rulexml.Element) error {
+	switch name {
+	case "description":
+		f.join(&d.description, strings.Replace(e.Text, "\n", " ", 1))
+	case "group":
+		if len(e.Text) > maxText+1 || len(d.groups) > maxText+1 {
+			return f.Refuse(fmt.Sprintf("(1104): Maximum string size reached for: %s.", e.Text))
+		}
+		if d.groups += e.Text; f.options.JoinGroups {
+			d.groups = strings.ReplaceAll(d.groups, "\n", "")
+		}
+	case "cve":
+		f.join(&d.cve, e.Text)
+	case "info":
+		if len(e.Attrs) > 0 {
+			a := e.Attrs[0]
+			if !strings.EqualFold(a.Name, "type") {
+				f.Fault("rules_op: Element info has invalid attribute \"%s\"", a.Name)
+			} else if !slices.Contains(infoTypes, a.Value) {
+				f.Fault("rules_op: Element info attribute \"%s\" has invalid value \"%s\"", a.Name, a.Value)
+			}
+		}
+		f.join(&d.info, e.Text)
+	case "mitre":
+		f.mitre(d, e)
+	case "category":
+		if !slices.Contains(categories, e.Text) {
+			return f.RefuseWithOwnText(fmt.Sprintf("(1273): Invalid category '%s' chosen.", e.Text))
+		}
+		d.category = e.Text
+	case "options":
+		if !d.option(e.Text) {
+			return f.Refuse(fmt.Sprintf("(1235): Invalid value for element 'options': %s.", e.Text),
+				fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
+		}
+	case "ignore", "check_if_ignored":
+		return f.ignore(name, e)
+	default:
+		return f.Refuse(fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
+	}
+	return nil
+}
+
+// categories lists the valid values of <category>, which are decoder types.
+var categories = []string{"syslog", "firewall", "ids", "web-log", "squid", "windows", "ossec"}
+
+// option applies a value of <options>. It returns false if the value is unknown. If two
+// options conflict, the later one wins.
+func (d *draft) option(name string) bool {
+	r := &d.shown
+	switch name {
+	case "alert_by_email":
+		r.Mail, r.NoMail = true, false
+	case "no_email_alert":
+		r.Mail, r.NoMail = false, true
+	case "log_alert":
+		r.AlwaysLog, r.NoLog = true, false
+	case "no_log":
+		r.AlwaysLog, r.NoLog = false, true
+	case "no_ar":
+		r.NoAR = true
+	case "no_full_log":
+		r.NoFullLog = true
+	case "no_counter":
+		r.NoCounter = true
+	default:
+		return false
+	}
+	return true
+}
+
+// ignore validates <ignore> and <check_if_ignored>. They have no effect, because in
+// Wazuh <check_if_ignored> never finds the entries that <ignore> writes.
+func (f *file) ignore(name string, e *rulexml.Element) error {
+	for word := range strings.SplitSeq(e.Text, ",") {
+		if strings.Trim(word, " ") == "" {
+			return f.Refuse(fmt.Sprintf("Wrong %s option: '%s'", name, e.Text))
+		}
+	}
+	return nil
+}

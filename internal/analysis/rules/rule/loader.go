@@ -1,0 +1,178 @@
+package rule
+
+import (
+	"fmt"
+	"strings"
+
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/list"
+	"testudo/internal/analysis/rules/rulexml"
+)
+
+// Options configures a Loader with the decoders, lists and settings that rule files
+// depend on.
+type Options struct {
+	HasDecoder func(name string) bool // reports whether <decoded_as> may name this decoder
+	Lists      map[string]*list.List  // CDB lists, keyed by the path that rules give in <list>
+	Timeframe  int                    // default_timeframe in seconds; 0 means 360
+	MaxFields  int                    // maximum <field> conditions per rule (decoder_order_size); 0 means 256
+	JoinGroups bool                   // drop the line breaks in a rule's <group>
+
+	// Literal is called with each fixed string that the log must contain for a pattern
+	// to match. It returns the number by which a match.Scanner will report that string.
+	// FieldLiteral does the same for patterns on fields other than the log. If they are
+	// nil, the Literals field of the rules' conditions stays empty.
+	Literal, FieldLiteral func(text string) int
+}
+
+// Loader builds a tree from rule files. A rule's parents must already be loaded, so the
+// order of the files matters.
+type Loader struct {
+	options  Options
+	problems rulexml.Problems
+	subjects subjects
+	lists    []string                // see Tree.Lists
+	patterns map[patternKey]compiled // cache, so that identical patterns are compiled once
+
+	roots    []*place
+	places   int
+	drafts   []*draft // every rule in the tree, in the order of loading
+	byID     map[int]*draft
+	inGroups map[string]*groupRules // cache for inGroup, keyed by the text of <if_group>
+}
+
+type patternKey struct {
+	language match.Language
+	text     string
+}
+
+type compiled struct {
+	pattern *match.Pattern
+	err     error
+}
+
+// NewLoader returns a loader without rules.
+func NewLoader(o Options) *Loader {
+	if o.Timeframe == 0 {
+		o.Timeframe = 360
+	}
+	if o.MaxFields == 0 {
+		o.MaxFields = 256
+	}
+	return &Loader{options: o, byID: make(map[int]*draft), patterns: make(map[patternKey]compiled), inGroups: make(map[string]*groupRules)}
+}
+
+// Problems returns the errors and warnings in the order they were found.
+func (l *Loader) Problems() rulexml.Problems { return l.problems }
+
+// file is a rule file being read.
+type file struct {
+	*Loader
+	rulexml.Reporter
+}
+
+// Read adds the rules in a file. It returns false if the file is rejected, after which
+// the tree must not be used.
+func (l *Loader) Read(name string, text []byte) bool {
+	f := &file{Loader: l, Reporter: rulexml.NewReporter(name, &l.problems)}
+	roots, ok := f.Parse(text)
+	if !ok {
+		return false
+	}
+	if len(text) == 0 {
+		return true
+	}
+	return f.groups(roots) == nil
+}
+
+// groups reads the root elements of a file.
+func (f *file) groups(roots []*rulexml.Element) error {
+	if len(roots) == 0 {
+		_ = f.Refuse(fmt.Sprintf("(1202): Configuration error at '%s'.", f.File))
+		return f.RefuseWithOwnText("The file has no element, only blank lines, comments or text; add a <group> with a rule, or delete the file")
+	}
+	for _, group := range roots {
+		f.Line = group.Line
+		if !group.Is("group") {
+			return f.Refuse(fmt.Sprintf("rules_op: Invalid root element \"%s\".Only \"group\" is allowed", group.Name))
+		}
+		if len(group.Attrs) != 1 || !strings.EqualFold(group.Attrs[0].Name, "name") {
+			return f.Refuse(fmt.Sprintf("rules_op: Invalid root element '%s'.Only the group name is allowed", group.Name))
+		}
+	}
+	for _, group := range roots {
+		f.Line = group.Line
+		if len(group.Children) == 0 {
+			return f.Refuse(fmt.Sprintf("Group '%s' without any rule.", group.Name))
+		}
+		for i, element := range group.Children {
+			f.Line = element.Line
+			if err := f.rule(group.Attrs[0].Value, i, element); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// rule reads one rule and puts it into the tree.
+func (f *file) rule(group string, position int, element *rulexml.Element) error {
+	if !element.Is("rule") {
+		return f.Refuse(fmt.Sprintf("Invalid configuration. '%s' is not a valid element.", element.Name))
+	}
+	if len(element.Attrs) == 0 {
+		return f.Refuse(fmt.Sprintf("Invalid rule '%d'. You must specify an ID and a level at least.", position))
+	}
+	d := &draft{groups: group, file: f.File, line: element.Line}
+	if err := f.attributes(d, position, element.Attrs); err != nil {
+		return err
+	}
+	known := f.byID[d.id]
+	switch {
+	case known != nil && !d.overwrite:
+		f.Warn("(7612): Rule ID '%d' is duplicated. Only the first occurrence will be considered.", d.id)
+		return nil
+	case known == nil && d.overwrite:
+		f.Warn("(7613): Rule ID '%d' does not exist but 'overwrite' is set to 'yes'. Still, the rule will be loaded.", d.id)
+		d.overwrite = false
+	}
+	if len(element.Children) == 0 {
+		return f.Refuse(fmt.Sprintf("Rule '%d' without any option. It may lead to false positives and some other problems for the system. Exiting.", d.id))
+	}
+	use, err := f.elements(d, element.Children)
+	if err != nil || !use {
+		return err
+	}
+	f.Line = element.Line
+	if err := f.complete(d); err != nil {
+		return err
+	}
+	if d.incomplete {
+		return nil
+	}
+	if known != nil {
+		f.overwrite(known, d)
+		return nil
+	}
+	inserted := f.insert(d)
+	if f.places > maxPlaces {
+		return f.RefuseWithOwnText(fmt.Sprintf("Rule '%d' has so many parents that the rule tree exceeds %d nodes; name fewer parents", d.id, maxPlaces))
+	}
+	if inserted {
+		f.byID[d.id] = d
+		f.drafts = append(f.drafts, d)
+		f.watch(d)
+	}
+	return nil
+}
+
+// compile returns the compiled pattern. Rules that have the same one share it.
+func (l *Loader) compile(language match.Language, text string) (*match.Pattern, error) {
+	key := patternKey{language, text}
+	c, ok := l.patterns[key]
+	if !ok {
+		c.pattern, c.err = match.Compile(language, text)
+		l.patterns[key] = c
+	}
+	return c.pattern, c.err
+}

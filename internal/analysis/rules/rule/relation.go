@@ -1,0 +1,72 @@
+package rule
+
+import (
+	"strconv"
+
+	"testudo/internal/analysis/rules/rulexml"
+)
+
+// relation parses an element that refers to other rules or to earlier events. It
+// returns use == false if the rule must be skipped.
+func (f *file) relation(d *draft, name string, e *rulexml.Element) (use bool, err error) {
+	switch name {
+	case "if_sid":
+		f.require(d, &d.ifSID, e.Text)
+	case "if_group":
+		f.require(d, &d.ifGroup, e.Text)
+	case "if_level":
+		if _, ok := digits(e.Text); !ok {
+			f.Warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
+			return false, nil
+		}
+		f.require(d, &d.ifLevel, e.Text)
+	case "if_matched_sid":
+		id, ok := digits(e.Text)
+		d.context = true
+		if !ok {
+			f.Warn("(7615): Invalid 'if_matched_sid' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
+			return false, nil
+		}
+		d.matchedSID = id
+	case "if_matched_group":
+		d.context = true
+		f.require(d, &d.matchedGroup, e.Text)
+	case "if_matched_regex":
+		d.context = true
+		f.require(d, &d.matchedRegex, e.Text)
+	case "global_frequency":
+		d.global = true
+	case "same_agent", "not_same_agent":
+		f.Warn("Detected a deprecated field option for rule, %s is not longer available.", name)
+	case "same_field":
+		d.same = append(d.same, f.subjects.dynamic(e.Text))
+		d.sameFields = append(d.sameFields, e.Text)
+	case "different_field", "not_same_field":
+		d.different = append(d.different, f.subjects.dynamic(e.Text))
+		d.differentFields = append(d.differentFields, e.Text)
+	}
+	return true, nil
+}
+
+// counts returns the rule's frequency condition, or nil if it has none.
+func (d *draft) counts() *Counts {
+	if !d.context || d.diff || d.search == searchNone {
+		return nil
+	}
+	c := &Counts{
+		Earlier: d.frequency, Timeframe: int64(d.timeframe), Global: d.global,
+		SID: d.matchedSID, Group: d.group,
+		Same: d.same, Different: d.different,
+		DifferentDynamic: d.differentFields != nil,
+		Of:               strconv.Itoa(d.matchedSID),
+	}
+	for _, text := range []*string{d.matchedGroup, d.matchedRegex} {
+		if text != nil {
+			c.Of += "\x00" + *text
+		}
+	}
+	if d.search == searchAll {
+		c.Regex, c.Pattern = true, d.regex
+	}
+	return c
+}

@@ -1,0 +1,123 @@
+package ruleset
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/files/manifest"
+	homes "testudo/internal/installation/home"
+)
+
+// Default directories, for files that the settings name without one.
+const (
+	defaultDecoders = "ruleset/decoders"
+	defaultRules    = "ruleset/rules"
+)
+
+// defaultPattern selects the files of a Dir without a Pattern.
+const defaultPattern = ".xml$"
+
+// selection holds the settings that select either the decoder files or the rule files.
+type selection struct {
+	defaultDir string // used if dirs is empty, and for includes that name no directory
+	dirs       []Dir
+	includes   []string
+	excludes   []string
+}
+
+func (s Settings) decoders() selection {
+	return selection{defaultDecoders, s.DecoderDirs, s.DecoderIncludes, s.DecoderExcludes}
+}
+
+func (s Settings) rules() selection {
+	return selection{defaultRules, s.RuleDirs, s.RuleIncludes, s.RuleExcludes}
+}
+
+// ListPaths returns the paths of the CDB lists. Settings can name them with or without
+// .cdb.
+func (s Settings) ListPaths() []string {
+	paths := make([]string, len(s.Lists))
+	for i, name := range s.Lists {
+		if !strings.Contains(name, "/") {
+			name = defaultRules + "/" + name
+		}
+		paths[i], _, _ = strings.Cut(name, ".cdb")
+	}
+	return paths
+}
+
+// files returns the selected files, sorted by base name. The paths are as written in
+// the settings.
+func (s selection) files(home string) ([]string, error) {
+	var files []string
+	for _, name := range s.includes {
+		if !strings.Contains(name, "/") {
+			name = s.defaultDir + "/" + name
+		}
+		files = append(files, name)
+	}
+	dirs := s.dirs
+	if len(dirs) == 0 {
+		dirs = []Dir{{Path: s.defaultDir}}
+	}
+	for _, dir := range dirs {
+		found, err := dir.Files(home)
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range found {
+			if !s.isExcluded(file) && !homes.Superseded(home, file) && !slices.Contains(files, file) {
+				files = append(files, file)
+			}
+		}
+	}
+	slices.SortStableFunc(files, func(a, b string) int { return cmp.Compare(path.Base(a), path.Base(b)) })
+	return files, nil
+}
+
+func (s selection) isExcluded(file string) bool {
+	return slices.Contains(s.excludes, file) || slices.Contains(s.excludes, path.Base(file))
+}
+
+// Files returns the files in a directory whose paths match its pattern. A missing
+// directory counts as empty.
+func (d Dir) Files(home string) ([]string, error) {
+	pattern := cmp.Or(d.Pattern, defaultPattern)
+	fits, err := match.Compile(match.OSRegex, pattern)
+	if err != nil {
+		return nil, fmt.Errorf("the pattern %q of directory %s in <ruleset>: %w", pattern, d.Path, err)
+	}
+	entries, err := os.ReadDir(InHome(home, d.Path))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the ruleset: %w", err)
+	}
+	var files []string
+	for _, entry := range entries {
+		if entry.Type() == fs.ModeSymlink && manifest.IsEditorLock(entry.Name()) {
+			continue
+		}
+		if file := d.Path + "/" + entry.Name(); fits.Match(file) {
+			files = append(files, file)
+		}
+	}
+	return files, nil
+}
+
+// InHome resolves a path from the settings against the installation directory home.
+func InHome(home, name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(home, name)
+}

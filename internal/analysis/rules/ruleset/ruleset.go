@@ -1,0 +1,209 @@
+// Package ruleset loads a node's decoders, CDB lists and rules into one immutable
+// value.
+package ruleset
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/analysis/rules/list"
+	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/rulexml"
+	homes "testudo/internal/installation/home"
+	"testudo/internal/installation/release"
+)
+
+// Settings selects the files of a ruleset. It holds the <ruleset> block of ossec.conf
+// and two internal options. Relative paths start at the installation directory.
+type Settings struct {
+	DecoderDirs     []Dir // default: ruleset/decoders
+	DecoderIncludes []string
+	DecoderExcludes []string // base names or paths of files to skip; DecoderIncludes overrides this
+
+	RuleDirs     []Dir // default: ruleset/rules
+	RuleIncludes []string
+	RuleExcludes []string
+
+	Lists []string // paths of the CDB lists, as written in the rules' <list> elements
+
+	DefaultTimeframe int // seconds; 0 means 360
+	DecoderOrderSize int // maximum number of fields per decoder; 0 means 256
+
+	Release *release.Current // decides the Dialect; nil means 4.7.5
+}
+
+// Dir is a directory of decoder or rule files. Subdirectories are not searched.
+type Dir struct {
+	Path    string
+	Pattern string // OS_Regex pattern that a file's DIR/NAME must match; "" means .xml$
+}
+
+// Problem is a warning or an error in a file of the ruleset.
+type Problem = rulexml.Problem
+
+// ErrRefused is returned by Load if a file has an error that Wazuh also rejects. The
+// returned problems give the details.
+var ErrRefused = errors.New("the ruleset has errors")
+
+// Ruleset is a loaded ruleset. It never changes, and any number of engines can
+// share it.
+type Ruleset struct {
+	Decoders *decoder.Set
+	Rules    *rule.Tree
+
+	Scanner      *match.Scanner // searches a log for the fixed strings in decoder and rule patterns
+	FieldScanner *match.Scanner // like Scanner, for rule patterns on fields other than the log
+}
+
+// Load reads and compiles the ruleset of the installation in directory home. It can
+// return warnings even on success. If the error is ErrRefused, the last of the returned
+// problems give the cause.
+func Load(home string, s Settings) (*Ruleset, []*Problem, error) {
+	source, err := Read(home, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	return source.Compile()
+}
+
+// Compile builds a ruleset from the files. It returns the same results as Load.
+func (s *Source) Compile() (*Ruleset, []*Problem, error) {
+	l := loading{source: s}
+	r, err := l.load()
+	return r, l.problems, err
+}
+
+// loading holds the intermediate results of one call of Compile.
+type loading struct {
+	source   *Source
+	problems rulexml.Problems
+
+	literals, fieldLiterals literals
+}
+
+// literals assigns a number to each fixed string that the scanner searches for.
+type literals struct {
+	texts   []string
+	numbers map[string]int
+}
+
+func (l *literals) number(text string) int {
+	number, ok := l.numbers[text]
+	if !ok {
+		if l.numbers == nil {
+			l.numbers = make(map[string]int)
+		}
+		number = len(l.texts)
+		l.numbers[text] = number
+		l.texts = append(l.texts, text)
+	}
+	return number
+}
+
+func (l *loading) load() (*Ruleset, error) {
+	decoders, err := l.decoders()
+	if err != nil {
+		return nil, err
+	}
+	lists, err := l.lists()
+	if err != nil {
+		return nil, err
+	}
+	rules, err := l.rules(decoders, lists)
+	if err != nil {
+		return nil, err
+	}
+	if rules.Nodes == 0 {
+		l.problems = append(l.problems, &Problem{Text: "There are no rules in the files and directories of <ruleset>.", OwnText: true})
+		return nil, fmt.Errorf("%w: it has no rules", ErrRefused)
+	}
+	return &Ruleset{Decoders: decoders, Rules: rules,
+		Scanner: match.NewScanner(l.literals.texts), FieldScanner: match.NewScanner(l.fieldLiterals.texts)}, nil
+}
+
+// lists reads the CDB lists. Rules can name a list with or without .cdb.
+func (l *loading) lists() (map[string]*list.List, error) {
+	lists := make(map[string]*list.List)
+	for _, f := range l.source.Lists {
+		switch {
+		case f.Err != nil:
+			l.problems = append(l.problems, f.unreadable())
+		case lists[f.Name] == nil:
+			read, problems := list.Read(f.Name, f.Text)
+			l.problems = append(l.problems, problems...)
+			if read == nil {
+				return nil, fmt.Errorf("%w: list %s", ErrRefused, f.Name)
+			}
+			lists[f.Name], lists[f.Name+".cdb"] = read, read
+		}
+	}
+	return lists, nil
+}
+
+// decoders reads the decoder files.
+func (l *loading) decoders() (*decoder.Set, error) {
+	s := l.source
+	loader := decoder.NewLoader(decoder.Options{MaxFields: s.DecoderOrderSize, UserAlias: s.Dialect.UserAlias, Literal: l.literals.number})
+	if err := l.readAll("decoder", s.Decoders, loader); err != nil {
+		return nil, err
+	}
+	set := loader.Set()
+	l.problems = append(l.problems, loader.Problems()...)
+	if set == nil {
+		return nil, fmt.Errorf("%w: it needs decoders with and without program_name", ErrRefused)
+	}
+	return set, nil
+}
+
+// rules reads the rule files.
+func (l *loading) rules(decoders *decoder.Set, lists map[string]*list.List) (*rule.Tree, error) {
+	s := l.source
+	loader := rule.NewLoader(rule.Options{
+		HasDecoder: decoders.Has, Lists: lists,
+		Timeframe: s.DefaultTimeframe, MaxFields: s.DecoderOrderSize, JoinGroups: s.Dialect.JoinGroups,
+		Literal: l.literals.number, FieldLiteral: l.fieldLiterals.number,
+	})
+	if err := l.readAll("rule", s.Rules, loader); err != nil {
+		return nil, err
+	}
+	l.problems = append(l.problems, loader.Problems()...)
+	return loader.Tree(), nil
+}
+
+// isEmptiedExample reports whether f is an example file without a rule or decoder. Any
+// other such file is refused, because it has probably lost its content by accident.
+func (f File) isEmptiedExample() bool {
+	if name := path.Base(f.Name); name != path.Base(homes.ExampleRules) && name != path.Base(homes.ExampleDecoders) {
+		return false
+	}
+	roots, err := rulexml.Parse(f.Name, f.Text)
+	return err == nil && !slices.ContainsFunc(roots, func(e *rulexml.Element) bool { return len(e.Children) > 0 })
+}
+
+// loader is the common interface of decoder.Loader and rule.Loader.
+type loader interface {
+	Read(name string, text []byte) (accepted bool)
+	Problems() rulexml.Problems
+}
+
+// readAll passes files to a loader. If one is rejected, it collects the loader's
+// problems and returns an error.
+func (l *loading) readAll(kind string, files []File, to loader) error {
+	for _, f := range files {
+		switch {
+		case f.Err != nil:
+			l.problems = append(l.problems, f.unreadable())
+		case f.isEmptiedExample():
+			l.problems = append(l.problems, &Problem{File: f.Name, Line: 1, Warning: true, OwnText: true,
+				Text: "The file has no " + kind + " and is skipped. Delete it, because a Wazuh node may refuse it."})
+		case !to.Read(f.Name, f.Text):
+			l.problems = append(l.problems, to.Problems()...)
+			return fmt.Errorf("%w: %s file %s", ErrRefused, kind, f.Name)
+		}
+	}
+	return nil
+}
