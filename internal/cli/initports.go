@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/platform/tcpport"
 )
 
 // initPortFlags are the flags of "testudo init" for the node's ports.
@@ -84,7 +84,7 @@ func (f *initPortFlags) addPorts(ctx context.Context, spec *home.Spec, isNew boo
 	spec.APIPort = config.DefaultAPIPort
 	loopback := spec.Master == "localhost" || net.ParseIP(spec.Master).IsLoopback() || net.ParseIP(spec.Bind).IsLoopback()
 	if loopback && f.Enrol != 1515 && (f.Agents == nil || f.API == nil) {
-		free, err := fleet.FreePorts(ctx, 2)
+		free, err := tcpport.Free(ctx, 2)
 		if err != nil {
 			return fmt.Errorf("%w; give --agent-port and --api-port", err)
 		}

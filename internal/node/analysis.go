@@ -12,8 +12,7 @@ import (
 
 	"testudo/internal/agents/link/eventsocket"
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/label"
-	"testudo/internal/analysis/mitre"
+	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/builtin"
 	"testudo/internal/analysis/respond/outbox"
@@ -116,13 +115,13 @@ func ruleFiles() manifest.Items {
 }
 
 // labels returns the cache of agent labels for alerts.
-func (n *Node) labels() *label.Cache {
+func (n *Node) labels() *enrich.LabelCache {
 	set := &n.cfg.Analysis
-	o := label.Options{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: n.log}
+	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: n.log}
 	for _, l := range set.Labels {
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}
-	return label.New(n.agents.queries, o)
+	return enrich.NewLabelCache(n.agents.queries, o)
 }
 
 // techniquesTime is the timeout for loading the MITRE data at start-up.
@@ -138,7 +137,7 @@ func (n *Node) techniques(ctx context.Context) alert.Techniques {
 		n.log.Info(missing)
 		return nil
 	}
-	techniques, err := mitre.Load(ctx, n.agents.queries)
+	techniques, err := enrich.LoadTechniques(ctx, n.agents.queries)
 	if err != nil {
 		n.log.Warn(missing, "err", err)
 		return nil

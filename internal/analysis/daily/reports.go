@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
-	"testudo/internal/analysis/report"
 	"testudo/internal/installation/config"
 )
 
@@ -140,7 +139,7 @@ func (w *worker) sendReport(ctx context.Context, i int, d *day, sent *sentDays) 
 }
 
 func (w *worker) reportText(ctx context.Context, c *config.Report, d *day) (string, error) {
-	r, err := report.New(c)
+	r, err := newReport(c)
 	if err != nil {
 		return "", err
 	}

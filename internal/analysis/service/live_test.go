@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/label"
+	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/recording"
 )
@@ -90,7 +90,7 @@ func TestService_LiveRecording(t *testing.T) {
 	for _, l := range c.Settings.Labels {
 		own = append(own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}
-	c.Database, c.Labels = known, label.New(known, label.Options{Own: own, MaxAge: c.Settings.Options.LabelCacheAge})
+	c.Database, c.Labels = known, enrich.NewLabelCache(known, enrich.LabelOptions{Own: own, MaxAge: c.Settings.Options.LabelCacheAge})
 	c.Techniques = attackNames{"T1110.001": {"Password Guessing", "Credential Access"}, "T1021.004": {"SSH", "Lateral Movement"}}
 	c.Settings.Options.EventThreads = 1 // one worker keeps the output in input order
 	s, stop := start(t, c)

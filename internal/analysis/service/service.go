@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/alerts/output"
-	"testudo/internal/analysis/database"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/respond/response"
 	"testudo/internal/analysis/rules/engine"
@@ -87,7 +87,7 @@ type Config struct {
 }
 
 // Database answers requests in the wazuh-db protocol.
-type Database = database.Database
+type Database = enrich.Database
 
 // Service analyses the events that a node receives.
 type Service struct {

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/tcpport"
 )
 
 // grace is how long a node may take to exit after SIGTERM before it is killed.
@@ -120,7 +121,7 @@ func (f *Fleet) plan(ctx context.Context) ([]*Node, error) {
 	if o.Witness {
 		count++
 	}
-	ports, err := FreePorts(ctx, portsPerNode*count)
+	ports, err := tcpport.Free(ctx, portsPerNode*count)
 	if err != nil {
 		return nil, err
 	}

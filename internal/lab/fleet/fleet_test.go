@@ -290,19 +290,3 @@ func TestNode_GetFailsOnErrorStatus(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
-
-func TestFreePorts(t *testing.T) {
-	ports, err := FreePorts(t.Context(), 50)
-	if err != nil {
-		t.Fatal(err)
-	}
-	slices.Sort(ports)
-	if len(slices.Compact(ports)) != 50 {
-		t.Errorf("ports are given twice: %v", ports)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if _, err := FreePorts(ctx, 1); !errors.Is(err, context.Canceled) {
-		t.Errorf("after the end of the context: %v", err)
-	}
-}

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/label"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/builtin"
 	"testudo/internal/analysis/rules/engine"
@@ -33,7 +33,7 @@ type pipeline struct {
 	modules   module.Decoder
 	engine    *engine.Worker
 	renderer  *alert.Renderer
-	labels    *label.Cache
+	labels    *enrich.LabelCache
 	responses *responses
 	database  module.Database // nil to use the recorded answers
 
@@ -61,7 +61,7 @@ func newPipeline(t *testing.T, isLive bool, records []record, realDatabase bool)
 	if isLive {
 		own = []alert.Label{{Key: "site", Value: "hq"}, {Key: "hid", Value: "zz", Hidden: true}}
 	}
-	p.labels = label.New(newGlobalAnswers(records), label.Options{Own: own})
+	p.labels = enrich.NewLabelCache(newGlobalAnswers(records), enrich.LabelOptions{Own: own})
 	p.responses = newResponses(t, settings)
 	if realDatabase {
 		p.database = newDatabase(t, home)

@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/nonblock"
+	"testudo/internal/platform/rawsock"
 	"testudo/internal/platform/status"
 )
 
@@ -199,6 +199,6 @@ func (s *Socket) write(wait bool) error {
 // try is the callback for syscall.RawConn.Write. It returns false to wait until the
 // socket is writable.
 func (s *Socket) try(fd uintptr) bool {
-	_, s.result = nonblock.Write(fd, s.out)
+	_, s.result = rawsock.Write(fd, s.out)
 	return !s.wait || !errors.Is(s.result, unix.EAGAIN)
 }

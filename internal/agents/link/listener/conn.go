@@ -19,7 +19,7 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/agents/link/eventqueue"
-	"testudo/internal/platform/nonblock"
+	"testudo/internal/platform/rawsock"
 )
 
 const (
@@ -116,7 +116,7 @@ func (c *conn) read(fd uintptr) bool {
 		copy(space, c.partial)
 	}
 	kept := len(c.partial)
-	n, err := nonblock.Read(fd, space[kept:])
+	n, err := rawsock.Read(fd, space[kept:])
 	if errors.Is(err, unix.EAGAIN) {
 		c.release()
 		if r.wait {

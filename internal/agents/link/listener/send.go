@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/envelope"
-	"testudo/internal/platform/nonblock"
+	"testudo/internal/platform/rawsock"
 )
 
 // pongFrame is the reply to a ping over TCP.
@@ -136,7 +136,7 @@ func (c *conn) write(frame []byte) error {
 
 // tryWrite writes as much of c.out.current as the socket accepts without blocking.
 func (c *conn) tryWrite(fd uintptr) bool {
-	c.out.n, _ = nonblock.Write(fd, c.out.current)
+	c.out.n, _ = rawsock.Write(fd, c.out.current)
 	return true // the reading goroutine will notice any error
 }
 

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/platform/udpsock"
+	"testudo/internal/platform/rawsock"
 )
 
 // counts holds the atomic counters that Statistics reads.
@@ -53,7 +53,7 @@ func (l *Listener) Statistics() Statistics {
 	s.Discarded -= s.Lost[BadEvent]
 	if l.udp != nil {
 		s.QueueUsed = l.udp.waiting.Len()
-		s.Drops = udpsock.Drops(l.udp.conn)
+		s.Drops = rawsock.Drops(l.udp.conn)
 	}
 	return s
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/platform/udpsock"
+	"testudo/internal/platform/rawsock"
 )
 
 // Loss says why a message was lost or cut, or why a sender was refused.
@@ -72,7 +72,7 @@ func (p *Port) Statistics() Statistics {
 		s.Lost[i] = p.lost[i].Load()
 	}
 	if p.udp != nil {
-		s.Lost[Dropped] = max(s.Lost[Dropped], udpsock.Drops(p.udp))
+		s.Lost[Dropped] = max(s.Lost[Dropped], rawsock.Drops(p.udp))
 	}
 	return s
 }

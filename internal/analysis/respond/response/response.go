@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"testudo/internal/analysis/database"
+	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/installation/config"
@@ -30,7 +30,7 @@ const (
 // Config configures a Responder.
 type Config struct {
 	Node     string // name of this node
-	Database database.Database
+	Database enrich.Database
 	Sender   module.Sender
 	Log      *slog.Logger
 

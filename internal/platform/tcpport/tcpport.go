@@ -1,4 +1,5 @@
-package fleet
+// Package tcpport finds free TCP ports on the loopback address.
+package tcpport
 
 import (
 	"context"
@@ -16,8 +17,8 @@ const (
 	highestPort = 32000
 )
 
-// FreePorts returns count distinct TCP ports that are free on the loopback address.
-func FreePorts(ctx context.Context, count int) (ports []int, err error) {
+// Free returns count distinct TCP ports that are free on the loopback address.
+func Free(ctx context.Context, count int) (ports []int, err error) {
 	var held []net.Listener
 	defer func() {
 		for _, l := range held {
@@ -34,7 +35,7 @@ func FreePorts(ctx context.Context, count int) (ports []int, err error) {
 			return nil, fmt.Errorf("find %d free ports: %w", count, last)
 		}
 		port := lowestPort + rand.IntN(highestPort-lowestPort) //nolint:gosec // a port is no secret
-		l, err := config.Listen(ctx, "tcp", loopback(port))
+		l, err := config.Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err != nil {
 			last = err
 			continue

@@ -1,5 +1,4 @@
-// Package mitre reads the MITRE ATT&CK techniques and tactics that alerts name.
-package mitre
+package enrich
 
 import (
 	"context"
@@ -7,11 +6,10 @@ import (
 	"fmt"
 
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/database"
 )
 
-// ErrEmpty is returned by Load if the database contains no techniques.
-var ErrEmpty = errors.New("the MITRE database is empty")
+// ErrNoTechniques is returned by LoadTechniques if the database contains no techniques.
+var ErrNoTechniques = errors.New("the MITRE database is empty")
 
 // Techniques maps public ids such as "T1110.001" to techniques. A nil map is valid and
 // empty.
@@ -45,8 +43,8 @@ type queryRow struct {
 	Tactic     string
 }
 
-// Load reads all techniques.
-func Load(ctx context.Context, db database.Database) (Techniques, error) {
+// LoadTechniques reads all techniques.
+func LoadTechniques(ctx context.Context, db Database) (Techniques, error) {
 	tactics := map[string]alert.Tactic{}
 	err := pages(ctx, db, tacticsQuery, func(r queryRow) {
 		tactics[r.ID] = alert.Tactic{ID: r.ExternalID, Name: r.Name}
@@ -71,15 +69,15 @@ func Load(ctx context.Context, db database.Database) (Techniques, error) {
 		return nil, fmt.Errorf("read MITRE techniques: %w", err)
 	}
 	if len(techniques) == 0 {
-		return nil, ErrEmpty
+		return nil, ErrNoTechniques
 	}
 	return techniques, nil
 }
 
 // pages calls add for each row of a query.
-func pages(ctx context.Context, db database.Database, query string, add func(queryRow)) error {
+func pages(ctx context.Context, db Database, query string, add func(queryRow)) error {
 	for offset := 0; ; offset += pageRows {
-		rows, _, err := database.Rows[queryRow](ctx, db, fmt.Sprintf("mitre sql %s LIMIT %d OFFSET %d", query, pageRows, offset))
+		rows, _, err := Rows[queryRow](ctx, db, fmt.Sprintf("mitre sql %s LIMIT %d OFFSET %d", query, pageRows, offset))
 		if err != nil {
 			return err
 		}

@@ -1,5 +1,4 @@
-// Package label caches the agent labels that alerts show.
-package label
+package enrich
 
 import (
 	"context"
@@ -11,11 +10,10 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/database"
 )
 
-// Options configure a Cache.
-type Options struct {
+// LabelOptions configure a LabelCache.
+type LabelOptions struct {
 	Own        []alert.Label // <labels> in ossec.conf, which apply to agent 000
 	MaxAge     time.Duration // analysisd.label_cache_maxage
 	ShowHidden bool          // analysisd.show_hidden_labels
@@ -37,35 +35,35 @@ const (
 	timeoutRetryTime = 30 * time.Second
 )
 
-// Cache holds the labels of agents. It is safe for concurrent use.
-type Cache struct {
-	db  database.Database
-	o   Options
+// LabelCache holds the labels of agents. It is safe for concurrent use.
+type LabelCache struct {
+	db  Database
+	o   LabelOptions
 	own *alert.Labels
 
-	agents sync.Map // agent id to *entry
+	agents sync.Map // agent id to *cachedLabels
 	count  atomic.Int64
 
 	retryAt atomic.Int64 // when to query again after an error (event time, Unix ns); 0 if no error
 }
 
-type entry struct {
+type cachedLabels struct {
 	labels *alert.Labels
 	read   time.Time
 }
 
-// New returns an empty cache. Without a database only agent 000 has labels.
-func New(db database.Database, o Options) *Cache {
+// NewLabelCache returns an empty cache. Without a database only agent 000 has labels.
+func NewLabelCache(db Database, o LabelOptions) *LabelCache {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Cache{db: db, o: o, own: alert.NewLabels(o.Own, o.ShowHidden)}
+	return &LabelCache{db: db, o: o, own: alert.NewLabels(o.Own, o.ShowHidden)}
 }
 
 // Labels returns the labels of an agent, or nil if it has none. now is the event's
-// arrival time. Labels older than Options.MaxAge are read again; if that fails, the old
+// arrival time. Labels older than LabelOptions.MaxAge are read again; if that fails, the old
 // ones are returned.
-func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
+func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 	if agent == "000" {
 		return c.own
 	}
@@ -73,13 +71,13 @@ func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 		return nil
 	}
 	found, known := c.agents.Load(agent)
-	var old *entry
+	var old *cachedLabels
 	if known {
-		if old = found.(*entry); now.Sub(old.read).Abs() <= c.o.MaxAge {
+		if old = found.(*cachedLabels); now.Sub(old.read).Abs() <= c.o.MaxAge {
 			return old.labels
 		}
 	} else {
-		old = &entry{}
+		old = &cachedLabels{}
 	}
 	// After a database error, don't query again until retryAt. But if the remaining
 	// wait is implausibly long, the clock must have been set back, so query anyway.
@@ -111,18 +109,18 @@ func (c *Cache) Labels(agent string, now time.Time) *alert.Labels {
 		c.count.Store(1)
 	}
 	// Clone the id so that the cache doesn't retain the whole event.
-	c.agents.Store(strings.Clone(agent), &entry{labels: labels, read: now})
+	c.agents.Store(strings.Clone(agent), &cachedLabels{labels: labels, read: now})
 	return labels
 }
 
-func (c *Cache) read(ctx context.Context, id uint64) (*alert.Labels, error) {
-	rows, _, err := database.Rows[struct{ Key, Value string }](ctx, c.db, "global get-labels "+strconv.FormatUint(id, 10))
+func (c *LabelCache) read(ctx context.Context, id uint64) (*alert.Labels, error) {
+	rows, _, err := Rows[struct{ Key, Value string }](ctx, c.db, "global get-labels "+strconv.FormatUint(id, 10))
 	if err != nil {
 		return nil, err
 	}
 	var labels []alert.Label
 	for _, row := range rows {
-		if label, ok := parseKey(row.Key); ok {
+		if label, ok := parseLabelKey(row.Key); ok {
 			label.Value = row.Value
 			labels = append(labels, label)
 		}
@@ -130,9 +128,9 @@ func (c *Cache) read(ctx context.Context, id uint64) (*alert.Labels, error) {
 	return alert.NewLabels(labels, c.o.ShowHidden), nil
 }
 
-// parseKey parses a label key as agents send it: in double quotes, preceded by ! for a
+// parseLabelKey parses a label key as agents send it: in double quotes, preceded by ! for a
 // hidden label or # for an internal one. It rejects keys without quotes.
-func parseKey(text string) (label alert.Label, ok bool) {
+func parseLabelKey(text string) (label alert.Label, ok bool) {
 	text, label.Hidden = strings.CutPrefix(text, "!")
 	if !label.Hidden {
 		text, label.Internal = strings.CutPrefix(text, "#")

@@ -1,6 +1,7 @@
-// Package database queries the agent database for the data that alerts add to an event.
-// The database is either this node's own or a wazuh-db daemon.
-package database
+// Package enrich reads the data that alerts add to an event: the labels of agents and the
+// names of MITRE techniques. It asks the agent database, which is either this node's own
+// or a wazuh-db daemon.
+package enrich
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package nonblock
+package rawsock
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package label
+package enrich
 
 import (
 	"context"
@@ -39,7 +39,7 @@ func TestLabels_Keys(t *testing.T) {
 	db := &fakeDatabase{answer: `[{"id":1,"key":"!\"secret\"","value":"x"},{"id":1,"key":"\"loc.room\"","value":"7"},
 		{"id":1,"key":"plain","value":"y"},{"id":1,"key":"!plain","value":"y"},{"id":1,"key":"\"open","value":"y"},{"id":1,"key":"#\"_agent_ip\"","value":"10.0.0.5"}]`}
 	for showHidden, want := range map[bool]string{false: "loc.room: 7\n", true: "secret: x\nloc.room: 7\n"} {
-		c := New(db, Options{ShowHidden: showHidden})
+		c := NewLabelCache(db, LabelOptions{ShowHidden: showHidden})
 		if got := show(c.Labels("001", time.Unix(100, 0))); got != want {
 			t.Errorf("hidden %v: %q, want %q", showHidden, got, want)
 		}
@@ -50,7 +50,7 @@ func TestLabels_Keys(t *testing.T) {
 }
 
 func TestLabels_Own(t *testing.T) {
-	c := New(&fakeDatabase{err: errors.New("must not be asked")}, Options{Own: []alert.Label{{Key: "site", Value: "hq"}}})
+	c := NewLabelCache(&fakeDatabase{err: errors.New("must not be asked")}, LabelOptions{Own: []alert.Label{{Key: "site", Value: "hq"}}})
 	if got := show(c.Labels("000", time.Unix(100, 0))); got != "site: hq\n" {
 		t.Errorf("%q", got)
 	}
@@ -60,7 +60,7 @@ func TestLabels_Age(t *testing.T) { synctest.Test(t, testAge) }
 
 func testAge(t *testing.T) {
 	db := &fakeDatabase{answer: `[{"key":"\"a\"","value":"1"}]`}
-	c := New(db, Options{MaxAge: 10 * time.Second})
+	c := NewLabelCache(db, LabelOptions{MaxAge: 10 * time.Second})
 	for _, step := range []struct {
 		second   int64
 		answer   string
@@ -87,7 +87,7 @@ func testAge(t *testing.T) {
 
 func TestLabels_NoAgent(t *testing.T) {
 	db := &fakeDatabase{answer: `[]`}
-	c := New(db, Options{})
+	c := NewLabelCache(db, LabelOptions{})
 	for _, agent := range []string{"", "x", "-1", "1 2", "00000000001", strings.Repeat("x", 8000)} {
 		if c.Labels(agent, time.Unix(100, 0)) != nil || len(db.requests) != 0 {
 			t.Errorf("agent %.20q has labels, or the database was asked", agent)
@@ -99,7 +99,7 @@ func TestLabels_NoAgent(t *testing.T) {
 }
 
 func BenchmarkLabels(b *testing.B) {
-	c := New(&fakeDatabase{answer: `[]`}, Options{MaxAge: time.Minute})
+	c := NewLabelCache(&fakeDatabase{answer: `[]`}, LabelOptions{MaxAge: time.Minute})
 	now := time.Now()
 	b.ReportAllocs()
 	for b.Loop() {

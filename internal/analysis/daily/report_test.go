@@ -1,4 +1,4 @@
-package report
+package daily
 
 import (
 	"fmt"
@@ -18,9 +18,9 @@ func login(address, user string) string {
 
 const change = "** Alert 2.0: - syscheck,\n2026 Dec 17 11:00:00 vm->syscheck\nRule: 550 (level 7) -> 'Changed.'\nFile '/etc/hosts' modified\nMode: scheduled"
 
-func text(t *testing.T, c config.Report, records ...string) string {
+func reportOf(t *testing.T, c config.Report, records ...string) string {
 	t.Helper()
-	r, err := New(&c)
+	r, err := newReport(&c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,11 +36,11 @@ func text(t *testing.T, c config.Report, records ...string) string {
 
 func row(value string, count int) string { return fmt.Sprintf("%-78s|%-8d|\n", value, count) }
 
-func TestText(t *testing.T) {
+func TestReportText(t *testing.T) {
 	table := func(title string, rows ...string) string {
-		return title + "\n" + rule + strings.Join(rows, "") + " \n \n"
+		return title + "\n" + tableRule + strings.Join(rows, "") + " \n \n"
 	}
-	want := " \nReport 'All' completed.\n" + rule +
+	want := " \nReport 'All' completed.\n" + tableRule +
 		"->Processed alerts: 3\n->Post-filtering alerts: 3\n->First alert: 2026 Dec 17 10:00:00\n->Last alert: 2026 Dec 17 11:00:00\n \n \n" +
 		table("Top entries for 'Source ip':", row("192.0.2.1", 2)) +
 		table("Top entries for 'Username':", row("ann", 1), row("root", 1)) +
@@ -51,12 +51,12 @@ func TestText(t *testing.T) {
 		table("Top entries for 'Filenames':", row("/etc/hosts", 1)) +
 		table("Related entries for 'Source ip':", row("192.0.2.1", 2), "   user: 'root'\n   user: 'ann'\n")
 	c := config.Report{Title: "All", Related: map[string][]string{"srcip": {"user"}}}
-	if diff := cmp.Diff(want, text(t, c, login("192.0.2.1", "root"), login("192.0.2.1", "ann"), change)); diff != "" {
+	if diff := cmp.Diff(want, reportOf(t, c, login("192.0.2.1", "root"), login("192.0.2.1", "ann"), change)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-func TestText_Filters(t *testing.T) {
+func TestReportText_Filters(t *testing.T) {
 	for _, test := range []struct {
 		c    config.Report
 		want int
@@ -69,19 +69,19 @@ func TestText_Filters(t *testing.T) {
 		{config.Report{SrcIP: "192.0.2."}, 1},
 		{config.Report{User: "ann", Group: "syscheck"}, 0},
 	} {
-		got := text(t, test.c, login("192.0.2.1", "root"), login("198.51.100.1", "ann"), change)
+		got := reportOf(t, test.c, login("192.0.2.1", "root"), login("198.51.100.1", "ann"), change)
 		if (got == "") != (test.want == 0) || got != "" && !strings.Contains(got, fmt.Sprintf("Post-filtering alerts: %d\n", test.want)) {
 			t.Errorf("%+v: want %d alerts, got\n%s", test.c, test.want, got)
 		}
 	}
 }
 
-func TestText_IsBounded(t *testing.T) {
+func TestReportText_IsBounded(t *testing.T) {
 	records := make([]string, maxEntries+7)
 	for i := range records {
 		records[i] = login("192.0.2.1", fmt.Sprint("u", i)) + strings.Repeat("!", 500)
 	}
-	got := text(t, config.Report{ShowLogs: true, Related: map[string][]string{"srcip": {"user"}}}, records...)
+	got := reportOf(t, config.Report{ShowLogs: true, Related: map[string][]string{"srcip": {"user"}}}, records...)
 	for _, want := range []string{row(others, 7), "   user: 'u19'\n   user: '(others)'\n \n", "'Login failed.'\nFailed password!", " more alerts are left out.\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing", want)

@@ -1,4 +1,4 @@
-package mitre
+package enrich
 
 import (
 	"context"
@@ -69,7 +69,7 @@ func newDatabase(t *testing.T, rows ...string) fileDatabase {
 	return fileDatabase{db}
 }
 
-func TestLoad(t *testing.T) {
+func TestLoadTechniques(t *testing.T) {
 	rows := []string{
 		`INSERT INTO tactic VALUES('b', 'Persistence'), ('a', 'Impact')`,
 		`INSERT INTO reference VALUES('a', 'mitre-attack', 'TA0040', 'u'), ('b', 'mitre-attack', 'TA0003', 'u'),
@@ -83,7 +83,7 @@ func TestLoad(t *testing.T) {
 			fmt.Sprintf(`INSERT INTO reference VALUES('t%d', 'mitre-attack', 'T2%03d', 'u')`, i, i),
 			fmt.Sprintf(`INSERT INTO phase VALUES('a', 't%d')`, i))
 	}
-	techniques, err := Load(t.Context(), newDatabase(t, rows...))
+	techniques, err := LoadTechniques(t.Context(), newDatabase(t, rows...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,8 +106,8 @@ func TestLoad(t *testing.T) {
 	}
 }
 
-func TestLoad_Empty(t *testing.T) {
-	if _, err := Load(t.Context(), newDatabase(t)); !errors.Is(err, ErrEmpty) {
-		t.Errorf("error %v, want %v", err, ErrEmpty)
+func TestLoadTechniques_Empty(t *testing.T) {
+	if _, err := LoadTechniques(t.Context(), newDatabase(t)); !errors.Is(err, ErrNoTechniques) {
+		t.Errorf("error %v, want %v", err, ErrNoTechniques)
 	}
 }

@@ -1,10 +1,10 @@
-// Package nonblock reads and writes non-blocking descriptors with raw system calls,
-// which bypass Go's scheduler.
+// Package rawsock makes the system calls on sockets that package net doesn't offer: it
+// reads and writes without Go's scheduler, and counts dropped datagrams.
 //
 // If the process was idle, an ordinary system call wakes the runtime's monitor thread
 // (sysmon) in case the call blocks. A node that is idle between small messages spends a
-// sixth of its CPU time on those wake-ups.
-package nonblock
+// sixth of its CPU time on those wake-ups; Read and Write avoid them.
+package rawsock
 
 import (
 	"syscall"

@@ -1,6 +1,4 @@
-// Package report summarises a day's alerts in the text of Wazuh's daily reports
-// (docs/alerts.md#daily-reports). It does no I/O.
-package report
+package daily
 
 import (
 	"cmp"
@@ -20,8 +18,8 @@ const (
 	maxValue   = 256     // bytes of a value
 	maxDump    = 2 << 20 // bytes of logs
 
-	others = "(others)"
-	rule   = "------------------------------------------------\n"
+	others    = "(others)"
+	tableRule = "------------------------------------------------\n"
 )
 
 // tables lists the tables of a report in their order.
@@ -33,36 +31,37 @@ var tables = []struct{ field, title string }{
 // relatedOrder is the order of the fields below an entry.
 var relatedOrder = []string{"location", "srcip", "user", "rule", "group", "level", "filename"}
 
-// Report collects the alerts of one day.
-type Report struct {
+// report summarises the alerts of one day in the text of Wazuh's daily reports
+// (docs/alerts.md#daily-reports).
+type report struct {
 	c      *config.Report
 	filter forward.Filter
 
 	processed, matched int
-	first, last        string                       // times of the matching alerts
-	entries            map[string]map[string]*entry // by field and value
+	first, last        string                          // times of the matching alerts
+	entries            map[string]map[string]*tableRow // by field and value
 	dump               strings.Builder
 	dumped             int
 }
 
-// entry is a row of a table.
-type entry struct {
+// tableRow is a row of a table.
+type tableRow struct {
 	count   int
 	related map[string][]string // values by field
 }
 
-// New returns an empty report.
-func New(c *config.Report) (*Report, error) {
+// newReport returns an empty report.
+func newReport(c *config.Report) (*report, error) {
 	filter, err := forward.NewFilter(config.AlertFilter{Level: c.Level, RuleIDs: c.RuleIDs, Location: c.Location})
-	r := &Report{c: c, filter: filter, entries: map[string]map[string]*entry{}}
+	r := &report{c: c, filter: filter, entries: map[string]map[string]*tableRow{}}
 	for _, table := range tables {
-		r.entries[table.field] = map[string]*entry{}
+		r.entries[table.field] = map[string]*tableRow{}
 	}
 	return r, err
 }
 
 // Add counts an alert from alerts.log.
-func (r *Report) Add(a *forward.Alert) {
+func (r *report) Add(a *forward.Alert) {
 	r.processed++
 	if !r.filter.Match(a, a.Origin) || !strings.Contains(a.Groups[0], r.c.Group) ||
 		!strings.Contains(a.SrcIP, r.c.SrcIP) || !strings.Contains(a.User, r.c.User) {
@@ -110,7 +109,7 @@ func valueOf(a *forward.Alert, field string) string {
 }
 
 // count adds the alert to the entry for value in the table of field.
-func (r *Report) count(a *forward.Alert, field, value string) {
+func (r *report) count(a *forward.Alert, field, value string) {
 	if value == "" || value == "(none)" {
 		return
 	}
@@ -120,7 +119,7 @@ func (r *Report) count(a *forward.Alert, field, value string) {
 	}
 	e := table[value]
 	if e == nil {
-		e = &entry{related: map[string][]string{}}
+		e = &tableRow{related: map[string][]string{}}
 		table[strings.Clone(value)] = e // a substring would keep the whole alert in memory
 	}
 	e.count++
@@ -144,12 +143,12 @@ func cut(text string, limit int) string {
 }
 
 // Text returns the report, or "" if no alert has matched.
-func (r *Report) Text() string {
+func (r *report) Text() string {
 	if r.matched == 0 {
 		return ""
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, " \nReport '%s' completed.\n"+rule, r.c.Title)
+	fmt.Fprintf(&b, " \nReport '%s' completed.\n"+tableRule, r.c.Title)
 	fmt.Fprintf(&b, "->Processed alerts: %d\n->Post-filtering alerts: %d\n", r.processed, r.matched)
 	fmt.Fprintf(&b, "->First alert: %s\n->Last alert: %s\n \n \n", r.first, r.last)
 	for _, table := range tables {
@@ -161,7 +160,7 @@ func (r *Report) Text() string {
 		}
 	}
 	if r.c.ShowLogs {
-		b.WriteString("Log dump:\n" + rule + r.dump.String())
+		b.WriteString("Log dump:\n" + tableRule + r.dump.String())
 		if left := r.matched - r.dumped; left > 0 {
 			fmt.Fprintf(&b, "%d more alerts are left out.\n", left)
 		}
@@ -171,11 +170,11 @@ func (r *Report) Text() string {
 
 // writeTable writes the entries, the most frequent first, each with its values of the
 // related fields.
-func writeTable(b *strings.Builder, title string, table map[string]*entry, related []string) {
+func writeTable(b *strings.Builder, title string, table map[string]*tableRow, related []string) {
 	if len(table) == 0 {
 		return
 	}
-	b.WriteString(title + "\n" + rule)
+	b.WriteString(title + "\n" + tableRule)
 	byCount := func(x, y string) int { return cmp.Or(cmp.Compare(table[y].count, table[x].count), cmp.Compare(x, y)) }
 	for _, value := range slices.SortedFunc(maps.Keys(table), byCount) {
 		e := table[value]

@@ -1,2 +1,0 @@
-// Package udpsock reads the kernel's statistics for UDP sockets.
-package udpsock
