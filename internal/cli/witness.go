@@ -88,11 +88,11 @@ func (c *witnessCmd) Run(e *env) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	cfg.Log, cfg.Metrics, cfg.Board = log.Logger(), node.NewRegistry(c.Name, "witness"), status.NewBoard()
-	status.Publish(cfg.Metrics, "conditions", cfg.Board.All)
+	cfg.Log, cfg.Metrics, cfg.Health = log.Logger(), node.NewRegistry(c.Name, "witness"), status.NewBoard()
+	status.Publish(cfg.Metrics, "conditions", cfg.Health.All)
 	tasks, ctx := errgroup.WithContext(e.ctx)
 	if c.Metrics != "" {
-		server := &status.Server{Registry: cfg.Metrics, Board: cfg.Board, Log: cfg.Log}
+		server := &status.Server{Registry: cfg.Metrics, Health: cfg.Health, Log: cfg.Log}
 		// Like a node, a witness stays ready without a master. It knows the members once it has joined.
 		server.Ready = func() bool {
 			election := why.FindElection(cfg.Metrics)

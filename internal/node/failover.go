@@ -14,7 +14,7 @@ import (
 func (n *Node) addFailover(ctx context.Context) (first roleSpec, err error) {
 	n.failover, err = failover.New(ctx, failover.Config{
 		Node: n.cfg, Home: n.home, Reload: n.reloadConfig, Workers: n.connectedWorkers,
-		Log: n.log, Metrics: n.metrics, Board: n.board, Descriptors: n.budget,
+		Log: n.log, Metrics: n.metrics, Health: n.board, Descriptors: n.budget,
 	})
 	if err != nil {
 		return first, err

@@ -64,7 +64,7 @@ func (n *Node) addHTTP(ctx context.Context, o Options) {
 		Dir: cfg.Home, Home: n.home, Node: cfg.Cluster.NodeName, UID: o.UID, GID: o.GID,
 		Settings: cfg.API, Limits: httpapi.DefaultLimits(),
 		Auth: n.tokens, Operations: operations, Page: n.newPage(n.tokens, operations, calls, n.http.audit),
-		Audit: n.http.audit, Board: n.board, Metrics: n.metrics, Log: n.log, Descriptors: n.budget, Proxy: n.proxyGate("API"),
+		Audit: n.http.audit, Health: n.board, Metrics: n.metrics, Log: n.log, Descriptors: n.budget, Proxy: n.proxyGate("API"),
 	})
 	if err != nil {
 		n.reportAPILogs(err)

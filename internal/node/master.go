@@ -174,7 +174,7 @@ func (n *Node) masterUsers(ctx context.Context, r *role, lease ledger.Lease) err
 	m := r.master
 	m.hasher = newHasher(n.cfg, n.options.PasswordCost)
 	c := UsersConfig(n.cfg, m.hasher, n.options.UID, n.options.GID)
-	c.Ledger, c.Log, c.Board = lease, n.log, r.board
+	c.Ledger, c.Log, c.Health = lease, n.log, r.board
 	c.Release, c.Presented = n.homeRelease(), n.releases.presented
 	m.users = userdb.New(c)
 	if lease != nil {

@@ -98,7 +98,7 @@ func (n *Node) masterWhy(r *role) *why.Master {
 	m := r.master
 	return why.NewMaster(why.MasterConfig{
 		Name: n.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
-		Board: r.board, Silence: n.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
+		Health: r.board, Silence: n.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
 		Components: n.metrics, Registry: func() why.Registry { return m.member },
 		Forget: func(ctx context.Context, name string) (why.Outcome, error) {
 			return n.forgetNode(ctx, m.member, m.files, name)

@@ -55,7 +55,7 @@ func (n *Node) addOps(ctx context.Context) {
 	}
 	// A non-loopback address needs no warning here: package config has already issued
 	// one.
-	server := &status.Server{Registry: n.metrics, Board: n.board, Ready: n.ready, Election: n.electionForHealth, Log: n.log}
+	server := &status.Server{Registry: n.metrics, Health: n.board, Ready: n.ready, Election: n.electionForHealth, Log: n.log}
 	server.Conns = n.budget.Claim("metrics", descriptors.Medium, status.MaxConns).Limit()
 	listener, err := server.Listen(ctx, address)
 	if err != nil {

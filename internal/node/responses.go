@@ -74,7 +74,7 @@ const failuresInterval = time.Second
 // says what is counted.
 func (n *Node) warnOfFailures(condition, text string, count func() uint64) {
 	n.group.Add(condition, func(ctx context.Context) error {
-		losses := status.Losses{Board: n.board, Name: condition}
+		losses := status.Losses{Health: n.board, Name: condition}
 		ticker := time.NewTicker(failuresInterval)
 		defer ticker.Stop()
 		for {

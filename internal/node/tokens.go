@@ -13,6 +13,6 @@ func (n *Node) addTokens() {
 	n.tokens = auth.New(auth.Config{
 		Home: n.home, Calls: &n.roles,
 		MaxAttempts: access.LoginAttempts, BlockTime: time.Duration(access.BlockTime) * time.Second,
-		Audit: n.http.audit, Log: n.log, Metrics: n.metrics, Board: n.board,
+		Audit: n.http.audit, Log: n.log, Metrics: n.metrics, Health: n.board,
 	})
 }

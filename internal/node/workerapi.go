@@ -48,8 +48,8 @@ func (n *Node) workerAPI(r *role) ([]member.Exchange, error) {
 func (n *Node) workerWhy(r *role) *why.Worker {
 	w := r.worker
 	c := why.WorkerConfig{
-		Name: n.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Board: r.board, Started: time.Now(),
-		Components: n.metrics, Health: r.clusterHealth,
+		Name: n.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.board, Started: time.Now(),
+		Components: n.metrics, NodeHealth: r.clusterHealth,
 	}
 	if n.cfg.EnrolmentEmbedded() && n.cfg.Auth.RemoteEnrollment {
 		c.Enrolment = w.enrolments

@@ -185,7 +185,7 @@ func TestBuilder_OneBadGroupAmongGood(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.round(context.Background())
-	if c := w.board.All(); len(c) != 1 || c[0].Name != condition || !strings.Contains(c[0].Detail, "merge group bad") {
+	if c := w.health.All(); len(c) != 1 || c[0].Name != condition || !strings.Contains(c[0].Detail, "merge group bad") {
 		t.Errorf("conditions: %+v", c)
 	}
 	if got := w.read("etc/shared/good/merged.mg"); !strings.HasPrefix(got, "#good\n") {
@@ -195,7 +195,7 @@ func TestBuilder_OneBadGroupAmongGood(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.round(context.Background())
-	if c := w.board.All(); len(c) != 0 {
+	if c := w.health.All(); len(c) != 0 {
 		t.Errorf("conditions: %+v", c)
 	}
 }

@@ -31,13 +31,13 @@ type fixture struct {
 	dir    string
 	root   confine.Dir
 	source *combinationSource
-	board  *status.Board
+	health *status.Board
 	*Builder
 }
 
 func newFixture(t testing.TB) *fixture {
 	t.Helper()
-	w := &fixture{t: t, dir: t.TempDir(), source: &combinationSource{}, board: status.NewBoard()}
+	w := &fixture{t: t, dir: t.TempDir(), source: &combinationSource{}, health: status.NewBoard()}
 	for _, dir := range []string{sharedDir + "/default", "var"} {
 		if err := os.MkdirAll(filepath.Join(w.dir, dir), 0o770); err != nil {
 			t.Fatal(err)
@@ -49,7 +49,7 @@ func newFixture(t testing.TB) *fixture {
 	}
 	t.Cleanup(func() { root.Close() })
 	w.root = root
-	w.Builder = NewBuilder(Config{Home: root, Source: w.source, Owner: keepOwner, Log: slog.New(slog.DiscardHandler), Health: w.board})
+	w.Builder = NewBuilder(Config{Home: root, Source: w.source, Owner: keepOwner, Log: slog.New(slog.DiscardHandler), Health: w.health})
 	w.shrinkWait = 0
 	return w
 }

@@ -46,7 +46,7 @@ type Config struct {
 
 	Log     *slog.Logger
 	Metrics *status.Registry
-	Board   *status.Board
+	Health  *status.Board
 
 	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }

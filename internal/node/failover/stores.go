@@ -62,7 +62,7 @@ func (c *Controller) WatchStores(ctx context.Context) error {
 func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Time) {
 	own := c.Replica()
 	if own == nil { // a fixed master's files may be read-only on purpose, and its stores report failed writes
-		c.cfg.Board.Clear(storesFailing)
+		c.cfg.Health.Clear(storesFailing)
 		return
 	}
 	isProbed, failure := c.storeFailure()
@@ -70,7 +70,7 @@ func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Ti
 	switch {
 	case failure == nil:
 		w.since = time.Time{}
-		c.cfg.Board.Clear(storesFailing)
+		c.cfg.Health.Clear(storesFailing)
 		w.lines.Recovered(c.cfg.Log, "The node's stores work again.")
 		return
 	case w.since.IsZero():
@@ -93,7 +93,7 @@ func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Ti
 		severity, effect = status.Critical, "It stays the master, because no other node can take over"
 	}
 	const remedy = "Check the free space, the mount and the permissions of the home, and the limit of open files."
-	c.cfg.Board.Raise(storesFailing, severity, fmt.Sprintf("The node's stores fail: %v. %s.", failure, effect), remedy)
+	c.cfg.Health.Raise(storesFailing, severity, fmt.Sprintf("The node's stores fail: %v. %s.", failure, effect), remedy)
 	w.lines.Fail(c.cfg.Log, slog.LevelError, "The node's stores fail. "+effect+". "+remedy, slog.Any("error", failure))
 }
 
@@ -105,7 +105,7 @@ func (c *Controller) storeFailure() (isProbed bool, failure error) {
 			return true, fmt.Errorf("can't write %s: %w", name, err)
 		}
 	}
-	for _, raised := range c.cfg.Board.All() {
+	for _, raised := range c.cfg.Health.All() {
 		if slices.Contains(storeConditions, raised.Name) {
 			return false, errors.New(strings.TrimSuffix(raised.Detail, "."))
 		}

@@ -23,7 +23,7 @@ type WitnessConfig struct {
 
 	Log     *slog.Logger
 	Metrics *status.Registry // may be nil
-	Board   *status.Board    // may be nil
+	Health  *status.Board    // may be nil
 }
 
 // RunWitness votes in the election until ctx ends. A witness that was removed keeps asking
@@ -32,7 +32,7 @@ func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 	budget := descriptors.New(descriptors.Limit(), nil, cfg.Log)
 	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile, descriptors: budget}, replica.Config{
 		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join, Timeout: cfg.Timeout,
-		Log: cfg.Log, Metrics: cfg.Metrics, Board: cfg.Board,
+		Log: cfg.Log, Metrics: cfg.Metrics, Health: cfg.Health,
 	}, nil)
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ type world struct {
 	t       *testing.T
 	network *memnet.Network
 	log     *peertest.Lines
-	board   *status.Board
+	health  *status.Board
 	set     *config.HAProxy
 
 	major   int
@@ -60,7 +60,7 @@ type connection struct {
 
 func newWorld(t *testing.T, major int, nodes ...string) *world {
 	w := &world{
-		t: t, network: memnet.New(), log: peertest.NewLines(), board: status.NewBoard(), set: config.DefaultHAProxy(), major: major, version: 1,
+		t: t, network: memnet.New(), log: peertest.NewLines(), health: status.NewBoard(), set: config.DefaultHAProxy(), major: major, version: 1,
 		conf: map[string]object{"global": {"maxconn": 4000}}, states: map[string]string{}, down: map[string]time.Time{}, agents: map[string]*connection{},
 	}
 	w.set.Address, w.set.User, w.set.Password, w.set.Backend, w.set.AgentPort = "10.0.0.9", "admin", password, "b", 1600
@@ -98,7 +98,7 @@ func (w *world) connect(server string, agents int) {
 func (w *world) start() (h *Helper, stop func()) {
 	h = New(Config{
 		Settings: w.set, Self: "m", Cluster: w, Grace: 12 * time.Second, Dial: w.network.Host("10.0.0.1").DialContext,
-		Log: slog.New(slog.NewTextHandler(w.log, nil)), Health: w.board,
+		Log: slog.New(slog.NewTextHandler(w.log, nil)), Health: w.health,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

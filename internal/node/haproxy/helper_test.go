@@ -21,7 +21,7 @@ func eachVersion(t *testing.T, test func(t *testing.T, major int)) {
 
 func (w *world) wantCondition(text string) {
 	w.t.Helper()
-	all := w.board.All()
+	all := w.health.All()
 	if text == "" && len(all) > 0 || text != "" && (len(all) != 1 || !strings.Contains(all[0].Detail, text) || all[0].Remedy == "") {
 		w.t.Fatalf("conditions: got %+v, want %q", all, text)
 	}

@@ -63,7 +63,7 @@ func Limit() int {
 // grants every claim.
 type Budget struct {
 	limit, usable int
-	board         *status.Board
+	health        *status.Board
 	log           *slog.Logger
 	agents        *Share
 
@@ -84,7 +84,7 @@ type Share struct {
 
 // New returns a budget for a process that may have limit files open.
 func New(limit int, board *status.Board, log *slog.Logger) *Budget {
-	b := &Budget{limit: limit, usable: max(limit-minReserve-limit/reserveShare, limit/2), board: board, log: log}
+	b := &Budget{limit: limit, usable: max(limit-minReserve-limit/reserveShare, limit/2), health: board, log: log}
 	b.agents = b.newShare("agents", math.MaxInt32, b.usable)
 	b.shares = map[string]*Share{b.agents.name: b.agents}
 	return b
@@ -184,10 +184,10 @@ func (b *Budget) updateLocked() {
 		}
 	}
 	if full == nil {
-		b.board.Clear(Condition)
+		b.health.Clear(Condition)
 		return
 	}
-	b.board.Raise(Condition, status.Warning,
+	b.health.Raise(Condition, status.Warning,
 		fmt.Sprintf("The node may open only %d files, and has refused connections: %s.", b.limit, strings.Join(full, ", ")), remedy)
 }
 

@@ -52,7 +52,7 @@ func withHeaders(next http.Handler) http.Handler {
 }
 
 func (s *Server) report() healthReport {
-	r := healthReport{Status: "ok", Ready: true, Conditions: s.Board.All()}
+	r := healthReport{Status: "ok", Ready: true, Conditions: s.Health.All()}
 	if r.Conditions == nil {
 		r.Conditions = []Condition{}
 	}

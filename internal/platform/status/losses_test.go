@@ -7,7 +7,7 @@ import (
 
 func TestLosses(t *testing.T) {
 	b := NewBoard()
-	l := Losses{Board: b, Name: "lost"}
+	l := Losses{Health: b, Name: "lost"}
 	now := time.Unix(0, 0)
 	for _, step := range []struct {
 		after time.Duration

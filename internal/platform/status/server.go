@@ -23,7 +23,7 @@ const (
 // All fields are optional.
 type Server struct {
 	Registry *Registry   // source of /metrics and /status
-	Board    *Board      // source of the conditions in /healthz and /readyz
+	Health   *Board      // source of the conditions in /healthz and /readyz
 	Ready    func() bool // nil means always ready
 	Election func() any  // describes the election of the leader in /healthz and /readyz; it may return nil
 	Conns    int         // limit of open connections; further clients wait in the listen backlog

@@ -55,7 +55,7 @@ func TestServer_ListenNeedsAPort(t *testing.T) {
 func TestServer_HealthAndReadiness(t *testing.T) {
 	board := NewBoard()
 	ready := false
-	s := &Server{Board: board, Ready: func() bool { return ready }}
+	s := &Server{Health: board, Ready: func() bool { return ready }}
 	expect := func(path string, code int, status string, conditions int) {
 		t.Helper()
 		w := get(s, path)

@@ -84,7 +84,7 @@ type Node struct {
 	Worker  *integrity.Worker // set on a worker
 	Tree    *filetree.Tree
 	Store   *States
-	Board   *status.Board
+	Health  *status.Board
 	Log     *Lines
 
 	cluster *Cluster
@@ -138,7 +138,7 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 		Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
 		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
 		Checker: c.Checker, HoldShrink: true, ShrinkRatio: 0.5, Decision: n.Store.takeDecision, Held: n.Store.SetHeld,
-		Ledger: lease, Home: root, States: n.Store, Health: n.Board, Log: n.logger(),
+		Ledger: lease, Home: root, States: n.Store, Health: n.Health, Log: n.logger(),
 	}
 	if c.ChangeMaster != nil {
 		c.ChangeMaster(&cfg)
@@ -188,7 +188,7 @@ func (c *Cluster) StartWorker(name string) *Node {
 		Standby: func() (string, bool) { return c.masterName(), n.Standby.Load() },
 		Ahead:   n.Ahead,
 		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
-		States:  n.Store, Health: n.Board, Log: n.logger(),
+		States:  n.Store, Health: n.Health, Log: n.logger(),
 	}, tree)
 	host := c.Network.Host("10.0.1." + name)
 	dial := c.Faults.Dialer(host.DialContext)
@@ -212,7 +212,7 @@ func (c *Cluster) session(root confine.Dir, n *Node) session.Config {
 func (n *Node) begin() (confine.Dir, *filetree.Tree, context.Context) {
 	t := n.cluster.T
 	t.Helper()
-	n.Board = status.NewBoard()
+	n.Health = status.NewBoard()
 	root, err := confine.Open(n.Home)
 	if err != nil {
 		t.Fatal(err)

@@ -136,18 +136,18 @@ func (s *fakeDatabase) agents() string {
 
 // fixture is a temporary installation directory with a fake database and a Reconciler.
 type fixture struct {
-	t     testing.TB
-	dir   string
-	db    *fakeDatabase
-	board *status.Board
-	gone  []agent.ID
-	mu    sync.Mutex
+	t      testing.TB
+	dir    string
+	db     *fakeDatabase
+	health *status.Board
+	gone   []agent.ID
+	mu     sync.Mutex
 	*Reconciler
 }
 
 func newFixture(t testing.TB, master bool) *fixture {
 	t.Helper()
-	w := &fixture{t: t, dir: t.TempDir(), db: newFakeDatabase(), board: status.NewBoard()}
+	w := &fixture{t: t, dir: t.TempDir(), db: newFakeDatabase(), health: status.NewBoard()}
 	for _, dir := range []string{"etc/shared/default", "queue/rids", "queue/diff"} {
 		if err := os.MkdirAll(filepath.Join(w.dir, dir), 0o770); err != nil {
 			t.Fatal(err)
@@ -159,7 +159,7 @@ func newFixture(t testing.TB, master bool) *fixture {
 	}
 	t.Cleanup(func() { root.Close() })
 	w.Reconciler = New(Config{
-		Home: root, IsMaster: func() bool { return master }, NodeName: "n1", Agents: w.db, Groups: w.db, Self: w.db, Health: w.board,
+		Home: root, IsMaster: func() bool { return master }, NodeName: "n1", Agents: w.db, Groups: w.db, Self: w.db, Health: w.health,
 		Removed: func(_ context.Context, id agent.ID) error {
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -208,7 +208,7 @@ func (w *fixture) wantAgents(when, agents string) {
 }
 
 func (w *fixture) conditions() (names []string) {
-	for _, c := range w.board.All() {
+	for _, c := range w.health.All() {
 		names = append(names, c.Name)
 	}
 	return names

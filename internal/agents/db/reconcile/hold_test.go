@@ -42,15 +42,15 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 				lines.Reset()
 				w.put(keysPath, keyLines(41, 1))
 				w.round()
-				if w.board.Worst() != status.Warning {
-					t.Errorf("at once: %v", w.board.All())
+				if w.health.Worst() != status.Warning {
+					t.Errorf("at once: %v", w.health.All())
 				}
 				tc.mends(w)
 				for range 3 {
 					time.Sleep(time.Minute)
 					w.round()
 				}
-				if got := w.board.Worst(); got != tc.worst {
+				if got := w.health.Worst(); got != tc.worst {
 					t.Errorf("in the end: %v, want %v", got, tc.worst)
 				}
 				var logged []string

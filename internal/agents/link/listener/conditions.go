@@ -36,7 +36,7 @@ type healthCounters struct {
 // watchHealth updates the health conditions on every tick until stop is closed.
 func (l *Listener) watchHealth(ticks <-chan time.Time, stop <-chan struct{}) {
 	var last healthCounters
-	losses := status.Losses{Board: l.c.Health, Name: eventsLost}
+	losses := status.Losses{Health: l.c.Health, Name: eventsLost}
 	for {
 		select {
 		case <-stop:

@@ -123,7 +123,7 @@ func New(c Config) (*Port, error) {
 	}
 	p.name = p.Addr().String() + "/" + p.Protocol()
 	p.log = c.Log.With(slog.String("port", p.name))
-	p.losses = status.Losses{Board: c.Health, Name: "syslog-lost-" + p.Addr().String()}
+	p.losses = status.Losses{Health: c.Health, Name: "syslog-lost-" + p.Addr().String()}
 	if !c.UDP {
 		p.share = c.Descriptors.Claim("syslog "+p.Addr().String(), descriptors.Large, c.Connections)
 	}

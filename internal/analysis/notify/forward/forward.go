@@ -94,7 +94,7 @@ func New(o Options, destinations []Destination) (Forwarders, error) {
 		}
 		f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), stateFile: file}
 		f.in = reader{dir: filepath.Join(o.Home.Name(), "logs", "alerts"), source: d.Source, lost: f.reportGap}
-		f.losses = status.Losses{Board: o.Health, Name: "alerts-lost:" + d.Name}
+		f.losses = status.Losses{Health: o.Health, Name: "alerts-lost:" + d.Name}
 		all = append(all, f)
 	}
 	err := all.tidyStateDir(o)

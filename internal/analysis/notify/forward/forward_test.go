@@ -26,7 +26,7 @@ type testHome struct {
 	t      *testing.T
 	source Source
 	home   confine.Dir
-	board  *status.Board
+	health *status.Board
 	all    Forwarders
 	stop   func()
 
@@ -45,7 +45,7 @@ func must(t testing.TB, err error) {
 func newTestHome(t *testing.T, source Source) *testHome {
 	home, err := confine.Open(t.TempDir())
 	must(t, err)
-	s := &testHome{t: t, source: source, home: home, board: status.NewBoard(), stop: func() {}}
+	s := &testHome{t: t, source: source, home: home, health: status.NewBoard(), stop: func() {}}
 	t.Cleanup(func() {
 		s.stop()
 		home.Close()
@@ -146,7 +146,7 @@ func (s *testHome) start(destinations ...Destination) {
 			d.Send = s.send
 		}
 	}
-	all, err := New(Options{Home: s.home, UID: -1, GID: -1, MaxAge: 3 * time.Hour, Log: slog.New(slog.DiscardHandler), Health: s.board}, destinations)
+	all, err := New(Options{Home: s.home, UID: -1, GID: -1, MaxAge: 3 * time.Hour, Log: slog.New(slog.DiscardHandler), Health: s.health}, destinations)
 	must(s.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -178,7 +178,7 @@ func (s *testHome) expectStatus(want Status, conditions ...string) {
 		s.t.Errorf("status is %+v, want %+v", got, want)
 	}
 	var names []string
-	for _, c := range s.board.All() {
+	for _, c := range s.health.All() {
 		names = append(names, c.Name)
 	}
 	if slices.Sort(names); !slices.Equal(names, conditions) {

@@ -69,7 +69,7 @@ type Config struct {
 	Audit   *audit.Log       // optional
 	Log     *slog.Logger     // optional
 	Metrics *status.Registry // optional
-	Board   *status.Board    // optional
+	Health  *status.Board    // optional
 }
 
 // authority decides about passwords and tokens: the master itself, or a way to ask it.
@@ -115,7 +115,7 @@ type Service struct {
 func New(cfg Config) *Service {
 	cfg.Log = logging.Limited(cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)))
 	s := &Service{
-		cfg: cfg, keys: &keyFiles{home: cfg.Home, log: cfg.Log, board: cfg.Board},
+		cfg: cfg, keys: &keyFiles{home: cfg.Home, log: cfg.Log, health: cfg.Health},
 		limits: newLoginLimits(cfg.MaxAttempts, cfg.BlockTime), logins: newGate(), strangers: newGate(),
 		verdicts: newVerdicts(),
 	}
@@ -134,7 +134,7 @@ func (s *Service) SetUsers(users *userdb.Store, hasher *password.Hasher) {
 	}
 	s.role.Store(next)
 	s.verdicts.expire()
-	s.cfg.Board.Clear(keyCondition) // the new role may not need the key, or has another one
+	s.cfg.Health.Clear(keyCondition) // the new role may not need the key, or has another one
 }
 
 // master returns nil on a worker.

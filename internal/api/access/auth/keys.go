@@ -38,7 +38,7 @@ const keyCondition = "api-key-unusable"
 type keyFiles struct {
 	home    confine.Dir
 	log     *slog.Logger
-	board   *status.Board
+	health  *status.Board
 	failing logging.Recurring
 
 	mu   sync.Mutex
@@ -136,12 +136,12 @@ func (k *keyFiles) write(name string, text []byte) error {
 func (k *keyFiles) report(err error) error {
 	if err == nil {
 		k.failing.Recovered(k.log, "The key for API tokens is usable again.")
-		k.board.Clear(keyCondition)
+		k.health.Clear(keyCondition)
 		return nil
 	}
 	const remedy = "Let the node read and write api/configuration/security, or delete " + privateKeyFile + " to get a new key."
 	detail := "Can't use the key for API tokens, so nobody can log in: " + err.Error() + "."
 	k.failing.Fail(k.log, slog.LevelError, detail+" "+remedy)
-	k.board.Raise(keyCondition, status.Warning, detail, remedy)
+	k.health.Raise(keyCondition, status.Warning, detail, remedy)
 	return fault.Wrap(fault.TokenKey, nil, err)
 }

@@ -201,12 +201,12 @@ func TestKeyFiles(t *testing.T) {
 		must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, private[:100], 0o640))
 		_, err := w.loginAs(w.worker, "alice", nil)
 		wantCode(w.t, "a login with a damaged key", err, fault.TokenKey)
-		if raised := w.master.cfg.Board.All(); len(raised) != 1 || !strings.Contains(raised[0].Detail, privateKeyFile) {
+		if raised := w.master.cfg.Health.All(); len(raised) != 1 || !strings.Contains(raised[0].Detail, privateKeyFile) {
 			w.t.Errorf("the conditions are %v", raised)
 		}
 		must(w.t, w.master.cfg.Home.Remove(privateKeyFile))
 		w.accepts(w.worker, w.login(w.worker, "alice"))
-		if raised := w.master.cfg.Board.All(); len(raised) != 0 {
+		if raised := w.master.cfg.Health.All(); len(raised) != 0 {
 			w.t.Errorf("the conditions are still %v", raised)
 		}
 	})

@@ -99,7 +99,7 @@ func openHome(tb testing.TB, home string) confine.Dir {
 func (w *world) newService(home string, users *userdb.Store) *Service {
 	return New(Config{
 		Home: openHome(w.t, home), Users: users, Hasher: w.hasher, Calls: w.link,
-		MaxAttempts: attempts, BlockTime: blockTime, Board: status.NewBoard(),
+		MaxAttempts: attempts, BlockTime: blockTime, Health: status.NewBoard(),
 	})
 }
 

@@ -225,7 +225,7 @@ func TestDeposed_AnswersNothing(t *testing.T) {
 			if !bytes.Equal(content(t, s.path(File)), before) || !s.isMissing(SettingsFile) {
 				t.Error("a file has changed")
 			}
-			if raised := s.cfg.Board.All(); len(raised) > 0 {
+			if raised := s.cfg.Health.All(); len(raised) > 0 {
 				t.Errorf("the end of a term raised %v", raised)
 			}
 		})

@@ -66,8 +66,8 @@ type Config struct {
 	// for one term, and Adopt must succeed before any other use.
 	Ledger ledger.Lease
 
-	Log   *slog.Logger  // may be nil
-	Board *status.Board // gets a condition while the files are unusable; may be nil
+	Log    *slog.Logger  // may be nil
+	Health *status.Board // gets a condition while the files are unusable; may be nil
 }
 
 // Store gives access to the database and the settings. It is safe for concurrent use.
@@ -105,7 +105,7 @@ func (s *Store) Close() {
 	defer func() { <-s.lock }()
 	s.closed = true
 	s.closeDB()
-	s.cfg.Board.Clear(condition) // the node may go on as a worker
+	s.cfg.Health.Clear(condition) // the node may go on as a worker
 }
 
 // Read returns the current content. It is cheap unless a file has changed, and includes
@@ -238,7 +238,7 @@ func (s *Store) locked(ctx context.Context, operation func(context.Context) erro
 	defer cancel()
 	err := operation(limited)
 	if err == nil {
-		s.cfg.Board.Clear(condition)
+		s.cfg.Health.Clear(condition)
 		s.failures.Recovered(s.cfg.Log, "The API's users are available again.")
 		return nil
 	}
@@ -271,7 +271,7 @@ func (s *Store) report(err error) *fault.Error {
 		remedy = "Move " + File + " away; the master then writes it again from the replicated users."
 	}
 	s.failures.Fail(s.cfg.Log, slog.LevelError, "Can't use the API's users; requests to the API fail. "+remedy, slog.Any("error", failure.Err))
-	s.cfg.Board.Raise(condition, status.Warning, fmt.Sprintf("Requests to the API fail: %v.", failure.Err), remedy)
+	s.cfg.Health.Raise(condition, status.Warning, fmt.Sprintf("Requests to the API fail: %v.", failure.Err), remedy)
 	return failure
 }
 

@@ -22,7 +22,7 @@ import (
 // newStore returns a Store in an empty home.
 func newStore(t testing.TB) *Store {
 	return openStore(t, Config{
-		Home: t.TempDir(), UID: -1, GID: -1, Board: status.NewBoard(),
+		Home: t.TempDir(), UID: -1, GID: -1, Health: status.NewBoard(),
 		NewPassword: func(_ context.Context, user string) (string, string, error) {
 			return "secret-of-" + user, "hash-of-" + user, nil
 		},
@@ -224,14 +224,14 @@ func TestStore_LeavesCorruptFileAlone(t *testing.T) {
 		if !fault.Has(readErr, fault.DatabaseRights) || !fault.Has(writeErr, fault.DatabaseRights) {
 			t.Errorf("%s: Read: %v; Update: %v", name, readErr, writeErr)
 		}
-		if all := s.cfg.Board.All(); len(all) != 1 || !strings.Contains(all[0].Detail, "rbac.db") || !strings.Contains(all[0].Remedy, "backup") {
+		if all := s.cfg.Health.All(); len(all) != 1 || !strings.Contains(all[0].Detail, "rbac.db") || !strings.Contains(all[0].Remedy, "backup") {
 			t.Errorf("%s: conditions %v", name, all)
 		}
 		if !bytes.Equal(content(t, s.path(File)), damaged) {
 			t.Errorf("%s: the file was changed", name)
 		}
 		write(good)(s.path(File))
-		if read(t, s); len(s.cfg.Board.All()) > 0 {
+		if read(t, s); len(s.cfg.Health.All()) > 0 {
 			t.Errorf("%s: the condition stays after a restore", name)
 		}
 	}
@@ -240,8 +240,8 @@ func TestStore_LeavesCorruptFileAlone(t *testing.T) {
 func TestUpdate_RollsBack(t *testing.T) {
 	s := newStore(t)
 	_, err := s.Update(t.Context(), func(tx *Tx) error { return errors.Join(addUser("alice")(tx), addUser("wazuh")(tx)) })
-	if !errors.Is(err, ErrExists) || read(t, s).User("alice") != nil || len(s.cfg.Board.All()) > 0 {
-		t.Errorf("got %v, users %v, conditions %v", err, read(t, s).IDs(Users), s.cfg.Board.All())
+	if !errors.Is(err, ErrExists) || read(t, s).User("alice") != nil || len(s.cfg.Health.All()) > 0 {
+		t.Errorf("got %v, users %v, conditions %v", err, read(t, s).IDs(Users), s.cfg.Health.All())
 	}
 }
 
@@ -295,8 +295,8 @@ func TestSettings(t *testing.T) {
 		got, err := s.Read(t.Context())
 		if problem, invalid := want.(string); !invalid && (err != nil || got.Settings != want) {
 			t.Errorf("%q: got %v, %v", text, got, err)
-		} else if invalid && (!fault.Has(err, fault.SecurityConfig) || !strings.Contains(s.cfg.Board.All()[0].Detail, problem)) {
-			t.Errorf("%.40q: got %v, %v", text, err, s.cfg.Board.All())
+		} else if invalid && (!fault.Has(err, fault.SecurityConfig) || !strings.Contains(s.cfg.Health.All()[0].Detail, problem)) {
+			t.Errorf("%.40q: got %v, %v", text, err, s.cfg.Health.All())
 		}
 	}
 	must(t, s.SetSettings(t.Context(), Settings{60, rbac.White}))

@@ -43,8 +43,8 @@ type Config struct {
 	Operations Operations
 	Page       http.Handler // serves the requests that page.Wants accepts; may be nil
 
-	Audit   *audit.Log // may be nil, like Board and Metrics
-	Board   *status.Board
+	Audit   *audit.Log // may be nil, like Health and Metrics
+	Health  *status.Board
 	Metrics *status.Registry
 	Log     *slog.Logger
 

@@ -108,7 +108,7 @@ func start(t testing.TB, settings string, change func(*Config)) *fixture {
 	must(t, err)
 	cfg := Config{
 		Dir: dir, Home: root, Node: "node01", UID: -1, GID: -1, Settings: conf, Limits: DefaultLimits(),
-		Auth: &f.auth, Operations: f, Audit: trail, Board: status.NewBoard(), Log: log,
+		Auth: &f.auth, Operations: f, Audit: trail, Health: status.NewBoard(), Log: log,
 		Page: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "the page") }),
 	}
 	limits := &cfg.Limits
@@ -152,7 +152,7 @@ func (f *fixture) wait(what string, done func() bool) {
 }
 
 func (f *fixture) raised(name string) bool {
-	return slices.ContainsFunc(f.cfg.Board.All(), func(c status.Condition) bool { return c.Name == name })
+	return slices.ContainsFunc(f.cfg.Health.All(), func(c status.Condition) bool { return c.Name == name })
 }
 
 func (f *fixture) read(name string) string {

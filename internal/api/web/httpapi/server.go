@@ -76,14 +76,14 @@ func New(ctx context.Context, cfg Config) (*Server, error) {
 func (s *Server) listen(ctx context.Context) {
 	listeners, remedy, err := s.open(ctx)
 	if err != nil {
-		s.cfg.Board.Raise(Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err), remedy)
+		s.cfg.Health.Raise(Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err), remedy)
 		s.unserved.Fail(s.cfg.Log, slog.LevelError, "Can't serve the API; trying again. "+remedy, slog.Any("error", err))
 		return
 	}
 	address := listeners[0].Addr().String()
 	s.listeners = listeners
 	s.address.Store(&address)
-	s.cfg.Board.Clear(Unserved)
+	s.cfg.Health.Clear(Unserved)
 	for _, port := range s.cfg.Settings.Ports() {
 		s.cfg.Log.Info("Serving the API.", slog.String("address", port.Address), slog.Bool("https", s.tls != nil))
 		s.access.message(slog.LevelInfo, "Listening on "+port.Address+"..")

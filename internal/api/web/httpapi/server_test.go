@@ -70,7 +70,7 @@ func TestPortInUse(t *testing.T) {
 	must(t, err)
 	f := start(t, "", func(c *Config) { c.Settings.Port = port })
 	if f.Status().Serving || !f.raised(Unserved) {
-		t.Errorf("%+v, %+v", f.Status(), f.cfg.Board.All())
+		t.Errorf("%+v, %+v", f.Status(), f.cfg.Health.All())
 	}
 	must(t, other.Close())
 	f.wait("the port is open", func() bool { return f.Status().Serving && !f.raised(Unserved) })
@@ -118,7 +118,7 @@ func TestCertificate_IsRenewed(t *testing.T) {
 	old.do("GET /agents", nil, asAnn).want(t, 200, "")
 
 	writePair(t, f.cfg.Dir, "server", 2*expiryNotice)
-	f.wait("the new files are in use", func() bool { return len(f.cfg.Board.All()) == 0 })
+	f.wait("the new files are in use", func() bool { return len(f.cfg.Health.All()) == 0 })
 	f.client(nil).do("GET /agents", nil, asAnn).want(t, 200, "")
 }
 

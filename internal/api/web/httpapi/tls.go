@@ -130,9 +130,9 @@ func (f *tlsFiles) reload() error {
 		}
 	}
 	if warning := ExpiryWarning(f.leaf().NotAfter, time.Now()); warning != "" {
-		f.cfg.Board.Raise(certificateExpires, status.Warning, warning, RenewalAdvice)
+		f.cfg.Health.Raise(certificateExpires, status.Warning, warning, RenewalAdvice)
 	} else {
-		f.cfg.Board.Clear(certificateExpires)
+		f.cfg.Health.Clear(certificateExpires)
 	}
 	return nil
 }
@@ -141,12 +141,12 @@ func (f *tlsFiles) reload() error {
 func (f *tlsFiles) watch(ctx context.Context) {
 	for lifecycle.Sleep(ctx, f.cfg.Limits.CheckTime) {
 		if err := f.reload(); err != nil {
-			f.cfg.Board.Raise(certificateUnusable, status.Warning,
+			f.cfg.Health.Raise(certificateUnusable, status.Warning,
 				fmt.Sprintf("The API keeps its old certificate, and wouldn't start with the new files: %v.", err), RenewalAdvice)
 			f.failing.Fail(f.cfg.Log, slog.LevelWarn, "Can't read the API's changed TLS files; the old ones stay in use.", slog.Any("error", err))
 			continue
 		}
-		f.cfg.Board.Clear(certificateUnusable)
+		f.cfg.Health.Clear(certificateUnusable)
 		f.failing.Recovered(f.cfg.Log, "The API's TLS files are usable again.")
 	}
 }

@@ -38,12 +38,12 @@ type cluster struct {
 // node is one process. Like the real one, it reports each lease as ready.
 type node struct {
 	*Replica
-	c     *cluster
-	name  string
-	board *status.Board
-	fault atomic.Pointer[func(op string) error]
-	log   lockedBuffer
-	stop  func()
+	c      *cluster
+	name   string
+	health *status.Board
+	fault  atomic.Pointer[func(op string) error]
+	log    lockedBuffer
+	stop   func()
 }
 
 type lockedBuffer struct {
@@ -169,10 +169,10 @@ func (n *node) Dial(ctx context.Context, address, protocol string) (net.Conn, er
 }
 
 func (c *cluster) open(name string, adjust ...func(*Config)) (*node, error) {
-	n := &node{c: c, name: name, board: status.NewBoard()}
+	n := &node{c: c, name: name, health: status.NewBoard()}
 	cfg := Config{
 		Dir: filepath.Join(c.dir, name), Cluster: "test", Name: name, Address: name, Witness: name == "w",
-		Seeds: c.seeds, MayFound: name == "a", Net: n, NoSync: true, Board: n.board,
+		Seeds: c.seeds, MayFound: name == "a", Net: n, NoSync: true, Health: n.health,
 		Log: slog.New(slog.NewTextHandler(&n.log, nil)),
 		Disk: func(op string) error {
 			if fault := n.fault.Load(); fault != nil {
@@ -313,5 +313,5 @@ func (c *cluster) awaitVoters(n *node, names ...string) {
 }
 
 func (n *node) hasCondition(name string) bool {
-	return slices.ContainsFunc(n.board.All(), func(c status.Condition) bool { return c.Name == name })
+	return slices.ContainsFunc(n.health.All(), func(c status.Condition) bool { return c.Name == name })
 }

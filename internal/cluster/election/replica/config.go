@@ -59,7 +59,7 @@ type Config struct {
 
 	Log     *slog.Logger     // may be nil
 	Metrics *status.Registry // may be nil
-	Board   *status.Board    // may be nil
+	Health  *status.Board    // may be nil
 }
 
 var (

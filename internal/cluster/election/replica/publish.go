@@ -104,7 +104,7 @@ func differs(a, b Status) bool {
 }
 
 func (r *Replica) raiseConditions(now *shown) {
-	s, board := now.status, r.cfg.Board
+	s, board := now.status, r.cfg.Health
 	active := !s.Removed && !r.disbanded.Load() && !isClosed(r.stopped)
 	orphaned := active && s.Master == "" && time.Since(now.lost) >= patience
 	if orphaned && (s.Problem == "" || !s.IsLeftOut()) { // or else the others may well have a master
@@ -136,7 +136,7 @@ func (r *Replica) raiseConditions(now *shown) {
 
 // reportSilentMembers raises a condition at the master, and logs each member once.
 func (r *Replica) reportSilentMembers(now *shown, l *leadership) {
-	s, board := now.status, r.cfg.Board
+	s, board := now.status, r.cfg.Health
 	var down []string
 	if l != nil && s.State == StateMaster && time.Since(l.began) >= patience {
 		for _, m := range s.Members {

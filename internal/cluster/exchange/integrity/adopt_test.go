@@ -83,7 +83,7 @@ func TestAdopt_ALaggingStandbyCatchesUp(t *testing.T) {
 		before := l.Commits()
 		startStandby(c, "1")
 		c.WaitEqual(inStep)
-		if conditions := second.Board.All(); len(conditions) > 0 || l.Commits() != before {
+		if conditions := second.Health.All(); len(conditions) > 0 || l.Commits() != before {
 			t.Errorf("the takeover caused %d commits and the conditions %v", l.Commits()-before, conditions)
 		}
 		wantUndone(t, first, nil)
@@ -117,15 +117,15 @@ func TestAdopt_TheGateContinuesFromTheLedger(t *testing.T) {
 
 		second := c.Elect("2", l.Elect())
 		commit(t, second, someList)
-		if content, _ := second.Master.Released(someList); string(content) != "broken" || len(second.Board.All()) > 0 {
-			t.Errorf("a file that the operator has accepted is released as %q; conditions: %v", content, second.Board.All())
+		if content, _ := second.Master.Released(someList); string(content) != "broken" || len(second.Health.All()) > 0 {
+			t.Errorf("a file that the operator has accepted is released as %q; conditions: %v", content, second.Health.All())
 		}
 
 		second.Write(ruleA, "broken")
 		second.Remove("etc/decoders")
 		commit(t, second)
 		if !hasCondition(second, "shrink-held") || !hasCondition(second, "broken-file-held:"+ruleA) {
-			t.Errorf("conditions: %v", second.Board.All())
+			t.Errorf("conditions: %v", second.Health.All())
 		}
 		has(t, second, map[string]string{"queue/db/testudo-released/" + ruleA: "good"})
 		settles(t, c.StartWorker("3"), map[string]string{ruleA: "good", "etc/decoders/a": "good", "etc/decoders/b": "good"})
@@ -133,7 +133,7 @@ func TestAdopt_TheGateContinuesFromTheLedger(t *testing.T) {
 		// All agents were removed during the other term, so the key store empties the file.
 		first.Write(keys, "")
 		commit(t, c.Elect("1", l.Elect()))
-		if conditions := first.Board.All(); len(conditions) > 0 {
+		if conditions := first.Health.All(); len(conditions) > 0 {
 			t.Errorf("conditions: %v", conditions)
 		}
 	})

@@ -246,7 +246,7 @@ func TestCluster_ShrinkIsHeldBack(t *testing.T) {
 
 func held(master *clustertest.Node, want string) func() string {
 	return func() string {
-		for _, cond := range master.Board.All() {
+		for _, cond := range master.Health.All() {
 			if cond.Name == "shrink-held" {
 				if want != "" && strings.Contains(cond.Detail, want) {
 					return ""

@@ -52,7 +52,7 @@ func has(t *testing.T, n *clustertest.Node, want map[string]string) {
 }
 
 func hasCondition(n *clustertest.Node, name string) bool {
-	return slices.ContainsFunc(n.Board.All(), func(c status.Condition) bool { return c.Name == name })
+	return slices.ContainsFunc(n.Health.All(), func(c status.Condition) bool { return c.Name == name })
 }
 
 // hookedLease calls a function before each commit with changes, and before each Put.
@@ -255,7 +255,7 @@ func TestCommit_IsRepeatedAfterAFailure(t *testing.T) {
 		}
 		settles(t, worker, map[string]string{ruleA: ""})
 		if !hasCondition(master, "files-not-replicated") || master.Log.Count("Can't replicate changed files") != 1 {
-			t.Errorf("want a condition and one log line: %v", master.Board.All())
+			t.Errorf("want a condition and one log line: %v", master.Health.All())
 		}
 		lease.beforeCommit.Store(nil)
 		c.WaitEqual(3 * time.Second)

@@ -59,8 +59,8 @@ func TestGate_BrokenFile(t *testing.T) {
 		whileHeld := map[string]string{ruleA: "good", ruleB: "", someList: "travels"}
 		settles(t, worker, whileHeld)
 		lines, row := master.Log.Count(`held back: etc/rules/a.xml, line 1: the word`), master.Store.File("1", ruleA)
-		if lines != 1 || row.State != filestate.Failed || !strings.Contains(fmt.Sprint(master.Board.All()), ruleB+", line 1") {
-			t.Errorf("%d log lines, row %+v, conditions %v", lines, row, master.Board.All())
+		if lines != 1 || row.State != filestate.Failed || !strings.Contains(fmt.Sprint(master.Health.All()), ruleB+", line 1") {
+			t.Errorf("%d log lines, row %+v, conditions %v", lines, row, master.Health.All())
 		}
 
 		master.Stop()
@@ -79,12 +79,12 @@ func TestGate_BrokenFile(t *testing.T) {
 		settles(t, worker, map[string]string{ruleB: "", someList: ""})
 		master.Store.AcceptShrink()
 		settles(t, worker, map[string]string{ruleB: "broken"})
-		if c.Plain && (worker.Log.Count(`sent a broken file: etc/rules/b.xml, line 1`) != 1 || len(worker.Board.All()) != 1) {
-			t.Errorf("the worker of a 4.7.5 master says %v", worker.Board.All())
+		if c.Plain && (worker.Log.Count(`sent a broken file: etc/rules/b.xml, line 1`) != 1 || len(worker.Health.All()) != 1) {
+			t.Errorf("the worker of a 4.7.5 master says %v", worker.Health.All())
 		}
 		master.Write(ruleB, "repaired")
 		settles(t, worker, map[string]string{ruleB: "repaired"})
-		if left := append(master.Board.All(), worker.Board.All()...); len(left) > 0 {
+		if left := append(master.Health.All(), worker.Health.All()...); len(left) > 0 {
 			t.Errorf("conditions: %v", left)
 		}
 		c.Verify(`held back`, `broken file`, `(?i)connect|session closed`)
@@ -139,8 +139,8 @@ func TestGate_OnlyFileOfADirectory(t *testing.T) {
 		settles(t, worker, map[string]string{ruleA: ""})
 
 		master.Remove(ruleB)
-		if settles(t, worker, nil); master.Board.Worst() != status.Warning {
-			t.Errorf("conditions: %v", master.Board.All())
+		if settles(t, worker, nil); master.Health.Worst() != status.Warning {
+			t.Errorf("conditions: %v", master.Health.All())
 		}
 		master.Write(ruleA, "later")
 		settles(t, worker, map[string]string{ruleA: "later", ruleB: "renamed and edited"})

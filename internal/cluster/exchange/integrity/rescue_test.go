@@ -81,12 +81,12 @@ func TestRescue(t *testing.T) {
 		if got := archives(t, worker, "files-lost-"); len(got) != 1 || !maps.Equal(got[0], full) {
 			t.Errorf("lost: %v", got)
 		}
-		if got := fmt.Sprint(worker.Board.All()); !strings.Contains(got, "agent keys: 2, files deleted: 1, replaced: 2") {
+		if got := fmt.Sprint(worker.Health.All()); !strings.Contains(got, "agent keys: 2, files deleted: 1, replaced: 2") {
 			t.Errorf("conditions: %s", got)
 		}
 		worker.Remove("backup")
-		if settles(t, worker, nil); len(worker.Board.All()) > 0 {
-			t.Errorf("conditions without an archive: %v", worker.Board.All())
+		if settles(t, worker, nil); len(worker.Health.All()) > 0 {
+			t.Errorf("conditions without an archive: %v", worker.Health.All())
 		}
 	})
 }

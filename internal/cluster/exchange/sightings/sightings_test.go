@@ -20,7 +20,7 @@ type pair struct {
 	t      *testing.T
 	master *Master
 	worker *Worker
-	board  *status.Board
+	health *status.Board
 
 	mu      sync.Mutex
 	counted []string
@@ -30,8 +30,8 @@ type pair struct {
 // newPair returns a master and a worker that aren't connected yet. If the hook "before"
 // is set, the master calls it ahead of counting each batch.
 func newPair(t *testing.T, before func() error) *pair {
-	p := &pair{t: t, board: status.NewBoard()}
-	p.worker = NewWorker(p.board, slog.New(slog.DiscardHandler))
+	p := &pair{t: t, health: status.NewBoard()}
+	p.worker = NewWorker(p.health, slog.New(slog.DiscardHandler))
 	p.master = NewMaster(func(records [][]byte, skew time.Duration) error {
 		if before != nil {
 			if err := before(); err != nil {
@@ -64,7 +64,7 @@ func (p *pair) expect(counted, condition string) {
 	if got := strings.Join(p.counted, " "); got != counted {
 		p.t.Errorf("counted %q, want %q", got, counted)
 	}
-	if all := p.board.All(); (len(all) == 0) != (condition == "") || !strings.Contains(fmt.Sprint(all), condition) {
+	if all := p.health.All(); (len(all) == 0) != (condition == "") || !strings.Contains(fmt.Sprint(all), condition) {
 		p.t.Errorf("conditions %v, want %q", all, condition)
 	}
 }

@@ -33,7 +33,7 @@ const (
 // Worker queues event records on a worker node, and sends them to the master in
 // batches.
 type Worker struct {
-	board    *status.Board
+	health   *status.Board
 	log      *slog.Logger
 	failures logging.Recurring
 	arrived  chan struct{} // signals that a record was queued; capacity 1
@@ -50,7 +50,7 @@ type Worker struct {
 
 // NewWorker returns a Worker with an empty queue.
 func NewWorker(board *status.Board, log *slog.Logger) *Worker {
-	return &Worker{board: board, log: log, arrived: make(chan struct{}, 1)}
+	return &Worker{health: board, log: log, arrived: make(chan struct{}, 1)}
 }
 
 // Send queues a copy of a record. It never blocks, because a worker must keep analysing
@@ -139,7 +139,7 @@ func (w *Worker) next() batch {
 	}
 	if len(w.queue) == 0 && w.reported {
 		w.reported = false
-		w.board.Clear(notCounted)
+		w.health.Clear(notCounted)
 		w.failures.Recovered(w.log, "Cluster-wide frequency rules get this node's events again.")
 	}
 	return b
@@ -174,6 +174,6 @@ func (w *Worker) fail(reason, remedy string) {
 func (w *Worker) report(reason, remedy string) {
 	text := "Cluster-wide frequency rules miss this node's events: " + reason + "."
 	w.reported = true
-	w.board.Raise(notCounted, status.Warning, text, remedy)
+	w.health.Raise(notCounted, status.Warning, text, remedy)
 	w.failures.Fail(w.log, slog.LevelWarn, text+" "+remedy)
 }

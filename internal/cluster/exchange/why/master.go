@@ -32,7 +32,7 @@ type MasterConfig struct {
 	Registry   func() Registry // returns the master's peers; called only once the node is running
 	Snapshot   func(member.Member) nodeinfo.Snapshot
 	LeftOut    func(worker string) (files []integrity.LeftOut, total int) // files that can't be sent to a worker; see integrity.Master.LeftOut
-	Board      *status.Board
+	Health     *status.Board
 	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
 	Components *status.Registry // components whose status implements Explainer add findings; may be nil
@@ -125,7 +125,7 @@ func (m *Master) Report(name string) Report {
 // first.
 func (m *Master) reportSelf(registry Registry) Report {
 	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started)}
-	r.addConditions(m.cfg.Board, "On this node")
+	r.addConditions(m.cfg.Health, "On this node")
 	r.addComponents(m.cfg.Components)
 	r.Summary = fmt.Sprintf("%s is the master and is running.", m.cfg.Name)
 	if r.State != Well {
@@ -250,7 +250,7 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 	r.addTransferProblem(s.Info.Problem, "Storing the states of its agents in this master's database")
 	r.addTransferProblem(s.Groups.Problem, "Storing the groups of agents in its database")
 	m.addRefusals(&r, registry, w.Name)
-	conditions := m.cfg.Board.All()
+	conditions := m.cfg.Health.All()
 	wrong := make([]string, len(conditions))
 	for i, c := range conditions {
 		wrong[i] = c.Name

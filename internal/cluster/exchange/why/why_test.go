@@ -32,7 +32,7 @@ type world struct {
 	left          []integrity.LeftOut
 	leftTotal     int
 	transfers     status.Problem
-	board         *status.Board
+	health        *status.Board
 }
 
 func (w *world) Members() []member.Member         { return w.members }
@@ -55,14 +55,14 @@ var began = time.Now().Add(-time.Hour)
 func healthyWorld() *world {
 	return &world{
 		members: []member.Member{{Name: "w1", Type: "worker", Version: "4.7.5", Address: "192.0.2.2", Connected: began, LastKeepAlive: time.Now()}},
-		files:   integrity.Status{Ready: true, InStepSince: began}, board: status.NewBoard(),
+		files:   integrity.Status{Ready: true, InStepSince: began}, health: status.NewBoard(),
 	}
 }
 
 func (w *world) master() *Master {
 	return NewMaster(MasterConfig{
 		Name: "m", Registry: func() Registry { return w }, Snapshot: w.snapshot, LeftOut: w.leftOut,
-		Board: w.board, Silence: 2 * time.Minute, Started: began,
+		Health: w.health, Silence: 2 * time.Minute, Started: began,
 	})
 }
 
@@ -107,10 +107,10 @@ var reportTests = []struct {
 		{Note, "connected from 192.0.2.2", 0, "", ""}, {Note, "files match the master's", 0, "", ""},
 	}},
 	{"the master", "m", func(*world) {}, Well, "is the master and is running.", nil},
-	{"the master with a condition", "m", func(w *world) { w.board.Raise("x", status.Critical, "disk full", "make room") }, Behind, "but has problems", []finding{
+	{"the master with a condition", "m", func(w *world) { w.health.Raise("x", status.Critical, "disk full", "make room") }, Behind, "but has problems", []finding{
 		{Critical, "On this node: disk full.", 0, "", "Make room."},
 	}},
-	{"a worker of such a master", "w1", func(w *world) { w.board.Raise("shrink-held", status.Critical, "x", "y") }, Well, "in sync", []finding{
+	{"a worker of such a master", "w1", func(w *world) { w.health.Raise("shrink-held", status.Critical, "x", "y") }, Well, "in sync", []finding{
 		{Note, "shrink-held", 0, "", "'testudo ctl why m'"},
 	}},
 	{"silent", "w1", func(w *world) { w.members[0].LastKeepAlive = time.Now().Add(-100 * time.Second) }, Behind, "has problems", []finding{

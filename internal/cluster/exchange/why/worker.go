@@ -25,12 +25,12 @@ type Link interface {
 
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
-	Name    string
-	Link    func() Link                                        // called only while the node runs
-	InStep  func() bool                                        // reports whether the files have matched the master's at least once
-	Health  func(ctx context.Context) (nodeinfo.Health, error) // asks the master for the health of all nodes
-	Board   *status.Board
-	Started time.Time
+	Name       string
+	Link       func() Link                                        // called only while the node runs
+	InStep     func() bool                                        // reports whether the files have matched the master's at least once
+	NodeHealth func(ctx context.Context) (nodeinfo.Health, error) // asks the master for the health of all nodes
+	Health     *status.Board
+	Started    time.Time
 	// Enrolment is nil if agents can't enrol at this node.
 	Enrolment  Enrolment
 	Components *status.Registry // components whose status implements Explainer add findings; may be nil
@@ -107,7 +107,7 @@ func IsUnknown(err error) bool {
 // fromHealth builds reports from the master's answer to "get_health". It is the
 // fallback for a master that doesn't know the "t_why" command.
 func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
-	h, err := w.cfg.Health(ctx)
+	h, err := w.cfg.NodeHealth(ctx)
 	if err != nil {
 		return []Report{w.reportWithoutMaster(name, err)}
 	}
@@ -140,7 +140,7 @@ func (w *Worker) Report() Report {
 		}
 		w.addEnrolment(&r)
 	}
-	r.addConditions(w.cfg.Board, "On this node")
+	r.addConditions(w.cfg.Health, "On this node")
 	r.addComponents(w.cfg.Components)
 	switch r.State {
 	case Well:

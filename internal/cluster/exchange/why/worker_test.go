@@ -28,8 +28,8 @@ func (l link) Problem() status.Problem { return l.problem }
 
 func worker(l link, inStep bool, board *status.Board) *Worker {
 	return NewWorker(WorkerConfig{
-		Name: "w1", Link: func() Link { return l }, InStep: func() bool { return inStep }, Board: board, Started: began,
-		Health: func(context.Context) (nodeinfo.Health, error) {
+		Name: "w1", Link: func() Link { return l }, InStep: func() bool { return inStep }, Health: board, Started: began,
+		NodeHealth: func(context.Context) (nodeinfo.Health, error) {
 			return nodeinfo.Health{Nodes: []nodeinfo.NodeHealth{{Node: nodeinfo.Node{Name: "m"}}}}, nil
 		},
 	})
@@ -159,7 +159,7 @@ func testHealthFallback(t *testing.T, plain bool) {
 		if r := ask(t, w, "w9"); len(r) != 1 || r[0].State != Gone || len(r[0].Known) != 1 {
 			t.Errorf("%+v", r)
 		}
-		w.cfg.Health = func(context.Context) (nodeinfo.Health, error) { return nodeinfo.Health{}, errors.New("stuck") }
+		w.cfg.NodeHealth = func(context.Context) (nodeinfo.Health, error) { return nodeinfo.Health{}, errors.New("stuck") }
 		if r := ask(t, w, "w9"); len(r) != 1 || r[0].State != Unknown || !(finding{Critical, "Stuck.", 0, "", ""}).in(r[0]) && len(r[0].Findings) != 1 {
 			t.Errorf("%+v", r)
 		}
