@@ -40,6 +40,7 @@ func TestRules(t *testing.T) {
 		"folders":   m.checkFolders(p),
 		"libraries": m.checkLibraries(o),
 		"docs":      m.checkDocs(),
+		"paths":     m.checkPaths(),
 		"sizes":     m.checkSizes(),
 		"habits":    m.checkHabits(),
 	} {
@@ -51,42 +52,6 @@ func TestRules(t *testing.T) {
 	}
 	for _, problem := range m.checkUnused(p) {
 		t.Error(problem)
-	}
-}
-
-// TestArchitecture_NamesEveryPackage checks that the table in ARCHITECTURE.md lists
-// every package.
-func TestArchitecture_NamesEveryPackage(t *testing.T) {
-	const root = "../../.."
-	text, err := os.ReadFile(root + "/ARCHITECTURE.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	named := map[string]bool{}
-	folder := ""
-	for line := range strings.Lines(string(text)) {
-		cells := strings.Split(line, "|")
-		if len(cells) != 5 {
-			continue
-		}
-		if first := strings.Split(cells[1], "`"); len(first) > 1 {
-			folder = first[1]
-			named[folder] = true
-		}
-		for i, name := range strings.Split(cells[2], "`") {
-			if i%2 == 1 {
-				named[folder+"/"+name] = true
-			}
-		}
-	}
-	m, err := load(os.DirFS(root), "testudo")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, pack := range m.packages {
-		if name, ok := strings.CutPrefix(pack.dir, "internal/"); ok && !named[name] {
-			t.Errorf("ARCHITECTURE.md does not name %s", name)
-		}
 	}
 }
 
@@ -271,4 +236,20 @@ func TestModulePath(t *testing.T) {
 	if _, err := modulePath(dir); err == nil {
 		t.Error("got no error for a go.mod without a module line")
 	}
+}
+
+func TestCheckFolders_Groups(t *testing.T) {
+	p, err := parseFolderRules("base\nagents\nagents/db\nagents/enrol agents/link\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := build(t, map[string]string{
+		"internal/agents/db/rows/a.go":   code("rows", "m/internal/base/log", "m/internal/agents/db/file", "m/internal/agents/link/port"),
+		"internal/agents/link/port/a.go": code("port", "m/internal/agents/db/file", "m/internal/agents/enrol"),
+		"internal/agents/stray/a.go":     code("stray"),
+	})
+	expect(t, m.checkFolders(p),
+		"internal/agents/db/rows/a.go: imports internal/agents/link/port, but agents/db may not import agents/link",
+		"internal/agents/link/port/a.go: imports internal/agents/enrol, but agents/link may not import agents/enrol",
+		"internal/agents/stray: not in a group of folders.txt")
 }

@@ -11,12 +11,13 @@ const testFolder = "testkit"
 
 // folderRules is the parsed content of folders.txt.
 type folderRules struct {
-	level      map[string]int       // folder -> its line in folders.txt; lower layers come first
+	level      map[string]int       // folder or group -> its line in folders.txt; lower layers come first
+	grouped    map[string]bool      // folders whose packages are in groups
 	exceptions map[[2]string]string // allowed exceptions: {importing package, imported package} -> reason
 }
 
 func parseFolderRules(text string) (*folderRules, error) {
-	p := &folderRules{level: make(map[string]int), exceptions: make(map[[2]string]string)}
+	p := &folderRules{level: make(map[string]int), grouped: make(map[string]bool), exceptions: make(map[[2]string]string)}
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
@@ -46,18 +47,25 @@ func (p *folderRules) add(line string, number int) error {
 			return fmt.Errorf("%s is listed twice", folder)
 		}
 		p.level[folder] = number
+		if parent, _, isGroup := strings.Cut(folder, "/"); isGroup {
+			p.grouped[parent] = true
+		}
 	}
 	return nil
 }
 
-// checkFolders reports packages outside the listed folders, imports of a higher or
-// sibling layer, and imports of test packages by non-test code.
+// checkFolders reports packages outside the listed folders and groups, imports of a
+// higher or sibling layer, and imports of test packages by non-test code.
 func (m *project) checkFolders(p *folderRules) (problems []string) {
 	for _, pack := range m.packages {
 		name, inside := strings.CutPrefix(pack.dir, "internal/")
 		if inside {
-			if _, ok := p.level[folderOf(name)]; !ok {
+			if p.level[folderOf(name)] == 0 {
 				problems = append(problems, fmt.Sprintf("%s: not in a folder of folders.txt", pack.dir))
+				continue
+			}
+			if p.grouped[folderOf(name)] && p.level[groupOf(name)] == 0 {
+				problems = append(problems, fmt.Sprintf("%s: not in a group of folders.txt", pack.dir))
 				continue
 			}
 		}
@@ -84,6 +92,9 @@ func (m *project) checkFolders(p *folderRules) (problems []string) {
 // Packages outside internal may import everything but test packages.
 func (p *folderRules) checkImport(name string, inside bool, target string) string {
 	from, to := folderOf(name), folderOf(target)
+	if inside && from == to && p.grouped[from] {
+		from, to = groupOf(name), groupOf(target)
+	}
 	switch {
 	case to == testFolder && (!inside || from != testFolder):
 		return "which is for tests only"
@@ -122,4 +133,10 @@ func (m *project) checkUnused(p *folderRules) (problems []string) {
 func folderOf(name string) string {
 	folder, _, _ := strings.Cut(name, "/")
 	return folder
+}
+
+// groupOf returns the first two elements of a path.
+func groupOf(name string) string {
+	folder, rest, _ := strings.Cut(name, "/")
+	return folder + "/" + folderOf(rest)
 }
