@@ -14,7 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -26,7 +26,7 @@ func createAgents(ts *testscript.TestScript, _ bool, args []string) {
 	ctx := context.Background()
 	count, err := strconv.Atoi(args[1])
 	ts.Check(err)
-	path := filepath.Join(ts.MkAbs(args[0]), agentreader.FilePath)
+	path := filepath.Join(ts.MkAbs(args[0]), layout.GlobalDB)
 	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true})
 	ts.Check(err)
 	ts.Check(store.Close())

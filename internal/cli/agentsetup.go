@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 )
@@ -154,7 +155,7 @@ func (c *agentSetupCmd) notes(cfg *config.Config) (notes []string) {
 		notes = append(notes, "only an agent on this machine can reach "+address.String()+"; for others, give --address")
 	}
 	hasLists := func(group string) bool {
-		_, err := os.Stat(filepath.Join(cfg.Home, "etc/shared", group, home.RootcheckLists()[0]))
+		_, err := os.Stat(filepath.Join(cfg.Home, layout.SharedDir, group, home.RootcheckLists()[0]))
 		return err == nil
 	}
 	if len(c.Group) > 0 && !slices.ContainsFunc(c.Group, hasLists) && hasLists(agent.DefaultGroup) {
@@ -189,7 +190,7 @@ func enrolPassword(dir string) (string, error) {
 	defer root.Close()
 	password, err := enrolport.ReadPassword(root)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("enrolment needs a password, but there is no %s yet; start the node, which generates it", home.PasswordPath)
+		return "", fmt.Errorf("enrolment needs a password, but there is no %s yet; start the node, which generates it", layout.EnrolPassword)
 	}
 	return password.Reveal(), err
 }

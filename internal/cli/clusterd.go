@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/node"
 	"testudo/internal/platform/buildinfo"
@@ -86,7 +87,7 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 		return r.refuse()
 	case name != clusterdName && (cfg.Cluster.Disabled || !replaced):
 		return fmt.Errorf("the node doesn't do the work of %s; enable the cluster and set the service to embedded in %s, or restore Wazuh's program",
-			name, config.SettingsPath)
+			name, layout.Settings)
 	case cfg.Cluster.Disabled:
 		return nil
 	case c.Test && name != clusterdName: // wazuh-control tests each daemon, and the warnings are the same

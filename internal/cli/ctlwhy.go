@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
 )
@@ -126,7 +127,7 @@ func localReport(name, summary string, f why.Finding) why.Report {
 // addStoredFindings adds to r what the local file state database records about r.Node.
 // That database is on disk, so it is available even if the node isn't running.
 func addStoredFindings(ctx context.Context, dir string, r *why.Report) error {
-	nodes, err := filestate.Nodes(ctx, filepath.Join(dir, stateFile))
+	nodes, err := filestate.Nodes(ctx, filepath.Join(dir, layout.ClusterDB))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // the node has never run
 	}

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/screen"
 )
 
@@ -24,10 +25,6 @@ type dbCmd struct {
 	List    dbListCmd    `cmd:"" help:"List the backups."`
 	Check   dbCheckCmd   `cmd:"" help:"Check the agent database for damage. The exit code is 1 if there is any."`
 }
-
-// backupDir is the directory of database backups, relative to the node's home
-// directory.
-const backupDir = "backup/db"
 
 // dbBackupCmd implements "testudo db backup".
 type dbBackupCmd struct {
@@ -146,14 +143,14 @@ func (c *dbRestoreCmd) choose(dir string) (string, error) {
 		return "", err
 	}
 	if c.Name == "" && len(backups) == 0 {
-		return "", fmt.Errorf("there is no backup in %s", filepath.Join(dir, backupDir))
+		return "", fmt.Errorf("there is no backup in %s", filepath.Join(dir, layout.DatabaseBackupDir))
 	}
 	if c.Name == "" {
 		return backups[0].Name, nil
 	}
 	name := filepath.Base(c.Name)
 	if !slices.ContainsFunc(backups, func(b backup) bool { return b.Name == name }) {
-		return "", fmt.Errorf("there is no backup %s in %s; 'testudo db list' shows the backups", name, filepath.Join(dir, backupDir))
+		return "", fmt.Errorf("there is no backup %s in %s; 'testudo db list' shows the backups", name, filepath.Join(dir, layout.DatabaseBackupDir))
 	}
 	return name, nil
 }
@@ -203,7 +200,7 @@ type backup struct {
 
 // listBackups returns the database backups of the node in dir, newest first.
 func listBackups(dir string) ([]backup, error) {
-	entries, err := agentdb.ListBackups(filepath.Join(dir, backupDir))
+	entries, err := agentdb.ListBackups(filepath.Join(dir, layout.DatabaseBackupDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -234,7 +231,7 @@ func (c *dbListCmd) Run(e *env) error {
 	case c.JSON:
 		return writeJSON(e.out, map[string]any{"backups": orEmpty(backups)})
 	case len(backups) == 0:
-		_, err = fmt.Fprintf(e.out, "No backups in %s.\n", filepath.Join(dir, backupDir))
+		_, err = fmt.Fprintf(e.out, "No backups in %s.\n", filepath.Join(dir, layout.DatabaseBackupDir))
 		return err
 	}
 	rows := make([][]string, 0, len(backups))

@@ -11,8 +11,8 @@ import (
 	"strconv"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -90,7 +90,7 @@ func (r *dbReport) write(e *env) error {
 // checkDatabase checks the whole database file. A running node can keep using it
 // meanwhile.
 func checkDatabase(ctx context.Context, dir string) (*dbReport, error) {
-	report := &dbReport{File: filepath.Join(dir, agentreader.FilePath), Problems: []string{}}
+	report := &dbReport{File: filepath.Join(dir, layout.GlobalDB), Problems: []string{}}
 	info, err := os.Stat(report.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s does not exist; the node has never run", report.File)

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sqlitedb"
@@ -24,7 +24,7 @@ import (
 // database.
 func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) (err error) {
 	defer func() { err = errors.Join(err, handOverIfRoot(dir)) }()
-	path := filepath.Join(dir, agentreader.FilePath)
+	path := filepath.Join(dir, layout.GlobalDB)
 	if err := sqlitedb.MakeDir(filepath.Dir(path)); err != nil {
 		return err
 	}
@@ -57,10 +57,10 @@ func handOverIfRoot(dir string) error {
 
 // backupFile backs up the database file of a stopped node.
 func backupFile(ctx context.Context, dir string) (path string, err error) {
-	file := filepath.Join(dir, agentreader.FilePath)
+	file := filepath.Join(dir, layout.GlobalDB)
 	version, err := agentdb.FileVersion(ctx, file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s does not exist; the node has never run", agentreader.FilePath)
+		return "", fmt.Errorf("%s does not exist; the node has never run", layout.GlobalDB)
 	}
 	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.BaseSchema {
 		path, err = agentdb.BackupFile(ctx, file) // don't upgrade the schema: another release may still use the file
@@ -82,7 +82,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 		return "", err
 	}
 	defer root.Close()
-	at, err := confine.Locate(root, agentreader.FilePath)
+	at, err := confine.Locate(root, layout.GlobalDB)
 	if err != nil {
 		return "", err
 	}

@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 	"testudo/internal/platform/logging"
 )
@@ -28,7 +29,7 @@ func (c *execdCmd) Run(e *env) error {
 		return err
 	}
 	if cfg.Testudo.Services.Choice[config.ExecService] != config.External {
-		return fmt.Errorf("the node may run active responses itself; set services.execd to external in %s and restart the node", config.SettingsPath)
+		return fmt.Errorf("the node may run active responses itself; set services.execd to external in %s and restart the node", layout.Settings)
 	}
 	log, err := logging.Open(logging.Options{Stderr: true, JSON: cfg.Testudo.Log.Format == "json"})
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
 )
 
@@ -25,9 +26,6 @@ type filesCmd struct {
 }
 
 const (
-	// stateFile is the path of the file state database, relative to the node's home
-	// directory.
-	stateFile = "queue/db/cluster.db"
 	// acceptedFor is how long --accept-shrink stays in effect.
 	acceptedFor = 10 * time.Minute
 )
@@ -52,7 +50,7 @@ func (c *filesCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(dir, stateFile)
+	path := filepath.Join(dir, layout.ClusterDB)
 	view, err := c.view(e.ctx, path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

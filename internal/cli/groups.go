@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/screen"
@@ -26,10 +27,6 @@ type groupsCmd struct {
 	Create groupsCreateCmd `cmd:"" help:"Create a group on the master."`
 	Remove groupsRemoveCmd `cmd:"" help:"Remove a group and its files on the master. Its agents leave it."`
 }
-
-// sharedDir contains one subdirectory per agent group. The path is relative to the
-// node's home directory.
-const sharedDir = "etc/shared"
 
 // mergedFile is the file that the node generates from a group's other files.
 const mergedFile = "merged.mg"
@@ -70,7 +67,7 @@ func (c *groupsListCmd) Run(e *env) error {
 		}
 		fmt.Fprintf(e.err, "testudo: can't count the agents in each group: %s\n", oneLine(err.Error()))
 	}
-	return c.print(e, list, fmt.Sprintf("No groups in %s.\n", filepath.Join(dir, sharedDir)))
+	return c.print(e, list, fmt.Sprintf("No groups in %s.\n", filepath.Join(dir, layout.SharedDir)))
 }
 
 // print prints the groups, or the text ifEmpty.
@@ -121,7 +118,7 @@ func listGroups(dir string) ([]groupReport, error) {
 // countFiles counts the regular files in a group's directory, excluding merged.mg. It
 // ignores files that are deleted during the walk.
 func countFiles(root confine.Dir, group string) (count int, err error) {
-	err = fs.WalkDir(root.FS(), path.Join(sharedDir, group), func(_ string, d fs.DirEntry, err error) error {
+	err = fs.WalkDir(root.FS(), path.Join(layout.SharedDir, group), func(_ string, d fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
@@ -211,7 +208,7 @@ func (c *groupsCreateCmd) Run(e *env) error {
 	if err := groups.Create(root, c.Name, owner); err != nil {
 		return err
 	}
-	at := filepath.Join(dir, sharedDir, c.Name)
+	at := filepath.Join(dir, layout.SharedDir, c.Name)
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"created": c.Name, "directory": at})
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
 )
 
@@ -20,7 +21,7 @@ func (c *groupsCreateCmd) printOnMaster(e *env) error {
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"created": c.Name})
 	}
-	return e.print(fmt.Sprintf("Created group %s; its files are in %s/%[1]s on the master.\n", c.Name, sharedDir))
+	return e.print(fmt.Sprintf("Created group %s; its files are in %s/%[1]s on the master.\n", c.Name, layout.SharedDir))
 }
 
 // removeElected has the elected master remove the group, which answers after the commit.

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 )
 
@@ -130,7 +131,7 @@ func (c *initCmd) create(ctx context.Context, dir string, force bool) (made *mad
 	} else if err != nil {
 		return nil, err
 	}
-	if c.Password && slices.Contains(made.Created, home.PasswordPath) {
+	if c.Password && slices.Contains(made.Created, layout.EnrolPassword) {
 		made.password = spec.EnrolPassword
 	}
 	made.cfg, _ = config.Load(config.LoadOptions{Home: dir}) // ignore problems here: "testudo node -t" reports them

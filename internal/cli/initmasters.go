@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 // initMastersFlags are the flags of "testudo init" for a cluster that elects its master.
@@ -44,7 +45,7 @@ func (f *initMastersFlags) addMasters(spec *home.Spec, isNew bool) (err error) {
 		return err
 	}
 	if !isNew {
-		return fmt.Errorf("--masters is only for a new home; edit %s, or use 'testudo ctl masters add'", config.SettingsPath)
+		return fmt.Errorf("--masters is only for a new home; edit %s, or use 'testudo ctl masters add'", layout.Settings)
 	}
 	var key masterport.Key
 	switch {

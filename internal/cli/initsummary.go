@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
 )
@@ -99,9 +100,9 @@ func (m *madeHome) enrolment() string {
 	case m.cfg.IsEnrolmentOpen():
 		return "Enrolment is open to everyone who reaches " + address + ". To require a password, set <use_password> in " + config.ConfPath + "."
 	case m.password != "":
-		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s", address, home.PasswordPath, m.password.Reveal())
+		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s", address, layout.EnrolPassword, m.password.Reveal())
 	case auth.UsePassword:
-		return fmt.Sprintf("Agents enrol at %s with the password in %s.", address, home.PasswordPath)
+		return fmt.Sprintf("Agents enrol at %s with the password in %s.", address, layout.EnrolPassword)
 	}
 	return fmt.Sprintf("Agents enrol at %s with a client certificate.", address)
 }
@@ -182,5 +183,5 @@ func (m *madeHome) next() string {
 		second = "  testudo agents setup" + flag + "     # show how to connect an agent"
 	}
 	return lines("Next:", "  testudo node"+flag+" --daemon    # start the node", second,
-		"  tail -F "+quoteArg(filepath.Join(m.cfg.Home, "logs/alerts/alerts.log")))
+		"  tail -F "+quoteArg(filepath.Join(m.cfg.Home, layout.AlertsLog)))
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"testudo/internal/analysis/author/logtest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
 )
@@ -114,7 +115,7 @@ func TestLogtest_Input(t *testing.T) {
 // loads the ruleset files itself.
 func TestLogtest_WazuhSocket(t *testing.T) {
 	dir := logtestHome(t)
-	listener, err := unixsock.Listen(filepath.Join(dir, testSocket), 0o660, -1, -1)
+	listener, err := unixsock.Listen(filepath.Join(dir, layout.LogtestSocket), 0o660, -1, -1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,10 +15,8 @@ import (
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
-
-// testSocket is the path of the node's logtest socket, relative to its home directory.
-const testSocket = "queue/sockets/logtest"
 
 // errLineRefused reports that one line was rejected. The session remains usable.
 var errLineRefused = errors.New("the line wasn't analysed")
@@ -42,7 +40,7 @@ func (c *logtestCmd) open(e *env) (s *logtestSession, err error) {
 	if c.Source == "files" {
 		return s, s.useFiles("as requested")
 	}
-	path := filepath.Join(s.dir, testSocket)
+	path := filepath.Join(s.dir, layout.LogtestSocket)
 	s.client, err = logtest.Dial(e.ctx, path)
 	absent := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)
 	switch {

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/groups"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/spelling"
@@ -70,7 +71,7 @@ func groupNames(dir string) []string {
 func nodeNames(ctx context.Context, dir string) []string {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	recorded, _ := filestate.Nodes(ctx, filepath.Join(dir, stateFile))
+	recorded, _ := filestate.Nodes(ctx, filepath.Join(dir, layout.ClusterDB))
 	connected, _ := ctl.New(dir).Nodes(ctx, nil)
 	names := make([]string, 0, len(recorded)+len(connected))
 	for _, n := range recorded {

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lowport"
 )
@@ -62,15 +63,11 @@ func handOverHome(cfg *config.Config, to identity) error {
 	return nil
 }
 
-// timestampsPath is the file in which a master records enrolment times. It must be
-// created as root, because the wazuh account doesn't own its directory.
-const timestampsPath = "queue/agents-timestamp"
-
 // keyFiles returns the patterns of the files that enrolment writes or reads. Wazuh's
 // wazuh-authd runs as root and may leave them owned by root.
 func keyFiles() []string {
 	auth := config.Default("").Auth // not the configured paths: the wazuh account can change ossec.conf
-	return []string{home.KeysPath, timestampsPath, "var/run/testudo-keys.*", auth.Certificate, auth.CertificateKey}
+	return []string{layout.Keys, layout.AgentTimestamps, "var/run/testudo-keys.*", auth.Certificate, auth.CertificateKey}
 }
 
 // makeTimestamps creates the timestamps file if it is missing. A worker needs it too,
@@ -81,7 +78,7 @@ func makeTimestamps(cfg *config.Config) error {
 		return err
 	}
 	defer root.Close()
-	file, err := root.OpenFile(timestampsPath, os.O_WRONLY|os.O_CREATE, 0o640)
+	file, err := root.OpenFile(layout.AgentTimestamps, os.O_WRONLY|os.O_CREATE, 0o640)
 	if err != nil {
 		return err
 	}
@@ -92,7 +89,7 @@ func makeTimestamps(cfg *config.Config) error {
 // created. Unless their owner is changed, the wazuh account can't read or write them.
 func ownFiles() []string {
 	return []string{
-		logFile, "logs/api.log", "logs/api.json", "logs/api-audit.log", "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
+		layout.ClusterLog, layout.APILog, layout.APIJSON, layout.AuditLog, "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
 		"queue/db/global.db*", "queue/db/.global.db.lock", "queue/db/[0-9]*.db*", "backup/db/global.db-backup-*",
 		"api/configuration/security/rbac.db*", "api/configuration/security/security.yaml", "queue/rids/*", home.MastersKeyPath,
 	}
@@ -101,8 +98,8 @@ func ownFiles() []string {
 // ownTrees is like ownFiles, but for directories with all their content.
 func ownTrees() []string {
 	return []string{
-		"queue/db/testudo-released", "queue/db/testudo-notifications", "queue/db/testudo-removals", "queue/cluster/.spool",
-		home.MastersDir, "backup/undone", "backup/shared",
+		layout.ReleasedDir, layout.NotifyPositions, layout.Removals, layout.SpoolDir,
+		home.MastersDir, layout.UndoneDir, layout.GroupBackupDir,
 	}
 }
 

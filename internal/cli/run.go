@@ -12,17 +12,12 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
-)
-
-// Paths of the log and its archive directory, relative to the node's home directory.
-const (
-	logFile    = "logs/cluster.log"
-	logArchive = "logs/cluster"
 )
 
 // runner runs one node in this process.
@@ -243,7 +238,7 @@ func (r *runner) openLog() (err error) {
 	level.Set(logging.Level(r.cfg.DebugLevel(r.debug)))
 	r.resetMetrics()
 	r.log, err = logging.Open(logging.Options{
-		Path: filepath.Join(r.cfg.Home, logFile), Archive: filepath.Join(r.cfg.Home, logArchive),
+		Path: filepath.Join(r.cfg.Home, layout.ClusterLog), Archive: filepath.Join(r.cfg.Home, layout.ClusterLogDir),
 		Stderr: r.stderr, JSON: r.cfg.Testudo.Log.Format == "json", Level: level, UID: r.owner.uid, GID: r.owner.gid,
 		Count: func(level string) { r.metrics.Inc(node.LogLines, level) }, Rewrite: r.hints.completer(r.cfg.Testudo.Log.Format == "json"),
 	})

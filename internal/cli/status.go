@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
 )
 
@@ -119,7 +120,7 @@ func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
 			return r, nil
 		}
 		r.Error = oneLine(err.Error())
-	} else if left, _ := fs.Glob(os.DirFS(dir), home.RunDir+"/"+home.Daemon+"-*.pid"); len(left) > 0 {
+	} else if left, _ := fs.Glob(os.DirFS(dir), layout.RunDir+"/"+home.Daemon+"-*.pid"); len(left) > 0 {
 		r.State = "dead"
 	}
 	cfg, _ := home.ReadConfig(dir, home.StartedAs(dir))
@@ -138,7 +139,7 @@ func (r statusReport) summary() string {
 	}
 	switch {
 	case r.State == "dead":
-		return node + " is not running. It has crashed or was killed; see " + logFile + "."
+		return node + " is not running. It has crashed or was killed; see " + layout.ClusterLog + "."
 	case !r.Running:
 		return node + " is not running. Start it with 'testudo node'."
 	case r.Error != "":

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
 )
 
@@ -58,7 +59,7 @@ func (c *stopCmd) Run(e *env) error {
 	r.PID, err = stop(syscall.SIGTERM, c.Timeout)
 	if errors.Is(err, context.DeadlineExceeded) {
 		if !c.Kill {
-			return fmt.Errorf("process %d hasn't exited within %s; see %s, or kill it with 'testudo stop --kill'", r.PID, c.Timeout, logFile)
+			return fmt.Errorf("process %d hasn't exited within %s; see %s, or kill it with 'testudo stop --kill'", r.PID, c.Timeout, layout.ClusterLog)
 		}
 		r.Killed = true
 		_, err = stop(syscall.SIGKILL, killTimeout)

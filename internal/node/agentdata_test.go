@@ -10,7 +10,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -27,7 +27,7 @@ func (s site) storeHotfix(n *Node, id agent.ID) {
 func (s site) awaitDatabases(n *Node, want string) {
 	s.Helper()
 	eventually(s.T, n.cfg.Cluster.NodeName+" has the databases "+want, func() bool {
-		paths, err := filepath.Glob(filepath.Join(n.cfg.Home, databaseDir, "[0-9]*"))
+		paths, err := filepath.Glob(filepath.Join(n.cfg.Home, layout.DatabaseDir, "[0-9]*"))
 		s.must(err)
 		for i := range paths {
 			paths[i] = filepath.Base(paths[i])
@@ -39,7 +39,7 @@ func (s site) awaitDatabases(n *Node, want string) {
 // editKeys replaces the line of an agent in client.keys.
 func (s site) editKeys(c *config.Config, id agent.ID, replacement string) {
 	s.Helper()
-	path := filepath.Join(c.Home, home.KeysPath)
+	path := filepath.Join(c.Home, layout.Keys)
 	text, err := os.ReadFile(path)
 	s.must(err)
 	var edited strings.Builder
@@ -80,7 +80,7 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 	stopMaster()
 	s.editKeys(m.cfg, 2, "")
 	s.editKeys(m.cfg, 4, "004 renamed any "+strings.Repeat("f", 64)+"\n")
-	s.must(os.WriteFile(filepath.Join(m.cfg.Home, databaseDir, "009.db"), nil, 0o640))
+	s.must(os.WriteFile(filepath.Join(m.cfg.Home, layout.DatabaseDir, "009.db"), nil, 0o640))
 	m, _ = s.start(m.cfg)
 	s.awaitDatabases(m, "003.db 004.db 005.db")
 	s.awaitDatabases(w, "003.db 004.db 005.db")

@@ -18,17 +18,14 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
 // Paths of the agent database, its socket and its backups, relative to the node's home
 // directory.
 const (
-	databaseDir     = "queue/db"
-	databaseFile    = databaseDir + "/global.db"
-	databaseSocket  = databaseDir + "/wdb"
-	databaseBackups = "backup/db"
-	taskDatabase    = "queue/tasks/tasks.db"
+	taskDatabase = "queue/tasks/tasks.db"
 )
 
 // pushInterval is the minimum interval between two early pushes. Between Testudo nodes,
@@ -96,7 +93,7 @@ func (a *agents) groupSource() agentgroups.Source {
 // the role in order to outlive it.
 func (n *Node) addAgents(ctx context.Context, o Options) error {
 	if !n.cfg.AgentDBEmbedded() {
-		n.agents.client = wdb.Dial(filepath.Join(n.cfg.Home, databaseSocket), wdb.ClientOptions{})
+		n.agents.client = wdb.Dial(filepath.Join(n.cfg.Home, layout.DatabaseSocket), wdb.ClientOptions{})
 		n.agents.external = wdb.NewExternal(n.agents.client, n.log)
 		n.agents.queries = wdb.NewRemote(n.agents.client, n.log, n.metrics)
 		return nil
@@ -128,7 +125,7 @@ func (n *Node) addAgents(ctx context.Context, o Options) error {
 func (n *Node) openDatabase(ctx context.Context) (err error) {
 	cfg := n.cfg
 	n.agents.store, err = agentdb.Open(ctx, agentdb.Options{
-		Path: filepath.Join(cfg.Home, databaseFile), Master: n.isMaster.Load(), Release: n.releases.stored,
+		Path: filepath.Join(cfg.Home, layout.GlobalDB), Master: n.isMaster.Load(), Release: n.releases.stored,
 		AllowWrites: cfg.Testudo.AgentDB.SQLWrites, QueryTime: cfg.Testudo.AgentDB.QueryTime,
 		Backups: agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
 		Log:     n.log, Metrics: n.metrics, Health: n.board,
@@ -139,8 +136,8 @@ func (n *Node) openDatabase(ctx context.Context) (err error) {
 		return fmt.Errorf("open agent database: %w", err)
 	}
 	n.agents.inventory, err = inventory.Open(inventory.Options{
-		Dir: filepath.Join(cfg.Home, databaseDir), Writable: cfg.Testudo.AgentDB.SQLWrites, MaxIdle: cfg.Database.OpenFiles,
-		Timeout: cfg.Testudo.AgentDB.QueryTime, Log: n.log, Health: n.board, Backups: filepath.Join(cfg.Home, databaseBackups),
+		Dir: filepath.Join(cfg.Home, layout.DatabaseDir), Writable: cfg.Testudo.AgentDB.SQLWrites, MaxIdle: cfg.Database.OpenFiles,
+		Timeout: cfg.Testudo.AgentDB.QueryTime, Log: n.log, Health: n.board, Backups: filepath.Join(cfg.Home, layout.DatabaseBackupDir),
 		FileBytes: int64(cfg.Testudo.AgentDB.FileBytes), Release: n.releases.stored, Registered: n.agents.store.Has,
 		Descriptors: n.budget, Metrics: n.metrics,
 		Register: func(ctx context.Context, id agent.ID) { n.agents.reconciler.AddIfKeyed(ctx, id, n.agents.store.Has) },
@@ -165,7 +162,7 @@ func followedFiles() manifest.Items {
 	items := manifest.DefaultItems()
 	items.List = nil
 	for _, item := range manifest.DefaultItems().List {
-		if item.Key == "etc/" || item.Key == "etc/shared/" {
+		if item.Key == "etc/" || item.Key == layout.SharedDir+"/" {
 			items.List = append(items.List, item)
 		}
 	}
@@ -175,7 +172,7 @@ func followedFiles() manifest.Items {
 func (n *Node) databaseSocket(o Options) (*wdb.Server, *unixsock.Listener, error) {
 	set := n.cfg.Testudo.AgentDB
 	server := wdb.NewServer(n.agents.store, n.agents.inventory, wdb.Options{
-		Path: filepath.Join(n.cfg.Home, databaseSocket), UID: o.UID, GID: o.GID,
+		Path: filepath.Join(n.cfg.Home, layout.DatabaseSocket), UID: o.UID, GID: o.GID,
 		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
 		SQLWrites: set.SQLWrites, Mitre: filepath.Join(n.cfg.Home, mitreFile), Tasks: filepath.Join(n.cfg.Home, taskDatabase),
 		Release: n.releases.stored, Backup: n.cfg.Backup, Internal: n.cfg.Database, Log: n.log, Metrics: n.metrics, Descriptors: n.budget,

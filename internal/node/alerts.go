@@ -7,12 +7,13 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/layout"
 )
 
 // alertStore returns the store in which the pages of all nodes search this node's alerts.
 func (n *Node) alertStore(agents alertapi.Agents) *alertapi.Store {
 	return alertapi.NewStore(alertapi.StoreConfig{
-		Dir: filepath.Join(n.cfg.Home, "logs", "alerts"), Agents: agents,
+		Dir: filepath.Join(n.cfg.Home, layout.AlertsDir), Agents: agents,
 		Off: n.cfg.AnalysisEmbedded() && !n.cfg.Analysis.JSONAlerts,
 	})
 }

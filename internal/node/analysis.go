@@ -22,11 +22,9 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
-
-// eventQueue is the socket on which the analysis service receives events.
-const eventQueue = "queue/sockets/queue"
 
 // mitreFile is the database of MITRE techniques.
 const mitreFile = "var/db/mitre.db"
@@ -55,7 +53,7 @@ type events interface {
 // send it events. Tasks stop in reverse order, so it must be added before them.
 func (n *Node) addAnalysis(ctx context.Context, o Options) error {
 	if !n.cfg.AnalysisEmbedded() {
-		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, eventQueue), n.log, n.metrics)
+		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, layout.EventSocket), n.log, n.metrics)
 		return nil
 	}
 	var err error
@@ -102,14 +100,14 @@ func (n *Node) reloadAnalysis() (*config.Analysis, error) {
 }
 
 // ruleDirs are the usual directories of rules, decoders and lists.
-var ruleDirs = []string{"etc/decoders/", "etc/lists/", "etc/rules/", "ruleset/decoders/", "ruleset/rules/"}
+var ruleDirs = []string{layout.DecodersDir + "/", layout.ListsDir + "/", layout.RulesDir + "/", layout.ShippedDecodersDir + "/", layout.ShippedRulesDir + "/"}
 
 // ruleFiles returns the files to watch for ruleset changes: ossec.conf and ruleDirs.
 // Ruleset files in other directories aren't watched; the analysis service polls them.
 func ruleFiles() manifest.Items {
 	items := manifest.Items{List: []manifest.Item{{Key: "etc/", Files: []string{filepath.Base(config.ConfPath)}}}}
 	for _, dir := range ruleDirs {
-		items.List = append(items.List, manifest.Item{Key: dir, Files: []string{manifest.AllFiles}, Recursive: dir == "etc/lists/"})
+		items.List = append(items.List, manifest.Item{Key: dir, Files: []string{manifest.AllFiles}, Recursive: dir == layout.ListsDir+"/"})
 	}
 	return items
 }

@@ -7,6 +7,7 @@ import (
 	"testudo/internal/analysis/service"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -36,7 +37,7 @@ type EventStatus struct {
 
 func (n *Node) publishAnalysis() {
 	if n.analysis.service == nil {
-		n.publishExternal("analysis", "Another program analyses events", "unixgram", eventQueue)
+		n.publishExternal("analysis", "Another program analyses events", "unixgram", layout.EventSocket)
 		return
 	}
 	status.Publish(n.metrics, "analysis", n.analysisStatus)

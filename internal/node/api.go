@@ -13,12 +13,13 @@ import (
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
 // localSocket is the path of the socket for local programs, relative to the node's home
 // directory.
-const localSocket = home.QueueDir + "/" + home.Socket
+const localSocket = layout.ClusterDir + "/" + home.Socket
 
 // api holds the components that answer local programs and requests from other nodes.
 type api struct {

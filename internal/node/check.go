@@ -10,6 +10,7 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 // Check returns the problems that would keep a node with a valid configuration from
@@ -29,7 +30,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 	if !c.running {
 		for _, service := range leftToOthers(ctx, c.cfg) {
 			*service.value = config.External
-			c.add(config.SeverityWarning, service.setting, config.SettingsPath, service.text)
+			c.add(config.SeverityWarning, service.setting, layout.Settings, service.text)
 		}
 	}
 	asNode := func() {

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -48,12 +48,12 @@ func TestCheckEnrolment(t *testing.T) {
 		"a port in use":      {func(c *config.Config) { c.Auth.Port = used }, fmt.Sprintf("etc/ossec.conf: error: auth.port: 127.0.0.1:%d (tcp) is in use by another program", used)},
 		"another's address":  {func(c *config.Config) { c.Testudo.Enrolment.Address = "192.0.2.1" }, "etc/ossec.conf: error: enrolment.address: 192.0.2.1:0 (tcp) can't be opened"},
 		"password": {func(c *config.Config) {
-			put(enrolport.PasswordPath, "\nsecret\n")
+			put(layout.EnrolPassword, "\nsecret\n")
 			c.Auth.UsePassword = true
 		}, "etc/authd.pass:1: error: auth.use_password: read password for enrolment etc/authd.pass: the first line must be"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_ = os.Remove(filepath.Join(c.Home, enrolport.PasswordPath))
+			_ = os.Remove(filepath.Join(c.Home, layout.EnrolPassword))
 			changed := *c
 			test.change(&changed)
 			problems := checkEnrolment(t, &changed)

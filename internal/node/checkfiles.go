@@ -15,11 +15,10 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/enrol/keyadmin"
-	"testudo/internal/agents/enrol/registrar"
-	"testudo/internal/agents/link/localcmd"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/filecheck"
 	"testudo/internal/platform/unixsock"
 )
@@ -27,21 +26,21 @@ import (
 // writtenPaths returns the paths that a node must be able to write, parents first.
 // Directories end in a slash.
 func writtenPaths(cfg *config.Config) []string {
-	paths := []string{"logs/", "logs/cluster.log", home.RunDir + "/", home.LockPath, home.QueueDir + "/", databaseDir + "/", stateFile}
+	paths := []string{"logs/", layout.ClusterLog, layout.RunDir + "/", home.LockPath, layout.ClusterDir + "/", layout.DatabaseDir + "/", layout.ClusterDB}
 	if cfg.AgentDBEmbedded() {
-		paths = append(paths, databaseFile, databaseDir+"/.global.db.lock")
+		paths = append(paths, layout.GlobalDB, layout.DatabaseDir+"/.global.db.lock")
 	}
 	if cfg.EnrolmentEmbedded() || cfg.ListenerEmbedded() || cfg.AnalysisEmbedded() {
-		paths = append(paths, "queue/sockets/")
+		paths = append(paths, layout.SocketDir+"/")
 	}
 	if isEligible(cfg) {
 		paths = append(paths, home.MastersDir+"/")
 	}
 	if cfg.EnrolmentEmbedded() && (cfg.Cluster.Role != config.Worker || isEligible(cfg)) {
-		paths = append(paths, home.KeysPath, home.RunDir+"/testudo-keys.lock", home.RunDir+"/testudo-keys.open")
+		paths = append(paths, layout.Keys, layout.RunDir+"/testudo-keys.lock", layout.RunDir+"/testudo-keys.open")
 	}
 	if cfg.ListenerEmbedded() && cfg.Remote.Secure != nil {
-		paths = append(paths, "queue/alerts/", "queue/rids/")
+		paths = append(paths, layout.ResponseSocketDir+"/", layout.CountersDir+"/")
 	}
 	if cfg.AnalysisEmbedded() {
 		paths = append(paths, analysisPaths(&cfg.Analysis)...)
@@ -52,16 +51,16 @@ func writtenPaths(cfg *config.Config) []string {
 // analysisPaths returns the paths that the embedded analysis service must be able to
 // write.
 func analysisPaths(a *config.Analysis) []string {
-	paths := []string{"stats/", "queue/fts/", "queue/fts/fts-queue"}
+	paths := []string{"stats/", layout.FirstSeenDir + "/", "queue/fts/fts-queue"}
 	for _, kind := range []string{"alerts", "archives", "firewall"} {
 		dir := "logs/" + kind + "/"
 		paths = append(paths, dir, dir+time.Now().Format("2006/Jan/"), dir+kind+".log")
 	}
 	if a.JSONAlerts {
-		paths = append(paths, "logs/alerts/alerts.json")
+		paths = append(paths, layout.AlertsJSON)
 	}
 	if a.JSONArchives {
-		paths = append(paths, "logs/archives/archives.json")
+		paths = append(paths, layout.ArchivesJSON)
 	}
 	return paths
 }
@@ -167,14 +166,14 @@ func (c *startCheck) sockets() {
 		network, name, service string
 	}{
 		{true, "unix", localSocket, ""},
-		{cfg.AgentDBEmbedded(), "unix", databaseSocket, "services.agentdb"},
-		{cfg.EnrolmentEmbedded(), "unix", registrar.SocketPath, "services.enrolment"},
-		{agents, "unix", localcmd.CommandSocket, "services.listener"},
-		{agents, "unixgram", localcmd.ResponseSocket, "services.listener"},
-		{agents, "unixgram", localcmd.PolicySocket, "services.listener"},
-		{cfg.AnalysisEmbedded(), "unixgram", eventQueue, "services.analysis"},
-		{cfg.AnalysisEmbedded(), "unix", "queue/sockets/analysis", "services.analysis"},
-		{cfg.AnalysisEmbedded() && cfg.Analysis.RuleTest.Enabled, "unix", "queue/sockets/logtest", "services.analysis"},
+		{cfg.AgentDBEmbedded(), "unix", layout.DatabaseSocket, "services.agentdb"},
+		{cfg.EnrolmentEmbedded(), "unix", layout.EnrolSocket, "services.enrolment"},
+		{agents, "unix", layout.ListenerSocket, "services.listener"},
+		{agents, "unixgram", layout.AgentResponseSocket, "services.listener"},
+		{agents, "unixgram", layout.PolicyRequestSocket, "services.listener"},
+		{cfg.AnalysisEmbedded(), "unixgram", layout.EventSocket, "services.analysis"},
+		{cfg.AnalysisEmbedded(), "unix", layout.AnalysisSocket, "services.analysis"},
+		{cfg.AnalysisEmbedded() && cfg.Analysis.RuleTest.Enabled, "unix", layout.LogtestSocket, "services.analysis"},
 	} {
 		if !s.isServed || c.isUnwritable(s.name) {
 			continue
@@ -198,11 +197,11 @@ func (c *startCheck) sockets() {
 // database checks the agent database, unless a running node has it open. The file state
 // database needs no check, because a starting node replaces it if it is unusable.
 func (c *startCheck) database(ctx context.Context) {
-	if c.running || !c.cfg.AgentDBEmbedded() || c.isUnwritable(databaseFile) {
+	if c.running || !c.cfg.AgentDBEmbedded() || c.isUnwritable(layout.GlobalDB) {
 		return
 	}
-	if err := agentdb.CheckOpen(ctx, filepath.Join(c.cfg.Home, databaseFile)); err != nil {
-		c.add(config.SeverityError, "databases", databaseFile, err.Error())
+	if err := agentdb.CheckOpen(ctx, filepath.Join(c.cfg.Home, layout.GlobalDB)); err != nil {
+		c.add(config.SeverityError, "databases", layout.GlobalDB, err.Error())
 	}
 }
 
@@ -224,9 +223,9 @@ func (c *startCheck) otherFiles() {
 func (c *startCheck) agentFiles() {
 	skipped, err := keyadmin.Each(c.cfg.Home, func(agent.Key) {})
 	if line, ok := errors.AsType[agent.LineError](err); ok {
-		c.add(config.SeverityWarning, "content", home.KeysPath, line.Error())
+		c.add(config.SeverityWarning, "content", layout.Keys, line.Error())
 	} else if len(skipped) > 0 {
-		c.add(config.SeverityWarning, "content", home.KeysPath, fmt.Sprint("lines are skipped; the first is ", skipped[0]))
+		c.add(config.SeverityWarning, "content", layout.Keys, fmt.Sprint("lines are skipped; the first is ", skipped[0]))
 	}
 	for name, err := range filecheck.BrokenAgentConfs(c.cfg.Home) {
 		c.add(config.SeverityWarning, "content", name, err.Error())

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/api/access/audit"
 	"testudo/internal/api/web/httpapi"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // httpAPI checks the logs and the TLS files of the HTTP API. The node starts without the
@@ -19,7 +19,7 @@ func (c *startCheck) httpAPI(now time.Time) {
 		return
 	}
 	const off = "the node starts without the API: "
-	for _, name := range []string{audit.Path, httpapi.PlainLog, httpapi.JSONLog} {
+	for _, name := range []string{layout.AuditLog, layout.APILog, layout.APIJSON} {
 		if c.isUnwritable(name) || c.isHandedOver(name) {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 // isEligible reports whether a node with this configuration takes part in an election.
@@ -27,7 +28,7 @@ func (c *startCheck) masters() {
 		return
 	}
 	if err := c.cfg.CheckEligible(); err != nil {
-		c.add(config.SeverityError, config.MastersSetting, config.SettingsPath, err.Error())
+		c.add(config.SeverityError, config.MastersSetting, layout.Settings, err.Error())
 	}
 	_, err := masterport.ReadKey(filepath.Join(c.cfg.Home, home.MastersKeyPath))
 	switch {

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 )
 
@@ -132,7 +133,7 @@ func externalHint(service string) string {
 	if service == "" {
 		return ""
 	}
-	return "; if it is a daemon of the installation, set " + service + " to external in " + config.SettingsPath
+	return "; if it is a daemon of the installation, set " + service + " to external in " + layout.Settings
 }
 
 func (p wantedPort) split() (host string, port int) {

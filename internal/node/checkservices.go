@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/ciphers"
 	"testudo/internal/platform/confine"
 )
@@ -92,12 +93,12 @@ func (c *startCheck) password() {
 		c.add(config.SeverityWarning, "auth.use_password", "", warning)
 	}
 	if errors.Is(err, fs.ErrNotExist) { // a starting node creates the file, so check that it can
-		err = c.mayWrite(filepath.Join(c.cfg.Home, enrolport.PasswordPath), false)
+		err = c.mayWrite(filepath.Join(c.cfg.Home, layout.EnrolPassword), false)
 	}
 	if err == nil {
 		return
 	}
-	p := config.Problem{Severity: config.SeverityError, File: filepath.Join(c.cfg.Home, enrolport.PasswordPath), Path: "auth.use_password", Text: err.Error()}
+	p := config.Problem{Severity: config.SeverityError, File: filepath.Join(c.cfg.Home, layout.EnrolPassword), Path: "auth.use_password", Text: err.Error()}
 	if errors.Is(err, enrolport.ErrPassword) {
 		p.Line = 1
 	}
@@ -108,7 +109,7 @@ func (c *startCheck) password() {
 // decoders, as is the case if it was set up by a Testudo version without event
 // analysis. Such a node becomes ready without a ruleset.
 func (c *startCheck) isClusterOnly() bool {
-	decoders, _ := os.ReadDir(filepath.Join(c.cfg.Home, "ruleset/decoders"))
+	decoders, _ := os.ReadDir(filepath.Join(c.cfg.Home, layout.ShippedDecodersDir))
 	return len(decoders) == 0 && c.cfg.Remote.Secure == nil && len(c.cfg.Remote.Syslog) == 0
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 func TestCheck_AgreesWithStart(t *testing.T) {
@@ -32,10 +33,10 @@ func TestCheck_AgreesWithStart(t *testing.T) {
 		}
 	}
 	for want, change := range map[string]func(*config.Config){
-		"":                    junk(stateFile),
-		"databases":           junk(databaseFile),
-		"wdb: error: sockets": junk(databaseSocket),
-		"must be a directory": junk(databaseDir),
+		"":                    junk(layout.ClusterDB),
+		"databases":           junk(layout.GlobalDB),
+		"wdb: error: sockets": junk(layout.DatabaseSocket),
+		"must be a directory": junk(layout.DatabaseDir),
 		"cluster.port":        func(c *config.Config) { c.Cluster.Port = tcp },
 		"cluster.bind_addr":   func(c *config.Config) { c.Cluster.BindAddr = "192.0.2.1" },
 		"also the port of":    func(c *config.Config) { c.Cluster.Port, c.Auth.Port = tcp, tcp },
@@ -77,7 +78,7 @@ func TestCheckConf_RefusesWhatTheStartRefuses(t *testing.T) {
 	_, own := listenOnFreePort(t)
 	good := fmt.Sprintf("<cluster><key>%s</key><port>%d</port><bind_addr>127.0.0.1</bind_addr><nodes><node>127.0.0.1</node></nodes></cluster>",
 		c.Cluster.Key.Reveal(), own)
-	os.WriteFile(filepath.Join(c.Home, config.SettingsPath), []byte("enrolment: {address: 127.0.0.1}\nmetrics: {address: ''}"), 0o600)
+	os.WriteFile(filepath.Join(c.Home, layout.Settings), []byte("enrolment: {address: 127.0.0.1}\nmetrics: {address: ''}"), 0o600)
 	for sections, want := range map[string]string{
 		good: "<nil>",
 		good + "<ruleset><for_the_other_daemon/></ruleset>": "<nil>",

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
@@ -39,7 +40,7 @@ func (n *Node) addEnrolment(ctx context.Context, o Options) (err error) {
 	}
 	e := &n.enrol
 	e.socket, err = registrar.Listen(registrar.SocketConfig{
-		Path: filepath.Join(n.cfg.Home, registrar.SocketPath), UID: o.UID, GID: o.GID,
+		Path: filepath.Join(n.cfg.Home, layout.EnrolSocket), UID: o.UID, GID: o.GID,
 		Answer: n.roles.answerEnrolment, ReadTime: n.cfg.Auth.ReadTime(), Log: n.log, Descriptors: n.budget, Metrics: n.metrics,
 	})
 	if err != nil {
@@ -65,7 +66,7 @@ func (n *Node) addEnrolment(ctx context.Context, o Options) (err error) {
 func (n *Node) enrolHint(err error) string {
 	switch _, missing := os.Stat(certificate.Path(n.cfg.Home, n.cfg.Auth.Certificate)); {
 	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, unixsock.ErrInUse):
-		return "; if that is the wazuh-authd of the installation, set services.enrolment to external in " + config.SettingsPath
+		return "; if that is the wazuh-authd of the installation, set services.enrolment to external in " + layout.Settings
 	case errors.Is(missing, fs.ErrNotExist):
 		return "; 'testudo init --force' makes a certificate where there is none"
 	}

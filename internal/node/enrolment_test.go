@@ -15,10 +15,10 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
-	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -52,14 +52,14 @@ func enrol(t *testing.T, n *Node, r enrolment.Request) (agent.Key, error) {
 		r.Version = "v4.7.5"
 	}
 	return enrolport.Enrol(t.Context(), enrolport.ClientConfig{
-		Address: n.enrol.port.Addresses()[0], CA: filepath.Join(n.cfg.Home, certificate.DefaultCertificate), Request: r,
+		Address: n.enrol.port.Addresses()[0], CA: filepath.Join(n.cfg.Home, layout.EnrolCertificate), Request: r,
 	})
 }
 
 // callAuthSocket sends a message to a node's enrolment socket and returns the answer.
 func callAuthSocket(t *testing.T, c *config.Config, message string) string {
 	t.Helper()
-	client, err := unixsock.Dial(t.Context(), filepath.Join(c.Home, registrar.SocketPath), unixsock.LengthPrefix(), unixsock.Limits{})
+	client, err := unixsock.Dial(t.Context(), filepath.Join(c.Home, layout.EnrolSocket), unixsock.LengthPrefix(), unixsock.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +150,7 @@ func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
 	if got := callAuthSocket(t, worker.cfg, remove); !strings.Contains(got, "9015") {
 		t.Errorf("the worker's socket answers %s", got)
 	}
-	rids := filepath.Join(master.cfg.Home, ridsDir, k.ID.String())
+	rids := filepath.Join(master.cfg.Home, layout.CountersDir, k.ID.String())
 	if err := os.WriteFile(rids, nil, 0o640); err != nil {
 		t.Fatal(err)
 	}
@@ -194,18 +194,18 @@ func TestEnrolment_CannotStart(t *testing.T) {
 	}{
 		{"port in use", func(t *testing.T, c *config.Config) { _, c.Auth.Port = listenOnFreePort(t) }, "set services.enrolment to external"},
 		{"no certificate", func(t *testing.T, c *config.Config) {
-			if err := os.Remove(filepath.Join(c.Home, certificate.DefaultCertificate)); err != nil {
+			if err := os.Remove(filepath.Join(c.Home, layout.EnrolCertificate)); err != nil {
 				t.Fatal(err)
 			}
 		}, "'testudo init --force' makes a certificate"},
 		{"no password", func(t *testing.T, c *config.Config) {
 			c.Auth.UsePassword = true
-			if err := os.WriteFile(filepath.Join(c.Home, enrolport.PasswordPath), []byte("\n"), 0o640); err != nil {
+			if err := os.WriteFile(filepath.Join(c.Home, layout.EnrolPassword), []byte("\n"), 0o640); err != nil {
 				t.Fatal(err)
 			}
 		}, "must be a password"},
 		{"somebody answers at the socket", func(t *testing.T, c *config.Config) {
-			ln, err := unixsock.Listen(filepath.Join(c.Home, registrar.SocketPath), 0o660, -1, -1)
+			ln, err := unixsock.Listen(filepath.Join(c.Home, layout.EnrolSocket), 0o660, -1, -1)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -244,11 +244,11 @@ func TestEnrolment_NotEmbedded(t *testing.T) {
 			change(w)
 			master, worker := run(t, m), run(t, w)
 			for _, n := range []*Node{master, worker} {
-				if _, err := os.Lstat(filepath.Join(n.cfg.Home, registrar.SocketPath)); !errors.Is(err, fs.ErrNotExist) || n.enrol.port != nil {
+				if _, err := os.Lstat(filepath.Join(n.cfg.Home, layout.EnrolSocket)); !errors.Is(err, fs.ErrNotExist) || n.enrol.port != nil {
 					t.Errorf("%s serves enrolment: %v", n.cfg.Cluster.NodeName, err)
 				}
 			}
-			daemon(t, filepath.Join(m.Home, registrar.SocketPath), "from another program")
+			daemon(t, filepath.Join(m.Home, layout.EnrolSocket), "from another program")
 			ask := localClient(t, w)
 			eventually(t, "the worker's question is answered", func() bool {
 				answer, err := ask("sendsync", `{"daemon_name": "authd", "message": {"function": "get"}}`)

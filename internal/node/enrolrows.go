@@ -17,12 +17,9 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
-
-// ridsDir is the directory with each agent's message counter, which protects against
-// replays.
-const ridsDir = "queue/rids"
 
 // agentTable is the part of the agent database, embedded or external, that enrolment
 // uses.
@@ -209,7 +206,7 @@ func (e registrarAgents) Delete(ctx context.Context, id agent.ID, name string) e
 	if err := e.table.DeleteAgent(ctx, id); err != nil {
 		return fmt.Errorf("delete agent %v: %w", id, err)
 	}
-	errs := []error{e.removeInventory(ctx, id), e.home.Remove(path.Join(ridsDir, id.String()))}
+	errs := []error{e.removeInventory(ctx, id), e.home.Remove(path.Join(layout.CountersDir, id.String()))}
 	if dir, ok := agent.DiffDir(name); ok {
 		errs = append(errs, e.home.RemoveAll(dir))
 	}

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -26,15 +27,15 @@ import (
 // on the usual socket.
 func serveDatabase(t *testing.T, c *config.Config) *agentdb.Store {
 	t.Helper()
-	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(c.Home, databaseFile), Master: true})
+	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(c.Home, layout.GlobalDB), Master: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := inventory.Open(inventory.Options{Dir: filepath.Join(c.Home, databaseDir), Writable: true})
+	files, err := inventory.Open(inventory.Options{Dir: filepath.Join(c.Home, layout.DatabaseDir), Writable: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := wdb.NewServer(store, files, wdb.Options{Path: filepath.Join(c.Home, databaseSocket), UID: -1, GID: -1})
+	server := wdb.NewServer(store, files, wdb.Options{Path: filepath.Join(c.Home, layout.DatabaseSocket), UID: -1, GID: -1})
 	listener, err := server.Listen()
 	if err != nil {
 		t.Fatal(err)
@@ -182,7 +183,7 @@ func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
 // retries.
 func TestEnrolRows_DatabaseUnreachable(t *testing.T) {
 	c := enrolmentHome(t, "m", config.Master, 0)
-	client := wdb.Dial(filepath.Join(c.Home, databaseSocket), wdb.ClientOptions{})
+	client := wdb.Dial(filepath.Join(c.Home, layout.DatabaseSocket), wdb.ClientOptions{})
 	defer client.Close()
 	rows := registrarAgents{table: wdb.NewExternal(client, nil), log: slog.New(slog.DiscardHandler)}
 	_, stateErr := rows.State(t.Context(), 1)

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/respond/execd"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -41,11 +42,11 @@ func (n *Node) addExecd(o Options) (err error) {
 	if !n.cfg.Runs(config.ExecService) {
 		return nil
 	}
-	socket, err := unixsock.ListenDatagrams(filepath.Join(n.cfg.Home, execd.Socket), 0o660, o.UID, o.GID)
+	socket, err := unixsock.ListenDatagrams(filepath.Join(n.cfg.Home, layout.ExecSocket), 0o660, o.UID, o.GID)
 	if err != nil {
 		n.cfg.Testudo.Services.Choice[config.ExecService] = config.External
-		n.log.Warn("This node doesn't run active responses on its machine, because it can't serve "+execd.Socket+
-			". If another process does, set services.execd to external in "+config.SettingsPath+".", "err", err)
+		n.log.Warn("This node doesn't run active responses on its machine, because it can't serve "+layout.ExecSocket+
+			". If another process does, set services.execd to external in "+layout.Settings+".", "err", err)
 		return nil
 	}
 	n.execd.socket = socket
@@ -120,7 +121,9 @@ func RunExecd(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 		return err
 	}
 	var socket *unixsock.Datagrams
-	listen := func() { socket, err = unixsock.ListenDatagrams(filepath.Join(cfg.Home, execd.Socket), 0o660, -1, -1) }
+	listen := func() {
+		socket, err = unixsock.ListenDatagrams(filepath.Join(cfg.Home, layout.ExecSocket), 0o660, -1, -1)
+	}
 	// The node's account can put links into the socket's directory, so root must not
 	// change owners or modes there.
 	if uid, gid, ok := home.Identity(); !ok || !c.AsRoot {
@@ -129,9 +132,9 @@ func RunExecd(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 		return fmt.Errorf("become user %s: %w", home.Account, failure)
 	}
 	if errors.Is(err, unixsock.ErrInUse) {
-		return fmt.Errorf("another process serves %s; stop it, or set services.execd to external in %s and restart the node", execd.Socket, config.SettingsPath)
+		return fmt.Errorf("another process serves %s; stop it, or set services.execd to external in %s and restart the node", layout.ExecSocket, layout.Settings)
 	} else if err != nil {
-		return fmt.Errorf("serve %s: %w", execd.Socket, err)
+		return fmt.Errorf("serve %s: %w", layout.ExecSocket, err)
 	}
 	c.Log.Info(fmt.Sprintf("Started (pid: %d).", os.Getpid()))
 	return service.Run(ctx, socket)

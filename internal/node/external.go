@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 )
 
@@ -42,7 +43,7 @@ func (s externalStatus) Explain() why.Finding {
 	}
 	return why.Finding{
 		Severity: why.Warning, Text: fmt.Sprintf("%s (%s: external), and no process answers at %s.", s.text, s.setting, s.socket),
-		Remedy: fmt.Sprintf("Start that program, or set %s to embedded in %s.", s.setting, config.SettingsPath),
+		Remedy: fmt.Sprintf("Start that program, or set %s to embedded in %s.", s.setting, layout.Settings),
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // With an external agent database, API functions read the agents from that database.
@@ -22,7 +23,7 @@ func TestAgentFunctions_ExternalDatabase(t *testing.T) {
 	ln.Close()
 	m := homeOf(t, "m", config.Master, port)
 	m.Testudo.Services.AgentDB = config.External
-	if err := os.Symlink(filepath.Join(keeper.Home, databaseSocket), filepath.Join(m.Home, databaseSocket)); err != nil {
+	if err := os.Symlink(filepath.Join(keeper.Home, layout.DatabaseSocket), filepath.Join(m.Home, layout.DatabaseSocket)); err != nil {
 		t.Fatal(err)
 	}
 	run(t, m)

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/filecheck"
 	"testudo/internal/platform/confine"
 )
@@ -17,9 +18,7 @@ import (
 // Paths of Testudo's own files, which Wazuh doesn't have, relative to the node's home
 // directory.
 const (
-	stateFile  = "queue/db/cluster.db"
 	digestFile = "queue/db/testudo-digests"
-	spoolDir   = "queue/cluster/.spool"
 )
 
 // openFiles opens the home, its synchronised files and the database of their states.
@@ -41,7 +40,7 @@ func (n *Node) openFiles(ctx context.Context, o Options) (err error) {
 	if err := groups.CleanRemoved(n.home); err != nil { // not fatal: leftover files only waste space
 		n.log.Warn("Can't delete the files of removed groups; remove etc/.testudo-removed-* by hand.", slog.Any("error", err))
 	}
-	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, stateFile), n.log, filestate.WithHealth(n.board))
+	n.states, err = filestate.Open(ctx, filepath.Join(cfg.Home, layout.ClusterDB), n.log, filestate.WithHealth(n.board))
 	if err != nil {
 		return fmt.Errorf("open file states: %w", err)
 	}

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/agents/link/versionrefusal"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/unixsock"
@@ -183,7 +184,7 @@ func (n *Node) agentStore() interface {
 // starting, or "" if there is none.
 func listenerHint(err error) string {
 	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, unixsock.ErrInUse) {
-		return "; if that is the wazuh-remoted of the installation, set services.listener to external in " + config.SettingsPath
+		return "; if that is the wazuh-remoted of the installation, set services.listener to external in " + layout.Settings
 	}
 	if bind, ok := errors.AsType[*net.OpError](err); ok && !strings.HasPrefix(bind.Net, "unix") && errors.Is(err, syscall.EACCES) {
 		return "; the port" + lowPortHint

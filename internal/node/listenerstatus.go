@@ -2,11 +2,11 @@ package node
 
 import (
 	"testudo/internal/agents/link/listener"
-	"testudo/internal/agents/link/localcmd"
 	"testudo/internal/agents/link/syslogport"
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 )
 
@@ -47,7 +47,7 @@ type SyslogStatus struct {
 
 func (n *Node) publishListener() {
 	if n.cfg.Testudo.Services.Listener == config.External {
-		n.publishExternal("listener", "Agents connect to another program", "unix", localcmd.CommandSocket)
+		n.publishExternal("listener", "Agents connect to another program", "unix", layout.ListenerSocket)
 		return
 	}
 	status.Publish(n.metrics, "listener", n.listenerStatus)

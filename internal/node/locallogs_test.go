@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 func TestLocalLogs_WithExternalAnalysis(t *testing.T) {
 	c := eventHome(t, goodRules)
 	c.Testudo.Services.Analysis = config.External
 	c.LocalFiles.List = []config.LocalFile{{Format: "syslog", Location: "logs/app.log"}}
-	analysis, err := net.ListenPacket("unixgram", filepath.Join(c.Home, eventQueue))
+	analysis, err := net.ListenPacket("unixgram", filepath.Join(c.Home, layout.EventSocket))
 	if err != nil {
 		t.Fatal(err)
 	}

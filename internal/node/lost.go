@@ -15,7 +15,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
 
@@ -53,7 +53,7 @@ func (n *Node) forgetOtherNodes(ctx context.Context) {
 
 // storedNodes returns the nodes recorded in the file state database.
 func (n *Node) storedNodes(ctx context.Context) ([]filestate.NodeState, error) {
-	nodes, err := filestate.Nodes(ctx, filepath.Join(n.cfg.Home, stateFile))
+	nodes, err := filestate.Nodes(ctx, filepath.Join(n.cfg.Home, layout.ClusterDB))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -75,7 +75,7 @@ func (n *Node) forgetNode(ctx context.Context, master *member.Master, files *int
 			return errUnknownNode
 		}
 		if member.CheckName(name) == nil { // a rejected node's name may be any text, and so unsafe as a path
-			if err := n.home.RemoveAll(path.Join(home.QueueDir, name)); err != nil {
+			if err := n.home.RemoveAll(path.Join(layout.ClusterDir, name)); err != nil {
 				return err
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // When a killed master restarts, it lists its former workers as absent and not
@@ -16,7 +17,7 @@ import (
 func TestTrackLostNodes(t *testing.T) {
 	n := &Node{cfg: &config.Config{Home: t.TempDir()}}
 	n.cfg.Cluster.NodeName = "promoted"
-	path := filepath.Join(n.cfg.Home, stateFile)
+	path := filepath.Join(n.cfg.Home, layout.ClusterDB)
 	err := os.MkdirAll(filepath.Dir(path), 0o700)
 	if err == nil {
 		n.states, err = filestate.Open(t.Context(), path, nil)

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/files/bundle"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/filecheck"
 	"testudo/internal/node/haproxy"
@@ -93,7 +94,7 @@ func (n *Node) takeOver(ctx context.Context, r *role, spec roleSpec) error {
 func (n *Node) masterFiles(ctx context.Context, r *role, spec roleSpec) (err error) {
 	m, cfg := r.master, n.cfg
 	own, com, set := cfg.Intervals.Master, cfg.Intervals.Communication, cfg.Testudo
-	if m.spool, err = bundle.OpenSpool(n.home, spoolDir, int64(set.Integrity.CacheBytes), com.CompressLevel); err != nil {
+	if m.spool, err = bundle.OpenSpool(n.home, layout.SpoolDir, int64(set.Integrity.CacheBytes), com.CompressLevel); err != nil {
 		return fmt.Errorf("open spool of compressed files: %w", err)
 	}
 	c := integrity.MasterConfig{

@@ -10,13 +10,14 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 func TestReservedNames_AreRefused(t *testing.T) {
 	c := enrolmentHome(t, "m", config.Master, 0)
 	n := run(t, c)
 	awaitReady(t, n)
-	db := wdb.Dial(filepath.Join(c.Home, databaseSocket), wdb.ClientOptions{})
+	db := wdb.Dial(filepath.Join(c.Home, layout.DatabaseSocket), wdb.ClientOptions{})
 	defer db.Close()
 	refused := func(function, args string) bool {
 		answer, err := localClient(t, c)("dapi", apiRequest(function, "local_master", args))
@@ -52,7 +53,7 @@ func TestReservedNames_InOldDataDoNoHarm(t *testing.T) {
 		s.must(os.Mkdir(filepath.Join(c.Home, dir), 0o770))
 	}
 	keys := strings.ReplaceAll("000 zero;001 web-01;002 ..;003 file;", ";", " any "+strings.Repeat("a", 64)+"\n")
-	s.must(os.WriteFile(filepath.Join(c.Home, home.KeysPath), []byte(keys), 0o640))
+	s.must(os.WriteFile(filepath.Join(c.Home, layout.Keys), []byte(keys), 0o640))
 	n := run(t, c)
 	awaitReady(t, n)
 	s.call(n, "create_group", `{"group_id": "web"}`)

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
@@ -93,7 +94,7 @@ func TestNew_LeavesNoSocket(t *testing.T) {
 	if _, err := build(t, c); err == nil {
 		t.Fatal("New succeeded although the port is taken")
 	}
-	if _, err := os.Lstat(filepath.Join(c.Home, databaseSocket)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(filepath.Join(c.Home, layout.DatabaseSocket)); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the socket is there: %v", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/analysis/notify/socketout"
 	"testudo/internal/analysis/notify/syslogout"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -50,7 +51,7 @@ func (n *Node) addNotifications(o Options) error {
 		Home: n.home, UID: o.UID, GID: o.GID, MaxAge: n.cfg.Testudo.Notifications.MaxAge, Log: log, Health: n.board,
 	}, all)
 	if err != nil {
-		log.Warn("Can't delete old files in "+forward.StateDir+"; remove them by hand.", "error", err)
+		log.Warn("Can't delete old files in "+layout.NotifyPositions+"; remove them by hand.", "error", err)
 	}
 	rest := n.notify.forwarders
 	for i, service := range notifyServices {

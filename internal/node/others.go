@@ -5,8 +5,8 @@ import (
 	"net"
 	"path/filepath"
 
-	"testudo/internal/agents/link/localcmd"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // leftService is a service that this node doesn't run, because a running Wazuh daemon
@@ -29,8 +29,8 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 		network, socket string
 		daemon          string
 	}{
-		{"services.analysis", &services.Analysis, "unixgram", eventQueue, "wazuh-analysisd"},
-		{"services.listener", &services.Listener, "unix", localcmd.CommandSocket, "wazuh-remoted"},
+		{"services.analysis", &services.Analysis, "unixgram", layout.EventSocket, "wazuh-analysisd"},
+		{"services.listener", &services.Listener, "unix", layout.ListenerSocket, "wazuh-remoted"},
 	} {
 		if *service.value == config.External || !cfg.IsBuiltIn(service.setting) {
 			continue
@@ -40,7 +40,7 @@ func leftToOthers(ctx context.Context, cfg *config.Config) (left []leftService) 
 		}
 		left = append(left, leftService{service.setting, service.value, "Another program, such as the " + service.daemon +
 			" of this installation, serves " + service.socket + ". This node leaves that work to it. To confirm, set " +
-			service.setting + " to external in " + config.SettingsPath +
+			service.setting + " to external in " + layout.Settings +
 			"; to have the node do it, stop the program and restart the node."})
 	}
 	return left
@@ -74,7 +74,7 @@ func ReadAgain(ctx context.Context, cfg *config.Config, problems []config.Proble
 	}
 	for _, service := range left {
 		*service.value = config.External
-		c.add(config.SeverityWarning, service.setting, config.SettingsPath, service.text)
+		c.add(config.SeverityWarning, service.setting, layout.Settings, service.text)
 	}
 	cfg, problems = config.Load(loadOptions(cfg))
 	return cfg, append(problems, c.problems...)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // Unless a service is configured explicitly, the node doesn't run it if a Wazuh daemon
@@ -35,7 +36,7 @@ func TestNew_BesideOtherDaemons(t *testing.T) {
 // does.
 func otherAnalysis(t *testing.T, home string) {
 	t.Helper()
-	queue := filepath.Join(home, eventQueue)
+	queue := filepath.Join(home, layout.EventSocket)
 	if err := os.MkdirAll(filepath.Dir(queue), 0o770); err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,7 @@ func TestReadAgain(t *testing.T) {
 			for file, text := range map[string]string{
 				config.ConfPath: "<ossec_config><cluster><disabled>no</disabled><key>" + strings.Repeat("k", 32) +
 					"</key><nodes><node>127.0.0.1</node></nodes></cluster>" + test.sections + "</ossec_config>\n",
-				config.SettingsPath: test.settings,
+				layout.Settings: test.settings,
 			} {
 				if err := os.WriteFile(filepath.Join(home, file), []byte(text), 0o640); err != nil {
 					t.Fatal(err)

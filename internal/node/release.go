@@ -7,6 +7,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/release"
 )
@@ -81,6 +82,6 @@ func (c *startCheck) version() {
 	choice, _ := release.Choose(c.cfg.Home, c.cfg.Testudo.Version) // package config has checked the setting
 	choice.Worker = c.cfg.WorkerName()
 	for _, m := range choice.Misfits() {
-		c.add(config.SeverityWarning, "version", config.SettingsPath, m.Text+"; "+m.Remedy)
+		c.add(config.SeverityWarning, "version", layout.Settings, m.Text+"; "+m.Remedy)
 	}
 }

@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
 
 // rulesetDirs are the synchronised directories that hold parts of the ruleset.
-var rulesetDirs = []string{"etc/rules/", "etc/decoders/", "etc/lists/"}
+var rulesetDirs = []string{layout.RulesDir + "/", layout.DecodersDir + "/", layout.ListsDir + "/"}
 
 // askReload has the worker's analysis reload its ruleset in the background. It returns an
 // error if the analysis can't reload.

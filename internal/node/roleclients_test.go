@@ -16,8 +16,8 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -36,7 +36,7 @@ type clients struct {
 
 func (s site) startClients(n *Node) *clients {
 	port, err := enrolport.NewClient(enrolport.ClientConfig{
-		Address: n.enrol.port.Addresses()[0], CA: filepath.Join(n.cfg.Home, certificate.DefaultCertificate),
+		Address: n.enrol.port.Addresses()[0], CA: filepath.Join(n.cfg.Home, layout.EnrolCertificate),
 	})
 	s.must(err)
 	c := &clients{site: s, node: n, port: port}

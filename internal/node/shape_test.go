@@ -20,6 +20,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/freeport"
@@ -173,7 +174,7 @@ var portNumber = regexp.MustCompile(`:\d+$`)
 
 // record builds and closes a node, and returns one line for each fact about it.
 func (h shapeHome) record(settings string, steppedAside ...*upkeep.TakenError) (lines []string) {
-	h.write(config.SettingsPath, settings+"metrics: {address: ''}\nenrolment: {address: 127.0.0.1}\n")
+	h.write(layout.Settings, settings+"metrics: {address: ''}\nenrolment: {address: 127.0.0.1}\n")
 	c, problems := config.Load(config.LoadOptions{Home: h.dir})
 	h.must(config.Error(problems))
 	c.Testudo.Metrics.Address, c.Auth.Port = "127.0.0.1:0", 0

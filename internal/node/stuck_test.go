@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -20,12 +21,12 @@ func TestHealth_WhileTheDatabaseIsStuck(t *testing.T) {
 	c := homeOf(t, "m", config.Master, port)
 	run(t, c)
 	ask := localClient(t, c)
-	file := filepath.Join(c.Home, databaseFile)
+	file := filepath.Join(c.Home, layout.GlobalDB)
 	other, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: file, Setup: func(*sqlitedb.Conn) error { return nil }})
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := wdb.Dial(filepath.Join(c.Home, databaseSocket), wdb.ClientOptions{})
+	client := wdb.Dial(filepath.Join(c.Home, layout.DatabaseSocket), wdb.ClientOptions{})
 	t.Cleanup(func() { _ = errors.Join(client.Close(), other.Close()) })
 	written := make(chan error, 1)
 	err = other.Write(t.Context(), func(*sqlitedb.Conn) error { // holds the write lock until it returns

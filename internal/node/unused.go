@@ -12,15 +12,13 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/keyadmin"
-	"testudo/internal/agents/enrol/registrar"
-	"testudo/internal/agents/link/localcmd"
-	"testudo/internal/analysis/respond/execd"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/analysis/unused"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/status"
 )
@@ -43,7 +41,7 @@ func responseTargets(cfg *config.Config) (problems []config.Problem) {
 		switch r.Locations[0] {
 		case "server":
 			command, _ := cfg.Analysis.Command(r.Command)
-			program := filepath.Join("active-response/bin", command.Executable)
+			program := filepath.Join(layout.ResponseProgramsDir, command.Executable)
 			if _, err := os.Stat(filepath.Join(cfg.Home, program)); os.IsNotExist(err) {
 				warn("there is no program %.200q; install it", program)
 			}
@@ -94,9 +92,9 @@ func (n *Node) logNew(earlier, problems []config.Problem) []config.Problem {
 
 // daemonSockets has the socket of each service that a program without a pid file may provide.
 var daemonSockets = map[string]struct{ network, path string }{
-	home.DatabaseDaemon: {"unix", databaseSocket}, home.EnrolmentDaemon: {"unix", registrar.SocketPath},
-	home.ListenerDaemon: {"unix", localcmd.CommandSocket}, home.AnalysisDaemon: {"unixgram", eventQueue},
-	home.ExecDaemon: {"unixgram", execd.Socket},
+	home.DatabaseDaemon: {"unix", layout.DatabaseSocket}, home.EnrolmentDaemon: {"unix", layout.EnrolSocket},
+	home.ListenerDaemon: {"unix", layout.ListenerSocket}, home.AnalysisDaemon: {"unixgram", layout.EventSocket},
+	home.ExecDaemon: {"unixgram", layout.ExecSocket},
 }
 
 // unattended returns the work that cfg leaves to daemons which aren't running. Without
@@ -159,7 +157,7 @@ func (w *daemonWatch) look(ctx context.Context) error {
 			return &upkeep.TakenError{Daemon: daemon, Service: s.Setting()}
 		case running && !w.twice[daemon]:
 			detail := fmt.Sprintf("This node does the work of %s, but that daemon is running, so the work may be done twice.", daemon)
-			remedy := fmt.Sprintf("Stop the daemon, or set %s to external in %s and restart the node.", s.Setting(), config.SettingsPath)
+			remedy := fmt.Sprintf("Stop the daemon, or set %s to external in %s and restart the node.", s.Setting(), layout.Settings)
 			w.board.Raise("twice-"+daemon, status.Warning, detail, remedy)
 			w.log.Warn(detail + " " + remedy)
 		case !running:

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"testudo/internal/agents/link/localcmd"
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -29,10 +29,10 @@ func (n *Node) addUpgrades(o Options) {
 	if !n.runsUpgrades() || !set.Enabled || !n.agentsConnect() {
 		return
 	}
-	listener, err := unixsock.Listen(filepath.Join(n.cfg.Home, upgrade.Socket), 0o660, o.UID, o.GID)
+	listener, err := unixsock.Listen(filepath.Join(n.cfg.Home, layout.UpgradeSocket), 0o660, o.UID, o.GID)
 	if err != nil {
-		n.log.Warn("This node doesn't upgrade agents, because it can't serve "+upgrade.Socket+
-			". If another process does, set services.upgrades to external in "+config.SettingsPath+".", "err", err)
+		n.log.Warn("This node doesn't upgrade agents, because it can't serve "+layout.UpgradeSocket+
+			". If another process does, set services.upgrades to external in "+layout.Settings+".", "err", err)
 		return
 	}
 	n.notify.listeners = append(n.notify.listeners, listener)
@@ -44,7 +44,7 @@ func (n *Node) addUpgrades(o Options) {
 	n.upgrader = u
 	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Reply: 1 << 20, Descriptors: n.budget, Metrics: n.metrics}, n.log)
 	n.group.Add("upgrades of agents", u.Run)
-	n.group.Add("socket "+upgrade.Socket, func(ctx context.Context) error {
+	n.group.Add("socket "+layout.UpgradeSocket, func(ctx context.Context) error {
 		return server.Serve(ctx, listener, func(ctx context.Context, conn *unixsock.Conn, message []byte) []byte {
 			conn.Hangup() // one request per connection
 			return u.Answer(ctx, message)
@@ -54,5 +54,5 @@ func (n *Node) addUpgrades(o Options) {
 
 // askAgent sends a request to an agent through the embedded or the external listener.
 func (n *Node) askAgent(ctx context.Context, id agent.ID, request []byte) ([]byte, error) {
-	return unixsock.Ask(ctx, filepath.Join(n.cfg.Home, localcmd.CommandSocket), unixsock.Limits{}, fmt.Appendf(nil, "%v %s", id, request))
+	return unixsock.Ask(ctx, filepath.Join(n.cfg.Home, layout.ListenerSocket), unixsock.Limits{}, fmt.Appendf(nil, "%v %s", id, request))
 }

@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -74,7 +75,7 @@ func (n *Node) stepAside(taken []*upkeep.TakenError) {
 	for _, t := range taken {
 		*settings[t.Daemon] = config.External
 		detail := fmt.Sprintf("This node has left the work of %s to another process, because %v.", t.Daemon, t)
-		remedy := fmt.Sprintf("Set %s to external in %s, or stop that process. Then restart the node.", t.Service, config.SettingsPath)
+		remedy := fmt.Sprintf("Set %s to external in %s, or stop that process. Then restart the node.", t.Service, layout.Settings)
 		n.board.Raise("stepped-aside-"+t.Daemon, status.Warning, detail, remedy)
 		n.log.Warn(detail + " " + remedy)
 	}

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/filecheck"
 )
 
@@ -84,7 +84,7 @@ func (n *Node) workerFiles(r *role) {
 		Home:    n.home, States: n.states, Health: r.board, Metrics: n.metrics, Log: n.log,
 	}
 	if cfg.EnrolmentEmbedded() {
-		c.Ahead = integrity.Ahead{Path: home.KeysPath, Is: func() bool { return w.keys.Ahead() }}
+		c.Ahead = integrity.Ahead{Path: layout.Keys, Is: func() bool { return w.keys.Ahead() }}
 	}
 	if n.agents.store != nil {
 		c.BackupAgents = n.agents.store.Backup

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -191,7 +192,7 @@ type Result struct {
 func (b *Builder) Scan(ctx context.Context) (Result, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	shared, err := confine.Sub(b.cfg.Home, sharedDir)
+	shared, err := confine.Sub(b.cfg.Home, layout.SharedDir)
 	if err != nil {
 		return Result{}, fmt.Errorf("scan groups: %w", err)
 	}

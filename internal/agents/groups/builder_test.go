@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
 )
 
@@ -327,7 +328,7 @@ func TestBuilder_TrustsAQuietWatch(t *testing.T) {
 		w := newFixture(t)
 		quiet := true
 		w.cfg.Quiet = func(time.Time) bool { return quiet }
-		w.put(sharedDir+"/web/a", "1")
+		w.put(layout.SharedDir+"/web/a", "1")
 		scanOnce := func(want Result) {
 			t.Helper()
 			got, err := w.Scan(t.Context())
@@ -336,14 +337,14 @@ func TestBuilder_TrustsAQuietWatch(t *testing.T) {
 			}
 		}
 		scanOnce(Result{Groups: 2, Written: 2})
-		w.put(sharedDir+"/web/b", "2")
+		w.put(layout.SharedDir+"/web/b", "2")
 		scanOnce(Result{Groups: 2})
 		w.source.texts = []string{"default,web"}
 		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 1})
 		quiet = false
 		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 2})
 		quiet = true
-		w.put(sharedDir+"/web/c", "3")
+		w.put(layout.SharedDir+"/web/c", "3")
 		time.Sleep(maxQuietSkip)
 		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 2})
 	})

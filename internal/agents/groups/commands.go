@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -30,7 +31,7 @@ const generatedFile = "queue/alerts/testudo-ar.conf"
 // etc/shared/ar.conf. It removes the lines of the previous call and keeps all others.
 // Every agent gets this file, and refuses any command that isn't listed in it.
 func WriteCommands(home confine.Dir, owner Owner, lines string) error {
-	name := path.Join(sharedDir, arConf)
+	name := path.Join(layout.SharedDir, arConf)
 	old, err := readIfExists(home, name)
 	if err != nil {
 		return fmt.Errorf("read the agents' commands: %w", err)

@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -30,10 +31,10 @@ func TestWriteCommands(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer home.Close()
-			if err := errors.Join(home.MkdirAll(sharedDir, 0o750), home.MkdirAll("queue/alerts", 0o750)); err != nil {
+			if err := errors.Join(home.MkdirAll(layout.SharedDir, 0o750), home.MkdirAll("queue/alerts", 0o750)); err != nil {
 				t.Fatal(err)
 			}
-			const name = sharedDir + "/" + arConf
+			const name = layout.SharedDir + "/" + arConf
 			if test.before != "" {
 				if err := home.WriteFile(name, []byte(test.before), 0o640); err != nil {
 					t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
@@ -26,7 +27,7 @@ func (s *scan) vetConf(group string, t *tree) error {
 	if s.cfg.CheckConf == nil || found && (t.files[at].vetted || t.files[at].stamp.size > maxText) {
 		return nil
 	}
-	released, known := s.cfg.Released(path.Join(sharedDir, group, agentConf))
+	released, known := s.cfg.Released(path.Join(layout.SharedDir, group, agentConf))
 	if found {
 		content, err := readText(s.shared, path.Join(group, agentConf))
 		if err != nil {

@@ -6,12 +6,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 const (
-	webConf     = sharedDir + "/web/agent.conf"
-	webMerged   = sharedDir + "/web/merged.mg"
-	multiMerged = multiDir + "/5288d400/merged.mg" // 5288d400 is the hash of "default,web"
+	webConf     = layout.SharedDir + "/web/agent.conf"
+	webMerged   = layout.SharedDir + "/web/merged.mg"
+	multiMerged = layout.MultigroupsDir + "/5288d400/merged.mg" // 5288d400 is the hash of "default,web"
 )
 
 func TestBuilder_BrokenAgentConf(t *testing.T) {
@@ -58,7 +60,7 @@ func TestBuilder_KeepsADownloadedMergedFile(t *testing.T) {
 		strings.Replace(named, "web", "db", 1): false, strings.Replace(named, mergedName, agentConf, 1): false,
 	} {
 		w := newFixture(t)
-		w.put(sharedDir+"/files.yml", yml)
+		w.put(layout.SharedDir+"/files.yml", yml)
 		w.put(webConf, "own")
 		if w.scan(); !strings.HasSuffix(w.read(webMerged), "own") {
 			t.Errorf("%q, before the download: %q", yml, w.read(webMerged))
@@ -79,9 +81,9 @@ func TestMerge_NULBytes(t *testing.T) {
 	} {
 		w := newFixture(t)
 		w.source.set("default,web")
-		w.put(sharedDir+"/ar.conf", "never\x00judged\n")
-		w.put(sharedDir+"/default/file", "from default")
-		w.put(sharedDir+"/web/file", content)
+		w.put(layout.SharedDir+"/ar.conf", "never\x00judged\n")
+		w.put(layout.SharedDir+"/default/file", "from default")
+		w.put(layout.SharedDir+"/web/file", content)
 		w.scan()
 		got := w.read(webMerged)
 		if strings.HasSuffix(got, content) != merges || !strings.Contains(got, "judged") || strings.HasSuffix(w.read(multiMerged), "from default") == merges {
@@ -93,7 +95,7 @@ func TestMerge_NULBytes(t *testing.T) {
 func TestBuilder_DirectoriesNamedLikeSharedFiles(t *testing.T) {
 	w := newFixture(t)
 	for _, name := range []string{arConf, template, downloadsFile} {
-		w.put(sharedDir+"/"+name+"/agent.conf", "")
+		w.put(layout.SharedDir+"/"+name+"/agent.conf", "")
 	}
 	if err := Create(w.root, "web", keepOwner); err != nil {
 		t.Fatal(err)

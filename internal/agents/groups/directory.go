@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -16,8 +17,6 @@ import (
 // Names, permissions and limits of group files. The directories are relative to the
 // installation directory.
 const (
-	sharedDir   = "etc/shared"
-	multiDir    = "var/multigroups"
 	mergedName  = "merged.mg"
 	arConf      = "ar.conf"
 	agentConf   = "agent.conf"
@@ -65,7 +64,7 @@ func Create(home confine.Dir, name string, owner Owner) (err error) {
 			err = fmt.Errorf("create group %s: %w", name, err)
 		}
 	}()
-	shared, err := confine.Sub(home, sharedDir)
+	shared, err := confine.Sub(home, layout.SharedDir)
 	if err != nil {
 		return err
 	}
@@ -74,7 +73,7 @@ func Create(home confine.Dir, name string, owner Owner) (err error) {
 		if info.IsDir() {
 			return ErrExists
 		}
-		return fmt.Errorf("%w: %s/%s is in the way", ErrReserved, sharedDir, name)
+		return fmt.Errorf("%w: %s/%s is in the way", ErrReserved, layout.SharedDir, name)
 	}
 	content, err := newConf(shared)
 	if err != nil {
@@ -104,7 +103,7 @@ func newConf(shared confine.Dir) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxTemplate {
-		return nil, fmt.Errorf("%s/%s isn't a regular file of at most %d bytes", sharedDir, template, maxTemplate)
+		return nil, fmt.Errorf("%s/%s isn't a regular file of at most %d bytes", layout.SharedDir, template, maxTemplate)
 	}
 	return shared.ReadFile(template)
 }
@@ -131,7 +130,7 @@ func makeDir(root confine.Dir, name string, owner Owner) error {
 // List returns the names of all groups in byte order. A group is a directory in
 // etc/shared with a valid group name; symbolic links don't count.
 func List(home confine.Dir) ([]string, error) {
-	shared, err := confine.Sub(home, sharedDir)
+	shared, err := confine.Sub(home, layout.SharedDir)
 	if err != nil {
 		return nil, fmt.Errorf("list groups: %w", err)
 	}

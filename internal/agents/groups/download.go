@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
 )
 
@@ -55,7 +56,7 @@ func (s *scan) isDownloaded(group string) bool {
 	if !s.downloaded[group] {
 		return false
 	}
-	name := sharedDir + "/" + group + "/" + mergedName
+	name := layout.SharedDir + "/" + group + "/" + mergedName
 	info, err := s.cfg.Home.Stat(name)
 	own := s.outputs[name]
 	return err != nil || own == nil || !own.known || own.stamp != stampOf(info)

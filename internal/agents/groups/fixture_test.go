@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
@@ -38,7 +39,7 @@ type fixture struct {
 func newFixture(t testing.TB) *fixture {
 	t.Helper()
 	w := &fixture{t: t, dir: t.TempDir(), source: &combinationSource{}, health: status.NewBoard()}
-	for _, dir := range []string{sharedDir + "/default", "var"} {
+	for _, dir := range []string{layout.SharedDir + "/default", "var"} {
 		if err := os.MkdirAll(filepath.Join(w.dir, dir), 0o770); err != nil {
 			t.Fatal(err)
 		}

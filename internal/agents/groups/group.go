@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
 
@@ -24,7 +25,7 @@ func (s *scan) groups(ctx context.Context) error {
 		return fmt.Errorf("scan groups: %w", err)
 	}
 	if err := s.readAr(); err != nil {
-		return fmt.Errorf("stat %s/%s: %w", sharedDir, arConf, err)
+		return fmt.Errorf("stat %s/%s: %w", layout.SharedDir, arConf, err)
 	}
 	s.readDownloads()
 	trees, held := make(map[string]*tree, len(names)), false
@@ -43,7 +44,7 @@ func (s *scan) groups(ctx context.Context) error {
 	}
 	for name := range s.trees {
 		if trees[name] == nil {
-			delete(s.outputs, sharedDir+"/"+name+"/"+mergedName)
+			delete(s.outputs, layout.SharedDir+"/"+name+"/"+mergedName)
 		}
 	}
 	s.trees, s.result.Groups = trees, len(names)
@@ -70,7 +71,7 @@ func (s *scan) readGroup(name string) (*tree, error) {
 	for _, f := range t.files {
 		t.digest = s.seed.digest(t.digest, f)
 		if f.binary && (before == nil || !before.leavesOut(f.name)) {
-			s.log.Warn(fmt.Sprintf("Invalid shared file '%s'. Ignoring it.", logging.Quote(sharedDir+"/"+name+"/"+f.name)),
+			s.log.Warn(fmt.Sprintf("Invalid shared file '%s'. Ignoring it.", logging.Quote(layout.SharedDir+"/"+name+"/"+f.name)),
 				slog.String("reason", "a line holds a NUL byte"))
 		}
 	}
@@ -86,7 +87,7 @@ func (s *scan) mergeGroup(name string, t *tree) error {
 	if s.mustWait(t, s.trees[name], present) || present && (t.frozen || s.isDownloaded(name)) {
 		return nil
 	}
-	err = s.update(sharedDir+"/"+name+"/"+mergedName, s.seed.digest(s.arKey(), t.digest),
+	err = s.update(layout.SharedDir+"/"+name+"/"+mergedName, s.seed.digest(s.arKey(), t.digest),
 		func() *plan { return groupPlan(name, t, s.ar) })
 	t.merged = err == nil
 	return err

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/recording"
 
 	"github.com/google/go-cmp/cmp"
@@ -219,7 +220,7 @@ func TestMerge_RoundTrip(t *testing.T) {
 
 func TestStream_FileThatChanges(t *testing.T) {
 	w := newFixture(t)
-	shared, err := w.root.OpenRoot(sharedDir)
+	shared, err := w.root.OpenRoot(layout.SharedDir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // maxMultigroups limits the number of distinct combinations of groups. It is enough for
@@ -117,10 +118,10 @@ func (b *Builder) Members(hash string) []string {
 }
 
 func (s *scan) makeMultiDir() error {
-	if _, err := s.cfg.Home.Stat(multiDir); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := s.cfg.Home.Stat(layout.MultigroupsDir); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return makeDir(s.cfg.Home, multiDir, s.cfg.Owner)
+	return makeDir(s.cfg.Home, layout.MultigroupsDir, s.cfg.Owner)
 }
 
 // multigroup updates the merged.mg of one combination of groups. It leaves an existing
@@ -129,7 +130,7 @@ func (s *scan) makeMultiDir() error {
 //   - One of the groups is missing or being deleted. The agents will then soon move to
 //     another combination.
 func (s *scan) multigroup(m multigroup) error {
-	dir := multiDir + "/" + m.hash
+	dir := layout.MultigroupsDir + "/" + m.hash
 	name := dir + "/" + mergedName
 	key, whole := s.arKey(), true
 	for _, group := range m.names {
@@ -163,7 +164,7 @@ func (s *scan) multigroup(m multigroup) error {
 // duration keepUnneeded. It only touches directories that are named like a multigroup
 // hash.
 func (s *scan) removeUnneeded(needed map[string][]string) error {
-	root, err := s.cfg.Home.OpenRoot(multiDir)
+	root, err := s.cfg.Home.OpenRoot(layout.MultigroupsDir)
 	if err != nil {
 		return err
 	}
@@ -187,7 +188,7 @@ func (s *scan) removeUnneeded(needed map[string][]string) error {
 			s.unneeded[hash] = since
 			continue
 		}
-		delete(s.outputs, multiDir+"/"+hash+"/"+mergedName)
+		delete(s.outputs, layout.MultigroupsDir+"/"+hash+"/"+mergedName)
 		if err := root.RemoveAll(hash); err != nil {
 			s.fail("multigroup "+hash, err)
 			continue

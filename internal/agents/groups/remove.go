@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/confine"
 )
@@ -28,7 +29,7 @@ const (
 // it is deleted, in order of preference. "etc" comes first because the cluster
 // synchronises nothing in it except client.keys. "etc/shared" is the fallback if "etc"
 // is read-only or on another file system.
-var removedDirs = [...]string{path.Dir(sharedDir), sharedDir}
+var removedDirs = [...]string{path.Dir(layout.SharedDir), layout.SharedDir}
 
 // Remove deletes the directory of a group and its contents, without following links. It
 // renames the directory first, so the group disappears atomically, even across a crash.
@@ -57,7 +58,7 @@ func (r remover) remove(name string) (err error) {
 	if name == agent.DefaultGroup {
 		return ErrDefault
 	}
-	at := path.Join(sharedDir, name)
+	at := path.Join(layout.SharedDir, name)
 	info, err := r.home.Lstat(at)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

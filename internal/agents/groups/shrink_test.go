@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/installation/layout"
 )
 
 // While a group is deleted file by file, the Builder doesn't recreate its merged.mg,
@@ -14,7 +16,7 @@ func TestBuilder_LeavesADirectoryAloneThatShrinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t)
 		w.shrinkWait = shrinkWait
-		const group = sharedDir + "/web"
+		const group = layout.SharedDir + "/web"
 		for i := range 3 {
 			w.put(fmt.Sprintf("%s/file%d", group, i), "text")
 		}

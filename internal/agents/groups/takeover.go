@@ -6,6 +6,7 @@ import (
 	"path"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -21,7 +22,7 @@ func RemoveRemnants(home confine.Dir, exists, excluded func(name string) bool) e
 		return err
 	}
 	for _, name := range names {
-		dir := path.Join(sharedDir, name)
+		dir := path.Join(layout.SharedDir, name)
 		if name == agent.DefaultGroup || exists(name) || !hasOnly(home, dir, excluded) {
 			continue
 		}

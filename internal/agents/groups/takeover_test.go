@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 func TestBuilder_TheNextMasterWritesNothing(t *testing.T) {
@@ -23,16 +24,16 @@ func TestBuilder_TheNextMasterWritesNothing(t *testing.T) {
 	}
 	written := []string{"default/agent.conf", "web/agent.conf", "web/agent.conf~", "web/sub/list.txt", "web/sub/list.tmp", "web/ossec.conf"}
 	for _, name := range written {
-		first.put(sharedDir+"/"+name, "content of "+name)
+		first.put(layout.SharedDir+"/"+name, "content of "+name)
 	}
 	first.scan()
 
 	for _, name := range append(written, "default/merged.mg", "web/merged.mg") {
-		if _, err := items.Match(sharedDir + "/" + name); err == nil {
-			second.put(sharedDir+"/"+name, first.read(sharedDir+"/"+name))
+		if _, err := items.Match(layout.SharedDir + "/" + name); err == nil {
+			second.put(layout.SharedDir+"/"+name, first.read(layout.SharedDir+"/"+name))
 		}
 	}
-	multigroup := multiDir + "/" + agent.GroupHash("default,web") + "/" + mergedName
+	multigroup := layout.MultigroupsDir + "/" + agent.GroupHash("default,web") + "/" + mergedName
 	second.put(multigroup, first.read(multigroup))
 	if r := second.scan(); r.Written > 0 || r.Groups != 2 || r.Multigroups != 1 {
 		t.Errorf("got %+v, want two groups, one multigroup and nothing written", r)
@@ -42,9 +43,9 @@ func TestBuilder_TheNextMasterWritesNothing(t *testing.T) {
 func TestRemoveRemnants(t *testing.T) {
 	w := newFixture(t)
 	for _, name := range []string{"default/a~", "known/a~", "backup/a~", "nested/sub/a.tmp", "files/a~", "files/sub/b"} {
-		w.put(sharedDir+"/"+name, "text")
+		w.put(layout.SharedDir+"/"+name, "text")
 	}
-	if err := w.root.Mkdir(sharedDir+"/empty", 0o750); err != nil {
+	if err := w.root.Mkdir(layout.SharedDir+"/empty", 0o750); err != nil {
 		t.Fatal(err)
 	}
 	if err := RemoveRemnants(w.root, func(name string) bool { return name == "known" }, manifest.DefaultItems().Excluded); err != nil {

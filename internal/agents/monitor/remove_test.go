@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
 )
@@ -22,7 +22,7 @@ func TestRemoveThrough(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			home := shortdir.New(t)
-			path := filepath.Join(home, registrar.SocketPath)
+			path := filepath.Join(home, layout.EnrolSocket)
 			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 				t.Fatal(err)
 			}

@@ -11,9 +11,6 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Socket is the path of an Upgrader's socket in a node's home.
-const Socket = "queue/tasks/upgrade"
-
 // TaskDaemon is the name under which workers reach the master's TaskManager.
 const TaskDaemon = "task-manager"
 

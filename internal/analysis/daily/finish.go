@@ -10,6 +10,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"testudo/internal/installation/layout"
 )
 
 // finishDays deletes, signs and compresses the past days of the journal's files. It
@@ -47,7 +49,7 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 
 func (w *worker) keepDays(s series) int {
 	return map[string]int{
-		"logs/alerts": w.Retention.AlertDays, "logs/archives": w.Retention.ArchiveDays, "logs/firewall": w.Retention.FirewallDays,
+		layout.AlertsDir: w.Retention.AlertDays, layout.ArchivesDir: w.Retention.ArchiveDays, layout.FirewallDir: w.Retention.FirewallDays,
 	}[s.dir]
 }
 

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -27,15 +28,15 @@ type series struct {
 
 var (
 	journalSeries = []series{
-		{"logs/alerts", "ossec-alerts-", "json", "logs/alerts/alerts.json"},
-		{"logs/alerts", "ossec-alerts-", "log", "logs/alerts/alerts.log"},
-		{"logs/archives", "ossec-archive-", "json", "logs/archives/archives.json"},
-		{"logs/archives", "ossec-archive-", "log", "logs/archives/archives.log"},
-		{"logs/firewall", "ossec-firewall-", "log", "logs/firewall/firewall.log"},
+		{layout.AlertsDir, "ossec-alerts-", "json", layout.AlertsJSON},
+		{layout.AlertsDir, "ossec-alerts-", "log", layout.AlertsLog},
+		{layout.ArchivesDir, "ossec-archive-", "json", layout.ArchivesJSON},
+		{layout.ArchivesDir, "ossec-archive-", "log", "logs/archives/archives.log"},
+		{layout.FirewallDir, "ossec-firewall-", "log", "logs/firewall/firewall.log"},
 	}
 	daemonSeries = []series{
-		{"logs/wazuh", "ossec-", "log", "logs/ossec.log"},
-		{"logs/wazuh", "ossec-", "json", "logs/ossec.json"},
+		{"logs/wazuh", "ossec-", "log", layout.OssecLog},
+		{"logs/wazuh", "ossec-", "json", layout.OssecJSON},
 	}
 )
 

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/installation/layout"
 )
 
 // Decoder decodes the messages of one kind. Each analysis worker has its own decoders,
@@ -50,13 +51,13 @@ type Socket string
 
 // The sockets to which the analysis sends messages.
 const (
-	AgentQueue     Socket = "queue/alerts/ar"        // active responses and other messages for agents
-	ExecQueue      Socket = "queue/alerts/execq"     // active responses for this node
-	DumpQueue      Socket = "queue/alerts/cfgarq"    // requests for an agent's policy results
-	LocalDumpQueue Socket = "queue/alerts/cfgaq"     // requests for this node's policy results
-	SyscheckSocket Socket = "queue/sockets/syscheck" // this node's file integrity daemon
-	ModulesSocket  Socket = "queue/sockets/wmodules" // this node's inventory module
-	UpgradeSocket  Socket = "queue/tasks/upgrade"    // the module that upgrades agents
+	AgentQueue     Socket = layout.AgentResponseSocket // active responses and other messages for agents
+	ExecQueue      Socket = layout.ExecSocket          // active responses for this node
+	DumpQueue      Socket = layout.PolicyRequestSocket // requests for an agent's policy results
+	LocalDumpQueue Socket = "queue/alerts/cfgaq"       // requests for this node's policy results
+	SyscheckSocket Socket = "queue/sockets/syscheck"   // this node's file integrity daemon
+	ModulesSocket  Socket = "queue/sockets/wmodules"   // this node's inventory module
+	UpgradeSocket  Socket = layout.UpgradeSocket       // the module that upgrades agents
 )
 
 // Type is the type of all built-in decoders. It selects the rules below the root rule

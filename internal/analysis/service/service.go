@@ -27,6 +27,7 @@ import (
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
@@ -274,7 +275,7 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 
 // listen creates the sockets.
 func (s *Service) listen() (err error) {
-	at := func(name string) string { return filepath.Join(s.c.Home, "queue/sockets", name) }
+	at := func(name string) string { return filepath.Join(s.c.Home, layout.SocketDir, name) }
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.closeSockets())

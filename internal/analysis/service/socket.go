@@ -8,6 +8,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"testudo/internal/installation/layout"
 )
 
 // maxMessage is the maximum size of a datagram in bytes. A receiver reads one byte more,
@@ -47,7 +49,7 @@ func (s *Service) readQueue(ctx context.Context, socket *net.UnixConn) error {
 			break
 		}
 		if err != nil {
-			return fmt.Errorf("read from %s: %w", "queue/sockets/queue", err)
+			return fmt.Errorf("read from %s: %w", layout.EventSocket, err)
 		}
 		if len(messages) == batchSize {
 			backlog = time.Now()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -19,7 +20,7 @@ func (s *Service) writeStates(ctx context.Context) error {
 		s.log.Info("State file is disabled.")
 		return nil
 	}
-	root, err := os.OpenRoot(filepath.Join(s.c.Home, "var/run"))
+	root, err := os.OpenRoot(filepath.Join(s.c.Home, layout.RunDir))
 	if err != nil {
 		return fmt.Errorf("open the directory of the state file: %w", err)
 	}

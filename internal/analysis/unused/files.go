@@ -9,6 +9,7 @@ import (
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // policyRules is the file of Wazuh's ruleset that Wazuh's default configuration excludes. A
@@ -22,7 +23,7 @@ func Files(cfg *config.Config, set ruleset.Settings, tree *rule.Tree) []config.P
 	f.entries("decoder", set.DecoderDirs, set.DecoderIncludes, set.DecoderExcludes)
 	isPolicy := func(file string) bool { return path.Base(file) == policyRules }
 	found := f.entries("rule", set.RuleDirs, set.RuleIncludes, set.RuleExcludes)
-	if slices.Contains(found, "ruleset/rules/"+policyRules) && !slices.ContainsFunc(slices.Concat(set.RuleIncludes, set.RuleExcludes), isPolicy) {
+	if slices.Contains(found, layout.ShippedRulesDir+"/"+policyRules) && !slices.ContainsFunc(slices.Concat(set.RuleIncludes, set.RuleExcludes), isPolicy) {
 		f.warn("ruleset.rule_dir", "%[1]s is loaded, although Wazuh's default configuration excludes it: its examples raise the level of logins at night; "+
 			"add <rule_exclude>%[1]s</rule_exclude> to <ruleset>, or <rule_include> to keep it", policyRules)
 	}

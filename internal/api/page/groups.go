@@ -9,10 +9,11 @@ import (
 	"strings"
 
 	"testudo/internal/api/page/survey"
+	"testudo/internal/installation/layout"
 )
 
 const (
-	groupsDir     = "etc/shared/"
+	groupsDir     = layout.SharedDir + "/"
 	groupsPerPage = 50
 )
 

@@ -7,15 +7,16 @@ import (
 
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // fileKind is a kind of file of the ruleset, with the permission to read one.
 type fileKind struct{ name, dir, action, resource string }
 
 var fileKinds = []fileKind{
-	{"Rules", "etc/rules/", "rules:read", "rule:file"},
-	{"Decoders", "etc/decoders/", "decoders:read", "decoder:file"},
-	{"List", "etc/lists/", "lists:read", "list:file"},
+	{"Rules", layout.RulesDir + "/", "rules:read", "rule:file"},
+	{"Decoders", layout.DecodersDir + "/", "decoders:read", "decoder:file"},
+	{"List", layout.ListsDir + "/", "lists:read", "list:file"},
 }
 
 // kindOf returns the kind of a file, or nil if it isn't one of the operator's own rules,

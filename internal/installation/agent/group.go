@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 const (
@@ -26,8 +27,6 @@ const (
 
 	// hashLength is the number of hex digits in a group hash.
 	hashLength = 8
-
-	multigroups = "var/multigroups"
 )
 
 // ErrGroupName is returned for an invalid group name.
@@ -96,7 +95,7 @@ func GroupHash(text string) string {
 // MultigroupDir returns the directory that holds the shared files for agents that are
 // in several groups, relative to the installation directory. text is the list of those
 // groups, as returned by GroupsText.
-func MultigroupDir(text string) string { return path.Join(multigroups, GroupHash(text)) }
+func MultigroupDir(text string) string { return path.Join(layout.MultigroupsDir, GroupHash(text)) }
 
 // GlobalHash is a checksum over the groups of all agents of a node
 // (docs/internals/agentdb-schema.md#global-hash). Create it with NewGlobalHash.

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"testudo/internal/installation/layout"
 )
 
 // ErrName is returned for a name that no new agent may have.
@@ -28,5 +30,5 @@ func DiffDir(name string) (dir string, ok bool) {
 	if CheckName(name) != nil || slices.Contains([]string{"file", "local", "registry", "tmp"}, name) {
 		return "", false
 	}
-	return "queue/diff/" + name, true
+	return layout.DiffDir + "/" + name, true
 }

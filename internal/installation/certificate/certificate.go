@@ -21,12 +21,6 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// Default paths of the certificate and its key, relative to the installation directory.
-const (
-	DefaultCertificate = "etc/sslmanager.cert"
-	DefaultKey         = "etc/sslmanager.key"
-)
-
 // maxFile is the largest accepted PEM file, in bytes.
 const maxFile = 1 << 20
 

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
 )
 
@@ -39,12 +40,12 @@ func TestMake(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{DefaultCertificate, DefaultKey} {
+	for _, name := range []string{layout.EnrolCertificate, layout.EnrolPrivateKey} {
 		if info, err := root.Stat(name); err != nil || info.Mode().Perm() != 0o640 {
 			t.Error(name, info.Mode(), err)
 		}
 	}
-	info, err := ReadInfo(dir, DefaultCertificate)
+	info, err := ReadInfo(dir, layout.EnrolCertificate)
 	if err != nil || info.Fingerprint != fingerprint || len(fingerprint) != 95 || info.Subject != "CN=manager.example" ||
 		!slices.Equal(info.Names, []string{"manager.example", "192.0.2.1", "2001:db8::1"}) {
 		t.Errorf("%+v, %v; %s", info, err, fingerprint)
@@ -52,7 +53,7 @@ func TestMake(t *testing.T) {
 	if left := time.Until(info.NotAfter); left < 3650*24*time.Hour || left > 3654*24*time.Hour || time.Since(info.NotBefore) < time.Hour {
 		t.Errorf("holds from %s to %s", info.NotBefore, info.NotAfter)
 	}
-	pair, err := ReadPair(dir, DefaultCertificate, DefaultKey)
+	pair, err := ReadPair(dir, layout.EnrolCertificate, layout.EnrolPrivateKey)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,35 +75,35 @@ func TestMake_NeverReplaces(t *testing.T) {
 	if _, err := Make(root, nobody); err != nil {
 		t.Fatal(err)
 	}
-	before, _ := root.ReadFile(DefaultCertificate)
+	before, _ := root.ReadFile(layout.EnrolCertificate)
 	if _, err := Make(root, nobody); !errors.Is(err, ErrExists) {
 		t.Error(err)
 	}
 	// A key that a crash left without a certificate is reused.
-	key, _ := root.ReadFile(DefaultKey)
-	if err := root.Remove(DefaultCertificate); err != nil {
+	key, _ := root.ReadFile(layout.EnrolPrivateKey)
+	if err := root.Remove(layout.EnrolCertificate); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Make(root, nobody); err != nil {
 		t.Fatal(err)
 	}
-	again, _ := root.ReadFile(DefaultKey)
-	now, _ := root.ReadFile(DefaultCertificate)
+	again, _ := root.ReadFile(layout.EnrolPrivateKey)
+	now, _ := root.ReadFile(layout.EnrolCertificate)
 	if string(again) != string(key) || string(now) == string(before) {
 		t.Error("the key is another one, or the certificate is not new")
 	}
-	if _, err := ReadPair(dir, DefaultCertificate, DefaultKey); err != nil {
+	if _, err := ReadPair(dir, layout.EnrolCertificate, layout.EnrolPrivateKey); err != nil {
 		t.Error(err)
 	}
 	// An invalid key file is not replaced either.
-	root.Remove(DefaultCertificate)
-	if err := root.WriteFile(DefaultKey, []byte("precious"), 0o600); err != nil {
+	root.Remove(layout.EnrolCertificate)
+	if err := root.WriteFile(layout.EnrolPrivateKey, []byte("precious"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Make(root, nobody); !errors.Is(err, ErrNoKey) {
 		t.Error(err)
 	}
-	if text, _ := root.ReadFile(DefaultKey); string(text) != "precious" {
+	if text, _ := root.ReadFile(layout.EnrolPrivateKey); string(text) != "precious" {
 		t.Errorf("%q", text)
 	}
 }
@@ -144,15 +145,15 @@ func TestReadPair_Refusals(t *testing.T) {
 		cert, key string
 		want      string
 	}{
-		{"absent", DefaultKey, "no such file"},
-		{DefaultCertificate, "absent", "no such file"},
-		{"text", DefaultKey, ErrNoCertificate.Error()},
-		{"cut", DefaultKey, "read certificate cut"},
-		{"big", DefaultKey, "more than"},
-		{DefaultKey, DefaultKey, ErrNoCertificate.Error()},
-		{DefaultCertificate, "text", ErrNoKey.Error()},
-		{DefaultCertificate, "locked", ErrNoKey.Error()},
-		{DefaultCertificate, filepath.Join(otherDir, DefaultKey), "do not belong together"},
+		{"absent", layout.EnrolPrivateKey, "no such file"},
+		{layout.EnrolCertificate, "absent", "no such file"},
+		{"text", layout.EnrolPrivateKey, ErrNoCertificate.Error()},
+		{"cut", layout.EnrolPrivateKey, "read certificate cut"},
+		{"big", layout.EnrolPrivateKey, "more than"},
+		{layout.EnrolPrivateKey, layout.EnrolPrivateKey, ErrNoCertificate.Error()},
+		{layout.EnrolCertificate, "text", ErrNoKey.Error()},
+		{layout.EnrolCertificate, "locked", ErrNoKey.Error()},
+		{layout.EnrolCertificate, filepath.Join(otherDir, layout.EnrolPrivateKey), "do not belong together"},
 	} {
 		if _, err := ReadPair(dir, tt.cert, tt.key); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s and %s: %v, want %q", tt.cert, tt.key, err, tt.want)
@@ -200,7 +201,7 @@ func TestMake_OpenSSL(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := filepath.Join(dir, DefaultCertificate)
+	file := filepath.Join(dir, layout.EnrolCertificate)
 	out, err := exec.Command(openssl, "x509", "-in", file, "-noout", "-fingerprint", "-sha256").Output()
 	if err != nil || !strings.Contains(string(out), fingerprint) {
 		t.Errorf("%s, %v; want %s", out, err, fingerprint)
@@ -236,8 +237,8 @@ func TestRead_Pipe(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, read := range map[string]func() error{
-		"certificate": func() error { _, err := ReadPair(dir, pipe, DefaultKey); return err },
-		"key":         func() error { _, err := ReadPair(dir, DefaultCertificate, pipe); return err },
+		"certificate": func() error { _, err := ReadPair(dir, pipe, layout.EnrolPrivateKey); return err },
+		"key":         func() error { _, err := ReadPair(dir, layout.EnrolCertificate, pipe); return err },
 		"key alone": func() error {
 			_, err := Make(root, Place{Certificate: "etc/new", Key: pipe, UID: -1, GID: -1}, "manager.example")
 			return err

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -53,10 +54,10 @@ func Path(dir, name string) string {
 // exists, as after a crash, it reuses that key.
 func Make(root confine.Dir, p Place, names ...string) (fingerprint string, err error) {
 	if p.Certificate == "" {
-		p.Certificate = DefaultCertificate
+		p.Certificate = layout.EnrolCertificate
 	}
 	if p.Key == "" {
-		p.Key = DefaultKey
+		p.Key = layout.EnrolPrivateKey
 	}
 	if _, err := root.Lstat(p.Certificate); err == nil {
 		return "", fmt.Errorf("make certificate %s: %w", p.Certificate, ErrExists)

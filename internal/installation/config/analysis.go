@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 )
 
@@ -138,17 +139,15 @@ func (c *Config) AnalysisEmbedded() bool { return c.Testudo.Services.Analysis !=
 
 // Defaults for an ossec.conf that names no directory of decoders or rules.
 const (
-	defaultDecoderDir = "ruleset/decoders"
-	defaultRuleDir    = "ruleset/rules"
-	defaultPattern    = ".xml$"
+	defaultPattern = ".xml$"
 )
 
 const minMemorySize = 2048
 
 func defaultRuleset() Ruleset {
 	return Ruleset{
-		DecoderDirs: []RulesetDir{{defaultDecoderDir, defaultPattern}},
-		RuleDirs:    []RulesetDir{{defaultRuleDir, defaultPattern}},
+		DecoderDirs: []RulesetDir{{layout.ShippedDecodersDir, defaultPattern}},
+		RuleDirs:    []RulesetDir{{layout.ShippedRulesDir, defaultPattern}},
 	}
 }
 

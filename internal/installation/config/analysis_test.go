@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/installation/layout"
 )
 
 func TestAnalysis_NothingSet(t *testing.T) {
@@ -136,7 +138,7 @@ func TestAnalysis_Options(t *testing.T) {
 		ConfPath: daemonConf(),
 		OptionsPath: "analysisd.log_fw=0\nanalysisd.state_interval=0\nanalysisd.decode_event_queue_size=128\n" +
 			"analysisd.event_threads=33\nanalysisd.debug=1\n",
-		LocalOptionsPath: "analysisd.debug=2\n",
+		layout.LocalInternalOptions: "analysisd.debug=2\n",
 	})
 	c, problems := Load(LoadOptions{Home: home})
 	want := "etc/internal_options.conf:4: error: analysisd.event_threads: 33 is not between 0 and 32\n" +

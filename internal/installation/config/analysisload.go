@@ -1,6 +1,10 @@
 package config
 
-import "path/filepath"
+import (
+	"path/filepath"
+
+	"testudo/internal/installation/layout"
+)
 
 // LoadAnalysis reads the settings for event analysis. It does so even if the node
 // leaves analysis to an external daemon. Invalid values get their defaults. ok is false
@@ -12,7 +16,7 @@ func LoadAnalysis(home, confFile string) (a *Analysis, ok bool) {
 	if conf.readClusterFile(c, nil) == nil || c.Cluster.Disabled {
 		return nil, false
 	}
-	shipped, local := &report{file: filepath.Join(home, OptionsPath)}, &report{file: filepath.Join(home, LocalOptionsPath)}
+	shipped, local := &report{file: filepath.Join(home, OptionsPath)}, &report{file: filepath.Join(home, layout.LocalInternalOptions)}
 	c.readDaemonOptions(shipped.readOptionFile(), local.readOptionFile())
 	return &c.Analysis, true
 }

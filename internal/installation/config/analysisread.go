@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -92,9 +93,9 @@ func (d *daemonReader) ruleset(section *ossecxml.Element) {
 		case "rule_dir":
 			set.RuleDirs = append(set.RuleDirs, rulesetDir(option, text))
 		case "decoder_include":
-			set.DecoderIncludes = append(set.DecoderIncludes, inDir(defaultDecoderDir, text))
+			set.DecoderIncludes = append(set.DecoderIncludes, inDir(layout.ShippedDecodersDir, text))
 		case "rule_include":
-			set.RuleIncludes = append(set.RuleIncludes, inDir(defaultRuleDir, text))
+			set.RuleIncludes = append(set.RuleIncludes, inDir(layout.ShippedRulesDir, text))
 		case "decoder_exclude":
 			set.DecoderExcludes = append(set.DecoderExcludes, text)
 		case "rule_exclude":

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 func TestReadAPIConf(t *testing.T) {
@@ -97,8 +99,8 @@ func TestLoad_API(t *testing.T) {
 		"Wazuh's API runs":   {files: map[string]string{APIConfPath: "hots: x", pidFileOf("wazuh-apid"): ""}},
 		"Wazuh's API is off": {files: map[string]string{APIConfPath: "#", apid: "x"}, serves: true},
 		"as wazuh-clusterd":  {files: map[string]string{APIConfPath: "#"}, asClusterd: true},
-		"embedded":           {files: map[string]string{SettingsPath: "services: {api: embedded}", apid: "x"}, serves: true},
-		"external":           {files: map[string]string{SettingsPath: "services: {api: external}", APIConfPath: "#"}},
+		"embedded":           {files: map[string]string{layout.Settings: "services: {api: embedded}", apid: "x"}, serves: true},
+		"external":           {files: map[string]string{layout.Settings: "services: {api: external}", APIConfPath: "#"}},
 		"a mistake":          {files: map[string]string{APIConfPath: "\nhots: x"}, problem: "api.yaml:2: warning: hots: the API stays off: unknown key"},
 		"an obsolete option": {files: map[string]string{APIConfPath: "logs: {path: x}"}, serves: true, problem: "warning: logs.path: this option is obsolete"},
 		"an unknown level":   {files: map[string]string{APIConfPath: "logs: {level: warn}"}, serves: true, problem: "it counts as info"},

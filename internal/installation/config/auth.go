@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -65,16 +66,10 @@ func (a *Auth) ReadTime() time.Duration {
 // DefaultCiphers is the default of <ciphers>.
 const DefaultCiphers = "HIGH:!ADH:!EXP:!MD5:!RC4:!3DES:!CAMELLIA:@STRENGTH"
 
-// Default paths of the enrolment certificate and its key.
-const (
-	AuthCertificatePath = "etc/sslmanager.cert"
-	AuthKeyPath         = "etc/sslmanager.key"
-)
-
 func defaultAuth() Auth {
 	return Auth{
 		Port: 1515, RemoteEnrollment: true, Ciphers: DefaultCiphers,
-		Certificate: AuthCertificatePath, CertificateKey: AuthKeyPath,
+		Certificate: layout.EnrolCertificate, CertificateKey: layout.EnrolPrivateKey,
 		Force: AuthForce{
 			Enabled: true, KeyMismatch: true, DisconnectedEnabled: true, Disconnected: time.Hour, AfterRegistration: time.Hour,
 		},

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/installation/layout"
 )
 
 func TestAuth_NothingSet(t *testing.T) {
@@ -130,7 +132,7 @@ func TestAuth_External(t *testing.T) {
 	for _, test := range []struct{ program, file, source string }{
 		{"", "services:\n  enrolment: external\n", "etc/testudo.yaml:2"}, {External, "", AsStarted},
 	} {
-		home := writeHome(t, map[string]string{ConfPath: bad, OptionsPath: "auth.timeout_seconds=x\n", SettingsPath: test.file})
+		home := writeHome(t, map[string]string{ConfPath: bad, OptionsPath: "auth.timeout_seconds=x\n", layout.Settings: test.file})
 		c, problems := Load(LoadOptions{Home: home, Enrolment: test.program})
 		source := strings.TrimPrefix(c.source(enrolmentService), home+"/")
 		if len(problems) > 0 || c.EnrolmentEmbedded() || source != test.source {
@@ -146,8 +148,8 @@ func TestAuth_External(t *testing.T) {
 
 func TestAuth_Explained(t *testing.T) {
 	home := writeHome(t, map[string]string{
-		ConfPath:         daemonConf("<auth><port>1615</port>", `<force><disconnected_time enabled="no">1d</disconnected_time></force></auth>`),
-		LocalOptionsPath: "auth.timeout_seconds=2\n",
+		ConfPath:                    daemonConf("<auth><port>1615</port>", `<force><disconnected_time enabled="no">1d</disconnected_time></force></auth>`),
+		layout.LocalInternalOptions: "auth.timeout_seconds=2\n",
 	})
 	c, problems := Load(LoadOptions{Home: home})
 	if len(problems) > 0 {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // readClusterJSON applies a cluster.json on top of c. A missing file changes nothing.
@@ -79,7 +80,7 @@ func (r *report) clusterJSON(c *Config, data []byte, overlay bool) {
 // It recognises one by the setting that made workers send queue/agent-groups to the
 // master. Upgrading Wazuh replaces that file.
 func sendsGroupFiles(n *node) bool {
-	for _, key := range []string{"files", "queue/agent-groups/", "extra_valid"} {
+	for _, key := range []string{"files", layout.OldGroupsDir + "/", "extra_valid"} {
 		i := slices.IndexFunc(n.members, func(m member) bool { return m.key == key || m.key == "/"+key })
 		if i < 0 {
 			return false

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/installation/layout"
 )
 
 // daemonConf returns an ossec.conf with an enabled cluster on line 1, and the sections
@@ -85,7 +87,7 @@ func TestDaemons_Options(t *testing.T) {
 		ConfPath: daemonConf(),
 		OptionsPath: "wazuh_db.open_db_limit=100\nremoted.shared_reload=20\nremoted.merge_shared=0\n" +
 			"wazuh_db.commit_time_max=30 \nremoted.recv_timeout=1\n",
-		LocalOptionsPath: "# mine\nremoted.shared_reload=5\nremoted.shared_reload=6\n",
+		layout.LocalInternalOptions: "# mine\nremoted.shared_reload=5\nremoted.shared_reload=6\n",
 	})
 	c, problems := Load(LoadOptions{Home: home})
 	// Expect two warnings about the repeated option: the parser that looks for
@@ -132,7 +134,7 @@ func TestDaemons_NotLookedAt(t *testing.T) {
 		ConfPath:    daemonConf("<global><agents_disconnection_time>x</agents_disconnection_time></global>"),
 		OptionsPath: "remoted.shared_reload=x\n",
 	}
-	external := map[string]string{SettingsPath: "services:\n  agentdb: external\n  listener: external\n"}
+	external := map[string]string{layout.Settings: "services:\n  agentdb: external\n  listener: external\n"}
 	disabled := map[string]string{ConfPath: strings.Replace(bad[ConfPath], keyOption, "<disabled>yes</disabled>", 1)}
 	for name, more := range map[string]map[string]string{"external": external, "disabled": disabled} {
 		files := map[string]string{}
@@ -163,7 +165,7 @@ func TestServices_DefaultOfTheProgram(t *testing.T) {
 		{"", "services:\n  agentdb: external\n", External, "etc/testudo.yaml:2"},
 	}
 	for _, test := range tests {
-		home := writeHome(t, map[string]string{ConfPath: daemonConf(), SettingsPath: test.file})
+		home := writeHome(t, map[string]string{ConfPath: daemonConf(), layout.Settings: test.file})
 		c, problems := Load(LoadOptions{Home: home, AgentDB: test.program})
 		if len(problems) > 0 {
 			t.Fatal(lines(home, problems))
@@ -177,8 +179,8 @@ func TestServices_DefaultOfTheProgram(t *testing.T) {
 
 func TestDaemons_Explained(t *testing.T) {
 	home := writeHome(t, map[string]string{
-		ConfPath:         daemonConf("<global><agents_disconnection_time>20m</agents_disconnection_time></global>"),
-		LocalOptionsPath: "\nremoted.merge_shared=0\n",
+		ConfPath:                    daemonConf("<global><agents_disconnection_time>20m</agents_disconnection_time></global>"),
+		layout.LocalInternalOptions: "\nremoted.merge_shared=0\n",
 	})
 	c, _ := Load(LoadOptions{Home: home})
 	wantExplained(t, c, map[string]string{

@@ -4,14 +4,16 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"testudo/internal/installation/layout"
 )
 
 func TestDaily_Options(t *testing.T) {
 	home := writeHome(t, map[string]string{
-		ConfPath: daemonConf(), SettingsPath: "retention:\n  alert_days: 365\n  archive_days: 30\n  firewall_days: 7\n",
+		ConfPath: daemonConf(), layout.Settings: "retention:\n  alert_days: 365\n  archive_days: 30\n  firewall_days: 7\n",
 		OptionsPath: "monitord.day_wait=20\nmonitord.compress=0\nmonitord.sign=0\nmonitord.rotate_log=0\n" +
 			"monitord.keep_log_days=5\nmonitord.size_rotate=2\nmonitord.daily_rotations=3\n",
-		LocalOptionsPath: "monitord.keep_log_days=90\nmonitord.daily_rotations=0\n",
+		layout.LocalInternalOptions: "monitord.keep_log_days=90\nmonitord.daily_rotations=0\n",
 	})
 	c, problems := Load(LoadOptions{Home: home})
 	if want := (DailyOptions{DayWait: 20 * time.Second, KeepLogDays: 90, RotateMiB: 2, DailyRotations: 3}); c.Daily != want {
@@ -26,7 +28,7 @@ func TestDaily_Options(t *testing.T) {
 }
 
 func TestDaily_RetentionBesideMonitord(t *testing.T) {
-	home := writeHome(t, map[string]string{ConfPath: daemonConf(), SettingsPath: "retention:\n  archive_days: 30\n", pidFileOf("wazuh-monitord"): ""})
+	home := writeHome(t, map[string]string{ConfPath: daemonConf(), layout.Settings: "retention:\n  archive_days: 30\n", pidFileOf("wazuh-monitord"): ""})
 	_, problems := Load(LoadOptions{Home: home})
 	if got := lines(home, problems); Error(problems) != nil || !strings.Contains(got, "nothing is deleted") {
 		t.Errorf("problems:\n%s", got)
@@ -40,7 +42,7 @@ func TestMonitorOptions_WithExternalListener(t *testing.T) {
 		"analysis: external\n  monitor: external": defaultMonitor(),
 	} {
 		c, problems := Load(LoadOptions{Home: writeHome(t, map[string]string{
-			ConfPath: daemonConf(), SettingsPath: "services:\n  listener: external\n  " + services + "\n",
+			ConfPath: daemonConf(), layout.Settings: "services:\n  listener: external\n  " + services + "\n",
 			OptionsPath: "monitord.monitor_agents=0\nmonitord.delete_old_agents=60\n",
 		})})
 		if err := Error(problems); err != nil || c.Monitor != want {

@@ -6,14 +6,16 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 func TestExplain_SaysWhereSettingsCameFrom(t *testing.T) {
 	home := writeHome(t, map[string]string{
-		ConfPath:         conf(keyOption, "<port>1600</port>", nodesOption, "<nice>1</nice>"),
-		LocalOptionsPath: "# local\nwazuh_clusterd.debug=1\n",
-		OwnJSONPath:      "{\"files\": {\n\"etc/custom/\": {\"permissions\": \"0o600\", \"files\": [\"a\"], \"recursive\": true}},\n\"intervals\": {\"worker\": {\"keep_alive\": 30}}}",
-		SettingsPath:     "limits:\n  upload_bytes: 3GiB\n",
+		ConfPath:                    conf(keyOption, "<port>1600</port>", nodesOption, "<nice>1</nice>"),
+		layout.LocalInternalOptions: "# local\nwazuh_clusterd.debug=1\n",
+		OwnJSONPath:                 "{\"files\": {\n\"etc/custom/\": {\"permissions\": \"0o600\", \"files\": [\"a\"], \"recursive\": true}},\n\"intervals\": {\"worker\": {\"keep_alive\": 30}}}",
+		layout.Settings:             "limits:\n  upload_bytes: 3GiB\n",
 	})
 	c, problems := Load(LoadOptions{Home: home})
 	if HasErrors(problems) {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/installation/layout"
 )
 
 // savedForms convert an ASCII text into the forms in which various editors would save
@@ -20,12 +22,12 @@ var savedForms = map[string]func(string) string{
 
 func TestLoad_SavedForms(t *testing.T) {
 	clean := map[string]string{
-		ConfPath:         conf(keyOption, nodesOption),
-		SettingsPath:     "integrity:\n  watch: false\n",
-		OwnJSONPath:      "{\n\"intervals\": {\"worker\": {\"sync_integrity\": 3}}}\n",
-		OptionsPath:      "wazuh_clusterd.debug=2\nremoted.merge_shared=0\n",
-		LocalOptionsPath: "remoted.shared_reload=5\nwazuh_db.open_db_limit=7\n",
-		APIConfPath:      "port: 7\nhost: h\n",
+		ConfPath:                    conf(keyOption, nodesOption),
+		layout.Settings:             "integrity:\n  watch: false\n",
+		OwnJSONPath:                 "{\n\"intervals\": {\"worker\": {\"sync_integrity\": 3}}}\n",
+		OptionsPath:                 "wazuh_clusterd.debug=2\nremoted.merge_shared=0\n",
+		layout.LocalInternalOptions: "remoted.shared_reload=5\nwazuh_db.open_db_limit=7\n",
+		APIConfPath:                 "port: 7\nhost: h\n",
 	}
 	read := func(changed string, save func(string) string) (settings, problems string) {
 		files := map[string]string{}
@@ -78,12 +80,12 @@ func withSections(text string) string {
 
 func TestLoad_NamesMistakes(t *testing.T) {
 	for _, test := range []struct{ file, text, place, cause string }{
-		{SettingsPath, "local:\n  connections: 010", "2: warning", "not an octal"},
-		{SettingsPath, "local:\n  show_key:", "2: error", "not nothing"},
-		{SettingsPath, "local:\nshow_key: false", "2: error", "did you mean local.show_key?"},
-		{SettingsPath, "LOCAL:", "1: error", "did you mean local?"},
-		{SettingsPath, "local.show_key: false\nlocal:\n  show_key: true", "3: warning", "overrides the value on line 1"},
-		{SettingsPath, "\n# \xe4", "2: error", "save it as UTF-8"},
+		{layout.Settings, "local:\n  connections: 010", "2: warning", "not an octal"},
+		{layout.Settings, "local:\n  show_key:", "2: error", "not nothing"},
+		{layout.Settings, "local:\nshow_key: false", "2: error", "did you mean local.show_key?"},
+		{layout.Settings, "LOCAL:", "1: error", "did you mean local?"},
+		{layout.Settings, "local.show_key: false\nlocal:\n  show_key: true", "3: warning", "overrides the value on line 1"},
+		{layout.Settings, "\n# \xe4", "2: error", "save it as UTF-8"},
 		{ConfPath, "<ossec_config>\n<clusters></clusters></ossec_config>", "2: error", "did you mean cluster?"},
 		{ConfPath, "<ossec_conf><cluster></cluster></ossec_conf>", "1: error", "did you mean ossec_config?"},
 		{ConfPath, "<ossec_config><global>\n<cluster></cluster></global></ossec_config>", "2: error", "inside <global>"},
@@ -92,11 +94,11 @@ func TestLoad_NamesMistakes(t *testing.T) {
 		{ConfPath, withSections("<global><log_all>yes</log_all></global>"), "1: warning", "did you mean logall?"},
 		{ConfPath, withSections(`<wdb><backup database="global"><max_file>1</max_file></backup></wdb>`), "1: warning", "max_files?"},
 		{ConfPath, withSections("<global><logall>yes</logall>\n<logall>no</logall></global>"), "2: warning", "line 1"},
-		{LocalOptionsPath, "remoted.shared_relod=5", "1: warning", "did you mean remoted.shared_reload?"},
-		{LocalOptionsPath, "REMOTED.SHARED_RELOAD=5", "1: warning", "did you mean remoted.shared_reload?"},
-		{LocalOptionsPath, " remoted.shared_reload=5", "1: warning", "very start of the line"},
-		{LocalOptionsPath, "remoted.shared_reload: 5", "1: warning", "=VALUE"},
-		{LocalOptionsPath, "remoted.shared_reload = 0", "1: warning", "the line is ignored"},
+		{layout.LocalInternalOptions, "remoted.shared_relod=5", "1: warning", "did you mean remoted.shared_reload?"},
+		{layout.LocalInternalOptions, "REMOTED.SHARED_RELOAD=5", "1: warning", "did you mean remoted.shared_reload?"},
+		{layout.LocalInternalOptions, " remoted.shared_reload=5", "1: warning", "very start of the line"},
+		{layout.LocalInternalOptions, "remoted.shared_reload: 5", "1: warning", "=VALUE"},
+		{layout.LocalInternalOptions, "remoted.shared_reload = 0", "1: warning", "the line is ignored"},
 	} {
 		files := map[string]string{ConfPath: withSections("")}
 		files[test.file] = test.text
@@ -126,8 +128,8 @@ func TestLoad_RepeatedSections(t *testing.T) {
 // commands such as "logtest" need them.
 func TestLoad_ServicesWithoutCluster(t *testing.T) {
 	c, problems := Load(LoadOptions{Home: writeHome(t, map[string]string{
-		ConfPath:         "<ossec_config><ruleset><rule_dir>mine</rule_dir></ruleset></ossec_config>",
-		LocalOptionsPath: "analysisd.default_timeframe = 60\n",
+		ConfPath:                    "<ossec_config><ruleset><rule_dir>mine</rule_dir></ruleset></ossec_config>",
+		layout.LocalInternalOptions: "analysisd.default_timeframe = 60\n",
 	})})
 	if a := c.Analysis; problems != nil || a.Ruleset.RuleDirs[0] != (RulesetDir{"mine", defaultPattern}) || a.Options.DefaultTimeframe != 60 {
 		t.Errorf("%v: %+v", problems, a)

@@ -9,11 +9,12 @@ import (
 	"strings"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 // ownDirectories hold a node's working state. Synchronising them would make nodes
 // overwrite each other's state.
-var ownDirectories = []string{"queue/cluster", "queue/db", "queue/sockets", "var/run", "logs", "bin"}
+var ownDirectories = []string{layout.ClusterDir, layout.DatabaseDir, layout.SocketDir, layout.RunDir, "logs", "bin"}
 
 // itemsDecoder applies the key "files" of a cluster.json, which lists the synchronised
 // directories.

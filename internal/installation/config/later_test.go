@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 )
 
@@ -18,7 +19,7 @@ func laterConf(sections string) string {
 
 func TestLoad_LaterSections(t *testing.T) {
 	files := map[string]string{
-		"bin/wazuh-control": laterControl, APIConfPath: "", LocalOptionsPath: "remoted.control_msg_queue_size=9\n",
+		"bin/wazuh-control": laterControl, APIConfPath: "", layout.LocalInternalOptions: "remoted.control_msg_queue_size=9\n",
 		ConfPath: laterConf(`<global><update_check>yes</update_check><cti-url>x</cti-url></global><anti_tampering><disabled>yes</disabled></anti_tampering>
 <indexer><enabled>yes</enabled></indexer><vulnerability-detection><enabled>yes</enabled></vulnerability-detection>
 <agent-upgrade><chunk_size>60000</chunk_size></agent-upgrade>`),

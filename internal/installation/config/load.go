@@ -7,14 +7,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"testudo/internal/installation/layout"
 )
 
 // Paths of the configuration files, relative to the installation directory.
 const (
 	ConfPath          = "etc/ossec.conf"
-	SettingsPath      = "etc/testudo.yaml"
 	OptionsPath       = "etc/internal_options.conf"
-	LocalOptionsPath  = "etc/local_internal_options.conf"
 	InstalledJSONPath = "framework/wazuh/core/cluster/cluster.json"
 	OwnJSONPath       = "etc/cluster.json"
 )
@@ -51,8 +51,8 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	}
 	c.ConfFile = conf.file
 	installed, own := in(InstalledJSONPath), in(OwnJSONPath)
-	shipped, local := in(OptionsPath).readOptionFile(), in(LocalOptionsPath).readOptionFile()
-	settings := in(SettingsPath)
+	shipped, local := in(OptionsPath).readOptionFile(), in(layout.LocalInternalOptions).readOptionFile()
+	settings := in(layout.Settings)
 
 	if o.AgentDB == External {
 		c.Testudo.Services.AgentDB, c.sources[agentDBService] = External, AsStarted

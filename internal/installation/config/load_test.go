@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 const goodKey = "0123456789abcdefghijklmnopqrstuv"
@@ -283,7 +284,7 @@ func TestLoad_AllFilesAtOnce(t *testing.T) {
 		InstalledJSONPath: `{"intervals": {"worker": {"sync_integrity": 0}}}`,
 		OwnJSONPath:       "{\n\"distributed_api\": {\"enabled\": 1}}",
 		OptionsPath:       debugOption + "=7\n",
-		SettingsPath:      "limits:\n  uploads: many\nservice: {}\n",
+		layout.Settings:   "limits:\n  uploads: many\nservice: {}\n",
 	})
 	_, problems := Load(LoadOptions{Home: home})
 	want := `framework/wazuh/core/cluster/cluster.json:1: error: Error 3005 - Error reading cluster JSON file: intervals.worker.sync_integrity: 0 is not between 0.01 s and 31536000 s
@@ -341,7 +342,7 @@ func TestConfig_DebugLevel(t *testing.T) {
 				files[OptionsPath] = test.shipped
 			}
 			if test.local != "" {
-				files[LocalOptionsPath] = test.local
+				files[layout.LocalInternalOptions] = test.local
 			}
 			c, problems := Load(LoadOptions{Home: writeHome(t, files)})
 			if got := c.DebugLevel(test.flags); got != test.want {

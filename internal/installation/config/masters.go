@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"testudo/internal/installation/layout"
 )
 
 // MasterEntry is one entry of the list "masters" in testudo.yaml (docs/failover.md).
@@ -54,7 +56,7 @@ func (c *Config) CheckEligible() error {
 	}
 	if external != nil {
 		return fmt.Errorf("a master-eligible node can't use Wazuh's daemons, because they don't follow an election; "+
-			"set %s to %q in %s", strings.Join(external, ", "), Embedded, SettingsPath)
+			"set %s to %q in %s", strings.Join(external, ", "), Embedded, layout.Settings)
 	}
 	if err := checkEligibleName(c.Cluster.NodeName); err != nil {
 		return fmt.Errorf("%w; change <node_name> in %s, and restart the node", err, ConfPath)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/installation/layout"
 )
 
 // loadMasters loads a home whose node has this name and role, and the cluster port 1600.
@@ -14,7 +16,7 @@ func loadMasters(t *testing.T, name string, role Role, settings string) (*Config
 	t.Helper()
 	conf := fmt.Sprintf(`<ossec_config><cluster><disabled>no</disabled><node_name>%s</node_name><node_type>%s</node_type>
 		<key>%s</key><port>1600</port><nodes><node>192.0.2.1</node></nodes></cluster></ossec_config>`, name, role, strings.Repeat("k", 32))
-	home := writeHome(t, map[string]string{ConfPath: conf, SettingsPath: settings})
+	home := writeHome(t, map[string]string{ConfPath: conf, layout.Settings: settings})
 	c, problems := Load(LoadOptions{Home: home})
 	return c, lines(home, problems)
 }

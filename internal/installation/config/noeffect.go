@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -117,7 +118,7 @@ func (d *daemonReader) unusedInSection(section, global *ossecxml.Element, sectio
 		idleIf(group != nil && len(group.Attrs) == 0 && category != nil, "category", "<group> replaces it")
 	case "logging":
 		if strings.Contains(childText(section, "log_format"), "json") && c.Testudo.Log.Format != "json" && c.AnalysisEmbedded() {
-			d.warnf(section.Line, name, "<logging> has no effect on the node's log; set log.format in %s instead", SettingsPath)
+			d.warnf(section.Line, name, "<logging> has no effect on the node's log; set log.format in %s instead", layout.Settings)
 		}
 	case "socket":
 		isUsed := func(e *ossecxml.Element, option string) bool {

@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 func TestLoad_SettingsWithoutEffect(t *testing.T) {
@@ -30,15 +32,15 @@ func TestLoad_SettingsWithoutEffect(t *testing.T) {
 		{ConfPath, "<global><forward_to>a</forward_to></global><socket><name>a</name><location>a</location></socket>", ""},
 		{ConfPath, command + "\n<command><name>c</name><executable>d</executable></command>", "the one on line 2 has the same name"},
 		{ConfPath, command + "<active-response><command>c</command><location>local</location><agent_id>3</agent_id></active-response>", "<agent_id> has no effect"},
-		{LocalOptionsPath, "remoted.worker_pool=8", "remoted.worker_pool has no effect"},
-		{LocalOptionsPath, "analysisd.winevt_threads=8", "analysisd.winevt_threads has no effect"},
-		{LocalOptionsPath, "something.else=1", "something.else has no effect"},
-		{LocalOptionsPath, "remoted.worker_pool=4\nremoted.request_pool=9\nwazuh_clusterd.debug=1", ""},
+		{layout.LocalInternalOptions, "remoted.worker_pool=8", "remoted.worker_pool has no effect"},
+		{layout.LocalInternalOptions, "analysisd.winevt_threads=8", "analysisd.winevt_threads has no effect"},
+		{layout.LocalInternalOptions, "something.else=1", "something.else has no effect"},
+		{layout.LocalInternalOptions, "remoted.worker_pool=4\nremoted.request_pool=9\nwazuh_clusterd.debug=1", ""},
 		{OptionsPath, "analysisd.fts_queue_size=999", "analysisd.fts_queue_size has no effect"},
 		{OptionsPath, "analysisd.winevt_threads=0\nagent.tolerance=15\nwazuh_db.max_fragmentation=95", ""},
 		{OwnJSONPath, `{"intervals": {"master": {"timeout_extra_valid": 5}}}`, "timeout_extra_valid has no effect"},
-		{SettingsPath, "executor: {processes: 7}", "executor.program isn't set"},
-		{SettingsPath, "services: {agentdb: external}\nagentdb: {sql_writes: true}", "set services.agentdb to embedded"},
+		{layout.Settings, "executor: {processes: 7}", "executor.program isn't set"},
+		{layout.Settings, "services: {agentdb: external}\nagentdb: {sql_writes: true}", "set services.agentdb to embedded"},
 		{APIConfPath, "cors: {source_route: x}", "cors.enabled isn't true"},
 		{APIConfPath, "cors: {enabled: yes, source_route: x}\nhttps: {ca: ca.crt}", ""},
 		{APIConfPath, "https: {ca: own.crt}", "https.use_ca isn't true"},
@@ -69,7 +71,7 @@ func TestExplain_EveryLine(t *testing.T) {
 		<agent-upgrade><wpk_repository>https://u:s3cret@host/</wpk_repository></agent-upgrade> <task-manager><task_timeout>1h</task_timeout></task-manager>`)
 	api := []string{"port: 4443", "cors: {enabled: yes}", "cors.allow_headers: [a]", "upload_configuration.remote_commands.localfile.exceptions: [df]"}
 	home := writeHome(t, map[string]string{
-		ConfPath: daemonConf(conf...), APIConfPath: strings.Join(api, "\n"), LocalOptionsPath: "execd.request_timeout=60",
+		ConfPath: daemonConf(conf...), APIConfPath: strings.Join(api, "\n"), layout.LocalInternalOptions: "execd.request_timeout=60",
 	})
 	c, problems := Load(LoadOptions{Home: home})
 	if len(problems) > 0 {
@@ -82,7 +84,7 @@ func TestExplain_EveryLine(t *testing.T) {
 			t.Errorf("%s shows %s", s.Path, s.Value)
 		}
 	}
-	for file, lines := range map[string][]string{ConfPath: append([]string{""}, conf...), APIConfPath: api, LocalOptionsPath: {"execd"}} {
+	for file, lines := range map[string][]string{ConfPath: append([]string{""}, conf...), APIConfPath: api, layout.LocalInternalOptions: {"execd"}} {
 		for i, line := range lines {
 			if source := file + ":" + strconv.Itoa(i+1); !listed[source] {
 				t.Errorf("no setting comes from %s: %s", source, line)

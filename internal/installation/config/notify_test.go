@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/installation/layout"
 )
 
 const mailOn = `<global><email_notification>yes</email_notification><smtp_server>relay</smtp_server>` +
@@ -14,7 +16,7 @@ const mailOn = `<global><email_notification>yes</email_notification><smtp_server
 
 func TestNotifications_EveryOption(t *testing.T) {
 	home := writeHome(t, map[string]string{
-		OptionsPath: "maild.grouping=1\nmaild.strict_checking=0\nmaild.geoip=1\n", LocalOptionsPath: "maild.grouping=0\nmaild.full_subject=1\n",
+		OptionsPath: "maild.grouping=1\nmaild.strict_checking=0\nmaild.geoip=1\n", layout.LocalInternalOptions: "maild.grouping=0\nmaild.full_subject=1\n",
 		ConfPath: daemonConf(mailOn,
 			`<global><smtp_server>[::1]:2525</smtp_server><email_to> root </email_to><email_reply_to>r@example.com</email_reply_to>`+
 				`<email_maxperhour>100</email_maxperhour><email_idsname>hq</email_idsname><helo_server>m</helo_server><email_log_source>alerts.log</email_log_source></global>`,

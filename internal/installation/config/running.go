@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"testudo/internal/installation/layout"
 )
 
 // Processes says which of Wazuh's daemons run in a home, going by their pid files.
@@ -26,7 +28,7 @@ var pidFile = regexp.MustCompile(`^(wazuh-\w+)-(\d{1,10})\.pid$`)
 
 // FindProcesses reads the pid files of a home.
 func FindProcesses(home string) Processes {
-	entries, err := os.ReadDir(filepath.Join(home, "var/run"))
+	entries, err := os.ReadDir(filepath.Join(home, layout.RunDir))
 	script, _ := os.ReadFile(filepath.Join(home, "var/start-script-lock/pid"))
 	p := Processes{
 		Unsettled: errors.Is(err, fs.ErrPermission) || isAlive(strings.TrimSpace(string(script))),
@@ -38,7 +40,7 @@ func FindProcesses(home string) Processes {
 			continue
 		}
 		// A node writes the pid file of the cluster daemon first, and removes it last.
-		if _, err := os.Lstat(filepath.Join(home, "var/run", clusterDaemon+"-"+parts[2]+".pid")); err == nil {
+		if _, err := os.Lstat(filepath.Join(home, layout.RunDir, clusterDaemon+"-"+parts[2]+".pid")); err == nil {
 			p.node[parts[1]] = true
 		} else {
 			p.wazuh[parts[1]] = true
@@ -68,6 +70,6 @@ const enabledUnit = "/etc/systemd/system/multi-user.target.wants/wazuh-manager.s
 // a home.
 func startsHome(unit, home string) bool {
 	text, _ := readSmall(unit) // empty if the unit isn't enabled
-	script, err := filepath.Abs(filepath.Join(home, "bin/wazuh-control"))
+	script, err := filepath.Abs(filepath.Join(home, layout.ControlScript))
 	return err == nil && regexp.MustCompile(`[ =]`+regexp.QuoteMeta(strings.ToValidUTF8(script, ""))+` start`).Match(text)
 }

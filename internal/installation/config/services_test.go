@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 // pidFileOf returns the pid file with which a daemon counts as running.
@@ -28,12 +30,12 @@ func TestRuns(t *testing.T) {
 		"the daemon runs":                {files: files{program: "", running: ""}},
 		"wazuh-control is at work":       {files: files{program: "", script: strconv.Itoa(os.Getpid()) + "\n"}},
 		"wazuh-control has crashed":      {files: files{program: "", script: "4194305\n"}, want: true},
-		"Wazuh has a main service":       {files: files{program: "", SettingsPath: mixed}},
-		"the same without the program":   {files: files{SettingsPath: mixed}, want: true},
-		"a running node has taken it":    {files: files{program: "", SettingsPath: mixed, running: "", pidFileOf(clusterDaemon): ""}, want: true},
+		"Wazuh has a main service":       {files: files{program: "", layout.Settings: mixed}},
+		"the same without the program":   {files: files{layout.Settings: mixed}, want: true},
+		"a running node has taken it":    {files: files{program: "", layout.Settings: mixed, running: "", pidFileOf(clusterDaemon): ""}, want: true},
 		"started as wazuh-clusterd":      {asClusterd: true},
-		"set to external":                {files: files{SettingsPath: "services: {mail: external}"}},
-		"set to embedded, come what may": {files: files{SettingsPath: "services: {mail: embedded}", running: ""}, asClusterd: true, want: true},
+		"set to external":                {files: files{layout.Settings: "services: {mail: external}"}},
+		"set to embedded, come what may": {files: files{layout.Settings: "services: {mail: embedded}", running: ""}, asClusterd: true, want: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			all := files{ConfPath: ""}
@@ -83,9 +85,9 @@ func TestUnattended(t *testing.T) {
 		{settings: "agentdb", want: "warning: services.agentdb"},
 		{settings: "api", want: "info: services.api"},
 	} {
-		files := map[string]string{ConfPath: daemonConf(test.sections), LocalOptionsPath: test.local}
+		files := map[string]string{ConfPath: daemonConf(test.sections), layout.LocalInternalOptions: test.local}
 		if test.settings != "" {
-			files[SettingsPath] = "services: {" + test.settings + ": external}"
+			files[layout.Settings] = "services: {" + test.settings + ": external}"
 		}
 		home := writeHome(t, files)
 		c, _ := Load(LoadOptions{Home: home})

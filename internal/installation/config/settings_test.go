@@ -8,11 +8,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"testudo/internal/installation/layout"
 )
 
 func loadSettings(t *testing.T, text string) (*Config, string) {
 	t.Helper()
-	home := writeHome(t, map[string]string{ConfPath: "", SettingsPath: text})
+	home := writeHome(t, map[string]string{ConfPath: "", layout.Settings: text})
 	c, problems := Load(LoadOptions{Home: home})
 	return c, lines(home, problems)
 }
@@ -151,9 +153,9 @@ func TestSettings_Refused(t *testing.T) {
 
 func TestSettings_Relations(t *testing.T) {
 	home := writeHome(t, map[string]string{
-		ConfPath:     "",
-		OwnJSONPath:  "{\"intervals\": {\"communication\": {\"max_zip_size\": 4294967296},\n\"worker\": {\"connection_retry\": 90}}}",
-		SettingsPath: "metrics:\n  address: \":9616\"\n",
+		ConfPath:        "",
+		OwnJSONPath:     "{\"intervals\": {\"communication\": {\"max_zip_size\": 4294967296},\n\"worker\": {\"connection_retry\": 90}}}",
+		layout.Settings: "metrics:\n  address: \":9616\"\n",
 	})
 	_, problems := Load(LoadOptions{Home: home})
 	want := `etc/testudo.yaml:2: warning: metrics.address: metrics have no password, and ":9616" is not a loopback address

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -162,7 +163,7 @@ func (c *Config) Unattended(isRunning func(daemon string) bool) (problems []Prob
 		if asked.what != "" {
 			p.Text += ", so " + asked.what + " has no effect"
 		}
-		p.Text += fmt.Sprintf("; start that daemon, or set %s to embedded in %s", j.setting, SettingsPath)
+		p.Text += fmt.Sprintf("; start that daemon, or set %s to embedded in %s", j.setting, layout.Settings)
 		problems = append(problems, p)
 	}
 	for _, m := range c.demands {

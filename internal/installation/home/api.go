@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -21,7 +22,7 @@ import (
 func apiLayout() []directory {
 	return []directory{
 		{"api", 0o750, false},
-		{"api/configuration", 0o770, false},
+		{layout.APIConfigDir, 0o770, false},
 		{config.APITLSDir, 0o770, false},
 	}
 }

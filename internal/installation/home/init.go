@@ -129,7 +129,7 @@ func openOrMake(dir string) (existed bool, err error) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return false, err
 	}
-	d := layout()[0]
+	d := skeleton()[0]
 	if uid, gid := currentOwner().ids(d.own); gid >= 0 {
 		if err := os.Chown(dir, uid, gid); err != nil {
 			return false, err
@@ -140,7 +140,7 @@ func openOrMake(dir string) (existed bool, err error) {
 
 func fill(root confine.Dir, files []starterFile) (Report, error) {
 	var report Report
-	directories, err := makeDirectories(root, layout())
+	directories, err := makeDirectories(root, skeleton())
 	for _, d := range directories {
 		report.Created = append(report.Created, d+"/")
 	}

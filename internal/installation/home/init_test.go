@@ -15,6 +15,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -94,7 +95,7 @@ func TestInit_CompleteHome(t *testing.T) {
 		t.Errorf("report: %+v", report)
 	}
 	own := currentOwner()
-	for name, mine := range map[string]bool{".": false, "queue": false, "queue/db": true, config.ConfPath: false, KeysPath: true} {
+	for name, mine := range map[string]bool{".": false, "queue": false, "queue/db": true, config.ConfPath: false, layout.Keys: true} {
 		info, err := os.Stat(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatal(err)
@@ -104,7 +105,7 @@ func TestInit_CompleteHome(t *testing.T) {
 			t.Errorf("%s belongs to %d:%d, want %d:%d", name, s.Uid, s.Gid, uid, gid)
 		}
 	}
-	if keys, err := os.ReadFile(filepath.Join(dir, KeysPath)); err != nil || len(keys) != 0 {
+	if keys, err := os.ReadFile(filepath.Join(dir, layout.Keys)); err != nil || len(keys) != 0 {
 		t.Errorf("client.keys holds %q, %v", keys, err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
@@ -21,7 +22,7 @@ var ErrKeysTooLarge = fmt.Errorf("client.keys has more than %d bytes", MaxKeysSi
 // most MaxKeysSize bytes, and doesn't block on a named pipe. The error for a missing file
 // is fs.ErrNotExist.
 func OpenKeys(root confine.Dir) (*os.File, fs.FileInfo, error) {
-	f, _, err := openfile.Regular(root.OpenFile, KeysPath)
+	f, _, err := openfile.Regular(root.OpenFile, layout.Keys)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 func TestOpenKeys(t *testing.T) {
@@ -29,7 +31,7 @@ func TestOpenKeys(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer root.Close()
-			if err := errors.Join(root.Mkdir("etc", 0o700), c.create(filepath.Join(root.Name(), KeysPath))); err != nil {
+			if err := errors.Join(root.Mkdir("etc", 0o700), c.create(filepath.Join(root.Name(), layout.Keys))); err != nil {
 				t.Fatal(err)
 			}
 			f, _, err := OpenKeys(root)

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -19,19 +20,12 @@ const Account = "wazuh"
 
 // Paths relative to the installation directory.
 const (
-	RunDir   = "var/run"
-	QueueDir = "queue/cluster"
 	Socket   = "c-internal.sock" // name of the local socket in QueueDir
-	LockPath = RunDir + "/testudo.lock"
-	KeysPath = "etc/client.keys"
-	stateDir = "queue/db"
-
-	PasswordPath = "etc/authd.pass" //nolint:gosec // the path of the enrolment password, not a credential
+	LockPath = layout.RunDir + "/testudo.lock"
 
 	MastersDir     = "queue/masters"   // a master-eligible node's part of the election
 	MastersKeyPath = "etc/masters.key" // the secret that master-eligible nodes share
 
-	backupDir = "backup/db"
 )
 
 // directory is one of the standard directories of an installation.
@@ -41,42 +35,42 @@ type directory struct {
 	own  bool // true: owned by Account. false: owned by root, with Account's group
 }
 
-// layout returns the standard directories of an installation, parents first.
-func layout() []directory {
+// skeleton returns the standard directories of an installation, parents first.
+func skeleton() []directory {
 	return []directory{
 		{".", 0o750, false},
 		{"backup", 0o750, true},
-		{backupDir, 0o750, true},
-		{"backup/undone", 0o750, true},
+		{layout.DatabaseBackupDir, 0o750, true},
+		{layout.UndoneDir, 0o750, true},
 		{"bin", 0o750, false},
 		{"etc", 0o770, true},
-		{"etc/decoders", 0o770, true},
-		{"etc/lists", 0o770, true},
-		{"etc/rules", 0o770, true},
-		{"etc/shared", 0o770, true},
+		{layout.DecodersDir, 0o770, true},
+		{layout.ListsDir, 0o770, true},
+		{layout.RulesDir, 0o770, true},
+		{layout.SharedDir, 0o770, true},
 		{"etc/shared/default", 0o770, true},
 		{"logs", 0o770, true},
-		{"logs/alerts", 0o750, true},
-		{"logs/archives", 0o750, true},
-		{"logs/cluster", 0o750, true},
-		{"logs/firewall", 0o750, true},
+		{layout.AlertsDir, 0o750, true},
+		{layout.ArchivesDir, 0o750, true},
+		{layout.ClusterLogDir, 0o750, true},
+		{layout.FirewallDir, 0o750, true},
 		{"queue", 0o750, false},
-		{"queue/alerts", 0o770, true},
-		{QueueDir, 0o770, true},
-		{stateDir, 0o770, true},
-		{"queue/diff", 0o750, true},
-		{"queue/fts", 0o750, true},
+		{layout.ResponseSocketDir, 0o770, true},
+		{layout.ClusterDir, 0o770, true},
+		{layout.DatabaseDir, 0o770, true},
+		{layout.DiffDir, 0o750, true},
+		{layout.FirstSeenDir, 0o750, true},
 		{MastersDir, 0o750, true},
-		{"queue/rids", 0o770, true},
-		{"queue/sockets", 0o770, true},
+		{layout.CountersDir, 0o770, true},
+		{layout.SocketDir, 0o770, true},
 		{"queue/tasks", 0o770, true},
 		{"ruleset", 0o750, false},
-		{"ruleset/decoders", 0o750, false},
-		{"ruleset/rules", 0o750, false},
+		{layout.ShippedDecodersDir, 0o750, false},
+		{layout.ShippedRulesDir, 0o750, false},
 		{"stats", 0o750, true},
 		{"var", 0o750, false},
-		{"var/multigroups", 0o770, true},
-		{RunDir, 0o770, true},
+		{layout.MultigroupsDir, 0o770, true},
+		{layout.RunDir, 0o770, true},
 	}
 }
 
@@ -95,7 +89,7 @@ func (d Directory) IsWritten() bool { return d.Own && d.Path != "backup" }
 // parents first.
 func Directories() []Directory {
 	var list []Directory
-	for _, d := range layout() {
+	for _, d := range skeleton() {
 		if d.path != "." {
 			list = append(list, Directory{d.path, d.mode, d.own})
 		}
@@ -165,7 +159,7 @@ func Prepare(dir string) (created []string, err error) {
 		return nil, fmt.Errorf("open home: %w", err)
 	}
 	defer root.Close()
-	return makeDirectories(root, layout())
+	return makeDirectories(root, skeleton())
 }
 
 // WorkDirectories lists the directories in which a node keeps its own files, parents
@@ -198,7 +192,7 @@ func (d Directory) Make(root confine.Dir) (made bool, err error) {
 
 // leadingTo returns the standard directories that are path itself or its ancestors.
 func leadingTo(path string) (needed []directory) {
-	for _, d := range layout() {
+	for _, d := range skeleton() {
 		if strings.HasPrefix(path+"/", d.path+"/") {
 			needed = append(needed, d)
 		}

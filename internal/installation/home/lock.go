@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
@@ -47,7 +48,7 @@ func lockFor(dir string, node int, program string) (*Hold, error) {
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
 	defer root.Close()
-	if _, err := makeDirectories(root, leadingTo(RunDir)); err != nil {
+	if _, err := makeDirectories(root, leadingTo(layout.RunDir)); err != nil {
 		return nil, err
 	}
 	file, err := root.OpenFile(LockPath, os.O_RDWR|os.O_CREATE, 0o640)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -40,7 +41,9 @@ var otherDaemons = []string{
 	MailDaemon, IntegrationDaemon, SyslogOutputDaemon, AgentlessDaemon, LocalLogDaemon, APIDaemon,
 }
 
-func pidPath(daemon string, pid int) string { return fmt.Sprintf("%s/%s-%d.pid", RunDir, daemon, pid) }
+func pidPath(daemon string, pid int) string {
+	return fmt.Sprintf("%s/%s-%d.pid", layout.RunDir, daemon, pid)
+}
 
 // WritePIDs writes the missing pid files of daemons, so that Wazuh's control script and
 // API consider those daemons running. It also removes their NAME.failed files, which
@@ -55,7 +58,7 @@ func WritePIDs(root confine.Dir, pid int, daemons ...string) error {
 		if err := atomicfile.Write(root, pidPath(daemon, pid), []byte(strconv.Itoa(pid)+"\n"), o); err != nil {
 			return fmt.Errorf("write pid file: %w", err)
 		}
-		if err := root.Remove(RunDir + "/" + daemon + ".failed"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := root.Remove(layout.RunDir + "/" + daemon + ".failed"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove the marker of a failed start: %w", err)
 		}
 	}
@@ -84,7 +87,7 @@ var pidFile = regexp.MustCompile(`^` + Daemon + `\w*-([0-9]{1,10})\.pid$`)
 // installation, ClearPIDs returns an *InUseError. Unlike Wazuh, it never kills a
 // process, because the pid may have been reused.
 func ClearPIDs(dir string) (removed []int, err error) {
-	entries, err := os.ReadDir(filepath.Join(dir, RunDir))
+	entries, err := os.ReadDir(filepath.Join(dir, layout.RunDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -103,7 +106,7 @@ func ClearPIDs(dir string) (removed []int, err error) {
 		if err := RemovePIDs(dir, pid, daemonsBut(pid)...); err != nil {
 			return removed, err
 		}
-		if err := os.Remove(filepath.Join(dir, RunDir, e.Name())); err != nil {
+		if err := os.Remove(filepath.Join(dir, layout.RunDir, e.Name())); err != nil {
 			return removed, fmt.Errorf("remove old pid file: %w", err)
 		}
 		removed = append(removed, pid)

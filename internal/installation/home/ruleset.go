@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -18,7 +19,7 @@ const (
 )
 
 // rulesetDirs returns the directories of the shipped decoders and rules.
-func rulesetDirs() []string { return []string{"ruleset/decoders", "ruleset/rules"} }
+func rulesetDirs() []string { return []string{layout.ShippedDecodersDir, layout.ShippedRulesDir} }
 
 // needsRuleset reports whether Init should install the ruleset that Testudo ships. That
 // is the case if dir has no ruleset files, or has only shipped files that an

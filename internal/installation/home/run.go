@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -38,20 +39,20 @@ func (e *InUseError) Unwrap() error { return ErrInUse }
 func CleanQueue(dir string) error {
 	root, err := confine.Open(dir)
 	if err != nil {
-		return fmt.Errorf("clean %s: %w", QueueDir, err)
+		return fmt.Errorf("clean %s: %w", layout.ClusterDir, err)
 	}
 	defer root.Close()
-	if _, err := makeDirectories(root, leadingTo(QueueDir)); err != nil {
+	if _, err := makeDirectories(root, leadingTo(layout.ClusterDir)); err != nil {
 		return err
 	}
-	queue, err := root.OpenRoot(QueueDir)
+	queue, err := root.OpenRoot(layout.ClusterDir)
 	if err != nil {
-		return fmt.Errorf("clean %s: %w", QueueDir, err)
+		return fmt.Errorf("clean %s: %w", layout.ClusterDir, err)
 	}
 	defer queue.Close()
 	entries, err := fs.ReadDir(queue.FS(), ".")
 	if err != nil {
-		return fmt.Errorf("clean %s: %w", QueueDir, err)
+		return fmt.Errorf("clean %s: %w", layout.ClusterDir, err)
 	}
 	var failed []error
 	for _, e := range entries {
@@ -59,10 +60,10 @@ func CleanQueue(dir string) error {
 			continue // keep the socket: a stale one is replaced when the node starts listening
 		}
 		if err := queue.RemoveAll(e.Name()); err != nil {
-			failed = append(failed, fmt.Errorf("clean %s: %w", QueueDir, err))
+			failed = append(failed, fmt.Errorf("clean %s: %w", layout.ClusterDir, err))
 		}
 	}
-	for _, d := range []string{stateDir, RunDir} {
+	for _, d := range []string{layout.DatabaseDir, layout.RunDir} {
 		failed = append(failed, cleanTemporary(root, d))
 	}
 	return errors.Join(failed...)

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -182,7 +183,7 @@ func TestLock_EndsWithItsProcess(t *testing.T) {
 
 func TestCleanQueue(t *testing.T) {
 	dir, outside := shortdir.New(t), t.TempDir()
-	queue := filepath.Join(dir, QueueDir)
+	queue := filepath.Join(dir, layout.ClusterDir)
 	if err := CleanQueue(dir); err != nil {
 		t.Fatalf("without the directory: %v", err)
 	}
@@ -221,7 +222,7 @@ func TestCleanQueue(t *testing.T) {
 // CleanQueue removes a regular file that has the socket's name.
 func TestCleanQueue_NoSocket(t *testing.T) {
 	dir := t.TempDir()
-	path := filepath.Join(dir, QueueDir, Socket)
+	path := filepath.Join(dir, layout.ClusterDir, Socket)
 	if err := os.MkdirAll(filepath.Dir(path), 0o770); err != nil {
 		t.Fatal(err)
 	}
@@ -271,7 +272,7 @@ func TestPrepare_FileInTheWay(t *testing.T) {
 
 func runNames(t *testing.T, dir string) (names []string) {
 	t.Helper()
-	entries, err := os.ReadDir(filepath.Join(dir, RunDir))
+	entries, err := os.ReadDir(filepath.Join(dir, layout.RunDir))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -291,13 +292,13 @@ func TestPID_WrittenAndRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	if err := root.WriteFile(RunDir+"/wazuh-db.failed", nil, 0o640); err != nil {
+	if err := root.WriteFile(layout.RunDir+"/wazuh-db.failed", nil, 0o640); err != nil {
 		t.Fatal(err)
 	}
 	if err := WritePIDs(root, 4711, Daemon, DatabaseDaemon); err != nil {
 		t.Fatal(err)
 	}
-	name := filepath.Join(dir, RunDir, "wazuh-clusterd-4711.pid")
+	name := filepath.Join(dir, layout.RunDir, "wazuh-clusterd-4711.pid")
 	text, err := os.ReadFile(name)
 	if err != nil || string(text) != "4711\n" {
 		t.Errorf("content %q, %v", text, err)
@@ -331,7 +332,7 @@ func TestClearPIDs_Old(t *testing.T) {
 		"wazuh-clusterd-4194399.pid", "wazuh-apid-1.pid", "wazuh-clusterd-x.pid", "wazuh-clusterd.failed",
 	}
 	for _, name := range files {
-		if err := os.WriteFile(filepath.Join(dir, RunDir, name), nil, 0o640); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, layout.RunDir, name), nil, 0o640); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -357,7 +358,7 @@ func TestClearPIDs_OriginalRuns(t *testing.T) {
 	}
 	other, _, _ := helper(t, "wait", filepath.Join(dir, "framework/scripts", originalScript))
 	name := fmt.Sprintf("wazuh-clusterd-%d.pid", other.Process.Pid)
-	if err := os.WriteFile(filepath.Join(dir, RunDir, name), nil, 0o640); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, layout.RunDir, name), nil, 0o640); err != nil {
 		t.Fatal(err)
 	}
 	_, err := ClearPIDs(dir)

@@ -15,6 +15,7 @@ import (
 	"text/template"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 )
 
@@ -173,10 +174,10 @@ func (s Spec) files() ([]starterFile, error) {
 	}
 	files := []starterFile{
 		{config.OptionsPath, 0o640, false, nil},
-		{config.LocalOptionsPath, 0o640, false, nil},
+		{layout.LocalInternalOptions, 0o640, false, nil},
 		{"etc/shared/default/agent.conf", 0o660, true, nil},
-		{KeysPath, 0o640, true, []byte{}},
-		{config.SettingsPath, 0o660, false, settings},
+		{layout.Keys, 0o640, true, []byte{}},
+		{layout.Settings, 0o660, false, settings},
 		{config.ConfPath, 0o660, false, conf},
 	}
 	if s.Role != "" { // in an existing installation the examples could hide its own rules
@@ -189,7 +190,7 @@ func (s Spec) files() ([]starterFile, error) {
 		files = slices.Insert(files, 0, starterFile{MastersKeyPath, 0o640, false, []byte(s.MastersKey.Reveal() + "\n")})
 	}
 	if s.EnrolPassword != "" {
-		files = slices.Insert(files, 0, starterFile{PasswordPath, 0o640, false, []byte(s.EnrolPassword.Reveal() + "\n")})
+		files = slices.Insert(files, 0, starterFile{layout.EnrolPassword, 0o640, false, []byte(s.EnrolPassword.Reveal() + "\n")})
 	}
 	for i := range files {
 		if files[i].content != nil || files[i].path == config.ConfPath {
@@ -245,7 +246,7 @@ func (s Spec) settings() ([]byte, error) {
 	}
 	set[config.MastersSetting] = config.FormatMasters(s.Masters)
 	text := []byte(config.Reference(set))
-	settings, problems := config.CheckSettings(config.SettingsPath, text)
+	settings, problems := config.CheckSettings(layout.Settings, text)
 	if !config.HasErrors(problems) {
 		problems = config.CheckMasters(settings.Masters, config.Cluster{NodeName: s.Name, Role: config.Role(s.Role), Port: s.Port})
 	}

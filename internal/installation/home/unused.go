@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/atomicfile"
 )
@@ -25,16 +26,16 @@ func CheckUnused(dir string) error {
 	}
 	auth := config.Default(dir).Auth
 	known := map[string]bool{
-		auth.Certificate: true, auth.CertificateKey: true, PasswordPath: true, release.FirstPath: true,
+		auth.Certificate: true, auth.CertificateKey: true, layout.EnrolPassword: true, release.FirstPath: true,
 		ExampleDecoders: true, ExampleRules: true,
 	}
 	for _, f := range files {
 		known[f.path] = f.path != config.ConfPath
 	}
-	for _, d := range append(layout(), apiLayout()...) {
+	for _, d := range append(skeleton(), apiLayout()...) {
 		known[d.path] = true
 	}
-	for _, d := range layout() {
+	for _, d := range skeleton() {
 		entries, err := os.ReadDir(filepath.Join(dir, d.path))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
 )
 
@@ -115,7 +116,7 @@ func Choose(home, setting string) (Choice, error) {
 }
 
 // hasRun reports whether any Testudo node has run in a home.
-func hasRun(home string) bool { return exists(home, "queue/db/cluster.db") }
+func hasRun(home string) bool { return exists(home, layout.ClusterDB) }
 
 func exists(home, path string) bool {
 	_, err := os.Lstat(filepath.Join(home, path))
@@ -130,7 +131,7 @@ const FirstPath = "etc/testudo-version.json"
 // First returns the content of FirstPath for a new master. It returns nil if the directory
 // has a Wazuh installation or a node's data, whose release must not change.
 func First(home string) []byte {
-	if _, ok := Installed(home); ok || hasRun(home) || exists(home, SavedPath) || exists(home, "queue/db/global.db") {
+	if _, ok := Installed(home); ok || hasRun(home) || exists(home, SavedPath) || exists(home, layout.GlobalDB) {
 		return nil
 	}
 	data, _ := json.Marshal(saved{Format: savedFormat, Version: Newest}) // all its fields can be encoded

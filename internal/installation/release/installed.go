@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
 )
 
@@ -15,7 +16,7 @@ var versionFiles = []struct {
 	path string
 	line *regexp.Regexp
 }{
-	{"bin/wazuh-control", regexp.MustCompile(`(?m)^VERSION="?v?([0-9.]+)`)},
+	{layout.ControlScript, regexp.MustCompile(`(?m)^VERSION="?v?([0-9.]+)`)},
 	{"VERSION.json", regexp.MustCompile(`"version"\s*:\s*"v?([0-9.]+)`)},
 	{"framework/wazuh/core/cluster/__init__.py", regexp.MustCompile(`(?m)^__version__ = '([0-9.]+)`)},
 }

@@ -15,11 +15,11 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	dir = "queue/db/testudo-removals"
 	// header is the first line of a note's file. The deleted path follows it.
 	header = "testudo removal 1\n"
 )
@@ -36,10 +36,10 @@ type Note struct {
 // disk. If the note is missing, the worst outcome is that the master asks the operator
 // to confirm the deletion.
 func Announce(home confine.Dir, name string) {
-	if home.Mkdir(dir, 0o770) == nil && os.Geteuid() == 0 {
+	if home.Mkdir(layout.Removals, 0o770) == nil && os.Geteuid() == 0 {
 		giveToNode(home)
 	}
-	file := path.Join(dir, rand.Text())
+	file := path.Join(layout.Removals, rand.Text())
 	if home.WriteFile(file, []byte(header+name), 0o644) == nil {
 		_ = home.Chmod(file, 0o644) // override the umask: the node's user must be able to read the note
 	}
@@ -48,20 +48,20 @@ func Announce(home confine.Dir, name string) {
 // giveToNode sets the owner of the notes directory to that of its parent, so that the
 // node can use it even if root created it.
 func giveToNode(home confine.Dir) {
-	parent, err := home.Stat(path.Dir(dir))
+	parent, err := home.Stat(path.Dir(layout.Removals))
 	if err != nil {
 		return
 	}
 	if owner, ok := parent.Sys().(*syscall.Stat_t); ok {
-		_ = home.Lchown(dir, int(owner.Uid), int(owner.Gid))
+		_ = home.Lchown(layout.Removals, int(owner.Uid), int(owner.Gid))
 	}
 }
 
 // Notes returns the readable notes in the installation directory home.
 func Notes(home confine.Dir) (notes []Note) {
-	entries, _ := fs.ReadDir(home.FS(), dir) // ignore the error: the directory usually doesn't exist
+	entries, _ := fs.ReadDir(home.FS(), layout.Removals) // ignore the error: the directory usually doesn't exist
 	for _, entry := range entries {
-		note := Note{file: path.Join(dir, entry.Name())}
+		note := Note{file: path.Join(layout.Removals, entry.Name())}
 		info, err := home.Lstat(note.file)
 		if err != nil || !info.Mode().IsRegular() {
 			continue

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -94,7 +94,7 @@ func (k *Keeper) reportRival(taken *TakenError, now time.Time) {
 	detail := fmt.Sprintf("This node does the work of %s, but %v. The node has taken it back.", taken.Daemon, taken)
 	remedy := "Stop that process and restart the node: both may have written the same files."
 	if taken.Service != "" {
-		remedy += fmt.Sprintf(" To leave the work to it, set %s to external in %s.", taken.Service, config.SettingsPath)
+		remedy += fmt.Sprintf(" To leave the work to it, set %s to external in %s.", taken.Service, layout.Settings)
 	}
 	k.cfg.Health.Raise(rivalCondition(taken.Daemon), status.Warning, detail, remedy)
 	r.logged.Fail(k.cfg.Log, slog.LevelError, detail+" "+remedy)

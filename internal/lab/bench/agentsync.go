@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )
@@ -166,7 +167,7 @@ func (b *agentBench) runGroups(ctx context.Context, f *fleet.Fleet, shift int, s
 func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.Node, tag string, change, wait func() error) error {
 	tails := make([]*poll.Tail, len(logs))
 	for i, n := range logs {
-		tail, err := poll.OpenTail(filepath.Join(n.Home, "logs/cluster.log"))
+		tail, err := poll.OpenTail(filepath.Join(n.Home, layout.ClusterLog))
 		if err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
 )
@@ -127,7 +128,7 @@ func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, err
 	f, err := fleet.New(ctx, fleet.Options{
 		Workers: 1, Dir: dir,
 		Prepare: func(n *fleet.Node) error {
-			if err := rewrite(filepath.Join(n.Home, settingsPath), noRateLimit()); err != nil || agents == 0 {
+			if err := rewrite(filepath.Join(n.Home, layout.Settings), noRateLimit()); err != nil || agents == 0 {
 				return err
 			}
 			return herd(n)

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/eventmix"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
-	"testudo/internal/lab/simulate"
 )
 
 const (
@@ -59,7 +59,7 @@ func (b *eventBench) measure(ctx context.Context, progress func(string)) (full, 
 		return full, half, err
 	}
 	progress(fmt.Sprintf("%s: %.0f events a second", b.target.home, full.PerSecond/2))
-	alerts, err := poll.OpenTail(filepath.Join(b.target.home, simulate.AlertPath))
+	alerts, err := poll.OpenTail(filepath.Join(b.target.home, layout.AlertsJSON))
 	if err != nil {
 		return full, half, err
 	}

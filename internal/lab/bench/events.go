@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )
@@ -114,7 +115,7 @@ func useRuleset(home, ruleset string) error {
 	if ruleset == "" {
 		return nil
 	}
-	for from, to := range map[string]string{"decoders": "ruleset/decoders", "rules": "ruleset/rules", "lists": "etc/lists"} {
+	for from, to := range map[string]string{"decoders": layout.ShippedDecodersDir, "rules": layout.ShippedRulesDir, "lists": layout.ListsDir} {
 		if err := copyInto(filepath.Join(home, to), filepath.Join(ruleset, from)); err != nil {
 			return fmt.Errorf("copy the ruleset: %w", err)
 		}
@@ -130,7 +131,7 @@ func waitForRules(ctx context.Context, home string) error {
 	ctx, cancel := context.WithTimeout(ctx, loadTime)
 	defer cancel()
 	err := poll.UntilTrue(ctx, 10*time.Millisecond, func() bool {
-		_, err := os.Stat(filepath.Join(home, analysisSocket))
+		_, err := os.Stat(filepath.Join(home, layout.AnalysisSocket))
 		return err == nil
 	})
 	if err != nil {

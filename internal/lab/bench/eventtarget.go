@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -18,16 +19,12 @@ type eventTarget struct {
 	socket int // file descriptor connected to queue/sockets/queue
 }
 
-// analysisSocket is the socket that serves the analysis's counters, relative to the
-// installation directory.
-const analysisSocket = "queue/sockets/analysis"
-
 // sendTime bounds one blocking write, so that send can notice a cancelled context.
 const sendTime = time.Second
 
 func newEventTarget(ctx context.Context, home string) (*eventTarget, error) {
 	t := &eventTarget{home: home}
-	peer, err := unixsock.PeerAt(ctx, filepath.Join(home, analysisSocket))
+	peer, err := unixsock.PeerAt(ctx, filepath.Join(home, layout.AnalysisSocket))
 	if err != nil {
 		return nil, fmt.Errorf("is the analysis of %s running? %w", home, err)
 	}
@@ -41,7 +38,7 @@ func newEventTarget(ctx context.Context, home string) (*eventTarget, error) {
 	if err := syscall.SetsockoptTimeval(t.socket, syscall.SOL_SOCKET, syscall.SO_SNDTIMEO, &wait); err != nil {
 		return nil, fmt.Errorf("set the send timeout: %w", err)
 	}
-	path := filepath.Join(home, "queue/sockets/queue")
+	path := filepath.Join(home, layout.EventSocket)
 	if err := syscall.Connect(t.socket, &syscall.SockaddrUnix{Name: path}); err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", path, err)
 	}
@@ -77,7 +74,7 @@ type eventCounts struct {
 func (c eventCounts) finished() int { return c.processed + c.synchronised }
 
 func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
-	answer, err := unixsock.Ask(ctx, filepath.Join(t.home, analysisSocket), unixsock.Limits{}, []byte(`{"command":"getstats"}`))
+	answer, err := unixsock.Ask(ctx, filepath.Join(t.home, layout.AnalysisSocket), unixsock.Limits{}, []byte(`{"command":"getstats"}`))
 	if err != nil {
 		return c, err
 	}

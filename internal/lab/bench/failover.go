@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
@@ -60,7 +61,7 @@ func Failover(ctx context.Context, o FailoverOptions) (*FailoverReport, error) {
 	b := &failoverBench{o: o, report: FailoverReport{Machine: thisMachine(), Agents: o.Agents}}
 	cluster := fleet.Options{Workers: eligibleNodes, Masters: eligibleNodes, API: true, Dir: o.Dir, Keep: o.Keep, Prepare: func(n *fleet.Node) error {
 		return errors.Join(
-			rewrite(filepath.Join(n.Home, settingsPath), noRateLimit()),
+			rewrite(filepath.Join(n.Home, layout.Settings), noRateLimit()),
 			rewrite(filepath.Join(n.Home, config.APIConfPath), noRequestLimit()),
 			rewrite(filepath.Join(n.Home, config.ConfPath), strings.NewReplacer("<logall_json>no<", "<logall_json>yes<")))
 	}}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/lab/stats"
@@ -74,7 +75,7 @@ func ElectionCost(ctx context.Context, o ElectionCostOptions) (report *ElectionC
 	b := &costBench{o: o, report: ElectionCostReport{Machine: thisMachine(), Rounds: o.Rounds}}
 	for side, masters := range []int{0, eligibleNodes} {
 		cluster := fleet.Options{Workers: eligibleNodes - 1, Masters: masters, Dir: o.Dir, Prepare: func(n *fleet.Node) error {
-			return rewrite(filepath.Join(n.Home, settingsPath), noRateLimit())
+			return rewrite(filepath.Join(n.Home, layout.Settings), noRateLimit())
 		}}
 		f, newErr := fleet.New(ctx, cluster) // the names of the nodes differ, so both fit in o.Dir
 		if newErr != nil {
@@ -129,7 +130,7 @@ func (b *costBench) change(ctx context.Context, side int) error {
 	if _, err := b.sides[side].WaitEqual(ctx); err != nil {
 		return err
 	}
-	took, err := changeFile(ctx, b.sides[side], filepath.Join(ruleDir, ruleName(0)), ruleContent(b.changes))
+	took, err := changeFile(ctx, b.sides[side], filepath.Join(layout.RulesDir, ruleName(0)), ruleContent(b.changes))
 	if err == nil {
 		b.report.Change.add(side, stats.Milliseconds(slices.Max(took)))
 	}

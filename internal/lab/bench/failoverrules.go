@@ -12,12 +12,10 @@ import (
 	"time"
 
 	"testudo/api/client"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )
-
-// ruleDir is the directory of uploaded rules, relative to a home.
-const ruleDir = "etc/rules"
 
 func ruleName(number int) string { return fmt.Sprintf("bench_%d.xml", number) }
 
@@ -111,7 +109,7 @@ func (u *uploader) check(homes []string) Changes {
 	c := Changes{Acknowledged: len(u.acknowledged), Failures: u.failures}
 	for _, number := range u.acknowledged {
 		if slices.ContainsFunc(homes, func(home string) bool {
-			content, err := os.ReadFile(filepath.Join(home, ruleDir, ruleName(number)))
+			content, err := os.ReadFile(filepath.Join(home, layout.RulesDir, ruleName(number)))
 			return err != nil || !bytes.Equal(content, ruleContent(number))
 		}) {
 			c.Lost++

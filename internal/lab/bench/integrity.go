@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 )
@@ -119,7 +120,7 @@ func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 				return nil
 			}
 			// Building merged.mg from the group's files is not part of this benchmark.
-			options := filepath.Join(n.Home, "etc/local_internal_options.conf")
+			options := filepath.Join(n.Home, layout.LocalInternalOptions)
 			if err := os.WriteFile(options, []byte("remoted.merge_shared=0\n"), 0o640); err != nil {
 				return err
 			}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/eventmix"
 	"testudo/internal/lab/fleet"
@@ -133,7 +134,7 @@ func measureModule(ctx context.Context, o ModuleOptions, home string, keys []age
 
 // run measures one phase and verifies its result.
 func (b *moduleBench) run(ctx context.Context, phase string, messages iter.Seq2[int, eventmix.Event]) (r ModuleRun, err error) {
-	alerts, err := poll.OpenTail(filepath.Join(b.home, simulate.AlertPath))
+	alerts, err := poll.OpenTail(filepath.Join(b.home, layout.AlertsJSON))
 	if err != nil {
 		return r, err
 	}

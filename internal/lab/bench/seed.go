@@ -12,9 +12,8 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -24,9 +23,6 @@ const (
 	seedGroups = 50
 	// seedNode is the node that the generated agents initially report to.
 	seedNode = "worker1"
-
-	keysPath     = home.KeysPath
-	settingsPath = "etc/testudo.yaml"
 )
 
 // allowBulkSQL edits a new node's testudo.yaml so that a benchmark can update all
@@ -46,9 +42,9 @@ func seedAgents(ctx context.Context, agents int) func(*fleet.Node) error {
 		if err := seedSettings(n.Home); err != nil {
 			return err
 		}
-		keys, database := filepath.Join(n.Home, keysPath), filepath.Join(n.Home, agentreader.FilePath)
+		keys, database := filepath.Join(n.Home, layout.Keys), filepath.Join(n.Home, layout.GlobalDB)
 		if n.Role != "master" {
-			return errors.Join(copyFile(filepath.Join(master, keysPath), keys), copyFile(filepath.Join(master, agentreader.FilePath), database))
+			return errors.Join(copyFile(filepath.Join(master, layout.Keys), keys), copyFile(filepath.Join(master, layout.GlobalDB), database))
 		}
 		master = n.Home
 		if err := writeSeedKeys(keys, agents); err != nil {
@@ -71,11 +67,11 @@ func withFleet(ctx context.Context, o fleet.Options, run func(context.Context, *
 // seedSettings adapts the testudo.yaml of the node in dir and creates the group
 // directories.
 func seedSettings(dir string) error {
-	if err := rewrite(filepath.Join(dir, settingsPath), allowBulkSQL()); err != nil {
+	if err := rewrite(filepath.Join(dir, layout.Settings), allowBulkSQL()); err != nil {
 		return err
 	}
 	for i := range seedGroups {
-		group := filepath.Join(dir, "etc/shared", seedGroup(i))
+		group := filepath.Join(dir, layout.SharedDir, seedGroup(i))
 		if err := os.MkdirAll(group, 0o770); err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/unixsock"
@@ -45,7 +46,7 @@ func install(home, ruleset string, keys []agent.Key) error {
 	for _, key := range keys {
 		text.WriteString(key.Line() + "\n")
 	}
-	return os.WriteFile(filepath.Join(home, keysPath), []byte(text.String()), 0o640)
+	return os.WriteFile(filepath.Join(home, layout.Keys), []byte(text.String()), 0o640)
 }
 
 // storeTarget is an analysis together with the database in which it stores the data of
@@ -60,7 +61,7 @@ type storeTarget struct {
 // newStoreTarget connects to the node in home, and waits until its database has the
 // agents.
 func newStoreTarget(ctx context.Context, home string, keys []agent.Key) (*storeTarget, error) {
-	peer, err := unixsock.PeerAt(ctx, filepath.Join(home, wdb.SocketPath))
+	peer, err := unixsock.PeerAt(ctx, filepath.Join(home, layout.DatabaseSocket))
 	if err != nil {
 		return nil, fmt.Errorf("is the database of %s running? %w", home, err)
 	}

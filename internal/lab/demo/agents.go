@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentreader"
-	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
@@ -123,7 +123,7 @@ func (s *show) assign(ctx context.Context) error {
 }
 
 func (s *show) eachAgent(ctx context.Context, n *fleet.Node, each func(agentreader.Agent)) error {
-	reader, err := agentreader.OpenSocket(ctx, filepath.Join(n.Home, wdb.SocketPath))
+	reader, err := agentreader.OpenSocket(ctx, filepath.Join(n.Home, layout.DatabaseSocket))
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (s *show) settleAgents(ctx context.Context) error {
 
 // counts returns the master's agent counts.
 func (s *show) counts(ctx context.Context) (agentreader.Counts, error) {
-	reader, err := agentreader.OpenSocket(ctx, filepath.Join(s.fleet.Master().Home, wdb.SocketPath))
+	reader, err := agentreader.OpenSocket(ctx, filepath.Join(s.fleet.Master().Home, layout.DatabaseSocket))
 	if err != nil {
 		return agentreader.Counts{}, err
 	}

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/poll"
-	"testudo/internal/lab/simulate"
 	"testudo/internal/lab/stats"
 )
 
@@ -35,7 +35,7 @@ func (s *show) attack(ctx context.Context) error {
 	node := workers[len(workers)-1]
 	s.out.Linef("An attacker guesses root's password over ssh on %s. Its agent sends %d lines like:", enrolName, guesses)
 	s.out.Linef("  %s", failedLogin(1))
-	alerts, err := poll.OpenTail(filepath.Join(node.Home, simulate.AlertPath))
+	alerts, err := poll.OpenTail(filepath.Join(node.Home, layout.AlertsJSON))
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/stats"
@@ -74,7 +74,7 @@ func (s *show) enrol(ctx context.Context) error {
 func requestKey(ctx context.Context, n *fleet.Node, name string) (agent.Key, error) {
 	return enrolport.Enrol(ctx, enrolport.ClientConfig{
 		Address: n.EnrolAddress(),
-		CA:      filepath.Join(n.Home, config.AuthCertificatePath),
+		CA:      filepath.Join(n.Home, layout.EnrolCertificate),
 		Request: enrolment.Request{Name: name, Version: "v4.7.5"},
 	})
 }

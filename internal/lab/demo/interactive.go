@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
-	"testudo/internal/lab/simulate"
 )
 
 // restartAfter is the delay before a dead node is restarted. It is long enough for the
@@ -33,7 +33,7 @@ func (s *show) hints() {
 	s.out.Linef("  %s enroll --server 127.0.0.1:%d --name my-agent", s.o.Command, worker.EnrolPort)
 	s.out.Linef("  %s agent list --home %s", s.o.Command, master.Home)
 	s.out.Linef("  %s simulate agents --nodes %s --count 2000 --duration 30s", s.o.Command, strings.Join(homes, ","))
-	s.out.Linef("  tail -f  %s", filepath.Join(worker.Home, simulate.AlertPath))
+	s.out.Linef("  tail -f  %s", filepath.Join(worker.Home, layout.AlertsJSON))
 	s.out.Linef("  %s simulate fleet --enroll 127.0.0.1:%d --servers 127.0.0.1:%d --alerts --check %s", s.o.Command, worker.EnrolPort, worker.AgentPort, worker.Home)
 	s.out.Linef("  curl http://%s/metrics", master.Metrics)
 	s.showWeb()

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 const (
@@ -49,7 +50,7 @@ func (n *Node) Get(ctx context.Context, path string) (body []byte, err error) {
 }
 
 // LocalSocket returns the path of the node's c-internal.sock.
-func (n *Node) LocalSocket() string { return filepath.Join(n.Home, home.QueueDir, home.Socket) }
+func (n *Node) LocalSocket() string { return filepath.Join(n.Home, layout.ClusterDir, home.Socket) }
 
 // EnrolAddress returns the host:port at which agents enrol.
 func (n *Node) EnrolAddress() string { return loopback(n.EnrolPort) }
@@ -62,7 +63,7 @@ func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 // States returns the file sync state that the master has recorded for each node. It
 // fails until the master has created its database.
 func (f *Fleet) States(ctx context.Context) ([]filestate.NodeState, error) {
-	path := filepath.Join(f.Master().Home, "queue/db/cluster.db")
+	path := filepath.Join(f.Master().Home, layout.ClusterDB)
 	if _, err := os.Stat(path); err != nil {
 		return nil, err
 	}

@@ -12,15 +12,6 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-const (
-	// archivePath is the file to which a node writes all events if <logall_json> is on,
-	// relative to the node's directory.
-	archivePath = "logs/archives/archives.json"
-	// AlertPath is the file to which a node writes its alerts as JSON lines, relative
-	// to the node's directory.
-	AlertPath = "logs/alerts/alerts.json"
-)
-
 // arrivals reads the nodes' archive or alert files as they grow, and records which of
 // the events sent by a [Fleet] appear in them.
 type arrivals struct {

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/eventmix"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/poll"
@@ -117,9 +118,9 @@ func NewFleet(o FleetOptions) (*Fleet, error) {
 		f.members = append(f.members, m)
 	}
 	if len(o.Homes) > 0 {
-		path := archivePath
+		path := layout.ArchivesJSON
 		if o.Alerts {
-			path = AlertPath
+			path = layout.AlertsJSON
 		}
 		f.arrived, err = newArrivals(o.Homes, path, f.mark, len(o.Keys), f.began)
 	}

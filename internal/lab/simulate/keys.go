@@ -12,18 +12,12 @@ import (
 	"syscall"
 
 	"testudo/internal/agents/enrol/keystore"
-	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/unixsock"
-)
-
-const (
-	keysPath   = "etc/client.keys"
-	sharedPath = "etc/shared"
-	authSocket = registrar.SocketPath
 )
 
 // ErrEnrolment is returned when an enrolment daemon other than a Testudo node runs on
@@ -34,14 +28,14 @@ var ErrEnrolment = errors.New("an enrolment service is running and owns client.k
 // running node rereads the file after the lock is released. If an enrolment daemon
 // other than Testudo is running, lockKeys returns ErrEnrolment.
 func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Guard, error) {
-	if err := root.MkdirAll("var/run", 0o770); err != nil {
+	if err := root.MkdirAll(layout.RunDir, 0o770); err != nil {
 		return nil, fmt.Errorf("lock client.keys: %w", err)
 	}
 	guard, err := keystore.Lock(ctx, root)
 	if err != nil {
 		return nil, err
 	}
-	if served := !guard.Open && unixsock.Probe(ctx, filepath.Join(home, authSocket)) == nil; !served {
+	if served := !guard.Open && unixsock.Probe(ctx, filepath.Join(home, layout.EnrolSocket)) == nil; !served {
 		return guard, nil
 	}
 	guard.Release()
@@ -50,7 +44,7 @@ func lockKeys(ctx context.Context, home string, root confine.Dir) (*keystore.Gua
 
 // openKeys reads a node's client.keys. A missing file counts as empty.
 func openKeys(root confine.Dir) (*keyFile, error) {
-	data, err := root.ReadFile(keysPath)
+	data, err := root.ReadFile(layout.Keys)
 	if err == nil { // check the syntax: refuse a file that the nodes couldn't read
 		_, err = agent.ReadKeys(bytes.NewReader(data), agent.KeyLimits{}, func(agent.Key) {})
 	}
@@ -80,10 +74,10 @@ func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
 		fmt.Fprintf(&b, "%s !%s any %s\n", k.highest, Name(k.highest), newKey().Reveal())
 	}
 	options := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
-	if _, err := root.Lstat(keysPath); errors.Is(err, fs.ErrNotExist) {
+	if _, err := root.Lstat(layout.Keys); errors.Is(err, fs.ErrNotExist) {
 		options.Mode = 0o640
 	}
-	if err := atomicfile.Write(root, keysPath, b.Bytes(), options); err != nil {
+	if err := atomicfile.Write(root, layout.Keys, b.Bytes(), options); err != nil {
 		return fmt.Errorf("write client.keys: %w", err)
 	}
 	return nil
@@ -116,7 +110,7 @@ func agentConf(group string) []byte {
 // the directory elsewhere and renames it into place, so that a watching node never sees
 // it incomplete or unreadable.
 func makeGroup(root confine.Dir, group string) (err error) {
-	dir, fresh := filepath.Join(sharedPath, group), filepath.Join(filepath.Dir(sharedPath), "."+group)
+	dir, fresh := filepath.Join(layout.SharedDir, group), filepath.Join(filepath.Dir(layout.SharedDir), "."+group)
 	if _, err := root.Lstat(dir); err == nil {
 		return nil
 	}
@@ -131,7 +125,7 @@ func makeGroup(root confine.Dir, group string) (err error) {
 	if err := root.Mkdir(fresh, 0o770); err != nil {
 		return err
 	}
-	uid, gid := ownerOf(root, sharedPath)
+	uid, gid := ownerOf(root, layout.SharedDir)
 	if uid >= 0 {
 		if err := root.Chown(fresh, uid, gid); err != nil {
 			return err
@@ -146,7 +140,7 @@ func makeGroup(root confine.Dir, group string) (err error) {
 
 // groupsOf returns the sorted names in etc/shared that match groupName.
 func groupsOf(root confine.Dir) ([]string, error) {
-	dir, err := root.Open(sharedPath)
+	dir, err := root.Open(layout.SharedDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -165,7 +159,7 @@ func groupsOf(root confine.Dir) ([]string, error) {
 
 // ownGroup reports whether a group's agent.conf starts with groupMark.
 func ownGroup(root confine.Dir, group string) bool {
-	conf, err := root.ReadFile(filepath.Join(sharedPath, group, "agent.conf"))
+	conf, err := root.ReadFile(filepath.Join(layout.SharedDir, group, "agent.conf"))
 	return err == nil && bytes.HasPrefix(conf, []byte(groupMark))
 }
 
@@ -176,7 +170,7 @@ const removeTries = 10
 // removeGroup deletes a group's agent.conf, its merged.mg and its directory. If the
 // directory holds other files, it is kept and the result is false.
 func removeGroup(root confine.Dir, group string) (removed bool, err error) {
-	dir := filepath.Join(sharedPath, group)
+	dir := filepath.Join(layout.SharedDir, group)
 	removal.Announce(root, filepath.Join(dir, "agent.conf"))
 	for range removeTries { // retry, because a node may be recreating merged.mg right now
 		for _, name := range []string{"merged.mg", "agent.conf"} {

@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -80,7 +81,7 @@ func guardOf(t *testing.T, root *os.Root) *keystore.Guard {
 func TestKeys_PurgedIDsAreNotReused(t *testing.T) {
 	root := emptyHome(t)
 	guard := guardOf(t, root)
-	if err := errors.Join(root.WriteFile(keysPath, []byte("001 a any aa\n"), 0o640), guard.Given(50)); err != nil {
+	if err := errors.Join(root.WriteFile(layout.Keys, []byte("001 a any aa\n"), 0o640), guard.Given(50)); err != nil {
 		t.Fatal(err)
 	}
 	s := &Simulation{root: root, o: Options{Count: 3}, nodes: []node{{home: root.Name(), master: true}}}
@@ -109,7 +110,7 @@ func TestKeys_PurgedIDsAreNotReused(t *testing.T) {
 func TestKeys_OtherLinesAreKept(t *testing.T) {
 	const others = "007 web-01 any 0f1e\r\n\n# a note\n003 !old-host any ab12\nbroken\n2000 db any cd34"
 	root := emptyHome(t)
-	path := filepath.Join(root.Name(), keysPath)
+	path := filepath.Join(root.Name(), layout.Keys)
 	if err := os.WriteFile(path, []byte(others), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -158,11 +159,11 @@ func TestKeys_NeverEmpty(t *testing.T) {
 	if err != nil || len(k.ours) != 0 || len(k.others) != 0 || k.highest != 100001 {
 		t.Errorf("%+v, %v", k, err)
 	}
-	keys, err := root.ReadFile(keysPath)
+	keys, err := root.ReadFile(layout.Keys)
 	if err != nil || !bytes.HasPrefix(keys, []byte("100001 !sim-100001 any ")) {
 		t.Errorf("%s, %v", keys, err)
 	}
-	if info, err := root.Stat(keysPath); err != nil || info.Mode().Perm() != 0o640 {
+	if info, err := root.Stat(layout.Keys); err != nil || info.Mode().Perm() != 0o640 {
 		t.Errorf("mode %v, %v", info.Mode(), err)
 	}
 }
@@ -193,10 +194,10 @@ func TestGroups_OnlyOurOwn(t *testing.T) {
 	}
 	defer root.Close()
 	for _, name := range []string{"default", "sim-group-0001", "sim-group-x"} {
-		if err := root.MkdirAll(filepath.Join(sharedPath, name), 0o750); err != nil {
+		if err := root.MkdirAll(filepath.Join(layout.SharedDir, name), 0o750); err != nil {
 			t.Fatal(err)
 		}
-		if err := root.WriteFile(filepath.Join(sharedPath, name, "agent.conf"), []byte("<agent_config/>\n"), 0o640); err != nil {
+		if err := root.WriteFile(filepath.Join(layout.SharedDir, name, "agent.conf"), []byte("<agent_config/>\n"), 0o640); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -213,13 +214,13 @@ func TestGroups_OnlyOurOwn(t *testing.T) {
 		t.Error("ownGroup doesn't tell marked groups from unmarked ones")
 	}
 	// A directory that holds another file is not removed.
-	if err := root.WriteFile(filepath.Join(sharedPath, Group(0), "notes.txt"), nil, 0o640); err != nil {
+	if err := root.WriteFile(filepath.Join(layout.SharedDir, Group(0), "notes.txt"), nil, 0o640); err != nil {
 		t.Fatal(err)
 	}
 	if removed, err := removeGroup(root, Group(0)); removed || err != nil {
 		t.Errorf("removed: %t, %v", removed, err)
 	}
-	if err := root.Remove(filepath.Join(sharedPath, Group(0), "notes.txt")); err != nil {
+	if err := root.Remove(filepath.Join(layout.SharedDir, Group(0), "notes.txt")); err != nil {
 		t.Fatal(err)
 	}
 	if removed, err := removeGroup(root, Group(0)); !removed || err != nil {
@@ -251,7 +252,7 @@ func TestLockKeys(t *testing.T) {
 	if err := try(); err != nil {
 		t.Error(err)
 	}
-	ln, err := net.Listen("unix", filepath.Join(dir, authSocket))
+	ln, err := net.Listen("unix", filepath.Join(dir, layout.EnrolSocket))
 	if err != nil {
 		t.Fatal(err)
 	}

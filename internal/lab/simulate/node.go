@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/poll"
 	"testudo/internal/ops/ctl"
 )
@@ -92,7 +93,7 @@ func resolveOne(ctx context.Context, text string) (node, error) {
 	if err != nil {
 		return node{}, fmt.Errorf("find the role of the node in %s: %w", path, err)
 	}
-	return node{name: cfg.Cluster.NodeName, home: path, socket: filepath.Join(path, wdb.SocketPath), master: role == config.Master}, nil
+	return node{name: cfg.Cluster.NodeName, home: path, socket: filepath.Join(path, layout.DatabaseSocket), master: role == config.Master}, nil
 }
 
 // resolveSocket reads a node's name from the row of agent 0 (the manager) in its
@@ -113,7 +114,7 @@ func resolveSocket(ctx context.Context, path string) (node, error) {
 	n := node{name: path, socket: path}
 	if len(rows) > 0 && rows[0].Name != "" && rows[0].Name != "unknown" {
 		n.name = rows[0].Name
-	} else if home, ok := strings.CutSuffix(path, "/"+wdb.SocketPath); ok {
+	} else if home, ok := strings.CutSuffix(path, "/"+layout.DatabaseSocket); ok {
 		if cfg, _ := config.Load(config.LoadOptions{Home: home}); cfg.Cluster.Present {
 			n.name = cfg.Cluster.NodeName
 		}

@@ -14,8 +14,8 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/shortdir"
 )
@@ -35,11 +35,11 @@ func serve(t *testing.T, name string, master bool) testDB {
 	if err := os.MkdirAll(filepath.Join(dir, "queue/db"), 0o750); err != nil {
 		t.Fatal(err)
 	}
-	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(dir, agentreader.FilePath), Master: master, AllowWrites: true})
+	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(dir, layout.GlobalDB), Master: master, AllowWrites: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := testDB{name: name, socket: filepath.Join(dir, wdb.SocketPath), store: store}
+	b := testDB{name: name, socket: filepath.Join(dir, layout.DatabaseSocket), store: store}
 	server := wdb.NewServer(b.store, nil, wdb.Options{Path: b.socket, UID: -1, GID: -1, SQLWrites: true})
 	ln, err := server.Listen()
 	if err != nil {

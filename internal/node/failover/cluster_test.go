@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
@@ -136,7 +136,7 @@ func (c cluster) waitContent(path, text string, want bool, nodes ...*apitest.Nod
 
 func (c cluster) waitKey(name string, nodes ...*apitest.Node) {
 	c.t.Helper()
-	c.waitContent(home.KeysPath, " "+name+" ", true, nodes...)
+	c.waitContent(layout.Keys, " "+name+" ", true, nodes...)
 }
 
 // others returns the nodes except n.

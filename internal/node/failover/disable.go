@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // disable ends the election on this node: the last member becomes a master by
@@ -52,7 +53,7 @@ func (c *Controller) disable(ctx context.Context, e *election) (string, error) {
 // checkConfigured returns an error unless cfg gives the node this role without an election.
 func checkConfigured(cfg *config.Config, role config.Role) error {
 	if _, ok := cfg.OwnMasterEntry(); ok {
-		return fmt.Errorf("delete the list \"masters\" in %s, and repeat the command", config.SettingsPath)
+		return fmt.Errorf("delete the list \"masters\" in %s, and repeat the command", layout.Settings)
 	}
 	if cfg.Cluster.Role != role {
 		return fmt.Errorf("set <node_type> to %s in %s, and repeat the command", role, config.ConfPath)

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -43,7 +44,7 @@ func (c *Controller) electionAddress() (string, error) {
 	if replica.HasState(c.path(home.MastersDir)) {
 		address, err := savedAddress(cfg)
 		if err != nil {
-			return "", fmt.Errorf("%w; add this node to the list \"masters\" in %s", err, config.SettingsPath)
+			return "", fmt.Errorf("%w; add this node to the list \"masters\" in %s", err, layout.Settings)
 		}
 		return address, nil
 	}

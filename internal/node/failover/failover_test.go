@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/freeport"
@@ -98,7 +99,7 @@ func TestFailover_ReplicatesKeysWithoutEnrolment(t *testing.T) {
 	c := cluster{apitest.Start(t, apitest.Options{Eligible: 3, Configure: disable}), t}
 	c.waitMembers(c.Nodes[0], 3)
 	old := c.master(c.Nodes...)
-	old.Append(home.KeysPath, "001 by-hand any "+strings.Repeat("a", 64)+"\n")
+	old.Append(layout.Keys, "001 by-hand any "+strings.Repeat("a", 64)+"\n")
 	c.waitKey("by-hand", c.Nodes...)
 
 	old.Stop()
@@ -189,7 +190,7 @@ func TestRestore_TakesAllNodesBack(t *testing.T) {
 	c.waitKey("unsaved", c.Nodes...)
 
 	c.run(c.master(c.Nodes...), failover.Request{Op: failover.OpRestore, File: file})
-	c.waitContent(home.KeysPath, " unsaved ", false, c.Nodes...)
+	c.waitContent(layout.Keys, " unsaved ", false, c.Nodes...)
 	c.waitKey("saved", c.Nodes...)
 }
 
@@ -232,7 +233,7 @@ func TestNew_AMasterThatLostItsStateDoesNotLead(t *testing.T) {
 	if err := os.RemoveAll(founder.Path(home.MastersDir)); err != nil {
 		t.Fatal(err)
 	}
-	founder.Write(config.SettingsPath, strings.NewReplacer("\nmasters:", "\n#", "\n  - {name", "\n#").Replace(founder.Read(config.SettingsPath)))
+	founder.Write(layout.Settings, strings.NewReplacer("\nmasters:", "\n#", "\n  - {name", "\n#").Replace(founder.Read(layout.Settings)))
 
 	founder.Start()
 	c.waitKey("meanwhile", founder)

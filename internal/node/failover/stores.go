@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -100,7 +101,7 @@ func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Ti
 // storeFailure returns why the node can't store a master's changes, or nil. isProbed is
 // false if only a running master would notice the failure.
 func (c *Controller) storeFailure() (isProbed bool, failure error) {
-	for _, name := range []string{"queue/db", home.QueueDir, home.KeysPath, "etc/shared", "var/multigroups", userdb.Dir, home.MastersDir} {
+	for _, name := range []string{layout.DatabaseDir, layout.ClusterDir, layout.Keys, layout.SharedDir, layout.MultigroupsDir, userdb.Dir, home.MastersDir} {
 		if err := probe(c.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) { // the node restores what is missing
 			return true, fmt.Errorf("can't write %s: %w", name, err)
 		}

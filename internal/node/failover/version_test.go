@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/apitest"
 )
@@ -15,7 +15,7 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 	c := start(t, 3)
 	pinned := c.others(c.master(c.Nodes...))[0]
 	pinned.Stop()
-	pinned.Replace(config.SettingsPath, "version: auto", "version: 4.11.2")
+	pinned.Replace(layout.Settings, "version: auto", "version: 4.11.2")
 	pinned.Start()
 	for _, n := range c.Nodes {
 		c.Wait(n.Name+" presents the version", func() bool { return strings.Contains(n.Log(), "presents version 4.11.2") })

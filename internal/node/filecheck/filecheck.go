@@ -12,7 +12,7 @@ import (
 	"testudo/internal/analysis/service"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
 
@@ -49,12 +49,12 @@ func (c *Checker) Select() func(path string) bool {
 	}
 	c.kindOf = c.settings.Kinds(c.cfg.Home)
 	return func(file string) bool {
-		return file == home.KeysPath || isAgentConf(file) || c.isForeignMerged(file) || c.kindOf(file) != ruleset.Unused
+		return file == layout.Keys || isAgentConf(file) || c.isForeignMerged(file) || c.kindOf(file) != ruleset.Unused
 	}
 }
 
 func isAgentConf(file string) bool {
-	below, shared := strings.CutPrefix(file, "etc/shared/")
+	below, shared := strings.CutPrefix(file, layout.SharedDir+"/")
 	_, name, _ := strings.Cut(below, "/")
 	return shared && name == agentConf && below[0] != '.'
 }
@@ -68,7 +68,7 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 	var ofRuleset []*integrity.Change
 	for _, change := range changes {
 		switch {
-		case change.Path == home.KeysPath:
+		case change.Path == layout.Keys:
 			change.Err = checkKeys(change)
 		case isAgentConf(change.Path):
 			change.Err = AgentConf(change.Content)

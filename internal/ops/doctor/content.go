@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/filecheck"
 )
 
@@ -16,9 +16,9 @@ func (x *exam) content(context.Context) {
 	const remedy = "Repair it, on the master if this is a worker."
 	bad, err := keyadmin.Each(x.Home, func(agent.Key) {})
 	if line, ok := errors.AsType[agent.LineError](err); ok {
-		x.fail(remedy, "%s is broken: %s.", home.KeysPath, line)
+		x.fail(remedy, "%s is broken: %s.", layout.Keys, line)
 	} else if len(bad) > 0 {
-		x.warn(remedy, "%s has lines that are skipped; the first is %s.", home.KeysPath, bad[0])
+		x.warn(remedy, "%s has lines that are skipped; the first is %s.", layout.Keys, bad[0])
 	}
 	for name, err := range filecheck.BrokenAgentConfs(x.Home) {
 		x.fail(remedy, "%s is broken: %s.", name, err)

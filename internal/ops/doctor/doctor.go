@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
 )
@@ -274,7 +275,7 @@ func (x *exam) process(ctx context.Context) {
 	}
 	switch {
 	case errors.Is(err, ctl.ErrClosed):
-		x.fail("Check logs/cluster.log for too many connections; stop the programs that hold them, or raise local.connections in "+config.SettingsPath+".",
+		x.fail("Check logs/cluster.log for too many connections; stop the programs that hold them, or raise local.connections in "+layout.Settings+".",
 			"The node closes the connection without an answer: it is stopping, or has too many local connections.")
 	case x.stuck && pid > 0 && isSuspended(pid):
 		x.fail(fmt.Sprintf("Resume it with 'kill -CONT %d', and find out what suspended it.", pid), "The node, process %d, is suspended by a signal such as SIGSTOP.", pid)

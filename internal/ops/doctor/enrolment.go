@@ -12,12 +12,11 @@ import (
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	authSocket = "queue/sockets/auth"
 
 	// expiresSoon is how long before a certificate's expiry the doctor starts to warn
 	// about it.
@@ -39,10 +38,10 @@ func (x *exam) enrolment(ctx context.Context) {
 		return
 	}
 	if x.answers() {
-		if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
-			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but no process answers at %s: %s.", authSocket, dialReason(err))
+		if err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.EnrolSocket)); err != nil {
+			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but no process answers at %s: %s.", layout.EnrolSocket, dialReason(err))
 		} else {
-			x.fine("Enrolment answers at %s.", authSocket)
+			x.fine("Enrolment answers at %s.", layout.EnrolSocket)
 		}
 	}
 	if !auth.RemoteEnrollment {
@@ -59,19 +58,19 @@ func (x *exam) enrolment(ctx context.Context) {
 	case net.ParseIP(x.cfg.Testudo.Enrolment.Address).IsLoopback():
 		x.fine("Anyone on this machine can enrol without a password; other machines can't reach %s.", x.cfg.EnrolmentAddress())
 	default:
-		x.warn("Set <use_password> to yes in etc/ossec.conf and restart the node; it then writes a password to "+home.PasswordPath+" (docs/enrolment.md).",
+		x.warn("Set <use_password> to yes in etc/ossec.conf and restart the node; it then writes a password to "+layout.EnrolPassword+" (docs/enrolment.md).",
 			"Enrolment is open to everyone who reaches %s: it needs no password and no certificate.", x.cfg.EnrolmentAddress())
 	}
 }
 
 // externalEnrolment checks that the external enrolment program answers at its socket.
 func (x *exam) externalEnrolment(ctx context.Context) {
-	if err := x.dial(ctx, "unix", filepath.Join(x.Home, authSocket)); err != nil {
+	if err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.EnrolSocket)); err != nil {
 		x.warn("Start it if agents should enrol here, or set services.enrolment to embedded in etc/testudo.yaml.",
-			"Enrolment is left to another program (services.enrolment: external), and no process answers at %s: %s.", authSocket, dialReason(err))
+			"Enrolment is left to another program (services.enrolment: external), and no process answers at %s: %s.", layout.EnrolSocket, dialReason(err))
 		return
 	}
-	x.fine("The program that enrols agents answers at %s.", authSocket)
+	x.fine("The program that enrols agents answers at %s.", layout.EnrolSocket)
 }
 
 // certificate checks the TLS certificate of the enrolment port, its key and the agents'
@@ -103,7 +102,7 @@ func (x *exam) certificate(now time.Time) {
 				"The CA certificate for agents cannot be used, and the node does not start without it: %s.", err)
 		}
 	}
-	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != config.AuthKeyPath { // the "files" check covers the default path
+	if path := certificate.Path(x.Home, auth.CertificateKey); auth.CertificateKey != layout.EnrolPrivateKey { // the "files" check covers the default path
 		if stat, err := os.Stat(path); err == nil && stat.Mode().Perm()&0o004 != 0 {
 			x.warn("chmod o-r "+path+".", "Any user can read the private key %s.", auth.CertificateKey)
 		}
@@ -119,14 +118,14 @@ func (x *exam) password() {
 	defer root.Close()
 	switch _, err := enrolport.ReadPassword(root); {
 	case errors.Is(err, fs.ErrNotExist):
-		x.fine("There is no %s: the node generates a password when it starts.", home.PasswordPath)
+		x.fine("There is no %s: the node generates a password when it starts.", layout.EnrolPassword)
 		return
 	case err != nil && !errors.Is(err, enrolport.ErrPassword):
 		return // exam.start reports this error
 	case err != nil:
 		x.fail("Write the password into its first line, or remove the file: the node generates one when it starts.",
-			"The first line of %s is not a valid password, and the node does not start with it.", home.PasswordPath)
+			"The first line of %s is not a valid password, and the node does not start with it.", layout.EnrolPassword)
 		return
 	}
-	x.fine("Agents need the password in %s.", home.PasswordPath)
+	x.fine("Agents need the password in %s.", layout.EnrolPassword)
 }

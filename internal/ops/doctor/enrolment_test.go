@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/freeport"
 )
 
@@ -30,26 +30,26 @@ func TestExamine_Enrolment(t *testing.T) {
 		{"free port", func(*testHome) {}, Fine, "enrolment port 127.0.0.1:", ""},
 		{"certificate", func(*testHome) {}, Fine, "is valid until ", ""},
 		{"port taken", func(b *testHome) { b.listen("tcp", fmt.Sprintf("127.0.0.1:%d", enrolPort(b))) }, Error, "in use by another program", "services.enrolment: external"},
-		{"no certificate", func(b *testHome) { b.remove(certificate.DefaultCertificate) }, Error, "the node does not start without", "testudo init --force"},
+		{"no certificate", func(b *testHome) { b.remove(layout.EnrolCertificate) }, Error, "the node does not start without", "testudo init --force"},
 		{"another one's key", func(b *testHome) {
-			b.remove(certificate.DefaultCertificate)
-			b.write(certificate.DefaultKey, "nonsense")
+			b.remove(layout.EnrolCertificate)
+			b.write(layout.EnrolPrivateKey, "nonsense")
 		}, Error, "the node does not start without", "testudo init --force"},
 		{"no authority of agents", func(b *testHome) {
 			b.edit(config.ConfPath, "<!-- <ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca> -->", "<ssl_agent_ca>etc/rootCA.pem</ssl_agent_ca>")
 		}, Error, "CA certificate for agents", "ssl_agent_ca"},
 		{"open to this machine", func(*testHome) {}, Fine, "Anyone on this machine can enrol", ""},
 		{"open to everyone", func(b *testHome) {
-			b.edit(config.SettingsPath, `address: "127.0.0.1"`, `address: "198.51.100.1"`)
+			b.edit(layout.Settings, `address: "127.0.0.1"`, `address: "198.51.100.1"`)
 		}, Warning, "open to everyone who reaches 198.51.100.1:", "<use_password>"},
 		{"password to be made", func(b *testHome) { b.edit(config.ConfPath, "<use_password>no</use_password>", yes) }, Fine, "generates a password", ""},
 		{"password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
-			b.write(home.PasswordPath, "secret\n")
+			b.write(layout.EnrolPassword, "secret\n")
 		}, Fine, "Agents need the password", ""},
 		{"no password", func(b *testHome) {
 			b.edit(config.ConfPath, "<use_password>no</use_password>", yes)
-			b.write(home.PasswordPath, "\n")
+			b.write(layout.EnrolPassword, "\n")
 		}, Error, "not a valid password", "first line"},
 		{"disabled", func(b *testHome) {
 			b.edit(config.ConfPath, "<disabled>no</disabled>\n\n    <!-- The port at", "<disabled>yes</disabled>\n\n    <!-- The port at")
@@ -60,9 +60,9 @@ func TestExamine_Enrolment(t *testing.T) {
 		{"another program that is away", external, Warning, "left to another program", "embedded"},
 		{"another program", func(b *testHome) {
 			external(b)
-			b.listen("unix", b.path(authSocket))
-		}, Fine, "answers at " + authSocket, ""},
-		{"node without socket", func(b *testHome) { b.serve(fakeNode(asConfigured)) }, Error, "no process answers at " + authSocket, "restart"},
+			b.listen("unix", b.path(layout.EnrolSocket))
+		}, Fine, "answers at " + layout.EnrolSocket, ""},
+		{"node without socket", func(b *testHome) { b.serve(fakeNode(asConfigured)) }, Error, "no process answers at " + layout.EnrolSocket, "restart"},
 		{"node in the place of the original's daemon", func(b *testHome) {
 			b.serve(fakeNode(asConfigured))
 			lock, err := home.LockAs(b.dir, home.Daemon)
@@ -73,7 +73,7 @@ func TestExamine_Enrolment(t *testing.T) {
 		}, Warning, "left to another program", "Start it if"},
 		{"node with socket", func(b *testHome) {
 			b.serve(fakeNode(asConfigured))
-			b.listen("unix", b.path(authSocket))
+			b.listen("unix", b.path(layout.EnrolSocket))
 		}, Fine, "Enrolment answers", ""},
 	}
 	for _, test := range tests {
@@ -90,7 +90,7 @@ func TestExamine_Enrolment(t *testing.T) {
 }
 
 func external(b *testHome) {
-	b.edit(config.SettingsPath, "services:\n", "services:\n  enrolment: external\n")
+	b.edit(layout.Settings, "services:\n", "services:\n  enrolment: external\n")
 }
 
 func enrolPort(b *testHome) int {
@@ -107,9 +107,9 @@ func (b *testHome) remove(name string) {
 
 func TestExamine_WorldReadableEnrolmentFiles(t *testing.T) {
 	b := newEnrolmentHome(t)
-	b.chmod(certificate.DefaultKey, 0o644)
-	b.write(home.PasswordPath, "secret\n")
-	b.chmod(home.PasswordPath, 0o644)
+	b.chmod(layout.EnrolPrivateKey, 0o644)
+	b.write(layout.EnrolPassword, "secret\n")
+	b.chmod(layout.EnrolPassword, 0o644)
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "files", Warning, "Any user can read etc/sslmanager.key", "chmod o-r")
 	wantFinding(t, r, "files", Warning, "Any user can read etc/authd.pass", "chmod o-r")

@@ -8,13 +8,8 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
-)
-
-// Sockets of the listener and of the analysis service.
-const (
-	listenerSocket = "queue/sockets/remote"
-	analysisSocket = "queue/sockets/analysis"
 )
 
 // agents checks the port that agents connect to.
@@ -22,8 +17,8 @@ func (x *exam) agents(ctx context.Context) {
 	secure := x.cfg.Remote.Secure
 	switch {
 	case x.cfg.Cluster.Disabled:
-	case x.cfg.Testudo.Services.Listener == config.External || x.isImplicitlyExternal(ctx, "services.listener", listenerSocket):
-		x.externalService(ctx, "The listener", "services.listener", listenerSocket)
+	case x.cfg.Testudo.Services.Listener == config.External || x.isImplicitlyExternal(ctx, "services.listener", layout.ListenerSocket):
+		x.externalService(ctx, "The listener", "services.listener", layout.ListenerSocket)
 	case secure == nil:
 		x.fine("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
 	case secure.TCP:
@@ -37,8 +32,8 @@ func (x *exam) analysis(ctx context.Context) {
 	switch {
 	case x.cfg.Cluster.Disabled:
 		return
-	case !x.cfg.AnalysisEmbedded() || x.isImplicitlyExternal(ctx, "services.analysis", analysisSocket):
-		x.externalService(ctx, "The analysis", "services.analysis", analysisSocket)
+	case !x.cfg.AnalysisEmbedded() || x.isImplicitlyExternal(ctx, "services.analysis", layout.AnalysisSocket):
+		x.externalService(ctx, "The analysis", "services.analysis", layout.AnalysisSocket)
 		return
 	}
 	rules, problems, err := ruleset.Load(x.Home, service.RulesetSettings(&x.cfg.Analysis))
@@ -62,8 +57,8 @@ func (x *exam) analysis(ctx context.Context) {
 	}
 	x.fine("The ruleset is valid: %d rules.", len(rules.Rules.Rules))
 	if x.answers() {
-		if err := x.dial(ctx, "unix", filepath.Join(x.Home, analysisSocket)); err != nil {
-			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its analysis doesn't answer at %s: %s.", analysisSocket, dialReason(err))
+		if err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.AnalysisSocket)); err != nil {
+			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its analysis doesn't answer at %s: %s.", layout.AnalysisSocket, dialReason(err))
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 )
@@ -88,7 +89,7 @@ func (x *exam) ownEntry(removed bool) {
 	}
 	if removed {
 		x.warn("Delete its entry, and run 'testudo ctl masters disable'. To add it again, run 'testudo ctl masters add "+x.Node+"' on the master.",
-			"This node was removed from the election, but %s still lists it.", config.SettingsPath)
+			"This node was removed from the election, but %s still lists it.", layout.Settings)
 	} else if f, ok := why.CheckMemberCount(len(x.cfg.Testudo.Masters)); !ok {
 		x.addFinding(f)
 	}
@@ -120,7 +121,7 @@ func (x *exam) compareList(members []replica.Member) {
 	}
 	if len(differences) > 0 {
 		x.warn("Start the listed nodes that should join, and correct the list: a node that loses its state finds the others through it.",
-			"The list of masters in %s differs from the members: %s.", config.SettingsPath, strings.Join(differences, "; "))
+			"The list of masters in %s differs from the members: %s.", layout.Settings, strings.Join(differences, "; "))
 	}
 }
 
@@ -151,7 +152,7 @@ func (x *exam) compareEnrolment(ctx context.Context, members []replica.Member) {
 		case err != nil:
 			x.warn("Check that it is connected, and that <auth> is enabled in its "+config.ConfPath+".", "%s doesn't tell its enrolment settings: %s.", m.Name, err)
 		case len(differences) > 0:
-			x.warn("Make <auth> in "+config.ConfPath+" and "+home.PasswordPath+" the same on all master-eligible nodes, and restart the changed nodes.",
+			x.warn("Make <auth> in "+config.ConfPath+" and "+layout.EnrolPassword+" the same on all master-eligible nodes, and restart the changed nodes.",
 				"Enrolment on %s differs from this node's in %s, so a change of master may change who gets a key.", m.Name, strings.Join(differences, ", "))
 		default:
 			equal = append(equal, m.Name)

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 )
 
@@ -24,29 +25,29 @@ const dialTimeout = 5 * time.Second
 // sockets checks the node's Unix sockets.
 func (x *exam) sockets(ctx context.Context) {
 	external := !x.cfg.AgentDBEmbedded()
-	const database = "queue/db/wdb"
-	err := x.dial(ctx, "unix", filepath.Join(x.Home, database))
+
+	err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.DatabaseSocket))
 	switch {
 	case x.stuck: // the kernel still accepts connections, so dialling proves nothing
 		return
 	case err == nil && (external || x.Running):
-		x.fine("The agent database answers at %s.", database)
+		x.fine("The agent database answers at %s.", layout.DatabaseSocket)
 	case external:
 		x.fail("Start the daemon that serves it, or set services.agentdb to embedded in etc/testudo.yaml.",
-			"The agent database is left to another program (services.agentdb: external), and no process answers at %s: %s.", database, dialReason(err))
+			"The agent database is left to another program (services.agentdb: external), and no process answers at %s: %s.", layout.DatabaseSocket, dialReason(err))
 	case x.Running:
-		x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its agent database does not answer at %s: %s.", database, dialReason(err))
+		x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its agent database does not answer at %s: %s.", layout.DatabaseSocket, dialReason(err))
 	}
 	if x.Running {
-		x.fine("The node answers at %s/%s.", home.QueueDir, home.Socket)
+		x.fine("The node answers at %s/%s.", layout.ClusterDir, home.Socket)
 		return
 	}
-	x.ownSocket(ctx, home.QueueDir+"/"+home.Socket)
+	x.ownSocket(ctx, layout.ClusterDir+"/"+home.Socket)
 	if !external {
-		x.ownSocket(ctx, database)
+		x.ownSocket(ctx, layout.DatabaseSocket)
 	}
 	if x.cfg.EnrolmentEmbedded() {
-		x.ownSocket(ctx, authSocket)
+		x.ownSocket(ctx, layout.EnrolSocket)
 	}
 }
 
@@ -60,11 +61,11 @@ func (x *exam) ownSocket(ctx context.Context, name string) {
 	}
 	err = x.dial(ctx, "unix", path)
 	switch {
-	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == home.QueueDir: // harmless: a starting node empties that directory
+	case info.Mode().Type() != fs.ModeSocket && filepath.Dir(name) == layout.ClusterDir: // harmless: a starting node empties that directory
 	case info.Mode().Type() != fs.ModeSocket:
 		x.fail("Move it away.", "%s is not a socket, and the node does not start while it is there.", name)
 	case err == nil && x.pid() == 0: // no node is running, so another program has answered
-		x.fail("Stop that program, or leave the service to it: see services in "+config.SettingsPath+".",
+		x.fail("Stop that program, or leave the service to it: see services in "+layout.Settings+".",
 			"Another program answers at %s, and the node does not start while it does.", name)
 	case errors.Is(err, fs.ErrPermission), err != nil && !x.accountMayWrite(info):
 		x.fail(fmt.Sprintf("Stop any program that serves it, then remove the file as root: rm %s.", path),
@@ -121,7 +122,7 @@ func (x *exam) ports(ctx context.Context) {
 	port := strconv.Itoa(cluster.Port)
 	switch known := x.knownMasters(); {
 	case x.eligible:
-		x.port(ctx, "cluster", failover.ListenAddress(x.cfg), Error, "Stop the other program, or give this node another port under masters in "+config.SettingsPath+".")
+		x.port(ctx, "cluster", failover.ListenAddress(x.cfg), Error, "Stop the other program, or give this node another port under masters in "+layout.Settings+".")
 	case x.isWorker() && len(known) > 0:
 		x.anyMaster(ctx, known)
 	case x.isWorker():
@@ -247,9 +248,5 @@ func (x *exam) skew(master string, d time.Duration) {
 	}
 }
 
-// agentDatabase is the path of the agent database, relative to the node's home
-// directory.
-const agentDatabase = "queue/db/global.db"
-
 // clockFiles lists the files whose modification times the "clock" check reads.
-var clockFiles = []string{config.ConfPath, home.KeysPath, agentDatabase, "queue/db/cluster.db", "logs/cluster.log"}
+var clockFiles = []string{config.ConfPath, layout.Keys, layout.GlobalDB, layout.ClusterDB, layout.ClusterLog}

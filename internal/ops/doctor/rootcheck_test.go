@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 )
 
 func TestExamine_AgentsOutsideTheDefaultGroup(t *testing.T) {
 	b := newHome(t, nil)
-	path := b.path(agentreader.FilePath)
+	path := b.path(layout.GlobalDB)
 	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: path, Master: true})
 	if err != nil {
 		t.Fatal(err)

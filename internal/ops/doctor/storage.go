@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -29,14 +30,14 @@ func (x *exam) newest() (at time.Time, path string) {
 // secrets maps each file that must not be world-readable to a description of its
 // secret.
 var secrets = map[string]string{
-	config.ConfPath: "the cluster's key", home.KeysPath: "the keys of all agents", agentDatabase: "the keys of all agents",
-	config.AuthKeyPath: "the private key of this node's certificate", home.PasswordPath: "the enrolment password",
+	config.ConfPath: "the cluster's key", layout.Keys: "the keys of all agents", layout.GlobalDB: "the keys of all agents",
+	layout.EnrolPrivateKey: "the private key of this node's certificate", layout.EnrolPassword: "the enrolment password",
 	home.MastersKeyPath: "the secret of the master-eligible nodes",
 }
 
 // neededFiles lists the files that a node must be able to read.
-var neededFiles = []string{config.ConfPath, config.SettingsPath, home.KeysPath, config.OptionsPath, config.LocalOptionsPath, agentDatabase, "queue/db/cluster.db",
-	config.AuthCertificatePath, config.AuthKeyPath, home.PasswordPath, home.MastersKeyPath}
+var neededFiles = []string{config.ConfPath, layout.Settings, layout.Keys, config.OptionsPath, layout.LocalInternalOptions, layout.GlobalDB, layout.ClusterDB,
+	layout.EnrolCertificate, layout.EnrolPrivateKey, layout.EnrolPassword, home.MastersKeyPath}
 
 // files checks the owners and permissions of the node's directories and files.
 func (x *exam) files(context.Context) {
@@ -144,7 +145,7 @@ const inodesWarning, inodesError = 10_000, 500
 // disk checks the free space of each file system that the node uses.
 func (x *exam) disk(context.Context) {
 	seen := map[uint64]bool{}
-	for _, dir := range []string{".", "queue/db", home.QueueDir, "etc", "logs", "backup/db"} {
+	for _, dir := range []string{".", layout.DatabaseDir, layout.ClusterDir, "etc", "logs", layout.DatabaseBackupDir} {
 		path := filepath.Join(x.Home, dir)
 		device, s, err := spaceOf(path)
 		if err != nil || seen[device] {
@@ -182,8 +183,8 @@ const databaseTimeout = time.Minute
 // databases runs SQLite's quick check on the node's databases, read-only.
 func (x *exam) databases(ctx context.Context) {
 	const restore = "Stop the node and restore a backup with 'testudo db restore', or move the file away. A worker then refills its database from the master; a master rebuilds it from etc/client.keys and loses the agents' group assignments."
-	x.database(ctx, agentDatabase, restore)
-	x.database(ctx, "queue/db/cluster.db", "Stop the node and move the file away; the node rebuilds it.")
+	x.database(ctx, layout.GlobalDB, restore)
+	x.database(ctx, layout.ClusterDB, "Stop the node and move the file away; the node rebuilds it.")
 }
 
 func (x *exam) database(ctx context.Context, name, remedy string) {
@@ -198,7 +199,7 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 	switch {
 	case err == nil:
 		x.fine("The database %s is intact (%s).", name, screen.Size(info.Size()))
-	case sqlitedb.IsBroken(err) && name != agentDatabase: // the node replaces a damaged cluster.db by itself
+	case sqlitedb.IsBroken(err) && name != layout.GlobalDB: // the node replaces a damaged cluster.db by itself
 		x.warn(remedy, "The database %s is damaged: %s.", name, err)
 	case sqlitedb.IsBroken(err):
 		x.fail(remedy, "The database %s is damaged: %s.", name, err)

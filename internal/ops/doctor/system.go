@@ -14,13 +14,14 @@ import (
 	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
 )
 
 // pid returns the pid of the running node according to the wazuh-clusterd pid files, or
 // 0 if none of them names a live process.
 func (x *exam) pid() int {
-	files, err := filepath.Glob(filepath.Join(x.Home, home.RunDir, home.Daemon+"-*.pid"))
+	files, err := filepath.Glob(filepath.Join(x.Home, layout.RunDir, home.Daemon+"-*.pid"))
 	if err != nil {
 		return 0
 	}

@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/sqlfile"
@@ -59,7 +59,7 @@ func (n *Node) writeAgents() {
 	for id := agent.ID(1); id <= lastAgent; id++ {
 		keys.WriteString(strings.TrimSpace(agentKey(id).Line()) + "\n")
 	}
-	n.Write(home.KeysPath, keys.String())
+	n.Write(layout.Keys, keys.String())
 	for group := range members {
 		n.Write("etc/shared/"+group+"/agent.conf", "<agent_config>\n  <labels>\n    <label key=\"group\">"+group+"</label>\n  </labels>\n</agent_config>\n")
 	}
@@ -165,7 +165,7 @@ func (f *Fixture) Connections(id agent.ID) int {
 
 // AgentsOf returns the agents that connect to a node, unless they have been deleted.
 func (f *Fixture) AgentsOf(node string) (ids []agent.ID) {
-	keys := f.Master().Read(home.KeysPath)
+	keys := f.Master().Read(layout.Keys)
 	for _, a := range f.agents {
 		if a.node.Name == node && strings.Contains(keys, a.id.String()+" "+agentKey(a.id).Name+" ") {
 			ids = append(ids, a.id)

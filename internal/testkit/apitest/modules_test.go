@@ -15,7 +15,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
 )
@@ -71,7 +71,7 @@ func reportModules(t *testing.T, c *Cluster) {
 // The contract describes the data of an agent's modules as the node sends it, and each
 // filter selects by the member of its name.
 func TestModuleData(t *testing.T) {
-	c := Start(t, Options{Alone: true, Prepare: func(n *Node) { n.Write(home.KeysPath, agentKey(1).Line()) }})
+	c := Start(t, Options{Alone: true, Prepare: func(n *Node) { n.Write(layout.Keys, agentKey(1).Line()) }})
 	reportModules(t, c)
 	n := c.Master()
 	api, err := client.New(client.Config{URL: n.URL, User: Admin, Password: AdminPassword, CAFile: n.Path(certificateFile)})

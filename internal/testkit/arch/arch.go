@@ -1,6 +1,7 @@
 // Package arch enforces the project's structural rules as a test. It checks:
 //   - which package may import which (folders.txt);
 //   - which package may use a third-party library (libraries.txt);
+//   - that only package layout spells out the paths that it declares;
 //   - package comments and names;
 //   - size limits for files and functions;
 //   - that there are no init functions and that tests don't sleep.

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -77,7 +77,7 @@ var clusterKey = regexp.MustCompile(`<key>(\w+)</key>`)
 // noteKeys adds the key of the cluster and those of the agents to the secrets.
 func (w *world) noteKeys() {
 	w.secrets = append(w.secrets, clusterKey.FindStringSubmatch(w.Master().Read(config.ConfPath))[1])
-	for line := range strings.Lines(w.Master().Read(home.KeysPath)) {
+	for line := range strings.Lines(w.Master().Read(layout.Keys)) {
 		if fields := strings.Fields(line); len(fields) == 4 {
 			w.secrets = append(w.secrets, fields[3], base64.StdEncoding.EncodeToString([]byte(strings.TrimSpace(line))))
 		}

@@ -20,6 +20,7 @@ import (
 
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/apitest"
@@ -257,7 +258,7 @@ func (v *visitor) post(from view, path string, form url.Values) view {
 // query sends a command to a node's agent database.
 func query(t testing.TB, n *apitest.Node, command string) string {
 	t.Helper()
-	db := wdb.Dial(n.Path(wdb.SocketPath), wdb.ClientOptions{})
+	db := wdb.Dial(n.Path(layout.DatabaseSocket), wdb.ClientOptions{})
 	defer db.Close()
 	answer, err := db.Query(t.Context(), command)
 	check(t, err)

@@ -16,9 +16,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
-	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -320,7 +319,7 @@ func burst(t *testing.T, n *fleet.Node, clients []*reporter, answers int64) (ans
 // agents' states itself. The real listener would mark all agents as disconnected when
 // it starts.
 func externalListener(n *fleet.Node) error {
-	path := filepath.Join(n.Home, config.SettingsPath)
+	path := filepath.Join(n.Home, layout.Settings)
 	content, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -400,7 +399,7 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 func checkAgentDB(t *testing.T, n *fleet.Node) {
 	t.Helper()
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
-		Path: filepath.Join(n.Home, agentreader.FilePath), ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil },
+		Path: filepath.Join(n.Home, layout.GlobalDB), ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil },
 	})
 	if err != nil {
 		t.Error(err)
@@ -410,7 +409,7 @@ func checkAgentDB(t *testing.T, n *fleet.Node) {
 	err = db.Read(t.Context(), func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "PRAGMA integrity_check", func(s *sqlitedb.Stmt) error {
 			if finding := s.ColumnText(0); finding != "ok" {
-				t.Errorf("%s: %s", agentreader.FilePath, finding)
+				t.Errorf("%s: %s", layout.GlobalDB, finding)
 			}
 			return nil
 		})

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 // failure is a kind of fault.
@@ -111,7 +112,7 @@ func (n *node) killAll() func() {
 func (n *node) cutPower() func() {
 	reconnect := n.cut(n.sim.nodes, true, true)
 	n.kill()
-	path := filepath.Join(n.home, home.KeysPath)
+	path := filepath.Join(n.home, layout.Keys)
 	if info, err := os.Stat(path); err == nil && info.Size() > 0 && n.sim.served.Load() {
 		n.sim.must(os.Truncate(path, n.sim.rand.Int64N(info.Size())))
 	}

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 )
 
@@ -114,8 +114,8 @@ func (m *master) listFiles(ctx context.Context, content map[string]string) error
 		}
 	}
 	// A master keeps the order of the lines that its file had, so only their set must agree.
-	text, err := m.root.ReadFile(home.KeysPath)
-	content[home.KeysPath] = strings.Join(slices.Sorted(strings.Lines(string(text))), "")
+	text, err := m.root.ReadFile(layout.Keys)
+	content[layout.Keys] = strings.Join(slices.Sorted(strings.Lines(string(text))), "")
 	return err
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"testudo/internal/agents/enrol/keystore"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 // settings describes a cluster and its load.
@@ -119,11 +119,11 @@ func (s *sim) newHome(name string) string {
 // fillHome creates the files of a node. The founder has agents and groups. The others have
 // leftovers, which must never reach the ledger.
 func (s *sim) fillHome(dir string, founder bool) {
-	for _, name := range []string{home.RunDir, home.QueueDir, "queue/db", "etc/rules", "etc/decoders", "var/multigroups"} {
+	for _, name := range []string{layout.RunDir, layout.ClusterDir, "queue/db", "etc/rules", "etc/decoders", "var/multigroups"} {
 		s.must(os.MkdirAll(filepath.Join(dir, name), 0o750))
 	}
 	if !founder {
-		s.must(writeFile(dir, home.KeysPath, "900 agent-1 any leftover\n"))
+		s.must(writeFile(dir, layout.Keys, "900 agent-1 any leftover\n"))
 		s.must(writeFile(dir, pairOf(key{files, 1})[0], "leftover"))
 		s.must(writeFile(dir, "etc/shared/leftover/agent.conf", "<agent_config/>"))
 		return
@@ -132,7 +132,7 @@ func (s *sim) fillHome(dir string, founder bool) {
 	for id := 1; id <= fixedAgents; id++ {
 		fmt.Fprintf(&keys, "%03d %v any secret%d\n", id, key{members, id}, id)
 	}
-	s.must(writeFile(dir, home.KeysPath, keys.String()))
+	s.must(writeFile(dir, layout.Keys, keys.String()))
 	s.must(writeFile(dir, "etc/lists/imported", strings.Repeat("#", largeFile)))
 	for _, group := range fixedGroups {
 		s.must(writeFile(dir, "etc/shared/"+group+"/agent.conf", "<agent_config/>"))

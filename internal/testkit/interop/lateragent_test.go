@@ -17,6 +17,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 )
 
@@ -24,8 +25,8 @@ import (
 // without Wazuh nodes can't learn.
 func (c *cluster) presentRelease() {
 	if m := c.master; m.impl == ours && c.plan.releases != nil && !m.isInstalled() {
-		settings := regexp.MustCompile(`(?m)^version:.*\n`).ReplaceAllString(m.read(config.SettingsPath), "")
-		m.write(config.SettingsPath, settings+"\nversion: "+m.version()+"\n")
+		settings := regexp.MustCompile(`(?m)^version:.*\n`).ReplaceAllString(m.read(layout.Settings), "")
+		m.write(layout.Settings, settings+"\nversion: "+m.version()+"\n")
 	}
 }
 

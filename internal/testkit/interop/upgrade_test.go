@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/agents/upgrade"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -30,7 +30,7 @@ func TestUpgrade(t *testing.T) {
 
 	ask := func(command string) string {
 		request := fmt.Appendf(nil, `{"command":%q,"parameters":{"agents":[1],"file_path":"var/own.wpk"}}`, command)
-		reply, err := unixsock.Ask(t.Context(), filepath.Join(w.home, upgrade.Socket), unixsock.Limits{}, request)
+		reply, err := unixsock.Ask(t.Context(), filepath.Join(w.home, layout.UpgradeSocket), unixsock.Limits{}, request)
 		return fmt.Sprint(string(reply), err)
 	}
 	wait(t, agentTimeout, func() string {

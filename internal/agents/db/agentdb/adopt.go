@@ -12,12 +12,12 @@ import (
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/sqlitedb"
 )
 
 const (
-	sharedDir    = "etc/shared"
 	groupDirMode = 0o770
 )
 
@@ -91,7 +91,7 @@ func (s *Store) commitNewGroups(ctx context.Context, lease ledger.Lease, names [
 	return lease.Commit(ctx, changes...)
 }
 
-func (s *Store) groupDir(name string) string { return s.homePath(path.Join(sharedDir, name)) }
+func (s *Store) groupDir(name string) string { return s.homePath(path.Join(layout.SharedDir, name)) }
 
 // adoptGroups makes the groups and all agents' memberships equal to the ledger's. It
 // returns the groups that have members.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -40,7 +41,7 @@ const (
 
 	// backupPathPrefix is the directory in the paths that Backup returns. Clients
 	// expect it relative to the installation directory.
-	backupPathPrefix = "backup/db/"
+	backupPathPrefix = layout.DatabaseBackupDir + "/"
 
 	// tagPreRestore marks the backup made just before a restore.
 	tagPreRestore = "-pre_restore"

@@ -13,14 +13,12 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/textfile"
 )
 
 const (
-	// groupFilesDir is where Wazuh before 4.4 kept group assignments: one file per
-	// agent, named after its id, with a comma-separated list of groups.
-	groupFilesDir = "queue/agent-groups"
-	maxGroupFile  = 64 << 10
+	maxGroupFile = 64 << 10
 
 	// skippedSuffix marks a file that wasn't imported in full.
 	skippedSuffix = ".skipped"
@@ -32,7 +30,7 @@ const (
 // database. It first waits for ready to return true, which must mean that the database
 // has all agents and groups. It returns only when ctx is done.
 func (s *Store) RunGroupImport(ctx context.Context, ready func() bool) error {
-	dir := s.homePath(groupFilesDir)
+	dir := s.homePath(layout.OldGroupsDir)
 	if _, err := os.Stat(dir); s.master.Load() && !errors.Is(err, fs.ErrNotExist) {
 		for !ready() {
 			select {
@@ -42,7 +40,7 @@ func (s *Store) RunGroupImport(ctx context.Context, ready func() bool) error {
 			}
 		}
 		if err := s.importGroupFiles(ctx, dir); err != nil && ctx.Err() == nil {
-			s.log.Error("Can't import the groups in "+groupFilesDir+"; correct this and restart the node.", slog.Any("error", err))
+			s.log.Error("Can't import the groups in "+layout.OldGroupsDir+"; correct this and restart the node.", slog.Any("error", err))
 		}
 	}
 	<-ctx.Done()
@@ -94,10 +92,10 @@ func (s *Store) importGroupFiles(ctx context.Context, dir string) error {
 		errs = append(errs, os.Rename(path, path+skippedSuffix))
 	}
 	if len(change.Data) > 0 {
-		s.log.Info("The groups in "+groupFilesDir+" were moved into the agent database.", slog.Int("agents", len(change.Data)))
+		s.log.Info("The groups in "+layout.OldGroupsDir+" were moved into the agent database.", slog.Int("agents", len(change.Data)))
 	}
 	if len(skipped) > 0 {
-		s.log.Warn("Some files in "+groupFilesDir+" name an unknown agent or group, or an agent whose groups have changed since. They are kept as ID"+skippedSuffix+".",
+		s.log.Warn("Some files in "+layout.OldGroupsDir+" name an unknown agent or group, or an agent whose groups have changed since. They are kept as ID"+skippedSuffix+".",
 			slog.Int("files", len(skipped)))
 	}
 	_ = os.Remove(dir) // fails unless the directory is empty

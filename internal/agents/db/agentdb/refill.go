@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -119,7 +120,7 @@ func writeRecord(c *sqlitedb.Conn, r *record) error {
 // writeMissingKeys copies keys and registration addresses from client.keys into the
 // rows that have no key.
 func (s *Store) writeMissingKeys(c *sqlitedb.Conn) (err error) {
-	f, readErr := os.Open(s.homePath("etc/client.keys"))
+	f, readErr := os.Open(s.homePath(layout.Keys))
 	if readErr == nil {
 		defer f.Close()
 		_, readErr = agent.ReadKeys(f, agent.KeyLimits{}, func(k agent.Key) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -143,7 +144,7 @@ func TestImportGroupFiles(t *testing.T) {
 		5: {"web,default", "001.skipped 002.skipped 009.skipped"},
 	} {
 		s := startAt(t, Options{Path: oldFile(t, version), Master: true})
-		dir := s.homePath(groupFilesDir)
+		dir := s.homePath(layout.OldGroupsDir)
 		must(t, os.Mkdir(dir, 0o750))
 		for name, text := range map[string]string{"001": "web", "002": "default,gone,web\r\n", "009": "web"} {
 			must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))

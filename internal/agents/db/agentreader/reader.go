@@ -10,10 +10,8 @@ import (
 	"sync"
 
 	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/layout"
 )
-
-// FilePath is the path of the agent database, relative to the installation directory.
-const FilePath = "queue/db/global.db"
 
 // Origin names the data source of a Reader.
 type Origin string
@@ -54,7 +52,7 @@ func Open(ctx context.Context, home string) (*Reader, error) {
 	if !errors.Is(err, wdb.ErrNoServer) {
 		return nil, err
 	}
-	file, fileErr := openFile(ctx, filepath.Join(home, FilePath))
+	file, fileErr := openFile(ctx, filepath.Join(home, layout.GlobalDB))
 	if fileErr != nil {
 		return nil, errors.Join(err, fileErr)
 	}

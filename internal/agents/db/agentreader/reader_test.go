@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
@@ -58,7 +59,7 @@ func newHome(t *testing.T, agents int) string {
 func open(t *testing.T, dir string) *sqlitedb.DB {
 	t.Helper()
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
-		Path: filepath.Join(dir, agentreader.FilePath), Rollback: true,
+		Path: filepath.Join(dir, layout.GlobalDB), Rollback: true,
 		Setup: func(c *sqlitedb.Conn) error {
 			return sqlitedb.Exec(c, `CREATE TABLE IF NOT EXISTS agent (id INTEGER PRIMARY KEY, name TEXT, ip TEXT, internal_key TEXT,
 				connection_status TEXT, node_name TEXT, version TEXT, "group" TEXT, last_keepalive INTEGER)`)
@@ -109,7 +110,7 @@ func serveSQLOnly(t *testing.T, dir string) {
 // serve answers requests on the database socket in dir until the test ends.
 func serve(t *testing.T, dir string, answer func(request string) string) {
 	t.Helper()
-	ln, err := unixsock.Listen(filepath.Join(dir, wdb.SocketPath), 0o660, -1, -1)
+	ln, err := unixsock.Listen(filepath.Join(dir, layout.DatabaseSocket), 0o660, -1, -1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // identity distinguishes an agent from an earlier one with the same id.
@@ -108,7 +109,7 @@ func (r *Reconciler) readRows(ctx context.Context) (list agentRows, err error) {
 
 // keysChanged reports whether client.keys has changed since the last comparison.
 func (r *Reconciler) keysChanged() bool {
-	info, err := r.cfg.Home.Stat(keysPath)
+	info, err := r.cfg.Home.Stat(layout.Keys)
 	if err != nil {
 		return r.file.info != nil || !r.started
 	}
@@ -121,7 +122,7 @@ func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 	if !r.lastMatch.valid {
 		return false, nil
 	}
-	info, err := r.cfg.Home.Stat(keysPath)
+	info, err := r.cfg.Home.Stat(layout.Keys)
 	if err != nil || !filetree.Unchanged(info, r.file.info) {
 		return false, nil //nolint:nilerr // readKeys will report the error
 	}
@@ -254,7 +255,7 @@ func (r *Reconciler) remove(ctx context.Context, id agent.ID, name string, used 
 	if r.cfg.Removed != nil {
 		errs = append(errs, r.cfg.Removed(ctx, id))
 	}
-	errs = append(errs, r.cfg.Home.Remove(path.Join("queue/rids", id.String())))
+	errs = append(errs, r.cfg.Home.Remove(path.Join(layout.CountersDir, id.String())))
 	// The diff directory is named after the agent, so keep it if another agent has that
 	// name.
 	if dir, ok := agent.DiffDir(name); ok && !used {

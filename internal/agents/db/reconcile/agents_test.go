@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 func TestWorker_FollowsClientKeys(t *testing.T) {
@@ -141,7 +142,7 @@ func TestAgents_ChangeWithRestoredMtime(t *testing.T) {
 	when := time.Unix(1_700_000_000, 0)
 	write := func(text string) (changed int64) {
 		t.Helper()
-		name := filepath.Join(w.dir, keysPath)
+		name := filepath.Join(w.dir, layout.Keys)
 		if err := os.WriteFile(name, []byte(text), 0o640); err != nil {
 			t.Fatal(err)
 		}
@@ -290,7 +291,7 @@ func TestAgents_BrokenLinesAreLogged(t *testing.T) {
 	var lines strings.Builder
 	w.log = slog.New(slog.NewTextHandler(&lines, nil))
 	for _, rubbish := range []string{"rubbish\n", "other rubbish\n", "", "rubbish again\n"} {
-		w.put(keysPath, keyLines(1, 3)+rubbish)
+		w.put(layout.Keys, keyLines(1, 3)+rubbish)
 		w.round()
 	}
 	if got := lines.String(); strings.Count(got, "Skipping malformed lines in client.keys.") != 2 || strings.Count(got, "All lines of client.keys are valid again.") != 1 {

@@ -13,7 +13,6 @@ import (
 )
 
 const (
-	sharedPath   = "etc/shared"
 	defaultGroup = agent.DefaultGroup
 )
 

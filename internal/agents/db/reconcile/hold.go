@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 )
 
@@ -105,8 +106,8 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 		severity, level, line = status.Critical, slog.LevelError, "Still delaying the removal of agents that are missing from client.keys; restore the file if this is a mistake."
 	}
 	r.cfg.Health.Raise(condAgents, severity,
-		fmt.Sprintf("%s %s; %d of %d agents are kept in the database without a key.", keysPath, d, held, known), remedy)
-	r.holding.Fail(r.log, level, line, slog.String("why", keysPath+" "+d.String()),
+		fmt.Sprintf("%s %s; %d of %d agents are kept in the database without a key.", layout.Keys, d, held, known), remedy)
+	r.holding.Fail(r.log, level, line, slog.String("why", layout.Keys+" "+d.String()),
 		slog.Int("kept", held), slog.Int("known", known))
 	return released
 }
@@ -136,7 +137,7 @@ func (r *Reconciler) holdGroups(directories, remove []string, known int) bool {
 		severity, level, line = status.Critical, slog.LevelError, "Still delaying the removal of groups whose directory is missing; restore the directories if this is a mistake."
 	}
 	r.cfg.Health.Raise(condGroups, severity,
-		fmt.Sprintf("In %s %s; %d of %d groups are kept in the database without one.", sharedPath, why, len(remove), known),
+		fmt.Sprintf("In %s %s; %d of %d groups are kept in the database without one.", layout.SharedDir, why, len(remove), known),
 		"Restore the directories. No group is removed while the directory of \"default\" is missing; otherwise they are removed after "+holdShort.String()+".")
 	r.cfg.Metrics.Set(removalsHeldBack, float64(len(remove)), "groups")
 	r.holdingGroups.Fail(r.log, level, line, slog.String("why", why),

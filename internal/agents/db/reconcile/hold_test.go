@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 )
 
@@ -27,7 +28,7 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 				}
 			}
 		}, 0, []string{"WARN Delaying the removal", "INFO no longer held back"}},
-		{"the file is back", func(w *fixture) { w.put(keysPath, keyLines(1, 40)) },
+		{"the file is back", func(w *fixture) { w.put(layout.Keys, keyLines(1, 40)) },
 			0, []string{"WARN Delaying the removal", "INFO no longer held back"}},
 		{"nothing happens", func(*fixture) {},
 			status.Critical, []string{"WARN Delaying the removal", "ERROR Still delaying"}},
@@ -37,10 +38,10 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 				w := newFixture(t, false)
 				var lines strings.Builder
 				w.log = slog.New(slog.NewTextHandler(&lines, nil))
-				w.put(keysPath, keyLines(1, 40))
+				w.put(layout.Keys, keyLines(1, 40))
 				w.round()
 				lines.Reset()
-				w.put(keysPath, keyLines(41, 1))
+				w.put(layout.Keys, keyLines(41, 1))
 				w.round()
 				if w.health.Worst() != status.Warning {
 					t.Errorf("at once: %v", w.health.All())
@@ -83,9 +84,9 @@ func TestSync_RemovesWithoutDelay(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w := newFixture(t, true)
-			w.put(keysPath, keyLines(1, 40))
+			w.put(layout.Keys, keyLines(1, 40))
 			w.round()
-			w.put(keysPath, tc.keys)
+			w.put(layout.Keys, tc.keys)
 			if got := w.round(); got.AgentsRemoved != 0 {
 				t.Fatalf("an ordinary comparison has removed %d agents", got.AgentsRemoved)
 			}

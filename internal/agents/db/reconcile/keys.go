@@ -12,11 +12,11 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	keysPath = home.KeysPath
 	// maxBadLines limits how many malformed lines are counted.
 	maxBadLines = 100
 )
@@ -89,7 +89,7 @@ func (r *Reconciler) readKeys(known agentRows, badBefore int) (diff *keyDiff, in
 	case errors.Is(err, agent.ErrKeysUnreadable):
 		diff.damage = unreadable
 	case err != nil:
-		return nil, nil, fmt.Errorf("read %s: %w", keysPath, err)
+		return nil, nil, fmt.Errorf("read %s: %w", layout.Keys, err)
 	case diff.all.count == 0:
 		diff.damage = empty
 	case len(diff.badLines) > min(badBefore, maxBadLines-1) || last.b != '\n' && last.b != '\r':
@@ -148,8 +148,6 @@ func (l *lastByte) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-const timestampsPath = "queue/agents-timestamp"
-
 // maxTimestamps is the largest timestamp file that is read, in bytes.
 const maxTimestamps = 256 << 20
 
@@ -157,11 +155,11 @@ const maxTimestamps = 256 << 20
 // NAME ADDRESS YYYY-MM-DD HH:MM:SS" in local time; malformed lines are skipped. Only a
 // master writes the file, so workers usually have none.
 func readTimestamps(root confine.Dir) map[identity]int64 {
-	info, err := root.Stat(timestampsPath)
+	info, err := root.Stat(layout.AgentTimestamps)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxTimestamps {
 		return nil
 	}
-	data, err := root.ReadFile(timestampsPath)
+	data, err := root.ReadFile(layout.AgentTimestamps)
 	if err != nil {
 		return nil
 	}

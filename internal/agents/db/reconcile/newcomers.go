@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
 
@@ -32,7 +33,7 @@ func (r *Reconciler) AddIfKeyed(ctx context.Context, id agent.ID, hasRow func(ag
 	n := &r.newcomers
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	info, err := r.cfg.Home.Stat(keysPath)
+	info, err := r.cfg.Home.Stat(layout.Keys)
 	if err != nil || hasRow(id) {
 		return // the comparisons report an unreadable file
 	}

@@ -9,13 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
 const (
-	// SocketPath is the path of the database socket, relative to the installation
-	// directory.
-	SocketPath = "queue/db/wdb"
 
 	// MaxRequest is the size of the largest request, in bytes.
 	MaxRequest = requestBytes
@@ -84,7 +82,7 @@ func Connect(ctx context.Context, path string) (*Conn, error) {
 
 // ConnectHome connects to the database socket in the installation directory home.
 func ConnectHome(ctx context.Context, home string) (*Conn, error) {
-	return Connect(ctx, filepath.Join(home, SocketPath))
+	return Connect(ctx, filepath.Join(home, layout.DatabaseSocket))
 }
 
 func connect(ctx context.Context, path string) (*Conn, error) {

@@ -3,6 +3,7 @@ package enrolment
 import (
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -51,8 +52,8 @@ func DefaultSettings() Settings {
 	return Settings{
 		Port: DefaultPort, RemoteEnrollment: true,
 		Ciphers:     DefaultCiphers,
-		Certificate: "etc/sslmanager.cert",
-		Key:         "etc/sslmanager.key",
+		Certificate: layout.EnrolCertificate,
+		Key:         layout.EnrolPrivateKey,
 		Force:       DefaultForce(),
 	}
 }

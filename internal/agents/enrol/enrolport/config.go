@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
-	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
@@ -81,8 +81,8 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	c.Certificate = orText(c.Certificate, certificate.DefaultCertificate)
-	c.Key = orText(c.Key, certificate.DefaultKey)
+	c.Certificate = orText(c.Certificate, layout.EnrolCertificate)
+	c.Key = orText(c.Key, layout.EnrolPrivateKey)
 	c.Ciphers = orText(c.Ciphers, enrolment.DefaultCiphers)
 	c.ReadTime = orTime(c.ReadTime, DefaultReadTime)
 	c.HandshakeTime = orTime(c.HandshakeTime, DefaultHandshakeTime)

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"testudo/internal/installation/layout"
 )
 
 var netAddr = netip.MustParseAddrPort("192.0.2.7:4711")
@@ -88,7 +90,7 @@ func TestPassword(t *testing.T) {
 		"": "!", "\n": "!", "a\n": "!", "\nsecret\n": "!", strings.Repeat("x", 5000): "!",
 	} {
 		root := passwordRoot(t)
-		if err := root.WriteFile(PasswordPath, []byte(text), 0o640); err != nil {
+		if err := root.WriteFile(layout.EnrolPassword, []byte(text), 0o640); err != nil {
 			t.Fatal(err)
 		}
 		got, err := Password(root, Owner{-1, -1}, slog.New(slog.DiscardHandler))
@@ -103,10 +105,10 @@ func TestPassword(t *testing.T) {
 
 func TestPassword_DirectoryInItsPlace(t *testing.T) {
 	root := passwordRoot(t)
-	if err := root.Mkdir(PasswordPath, 0o750); err != nil {
+	if err := root.Mkdir(layout.EnrolPassword, 0o750); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Password(root, Owner{-1, -1}, nil); err == nil || errors.Is(err, ErrPassword) || !strings.Contains(err.Error(), PasswordPath) {
+	if _, err := Password(root, Owner{-1, -1}, nil); err == nil || errors.Is(err, ErrPassword) || !strings.Contains(err.Error(), layout.EnrolPassword) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -119,10 +121,10 @@ func TestPassword_IsMadeOnce(t *testing.T) {
 	if err != nil || len(first.Reveal()) != 32 {
 		t.Fatal(first.Reveal(), err)
 	}
-	if !strings.Contains(book.String(), PasswordPath) || strings.Contains(book.String(), first.Reveal()) {
+	if !strings.Contains(book.String(), layout.EnrolPassword) || strings.Contains(book.String(), first.Reveal()) {
 		t.Error(book.String())
 	}
-	info, err := root.Stat(PasswordPath)
+	info, err := root.Stat(layout.EnrolPassword)
 	if err != nil || info.Mode().Perm() != 0o640 {
 		t.Error(info.Mode(), err)
 	}

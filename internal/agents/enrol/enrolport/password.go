@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
@@ -18,10 +19,6 @@ import (
 )
 
 const (
-	// PasswordPath is the path of the password file, relative to the installation
-	// directory.
-	PasswordPath = "etc/authd.pass" //nolint:gosec // a path, not a credential
-
 	maxPassword = 4096
 	// passwordBytes is the number of random bytes in a generated password.
 	passwordBytes = 16
@@ -51,7 +48,7 @@ func PasswordWarning(password agent.Secret) string {
 	if text := password.Reveal(); text == strings.TrimSpace(text) && !textfile.HasHiddenSpace(text) {
 		return ""
 	}
-	return "The password in " + PasswordPath + " begins or ends with a blank, or has an invisible space. Agents must send that too; remove it unless they do."
+	return "The password in " + layout.EnrolPassword + " begins or ends with a blank, or has an invisible space. Agents must send that too; remove it unless they do."
 }
 
 func warnAboutPassword(password agent.Secret, log *slog.Logger) {
@@ -63,7 +60,7 @@ func warnAboutPassword(password agent.Secret, log *slog.Logger) {
 // ReadPassword returns the first line of etc/authd.pass in the installation directory
 // root. Its errors include fs.ErrNotExist, ErrPassword and openfile.ErrNotRegular.
 func ReadPassword(root confine.Dir) (agent.Secret, error) {
-	f, _, err := openfile.Regular(root.OpenFile, PasswordPath)
+	f, _, err := openfile.Regular(root.OpenFile, layout.EnrolPassword)
 	if err != nil {
 		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
 	}
@@ -74,13 +71,13 @@ func ReadPassword(root confine.Dir) (agent.Secret, error) {
 	}
 	password, err := textfile.FirstLine(data)
 	if err != nil {
-		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: %w", PasswordPath, err)
+		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: %w", layout.EnrolPassword, err)
 	}
 	if len(password) >= maxPassword {
-		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: first line longer than %d bytes", PasswordPath, maxPassword)
+		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: first line longer than %d bytes", layout.EnrolPassword, maxPassword)
 	}
 	if len(password) < 2 {
-		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: %w", PasswordPath, ErrPassword)
+		return agent.Secret{}, fmt.Errorf("read password for enrolment %s: %w", layout.EnrolPassword, ErrPassword)
 	}
 	return agent.NewSecret(password), nil
 }
@@ -92,11 +89,11 @@ func newPassword(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, e
 	}
 	password := hex.EncodeToString(b[:])
 	options := atomicfile.Options{Mode: passwordMode, UID: own.UID, GID: own.GID, Sync: true}
-	if err := atomicfile.Write(root, PasswordPath, []byte(password+"\n"), options); err != nil {
+	if err := atomicfile.Write(root, layout.EnrolPassword, []byte(password+"\n"), options); err != nil {
 		return agent.Secret{}, fmt.Errorf("make password for enrolment: %w", err)
 	}
 	if log != nil {
-		log.Info("Random password chosen for agent authentication; read it in " + PasswordPath + ".")
+		log.Info("Random password chosen for agent authentication; read it in " + layout.EnrolPassword + ".")
 	}
 	return agent.NewSecret(password), nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // A password matches regardless of the line ending, byte-order mark or encoding with
@@ -19,7 +20,7 @@ func TestPassword_SavedForms(t *testing.T) {
 	}
 	defer root.Close()
 	for _, saved := range []string{"abc", "abc\r\n", "\ufeffabc\r\n", "abc\rmore", "abc\n\x00", "\xff\xfea\x00b\x00c\x00\n\x00"} {
-		if err := errors.Join(root.MkdirAll("etc", 0o700), root.WriteFile(PasswordPath, []byte(saved), 0o600)); err != nil {
+		if err := errors.Join(root.MkdirAll("etc", 0o700), root.WriteFile(layout.EnrolPassword, []byte(saved), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		password, err := ReadPassword(root)

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
@@ -48,7 +49,7 @@ func (s *Server) filesToWatch() []*watchedFiles {
 	}
 	list := []*watchedFiles{pair}
 	if s.cfg.Line.WantPassword {
-		list = append(list, &watchedFiles{name: "password", files: []string{PasswordPath}, read: s.readPassword})
+		list = append(list, &watchedFiles{name: "password", files: []string{layout.EnrolPassword}, read: s.readPassword})
 	}
 	for _, r := range list {
 		r.used = r.stat(s.cfg.Home)
@@ -152,7 +153,7 @@ func (r *reporter) recovered(n *watchedFiles) {
 func (r *reporter) notRenewed(n *watchedFiles, err error) {
 	if n.name == "password" && errors.Is(err, fs.ErrNotExist) {
 		n.failing.Fail(r.log, slog.LevelWarn, "The enrolment password file is missing; the old password stays in use, and the next start generates a new one.",
-			slog.String("file", PasswordPath))
+			slog.String("file", layout.EnrolPassword))
 		return
 	}
 	n.failing.Fail(r.log, slog.LevelError, "The new "+n.name+" of the enrolment port cannot be used; the previous one stays in use.", slog.Any("err", err))

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/layout"
 )
 
 // reload makes the server load changed files. That takes two checks: one finds the
@@ -26,7 +27,7 @@ func (p *testServer) reload() {
 func TestServer_CertificateIsRenewed(t *testing.T) {
 	var book logBuffer
 	p := open(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&book, nil)) })
-	cert, key := filepath.Join(p.home, certificate.DefaultCertificate), filepath.Join(p.home, certificate.DefaultKey)
+	cert, key := filepath.Join(p.home, layout.EnrolCertificate), filepath.Join(p.home, layout.EnrolPrivateKey)
 	before := p.Stats().Certificate
 	enrols := func(want string) {
 		t.Helper()
@@ -43,7 +44,7 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 	// Install another certificate, and then its key.
 	other := t.TempDir()
 	makeCertificate(t, other)
-	for _, name := range []string{certificate.DefaultCertificate, certificate.DefaultKey} {
+	for _, name := range []string{layout.EnrolCertificate, layout.EnrolPrivateKey} {
 		text, err := os.ReadFile(filepath.Join(other, name))
 		if err != nil {
 			t.Fatal(err)
@@ -59,7 +60,7 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 		if p.Stats().Certificate != before {
 			t.Error("the certificate was loaded before its files were stable")
 		}
-		if name == certificate.DefaultCertificate {
+		if name == layout.EnrolCertificate {
 			p.reloadChanged()
 			if !strings.Contains(book.String(), "The new certificate of the enrolment port cannot be used; the previous one stays in use.") {
 				t.Error(book.String())
@@ -67,7 +68,7 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 		}
 	}
 	p.reloadChanged()
-	info, err := certificate.ReadInfo(p.home, certificate.DefaultCertificate)
+	info, err := certificate.ReadInfo(p.home, layout.EnrolCertificate)
 	if err != nil || info.Fingerprint == before {
 		t.Fatal(info, err)
 	}
@@ -98,7 +99,7 @@ func TestServer_PasswordIsRenewed(t *testing.T) {
 	gets := func(password string) bool {
 		t.Helper()
 		_, err := Enrol(t.Context(), ClientConfig{
-			Address: p.address(), CA: filepath.Join(p.home, certificate.DefaultCertificate), Password: agent.NewSecret(password),
+			Address: p.address(), CA: filepath.Join(p.home, layout.EnrolCertificate), Password: agent.NewSecret(password),
 			Request: enrolment.Request{Name: "web-01", Version: "v4.7.5"},
 		})
 		if _, refused := errors.AsType[*RefusedError](err); err != nil && !refused {
@@ -111,7 +112,7 @@ func TestServer_PasswordIsRenewed(t *testing.T) {
 		{"\n", "second", ""},
 		{"third\n", "third", "second"},
 	} {
-		if err := os.WriteFile(filepath.Join(p.home, PasswordPath), []byte(step.text), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(p.home, layout.EnrolPassword), []byte(step.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		p.reload()
@@ -132,10 +133,10 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 		c.Log = slog.New(slog.NewTextHandler(&book, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
 	})
-	if err := os.Remove(filepath.Join(p.home, certificate.DefaultKey)); err != nil {
+	if err := os.Remove(filepath.Join(p.home, layout.EnrolPrivateKey)); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{certificate.DefaultKey, PasswordPath} {
+	for _, name := range []string{layout.EnrolPrivateKey, layout.EnrolPassword} {
 		if err := syscall.Mkfifo(filepath.Join(p.home, name), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -149,7 +150,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 	case <-looked:
 	case <-time.After(5 * time.Second):
 		t.Error("the reload blocks on a FIFO")
-		for _, name := range []string{certificate.DefaultKey, PasswordPath} {
+		for _, name := range []string{layout.EnrolPrivateKey, layout.EnrolPassword} {
 			pipe := filepath.Join(p.home, name)
 			end, err := os.OpenFile(pipe, os.O_RDWR, 0)
 			if err = errors.Join(err, os.Remove(pipe), end.Close()); err != nil { // opening the FIFO unblocks the reload
@@ -159,7 +160,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 		<-looked
 		return
 	}
-	for _, name := range []string{certificate.DefaultKey, PasswordPath} {
+	for _, name := range []string{layout.EnrolPrivateKey, layout.EnrolPassword} {
 		if want := name + " is not a regular file"; !strings.Contains(book.String(), want) {
 			t.Errorf("the log lacks %q: %s", want, book.String())
 		}
@@ -174,7 +175,7 @@ func TestServer_PasswordIsGone(t *testing.T) {
 		c.Log = slog.New(slog.NewTextHandler(&book, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
 	})
-	file := filepath.Join(p.home, PasswordPath)
+	file := filepath.Join(p.home, layout.EnrolPassword)
 	if err := os.WriteFile(file, []byte("second\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}

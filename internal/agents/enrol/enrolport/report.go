@@ -10,6 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
@@ -50,7 +51,7 @@ func (r *reporter) trouble(level slog.Level, reason string, peer netip.AddrPort,
 func (r *reporter) opened(addresses []string, password bool) {
 	how := "No password required."
 	if password {
-		how = "Using password specified on file: " + PasswordPath
+		how = "Using password specified on file: " + layout.EnrolPassword
 	}
 	for _, a := range addresses {
 		r.log.Info("Accepting connections on port "+a[strings.LastIndexByte(a, ':')+1:]+". "+how, "address", a)

@@ -9,10 +9,10 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
-	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -52,7 +52,7 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 		k.lock, err = nil, nil
 	}
 	if errors.Is(err, home.ErrInUse) {
-		return k, fmt.Errorf("%w, and does not answer at %s yet: %w", err, registrar.SocketPath, ErrNoService)
+		return k, fmt.Errorf("%w, and does not answer at %s yet: %w", err, layout.EnrolSocket, ErrNoService)
 	}
 	if err != nil {
 		return k, err

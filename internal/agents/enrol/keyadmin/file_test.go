@@ -14,11 +14,12 @@ import (
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 func lines(t *testing.T, dir string) []string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(dir, home.KeysPath))
+	text, err := os.ReadFile(filepath.Join(dir, layout.Keys))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"testudo/internal/agents/enrol/keyadmin"
-	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
 )
@@ -31,7 +31,7 @@ func newHome(t *testing.T, role, keys string) string {
 	if _, err := home.Init(dir, spec, false); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, home.KeysPath), []byte(keys), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, layout.Keys), []byte(keys), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -47,7 +47,7 @@ type fakeRegistrar struct {
 
 func (r *fakeRegistrar) serve(t *testing.T, dir string) {
 	t.Helper()
-	ln, err := unixsock.Listen(filepath.Join(dir, registrar.SocketPath), 0o660, -1, -1)
+	ln, err := unixsock.Listen(filepath.Join(dir, layout.EnrolSocket), 0o660, -1, -1)
 	if err != nil {
 		t.Fatal(err)
 	}

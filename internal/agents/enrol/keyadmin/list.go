@@ -9,14 +9,14 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 // Each calls take for every key in client.keys of the installation directory dir, in
 // file order and including removed agents. It skips malformed lines and returns them in
 // bad. A missing file counts as empty.
 func Each(dir string, take func(agent.Key)) (bad []agent.LineError, err error) {
-	file, err := os.Open(filepath.Join(dir, home.KeysPath))
+	file, err := os.Open(filepath.Join(dir, layout.Keys))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

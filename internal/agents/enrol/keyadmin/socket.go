@@ -10,6 +10,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/unixsock"
 )
@@ -29,7 +30,7 @@ func (s socketKeys) ping(ctx context.Context) error {
 	return s.explain(err)
 }
 
-func (s socketKeys) path() string { return filepath.Join(s.home, registrar.SocketPath) }
+func (s socketKeys) path() string { return filepath.Join(s.home, layout.EnrolSocket) }
 
 func (s socketKeys) ask(ctx context.Context, m enrolment.Message) (enrolment.Answer, error) {
 	answer, err := registrar.Ask(ctx, s.home, socketTimeout, m)

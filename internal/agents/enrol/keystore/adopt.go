@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 )
 
@@ -39,12 +40,12 @@ func (s *Store) Inherited(id string) bool {
 func (s *Store) open(alone bool) error {
 	if s.o.Ledger != nil && ledger.IsImported(s.o.Ledger, ledger.Keys) {
 		if err := s.adopt(); err != nil {
-			return fmt.Errorf("write the replicated keys to %s: %w", keysPath, err)
+			return fmt.Errorf("write the replicated keys to %s: %w", layout.Keys, err)
 		}
 		return nil
 	}
 	if err := s.load(alone); err != nil {
-		return fmt.Errorf("read %s: %w", keysPath, err)
+		return fmt.Errorf("read %s: %w", layout.Keys, err)
 	}
 	if s.o.Ledger == nil {
 		return nil

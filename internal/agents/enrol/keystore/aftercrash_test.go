@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // commitAdd executes an addition directly, without the writer goroutine.
@@ -38,7 +39,7 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 	if err := s.commitAdd(t, newcomer("a", "any")); err != nil {
 		t.Fatal(err)
 	}
-	f, err := os.OpenFile(filepath.Join(dir, keysPath), os.O_WRONLY|os.O_APPEND, 0)
+	f, err := os.OpenFile(filepath.Join(dir, layout.Keys), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +62,7 @@ func TestOpen_LastLineOfAnEditBeforeTheCrash(t *testing.T) {
 func TestOpen_LastLineOfAnEditBeforeAFailedAddition(t *testing.T) {
 	root, dir := newHome(t)
 	mountSmallDisk(t, dir, 64)
-	write(t, dir, keysPath, "# "+strings.Repeat("x", 3000)+"\n007 by-hand any bb")
+	write(t, dir, layout.Keys, "# "+strings.Repeat("x", 3000)+"\n007 by-hand any bb")
 	if err := os.WriteFile(filepath.Join(dir, "etc/ballast"), make([]byte, 64<<10), 0o640); !errors.Is(err, unix.ENOSPC) {
 		t.Fatal(err)
 	}
@@ -95,7 +96,7 @@ func TestAdd_NoIDTwiceAfterACrashAndAnEdit(t *testing.T) {
 	}
 	s.refresh(t.Context())
 	s.kill()
-	write(t, dir, keysPath, "001 a any key-of-a\n")
+	write(t, dir, layout.Keys, "001 a any key-of-a\n")
 	s, _ = start(t, root, Options{})
 	if e := mustAdd(t, s, newcomer("d", "any")); e.ID != "004" {
 		t.Errorf("id %s is given twice", e.ID)
@@ -120,15 +121,15 @@ func TestUnclean_SurvivesAChangeByATool(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer g.Release()
-			if err := root.WriteFile(keysPath, []byte("001 a any aa\n005 e any ee\n"), newMode); err != nil {
+			if err := root.WriteFile(layout.Keys, []byte("001 a any aa\n005 e any ee\n"), newMode); err != nil {
 				t.Fatal(err)
 			}
 		},
 	} {
 		root, dir := newHome(t)
-		write(t, dir, keysPath, "001 a any aa\n")
+		write(t, dir, layout.Keys, "001 a any aa\n")
 		crashed := time.Now().Add(-time.Hour).Truncate(time.Second)
-		if err := os.Chtimes(filepath.Join(dir, keysPath), crashed, crashed); err != nil {
+		if err := os.Chtimes(filepath.Join(dir, layout.Keys), crashed, crashed); err != nil {
 			t.Fatal(err)
 		}
 		markCrashed(t, dir, 1)

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"testudo/internal/installation/layout"
 )
 
 // keyLines returns a client.keys with count agents.
@@ -30,7 +32,7 @@ func stamps(count int) string {
 
 func fill(b testing.TB, dir string, count int) {
 	b.Helper()
-	for name, text := range map[string]string{keysPath: keyLines(count), timestampsPath: stamps(count)} {
+	for name, text := range map[string]string{layout.Keys: keyLines(count), layout.AgentTimestamps: stamps(count)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o640); err != nil {
 			b.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // A crash may cut an append at any byte. Complete lines are kept, and the partial line,
@@ -24,7 +25,7 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 	for cut := range len(batch) + 1 {
 		for _, crashed := range []bool{false, true} {
 			root, dir := newHome(t)
-			write(t, dir, keysPath, before+batch[:cut])
+			write(t, dir, layout.Keys, before+batch[:cut])
 			if crashed {
 				markCrashed(t, dir, 1)
 			}
@@ -37,7 +38,7 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 			if !crashed && cut > len(whole) {
 				whole = batch[:cut] + "\n"
 			}
-			wantFile(t, dir, keysPath, before+whole+lineText(e))
+			wantFile(t, dir, layout.Keys, before+whole+lineText(e))
 			want := 0
 			if _, err := agent.ReadKeys(strings.NewReader(before+whole), agent.KeyLimits{}, func(k agent.Key) { want = int(k.ID) + 1 }); err != nil {
 				t.Fatal(err)
@@ -88,8 +89,8 @@ func TestAdd_FullDisk(t *testing.T) {
 	}
 	fillUp()
 	fillUp()
-	wantFile(t, dir, keysPath, answered.String())
-	wantFile(t, dir, timestampsPath, stampsOf(s))
+	wantFile(t, dir, layout.Keys, answered.String())
+	wantFile(t, dir, layout.AgentTimestamps, stampsOf(s))
 
 	// A removal needs space for a second copy of the file, so it fails.
 	first, _ := s.ByID("001")
@@ -99,17 +100,17 @@ func TestAdd_FullDisk(t *testing.T) {
 	if got, ok := s.ByID("001"); !ok || !got.Same(first) {
 		t.Error("the entry is gone, though its line is not")
 	}
-	wantFile(t, dir, keysPath, answered.String())
+	wantFile(t, dir, layout.Keys, answered.String())
 	if err := os.Remove(filepath.Join(dir, "etc/ballast")); err != nil {
 		t.Fatal(err)
 	}
 	e := mustAdd(t, s, newcomer("space", "any"))
 	answered.WriteString(lineText(e))
-	wantFile(t, dir, keysPath, answered.String())
+	wantFile(t, dir, layout.Keys, answered.String())
 	if _, err := s.Remove(t.Context(), "001", true); err != nil {
 		t.Fatal(err)
 	}
-	wantFile(t, dir, keysPath, strings.TrimPrefix(answered.String(), lineText(first)))
+	wantFile(t, dir, layout.Keys, strings.TrimPrefix(answered.String(), lineText(first)))
 	stop()
 	if s, _ = start(t, root, Options{}); s.Len() != numericID(e.ID)-1 {
 		t.Error(s.Len())
@@ -132,7 +133,7 @@ func stampsOf(s *Store) string {
 func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 	root, dir := newHome(t)
 	mountSmallDisk(t, dir, 64)
-	write(t, dir, keysPath, keyLines(400))
+	write(t, dir, layout.Keys, keyLines(400))
 	s, err := Open(root, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -157,7 +158,7 @@ func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 // An addition isn't lost if the file is replaced just before the write.
 func TestAppend_FileMovedAway(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, keysPath, "001 a any aa\n")
+	write(t, dir, layout.Keys, "001 a any aa\n")
 	s, err := Open(root, Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -167,7 +168,7 @@ func TestAppend_FileMovedAway(t *testing.T) {
 	}
 	// An editor replaces the file between our check and our write.
 	write(t, dir, "etc/new", "001 a any aa\n002 b any bb\n")
-	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, keysPath)); err != nil {
+	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, layout.Keys)); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.file.append([]byte("002 c any cc\n")); !errors.Is(err, errMoved) {

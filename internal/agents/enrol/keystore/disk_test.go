@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // write writes text to the file dir/name.
@@ -54,8 +55,8 @@ func markCrashed(t *testing.T, dir string, highest int) {
 func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
 	root, dir := newHome(t)
 	head := "# keys of the site\n007 web-01 any aa\n003 !old any bb\n\n broken line that goes\nbroken\n008 db-01 10.0.0.0/24 cc\n"
-	write(t, dir, keysPath, head)
-	if err := os.Chmod(filepath.Join(dir, keysPath), 0o664); err != nil {
+	write(t, dir, layout.Keys, head)
+	if err := os.Chmod(filepath.Join(dir, layout.Keys), 0o664); err != nil {
 		t.Fatal(err)
 	}
 	s, stop := start(t, root, Options{Now: func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 6, time.Local) }})
@@ -63,22 +64,22 @@ func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
 	if e.ID != "009" {
 		t.Error(e.ID)
 	}
-	wantFile(t, dir, keysPath, head+"009 new any key-of-new\n")
-	wantFile(t, dir, timestampsPath, "009 new any 2026-01-02 03:04:05\n")
+	wantFile(t, dir, layout.Keys, head+"009 new any key-of-new\n")
+	wantFile(t, dir, layout.AgentTimestamps, "009 new any 2026-01-02 03:04:05\n")
 	wantFile(t, dir, markPath, `{"highest":8,"open":true}`+"\n")
 	if _, err := s.Remove(t.Context(), "007", false); err != nil {
 		t.Fatal(err)
 	}
-	wantFile(t, dir, keysPath, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n009 new any key-of-new\n003 !old any bb\n007 !web-01 any aa\n")
+	wantFile(t, dir, layout.Keys, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n009 new any key-of-new\n003 !old any bb\n007 !web-01 any aa\n")
 	if _, err := s.Remove(t.Context(), "009", true); err != nil {
 		t.Fatal(err)
 	}
-	wantFile(t, dir, keysPath, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n003 !old any bb\n007 !web-01 any aa\n")
+	wantFile(t, dir, layout.Keys, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n003 !old any bb\n007 !web-01 any aa\n")
 	wantFile(t, dir, markPath, `{"highest":9,"open":true}`+"\n")
-	wantFile(t, dir, timestampsPath, "")
+	wantFile(t, dir, layout.AgentTimestamps, "")
 	stop()
 	wantFile(t, dir, markPath, `{"highest":9,"open":false}`+"\n")
-	if info, _ := os.Stat(filepath.Join(dir, keysPath)); info.Mode() != 0o664 {
+	if info, _ := os.Stat(filepath.Join(dir, layout.Keys)); info.Mode() != 0o664 {
 		t.Errorf("mode %v", info.Mode())
 	}
 	s, _ = start(t, root, Options{})
@@ -89,7 +90,7 @@ func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
 
 func TestRemove_PurgeConfigured(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, keysPath, "001 a any aa\n002 !b any bb\n003 c any cc\n")
+	write(t, dir, layout.Keys, "001 a any aa\n002 !b any bb\n003 c any cc\n")
 	s, _ := start(t, root, Options{Purge: true})
 	if e := mustAdd(t, s, newcomer("d", "any")); e.ID != "004" {
 		t.Error(e.ID)
@@ -97,12 +98,12 @@ func TestRemove_PurgeConfigured(t *testing.T) {
 	if _, err := s.Remove(t.Context(), "001", false); err != nil {
 		t.Fatal(err)
 	}
-	wantFile(t, dir, keysPath, "003 c any cc\n004 d any key-of-d\n")
+	wantFile(t, dir, layout.Keys, "003 c any cc\n004 d any key-of-d\n")
 }
 
 func TestAdd_Ids(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, keysPath, "007 a any aa\n900000000 nine any bb\n012 !gone any cc\n")
+	write(t, dir, layout.Keys, "007 a any aa\n900000000 nine any bb\n012 !gone any cc\n")
 	s, _ := start(t, root, Options{})
 	for _, tc := range []struct{ asked, want string }{
 		{"", "013"}, {"500", "500"}, {"", "501"}, {"7", "7"}, {"20", "20"}, {"", "502"}, {"012", "012"}, {"99999998", "99999998"}, {"", "99999999"},
@@ -120,7 +121,7 @@ func TestAdd_Ids(t *testing.T) {
 
 func TestAdd_Conflicts(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, keysPath, "001 a 10.0.0.7 aa\n002 b 10.1.0.0/16 bb\n003 !gone 10.0.0.9 cc\n")
+	write(t, dir, layout.Keys, "001 a 10.0.0.7 aa\n002 b 10.1.0.0/16 bb\n003 !gone 10.0.0.9 cc\n")
 	s, _ := start(t, root, Options{})
 	for _, tc := range []struct {
 		id, name, address, asked string
@@ -151,7 +152,7 @@ func TestAdd_Conflicts(t *testing.T) {
 
 func TestAdd_Replace(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, keysPath, "001 a 10.0.0.7 aa\n002 b any bb\n003 c any cc\n")
+	write(t, dir, layout.Keys, "001 a 10.0.0.7 aa\n002 b any bb\n003 c any cc\n")
 	s, _ := start(t, root, Options{})
 	one, _ := s.ByID("001")
 	two, _ := s.ByID("002")
@@ -161,7 +162,7 @@ func TestAdd_Replace(t *testing.T) {
 		t.Error(e.ID)
 	}
 	want := "003 c any cc\n004 b 10.0.0.7 key-of-b\n001 !a 10.0.0.7 aa\n002 !b any bb\n"
-	wantFile(t, dir, keysPath, want)
+	wantFile(t, dir, layout.Keys, want)
 
 	// Add doesn't replace an entry that differs from the stored one (here in its key),
 	// so the name is still taken.
@@ -180,7 +181,7 @@ func TestAdd_Replace(t *testing.T) {
 	if _, err := s.Add(t.Context(), a); !errors.Is(err, ErrDuplicateName) {
 		t.Error(err)
 	}
-	wantFile(t, dir, keysPath, want)
+	wantFile(t, dir, layout.Keys, want)
 }
 
 func TestAdd_InvalidEntries(t *testing.T) {
@@ -207,16 +208,16 @@ func TestAdd_InvalidEntries(t *testing.T) {
 
 func TestOutsideEdits(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, keysPath, "001 a any aa\n")
+	write(t, dir, layout.Keys, "001 a any aa\n")
 	s, _ := start(t, root, Options{})
 	mustAdd(t, s, newcomer("b", "any"))
 
 	// The edit lacks a final newline, which the next addition supplies.
-	write(t, dir, keysPath, "001 a any aa\n050 hand any hh")
+	write(t, dir, layout.Keys, "001 a any aa\n050 hand any hh")
 	if e := mustAdd(t, s, newcomer("c", "any")); e.ID != "051" {
 		t.Error(e.ID)
 	}
-	wantFile(t, dir, keysPath, "001 a any aa\n050 hand any hh\n051 c any key-of-c\n")
+	wantFile(t, dir, layout.Keys, "001 a any aa\n050 hand any hh\n051 c any key-of-c\n")
 	if _, ok := s.ByName("b"); ok {
 		t.Error("b is still there")
 	}
@@ -224,7 +225,7 @@ func TestOutsideEdits(t *testing.T) {
 	// Rename another file over client.keys. It lacks agent 051, but that id must not be
 	// reused.
 	write(t, dir, "etc/new", "001 a any aa\n")
-	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, keysPath)); err != nil {
+	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, layout.Keys)); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Refresh(t.Context()); err != nil {
@@ -237,14 +238,14 @@ func TestOutsideEdits(t *testing.T) {
 		t.Error(e.ID)
 	}
 	// A deleted file is recreated with all entries.
-	if err := os.Remove(filepath.Join(dir, keysPath)); err != nil {
+	if err := os.Remove(filepath.Join(dir, layout.Keys)); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Refresh(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	mustAdd(t, s, newcomer("e", "any"))
-	wantFile(t, dir, keysPath, "001 a any aa\n052 d any key-of-d\n053 e any key-of-e\n")
+	wantFile(t, dir, layout.Keys, "001 a any aa\n052 d any key-of-d\n053 e any key-of-e\n")
 }
 
 // Two stores on the same directory see each other's changes. The state file says "open"
@@ -279,8 +280,8 @@ func TestTwoStoresOfAHome(t *testing.T) {
 
 func TestTimestamps(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, keysPath, "001 a any aa\n002 b any bb\n003 c any cc\n")
-	write(t, dir, timestampsPath, "001 a any 2020-01-01 00:00:00\n001 a any 2021-01-01 00:00:00\n002 other any 2021-01-01 00:00:00\nrubbish\n003 c any 2021-01-01 00:00:0x")
+	write(t, dir, layout.Keys, "001 a any aa\n002 b any bb\n003 c any cc\n")
+	write(t, dir, layout.AgentTimestamps, "001 a any 2020-01-01 00:00:00\n001 a any 2021-01-01 00:00:00\n002 other any 2021-01-01 00:00:00\nrubbish\n003 c any 2021-01-01 00:00:0x")
 	s, _ := start(t, root, Options{Now: func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 6, time.Local) }})
 	if e, _ := s.ByID("001"); !e.Added.Equal(time.Date(2021, 1, 1, 0, 0, 0, 0, time.Local)) {
 		t.Error(e.Added)
@@ -294,19 +295,19 @@ func TestTimestamps(t *testing.T) {
 	if _, err := s.Remove(t.Context(), "003", false); err != nil {
 		t.Fatal(err)
 	}
-	wantFile(t, dir, timestampsPath, "001 a any 2021-01-01 00:00:00\n004 d any 2026-01-02 03:04:05\n")
+	wantFile(t, dir, layout.AgentTimestamps, "001 a any 2021-01-01 00:00:00\n004 d any 2026-01-02 03:04:05\n")
 }
 
 // overwrite replaces a file's content with longer or shorter text, and never creates a
 // file.
 func TestOverwrite_LongerAndShorter(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, timestampsPath, "007 a any 2026-11-22 12:00:00\n")
+	write(t, dir, layout.AgentTimestamps, "007 a any 2026-11-22 12:00:00\n")
 	for _, want := range []string{"008 longer-name any 2026-11-22 12:00:00\n009 b any 2026-11-22 12:00:00\n", ""} {
-		if err := overwrite(root, timestampsPath, strings.NewReader(want)); err != nil {
+		if err := overwrite(root, layout.AgentTimestamps, strings.NewReader(want)); err != nil {
 			t.Fatal(err)
 		}
-		wantFile(t, dir, timestampsPath, want)
+		wantFile(t, dir, layout.AgentTimestamps, want)
 	}
 	if err := overwrite(root, "queue/absent", strings.NewReader("")); err == nil {
 		t.Error("a file was made")

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 func TestStore_CleansAnEditorsFile(t *testing.T) {
 	for _, saved := range []string{"\ufeff001 a any aa\r\n002 b any bb\r\n", "001\ta any aa \r002 b any bb\r"} {
 		synctest.Test(t, func(t *testing.T) {
 			root, dir := newHome(t)
-			write(t, dir, keysPath, saved)
+			write(t, dir, layout.Keys, saved)
 			markCrashed(t, dir, 2)
 			s, stop := start(t, root, Options{CheckInterval: time.Second})
 			defer stop()
@@ -22,7 +23,7 @@ func TestStore_CleansAnEditorsFile(t *testing.T) {
 			}
 			time.Sleep(time.Second) // simulated time
 			synctest.Wait()
-			wantFile(t, dir, keysPath, "001 a any aa\n002 b any bb\n")
+			wantFile(t, dir, layout.Keys, "001 a any aa\n002 b any bb\n")
 		})
 	}
 }
@@ -32,7 +33,7 @@ func TestStore_LeavesAnUnreadableFileAlone(t *testing.T) {
 	root, dir := newHome(t)
 	s, stop := start(t, root, Options{})
 	first := mustAdd(t, s, newcomer("a", "any"))
-	write(t, dir, keysPath, wide)
+	write(t, dir, layout.Keys, wide)
 	if _, err := s.Add(t.Context(), newcomer("b", "any")); !errors.Is(err, agent.ErrKeysUnreadable) || s.Len() != 1 {
 		t.Errorf("%d agents, %v", s.Len(), err)
 	}
@@ -42,7 +43,7 @@ func TestStore_LeavesAnUnreadableFileAlone(t *testing.T) {
 	if _, err := s.Add(t.Context(), newcomer("b", "any")); !errors.Is(err, agent.ErrKeysUnreadable) {
 		t.Errorf("after a start: %v", err)
 	}
-	wantFile(t, dir, keysPath, wide)
-	write(t, dir, keysPath, lineText(first))
+	wantFile(t, dir, layout.Keys, wide)
+	write(t, dir, layout.Keys, lineText(first))
 	mustAdd(t, s, newcomer("b", "any"))
 }

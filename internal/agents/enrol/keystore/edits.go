@@ -11,13 +11,12 @@ import (
 	"strings"
 
 	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	// undoneDir holds copies of client.keys that the replicated keys have replaced.
-	undoneDir    = "backup/undone"
 	undonePrefix = "client.keys."
 	maxUndone    = 10
 
@@ -57,7 +56,7 @@ func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err er
 		return false, nil
 	case err != nil:
 		s.file.forget() // so that the next check finds the edit again
-		return false, fmt.Errorf("replicate the edit of %s: %w", keysPath, err)
+		return false, fmt.Errorf("replicate the edit of %s: %w", layout.Keys, err)
 	}
 	return true, nil
 }
@@ -153,14 +152,14 @@ func (s *Store) undoEdit() error {
 // deletes all but the newest maxUndone copies.
 func (o *Options) saveUndone(root confine.Dir, text string) (name string, err error) {
 	const unique = 4 // random characters that separate the copies of one second
-	name = path.Join(undoneDir, undonePrefix+o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])
-	if err = root.MkdirAll(undoneDir, 0o750); err == nil {
+	name = path.Join(layout.UndoneDir, undonePrefix+o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])
+	if err = root.MkdirAll(layout.UndoneDir, 0o750); err == nil {
 		_, err = o.replace(root, name, strings.NewReader(text), true)
 	}
 	if err != nil {
-		return "", fmt.Errorf("save a copy of %s: %w", keysPath, err)
+		return "", fmt.Errorf("save a copy of %s: %w", layout.Keys, err)
 	}
-	copies, _ := fs.Glob(root.FS(), path.Join(undoneDir, undonePrefix+"*")) // sorted; fails only for a bad pattern
+	copies, _ := fs.Glob(root.FS(), path.Join(layout.UndoneDir, undonePrefix+"*")) // sorted; fails only for a bad pattern
 	for _, old := range copies[:max(0, len(copies)-maxUndone)] {
 		if old != name {
 			_ = root.Remove(old) // the next copy tries again

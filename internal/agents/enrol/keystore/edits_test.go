@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/ledgertest"
 )
@@ -28,17 +29,17 @@ func keysOfAgents(count int) string {
 func TestLedger_CommitsAnEditByHand(t *testing.T) {
 	var l ledgertest.Ledger
 	m := elect(t, &l, "001 a any aa\n002 b any bb\n", Options{})
-	write(t, m.dir, keysPath, "001 a any aa\n050 hand any hh\n")
+	write(t, m.dir, layout.Keys, "001 a any aa\n050 hand any hh\n")
 	must(t, m.Refresh(t.Context()))
-	write(t, m.dir, keysPath, "001 a any aa\n")
+	write(t, m.dir, layout.Keys, "001 a any aa\n")
 	must(t, m.Refresh(t.Context()))
 
 	next := elect(t, &l, "", Options{})
-	wantFile(t, next.dir, keysPath, "001 a any aa\n")
+	wantFile(t, next.dir, layout.Keys, "001 a any aa\n")
 	if e := mustAdd(t, next.Store, newcomer("c", "any")); e.ID != "051" {
 		t.Errorf("the next agent got id %s", e.ID)
 	}
-	write(t, m.dir, keysPath, "001 a any aa\n060 late any ll\n")
+	write(t, m.dir, layout.Keys, "001 a any aa\n060 late any ll\n")
 	for range 2 {
 		if err := m.Refresh(t.Context()); !errors.Is(err, ledger.ErrDeposed) {
 			t.Errorf("an edit at the former master: %v", err)
@@ -65,9 +66,9 @@ func TestLedger_AnAccidentDoesNotWipeTheKeys(t *testing.T) {
 				var l ledgertest.Ledger
 				m := elect(t, &l, all, Options{CheckInterval: time.Second})
 				defer m.stop()
-				write(t, m.dir, keysPath, tt.text)
+				write(t, m.dir, layout.Keys, tt.text)
 				if tt.text == missing {
-					must(t, os.Remove(filepath.Join(m.dir, keysPath)))
+					must(t, os.Remove(filepath.Join(m.dir, layout.Keys)))
 				}
 				if err := m.Refresh(t.Context()); !errors.Is(err, tt.refresh) || m.Len() != 30 || m.Emptied() {
 					t.Errorf("Refresh: %v; %d agents", err, m.Len())
@@ -82,7 +83,7 @@ func TestLedger_AnAccidentDoesNotWipeTheKeys(t *testing.T) {
 				}
 				next := elect(t, &l, "", Options{})
 				defer next.stop()
-				wantFile(t, next.dir, keysPath, all)
+				wantFile(t, next.dir, layout.Keys, all)
 			})
 		})
 	}
@@ -91,9 +92,9 @@ func TestLedger_AnAccidentDoesNotWipeTheKeys(t *testing.T) {
 func TestLedger_AnEnrolmentRestoresAnEmptiedFile(t *testing.T) {
 	var l ledgertest.Ledger
 	m := elect(t, &l, "001 a any aa\n", Options{})
-	write(t, m.dir, keysPath, "")
+	write(t, m.dir, layout.Keys, "")
 	mustAdd(t, m.Store, newcomer("b", "any"))
-	wantFile(t, m.dir, keysPath, "001 a any aa\n002 b any key-of-b\n")
+	wantFile(t, m.dir, layout.Keys, "001 a any aa\n002 b any key-of-b\n")
 	must(t, m.Refresh(t.Context()))
 }
 
@@ -130,16 +131,16 @@ func TestLedger_AnEditDuringACommit(t *testing.T) {
 		{"a change of the removed key", true, a + "002 b any zz\n", a + "002 !b any bb\n", true},
 		{"cut off during a removal", true, a + "002", a + "002 !b any bb\n", true},
 	} {
-		for how, path := range map[string]string{"in place": keysPath, "by a rename": "etc/new"} {
+		for how, path := range map[string]string{"in place": layout.Keys, "by a rename": "etc/new"} {
 			t.Run(tt.name+", "+how, func(t *testing.T) {
 				var l ledgertest.Ledger
 				root, dir := homeInMemory(t)
-				write(t, dir, keysPath, a+b)
-				must(t, root.Chtimes(keysPath, time.Unix(1, 0), time.Unix(1, 0))) // so that the edit changes the time
+				write(t, dir, layout.Keys, a+b)
+				must(t, root.Chtimes(layout.Keys, time.Unix(1, 0), time.Unix(1, 0))) // so that the edit changes the time
 				lease := &busyLease{Lease: l.Elect()}
 				s, _ := start(t, root, Options{Ledger: lease})
 				lease.during = func() {
-					if err := errors.Join(root.WriteFile(path, []byte(tt.edit), newMode), root.Rename(path, keysPath)); err != nil {
+					if err := errors.Join(root.WriteFile(path, []byte(tt.edit), newMode), root.Rename(path, layout.Keys)); err != nil {
 						t.Error(err)
 					}
 				}
@@ -150,11 +151,11 @@ func TestLedger_AnEditDuringACommit(t *testing.T) {
 					mustAdd(t, s, newcomer("c", "any"))
 				}
 				must(t, s.Refresh(t.Context()))
-				wantFile(t, dir, keysPath, tt.want)
+				wantFile(t, dir, layout.Keys, tt.want)
 				if saved := (elected{dir: dir}).undone(t); slices.Equal(saved, []string{tt.edit}) != tt.saved {
 					t.Errorf("saved copies: %q", saved)
 				}
-				wantFile(t, elect(t, &l, tt.want, Options{}).dir, keysPath, tt.want)
+				wantFile(t, elect(t, &l, tt.want, Options{}).dir, layout.Keys, tt.want)
 			})
 		}
 	}
@@ -185,10 +186,10 @@ func TestKeepEdits(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			root, dir := homeInMemory(t)
-			write(t, dir, keysPath, tt.own)
+			write(t, dir, layout.Keys, tt.own)
 			task := KeepEdits(root, Options{})
 			write(t, dir, "etc/new", masters)
-			must(t, root.Rename("etc/new", keysPath))
+			must(t, root.Rename("etc/new", layout.Keys))
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // simulated time
 			defer cancel()
 			must(t, task(ctx))

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -48,7 +49,7 @@ func Lock(ctx context.Context, root confine.Dir) (*Guard, error) {
 // is the owner of the directory that contains client.keys. Other users can't change
 // ownership, so for them it returns 0, 0.
 func keysOwner(root confine.Dir) (uid, gid int) {
-	info, err := root.Stat(path.Dir(keysPath))
+	info, err := root.Stat(path.Dir(layout.Keys))
 	if err != nil || os.Geteuid() != 0 {
 		return 0, 0
 	}

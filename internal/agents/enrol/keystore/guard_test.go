@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"testudo/internal/installation/layout"
 )
 
 // The Guard that Lock returns keeps other writers away from client.keys. Guard.Open
@@ -53,7 +55,7 @@ func TestLock_BesideAStore(t *testing.T) {
 	if _, err := Lock(late, root); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("%v while the lock is held", err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, keysPath), []byte("005 by-hand any k\n"), 0o640); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, layout.Keys), []byte("005 by-hand any k\n"), 0o640); err != nil {
 		t.Fatal(err)
 	}
 	g.Release()

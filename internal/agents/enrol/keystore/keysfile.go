@@ -10,14 +10,14 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	keysPath = home.KeysPath
-	maxFile  = home.MaxKeysSize
-	newMode  = 0o640 // permissions of new files
+	maxFile = home.MaxKeysSize
+	newMode = 0o640 // permissions of new files
 )
 
 var (
@@ -41,7 +41,7 @@ type keysFile struct {
 // modified reports whether another program has changed the file. A missing file doesn't
 // count as modified but sets k.missing.
 func (k *keysFile) modified() (bool, error) {
-	info, err := k.root.Stat(keysPath)
+	info, err := k.root.Stat(layout.Keys)
 	if errors.Is(err, fs.ErrNotExist) {
 		k.missing = true
 		return false, nil
@@ -92,7 +92,7 @@ func (k *keysFile) openEnd() error {
 	if k.end != nil {
 		return nil
 	}
-	f, err := k.root.OpenFile(keysPath, os.O_WRONLY|os.O_APPEND|syscall.O_NONBLOCK, 0)
+	f, err := k.root.OpenFile(layout.Keys, os.O_WRONLY|os.O_APPEND|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (k *keysFile) truncate(to, from int64) error {
 // remember records the state of the file after a write that left it size bytes long. It
 // returns errMoved if the file has been replaced.
 func (k *keysFile) remember(size int64) error {
-	info, err := k.root.Stat(keysPath)
+	info, err := k.root.Stat(layout.Keys)
 	if err == nil && k.seen != nil && !os.SameFile(info, k.seen) {
 		err = errMoved
 	}
@@ -180,7 +180,7 @@ func (k *keysFile) remember(size int64) error {
 
 // rewrite atomically replaces the file with the lines of t.
 func (k *keysFile) rewrite(t *table) error {
-	n, err := k.o.replace(k.root, keysPath, &lineReader{lines: t.lines, format: func(b []byte, l *line) []byte {
+	n, err := k.o.replace(k.root, layout.Keys, &lineReader{lines: t.lines, format: func(b []byte, l *line) []byte {
 		return append(append(b, l.text...), '\n')
 	}}, !k.o.NoSync)
 	k.forget()

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // homeVariable is the environment variable that passes the installation directory to
@@ -98,7 +99,7 @@ func TestStore_Killed(t *testing.T) {
 	if left, _ := filepath.Glob(filepath.Join(dir, "etc/.*")); len(left) > 0 {
 		t.Errorf("%q is left", left)
 	}
-	f, err := os.Open(filepath.Join(dir, keysPath))
+	f, err := os.Open(filepath.Join(dir, layout.Keys))
 	if err != nil {
 		t.Fatal(err)
 	}

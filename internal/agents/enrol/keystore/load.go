@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -57,11 +58,11 @@ func (s *Store) load(alone bool) error {
 // received that key.
 func (s *Store) cutTail(text string) (string, error) {
 	whole := text[:strings.LastIndexByte(text, '\n')+1]
-	if err := cutFile(s.root, keysPath, int64(len(whole)), int64(len(text))); err != nil {
+	if err := cutFile(s.root, layout.Keys, int64(len(whole)), int64(len(text))); err != nil {
 		return "", fmt.Errorf("remove a partial last line: %w", err)
 	}
 	s.o.Log.Warn("Removed a partial last line that a crash left in client.keys. No agent had received that key.", slog.Int("bytes", len(text)-len(whole)))
-	info, err := s.root.Stat(keysPath)
+	info, err := s.root.Stat(layout.Keys)
 	if err != nil {
 		return "", err
 	}
@@ -71,7 +72,7 @@ func (s *Store) cutTail(text string) (string, error) {
 
 // cleanTemporary removes the temporary files that a crashed process left.
 func (s *Store) cleanTemporary() {
-	for _, name := range []string{keysPath, timestampsPath} {
+	for _, name := range []string{layout.Keys, layout.AgentTimestamps} {
 		at, err := confine.Locate(s.root, name)
 		if err != nil {
 			continue // reading the file reports the link
@@ -102,7 +103,7 @@ func (s *Store) parse(text string) *table {
 	if len(bad) > 0 {
 		_, err := agent.ReadKeys(strings.NewReader(text), agent.KeyLimits{}, func(agent.Key) {})
 		if errors.Is(err, agent.ErrKeysUnreadable) {
-			s.unreadable = fmt.Errorf("%s, %w", keysPath, err)
+			s.unreadable = fmt.Errorf("%s, %w", layout.Keys, err)
 			return newTable(0)
 		}
 	}
@@ -135,7 +136,7 @@ func (s *Store) logBad(bad []int) {
 func (s *Store) reload(ctx context.Context) error {
 	touched, err := s.file.modified()
 	if err != nil {
-		return fmt.Errorf("stat %s: %w", keysPath, err)
+		return fmt.Errorf("stat %s: %w", layout.Keys, err)
 	}
 	if s.file.missing && s.t.live > 0 {
 		s.missingFile.Fail(s.o.Log, slog.LevelWarn, "client.keys is missing; the next change will recreate it.")
@@ -150,7 +151,7 @@ func (s *Store) reload(ctx context.Context) error {
 	}
 	text, err := s.file.read()
 	if err != nil {
-		return fmt.Errorf("read %s: %w", keysPath, err)
+		return fmt.Errorf("read %s: %w", layout.Keys, err)
 	}
 	if s.file.missing {
 		return nil
@@ -248,7 +249,7 @@ func (s *Store) tidy(ctx context.Context) error {
 	seen := s.file.seen
 	text, err := s.file.read()
 	if clean := agent.CleanKeys(text); err == nil && filetree.Unchanged(seen, s.file.seen) && clean != text {
-		if _, err = s.o.replace(s.root, keysPath, strings.NewReader(clean), !s.o.NoSync); err == nil {
+		if _, err = s.o.replace(s.root, layout.Keys, strings.NewReader(clean), !s.o.NoSync); err == nil {
 			s.o.Log.Info("Rewrote client.keys without byte-order marks, CRs and extra blanks, which Wazuh 4.7.5 misreads.")
 		}
 	}

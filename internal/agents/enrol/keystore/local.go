@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -111,7 +112,7 @@ func (l *Local) Ahead() bool {
 	if len(l.learned) == 0 {
 		return false
 	}
-	info, err := l.root.Stat(keysPath)
+	info, err := l.root.Stat(layout.Keys)
 	return err == nil && filetree.Unchanged(l.seen, info)
 }
 
@@ -153,7 +154,7 @@ func (l *Local) checkLocked() {
 	if len(l.learned) == 0 {
 		return
 	}
-	info, err := l.root.Stat(keysPath)
+	info, err := l.root.Stat(layout.Keys)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && filetree.Unchanged(l.seen, info) {
 		return
 	}
@@ -169,7 +170,7 @@ func (l *Local) restoreLocked() error {
 	file := keysFile{root: l.root}
 	text, err := file.read()
 	if err != nil {
-		return fmt.Errorf("read %s: %w", keysPath, err)
+		return fmt.Errorf("read %s: %w", layout.Keys, err)
 	}
 	newest := l.arrivedLocked(text, file.seen)
 	missing := make([]Entry, 0, len(l.learned))
@@ -224,14 +225,14 @@ func (l *Local) appendLocked(entries []Entry) (before, after fs.FileInfo, err er
 		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("write %s: %w", keysPath, err)
+		return nil, nil, fmt.Errorf("write %s: %w", layout.Keys, err)
 	}
 	return before, after, nil
 }
 
 // appendOnce appends the entries that aren't already near the end of the file.
 func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err error) {
-	f, err := l.root.OpenFile(keysPath, os.O_RDWR|os.O_APPEND|syscall.O_NONBLOCK, 0)
+	f, err := l.root.OpenFile(layout.Keys, os.O_RDWR|os.O_APPEND|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -249,10 +250,10 @@ func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err erro
 		return nil, nil, err
 	}
 	if n, err := f.Write(data); err != nil {
-		return nil, nil, errors.Join(err, cutFile(l.root, keysPath, before.Size(), before.Size()+int64(n)))
+		return nil, nil, errors.Join(err, cutFile(l.root, layout.Keys, before.Size(), before.Size()+int64(n)))
 	}
 	l.appendedTo = before
-	after, err = l.root.Stat(keysPath)
+	after, err = l.root.Stat(layout.Keys)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(before, after) {
 		err = errMoved
 	}

@@ -12,13 +12,14 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // receiveFile replaces client.keys by a rename, as file synchronisation does.
 func receiveFile(t *testing.T, dir, content string) {
 	t.Helper()
 	write(t, dir, "etc/from-master", content)
-	if err := os.Rename(filepath.Join(dir, "etc/from-master"), filepath.Join(dir, keysPath)); err != nil {
+	if err := os.Rename(filepath.Join(dir, "etc/from-master"), filepath.Join(dir, layout.Keys)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -60,7 +61,7 @@ const old = "001 a any aa\n"
 func newLocal(t *testing.T) (dir string, l *Local, runCheck func()) {
 	t.Helper()
 	root, dir := newHome(t)
-	write(t, dir, keysPath, old)
+	write(t, dir, layout.Keys, old)
 	l = OpenLocal(root)
 	return dir, l, l.check
 }
@@ -88,28 +89,28 @@ func TestLocal_LearnsAndRestores(t *testing.T) {
 	runCheck := runLocal(t, l)
 	two := learn(t, l, "002", "b")
 	three := learn(t, l, "003", "c")
-	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
+	wantFile(t, dir, layout.Keys, old+lineText(two)+lineText(three))
 	learn(t, l, "003", "c")
-	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three)) // no duplicate line
+	wantFile(t, dir, layout.Keys, old+lineText(two)+lineText(three)) // no duplicate line
 
 	// The master's old file arrives, then one with only the first of the new keys.
 	receiveFile(t, dir, old)
 	runCheck()
-	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
+	wantFile(t, dir, layout.Keys, old+lineText(two)+lineText(three))
 	receiveFile(t, dir, old+lineText(two))
 	runCheck()
-	wantFile(t, dir, keysPath, old+lineText(two)+lineText(three))
+	wantFile(t, dir, layout.Keys, old+lineText(two)+lineText(three))
 
 	// A key that has arrived from the master isn't restored if it is removed later.
 	receiveFile(t, dir, old)
 	runCheck()
-	wantFile(t, dir, keysPath, old+lineText(three))
+	wantFile(t, dir, layout.Keys, old+lineText(three))
 	// A key is restored at most maxRestores times.
 	for range maxRestores {
 		receiveFile(t, dir, old)
 		runCheck()
 	}
-	wantFile(t, dir, keysPath, old)
+	wantFile(t, dir, layout.Keys, old)
 }
 
 // A key added by Learn isn't restored if the master's file has a higher id, because the
@@ -122,7 +123,7 @@ func TestLocal_RemovedBeforeItArrived(t *testing.T) {
 	for _, later := range []string{"004 d any dd\n", "004 !d any dd\n"} {
 		receiveFile(t, dir, old+lineText(two)+later)
 		runCheck()
-		wantFile(t, dir, keysPath, old+lineText(two)+later+lineText(five)) // 005 is restored: the master's file has no higher id
+		wantFile(t, dir, layout.Keys, old+lineText(two)+later+lineText(five)) // 005 is restored: the master's file has no higher id
 	}
 }
 
@@ -142,12 +143,12 @@ func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
 	l.learned["003"] = &learned{entry: three, until: time.Now().Add(learnedTime)}
 	l.mu.Unlock()
 	runCheck()
-	wantFile(t, dir, keysPath, old+lineText(three)+lineText(two))
+	wantFile(t, dir, layout.Keys, old+lineText(three)+lineText(two))
 }
 
 func TestLocal_Forget(t *testing.T) {
 	root, dir := newHome(t)
-	write(t, dir, keysPath, "")
+	write(t, dir, layout.Keys, "")
 	l := OpenLocal(root)
 	runCheck := runLocal(t, l)
 	two := learn(t, l, "002", "b")
@@ -155,7 +156,7 @@ func TestLocal_Forget(t *testing.T) {
 	l.Forget("003")
 	receiveFile(t, dir, old)
 	runCheck()
-	wantFile(t, dir, keysPath, old+lineText(two))
+	wantFile(t, dir, layout.Keys, old+lineText(two))
 }
 
 // If there is no client.keys yet, a key passed to Learn is added when the file arrives.
@@ -166,7 +167,7 @@ func TestLocal_NoFileYet(t *testing.T) {
 	two := learn(t, l, "002", "b")
 	receiveFile(t, dir, "001 a any aa")
 	runCheck()
-	wantFile(t, dir, keysPath, old+lineText(two))
+	wantFile(t, dir, layout.Keys, old+lineText(two))
 }
 
 // No key is lost if the file is replaced during concurrent calls of Learn.
@@ -217,6 +218,6 @@ func TestLocal_Ahead(t *testing.T) {
 	runCheck()
 	check("the master's file has it", false)
 	learn(t, l, "003", "c")
-	write(t, dir, keysPath, "001 a any forged\n")
+	write(t, dir, layout.Keys, "001 a any forged\n")
 	check("changed by somebody else", false)
 }

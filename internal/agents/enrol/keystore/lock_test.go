@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"syscall"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 // An addition waits while another program holds the lock on client.keys. If the store
@@ -40,7 +42,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 	}
 	submit(first, "a")
 	// The store sees what the other program wrote before releasing the lock.
-	write(t, dir, keysPath, "005 other any k\n")
+	write(t, dir, layout.Keys, "005 other any k\n")
 	release()
 	if err := <-outcome; err != nil || first.result.ID != "006" {
 		t.Error(first.result, err)
@@ -61,7 +63,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
-	wantFile(t, dir, keysPath, "005 other any k\n"+lineText(first.result))
+	wantFile(t, dir, layout.Keys, "005 other any k\n"+lineText(first.result))
 }
 
 func TestStore_OwnerOfNewFiles(t *testing.T) {
@@ -75,7 +77,7 @@ func TestStore_OwnerOfNewFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop()
-	for _, name := range []string{keysPath, timestampsPath, markPath, lockPath, openPath} {
+	for _, name := range []string{layout.Keys, layout.AgentTimestamps, markPath, lockPath, openPath} {
 		info, err := os.Stat(filepath.Join(dir, name))
 		if err != nil {
 			t.Error(err)

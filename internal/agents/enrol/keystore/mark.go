@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -49,7 +50,7 @@ func (o *Options) keepCrash(root confine.Dir, alone bool) error {
 	if err != nil || !m.Open || !alone || m.Crashed > 0 {
 		return err
 	}
-	info, err := root.Stat(keysPath)
+	info, err := root.Stat(layout.Keys)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -24,7 +25,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // aren't removed.
 func liveLines(t rapid.TB, dir string) []string {
 	t.Helper()
-	f, err := os.Open(filepath.Join(dir, keysPath))
+	f, err := os.Open(filepath.Join(dir, layout.Keys))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
@@ -131,7 +132,7 @@ func (w *model) crash(rt *rapid.T) {
 
 // edit appends a comment to the file, as an editor would.
 func (w *model) edit(rt *rapid.T) {
-	f, err := os.OpenFile(filepath.Join(w.dir, keysPath), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o640)
+	f, err := os.OpenFile(filepath.Join(w.dir, layout.Keys), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o640)
 	if err != nil {
 		rt.Fatal(err)
 	}

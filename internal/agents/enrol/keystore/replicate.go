@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 )
 
@@ -77,7 +78,7 @@ func (s *Store) commitReplicated(ctx context.Context, batch []*op) error {
 // writeReplicated commits a plan, and then applies it on disk and in memory.
 func (s *Store) writeReplicated(ctx context.Context, p *plan, batch []*op) error {
 	if err := s.markOpen(); err != nil {
-		return fmt.Errorf("write %s: %w", keysPath, err)
+		return fmt.Errorf("write %s: %w", layout.Keys, err)
 	}
 	if s.file.seen != nil && !p.needsRewrite() && s.file.seen.Size()+int64(textSize(p.fresh.lines)) > maxFile {
 		return home.ErrKeysTooLarge
@@ -132,7 +133,7 @@ func isReplaced(err error) bool { return errors.Is(err, errMoved) || errors.Is(e
 // resign ends the term after a committed change couldn't be written. It returns the
 // error for the callers.
 func (s *Store) resign(cause error) error {
-	cause = fmt.Errorf("write %s: %w", keysPath, cause)
+	cause = fmt.Errorf("write %s: %w", layout.Keys, cause)
 	s.o.Ledger.Resign(cause)
 	return fmt.Errorf("%w (%w)", ledger.ErrDeposed, cause)
 }

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/ledgertest"
 )
@@ -31,7 +32,7 @@ type elected struct {
 func elect(t *testing.T, l *ledgertest.Ledger, text string, o Options) elected {
 	t.Helper()
 	root, dir := homeInMemory(t)
-	write(t, dir, keysPath, text)
+	write(t, dir, layout.Keys, text)
 	lease := l.Elect()
 	o.Ledger = lease
 	s, stop := start(t, root, o)
@@ -40,7 +41,7 @@ func elect(t *testing.T, l *ledgertest.Ledger, text string, o Options) elected {
 
 func (e elected) text(t *testing.T) string {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(e.dir, keysPath))
+	data, err := os.ReadFile(filepath.Join(e.dir, layout.Keys))
 	must(t, err)
 	return string(data)
 }
@@ -48,7 +49,7 @@ func (e elected) text(t *testing.T) string {
 // undone returns the contents of the saved copies of client.keys.
 func (e elected) undone(t *testing.T) (texts []string) {
 	t.Helper()
-	names, err := filepath.Glob(filepath.Join(e.dir, undoneDir, "*"))
+	names, err := filepath.Glob(filepath.Join(e.dir, layout.UndoneDir, "*"))
 	must(t, err)
 	for _, name := range names {
 		data, err := os.ReadFile(name)
@@ -75,8 +76,8 @@ func TestLedger_TheNextMasterHasEverything(t *testing.T) {
 	must(t, err)
 
 	next := elect(t, &l, "", Options{})
-	wantFile(t, next.dir, keysPath, "# by hand\n002 web any key-of-web\n001 !old any aa\n")
-	wantFile(t, next.dir, timestampsPath, "002 web any "+web.Added.Format(time.DateTime)+"\n")
+	wantFile(t, next.dir, layout.Keys, "# by hand\n002 web any key-of-web\n001 !old any aa\n")
+	wantFile(t, next.dir, layout.AgentTimestamps, "002 web any "+web.Added.Format(time.DateTime)+"\n")
 	if e := mustAdd(t, next.Store, newcomer("mail", "any")); e.ID != "004" {
 		t.Errorf("the next agent got id %s, although 003 was used and purged", e.ID)
 	}
@@ -131,14 +132,14 @@ func TestLedger_AdoptsOverTheNodesOwnFile(t *testing.T) {
 			var l ledgertest.Ledger
 			elect(t, &l, committed, Options{})
 			root, dir := homeInMemory(t)
-			write(t, dir, keysPath, tt.own)
+			write(t, dir, layout.Keys, tt.own)
 			write(t, dir, markPath, "damaged")
-			before, err := root.Stat(keysPath)
+			before, err := root.Stat(layout.Keys)
 			must(t, err)
 			s, _ := start(t, root, Options{Ledger: l.Elect()})
 			must(t, s.Refresh(t.Context()))
-			wantFile(t, dir, keysPath, tt.want)
-			if after, err := root.Stat(keysPath); err != nil || os.SameFile(before, after) == tt.rewritten {
+			wantFile(t, dir, layout.Keys, tt.want)
+			if after, err := root.Stat(layout.Keys); err != nil || os.SameFile(before, after) == tt.rewritten {
 				t.Errorf("want rewritten = %v; error %v", tt.rewritten, err)
 			}
 			if saved := (elected{dir: dir}).undone(t); slices.Equal(saved, []string{tt.own}) != tt.saved {
@@ -210,7 +211,7 @@ func TestLedger_GroupsGoWithTheKey(t *testing.T) {
 	successor := newcomer("b2", "any")
 	successor.ID, successor.Replace, successor.Groups = "002", []Entry{old}, []string{"new"}
 	mustAdd(t, m.Store, successor)
-	write(t, m.dir, keysPath, strings.Replace(m.text(t), "004 d any dd\n", "", 1))
+	write(t, m.dir, layout.Keys, strings.Replace(m.text(t), "004 d any dd\n", "", 1))
 	must(t, m.Refresh(t.Context()))
 	// 003 is still in use, and the database decides when a key deleted by hand is gone.
 	for id, want := range map[agent.ID]string{1: "", 2: "new", 3: "old", 4: "old"} {
@@ -236,7 +237,7 @@ func TestLedger_ADeposedMasterNeitherAcceptsNorRefuses(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	wantFile(t, old.dir, keysPath, "001 a any aa\n")
+	wantFile(t, old.dir, layout.Keys, "001 a any aa\n")
 }
 
 func TestLedger_ResignsIfACommittedKeyCannotBeWritten(t *testing.T) {
@@ -247,7 +248,7 @@ func TestLedger_ResignsIfACommittedKeyCannotBeWritten(t *testing.T) {
 	if _, err := m.Add(t.Context(), newcomer("b", "any")); !errors.Is(err, ledger.ErrDeposed) || m.lease.Resigned() == nil {
 		t.Errorf("error %v, resigned with %v", err, m.lease.Resigned())
 	}
-	wantFile(t, elect(t, &l, "", Options{}).dir, keysPath, "001 a any key-of-a\n002 b any key-of-b\n")
+	wantFile(t, elect(t, &l, "", Options{}).dir, layout.Keys, "001 a any key-of-a\n002 b any key-of-b\n")
 }
 
 // Additions, removals, hand edits and takeovers in any order leave the ledger with exactly
@@ -264,10 +265,10 @@ func TestLedger_FollowsTheFile(t *testing.T) {
 			case action == 0:
 				m = elect(t, &l, []string{"", m.text(t)}[r.IntN(2)], o)
 			case action == 1:
-				write(t, m.dir, keysPath, fmt.Sprintf("%d hand%d any hh\n%s", 1000*(step+1), step, m.text(t)))
+				write(t, m.dir, layout.Keys, fmt.Sprintf("%d hand%d any hh\n%s", 1000*(step+1), step, m.text(t)))
 				must(t, m.Refresh(t.Context()))
 			case taken && action == 2:
-				write(t, m.dir, keysPath, strings.Replace(m.text(t), lineText(old), "", 1))
+				write(t, m.dir, layout.Keys, strings.Replace(m.text(t), lineText(old), "", 1))
 				must(t, m.Refresh(t.Context()))
 			case taken && action < 5:
 				_, err := m.Remove(t.Context(), old.ID, action == 3)
@@ -297,7 +298,7 @@ func BenchmarkAdopt(b *testing.B) {
 	}
 	var l ledgertest.Ledger
 	root, dir := newHome(b)
-	write(b, dir, keysPath, text.String())
+	write(b, dir, layout.Keys, text.String())
 	open := func() {
 		s, err := Open(root, Options{Ledger: l.Elect()})
 		must(b, err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // newHome creates an installation directory without a client.keys.
@@ -140,12 +141,12 @@ func TestStore_Emptied(t *testing.T) {
 // emptyFile empties client.keys behind the store's back and makes the store reload it.
 func emptyFile(t *testing.T, root *os.Root, s *Store) error {
 	t.Helper()
-	return errors.Join(root.WriteFile(keysPath, nil, 0o640), s.Refresh(t.Context()))
+	return errors.Join(root.WriteFile(layout.Keys, nil, 0o640), s.Refresh(t.Context()))
 }
 
 // refill writes one agent to client.keys behind the store's back and makes the store
 // reload it.
 func refill(t *testing.T, root *os.Root, s *Store) error {
 	t.Helper()
-	return errors.Join(root.WriteFile(keysPath, []byte("001 web-01 any k\n"), 0o640), s.Refresh(t.Context()))
+	return errors.Join(root.WriteFile(layout.Keys, []byte("001 web-01 any k\n"), 0o640), s.Refresh(t.Context()))
 }

@@ -10,18 +10,18 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	timestampsPath = "queue/agents-timestamp"
-	maxTimestamp   = 1024 // maximum line length in bytes; longer lines are ignored
+	maxTimestamp = 1024 // maximum line length in bytes; longer lines are ignored
 )
 
 // readTimestamps sets the enrolment times of t's lines from timestampsPath. It skips
 // malformed lines. If an agent has several lines, the last one wins.
 func readTimestamps(root confine.Dir, t *table) error {
-	f, err := root.Open(timestampsPath)
+	f, err := root.Open(layout.AgentTimestamps)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -87,8 +87,8 @@ func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(),
 			err = fmt.Errorf("write enrolment times: %w", err)
 		}
 	}()
-	_, statErr := root.Stat(timestampsPath)
-	f, err := root.OpenFile(timestampsPath, os.O_RDWR|os.O_CREATE|os.O_APPEND, newMode)
+	_, statErr := root.Stat(layout.AgentTimestamps)
+	f, err := root.OpenFile(layout.AgentTimestamps, os.O_RDWR|os.O_CREATE|os.O_APPEND, newMode)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(),
 		data = timestamp(data, &lines[i])
 	}
 	n, err := f.Write(data)
-	undo = func() { _ = cutFile(root, timestampsPath, info.Size(), info.Size()+int64(n)) }
+	undo = func() { _ = cutFile(root, layout.AgentTimestamps, info.Size(), info.Size()+int64(n)) }
 	if err != nil {
 		undo()
 	}
@@ -137,9 +137,9 @@ func cutFile(root confine.Dir, name string, to, from int64) error {
 // rewriteTimestamps replaces timestampsPath with the times of all entries. If the
 // directory is writable only by root, it overwrites the file in place.
 func (o *Options) rewriteTimestamps(root confine.Dir, t *table) error {
-	_, err := o.replace(root, timestampsPath, &lineReader{lines: t.lines, format: timestamp}, false)
+	_, err := o.replace(root, layout.AgentTimestamps, &lineReader{lines: t.lines, format: timestamp}, false)
 	if errors.Is(err, fs.ErrPermission) {
-		err = overwrite(root, timestampsPath, &lineReader{lines: t.lines, format: timestamp})
+		err = overwrite(root, layout.AgentTimestamps, &lineReader{lines: t.lines, format: timestamp})
 	}
 	if err != nil {
 		return fmt.Errorf("write enrolment times: %w", err)

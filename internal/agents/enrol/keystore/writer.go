@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
 )
 
@@ -108,7 +109,7 @@ func (s *Store) try(ctx context.Context, batch []*op) (*plan, error) {
 		o.run(p, s.o.Purge)
 	}
 	if err := s.write(p); err != nil {
-		return p, fmt.Errorf("write %s: %w", keysPath, err)
+		return p, fmt.Errorf("write %s: %w", layout.Keys, err)
 	}
 	s.highest = p.highest
 	return p, nil
@@ -206,7 +207,7 @@ func (s *Store) rewrite(p *plan) error {
 	}
 	s.emptied.Store(t.live == 0 && !s.emptiedByOthers) // set first, so that Emptied is right as soon as the new file is visible
 	if s.o.ShortLived && s.Emptied() {                 // a tool removed the last agent: tell the master that it was deliberate
-		removal.Announce(s.root, keysPath)
+		removal.Announce(s.root, layout.Keys)
 	}
 	if err := s.file.rewrite(t); err != nil {
 		s.emptied.Store(false)

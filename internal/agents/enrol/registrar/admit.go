@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 // candidate is a request to register an agent, from the enrolment port or the local
@@ -349,4 +350,4 @@ func (m *Master) checkGroups(groups []string) *denial {
 }
 
 // sharedDir holds a directory for each group.
-const sharedDir = "etc/shared/"
+const sharedDir = layout.SharedDir + "/"

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -17,7 +18,7 @@ func Ask(ctx context.Context, home string, timeout time.Duration, m enrolment.Me
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	limits := unixsock.Limits{Message: enrolment.MaxMessage, Reply: enrolment.MaxMessage, Read: timeout, Write: timeout}
-	reply, err := unixsock.Ask(ctx, filepath.Join(home, SocketPath), limits, m.JSON())
+	reply, err := unixsock.Ask(ctx, filepath.Join(home, layout.EnrolSocket), limits, m.JSON())
 	if err != nil {
 		return enrolment.Answer{}, err
 	}

@@ -13,10 +13,6 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// SocketPath is the path of the local socket, relative to the installation directory
-// (docs/internals/enrolment-messages.md#the-enrolment-socket).
-const SocketPath = "queue/sockets/auth"
-
 // socketMode lets the socket's owner and group connect to it.
 const socketMode = 0o660
 

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/installation/layout"
 )
 
 // sink acknowledges control messages and counts events.
@@ -44,7 +45,7 @@ func startSink(b *testing.B, agents int, s *sink) (address string, lines []strin
 	for i := range agents {
 		lines = append(lines, fmt.Sprintf("%03d agent-%d any %s%d", i+1, i+1, secret, i))
 	}
-	if err := os.WriteFile(dir+"/"+keysPath, []byte(strings.Join(lines, "\n")+"\n"), 0o640); err != nil {
+	if err := os.WriteFile(dir+"/"+layout.Keys, []byte(strings.Join(lines, "\n")+"\n"), 0o640); err != nil {
 		b.Fatal(err)
 	}
 	home, err := os.OpenRoot(dir)

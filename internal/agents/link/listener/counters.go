@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
 const (
-	counterDir     = "queue/rids"
 	counterDirMode = 0o770
 	senderCounter  = "sender_counter" // file that holds the counter of outgoing messages
 	counterMode    = 0o640
@@ -54,8 +54,8 @@ type savedCounter struct {
 }
 
 func newCounters(c Config, refusals *slog.Logger) (*counters, error) {
-	if err := c.Home.MkdirAll(counterDir, counterDirMode); err != nil {
-		return nil, fmt.Errorf("make %s: %w", counterDir, err)
+	if err := c.Home.MkdirAll(layout.CountersDir, counterDirMode); err != nil {
+		return nil, fmt.Errorf("make %s: %w", layout.CountersDir, err)
 	}
 	n := &counters{
 		home: c.Home, log: c.Log, verify: c.VerifyCounters, flush: uint64(c.CounterFlush),
@@ -158,7 +158,7 @@ func (n *counters) saveChanged() {
 // load reads a counter file. It returns the zero counter if the file is missing or
 // unreadable.
 func (n *counters) load(name string) envelope.Counter {
-	f, err := n.home.Open(counterDir + "/" + name)
+	f, err := n.home.Open(layout.CountersDir + "/" + name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return envelope.Counter{}
 	}
@@ -170,13 +170,13 @@ func (n *counters) load(name string) envelope.Counter {
 	}
 	c, ok := envelope.ParseCounter(string(text[:size]))
 	if err != nil || !ok {
-		n.log.Warn("Can't read a message counter; restarting it at 0", slog.String("file", counterDir+"/"+name), slog.Any("err", err))
+		n.log.Warn("Can't read a message counter; restarting it at 0", slog.String("file", layout.CountersDir+"/"+name), slog.Any("err", err))
 	}
 	return c
 }
 
 func (n *counters) save(name string, c envelope.Counter) {
-	f, err := n.home.OpenFile(counterDir+"/"+name, os.O_WRONLY|os.O_CREATE, counterMode)
+	f, err := n.home.OpenFile(layout.CountersDir+"/"+name, os.O_WRONLY|os.O_CREATE, counterMode)
 	if err == nil {
 		text := c.String()
 		_, err = f.WriteString(text)

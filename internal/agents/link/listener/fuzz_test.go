@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/installation/layout"
 )
 
 // collector records the events and control messages that the listener delivers.
@@ -32,7 +33,7 @@ func FuzzFrames(f *testing.F) {
 	if err := os.MkdirAll(dir+"/etc", 0o750); err != nil {
 		f.Fatal(err)
 	}
-	if err := os.WriteFile(dir+"/"+keysPath, []byte(threeKeys), 0o640); err != nil {
+	if err := os.WriteFile(dir+"/"+layout.Keys, []byte(threeKeys), 0o640); err != nil {
 		f.Fatal(err)
 	}
 	home, err := os.OpenRoot(dir)

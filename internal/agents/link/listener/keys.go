@@ -15,12 +15,11 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/monotime"
 )
-
-const keysPath = home.KeysPath
 
 // keyTable is an in-memory copy of client.keys. It checks the file for changes whenever
 // a message has no matching key. That finds every new agent, because enrolment writes
@@ -147,7 +146,7 @@ func (t *keyTable) refresh() {
 func (t *keyTable) fail(err error) {
 	text := "Can't read the agent keys; new agents are refused"
 	if t.version.Load() == 0 {
-		text = "Can't read the agent keys; this node refuses all agents until " + keysPath + " is repaired"
+		text = "Can't read the agent keys; this node refuses all agents until " + layout.Keys + " is repaired"
 	}
 	t.failing.Fail(t.log, slog.LevelError, text, slog.Any("err", err))
 }
@@ -248,7 +247,7 @@ func (t *keyTable) applyKey(k agent.Key, a *agentState) *agentState {
 		var err error
 		if r, err = newRegistration(k); err != nil {
 			t.log.Warn(fmt.Sprintf("(1237): Invalid ip address: '%s'.", logging.Quote(k.Address)),
-				slog.String("agent", k.Text), slog.String("effect", "the agent is refused; correct its line in "+keysPath))
+				slog.String("agent", k.Text), slog.String("effect", "the agent is refused; correct its line in "+layout.Keys))
 			return nil
 		}
 		a.registration.Store(r)
@@ -277,7 +276,7 @@ func (t *keyTable) read(r io.Reader) (list []agent.Key, err error) {
 		}
 	})
 	for _, b := range bad {
-		t.log.Error(fmt.Sprintf("(1401): Error reading authentication key: '%s'.", b), slog.String("file", keysPath))
+		t.log.Error(fmt.Sprintf("(1401): Error reading authentication key: '%s'.", b), slog.String("file", layout.Keys))
 	}
 	return list, err
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
@@ -23,13 +24,6 @@ import (
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
-)
-
-// Socket paths, relative to the installation directory.
-const (
-	CommandSocket  = "queue/sockets/remote"
-	ResponseSocket = "queue/alerts/ar"
-	PolicySocket   = "queue/alerts/cfgarq"
 )
 
 // socketMode gives the owner and the group access to the sockets.
@@ -116,13 +110,13 @@ func Listen(c Config) (_ *Server, err error) {
 		return nil, err
 	}
 	s.dropped = dropped.New(s.log, c.Metrics)
-	if s.commands, err = unixsock.Listen(filepath.Join(c.Home, CommandSocket), socketMode, c.UID, c.GID); err != nil {
+	if s.commands, err = unixsock.Listen(filepath.Join(c.Home, layout.ListenerSocket), socketMode, c.UID, c.GID); err != nil {
 		return nil, err
 	}
-	if s.responses, err = unixsock.ListenDatagrams(filepath.Join(c.Home, ResponseSocket), socketMode, c.UID, c.GID); err != nil {
+	if s.responses, err = unixsock.ListenDatagrams(filepath.Join(c.Home, layout.AgentResponseSocket), socketMode, c.UID, c.GID); err != nil {
 		return nil, err
 	}
-	if s.policies, err = unixsock.ListenDatagrams(filepath.Join(c.Home, PolicySocket), socketMode, c.UID, c.GID); err != nil {
+	if s.policies, err = unixsock.ListenDatagrams(filepath.Join(c.Home, layout.PolicyRequestSocket), socketMode, c.UID, c.GID); err != nil {
 		return nil, err
 	}
 	return s, nil

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/recording"
@@ -125,7 +126,7 @@ func (w *fixture) start() {
 // a reply.
 func (w *fixture) ask(text string) (answer string, ok bool) {
 	w.t.Helper()
-	client, err := unixsock.Dial(w.t.Context(), filepath.Join(w.home, CommandSocket), unixsock.LengthPrefix(), unixsock.DefaultLimits())
+	client, err := unixsock.Dial(w.t.Context(), filepath.Join(w.home, layout.ListenerSocket), unixsock.LengthPrefix(), unixsock.DefaultLimits())
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -152,7 +153,7 @@ func TestCommands_Recorded(t *testing.T) {
 		Socket, Request string
 		Reply           *string
 	}](t, "golden/agent/requests-tcp.manager.jsonl") {
-		if line.Socket != CommandSocket || strings.HasPrefix(line.Request, "001") {
+		if line.Socket != layout.ListenerSocket || strings.HasPrefix(line.Request, "001") {
 			continue
 		}
 		asked++
@@ -248,7 +249,7 @@ func TestDatagrams_RetriesKeepOrder(t *testing.T) {
 	w := newFixture(t)
 	w.line.full.Store(2)
 	w.start()
-	conn, err := net.Dial("unixgram", filepath.Join(w.home, ResponseSocket))
+	conn, err := net.Dial("unixgram", filepath.Join(w.home, layout.AgentResponseSocket))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -271,12 +272,12 @@ func TestDatagrams(t *testing.T) {
 	w.line.full.Store(2) // the first message needs a retry
 	w.start()
 	for _, test := range []struct{ socket, datagram, want string }{
-		{ResponseSocket, "(msg_to_agent) [] NNS 009 unknown agent", ""},
-		{ResponseSocket, "(msg_to_agent) [] NNS 002 not connected", ""},
-		{ResponseSocket, "(msg_to_agent) [] NNS 001 restart-wazuh0", "001 #!-execd restart-wazuh0"},
-		{ResponseSocket, "(msg_to_agent) [] A!N (null) syscheck restart", "001 #!-syscheck restart"},
-		{PolicySocket, "001:hello", ""},
-		{PolicySocket, "001:sca-dump cis:1", "001 #!-sca-dump cis:1"},
+		{layout.AgentResponseSocket, "(msg_to_agent) [] NNS 009 unknown agent", ""},
+		{layout.AgentResponseSocket, "(msg_to_agent) [] NNS 002 not connected", ""},
+		{layout.AgentResponseSocket, "(msg_to_agent) [] NNS 001 restart-wazuh0", "001 #!-execd restart-wazuh0"},
+		{layout.AgentResponseSocket, "(msg_to_agent) [] A!N (null) syscheck restart", "001 #!-syscheck restart"},
+		{layout.PolicyRequestSocket, "001:hello", ""},
+		{layout.PolicyRequestSocket, "001:sca-dump cis:1", "001 #!-sca-dump cis:1"},
 	} {
 		conn, err := net.Dial("unixgram", filepath.Join(w.home, test.socket))
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/openfile"
@@ -54,7 +55,7 @@ func mergedPath(text string) (string, error) {
 	if strings.Contains(text, ",") {
 		return path.Join(agent.MultigroupDir(text), "merged.mg"), nil
 	}
-	return path.Join("etc/shared", text, "merged.mg"), nil
+	return path.Join(layout.SharedDir, text, "merged.mg"), nil
 }
 
 // get returns the MD5 of the merged.mg for text, a comma-separated list of groups. It

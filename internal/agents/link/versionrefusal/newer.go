@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -59,7 +60,7 @@ func remedy(version string) string {
 		return allow
 	}
 	return fmt.Sprintf("%s In a cluster without Wazuh nodes you can instead set 'version: %s' in the master's %s, and restart the master.",
-		allow, release.Newest, config.SettingsPath)
+		allow, release.Newest, layout.Settings)
 }
 
 // Run clears the condition when the refusals have ended or the node's release has changed.

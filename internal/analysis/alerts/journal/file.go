@@ -87,10 +87,10 @@ func (f *file) added(n int) {
 	f.size += int64(n)
 }
 
-// layout returns all folders, and the files to open. It includes the files that the
+// arrange returns all folders, and the files to open. It includes the files that the
 // argument selects, and also every .log file, because those must exist even if nothing
 // is written to them.
-func layout(use Files) ([]*folder, []*file) {
+func arrange(use Files) ([]*folder, []*file) {
 	alerts, archives, firewall := &folder{name: "alerts"}, &folder{name: "archives"}, &folder{name: "firewall"}
 	files := []*file{
 		{kind: AlertsLog, folder: alerts, tag: "alerts", ext: "log"},

@@ -111,7 +111,7 @@ func Open(o Options, now time.Time) (*Journal, error) {
 		hurry: make(chan struct{}, 1),
 		stop:  make(chan struct{}),
 	}
-	j.folders, j.files = layout(o.Use)
+	j.folders, j.files = arrange(o.Use)
 	for _, f := range j.files {
 		if err := j.openDay(f, now); err != nil {
 			return nil, errors.Join(err, j.closeFiles())

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/installation/layout"
 )
 
 // addDraft adds a draft (a rule or decoder file that isn't installed) to the ruleset
@@ -30,7 +31,7 @@ func (w *Workspace) addDraft(path string) error {
 		files = &w.Source.Decoders
 	}
 	*files = w.withoutNamesake(*files, path)
-	if !isUnusedLocalDecoder(ruleset.File{Name: "etc/decoders/" + filepath.Base(path), Text: text}) {
+	if !isUnusedLocalDecoder(ruleset.File{Name: layout.DecodersDir + "/" + filepath.Base(path), Text: text}) {
 		*files = append(*files, ruleset.File{Name: path, Text: text})
 	}
 	slices.SortStableFunc(*files, func(a, b ruleset.File) int { return cmp.Compare(filepath.Base(a.Name), filepath.Base(b.Name)) })

@@ -10,6 +10,7 @@ import (
 	"path"
 	"strconv"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -23,7 +24,7 @@ const (
 // event if they differ. The last run's lines are replaced only after that, so a crash can
 // repeat the event.
 func (j *job) compare(ctx context.Context, current []byte) error {
-	dir := "queue/diff/" + j.host.Name + "->" + j.check.Script
+	dir := layout.DiffDir + "/" + j.host.Name + "->" + j.check.Script
 	last, next := dir+"/last-entry", dir+"/new-entry"
 	previous, err := j.Home.ReadFile(last)
 	switch {

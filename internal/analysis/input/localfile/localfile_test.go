@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 )
@@ -37,7 +38,7 @@ type rig struct {
 func newRig(t testing.TB, sections ...string) *rig {
 	t.Helper()
 	r := &rig{TB: t, dir: realName(t.TempDir()), events: make(chan string, 10_000)}
-	r.must(os.MkdirAll(r.path(stateDir), 0o750))
+	r.must(os.MkdirAll(r.path(layout.DatabaseDir), 0o750))
 	home, err := confine.Open(r.dir)
 	r.must(err)
 	t.Cleanup(func() { r.kill(); home.Close() })

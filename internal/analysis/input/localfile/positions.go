@@ -10,15 +10,15 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/status"
 )
 
 // The saved positions (docs/local-logs.md#saved-positions).
 const (
-	stateDir      = "queue/db"
-	positionsFile = stateDir + "/testudo-localfile.json"
-	cursorFile    = stateDir + "/testudo-journald.json"
+	positionsFile = layout.DatabaseDir + "/testudo-localfile.json"
+	cursorFile    = layout.DatabaseDir + "/testudo-journald.json"
 	formatVersion = 1
 )
 
@@ -36,7 +36,7 @@ type positions struct {
 func newFollower(c *Collector, keepUnknown bool) *follower {
 	f := &follower{c: c, now: c.started, isStarting: true}
 	if !c.load(positionsFile, &f.positions) || f.Hidden == nil {
-		_, err := c.o.Home.Lstat("logs/alerts/alerts.log")
+		_, err := c.o.Home.Lstat(layout.AlertsLog)
 		f.positions, f.hasRun = positions{Version: formatVersion, Scanned: f.now, Hidden: map[string][]string{}}, err == nil
 	}
 	sections := slices.DeleteFunc(slices.Clone(c.sections), func(s *section) bool { return !s.IsFile() })
@@ -108,6 +108,6 @@ func (c *Collector) save(name string, value any) bool {
 		return true
 	}
 	c.o.Health.Raise(condition, status.Warning, "Can't save the positions in this machine's logs, so a restart would repeat or miss lines: "+err.Error(),
-		"Free disk space, or make "+stateDir+" writable for the node's account.")
+		"Free disk space, or make "+layout.DatabaseDir+" writable for the node's account.")
 	return false
 }

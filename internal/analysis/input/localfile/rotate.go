@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
 )
 
@@ -262,7 +263,7 @@ func (f *follower) unpack(file *os.File) (plain *os.File, isPacked bool, err err
 	defer file.Close()
 	packed, err := gzip.NewReader(file)
 	if err == nil {
-		plain, err = os.CreateTemp(inHome(f.c.o.Home.Name(), stateDir), "testudo-unpacked-")
+		plain, err = os.CreateTemp(inHome(f.c.o.Home.Name(), layout.DatabaseDir), "testudo-unpacked-")
 	}
 	if err != nil {
 		return nil, true, fmt.Errorf("unpack it: %w", err)

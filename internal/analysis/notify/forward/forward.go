@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 )
@@ -93,7 +94,7 @@ func New(o Options, destinations []Destination) (Forwarders, error) {
 			d.Name = fmt.Sprintf("%s #%d", d.Name, byName[d.Name])
 		}
 		f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), stateFile: file}
-		f.in = reader{dir: filepath.Join(o.Home.Name(), "logs", "alerts"), source: d.Source, lost: f.reportGap}
+		f.in = reader{dir: filepath.Join(o.Home.Name(), layout.AlertsDir), source: d.Source, lost: f.reportGap}
 		f.losses = status.Losses{Health: o.Health, Name: "alerts-lost:" + d.Name}
 		all = append(all, f)
 	}

@@ -4,13 +4,14 @@ import (
 	"strings"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/jsontext"
 )
 
 // ConfigSocket returns the path of the socket at which Wazuh's API asks a service for
 // its active configuration.
 func ConfigSocket(s config.Service) string {
-	return "queue/sockets/" + map[config.Service]string{
+	return layout.SocketDir + "/" + map[config.Service]string{
 		config.MailService: "mail", config.IntegrationService: "integrator", config.SyslogOutputService: "csyslog",
 		config.MonitorService: "monitor", config.AgentlessService: "agentless", config.LocalLogService: "logcollector",
 	}[s]

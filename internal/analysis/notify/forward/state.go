@@ -13,13 +13,10 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
-
-// StateDir is the directory of the saved positions, relative to the home. Destinations
-// may keep temporary files there; New deletes them.
-const StateDir = "queue/db/testudo-notifications"
 
 const (
 	saveAfterSend = time.Second      // bounds the deliveries that a crash repeats
@@ -41,7 +38,7 @@ const stateSuffix = ".position"
 // distinguishes identical destinations.
 func stateFile(d Destination, number int) string {
 	name, settings := sha256.Sum256([]byte(d.Name)), sha256.Sum256(fmt.Appendf(nil, "%d %s", number, d.Settings))
-	return path.Join(StateDir, fmt.Sprintf("%x.%s-%x%s", name[:8], d.Source, settings[:4], stateSuffix))
+	return path.Join(layout.NotifyPositions, fmt.Sprintf("%x.%s-%x%s", name[:8], d.Source, settings[:4], stateSuffix))
 }
 
 // restore reads the saved position. If there is none, it saves the end of the source.
@@ -99,25 +96,25 @@ func (f *Forwarder) save() {
 
 // MakeStateDir creates StateDir if it is missing.
 func MakeStateDir(home confine.Dir, uid, gid int) error {
-	if _, err := home.Stat(StateDir); !isMissing(err) {
+	if _, err := home.Stat(layout.NotifyPositions); !isMissing(err) {
 		return err
 	}
-	if err := home.MkdirAll(StateDir, 0o750); err != nil {
+	if err := home.MkdirAll(layout.NotifyPositions, 0o750); err != nil {
 		return err
 	}
-	return home.Chown(StateDir, uid, gid)
+	return home.Chown(layout.NotifyPositions, uid, gid)
 }
 
 // tidyStateDir deals with the files in StateDir that belong to no destination. If a
 // destination of the same name has no position, its settings have changed, and it
 // inherits the file. All other files are deleted.
 func (all Forwarders) tidyStateDir(o Options) error {
-	entries, err := fs.ReadDir(o.Home.FS(), StateDir)
+	entries, err := fs.ReadDir(o.Home.FS(), layout.NotifyPositions)
 	if isMissing(err) {
 		return nil
 	}
 	for _, entry := range entries {
-		name := path.Join(StateDir, entry.Name())
+		name := path.Join(layout.NotifyPositions, entry.Name())
 		if slices.ContainsFunc(all, func(f *Forwarder) bool { return f.stateFile == name }) {
 			continue
 		}

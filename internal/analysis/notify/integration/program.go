@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 // run starts the program for one alert. Its arguments are the file with the alert, the
@@ -25,7 +26,7 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 	if err := forward.MakeStateDir(i.o.Home, i.o.UID, i.o.GID); err != nil {
 		return forward.Unavailable(err, 0)
 	}
-	base := fmt.Sprintf("%s/%s-%d-%d", forward.StateDir, i.Name, time.Now().Unix(), rand.Int32()) //nolint:gosec // in a private directory
+	base := fmt.Sprintf("%s/%s-%d-%d", layout.NotifyPositions, i.Name, time.Now().Unix(), rand.Int32()) //nolint:gosec // in a private directory
 	defer func() {
 		// The next start of the node deletes any file that is left.
 		_ = i.o.Home.Remove(base + ".alert")

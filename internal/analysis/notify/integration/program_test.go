@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 )
@@ -52,7 +53,7 @@ func send(t *testing.T, c config.Integration, programs map[string]string) (out s
 	defer d.Close()
 	a, _ := forward.JSON.Parse(record)
 	err = d.Send(t.Context(), []*forward.Alert{a})
-	if left, _ := filepath.Glob(filepath.Join(dir, forward.StateDir, "*")); left != nil {
+	if left, _ := filepath.Glob(filepath.Join(dir, layout.NotifyPositions, "*")); left != nil {
 		t.Errorf("files are left: %q", left)
 	}
 	text, _ := home.ReadFile("out")

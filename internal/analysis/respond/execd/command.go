@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
@@ -21,7 +22,6 @@ import (
 
 // Paths relative to the home.
 const (
-	programDir   = "active-response/bin"
 	commandsFile = "etc/shared/ar.conf"
 )
 
@@ -73,7 +73,7 @@ func (s *Service) readCommand(datagram []byte) (c command, refused *refusal) {
 	if c.program, c.timeout, err = s.lookUp(c.name); err != nil {
 		return c, &refusal{"(1311): Invalid command name provided.", err}
 	}
-	c.before, c.after = programInput(root, path.Join(programDir, c.program))
+	c.before, c.after = programInput(root, path.Join(layout.ResponseProgramsDir, c.program))
 	return c, nil
 }
 
@@ -111,9 +111,9 @@ func (s *Service) lookUp(name string) (program string, timeout time.Duration, er
 // service may run.
 func (s *Service) checkProgram(program string) error {
 	if !filepath.IsLocal(program) || program != path.Clean(program) {
-		return fmt.Errorf("%.64q is not a file in %s", program, programDir)
+		return fmt.Errorf("%.64q is not a file in %s", program, layout.ResponseProgramsDir)
 	}
-	file := filepath.Join(s.c.Home, programDir, program)
+	file := filepath.Join(s.c.Home, layout.ResponseProgramsDir, program)
 	info, err := os.Stat(file)
 	switch {
 	case err != nil:

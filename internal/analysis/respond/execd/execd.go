@@ -21,9 +21,6 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Socket is the path of the socket that takes commands, relative to the home.
-const Socket = "queue/alerts/execq"
-
 const (
 	// maxDatagram is the size limit of a command.
 	maxDatagram = 64 << 10

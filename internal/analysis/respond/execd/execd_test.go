@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/peertest"
 	"testudo/internal/testkit/shortdir"
@@ -53,11 +54,11 @@ func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	f := &fixture{T: t, log: peertest.NewLines()}
 	f.Config = Config{Home: shortdir.New(t), TimeLimit: time.Minute, Log: f.log.Logger()}
-	for _, dir := range []string{programDir, "etc/shared", "queue/alerts", "var"} {
+	for _, dir := range []string{layout.ResponseProgramsDir, "etc/shared", "queue/alerts", "var"} {
 		f.must(os.MkdirAll(f.path(dir), 0o750))
 	}
 	for name, text := range programs {
-		f.must(os.WriteFile(f.path(programDir+"/"+name), []byte("#!/bin/sh\n"+text+"\n"), 0o750))
+		f.must(os.WriteFile(f.path(layout.ResponseProgramsDir+"/"+name), []byte("#!/bin/sh\n"+text+"\n"), 0o750))
 	}
 	f.must(os.WriteFile(f.path("outside"), []byte("#!/bin/sh\n"+programs["plain"]+"\n"), 0o750))
 	f.must(os.WriteFile(f.path(commandsFile), []byte(commands), 0o640))
@@ -76,7 +77,7 @@ func (f *fixture) must(err error) {
 // start runs a service until stop is called or the test ends.
 func (f *fixture) start() (stop func()) {
 	f.Helper()
-	socket, err := unixsock.ListenDatagrams(f.path(Socket), 0o660, -1, -1)
+	socket, err := unixsock.ListenDatagrams(f.path(layout.ExecSocket), 0o660, -1, -1)
 	f.must(err)
 	service, err := New(f.Config)
 	f.must(err)
@@ -98,7 +99,7 @@ func (f *fixture) start() (stop func()) {
 
 func (f *fixture) send(datagrams ...string) {
 	f.Helper()
-	conn, err := net.Dial("unixgram", f.path(Socket))
+	conn, err := net.Dial("unixgram", f.path(layout.ExecSocket))
 	f.must(err)
 	defer conn.Close()
 	for _, datagram := range datagrams {
@@ -199,7 +200,7 @@ func TestRun_KeepsAResponseThatItCannotUndo(t *testing.T) {
 	stop := f.start()
 	f.send(request("block3600", "a"))
 	f.await(Stats{Done: 1, InForce: 1})
-	program := f.path(programDir + "/block")
+	program := f.path(layout.ResponseProgramsDir + "/block")
 	f.must(os.Rename(program, program+".away"))
 	stop()
 	f.expectLog("the next start undoes them")
@@ -277,7 +278,7 @@ func TestRun_HangingProgram(t *testing.T) {
 	}
 	f.send(request("!plain", "a"))
 	f.await(Stats{Done: 1, Failed: 2})
-	f.must(os.Remove(f.path(programDir + "/hanging"))) // so that the waiting commands fail quickly
+	f.must(os.Remove(f.path(layout.ResponseProgramsDir + "/hanging"))) // so that the waiting commands fail quickly
 	f.must(os.WriteFile(f.path("fifo"), nil, 0))
 	stop()
 	if s := f.service.Stats(); s != (Stats{Done: 2, Failed: maxQueued + 2}) {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/child"
 )
 
@@ -32,8 +33,8 @@ func (s *Service) execute(ctx context.Context, program, input string, reply func
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, s.c.TimeLimit, fmt.Errorf("killed after %v (execd.time_limit)", s.c.TimeLimit))
 	defer cancel()
-	cmd := child.Command(ctx, pipeTime, filepath.Join(s.c.Home, programDir, program))
-	cmd.Args[0] = path.Join(programDir, program)
+	cmd := child.Command(ctx, pipeTime, filepath.Join(s.c.Home, layout.ResponseProgramsDir, program))
+	cmd.Args[0] = path.Join(layout.ResponseProgramsDir, program)
 	cmd.Dir, cmd.Env = s.c.Home, child.Environment()
 	output, complaint := newFirstLine(), newFirstLine()
 	cmd.Stdout, cmd.Stderr = output, complaint

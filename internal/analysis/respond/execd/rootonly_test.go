@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"testing"
+
+	"testudo/internal/installation/layout"
 )
 
 const nobody = 65534
@@ -20,7 +22,7 @@ func rootFixture(t *testing.T) *fixture {
 }
 
 func TestAsRoot_Programs(t *testing.T) {
-	const program = programDir + "/plain"
+	const program = layout.ResponseProgramsDir + "/plain"
 	link := func(f *fixture) error {
 		return errors.Join(os.Remove(f.path(program)), os.Symlink("../../outside", f.path(program)))
 	}
@@ -34,7 +36,7 @@ func TestAsRoot_Programs(t *testing.T) {
 		{"another owner", func(f *fixture) error { return os.Chown(f.path(program), nobody, -1) }, "plain doesn't belong to root"},
 		{"writable program", func(f *fixture) error { return os.Chmod(f.path(program), 0o770) }, "plain, so root won't use it"},
 		{"writable parent", func(f *fixture) error { return os.Chmod(f.path("active-response"), 0o757) }, "active-response, so root won't use it"},
-		{"sticky directory", func(f *fixture) error { return os.Chmod(f.path(programDir), os.ModeSticky|0o777) }, "bin, so root won't use it"},
+		{"sticky directory", func(f *fixture) error { return os.Chmod(f.path(layout.ResponseProgramsDir), os.ModeSticky|0o777) }, "bin, so root won't use it"},
 		{"home of another owner", func(f *fixture) error { return os.Chown(f.Home, nobody, -1) }, "doesn't belong to root"},
 		{"link to a writable file", func(f *fixture) error { return errors.Join(link(f), os.Chmod(f.path("outside"), 0o777)) }, "outside, so root won't use it"},
 	} {

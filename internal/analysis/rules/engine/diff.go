@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -26,8 +27,6 @@ var (
 	errLongLog  = fmt.Errorf("the log has more than %d bytes", maxLastLog)
 	errManyLogs = fmt.Errorf("there are %d logs already; delete those of old hosts below queue/diff", maxLastLogs)
 )
-
-const diffDir = "queue/diff"
 
 // lastLogs stores the last log of each host for each rule with <check_diff>.
 type lastLogs struct {
@@ -43,7 +42,7 @@ func newLastLogs(o Options) (*lastLogs, error) {
 	if o.Home == "" {
 		return l, nil
 	}
-	dir := filepath.Join(o.Home, diffDir)
+	dir := filepath.Join(o.Home, layout.DiffDir)
 	if err := l.owner.makeDir(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("open the directory for check_diff: %w", err)
 	}
@@ -72,7 +71,7 @@ func (l *lastLogs) replace(host string, id int, log string) (before string, foun
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	name := diffDir + "/" + directory(host) + "/" + strconv.Itoa(id)
+	name := layout.DiffDir + "/" + directory(host) + "/" + strconv.Itoa(id)
 	if before, found, err = l.read(name); err != nil || found && before == log {
 		return before, found, err
 	}

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/fold"
 	"testudo/internal/platform/openfile"
 )
@@ -47,7 +48,7 @@ func newSeen(o Options) (*seen, error) {
 	if o.Home == "" {
 		return s, nil
 	}
-	s.path, s.owner = filepath.Join(o.Home, "queue", "fts", "fts-queue"), owner{o.UID, o.GID}
+	s.path, s.owner = filepath.Join(o.Home, layout.FirstSeenDir, "fts-queue"), owner{o.UID, o.GID}
 	if err := s.load(s.path+".1", &s.old); err != nil {
 		return nil, err
 	}

@@ -14,12 +14,7 @@ import (
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/files/manifest"
 	homes "testudo/internal/installation/home"
-)
-
-// Default directories, for files that the settings name without one.
-const (
-	defaultDecoders = "ruleset/decoders"
-	defaultRules    = "ruleset/rules"
+	"testudo/internal/installation/layout"
 )
 
 // defaultPattern selects the files of a Dir without a Pattern.
@@ -34,11 +29,11 @@ type selection struct {
 }
 
 func (s Settings) decoders() selection {
-	return selection{defaultDecoders, s.DecoderDirs, s.DecoderIncludes, s.DecoderExcludes}
+	return selection{layout.ShippedDecodersDir, s.DecoderDirs, s.DecoderIncludes, s.DecoderExcludes}
 }
 
 func (s Settings) rules() selection {
-	return selection{defaultRules, s.RuleDirs, s.RuleIncludes, s.RuleExcludes}
+	return selection{layout.ShippedRulesDir, s.RuleDirs, s.RuleIncludes, s.RuleExcludes}
 }
 
 // ListPaths returns the paths of the CDB lists. Settings can name them with or without
@@ -47,7 +42,7 @@ func (s Settings) ListPaths() []string {
 	paths := make([]string, len(s.Lists))
 	for i, name := range s.Lists {
 		if !strings.Contains(name, "/") {
-			name = defaultRules + "/" + name
+			name = layout.ShippedRulesDir + "/" + name
 		}
 		paths[i], _, _ = strings.Cut(name, ".cdb")
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 )
 
@@ -50,7 +51,7 @@ func TestSelection(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			test.defaultDir = defaultRules
+			test.defaultDir = layout.ShippedRulesDir
 			got, err := test.files(home)
 			if err != nil || !slices.Equal(got, test.want) {
 				t.Errorf("got %v, %v; want %v", got, err, test.want)

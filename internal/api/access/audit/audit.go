@@ -14,11 +14,9 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
-
-// Path is the audit log, relative to the node's home directory.
-const Path = "logs/api-audit.log"
 
 // ArchiveDir receives the rotated logs of the API, relative to the node's home directory.
 const ArchiveDir = "logs/api"
@@ -65,7 +63,7 @@ type Log struct {
 // Open opens the audit log of a home. The caller must call Run and Close.
 func Open(cfg Config) (*Log, error) {
 	file, err := logging.Open(logging.Options{
-		Path: filepath.Join(cfg.Home, Path), Archive: filepath.Join(cfg.Home, ArchiveDir),
+		Path: filepath.Join(cfg.Home, layout.AuditLog), Archive: filepath.Join(cfg.Home, ArchiveDir),
 		Mode: 0o640, UID: cfg.UID, GID: cfg.GID, Report: cfg.Log,
 	})
 	if err != nil {
@@ -133,10 +131,10 @@ func (l *Log) write(entry line) {
 		err = l.file.WriteLines(text.Bytes())
 	}
 	if err != nil {
-		l.failing.Fail(l.log, slog.LevelError, "Can't write "+Path+"; its lines go to standard error. Check the disk.", slog.Any("error", err))
+		l.failing.Fail(l.log, slog.LevelError, "Can't write "+layout.AuditLog+"; its lines go to standard error. Check the disk.", slog.Any("error", err))
 		return
 	}
-	l.failing.Recovered(l.log, "Writing "+Path+" works again.")
+	l.failing.Recovered(l.log, "Writing "+layout.AuditLog+" works again.")
 }
 
 func cut(text string, limit int) string {

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/installation/layout"
 )
 
 // run opens and runs an audit log. The function returns the file's content.
@@ -37,7 +39,7 @@ func run(t *testing.T) (l *Log, home string, read func() string) {
 	})
 	return l, home, func() string {
 		synctest.Wait()
-		text, err := os.ReadFile(filepath.Join(home, Path))
+		text, err := os.ReadFile(filepath.Join(home, layout.AuditLog))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -55,7 +57,7 @@ func TestRecord(t *testing.T) {
 		if got := read(); got != want {
 			t.Errorf("got  %swant %s", got, want)
 		}
-		if info, err := os.Stat(filepath.Join(home, Path)); err != nil || info.Mode().Perm() != 0o640 {
+		if info, err := os.Stat(filepath.Join(home, layout.AuditLog)); err != nil || info.Mode().Perm() != 0o640 {
 			t.Errorf("%v, %v", info, err)
 		}
 		time.Sleep(25 * time.Hour)

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 )
@@ -112,7 +113,7 @@ func (w *world) audited(s *Service) (read func() string) {
 	w.t.Cleanup(func() { _ = log.Close() })
 	s.cfg.Audit = log
 	return func() string {
-		text, err := os.ReadFile(filepath.Join(home, audit.Path))
+		text, err := os.ReadFile(filepath.Join(home, layout.AuditLog))
 		must(w.t, err)
 		return string(text)
 	}

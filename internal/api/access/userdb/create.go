@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -117,7 +118,7 @@ func (s *Snapshot) image() ([]byte, error) {
 
 // makeDir creates Dir and its parents below the home directory.
 func (s *Store) makeDir() error {
-	for _, dir := range []string{"api", "api/configuration", Dir} {
+	for _, dir := range []string{"api", layout.APIConfigDir, Dir} {
 		err := os.Mkdir(s.path(dir), 0o750)
 		if err == nil {
 			err = os.Lchown(s.path(dir), s.cfg.UID, s.cfg.GID)

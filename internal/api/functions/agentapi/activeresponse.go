@@ -14,12 +14,13 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/jsontext"
 )
 
 // commandsFile lists the active response commands, one per line: name, program,
 // timeout.
-const commandsFile = sharedDir + "/" + arConfFile
+const commandsFile = layout.SharedDir + "/" + arConfFile
 
 // maxCommandsBytes limits the size of commandsFile.
 const maxCommandsBytes = 1 << 20

@@ -14,12 +14,8 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
-
-// agentQueuePath is the datagram socket of the daemon that agents connect to
-// (wazuh-remoted). The daemon forwards each message to its agent
-// (docs/internals/agent-functions.md#messages-to-agents).
-const agentQueuePath = "queue/alerts/ar"
 
 // agentQueue sends messages to the agents that are connected to this node.
 type agentQueue struct {
@@ -32,13 +28,13 @@ type agentQueue struct {
 // there. All messages share one deadline, so a stalled daemon delays a request by at
 // most ChangeConfig.SendTimeout.
 func (x *Changes) dialQueue(ctx context.Context) (*agentQueue, error) {
-	path := filepath.Join(x.cfg.Dir, agentQueuePath)
+	path := filepath.Join(x.cfg.Dir, layout.AgentResponseSocket)
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
-		return nil, fault.Wrap(fault.QueueUnreachable, agentQueuePath, err)
+		return nil, fault.Wrap(fault.QueueUnreachable, layout.AgentResponseSocket, err)
 	}
 	if err := conn.SetWriteDeadline(time.Now().Add(x.cfg.SendTimeout)); err != nil {
-		return nil, fault.Wrap(fault.QueueUnreachable, agentQueuePath, errors.Join(err, conn.Close()))
+		return nil, fault.Wrap(fault.QueueUnreachable, layout.AgentResponseSocket, errors.Join(err, conn.Close()))
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetWriteDeadline(time.Unix(1, 0)) })
 	return &agentQueue{conn: conn, stop: stop}, nil
@@ -66,9 +62,9 @@ func (l *agentQueue) send(text string) error {
 	case errors.Is(err, syscall.EMSGSIZE):
 		return fault.Wrap(fault.QueueMessage, "message too long for the queue", err)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		l.broken = fault.Wrap(fault.QueueSend, agentQueuePath+" is full", err)
+		l.broken = fault.Wrap(fault.QueueSend, layout.AgentResponseSocket+" is full", err)
 	default:
-		l.broken = fault.Wrap(fault.QueueSend, agentQueuePath, err)
+		l.broken = fault.Wrap(fault.QueueSend, layout.AgentResponseSocket, err)
 	}
 	return l.broken
 }

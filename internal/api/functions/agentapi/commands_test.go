@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -125,7 +126,7 @@ func TestCommands_WithoutQueue(t *testing.T) {
 	if o := w.ask(ask); !strings.HasPrefix(fmt.Sprint(o.Err), absent) {
 		t.Errorf("got %v", o.Err)
 	}
-	w.put(agentQueuePath, "") // a regular file instead of a socket
+	w.put(layout.AgentResponseSocket, "") // a regular file instead of a socket
 	if o := w.ask(ask); !strings.HasPrefix(fmt.Sprint(o.Err), absent) {
 		t.Errorf("got %v", o.Err)
 	}
@@ -137,10 +138,10 @@ func TestCommands_WithoutQueue(t *testing.T) {
 // per agent.
 func TestCommands_FullQueue(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
-	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(agentQueuePath), Net: "unixgram"})
+	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
 	must(t, err)
 	defer conn.Close()
-	filler, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: w.path(agentQueuePath), Net: "unixgram"})
+	filler, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
 	must(t, err)
 	defer filler.Close()
 	must(t, filler.SetWriteDeadline(time.Now().Add(100*time.Millisecond)))
@@ -171,7 +172,7 @@ type fakeDaemon struct {
 
 func (w *fixture) enrolment(answer func(request string) string) *fakeDaemon {
 	w.Helper()
-	return w.daemon(enrolSocket, answer)
+	return w.daemon(layout.EnrolSocket, answer)
 }
 
 func (w *fixture) daemon(socket string, answer func(request string) string) *fakeDaemon {

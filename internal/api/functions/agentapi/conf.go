@@ -18,6 +18,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/ossecjson"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -106,9 +107,9 @@ func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, err
 	if name != path.Base(name) || name == "." || name == ".." || name == "/" {
 		return nil, fault.New(fault.FileAbsent, name)
 	}
-	file := path.Join(sharedDir, group, name)
+	file := path.Join(layout.SharedDir, group, name)
 	if _, err := a.cfg.Home.Lstat(file); isNotExist(err) && name == arConfFile {
-		file = path.Join(sharedDir, name)
+		file = path.Join(layout.SharedDir, name)
 	}
 	info, err := a.cfg.Home.Stat(file)
 	if err != nil || !info.Mode().IsRegular() {

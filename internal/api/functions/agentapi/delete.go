@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -70,7 +71,7 @@ func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) 
 func (x *Changes) probeEnrolment(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, x.cfg.SocketTimeout)
 	defer cancel()
-	if err := unixsock.Probe(ctx, filepath.Join(x.cfg.Dir, enrolSocket)); err != nil {
+	if err := unixsock.Probe(ctx, filepath.Join(x.cfg.Dir, layout.EnrolSocket)); err != nil {
 		return fault.Wrap(fault.RegistrarAbsent, nil, err)
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
@@ -112,6 +113,6 @@ func (x *Changes) isGroup(name string) bool {
 	if !agent.IsGroupDirectory(name) {
 		return false
 	}
-	info, err := x.cfg.Home.Lstat(sharedDir + "/" + name)
+	info, err := x.cfg.Home.Lstat(layout.SharedDir + "/" + name)
 	return err == nil && info.IsDir()
 }

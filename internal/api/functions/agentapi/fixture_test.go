@@ -18,6 +18,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/shortdir"
 )
@@ -183,7 +184,7 @@ func (w *fixture) read(name string) string {
 // w.sent.
 func (w *fixture) listen() {
 	w.Helper()
-	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(agentQueuePath), Net: "unixgram"})
+	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
 	must(w.T, err)
 	ended := make(chan struct{})
 	go func() {

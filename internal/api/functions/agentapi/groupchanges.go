@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 type createArgs struct {
@@ -47,9 +48,9 @@ func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (
 	case errors.Is(err, groups.ErrExists):
 		return nil, fault.Wrap(fault.GroupExists, a.Group, err)
 	case err != nil:
-		return nil, fault.Wrap(fault.FileUnreadable, sharedDir+"/"+a.Group, err)
+		return nil, fault.Wrap(fault.FileUnreadable, layout.SharedDir+"/"+a.Group, err)
 	}
-	c.Wrote(sharedDir + "/" + a.Group)
+	c.Wrote(layout.SharedDir + "/" + a.Group)
 	if db, err := x.memberships(); err == nil {
 		x.ensureRow(ctx, db, a.Group)
 	}
@@ -112,10 +113,10 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 		case errors.Is(err, groups.ErrNotFound), errors.Is(err, groups.ErrName):
 			fail(r, fault.GroupAbsent, name)
 		case err != nil:
-			r.Fail(fault.Wrap(fault.FileUnreadable, sharedDir+"/"+name, err), fault.TextID(name))
+			r.Fail(fault.Wrap(fault.FileUnreadable, layout.SharedDir+"/"+name, err), fault.TextID(name))
 		default:
 			gone = append(gone, name)
-			c.Wrote(sharedDir + "/" + name)
+			c.Wrote(layout.SharedDir + "/" + name)
 			x.deleteRow(ctx, name)
 		}
 	}

@@ -17,11 +17,11 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // Names of the groups' files and directories.
 const (
-	sharedDir  = "etc/shared"
 	confFile   = "agent.conf"
 	mergedFile = "merged.mg"
 	arConfFile = "ar.conf" // in sharedDir; shared by all groups
@@ -172,7 +172,7 @@ func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum
 			if sum == nil {
 				break
 			}
-			hash, err := a.fileHash(ctx, path.Join(sharedDir, g.name, f.file), sum)
+			hash, err := a.fileHash(ctx, path.Join(layout.SharedDir, g.name, f.file), sum)
 			if err != nil {
 				return nil, err
 			}
@@ -218,7 +218,7 @@ func (a *API) groupFiles(ctx context.Context, c *dapi.Call, args groupsArgs) (re
 }
 
 func (a *API) fileItems(ctx context.Context, group string, sum sumFunc) (items []json.RawMessage, err error) {
-	dir, err := a.cfg.Home.Open(path.Join(sharedDir, group))
+	dir, err := a.cfg.Home.Open(path.Join(layout.SharedDir, group))
 	if err != nil {
 		return nil, fault.Wrap(fault.GroupFiles, nil, err)
 	}
@@ -236,11 +236,11 @@ func (a *API) fileItems(ctx context.Context, group string, sum sumFunc) (items [
 		return nil
 	}
 	for _, e := range entries {
-		if err := add(e.Name(), path.Join(sharedDir, group, e.Name())); err != nil {
+		if err := add(e.Name(), path.Join(layout.SharedDir, group, e.Name())); err != nil {
 			return nil, err
 		}
 	}
-	return items, add(arConfFile, path.Join(sharedDir, arConfFile))
+	return items, add(arConfFile, path.Join(layout.SharedDir, arConfFile))
 }
 
 // isNotExist reports whether err means that a file does not exist.

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // withoutManager removes the manager from p.ids and, if it was there, records it in r
@@ -98,7 +99,7 @@ func (a *API) syncGroup(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 // mergedHash returns the hash of merged.mg for a comma-separated list of groups, or ""
 // if the file cannot be read.
 func (a *API) mergedHash(ctx context.Context, groups string, sum sumFunc) string {
-	dir := path.Join(sharedDir, groups)
+	dir := path.Join(layout.SharedDir, groups)
 	if strings.Contains(groups, ",") {
 		dir = agent.MultigroupDir(groups)
 	} else if agent.CheckGroupName(groups) != nil {

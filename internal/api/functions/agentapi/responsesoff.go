@@ -12,11 +12,9 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
-
-// requestSocket is the listener's socket for requests to agents.
-const requestSocket = "queue/sockets/remote"
 
 // Limits on asking agents whether they run active responses. The time is for all agents
 // of a request together, so that silent ones don't hold a response up.
@@ -53,7 +51,7 @@ func (x *Changes) keepResponding(ctx context.Context, r *result.Affected, all []
 
 // responsesDisabled reports whether an agent answers that active responses are disabled.
 func (x *Changes) responsesDisabled(ctx context.Context, id agent.ID) bool {
-	answer, err := unixsock.Ask(ctx, filepath.Join(x.cfg.Dir, requestSocket), unixsock.Limits{}, []byte(id.String()+" com getconfig active-response"))
+	answer, err := unixsock.Ask(ctx, filepath.Join(x.cfg.Dir, layout.ListenerSocket), unixsock.Limits{}, []byte(id.String()+" com getconfig active-response"))
 	text, ok := bytes.CutPrefix(answer, []byte("ok "))
 	var conf struct {
 		Responses struct{ Disabled string } `json:"active-response"`

@@ -16,13 +16,10 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/unixsock"
 )
-
-// upgradeSocket is the socket of the node's agent upgrade module
-// (docs/internals/agent-functions.md#upgrades).
-const upgradeSocket = "queue/tasks/upgrade"
 
 // Number of agents per request to the upgrade module, when starting upgrades and when
 // fetching their results. It is halved if the module fails with moduleTooMany.
@@ -178,12 +175,12 @@ func (x *Changes) askUpgradeModule(ctx context.Context, command string, p upgrad
 		return nil, err
 	}
 	limits := unixsock.Limits{Message: 1 << 20, Reply: 1 << 20}
-	reply, err := unixsock.Ask(ctx, filepath.Join(x.cfg.Dir, upgradeSocket), limits, body)
+	reply, err := unixsock.Ask(ctx, filepath.Join(x.cfg.Dir, layout.UpgradeSocket), limits, body)
 	if unixsock.IsDialError(err) {
-		return nil, fault.Wrap(fault.SocketMissing, upgradeSocket, err)
+		return nil, fault.Wrap(fault.SocketMissing, layout.UpgradeSocket, err)
 	}
 	if err != nil {
-		return nil, fault.Wrap(fault.SocketTalk, upgradeSocket, err)
+		return nil, fault.Wrap(fault.SocketTalk, layout.UpgradeSocket, err)
 	}
 	return readTasks(reply)
 }
@@ -196,7 +193,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 		Data    []json.RawMessage `json:"data"`
 	}
 	if err := json.Unmarshal(reply, &answer); err != nil || answer.Error == nil {
-		return nil, fault.Wrap(fault.SocketTalk, upgradeSocket+": malformed reply", err)
+		return nil, fault.Wrap(fault.SocketTalk, layout.UpgradeSocket+": malformed reply", err)
 	}
 	if n := *answer.Error; n != 0 {
 		return nil, moduleError(n, answer.Message)
@@ -210,7 +207,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 		}
 		members, err := result.ReadObject(data, result.Limits{})
 		if err = errors.Join(err, json.Unmarshal(data, &t)); err != nil || t.Agent == nil {
-			return nil, fault.Wrap(fault.SocketTalk, upgradeSocket+": malformed reply", err)
+			return nil, fault.Wrap(fault.SocketTalk, layout.UpgradeSocket+": malformed reply", err)
 		}
 		task := upgradeTask{agent: *t.Agent, message: t.Message, members: members}
 		if t.Error != 0 {
@@ -223,7 +220,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 
 func moduleError(number int, text string) *fault.Error {
 	if number < 0 || number > 89 {
-		return fault.New(fault.SocketTalk, upgradeSocket+": "+text)
+		return fault.New(fault.SocketTalk, layout.UpgradeSocket+": "+text)
 	}
 	return fault.New(fault.Upgrade+fault.Code(number), text)
 }

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 const (
@@ -22,7 +23,7 @@ const (
 
 func TestUpgrade(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
-	r := w.daemon(upgradeSocket, func(request string) string {
+	r := w.daemon(layout.UpgradeSocket, func(request string) string {
 		var asked struct {
 			Parameters struct {
 				Agents []int `json:"agents"`
@@ -55,7 +56,7 @@ func TestUpgrade(t *testing.T) {
 func TestUpgradeResult(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.changes.cfg.Reader.cfg.Now = func() time.Time { return time.Now().In(time.FixedZone("JST", 9*3600)) }
-	r := w.daemon(upgradeSocket, func(string) string {
+	r := w.daemon(layout.UpgradeSocket, func(string) string {
 		return fmt.Sprintf(upgradeOK, `{"error":0,"message":"Success","agent":1,"task_id":4,"node":"m3","module":"upgrade_module","command":"upgrade",`+
 			`"status":"Updated","create_time":"2024/03/01 08:00:00","update_time":"2024/03/01 08:01:00"},{"error":3,"message":"No task","agent":2}`)
 	})
@@ -73,7 +74,7 @@ func TestUpgrade_ModuleErrors(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.expect(apiCall{function: upgraded, args: `{}`}, "Error 1013 - "+strings.TrimPrefix(w.summary(w.ask(apiCall{function: upgraded, args: `{}`})), "Error 1013 - "))
 	answer := ""
-	r := w.daemon(upgradeSocket, func(request string) string {
+	r := w.daemon(layout.UpgradeSocket, func(request string) string {
 		if strings.Contains(request, ",4,") || answer != "" {
 			return answer + `{"error":4,"message":"Task manager communication error"}`
 		}

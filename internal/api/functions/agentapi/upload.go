@@ -20,6 +20,7 @@ import (
 	"testudo/internal/api/call/redact"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -35,9 +36,6 @@ const (
 	// kept.
 	checkerTimeout   = 20 * time.Second
 	maxCheckerOutput = 4 << 10
-
-	// backupDir holds each group's previous agent.conf, in one directory per group.
-	backupDir = "backup/shared"
 
 	// maxConf limits the size of an uploaded agent.conf, in bytes.
 	maxConf = 10 << 20
@@ -68,7 +66,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if a.Name != nil && *a.Name != confFile {
 		return nil, fault.New(fault.AgentFileOnly, nil)
 	}
-	stored, _ := x.readRegular(path.Join(sharedDir, group, confFile)) // replaceConf reports an unreadable file
+	stored, _ := x.readRegular(path.Join(layout.SharedDir, group, confFile)) // replaceConf reports an unreadable file
 	if a.Data, err = redact.Restore(a.Data, string(stored), func(text string) string { return text }); err != nil {
 		return nil, fault.New(fault.InvalidMeaning, err.Error())
 	}
@@ -86,7 +84,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if err := x.replaceConf(group, a.Data); err != nil {
 		return nil, err
 	}
-	c.Wrote(path.Join(sharedDir, group, confFile))
+	c.Wrote(path.Join(layout.SharedDir, group, confFile))
 	return messageResult("Agent configuration was successfully updated")
 }
 
@@ -118,8 +116,8 @@ func checkConf(text string) error {
 
 // replaceConf backs up the group's current agent.conf and writes the new one.
 func (x *Changes) replaceConf(group, text string) error {
-	name := path.Join(sharedDir, group, confFile)
-	saved := path.Join(backupDir, group)
+	name := path.Join(layout.SharedDir, group, confFile)
+	saved := path.Join(layout.GroupBackupDir, group)
 	o := atomicfile.Options{Mode: confMode, UID: x.cfg.Owner.UID, GID: x.cfg.Owner.GID, Sync: true}
 	old, err := x.readRegular(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, confine.ErrBrokenLink) {

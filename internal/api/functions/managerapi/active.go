@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/textfile"
 )
 
@@ -23,9 +24,9 @@ type component struct {
 
 // components must stay sorted by name, because error 1101 lists them in this order.
 var components = []component{
-	{"agent", analysisSocket, true},
+	{"agent", layout.AnalysisSocket, true},
 	{"agentless", socketDir + "agentless", false},
-	{"analysis", analysisSocket, true},
+	{"analysis", layout.AnalysisSocket, true},
 	{"auth", socketDir + "auth", false},
 	{"com", comSocket, false},
 	{"csyslog", socketDir + "csyslog", false},
@@ -33,14 +34,13 @@ var components = []component{
 	{"logcollector", socketDir + "logcollector", false},
 	{"mail", socketDir + "mail", false},
 	{"monitor", socketDir + "monitor", false},
-	{"request", remoteSocket, true},
+	{"request", layout.ListenerSocket, true},
 	{"syscheck", socketDir + "syscheck", false},
-	{"wazuh-db", databaseSocket, true},
+	{"wazuh-db", layout.DatabaseSocket, true},
 	{"wmodules", socketDir + "wmodules", false},
 }
 
 const (
-	passwordFile     = "etc/authd.pass" //nolint:gosec // a path, not a password
 	maxPasswordBytes = 4096
 	maxConfigName    = 256 // maximum length in bytes of a configuration section's name
 )
@@ -186,7 +186,7 @@ func (a *API) withPassword(data []byte) (result.Object, error) {
 	if err := json.Unmarshal(conf.Get("auth"), &auth); err != nil || auth.UsePassword != "yes" {
 		return conf, nil //nolint:nilerr // no valid auth section, so no password
 	}
-	saved, readErr := readFile(a.path(passwordFile), maxPasswordBytes)
+	saved, readErr := readFile(a.path(layout.EnrolPassword), maxPasswordBytes)
 	password, err := textfile.FirstLine(saved)
 	if readErr != nil || err != nil {
 		return conf, nil //nolint:nilerr // no password file, so nothing to add
@@ -245,9 +245,9 @@ func (a *API) queryAgentConfig(ctx context.Context, id agent.ID, args activeArgs
 	if _, err := findComponent(args); err != nil {
 		return nil, err
 	}
-	answer, err := a.ask(ctx, remoteSocket, []byte(id.String()+" "+args.Component+" getconfig "+args.Config))
+	answer, err := a.ask(ctx, layout.ListenerSocket, []byte(id.String()+" "+args.Component+" getconfig "+args.Config))
 	if errors.Is(err, errNoSocket) {
-		return nil, &fault.Error{Code: fault.SocketRefused, Class: fault.ClassInternal, Extra: a.path(remoteSocket)}
+		return nil, &fault.Error{Code: fault.SocketRefused, Class: fault.ClassInternal, Extra: a.path(layout.ListenerSocket)}
 	} else if err != nil {
 		return nil, err
 	}

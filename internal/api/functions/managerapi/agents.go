@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/dotted"
 )
 
@@ -161,7 +162,7 @@ func (a *API) ids(ctx context.Context, statement string) (list []string, err err
 // sql runs a statement on the agent database and decodes the rows. Errors:
 // fault.DatabaseUnreachable, DatabaseRefused, DatabaseNotJSON.
 func sql[Row any](ctx context.Context, a *API, statement string) (rows []Row, err error) {
-	answer, err := a.ask(ctx, databaseSocket, []byte("global sql "+statement))
+	answer, err := a.ask(ctx, layout.DatabaseSocket, []byte("global sql "+statement))
 	switch {
 	case errors.Is(err, errNoSocket), fault.Has(err, fault.SocketRefused), fault.Has(err, fault.SocketTalk):
 		return nil, fault.Wrap(fault.DatabaseUnreachable, nil, err)

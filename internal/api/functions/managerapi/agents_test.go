@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 func TestAgentConfig(t *testing.T) {
@@ -30,8 +31,8 @@ func TestAgentConfig(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			h := newFixture(t)
-			h.serve(databaseSocket, always(`ok [`+test.row+`]`))
-			h.serve(remoteSocket, always(test.answer))
+			h.serve(layout.DatabaseSocket, always(`ok [`+test.row+`]`))
+			h.serve(layout.ListenerSocket, always(test.answer))
 			o := h.call("wazuh.agent.get_agent_config", `{"agent_list": ["001"], "component": "agent", "config": "client"}`)
 			if test.code != 0 {
 				if o.Err == nil || o.Err.Code != test.code {
@@ -42,7 +43,7 @@ func TestAgentConfig(t *testing.T) {
 			if p, ok := o.Result.(*result.Plain); !ok || strings.ReplaceAll(string(p.Body), " ", "") != test.want {
 				t.Errorf("answer %s, want %s", o.JSON(), test.want)
 			}
-			if got := h.requests(remoteSocket); len(got) != 1 || got[0] != "001 agent getconfig client" {
+			if got := h.requests(layout.ListenerSocket); len(got) != 1 || got[0] != "001 agent getconfig client" {
 				t.Errorf("asked %q", got)
 			}
 		})
@@ -76,8 +77,8 @@ func TestDaemonStatsOfAgents(t *testing.T) {
 		named = append(named, fmt.Sprintf("%q", strconv.Itoa(id)))
 	}
 	rows = append(rows, `{"id":0,"connection_status":"active","version":"Wazuh v4.7.5"}`, `{"id":3,"connection_status":"disconnected","version":"v4.7.5"}`)
-	h.serve(databaseSocket, always("ok ["+strings.Join(rows, ",")+"]"))
-	h.serve(remoteSocket, always(`{"error":0,"data":{"uptime":1700000000,"timestamp":1700000100,"name":"wazuh-remoted","agents":[{"id":1,"uptime":5}]}}`))
+	h.serve(layout.DatabaseSocket, always("ok ["+strings.Join(rows, ",")+"]"))
+	h.serve(layout.ListenerSocket, always(`{"error":0,"data":{"uptime":1700000000,"timestamp":1700000100,"name":"wazuh-remoted","agents":[{"id":1,"uptime":5}]}}`))
 	kwargs := `{"daemons_list": ["wazuh-remoted"], "agent_list": ["000", "003", "009", ` + strings.Join(named, ",") + `]}`
 	o := h.call("wazuh.stats.get_daemons_stats_agents", kwargs)
 	r, ok := o.Result.(*result.Affected)
@@ -96,7 +97,7 @@ func TestDaemonStatsOfAgents(t *testing.T) {
 	if failed[fault.ManagerAgent] != "[000]" || failed[fault.AgentInactive] != "[003]" || failed[fault.UnknownAgent] != "[009]" || len(failed) != 3 {
 		t.Errorf("failed %v", failed)
 	}
-	if got := len(h.requests(remoteSocket)); got != 2 {
+	if got := len(h.requests(layout.ListenerSocket)); got != 2 {
 		t.Errorf("%d requests for 90 agents", got)
 	}
 }
@@ -108,7 +109,7 @@ func TestAgentStats_DeniedListedLast(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := newFixture(t)
-	h.serve(databaseSocket, always(`ok [{"id":0,"connection_status":"active"},{"id":3,"connection_status":"disconnected"}]`))
+	h.serve(layout.DatabaseSocket, always(`ok [{"id":0,"connection_status":"active"},{"id":3,"connection_status":"disconnected"}]`))
 	for function, args := range map[string]string{
 		"wazuh.stats.get_daemons_stats_agents":        `"daemons_list": ["wazuh-remoted"]`,
 		"wazuh.stats.get_agents_component_stats_json": `"component": "agent"`,
@@ -134,8 +135,8 @@ func TestComponentStats(t *testing.T) {
 		`x`:                                                                         `[] 1310[000] 1118[001] 1735[002] 1015[004] 1701[009]`,
 	} {
 		h := newFixture(t)
-		h.serve(databaseSocket, always(rows))
-		h.serve(remoteSocket, always(answer))
+		h.serve(layout.DatabaseSocket, always(rows))
+		h.serve(layout.ListenerSocket, always(answer))
 		o := h.call("wazuh.stats.get_agents_component_stats_json", `{"agent_list": ["000", "001", "002", "004", "009"], "component": "agent"}`)
 		r, ok := o.Result.(*result.Affected)
 		if !ok {

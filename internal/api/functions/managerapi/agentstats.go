@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 const (
@@ -68,7 +69,7 @@ func (a *API) queryComponentStats(ctx context.Context, target agentState, compon
 	case target.id == agent.Manager && component == agentComponent:
 		return nil, fault.New(fault.NotForManager, nil)
 	}
-	socket, text := remoteSocket, target.id.String()+" "+component+" getstate"
+	socket, text := layout.ListenerSocket, target.id.String()+" "+component+" getstate"
 	if target.id == agent.Manager {
 		socket, text = collectorSocket, "getstate"
 	}

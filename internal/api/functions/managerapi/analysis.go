@@ -14,15 +14,13 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // This file has the functions that pass events to the analysis
 // (docs/internals/node-functions.md#events-and-rule-tests).
 
 const (
-	logtestSocket = socketDir + "logtest"
-	eventSocket   = socketDir + "queue"
-
 	logtestRun  = "logtest:run"
 	eventIngest = "event:ingest"
 
@@ -82,9 +80,9 @@ func (a *API) askLogtest(ctx context.Context, command string, parameters map[str
 	if err != nil {
 		return nil, err
 	}
-	answer, err := a.ask(ctx, logtestSocket, request)
+	answer, err := a.ask(ctx, layout.LogtestSocket, request)
 	if errors.Is(err, errNoSocket) {
-		return nil, &fault.Error{Code: fault.SocketMissing, Class: fault.ClassInternal, Extra: path.Base(logtestSocket)}
+		return nil, &fault.Error{Code: fault.SocketMissing, Class: fault.ClassInternal, Extra: path.Base(layout.LogtestSocket)}
 	} else if err != nil {
 		return nil, err
 	}
@@ -138,10 +136,10 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 	note := func(reason string) {
 		a.dropped.Note(slog.LevelWarn, reason, "API user "+c.User, "An event from POST /events didn't reach the analysis; the answer says so.")
 	}
-	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: a.path(eventSocket), Net: "unixgram"})
+	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: a.path(layout.EventSocket), Net: "unixgram"})
 	if err != nil {
 		note("API event not sent")
-		return nil, fault.Wrap(fault.QueueUnreachable, eventSocket, err)
+		return nil, fault.Wrap(fault.QueueUnreachable, layout.EventSocket, err)
 	}
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, a.cfg.SocketTimeout)
@@ -153,7 +151,7 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 		NoneMsg: "No events were forwarded to analisysd",
 	}
 	tooLarge := fault.New(fault.QueueMessage, "The event is too large to be sent to analysisd (maximum is 65535B)")
-	unsent := &fault.Error{Code: fault.SocketTalk, Class: fault.ClassBadRequest, Extra: eventSocket + " is full or closed"}
+	unsent := &fault.Error{Code: fault.SocketTalk, Class: fault.ClassBadRequest, Extra: layout.EventSocket + " is full or closed"}
 	for _, event := range args.Events {
 		if len(eventHeader)+len(event) > maxEventBytes {
 			r.Fail(tooLarge, fault.TextID(event))

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 const (
@@ -46,7 +47,7 @@ func TestLogtest(t *testing.T) {
 		},
 		{endLogtest, `{}`, "", "", "Error 7001"},
 	} {
-		h.serve(logtestSocket, always(c.reply))
+		h.serve(layout.LogtestSocket, always(c.reply))
 		var got string
 		if o := h.call(c.function, c.args); o.Err != nil {
 			got = o.Err.Error()
@@ -56,7 +57,7 @@ func TestLogtest(t *testing.T) {
 		if !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s %s gives %s, want %s", c.function, c.args, got, c.want)
 		}
-		if sent := h.requests(logtestSocket); !strings.HasSuffix(sent[len(sent)-1], c.sent) {
+		if sent := h.requests(layout.LogtestSocket); !strings.HasSuffix(sent[len(sent)-1], c.sent) {
 			t.Errorf("%s %s sends %s, want %s", c.function, c.args, sent[len(sent)-1], c.sent)
 		}
 	}
@@ -67,7 +68,7 @@ func TestSendEvents(t *testing.T) {
 	if e := h.failure(h.call(sendEvents, `{"events": ["a"]}`)); e.Code != fault.QueueUnreachable {
 		t.Errorf("without the socket: %v", e)
 	}
-	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(h.dir, eventSocket), Net: "unixgram"})
+	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(h.dir, layout.EventSocket), Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // daemonNames lists all Wazuh daemons in the order in which get_status reports them.
@@ -32,7 +33,6 @@ const (
 )
 
 const (
-	runDir      = "var/run"
 	restartMark = ".restart"
 	maxRunFiles = 10_000
 )
@@ -99,7 +99,7 @@ type State struct{ Daemon, State string }
 
 // files returns the set of file names in var/run.
 func (d Daemons) files() (map[string]bool, error) {
-	dir, err := os.Open(filepath.Join(d.Dir, runDir))
+	dir, err := os.Open(filepath.Join(d.Dir, layout.RunDir))
 	if err != nil {
 		return nil, err
 	}

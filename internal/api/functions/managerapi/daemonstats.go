@@ -12,15 +12,16 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // statsDaemon is a daemon that reports statistics over a socket.
 type statsDaemon struct{ name, socket string }
 
 var statsDaemons = []statsDaemon{
-	{"wazuh-remoted", remoteSocket},
-	{"wazuh-analysisd", analysisSocket},
-	{"wazuh-db", databaseSocket},
+	{"wazuh-remoted", layout.ListenerSocket},
+	{"wazuh-analysisd", layout.AnalysisSocket},
+	{"wazuh-db", layout.DatabaseSocket},
 }
 
 const maxDaemonsPerRequest = 64 // a limit is needed because a request may repeat a daemon's name

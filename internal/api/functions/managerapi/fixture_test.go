@@ -16,6 +16,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
 )
@@ -154,7 +155,7 @@ func (h *fixture) requests(socket string) []string {
 // queue creates the datagram socket of wazuh-execd.
 func (h *fixture) queue() *net.UnixConn {
 	h.t.Helper()
-	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(h.dir, executeSocket), Net: "unixgram"})
+	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(h.dir, layout.ExecSocket), Net: "unixgram"})
 	if err != nil {
 		h.t.Fatal(err)
 	}

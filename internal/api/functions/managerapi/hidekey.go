@@ -8,6 +8,7 @@ import (
 	"testudo/internal/api/call/redact"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/textfile"
 )
 
@@ -68,7 +69,7 @@ func (a *API) restoreSecrets(text, before []byte) ([]byte, error) {
 // a log.
 func (a *API) messageHider() func(string) string {
 	stored, _ := a.confText() // an unreadable file has no credentials that a message could quote
-	saved, _ := readFile(a.path(passwordFile), maxPasswordBytes)
+	saved, _ := readFile(a.path(layout.EnrolPassword), maxPasswordBytes)
 	password, _ := textfile.FirstLine(saved)
 	return redact.Quoted(string(stored), password, a.cfg.Key.Reveal())
 }

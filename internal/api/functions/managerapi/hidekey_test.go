@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 func TestConf_HiddenKey(t *testing.T) {
@@ -62,7 +63,7 @@ func TestLogs_HideCredentials(t *testing.T) {
 	h.uninstallExecutor()
 	h.build(Config{})
 	h.write(config.ConfPath, conf("w3")+"<ossec_config><integration><api_key>open-sesame</api_key></integration></ossec_config>")
-	h.write(ownLog, "2026/01/02 03:04:05 INFO: Random password chosen for agent authentication: sesame1\n2026/01/02 03:04:06 ERROR: Bad key open-sesame\n")
+	h.write(layout.ClusterLog, "2026/01/02 03:04:05 INFO: Random password chosen for agent authentication: sesame1\n2026/01/02 03:04:06 ERROR: Bad key open-sesame\n")
 	if got := h.items(h.call("wazuh.manager.ossec_log", `{}`)); strings.Contains(got, "sesame") || strings.Count(got, keyMask) != 2 {
 		t.Errorf("got %s", got)
 	}

@@ -8,6 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 )
 
@@ -28,17 +29,17 @@ func TestReload(t *testing.T) {
 		`{"error":4,"message":"Unrecognized command","data":{}}`: "Unrecognized command", //nolint:misspell // the daemon's text
 		"": "hasn't confirmed",
 	} {
-		h.serve(analysisSocket, always(reply))
+		h.serve(layout.AnalysisSocket, always(reply))
 		fails(reason)
 	}
 	for data, message := range map[string]string{`[]`: "Ruleset reload request sent successfully.", `["one","two"]`: "one, two"} {
-		h.serve(analysisSocket, always(`{"error":0,"message":"ok","data":`+data+`}`))
+		h.serve(layout.AnalysisSocket, always(`{"error":0,"message":"ok","data":`+data+`}`))
 		if got := h.items(h.call(function, `{}`)); got != `[{"name":"w3","msg":"`+message+`"}]` {
 			t.Errorf("%s: got %s", data, got)
 		}
 	}
-	asked := len(h.requests(analysisSocket))
-	if o := h.callAs(&dapi.Call{Node: "w3"}, function, `{}`); h.failure(o).Code != fault.PermissionDenied || len(h.requests(analysisSocket)) > asked {
+	asked := len(h.requests(layout.AnalysisSocket))
+	if o := h.callAs(&dapi.Call{Node: "w3"}, function, `{}`); h.failure(o).Code != fault.PermissionDenied || len(h.requests(layout.AnalysisSocket)) > asked {
 		t.Errorf("without permission: %s", o.JSON())
 	}
 }

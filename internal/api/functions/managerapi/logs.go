@@ -15,13 +15,11 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
 )
 
 const (
-	plainLog = "logs/ossec.log"
-	jsonLog  = "logs/ossec.json"
-
 	maxLogLines   = 2000
 	maxLineBytes  = 64 << 10 // longer lines are truncated
 	logChunkBytes = 64 << 10 // bytes per read
@@ -137,7 +135,7 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 		return nil, err
 	}
 	lines, err := a.readLog(name, parse)
-	own, ownErr := a.readLog(ownLog, parseOwnLine)
+	own, ownErr := a.readLog(layout.ClusterLog, parseOwnLine)
 	if err != nil && (ownErr != nil || !isMissing(err)) {
 		return nil, fault.Wrap(fault.NoLogFile, nil, err)
 	}
@@ -169,9 +167,9 @@ func (a *API) readLog(name string, parse func([]byte, *time.Location) (logLine, 
 func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *time.Location) (logLine, bool), err error) {
 	if !a.hasExecutor() {
 		if a.onlyJSONLog() {
-			return jsonLog, parseJSONLine, nil
+			return layout.OssecJSON, parseJSONLine, nil
 		}
-		return plainLog, parseLine, nil
+		return layout.OssecLog, parseLine, nil
 	}
 	conf, err := a.queryActiveConfig(ctx, activeArgs{"com", "logging"})
 	if err != nil {
@@ -184,12 +182,14 @@ func (a *API) logFile(ctx context.Context) (name string, parse func([]byte, *tim
 		return "", nil, errBadReply
 	}
 	if logging.Plain == "no" {
-		return jsonLog, parseJSONLine, nil
+		return layout.OssecJSON, parseJSONLine, nil
 	}
-	return plainLog, parseLine, nil
+	return layout.OssecLog, parseLine, nil
 }
 
-func (a *API) onlyJSONLog() bool { return !exists(a.path(plainLog)) && exists(a.path(jsonLog)) }
+func (a *API) onlyJSONLog() bool {
+	return !exists(a.path(layout.OssecLog)) && exists(a.path(layout.OssecJSON))
+}
 
 // lastLines returns up to maxLogLines lines from the end of a file. It truncates long
 // lines and reads at most maxLogBytes.

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // The expected values were observed on a Wazuh node.
@@ -47,7 +48,7 @@ func TestParseLine(t *testing.T) {
 func TestLogs_JSON(t *testing.T) {
 	h := newFixture(t)
 	h.serve(comSocket, always(`ok {"logging": {"plain": "no", "json": "yes"}}`))
-	h.write(jsonLog, `{"timestamp":"2026/11/22 12:00:01","tag":"rootcheck","level":"ERROR","description":" x","extra":1}
+	h.write(layout.OssecJSON, `{"timestamp":"2026/11/22 12:00:01","tag":"rootcheck","level":"ERROR","description":" x","extra":1}
 {"timestamp":"2026/11/22 12:00:02","tag":"wazuh-db","level":"debug2","description":"<d>"}
 {"timestamp":"2026/11/22 12:00:03","tag":"wazuh-db","level":"debug"}
 not json
@@ -81,7 +82,7 @@ func TestLogs_Query(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			h := newFixture(t)
 			h.serve(comSocket, always(`ok {"logging": {"plain": "yes", "json": "yes"}}`))
-			h.write(plainLog, log)
+			h.write(layout.OssecLog, log)
 			o := h.call("wazuh.manager.ossec_log", test.kwargs)
 			var got []string
 			for _, item := range o.Result.(*result.Affected).Items {
@@ -102,7 +103,7 @@ func TestLogs_Query(t *testing.T) {
 	} {
 		h := newFixture(t)
 		h.serve(comSocket, always(`ok {"logging": {"plain": "yes"}}`))
-		h.write(plainLog, log)
+		h.write(layout.OssecLog, log)
 		if got := h.failure(h.call("wazuh.manager.ossec_log", kwargs)); got.Code != code {
 			t.Errorf("%s: error %v, want %d", kwargs, got, code)
 		}
@@ -117,7 +118,7 @@ func TestLogs_Files(t *testing.T) {
 	}
 	h = newFixture(t)
 	h.uninstallExecutor()
-	h.write(jsonLog, `{"timestamp":"2026/11/22 12:00:00","tag":"aa","level":"info","description":"x"}`)
+	h.write(layout.OssecJSON, `{"timestamp":"2026/11/22 12:00:00","tag":"aa","level":"info","description":"x"}`)
 	if got := h.items(h.call("wazuh.manager.ossec_log", `{"select": ["tag"]}`)); got != `[{"tag":"aa"}]` {
 		t.Errorf("without wazuh-execd: %s", got)
 	}
@@ -229,7 +230,7 @@ func TestLogs_LocalTimeBecomesUTC(t *testing.T) {
 	h := newFixture(t)
 	h.build(Config{Now: func() time.Time { return time.Now().In(time.FixedZone("JST", 9*3600)) }})
 	h.serve(comSocket, always(`ok {"logging": {"plain": "yes"}}`))
-	h.write(plainLog, "2026/11/22 08:00:00 aa: INFO: one\n2026/11/22 10:00:00 aa: INFO: two\n")
+	h.write(layout.OssecLog, "2026/11/22 08:00:00 aa: INFO: one\n2026/11/22 10:00:00 aa: INFO: two\n")
 	got := h.items(h.call("wazuh.manager.ossec_log", `{"q": "timestamp<2026-11-22", "select": ["timestamp"]}`))
 	if want := `[{"timestamp":"2026-11-21T23:00:00Z"}]`; got != want {
 		t.Errorf("got %s, want %s", got, want)

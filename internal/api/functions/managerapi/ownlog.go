@@ -8,9 +8,6 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// ownLog is the node's own log. It has the lines of the daemons that the node replaces.
-const ownLog = "logs/cluster.log"
-
 // ownLine matches "TIME LEVEL: TEXT" (docs/logs.md#form-of-a-line).
 var ownLine = regexp.MustCompile(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (DEBUG2?|INFO|WARNING|ERROR):(.*)$`)
 

@@ -1,6 +1,10 @@
 package managerapi
 
-import "testing"
+import (
+	"testing"
+
+	"testudo/internal/installation/layout"
+)
 
 // A node writes no ossec.log, so the API must show its own log.
 func TestLogs_IncludeTheNodesOwn(t *testing.T) {
@@ -12,11 +16,11 @@ func TestLogs_IncludeTheNodesOwn(t *testing.T) {
 	)
 	h := newFixture(t)
 	h.uninstallExecutor()
-	h.write(ownLog, "2026/11/22 12:00:01 WARNING: [Master] [Main] Careful.\njunk\n"+`{"time":"2026-11-22T13:00:03+01:00","level":"INFO"}`+"\n")
+	h.write(layout.ClusterLog, "2026/11/22 12:00:01 WARNING: [Master] [Main] Careful.\njunk\n"+`{"time":"2026-11-22T13:00:03+01:00","level":"INFO"}`+"\n")
 	if got, want := h.items(h.call("wazuh.manager.ossec_log", `{}`)), "["+text+","+object+"]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	h.write(plainLog, "2026/11/22 12:00:02 sca: INFO: Started.\n")
+	h.write(layout.OssecLog, "2026/11/22 12:00:02 sca: INFO: Started.\n")
 	if got, want := h.items(h.call("wazuh.manager.ossec_log", `{}`)), "["+text+","+daemon+","+object+"]"; got != want {
 		t.Errorf("with ossec.log: got %s, want %s", got, want)
 	}

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // reload implements reload_ruleset. Unlike a Wazuh worker, a Testudo worker answers only
@@ -54,7 +55,7 @@ func (a *API) ReloadRuleset(ctx context.Context) (warnings []string, err error) 
 		return nil, err
 	}
 	var reply daemonReply
-	data, err := a.ask(ctx, analysisSocket, request)
+	data, err := a.ask(ctx, layout.AnalysisSocket, request)
 	if err == nil {
 		reply, err = parseJSONReply(data)
 	}

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/recording"
 )
 
@@ -117,12 +118,12 @@ func (h *fixture) setUpAsRecorded(r record) {
 	h.write(installFile, `{"install_type": "server", "wazuh_version": "v4.7.5", "installation_date": "2024-05-30T00:00:00Z"}`)
 	h.write("stats/totals/2026/Nov/ossec-totals-22.log", "0-5501-3-2\n0-5502-3-1\n0--3--10--0--0\n1--0--5--1--0\n")
 	h.queue()
-	h.serve(databaseSocket, h.recordedDatabase(r))
+	h.serve(layout.DatabaseSocket, h.recordedDatabase(r))
 	if r.line < firstWithCom {
 		return
 	}
 	h.write("var/run/wazuh-analysisd.state", "# State file\n\ntotal_events_decoded='12'\nsyscheck_edps='0'\n")
-	h.write(plainLog, "2026/11/22 12:00:00 wazuh-remoted: INFO: (1410): Reading authentication keys file.\n"+
+	h.write(layout.OssecLog, "2026/11/22 12:00:00 wazuh-remoted: INFO: (1410): Reading authentication keys file.\n"+
 		"2026/11/22 12:00:01 wazuh-modulesd:syscollector: WARNING: something\n"+
 		"2026/11/22 12:00:02 rootcheck: ERROR: bad thing on "+r.node+"\nno line\n"+
 		"2026/11/22 12:00:03 wazuh-db: DEBUG: dbg\n2026/11/22 12:00:04 wazuh-db[12] main.c:3 at main(): DEBUG: dbg2\n"+
@@ -224,7 +225,7 @@ func TestRecorded_AgentConfig(t *testing.T) {
 			t.Fatalf("recorded answer %s: %v", r.Reply, err)
 		}
 		h := newFixture(t)
-		h.serve(databaseSocket, always("ok ["+rows[o.Err.Code]+"]"))
+		h.serve(layout.DatabaseSocket, always("ok ["+rows[o.Err.Code]+"]"))
 		node := slices.Collect(maps.Keys(o.Err.NodeErrors))[0]
 		got := h.callAs(&dapi.Call{Node: node, Permissions: rbac.All()}, r.Function, string(r.Kwargs))
 		if diff := cmp.Diff(h.comparable(r.Reply), h.comparable(got.JSON())); diff != "" {

@@ -11,11 +11,12 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // lockFile is locked while a restart request is sent. Wazuh's own programs take the
 // same lock.
-const lockFile = runDir + "/.api_execq_lock"
+const lockFile = layout.RunDir + "/.api_execq_lock"
 
 // lockRetryInterval is the delay between attempts to lock lockFile.
 const lockRetryInterval = 20 * time.Millisecond
@@ -46,14 +47,14 @@ func (a *API) askRestart(ctx context.Context) error {
 	defer unlock()
 	// "testudo execd" serves the socket too, but can't restart the node.
 	canRestart := a.hasExecutor() || slices.Contains(a.cfg.Embedded, executorDaemon)
-	if !canRestart || !exists(a.path(executeSocket)) {
+	if !canRestart || !exists(a.path(layout.ExecSocket)) {
 		return fault.New(fault.ExecQueueMissing, nil)
 	}
 	text, err := newMessage("restart-wazuh", map[string]any{"extra_args": []string{}, "alert": map[string]string{}})
 	if err != nil {
 		return err
 	}
-	switch err := a.send(ctx, executeSocket, text); {
+	switch err := a.send(ctx, layout.ExecSocket, text); {
 	case err == nil:
 		return nil
 	case cancelCause(ctx) != nil:

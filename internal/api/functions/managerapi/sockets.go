@@ -11,17 +11,14 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
 
 // Daemon sockets, relative to the installation directory.
 const (
-	socketDir      = "queue/sockets/"
-	comSocket      = socketDir + "com" // served by wazuh-execd
-	remoteSocket   = socketDir + "remote"
-	analysisSocket = socketDir + "analysis"
-	databaseSocket = "queue/db/wdb"
-	executeSocket  = "queue/alerts/execq"
+	socketDir = layout.SocketDir + "/"
+	comSocket = socketDir + "com" // served by wazuh-execd
 )
 
 // maxReplyBytes limits a daemon's reply. The active rules of a large installation take

@@ -14,10 +14,11 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 func TestActiveConf(t *testing.T) {
-	const mail, analysis, auth = socketDir + "mail", analysisSocket, socketDir + "auth"
+	const mail, analysis, auth = socketDir + "mail", layout.AnalysisSocket, socketDir + "auth"
 	tests := []struct {
 		name, component, socket, answer, want string
 		code                                  fault.Code
@@ -44,7 +45,7 @@ func TestActiveConf(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			h := newFixture(t)
-			h.write(passwordFile, "secret\n")
+			h.write(layout.EnrolPassword, "secret\n")
 			if test.socket != "" {
 				h.serve(test.socket, always(test.answer))
 			}
@@ -93,7 +94,7 @@ func TestAsk_UnresponsiveDaemon(t *testing.T) {
 	}
 	h.build(Config{SocketTimeout: 50 * time.Millisecond})
 	until := make(chan struct{})
-	h.serve(remoteSocket, func(string) string { <-until; return "ok" })
+	h.serve(layout.ListenerSocket, func(string) string { <-until; return "ok" })
 	defer close(until)
 	if got := h.failure(h.call("wazuh.manager.get_config", `{"component": "request", "config": "remote"}`)); got.Code != fault.RequestTimeout {
 		t.Errorf("a silent daemon: %v, want 3020", got)
@@ -116,7 +117,7 @@ func (h *fixture) staleSocket(socket string) {
 		h.t.Fatal(err)
 	}
 	conn := h.queue()
-	if err := os.Rename(filepath.Join(h.dir, executeSocket), path); err != nil {
+	if err := os.Rename(filepath.Join(h.dir, layout.ExecSocket), path); err != nil {
 		h.t.Fatal(err)
 	}
 	if err := conn.Close(); err != nil {
@@ -188,7 +189,7 @@ func TestDaemons(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			dir := t.TempDir()
 			for _, name := range append(test.files, ".") {
-				path := filepath.Join(dir, runDir, name)
+				path := filepath.Join(dir, layout.RunDir, name)
 				if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 					t.Fatal(err)
 				}

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 const (
@@ -210,8 +211,8 @@ func (a *API) daemonState(_ context.Context, c *dapi.Call, args stateArgs) (resu
 	r := newStatsResult("", "node")
 	return a.runIfPermitted(c, "read", r, func() error {
 		for _, name := range stateFiles {
-			if strings.HasPrefix(args.File, "/") && strings.HasSuffix(args.File, "/"+runDir+"/"+name) {
-				return a.addState(r, args.File, runDir+"/"+name)
+			if strings.HasPrefix(args.File, "/") && strings.HasSuffix(args.File, "/"+layout.RunDir+"/"+name) {
+				return a.addState(r, args.File, layout.RunDir+"/"+name)
 			}
 		}
 		return fault.New(fault.StatsAbsent, args.File)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 func TestTotals(t *testing.T) {
@@ -128,7 +129,7 @@ func TestDaemonStats(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.answer, func(t *testing.T) {
 			h := newFixture(t)
-			h.serve(remoteSocket, always(test.answer))
+			h.serve(layout.ListenerSocket, always(test.answer))
 			o := h.call("wazuh.stats.get_daemons_stats", `{"daemons_list": ["wazuh-remoted"]}`)
 			if test.code != 0 {
 				if got := h.failure(o).Code; got != test.code {

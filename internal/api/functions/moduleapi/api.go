@@ -21,6 +21,7 @@ import (
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 )
@@ -130,7 +131,7 @@ var errNoDatabase = errors.New("the agent has no database")
 // open returns an agent's database. It checks that the file exists, because a request
 // would create it.
 func (a *API) open(id agent.ID) (wdb.Actor, error) {
-	_, err := a.cfg.Home.Stat("queue/db/" + id.String() + ".db")
+	_, err := a.cfg.Home.Stat(layout.DatabaseDir + "/" + id.String() + ".db")
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return wdb.Actor{}, &fault.Error{

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/shortdir"
 	"testudo/internal/testkit/sqlfile"
@@ -62,7 +63,7 @@ func newFixture(t testing.TB, statements ...string) *fixture {
 	root, err := os.OpenRoot(f.dir)
 	must(t, err)
 	t.Cleanup(func() { must(t, errors.Join(inv.Close(), root.Close())) })
-	f.server = wdb.NewServer(store, inv, wdb.Options{Path: f.path(wdb.SocketPath), UID: -1, GID: -1})
+	f.server = wdb.NewServer(store, inv, wdb.Options{Path: f.path(layout.DatabaseSocket), UID: -1, GID: -1})
 	reader := agentapi.New(agentapi.Config{Home: root, Database: agentapi.Embedded{Store: store}})
 	f.cfg = Config{
 		Home: root, Database: f.server, Agents: agentapi.NewChanges(agentapi.ChangeConfig{Home: root, Reader: reader}),
@@ -95,7 +96,7 @@ func (f *fixture) useSocket() {
 	must(f, err)
 	ended := make(chan error, 1)
 	go func() { ended <- f.server.Serve(f.Context(), listener) }()
-	client := wdb.Dial(f.path(wdb.SocketPath), wdb.ClientOptions{})
+	client := wdb.Dial(f.path(layout.DatabaseSocket), wdb.ClientOptions{})
 	f.Cleanup(func() { must(f, errors.Join(client.Close(), <-ended)) })
 	f.cfg.Database = client
 }

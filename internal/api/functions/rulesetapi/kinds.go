@@ -3,6 +3,7 @@ package rulesetapi
 import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // kind holds the values that differ between rules, decoders and lists, so that the
@@ -24,7 +25,7 @@ type kind struct {
 }
 
 var ruleKind = &kind{
-	module: "wazuh.rule", action: "rules", resource: "rule:file", userDir: "etc/rules", defaultDir: "ruleset/rules",
+	module: "wazuh.rule", action: "rules", resource: "rule:file", userDir: layout.RulesDir, defaultDir: layout.ShippedRulesDir,
 	folder: "rule_dir", include: "rule_include", exclude: "rule_exclude",
 	unreadable: fault.RuleParse, forbidden: fault.RuleRights, absent: fault.RuleFile,
 	folderUnknown: fault.RuleFolderUnknown, folderShipped: fault.RuleFolderDefault, folderAbsent: fault.RuleFolderAbsent,
@@ -33,7 +34,7 @@ var ruleKind = &kind{
 }
 
 var decoderKind = &kind{
-	module: "wazuh.decoder", action: "decoders", resource: "decoder:file", userDir: "etc/decoders", defaultDir: "ruleset/decoders",
+	module: "wazuh.decoder", action: "decoders", resource: "decoder:file", userDir: layout.DecodersDir, defaultDir: layout.ShippedDecodersDir,
 	folder: "decoder_dir", include: "decoder_include", exclude: "decoder_exclude",
 	unreadable: fault.DecoderParse, forbidden: fault.DecoderRights, absent: fault.DecoderFile,
 	folderUnknown: fault.DecoderFolderUnknown, folderShipped: fault.DecoderFolderDefault, folderAbsent: fault.DecoderFolderAbsent,
@@ -42,7 +43,7 @@ var decoderKind = &kind{
 }
 
 var listKind = &kind{
-	module: "wazuh.cdb_list", action: "lists", resource: "list:file", userDir: "etc/lists",
+	module: "wazuh.cdb_list", action: "lists", resource: "list:file", userDir: layout.ListsDir,
 	unreadable: fault.ListFormat, forbidden: fault.ListRights, absent: fault.ListAbsent,
 	uploaded: "CDB list file uploaded successfully", notUploaded: "Could not upload CDB list file",
 	deleted: "CDB list file was successfully deleted", notDeleted: "Could not delete CDB list file",

@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/redact"
+	"testudo/internal/installation/layout"
 )
 
 const (
-	logFile      = "logs/cluster.log"
 	logTail      = 512 << 10 // bytes at the end of the log that are searched
 	maxLogLines  = 15
 	maxLogLength = 600 // bytes of one line
@@ -46,7 +46,7 @@ func (s *Service) Log(ctx context.Context, node, about string) ([]string, error)
 func (s *Service) readLog(q logQuery) (logLines, error) {
 	tail, err := s.readTail()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return logLines{}, fmt.Errorf("read %s: %w", logFile, err)
+		return logLines{}, fmt.Errorf("read %s: %w", layout.ClusterLog, err)
 	}
 	var lines []string
 	for line := range strings.Lines(tail) {
@@ -64,7 +64,7 @@ func (s *Service) readLog(q logQuery) (logLines, error) {
 
 // readTail returns the end of the log. Its first line may be incomplete.
 func (s *Service) readTail() (string, error) {
-	file, err := s.cfg.Home.Open(logFile)
+	file, err := s.cfg.Home.Open(layout.ClusterLog)
 	if err != nil {
 		return "", err
 	}

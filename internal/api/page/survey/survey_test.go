@@ -25,6 +25,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 )
@@ -247,8 +248,8 @@ func TestFiles(t *testing.T) {
 func TestLogAndExcerpt_MaskCredentials(t *testing.T) {
 	const conf = "etc/shared/web/agent.conf"
 	s, _ := newService(t, map[string]string{
-		logFile: "2026/11/22 11:29:02 ERROR: [Master] [Main] can't reach https://ann:sesame@example.com\n",
-		conf:    "<github><api_token>\nopen\nsesame\n</api_token>\n<broken\n",
+		layout.ClusterLog: "2026/11/22 11:29:02 ERROR: [Master] [Main] can't reach https://ann:sesame@example.com\n",
+		conf:              "<github><api_token>\nopen\nsesame\n</api_token>\n<broken\n",
 	})
 	lines, err := s.Log(t.Context(), "w1", "")
 	check(t, err)
@@ -268,7 +269,7 @@ func TestLog(t *testing.T) {
 		own    = "2026/11/22 11:29:02 WARNING: [Master] [Main] full"
 	)
 	routine := "2026/11/22 11:29:01 INFO: [Worker w2] [Main] no ERROR\n"
-	s, _ := newService(t, map[string]string{logFile: "2026/11/22 10:00:00 ERROR: [Worker w2] too old\n" +
+	s, _ := newService(t, map[string]string{layout.ClusterLog: "2026/11/22 10:00:00 ERROR: [Worker w2] too old\n" +
 		strings.Repeat(routine, logTail/len(routine)) + about + "\n" + asJSON + "\n" + strings.Repeat(own+"\n", 20)})
 	for node, want := range map[string][]string{"w2": {about, asJSON}, "w": nil, "": slices.Repeat([]string{own}, maxLogLines)} {
 		if got, err := s.Log(t.Context(), "w1", node); err != nil || !slices.Equal(got, want) {

@@ -11,14 +11,9 @@ import (
 	"time"
 
 	"testudo/internal/api/access/audit"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
-)
-
-// Paths of the access logs, relative to the node's home directory.
-const (
-	PlainLog = "logs/api.log"
-	JSONLog  = "logs/api.json"
 )
 
 const timeLayout = "2006/01/02 15:04:05"
@@ -51,8 +46,8 @@ func openAccessLog(cfg *Config) (*accessLog, error) {
 		})
 	}
 	var err error
-	if l.plain, err = open("plain", PlainLog); err == nil {
-		l.json, err = open("json", JSONLog)
+	if l.plain, err = open("plain", layout.APILog); err == nil {
+		l.json, err = open("json", layout.APIJSON)
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("access log: %w", err), l.close())

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/access/audit"
+	"testudo/internal/installation/layout"
 )
 
 var (
@@ -36,7 +37,7 @@ func TestAccessLog(t *testing.T) {
 	c.do("POST /security/user/authenticate", nil, basic("a b\n:hunter2"))
 	c.do("GET /a%0A%22b", nil, "Authorization: Bearer hunter2")
 	c.do("GET /page/nodes", nil)
-	plain, encoded := f.logged(PlainLog), f.logged(JSONLog)
+	plain, encoded := f.logged(layout.APILog), f.logged(layout.APIJSON)
 	for _, want := range []string{
 		`ann 127.0.0.1 "POST /security/users" with parameters {"password": "****", "q": "a=b"} and body {"username": "\u00e9", "Password": "****"} done in 0.000s: 200`,
 		`ann 127.0.0.1 "POST /agents/insert" with parameters {} and body {"force": {"key": "****"}, "list": [1, null]} done in 0.000s: 200`,
@@ -68,7 +69,7 @@ func TestAccessLog_Levels(t *testing.T) {
 	} {
 		f := start(t, plainHTTP+"logs: {level: "+level+"}", nil)
 		f.client(nil).do("POST /events", strings.NewReader(`{"events":["a"]}`), asAnn).want(t, 200, "")
-		if got := f.logged(PlainLog); !strings.Contains(got, want) || (got == "") != (want == "") || strings.Contains(got, "good-ann") {
+		if got := f.logged(layout.APILog); !strings.Contains(got, want) || (got == "") != (want == "") || strings.Contains(got, "good-ann") {
 			t.Errorf("level %s:\n%s", level, got)
 		}
 	}
@@ -85,7 +86,7 @@ func TestAccessLog_RotatesBySize(t *testing.T) {
 		archives, _ := fs.Glob(os.DirFS(filepath.Join(f.cfg.Dir, audit.ArchiveDir)), "*/*/api.log-*_*.gz")
 		return len(archives) == 2
 	})
-	if size := len(f.logged(PlainLog)); size > 1<<20 {
+	if size := len(f.logged(layout.APILog)); size > 1<<20 {
 		t.Errorf("the log has %d bytes", size)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/proxy"
 )
 
@@ -30,7 +31,7 @@ func TestServer_BehindLoadBalancer(t *testing.T) {
 		f.dial("PROXY TCP4 ") // must delay nobody
 		statusOn(t, f.dial(c.header+head("GET /page/nodes", forwarded)))
 		status := statusOn(t, f.dial(c.header+head("GET /agents", asAnn, forwarded)))
-		if log := f.logged(PlainLog); (status == http.StatusOK) != (c.want != "") || c.want != "" && !strings.Contains(log, "ann "+c.want+" ") {
+		if log := f.logged(layout.APILog); (status == http.StatusOK) != (c.want != "") || c.want != "" && !strings.Contains(log, "ann "+c.want+" ") {
 			t.Errorf("%+v: status %d, log:\n%s", c, status, log)
 		}
 	}

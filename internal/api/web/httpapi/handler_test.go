@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/api/access/audit"
+	"testudo/internal/installation/layout"
 )
 
 func basic(credentials string) string {
@@ -100,7 +100,7 @@ func TestRequestsPerMinute(t *testing.T) {
 	c.do("GET /agents", nil, asBob).want(t, 200, "")
 	c.do("GET /page/nodes", nil).want(t, 200, "the page")
 	f.stop()
-	if lines := f.read(PlainLog); strings.Count(lines, ": 429\n") != 2 {
+	if lines := f.read(layout.APILog); strings.Count(lines, ": 429\n") != 2 {
 		t.Errorf("want the first refusal of each client in\n%s", lines)
 	}
 }
@@ -133,7 +133,7 @@ func TestRefusalsAreAudited(t *testing.T) {
 		`"user":"ann","address":"127.0.0.1","action":"POST /groups","status":413}`,
 		`"status":403,"code":6000}`, `"status":429,"code":6001}`,
 	} {
-		if lines := f.read(audit.Path); strings.Count(lines, want) != 1 {
+		if lines := f.read(layout.AuditLog); strings.Count(lines, want) != 1 {
 			t.Errorf("want %s once in\n%s", want, lines)
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 func withFailures(o result.Outcome, failures ...result.Failure) result.Outcome {
@@ -249,7 +250,7 @@ func TestRun_Audit(t *testing.T) {
 	if err := log.Close(); err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(home, audit.Path))
+	text, err := os.ReadFile(filepath.Join(home, layout.AuditLog))
 	if err != nil {
 		t.Fatal(err)
 	}

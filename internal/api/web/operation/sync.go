@@ -9,6 +9,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // runAndWait runs an operation that writes synchronised files, and then waits until the
@@ -43,18 +44,18 @@ func (r *Runner) runAndWait(ctx context.Context, q *request) (*Answer, error) {
 
 // writtenPaths returns the files and directories that an operation has changed.
 func writtenPaths(q *request, res result.Result) (paths []string) {
-	const groups = "etc/shared"
+
 	list, ok := res.(*result.Affected)
 	switch {
 	case !ok && q.members.Has("group_id"):
-		return []string{path.Join(groups, unquote(q.members.Get("group_id")))}
+		return []string{path.Join(layout.SharedDir, unquote(q.members.Get("group_id")))}
 	case !ok:
-		return []string{path.Join(groups, q.params.text("group_id"), "agent.conf")}
+		return []string{path.Join(layout.SharedDir, q.params.text("group_id"), "agent.conf")}
 	}
 	for _, item := range list.Items {
 		name := unquote(item)
 		if q.op.Path == "/groups" {
-			name = path.Join(groups, name)
+			name = path.Join(layout.SharedDir, name)
 		}
 		paths = append(paths, name)
 	}

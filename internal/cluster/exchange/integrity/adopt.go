@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
 )
@@ -78,7 +79,7 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 		}
 	}
 	d := manifest.Compare(files.manifest, scan.Manifest)
-	d.Extra = withoutPath(d.Extra, keysFile)
+	d.Extra = withoutPath(d.Extra, layout.Keys)
 	d.Missing = scan.Spare(manifest.Difference{Extra: d.Missing}).Extra
 	if !d.Empty() {
 		if err := c.install(ctx, files, scan.Manifest, d); err != nil {

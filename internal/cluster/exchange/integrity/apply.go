@@ -17,6 +17,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -159,7 +160,7 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 		if taken > 0 && diff.Empty() {
 			c.w.ready.Store(true) // this worker has all files; only the master's digests for them are wrong
 		}
-		if diff.Len() == 1 && len(diff.Shared) == 1 && diff.Shared[0].Path == keysFile {
+		if diff.Len() == 1 && len(diff.Shared) == 1 && diff.Shared[0].Path == layout.Keys {
 			c.w.ready.Store(true) // while agents keep enrolling, the keys may differ at every check
 		}
 		return taken == 0, nil

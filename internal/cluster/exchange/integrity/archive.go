@@ -11,15 +11,12 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
 
 const (
-	// archiveDir is where a worker saves files before the master deletes or replaces
-	// them. Unlike its parent, this directory is writable for the node in a Wazuh 4.7.5
-	// installation.
-	archiveDir = "backup/db"
 	// Archives have one of two name prefixes and are rotated separately, so that
 	// routine archives never push out the archive of a large loss.
 	seriesLost, seriesReplaced = "files-lost-", "files-replaced-"
@@ -32,10 +29,10 @@ const (
 // bytes. It also returns the number of files left out.
 func filesThatFit(m *manifest.Manifest, limit int64) (files []manifest.Entry, leftOut int) {
 	for _, e := range slices.SortedStableFunc(slices.Values(m.Entries()), func(a, b manifest.Entry) int { return cmp.Compare(a.Size, b.Size) }) {
-		if e.Path != keysFile {
+		if e.Path != layout.Keys {
 			limit -= e.Size
 		}
-		if e.Path == keysFile || limit >= 0 {
+		if e.Path == layout.Keys || limit >= 0 {
 			files = append(files, e)
 		}
 	}
@@ -46,12 +43,12 @@ func filesThatFit(m *manifest.Manifest, limit int64) (files []manifest.Entry, le
 // relative to home. series is the prefix of the archive's name. The oldest archives
 // with that prefix are deleted.
 func saveArchive(home confine.Dir, tree Tree, series string, files []manifest.Entry) (string, error) {
-	if err := home.MkdirAll(archiveDir, 0o750); err != nil {
+	if err := home.MkdirAll(layout.DatabaseBackupDir, 0o750); err != nil {
 		return "", err
 	}
-	leftovers, _ := fs.Glob(home.FS(), archiveDir+"/."+series+"*") // temporary files left by a crash
-	older, _ := fs.Glob(home.FS(), archiveDir+"/"+series+"*.tar")
-	name := archiveDir + "/" + series + time.Now().UTC().Format("20060102T150405.000Z") + ".tar"
+	leftovers, _ := fs.Glob(home.FS(), layout.DatabaseBackupDir+"/."+series+"*") // temporary files left by a crash
+	older, _ := fs.Glob(home.FS(), layout.DatabaseBackupDir+"/"+series+"*.tar")
+	name := layout.DatabaseBackupDir + "/" + series + time.Now().UTC().Format("20060102T150405.000Z") + ".tar"
 	r, w := io.Pipe()
 	defer r.Close() // ends the goroutine
 	go func() { w.CloseWithError(writeTar(w, tree, files)) }()

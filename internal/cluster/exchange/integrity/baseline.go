@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -34,7 +35,7 @@ type baseline struct {
 
 // isEditable reports whether a file is one that people edit, and the node doesn't write.
 func isEditable(file string) bool {
-	return file != keysFile && path.Base(file) != mergedName && path.Ext(file) != ".cdb"
+	return file != layout.Keys && path.Base(file) != mergedName && path.Ext(file) != ".cdb"
 }
 
 // get returns the baseline, or nil if there is none or it is damaged.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 )
 
@@ -83,7 +84,7 @@ func (c brokenCondition) update(board *status.Board, before, now map[string]stri
 	}
 	for i, path := range paths {
 		severity := status.Warning
-		if path == keysFile {
+		if path == layout.Keys {
 			severity = c.ofKeys
 		}
 		board.Raise(c.name+":"+path, severity, c.detail+texts[i], c.remedy)

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -62,7 +63,7 @@ func (m *Master) Commit(ctx context.Context, paths ...string) error {
 func (g *generation) isUnsettled(paths []string) bool {
 	for file, reason := range g.withheld {
 		changing := reason == reasonChanged || reason == reasonUnreadable+filetree.ErrChanging.Error()
-		if changing && file != keysFile && (len(paths) == 0 || isBelow(file, paths)) {
+		if changing && file != layout.Keys && (len(paths) == 0 || isBelow(file, paths)) {
 			return true
 		}
 	}
@@ -116,11 +117,11 @@ func (c *committer) offer(ctx context.Context, scan *filetree.Scan, g *generatio
 func (c *committer) confirmKeys(ctx context.Context, g *generation) {
 	l := c.local
 	var keys *manifest.Entry
-	if e, ok := g.manifest.Lookup(keysFile); ok {
+	if e, ok := g.manifest.Lookup(layout.Keys); ok {
 		keys = &e
 	}
 	same := c.passed != nil && (keys == nil && c.keys == nil || keys != nil && c.keys != nil && keys.Digest == c.keys.Digest)
-	if same || l.cfg.KeysChanged == nil || keys == nil && g.withheld[keysFile] != "" {
+	if same || l.cfg.KeysChanged == nil || keys == nil && g.withheld[layout.Keys] != "" {
 		c.keys = keys
 		return
 	}
@@ -133,8 +134,8 @@ func (c *committer) confirmKeys(ctx context.Context, g *generation) {
 	if ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
 		c.keysFailed.Fail(l.log, slog.LevelError, "Can't replicate client.keys; workers keep their version.", slog.Any("error", err))
 	}
-	g.manifest = edits{keysFile: nil}.apply(g.manifest)
-	g.withheld[keysFile], g.standIns[keysFile] = "not replicated: "+err.Error(), nil
+	g.manifest = edits{layout.Keys: nil}.apply(g.manifest)
+	g.withheld[layout.Keys], g.standIns[layout.Keys] = "not replicated: "+err.Error(), nil
 }
 
 // publishLocked offers the workers the committed files and the latest client.keys. behind
@@ -145,8 +146,8 @@ func (c *committer) publishLocked() (published *generation, behind bool) {
 	behind = !c.files.changesTo(&g).Empty()
 	if behind || len(g.withheld) > 0 {
 		g.manifest = c.files.manifest
-		if keys, ok := c.passed.manifest.Lookup(keysFile); ok {
-			g.manifest = edits{keysFile: &keys}.apply(g.manifest)
+		if keys, ok := c.passed.manifest.Lookup(layout.Keys); ok {
+			g.manifest = edits{layout.Keys: &keys}.apply(g.manifest)
 		}
 		g.withheld, g.standIns = maps.Clone(g.withheld), maps.Clone(g.standIns)
 		maps.Copy(g.withheld, c.unsettled)
@@ -263,8 +264,8 @@ func (c *committer) commit(ctx context.Context, g *generation, p *proposal) (*ge
 	// The askers want to know about g, but a later generation may have been published.
 	outcome := generation{number: published.number, manifest: files.manifest, withheld: maps.Clone(g.withheld)}
 	maps.Copy(outcome.withheld, p.unsettled)
-	if keys, ok := g.manifest.Lookup(keysFile); ok {
-		outcome.manifest = edits{keysFile: &keys}.apply(files.manifest)
+	if keys, ok := g.manifest.Lookup(layout.Keys); ok {
+		outcome.manifest = edits{layout.Keys: &keys}.apply(files.manifest)
 	}
 	return &outcome, nil
 }

@@ -12,14 +12,11 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
-
-// copiesDir holds the last good version of each file that the Checker validates, under
-// the file's own path.
-const copiesDir = "queue/db/testudo-released"
 
 // copies stores the last good version of each file in copiesDir. While the master
 // withholds a broken file or a deletion from the workers, new workers get the stored
@@ -50,11 +47,11 @@ type released struct {
 // deleted.
 func (c *copies) load(accepted *manifest.Manifest) {
 	c.files = map[string]released{}
-	_ = fs.WalkDir(c.home.FS(), copiesDir, func(name string, d fs.DirEntry, err error) error {
+	_ = fs.WalkDir(c.home.FS(), layout.ReleasedDir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return nil //nolint:nilerr // a missing copy is recreated later
 		}
-		file := strings.TrimPrefix(name, copiesDir+"/")
+		file := strings.TrimPrefix(name, layout.ReleasedDir+"/")
 		e, _ := accepted.Lookup(file)
 		if content, err := c.home.ReadFile(name); err == nil && manifest.DigestOf(content) == e.Digest {
 			e.Size = int64(len(content))
@@ -128,7 +125,7 @@ const fetchTimeout = 2 * time.Second
 
 func (c *copies) contentLocked(e manifest.Entry) ([]byte, error) {
 	if !c.inherited[e.Path] {
-		return c.home.ReadFile(path.Join(copiesDir, e.Path))
+		return c.home.ReadFile(path.Join(layout.ReleasedDir, e.Path))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
@@ -145,7 +142,7 @@ func (c *copies) contentLocked(e manifest.Entry) ([]byte, error) {
 func (c *copies) save(r released, content []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	name := path.Join(copiesDir, r.Path)
+	name := path.Join(layout.ReleasedDir, r.Path)
 	err := c.home.MkdirAll(path.Dir(name), 0o750)
 	if err == nil {
 		err = atomicfile.Write(c.home, name, content, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
@@ -164,7 +161,7 @@ func (c *copies) save(r released, content []byte) {
 func (c *copies) prune(needed func(file string) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	_, err := c.home.Stat(copiesDir)
+	_, err := c.home.Stat(layout.ReleasedDir)
 	for file := range c.files {
 		if err != nil && !c.inherited[file] || !needed(file) {
 			c.removeLocked(file)
@@ -176,7 +173,7 @@ func (c *copies) prune(needed func(file string) bool) {
 func (c *copies) removeLocked(file string) {
 	delete(c.files, file)
 	delete(c.inherited, file)
-	for file != "." && c.home.Remove(path.Join(copiesDir, file)) == nil {
+	for file != "." && c.home.Remove(path.Join(layout.ReleasedDir, file)) == nil {
 		file = path.Dir(file)
 	}
 }
@@ -186,5 +183,5 @@ func (c *copies) removeLocked(file string) {
 // it runs as a worker, because that data would be out of date if the node became the
 // master again.
 func ForgetReleased(home confine.Dir) error {
-	return errors.Join(home.RemoveAll(copiesDir), home.RemoveAll(acceptedFile), home.RemoveAll(keysLostFile))
+	return errors.Join(home.RemoveAll(layout.ReleasedDir), home.RemoveAll(acceptedFile), home.RemoveAll(keysLostFile))
 }

@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 // gate decides which version of each file the workers get. It holds back broken files and
@@ -30,8 +31,8 @@ func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 		log.Warn("Can't read the last accepted state of the files; starting without it", "error", err)
 	}
 	g.copies.load(g.guard.accepted)
-	if keys, ok := g.copies.lookup(keysFile); ok { // the saved manifest lacks sizes; get that of client.keys from its saved copy
-		g.guard.accepted = edits{keysFile: &keys.Entry}.apply(g.guard.accepted)
+	if keys, ok := g.copies.lookup(layout.Keys); ok { // the saved manifest lacks sizes; get that of client.keys from its saved copy
+		g.guard.accepted = edits{layout.Keys: &keys.Entry}.apply(g.guard.accepted)
 	}
 	return g
 }
@@ -129,7 +130,7 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 		kept[path] = "held back: " + why
 	}
 	if g.awaitsKeys(scan.Manifest, in) {
-		kept[keysFile] = "held back: the master is restoring it from the replicated keys"
+		kept[layout.Keys] = "held back: the master is restoring it from the replicated keys"
 	}
 	for path := range kept {
 		changed[path] = nil
@@ -143,7 +144,7 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 // awaitsKeys reports whether client.keys is empty or missing although the ledger has keys.
 // The operator can't release such a loss, because the key store undoes it.
 func (g *gate) awaitsKeys(files *manifest.Manifest, in *inspection) bool {
-	isEmpty := !hasKeys(files) || in.versions[keysFile].Digest == emptyDigest
+	isEmpty := !hasKeys(files) || in.versions[layout.Keys].Digest == emptyDigest
 	return isEmpty && g.cfg.HasKeys != nil && g.cfg.HasKeys()
 }
 
@@ -179,7 +180,7 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 			lostFiles++
 		}
 	}
-	g.guard.keysLost = g.guard.keysLost && held[keysFile] != ""
+	g.guard.keysLost = g.guard.keysLost && held[layout.Keys] != ""
 	g.copies.prune(func(path string) bool {
 		e, there := scan.Manifest.Lookup(path)
 		return held[path] != "" || there && in.selected(path) && e.Size <= maxChecked

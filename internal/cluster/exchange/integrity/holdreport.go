@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -74,7 +75,7 @@ func (r *holdReport) update(ctx context.Context, lost losses, lostFiles int, bro
 	if len(lost) > 0 {
 		r.lost.Fail(r.log, slog.LevelError, "Changes are held back from all workers: "+why+". To go on: "+remedyShrink+".")
 		severity := status.Critical
-		if lostFiles == 1 && lost[keysFile] == "" { // a single deleted file is probably intended: only warn
+		if lostFiles == 1 && lost[layout.Keys] == "" { // a single deleted file is probably intended: only warn
 			severity = status.Warning
 		}
 		r.cfg.Health.Raise(condShrink, severity, why, remedyShrink)

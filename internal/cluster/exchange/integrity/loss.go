@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 const (
-	keysFile       = "etc/client.keys"
-	sharedDir      = "etc/shared/"
+	sharedDir      = layout.SharedDir + "/"
 	defaultGroup   = sharedDir + "default/"
-	multigroupsDir = "var/multigroups/"
+	multigroupsDir = layout.MultigroupsDir + "/"
 	mergedName     = "merged.mg"
 )
 
@@ -69,7 +69,7 @@ func (t tally) isAccident(ratio float64) bool {
 // Generated files don't count, because they come and go. Hidden files don't, because
 // "rm *" leaves them. client.keys is checked separately.
 func isUserFile(file string) bool {
-	return file != keysFile && path.Base(file) != mergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
+	return file != layout.Keys && path.Base(file) != mergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
 }
 
 // tallies counts the deleted and emptied files of each synchronised directory and of

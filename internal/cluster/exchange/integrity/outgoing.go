@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 // Reasons for leaving a file out of a package, as shown to operators.
@@ -284,7 +285,7 @@ func (p *packer) compressAll(ctx context.Context, b *batch) error {
 // enrol.
 func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, error) {
 	return p.spool.Get(ctx, e.Digest, func() (io.ReadCloser, error) {
-		if p.committed != nil && e.Path != keysFile {
+		if p.committed != nil && e.Path != layout.Keys {
 			// If no master has the content, the disk may. The spool verifies the digest.
 			if f, err := p.committed.open(ctx, *e); err == nil {
 				return f, nil

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 )
 
@@ -85,7 +86,7 @@ func readCommitted(lease ledger.Lease, items manifest.Items) (*committedFiles, e
 	entries := make([]manifest.Entry, 0, len(records))
 	for _, r := range records {
 		item, refused := items.Match(r.Key)
-		if refused != nil || r.Key == keysFile {
+		if refused != nil || r.Key == layout.Keys {
 			continue
 		}
 		e, content, err := decodeRecord(r)
@@ -127,7 +128,7 @@ func (f *committedFiles) after(p *proposal) *committedFiles {
 // that g withholds keep their committed version.
 func (f *committedFiles) changesTo(g *generation) manifest.Difference {
 	d := g.spare(manifest.Compare(g.manifest, f.manifest))
-	d.Missing = withoutPath(d.Missing, keysFile)
+	d.Missing = withoutPath(d.Missing, layout.Keys)
 	return d
 }
 

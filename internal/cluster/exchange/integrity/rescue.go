@@ -11,6 +11,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 )
 
@@ -58,7 +59,7 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 	name, err := saveArchive(w.cfg.Home, w.tree, series, files)
 	switch {
 	case err != nil && alarming:
-		return fmt.Errorf("the master removes most keys or files, and this node keeps them until it can save them in %s: %w", archiveDir, err)
+		return fmt.Errorf("the master removes most keys or files, and this node keeps them until it can save them in %s: %w", layout.DatabaseBackupDir, err)
 	case err != nil:
 		log.Warn("Can't save the files that the master deletes or replaces; continuing without a copy.", "error", err)
 		return nil
@@ -115,7 +116,7 @@ func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff mani
 		}
 		switch old, had := own.Lookup(e.Path); {
 		case !had:
-		case e.Path == keysFile && (first || stage.Size(keysFile) < old.Size/2):
+		case e.Path == layout.Keys && (first || stage.Size(layout.Keys) < old.Size/2):
 			lost, all := w.lostKeys(stage)
 			if d.keys, d.most = lost, lost > all/2; lost > 0 {
 				doomed[e.Path] = &old
@@ -137,7 +138,7 @@ func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff mani
 func (w *Worker) lostKeys(stage *filetree.Stage) (lost, all int) {
 	seed, keys := maphash.MakeSeed(), map[uint64]bool{}
 	each := func(open func(string) (io.ReadCloser, error), do func(hash uint64)) {
-		f, err := open(keysFile)
+		f, err := open(layout.Keys)
 		if err != nil {
 			return
 		}

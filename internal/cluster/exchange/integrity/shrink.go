@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -117,7 +118,7 @@ func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	}
 	g.lost = found
 	if why := g.keysSuspicion(now); why != "" {
-		found[keysFile] = why
+		found[layout.Keys] = why
 	}
 	return found
 }
@@ -131,21 +132,21 @@ func (g *shrinkGuard) keysSuspicion(m *manifest.Manifest) string {
 	}
 	if !hasKeys(m) {
 		g.keysLost = true
-		if _, there := m.Lookup(keysFile); !there {
-			return keysFile + " is gone"
+		if _, there := m.Lookup(layout.Keys); !there {
+			return layout.Keys + " is gone"
 		}
-		return keysFile + " has become empty"
+		return layout.Keys + " has become empty"
 	}
-	before, _ := g.accepted.Lookup(keysFile)
-	now, _ := m.Lookup(keysFile)
+	before, _ := g.accepted.Lookup(layout.Keys)
+	now, _ := m.Lookup(layout.Keys)
 	if g.keysLost && now.Digest != before.Digest && float64(now.Size) < (1-g.ratio)*float64(before.Size) {
-		return keysFile + " had become empty, and most of its keys are still missing"
+		return layout.Keys + " had become empty, and most of its keys are still missing"
 	}
 	return ""
 }
 
 func hasKeys(m *manifest.Manifest) bool {
-	e, ok := m.Lookup(keysFile)
+	e, ok := m.Lookup(layout.Keys)
 	return ok && e.Digest != emptyDigest
 }
 
@@ -158,7 +159,7 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 	diff := manifest.Compare(g.accepted, now)
 	for _, old := range slices.Concat(diff.Missing, diff.Shared) {
 		e, there := now.Lookup(old.Path)
-		edited := there && e.Digest != emptyDigest && e.Path != keysFile && path.Base(e.Path) != mergedName
+		edited := there && e.Digest != emptyDigest && e.Path != layout.Keys && path.Base(e.Path) != mergedName
 		if why := lost.of(old, g.members); why != "" && !edited {
 			held[old.Path], undone[old.Path] = why, &old
 		}

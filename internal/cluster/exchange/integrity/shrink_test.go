@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 func treeWithKeys(t *testing.T, keys string) *manifest.Manifest {
 	t.Helper()
 	m, err := manifest.New([]manifest.Entry{
-		{Path: keysFile, Digest: manifest.DigestOf([]byte(keys)), Size: int64(len(keys))},
+		{Path: layout.Keys, Digest: manifest.DigestOf([]byte(keys)), Size: int64(len(keys))},
 		{Path: "etc/rules/local_rules.xml"},
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 // standby reports whether this worker is a standby, and the name of its master.
@@ -35,7 +36,7 @@ func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff ma
 		w.received.set(received)
 	}
 	changes := slices.Concat(diff.Extra, diff.Shared, diff.Missing)
-	replacesKeys := slices.ContainsFunc(changes, func(e manifest.Entry) bool { return e.Path == keysFile })
+	replacesKeys := slices.ContainsFunc(changes, func(e manifest.Entry) bool { return e.Path == layout.Keys })
 	if replacesKeys && len(changes) == 1 && !w.ahead.isEdited(own) {
 		return nil
 	}
@@ -44,7 +45,7 @@ func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff ma
 		return err
 	}
 	found := findEdits(received, scan.Manifest, diff)
-	if keys, there := scan.Manifest.Lookup(keysFile); there && replacesKeys && w.ahead.isEdited(scan.Manifest) {
+	if keys, there := scan.Manifest.Lookup(layout.Keys); there && replacesKeys && w.ahead.isEdited(scan.Manifest) {
 		found.written = append(found.written, keys)
 	}
 	if sum := scan.Manifest.Sum(); len(found.written)+len(found.deleted) > 0 && sum != w.undone {

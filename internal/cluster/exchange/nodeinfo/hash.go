@@ -6,11 +6,12 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 // rulesetDirs is the set of directories whose files get_hash reports. They are written
 // like the keys in [manifest.Items].
-var rulesetDirs = map[string]bool{"etc/rules/": true, "etc/decoders/": true, "etc/lists/": true}
+var rulesetDirs = map[string]bool{layout.RulesDir + "/": true, layout.DecodersDir + "/": true, layout.ListsDir + "/": true}
 
 // hashes implements the get_hash command.
 type hashes struct {

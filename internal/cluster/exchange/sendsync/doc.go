@@ -4,6 +4,10 @@
 // implements both ends.
 package sendsync
 
+import (
+	"testudo/internal/installation/layout"
+)
+
 // Commands of the exchange, and the texts that acknowledge them
 // (docs/internals/local-socket.md#daemons-of-the-master).
 const (
@@ -21,9 +25,9 @@ const (
 // the path of the daemon's socket, relative to the installation directory.
 func daemons() map[string]string {
 	return map[string]string{
-		"authd":        "queue/sockets/auth",
+		"authd":        layout.EnrolSocket,
 		"task-manager": "queue/tasks/task",
-		"wazuh-db":     "queue/db/wdb",
-		"remoted":      "queue/sockets/remote",
+		"wazuh-db":     layout.DatabaseSocket,
+		"remoted":      layout.ListenerSocket,
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/wakeup"
 )
@@ -32,7 +33,7 @@ var (
 	ErrUnknownUpload = errors.New("no such upload")
 )
 
-func uploadDir(name string) string { return path.Join("queue/cluster", name) }
+func uploadDir(name string) string { return path.Join(layout.ClusterDir, name) }
 
 var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]{0,240}$`)
 

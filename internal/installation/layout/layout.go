@@ -1,0 +1,90 @@
+// Package layout names the paths of a home that several packages use. They are relative
+// to the home, and are those of a Wazuh installation unless they contain "testudo". A path
+// that only one package uses is declared there.
+package layout
+
+// Configuration and secrets.
+const (
+	Settings             = "etc/testudo.yaml"
+	LocalInternalOptions = "etc/local_internal_options.conf"
+	Keys                 = "etc/client.keys"
+	EnrolPassword        = "etc/authd.pass" //nolint:gosec // a file's name
+	EnrolCertificate     = "etc/sslmanager.cert"
+	EnrolPrivateKey      = "etc/sslmanager.key"
+	APIConfigDir         = "api/configuration"
+)
+
+// The ruleset, and the files that agents get.
+const (
+	RulesDir           = "etc/rules"
+	DecodersDir        = "etc/decoders"
+	ListsDir           = "etc/lists"
+	ShippedRulesDir    = "ruleset/rules"
+	ShippedDecodersDir = "ruleset/decoders"
+	SharedDir          = "etc/shared"      // a directory for each group
+	MultigroupsDir     = "var/multigroups" // a directory for each combination of groups
+)
+
+// Programs.
+const (
+	ControlScript       = "bin/wazuh-control"
+	ResponseProgramsDir = "active-response/bin"
+)
+
+// State.
+const (
+	RunDir          = "var/run" // pid files and locks
+	DatabaseDir     = "queue/db"
+	GlobalDB        = "queue/db/global.db"
+	ClusterDB       = "queue/db/cluster.db"            // the state of each synchronised file on each node
+	NotifyPositions = "queue/db/testudo-notifications" // how far each destination has read the alerts
+	ReleasedDir     = "queue/db/testudo-released"      // the last good copies of synchronised files
+	Removals        = "queue/db/testudo-removals"      // deliberate deletions of synchronised files
+	AgentTimestamps = "queue/agents-timestamp"         // when each agent was enrolled; root must create it, because the node doesn't own "queue"
+	OldGroupsDir    = "queue/agent-groups"             // before Wazuh 4.4: a file for each agent id, with its groups separated by commas
+	CountersDir     = "queue/rids"                     // agents' message counters, against replays
+	DiffDir         = "queue/diff"                     // earlier contents, to compare with
+	FirstSeenDir    = "queue/fts"                      // what the analysis has seen before
+	ClusterDir      = "queue/cluster"                  // transfers between nodes
+	SpoolDir        = "queue/cluster/.spool"           // compressed files that wait for workers
+)
+
+// Local sockets.
+const (
+	SocketDir           = "queue/sockets"
+	EventSocket         = "queue/sockets/queue"    // events for the analysis
+	AnalysisSocket      = "queue/sockets/analysis" // commands for the analysis
+	LogtestSocket       = "queue/sockets/logtest"
+	EnrolSocket         = "queue/sockets/auth"
+	ListenerSocket      = "queue/sockets/remote" // commands for the listener, and requests to agents
+	DatabaseSocket      = "queue/db/wdb"
+	UpgradeSocket       = "queue/tasks/upgrade"
+	ResponseSocketDir   = "queue/alerts"
+	AgentResponseSocket = "queue/alerts/ar"     // active responses for agents
+	PolicyRequestSocket = "queue/alerts/cfgarq" // requests for agents' policy results
+	ExecSocket          = "queue/alerts/execq"  // active responses for this node
+)
+
+// Logs.
+const (
+	AlertsDir     = "logs/alerts"
+	AlertsJSON    = "logs/alerts/alerts.json"
+	AlertsLog     = "logs/alerts/alerts.log"
+	ArchivesDir   = "logs/archives"
+	ArchivesJSON  = "logs/archives/archives.json"
+	FirewallDir   = "logs/firewall"
+	ClusterLog    = "logs/cluster.log" // the node's own log
+	ClusterLogDir = "logs/cluster"     // its past days
+	OssecLog      = "logs/ossec.log"
+	OssecJSON     = "logs/ossec.json"
+	APILog        = "logs/api.log"
+	APIJSON       = "logs/api.json"
+	AuditLog      = "logs/api-audit.log"
+)
+
+// Backups.
+const (
+	DatabaseBackupDir = "backup/db"     // also for saved files: Wazuh's installation lets the node write here, but not in "backup"
+	GroupBackupDir    = "backup/shared" // each group's previous agent.conf
+	UndoneDir         = "backup/undone" // changes that a master wrote but the cluster never committed
+)
