@@ -26,6 +26,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
@@ -109,16 +110,8 @@ const waitTimeout = 2 * time.Minute
 // waitUntil polls until the function holds returns true. It fails the script after
 // waitTimeout.
 func waitUntil(ts *testscript.TestScript, what string, holds func() bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
-	defer cancel()
-	ticker := time.NewTicker(5 * time.Millisecond)
-	defer ticker.Stop()
-	for !holds() {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			ts.Fatalf("timed out waiting until %s", what)
-		}
+	if !check.Poll(waitTimeout, 5*time.Millisecond, holds) {
+		ts.Fatalf("timed out waiting until %s", what)
 	}
 }
 

@@ -13,14 +13,15 @@ import (
 	"testudo/internal/analysis/alerts/journal"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 )
 
 func openJournal(t *testing.T, w *worker) *journal.Journal {
 	t.Helper()
 	w.Unused = nil
 	j, err := journal.Open(journal.Options{Dir: w.path("logs"), Use: journal.AlertsJSON, UID: -1, GID: -1}, time.Now())
-	must(t, err)
-	t.Cleanup(func() { must(t, j.Close(context.Background())) })
+	check.Must(t, err)
+	t.Cleanup(func() { check.Must(t, j.Close(context.Background())) })
 	return j
 }
 
@@ -69,7 +70,7 @@ func TestRun_DayWaitAndRotateLog(t *testing.T) {
 			line := time.Now().Format("2006/01/02 15:04:05 x\n")
 			name := journalSeries[0].name(dateOf(time.Now()), 0)
 			w := newWorker(t, files{name: "a", "logs/ossec.log": line})
-			must(t, os.Chtimes(w.path("logs/ossec.log"), time.Now(), time.Now()))
+			check.Must(t, os.Chtimes(w.path("logs/ossec.log"), time.Now(), time.Now()))
 			w.Settings.DayWait, w.Settings.Rotate = 5*time.Minute, rotate
 			want := files{name + ".gz": "a", name + ".sum": "", "logs/ossec.log": line}
 			if rotate {
@@ -105,7 +106,7 @@ func TestRun_DestinationContinuesInCompressedFile(t *testing.T) {
 		advance(untilMidnight() + 23*time.Hour)
 		w := newWorker(t, files{"queue/db/x": ""})
 		home, err := confine.Open(w.Home)
-		must(t, err)
+		check.Must(t, err)
 		defer home.Close()
 		j, name := openJournal(t, w), journalSeries[0].name(dateOf(time.Now()), 0)
 		var got []int
@@ -118,7 +119,7 @@ func TestRun_DestinationContinuesInCompressedFile(t *testing.T) {
 					return nil
 				},
 			}})
-			must(t, err)
+			check.Must(t, err)
 			ctx, cancel := context.WithCancel(t.Context())
 			go func() { _ = all.Run(ctx) }()
 			f()

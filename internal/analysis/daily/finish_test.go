@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/filelimit"
 )
 
@@ -79,7 +80,7 @@ func TestFinishDays(t *testing.T) {
 				test.set(&w.Options)
 			}
 			for range 2 { // the second round must change nothing
-				must(t, runRound(t, w.finishDays, today))
+				check.Must(t, runRound(t, w.finishDays, today))
 				wantFiles(t, w, test.want)
 			}
 			if got := problems(t, w); got != nil {
@@ -92,7 +93,7 @@ func TestFinishDays(t *testing.T) {
 // TestFinishDays_ChecksumFormat checks the format of wazuh-monitord 4.7.5.
 func TestFinishDays_ChecksumFormat(t *testing.T) {
 	w := newWorker(t, files{december + "16.json": "a", december + "16-001.json": "bc"})
-	must(t, runRound(t, w.finishDays, today))
+	check.Must(t, runRound(t, w.finishDays, today))
 	const want = `Current checksum:
 MD5  (logs/alerts/2026/Dec/ossec-alerts-16) = 900150983cd24fb0d6963f7d28e17f72
 SHA1 (logs/alerts/2026/Dec/ossec-alerts-16) = a9993e364706816aba3e25717850c26c9cd0d89d
@@ -122,7 +123,7 @@ func TestFinishDays_LeavesTheOpenDay(t *testing.T) {
 	want := files{d + "15.log.gz": "a", d + "15.log.sum": "", d + "16.log": "b", d + "16-001.log": "c"}
 	for _, isLinked := range []bool{false, true} {
 		if isLinked {
-			must(t, os.Link(w.path(d+"16-001.log"), w.path("logs/alerts/alerts.log")))
+			check.Must(t, os.Link(w.path(d+"16-001.log"), w.path("logs/alerts/alerts.log")))
 			want["logs/alerts/alerts.log"] = "c"
 		}
 		if err := runRound(t, w.finishDays, today); !errors.Is(err, errStillOpen) {
@@ -135,8 +136,8 @@ func TestFinishDays_LeavesTheOpenDay(t *testing.T) {
 func TestFinishDays_CutShortByAnotherProgram(t *testing.T) {
 	text := strings.Repeat(rand.Text(), 10)
 	w := newWorker(t, files{december + "17.json": text, december + "17.json.gz": text})
-	must(t, os.Truncate(w.path(december+"17.json.gz"), 30))
-	must(t, runRound(t, w.finishDays, today))
+	check.Must(t, os.Truncate(w.path(december+"17.json.gz"), 30))
+	check.Must(t, runRound(t, w.finishDays, today))
 	wantFiles(t, w, files{december + "17.json.gz": text, december + "17.json.sum": ""})
 }
 
@@ -162,7 +163,7 @@ func TestFinishDays_StoppedAtEveryRead(t *testing.T) {
 			defer func() { isStopped = stop.calls < 0 }()
 			return w.finishDays(stop, date)
 		}, today)
-		must(t, runRound(t, w.finishDays, today))
+		check.Must(t, runRound(t, w.finishDays, today))
 		wantFiles(t, w, files{d + "16.json.gz": "a", d + "16-001.json.gz": "b", d + "16.json.sum": "", d + "17.json.gz": "c", d + "17.json.sum": ""})
 		if got := problems(t, w); got != nil {
 			t.Errorf("stopped after %d calls: %v", calls, got)
@@ -231,10 +232,10 @@ func TestVerify(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorker(t, files{d + "15.json": "a", d + "16.json": "b", d + "17.json": "c", d + "18.json": "d"})
-			must(t, runRound(t, w.finishDays, today))
+			check.Must(t, runRound(t, w.finishDays, today))
 			put(t, w, test.change)
 			for _, name := range test.remove {
-				must(t, os.Remove(w.path(d+name)))
+				check.Must(t, os.Remove(w.path(d+name)))
 			}
 			if got := problems(t, w); !slices.Equal(got, test.want) {
 				t.Errorf("got %q, want %q", got, test.want)

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 // today is the date that the tests pass to a round.
@@ -40,13 +41,6 @@ func newWorker(t *testing.T, content files) *worker {
 	return w
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func put(t *testing.T, w *worker, content files) {
 	t.Helper()
 	for name, text := range content {
@@ -55,23 +49,23 @@ func put(t *testing.T, w *worker, content files) {
 			var out bytes.Buffer
 			z := gzip.NewWriter(&out)
 			_, _ = z.Write(data)
-			must(t, z.Close())
+			check.Must(t, z.Close())
 			data = out.Bytes()
 		}
-		must(t, os.MkdirAll(filepath.Dir(w.path(name)), 0o750))
-		must(t, os.WriteFile(w.path(name), data, 0o600))
+		check.Must(t, os.MkdirAll(filepath.Dir(w.path(name)), 0o750))
+		check.Must(t, os.WriteFile(w.path(name), data, 0o600))
 	}
 }
 
 func read(t *testing.T, w *worker, name string) string {
 	t.Helper()
 	data, err := os.ReadFile(w.path(name))
-	must(t, err)
+	check.Must(t, err)
 	if strings.HasSuffix(name, ".gz") {
 		z, err := gzip.NewReader(bytes.NewReader(data))
-		must(t, err)
+		check.Must(t, err)
 		data, err = io.ReadAll(z)
-		must(t, err)
+		check.Must(t, err)
 	}
 	return string(data)
 }
@@ -80,7 +74,7 @@ func read(t *testing.T, w *worker, name string) string {
 func wantFiles(t *testing.T, w *worker, want files) {
 	t.Helper()
 	got := files{}
-	must(t, fs.WalkDir(os.DirFS(w.Home), ".", func(name string, entry fs.DirEntry, err error) error {
+	check.Must(t, fs.WalkDir(os.DirFS(w.Home), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
 			if got[name] = ""; !strings.HasSuffix(name, ".sum") {
 				got[name] = read(t, w, name)
@@ -103,7 +97,7 @@ func runRound(t *testing.T, round func(context.Context, time.Time) error, date t
 func problems(t *testing.T, w *worker) (all []string) {
 	t.Helper()
 	chains, err := Verify(t.Context(), w.Home, time.Time{})
-	must(t, err)
+	check.Must(t, err)
 	for i := range chains {
 		all = append(all, chains[i].Problems...)
 		all = append(all, chains[i].Restarts...)
@@ -118,7 +112,7 @@ func start(t *testing.T, w *worker) (stop func()) {
 	go func() { done <- Run(ctx, w.Options) }()
 	return func() {
 		cancel()
-		must(t, <-done)
+		check.Must(t, <-done)
 	}
 }
 

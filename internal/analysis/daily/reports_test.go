@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/check"
 )
 
 const textAlert = "** Alert 1.0: - sshd,\n2026 Dec 17 10:00:00 vm->/x\nRule: 1 (level 5) -> 'x'\nfirst\n\nsecond\n\n"
@@ -59,13 +60,13 @@ func TestSendReports_StoppedBeforeAQuietDay(t *testing.T) {
 		mails++
 		return nil
 	}
-	must(t, runRound(t, w.sendReports, today.AddDate(0, 0, -2)))
+	check.Must(t, runRound(t, w.sendReports, today.AddDate(0, 0, -2)))
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
 	if err := w.sendReports(stopped, today); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
-	if must(t, runRound(t, w.sendReports, today)); mails != 1 {
+	if check.Must(t, runRound(t, w.sendReports, today)); mails != 1 {
 		t.Errorf("sent %d mails, want 1", mails)
 	}
 }

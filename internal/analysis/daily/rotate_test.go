@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 func TestRotateLogs(t *testing.T) {
@@ -67,10 +69,10 @@ func TestRotateLogs(t *testing.T) {
 			}
 			noon := time.Date(2026, 12, test.changed.Day(), 12, 0, 0, 0, time.Local)
 			for name := range test.before {
-				must(t, os.Chtimes(w.path(name), noon, noon))
+				check.Must(t, os.Chtimes(w.path(name), noon, noon))
 			}
 			for range 2 { // the second round must change nothing
-				must(t, runRound(t, w.rotateLogs, today))
+				check.Must(t, runRound(t, w.rotateLogs, today))
 				wantFiles(t, w, test.want)
 			}
 		})

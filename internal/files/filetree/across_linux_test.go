@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 func TestApply_AcrossFileSystems(t *testing.T) {
@@ -68,7 +69,7 @@ func TestApply_AcrossFileSystemsCancelled(t *testing.T) {
 			}
 		}}, d)
 		cancel()
-		h.must(stage.Close())
+		check.Must(h.t, stage.Close())
 		wantNoTemporary(t, h)
 		if done.Created == 10 { // cancelled too late: once Apply has changed a file, it finishes
 			if err != nil || done.Updated != 1 {
@@ -94,7 +95,7 @@ func TestApply_FullDisk(t *testing.T) {
 	if err := syscall.Mount("testudo", p.worker.path("etc/rules"), "tmpfs", 0, "size=512k"); err != nil {
 		t.Skip("no small file system: mount: " + err.Error())
 	}
-	t.Cleanup(func() { p.worker.must(syscall.Unmount(p.worker.path("etc/rules"), 0)) })
+	t.Cleanup(func() { check.Must(p.worker.t, syscall.Unmount(p.worker.path("etc/rules"), 0)) })
 	p.worker.write("etc/rules/c", "old")
 	p.to.setWindow(0)
 	done := p.sync(t)
@@ -103,6 +104,6 @@ func TestApply_FullDisk(t *testing.T) {
 		t.Errorf("%+v", done)
 	}
 	wantNoTemporary(t, p.worker)
-	p.worker.must(syscall.Mount("testudo", p.worker.path("etc/rules"), "tmpfs", syscall.MS_REMOUNT, "size=2m"))
+	check.Must(p.worker.t, syscall.Mount("testudo", p.worker.path("etc/rules"), "tmpfs", syscall.MS_REMOUNT, "size=2m"))
 	p.converge(t)
 }

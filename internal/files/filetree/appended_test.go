@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 // A file that is appended to during a scan is hashed up to its initial size. The next
@@ -22,14 +23,14 @@ func TestScan_FileThatIsAppendedToWhileRead(t *testing.T) {
 			add := func() {
 				content += "another\n"
 				f, err := os.OpenFile(h.path("etc/client.keys"), os.O_WRONLY|os.O_APPEND, 0)
-				h.must(err)
+				check.Must(h.t, err)
 				_, err = f.WriteString("another\n")
-				h.must(errors.Join(err, f.Close()))
+				check.Must(h.t, errors.Join(err, f.Close()))
 			}
 			add()
 			began := content
 			s, err := tree.Scan(meddler{context.Background(), add})
-			h.must(err)
+			check.Must(h.t, err)
 			wantProblems(t, s.Unreadable)
 			if e, _ := s.Manifest.Lookup("etc/client.keys"); e.Digest != manifest.DigestOf([]byte(began)) || int(e.Size) != len(began) {
 				t.Errorf("%d bytes, want the initial %d", e.Size, len(began))
@@ -54,7 +55,7 @@ func TestScan_FileRewrittenWhileRead(t *testing.T) {
 	h.write("etc/client.keys", "other\n")
 	n := 1
 	s, err := tree.Scan(meddler{context.Background(), func() { n++; h.write("etc/client.keys", strings.Repeat("other\n", n)) }})
-	h.must(err)
+	check.Must(h.t, err)
 	wantProblems(t, s.Unreadable, "etc/client.keys: changes while")
 	if s.Manifest != known {
 		t.Error("the manifest changed")

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 // pair holds the installation directories of a master and a worker, and their Trees.
@@ -121,7 +122,7 @@ func TestApply_Owner(t *testing.T) {
 	p.converge(t)
 	for _, path := range []string{"etc/rules/dir", "etc/rules/dir/a"} {
 		info, err := os.Stat(p.worker.path(path))
-		p.worker.must(err)
+		check.Must(p.worker.t, err)
 		if st := info.Sys().(*syscall.Stat_t); st.Uid != 12345 || st.Gid != 54321 {
 			t.Errorf("%s: %d:%d", path, st.Uid, st.Gid)
 		}
@@ -136,7 +137,7 @@ func TestApply_InTheWay(t *testing.T) {
 		worker func(home)
 	}{
 		"a directory where a file is to be": {[]string{"etc/rules/x", "1"}, func(h home) { h.write("etc/rules/x/a", "2", "etc/rules/x/y/b", "3") }},
-		"an empty directory":                {[]string{"etc/rules/x", "1"}, func(h home) { h.must(os.MkdirAll(h.path("etc/rules/x/y/z"), 0o770)) }},
+		"an empty directory":                {[]string{"etc/rules/x", "1"}, func(h home) { check.Must(h.t, os.MkdirAll(h.path("etc/rules/x/y/z"), 0o770)) }},
 		"a directory of excluded files":     {[]string{"etc/shared/x", "1"}, func(h home) { h.write("etc/shared/x/ar.conf", "2", "etc/shared/x/y/ar.conf", "3") }},
 		"a file where a directory is to be": {[]string{"etc/rules/x/y/a", "1"}, func(h home) { h.write("etc/rules/x", "2") }},
 		"files and directories crosswise": {[]string{"etc/rules/x/a", "1", "etc/rules/y", "2"},
@@ -148,7 +149,7 @@ func TestApply_InTheWay(t *testing.T) {
 		"a link that leads nowhere":          {[]string{"etc/rules/x/a", "1"}, func(h home) { h.link("nowhere", "etc/rules/x") }},
 		"a FIFO, for a file":                 {[]string{"etc/rules/x", "1"}, func(h home) { h.fifo("etc/rules/x") }},
 		"a FIFO, for a directory":            {[]string{"etc/rules/x/a", "1"}, func(h home) { h.fifo("etc/rules/x") }},
-		"a file with the mode 0":             {[]string{"etc/rules/x", "1"}, func(h home) { h.write("etc/rules/x", "2"); h.must(os.Chmod(h.path("etc/rules/x"), 0)) }},
+		"a file with the mode 0":             {[]string{"etc/rules/x", "1"}, func(h home) { h.write("etc/rules/x", "2"); check.Must(h.t, os.Chmod(h.path("etc/rules/x"), 0)) }},
 		"a directory below one that is gone": {[]string{"etc/shared/x", "1"}, func(h home) { h.write("etc/shared/x/y/a", "2", "etc/shared/x/ar.conf", "3", "etc/shared/x/b", "3") }},
 	}
 	for name, c := range cases {
@@ -198,7 +199,7 @@ func TestApply_EmptiedDirectories(t *testing.T) {
 		"etc/rules/empty/a", "1", // stays: empty directories below etc/rules are never removed
 		"var/multigroups/g/merged.mg", "1", // removed, but var/multigroups stays
 	)
-	p.worker.must(os.MkdirAll(p.worker.path("etc/shared/withdir/d"), 0o770))
+	check.Must(p.worker.t, os.MkdirAll(p.worker.path("etc/shared/withdir/d"), 0o770))
 	p.worker.write("etc/shared/withdir/a", "1")
 	p.converge(t)
 	for path, want := range map[string]bool{
@@ -226,7 +227,7 @@ func TestApply_ABadEntryDoesNotStopTheRest(t *testing.T) {
 	}
 	key := func(e manifest.Entry, key string) manifest.Entry { e.ItemKey = key; return e }
 	stage, err := tree.NewStage("queue/cluster/w1/x")
-	h.must(err)
+	check.Must(h.t, err)
 	defer stage.Close()
 	for path, content := range map[string]string{
 		"etc/rules/good": "1", "etc/rules/changed": "garbled", "etc/rules/key": "1", "etc/rules/twice": "2", "etc/rules/new": "1",
@@ -248,7 +249,7 @@ func TestApply_ABadEntryDoesNotStopTheRest(t *testing.T) {
 		},
 		Shared: []manifest.Entry{entry("etc/rules/changed", "new")},
 	})
-	h.must(err)
+	check.Must(h.t, err)
 	if done.Created != 3 || done.Removed != 1 || done.Updated != 0 {
 		t.Errorf("%+v", done)
 	}
@@ -315,7 +316,7 @@ func TestScan_UnmountedDiskIsUnreadable(t *testing.T) {
 	h := newHome(t).remove("etc/rules")
 	h.link(t.TempDir()+"/unmounted", "etc/rules")
 	scan, err := h.open().Scan(t.Context())
-	h.must(err)
+	check.Must(h.t, err)
 	wantProblems(t, scan.Directories, "etc/rules: is a broken link")
 }
 
@@ -342,7 +343,7 @@ func TestApply_IsApplying(t *testing.T) {
 			t.Fatal("IsApplying is false while only some files are in place")
 		}
 	}
-	h.must(<-ended)
+	check.Must(h.t, <-ended)
 	if tree.IsApplying() {
 		t.Error("IsApplying is still true after Apply")
 	}
@@ -352,10 +353,10 @@ func TestApply_EndsWithItsContext(t *testing.T) {
 	h := newHome(t).write("etc/rules/extra", "1")
 	tree := h.open()
 	stage, err := tree.NewStage("queue/cluster/x")
-	h.must(err)
+	check.Must(h.t, err)
 	defer stage.Close()
 	_, err = stage.Put("etc/rules/a", strings.NewReader("1"))
-	h.must(err)
+	check.Must(h.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	done, err := stage.Apply(ctx, manifest.Difference{
@@ -391,14 +392,14 @@ func TestApply_OneRoundIsEnough(t *testing.T) {
 				os.MkdirAll(filepath.Dir(path), 0o770)
 				switch kind := rapid.SampledFrom([]string{"file", "file", "file", "nothing", "directory", "excluded", "link"}).Draw(rt, "kind"); {
 				case kind == "file":
-					h.must(os.WriteFile(path, []byte(content.Draw(rt, "content")), 0o660))
+					check.Must(h.t, os.WriteFile(path, []byte(content.Draw(rt, "content")), 0o660))
 				case kind == "directory":
-					h.must(os.Mkdir(path, 0o770))
+					check.Must(h.t, os.Mkdir(path, 0o770))
 				case kind == "excluded":
-					h.must(os.Mkdir(path, 0o770))
-					h.must(os.WriteFile(path+"/ar.conf", nil, 0o660))
+					check.Must(h.t, os.Mkdir(path, 0o770))
+					check.Must(h.t, os.WriteFile(path+"/ar.conf", nil, 0o660))
 				case kind == "link" && h == p.worker:
-					h.must(os.Symlink(h.path("o"), path))
+					check.Must(h.t, os.Symlink(h.path("o"), path))
 				}
 			}
 		}

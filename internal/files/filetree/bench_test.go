@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 const large = 10_000
@@ -151,17 +152,17 @@ func BenchmarkMachineLimit10k(b *testing.B) {
 		h := newHome(b)
 		n := 0
 		for path, content := range contents {
-			h.must(os.MkdirAll(filepath.Dir(h.path(path)), 0o770))
-			h.must(os.WriteFile(h.path(fmt.Sprint("queue/cluster/", n)), []byte(content), 0o660))
+			check.Must(h.t, os.MkdirAll(filepath.Dir(h.path(path)), 0o770))
+			check.Must(h.t, os.WriteFile(h.path(fmt.Sprint("queue/cluster/", n)), []byte(content), 0o660))
 			n++
 		}
 		dir, err := os.Open(h.dir)
-		h.must(err)
-		h.must(syncFileSystem(int(dir.Fd())))
+		check.Must(h.t, err)
+		check.Must(h.t, syncFileSystem(int(dir.Fd())))
 		dir.Close()
 		n = 0
 		for path := range contents {
-			h.must(os.Rename(h.path(fmt.Sprint("queue/cluster/", n)), h.path(path)))
+			check.Must(h.t, os.Rename(h.path(fmt.Sprint("queue/cluster/", n)), h.path(path)))
 			n++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 const cacheName = "queue/db/testudo-digests"
@@ -17,7 +18,7 @@ func TestCache_KeepsDigestsAcrossRestarts(t *testing.T) {
 	h := newHome(t).write("etc/rules/a", "1", "etc/rules/b", "2", "etc/shared/g/c", "3")
 	tree := h.open()
 	before := scan(t, tree)
-	h.must(tree.Close())
+	check.Must(h.t, tree.Close())
 	h.write("etc/rules/b", "22")
 	tree = h.open()
 	s := scan(t, tree)
@@ -31,7 +32,7 @@ func TestCache_KeepsDigestsAcrossRestarts(t *testing.T) {
 		t.Errorf("hashed %d at the next scan", s.Hashed)
 	}
 	info, err := os.Stat(h.path(cacheName))
-	h.must(err)
+	check.Must(h.t, err)
 	if info.Mode().Perm() != cacheMode || h.exists("queue/db/.testudo-digests.tmp") {
 		t.Errorf("mode %v, temporary left %v", info.Mode(), h.exists("queue/db/.testudo-digests.tmp"))
 	}
@@ -42,7 +43,7 @@ func TestCache_DoesNotTrustRecentChanges(t *testing.T) {
 	tree := h.open()
 	tree.setWindow(time.Hour)
 	scan(t, tree)
-	h.must(tree.Close())
+	check.Must(h.t, tree.Close())
 	if s := scan(t, h.open()); s.Hashed != 1 {
 		t.Errorf("hashed %d", s.Hashed)
 	}
@@ -64,8 +65,8 @@ func TestCache_DamagedIsIgnoredAndRewritten(t *testing.T) {
 			h := newHome(t).write("etc/rules/a", "1")
 			tree := h.open()
 			scan(t, tree)
-			h.must(tree.Close())
-			h.must(os.WriteFile(h.path(cacheName), f([]byte(h.content(cacheName))), 0o600))
+			check.Must(h.t, tree.Close())
+			check.Must(h.t, os.WriteFile(h.path(cacheName), f([]byte(h.content(cacheName))), 0o600))
 			var log bytes.Buffer
 			tree = h.open(func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 			if s := scan(t, tree); s.Hashed != 1 {
@@ -74,7 +75,7 @@ func TestCache_DamagedIsIgnoredAndRewritten(t *testing.T) {
 			if !strings.Contains(log.String(), "Can't read the digest cache") {
 				t.Errorf("log: %s", log.String())
 			}
-			h.must(tree.Close())
+			check.Must(h.t, tree.Close())
 			if s := scan(t, h.open()); s.Hashed != 0 {
 				t.Errorf("not rewritten: hashed %d", s.Hashed)
 			}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 // crashChild names an environment variable that holds the path of an installation
@@ -101,7 +102,7 @@ func TestApply_KilledAtAnyInstant(t *testing.T) {
 				t.Cleanup(func() { os.RemoveAll(other) })
 				h.remove("queue")
 				h.link(other, "queue")
-				h.must(os.MkdirAll(h.path("queue/db"), 0o770))
+				check.Must(h.t, os.MkdirAll(h.path("queue/db"), 0o770))
 			}
 			versions := map[string]bool{}
 			for range 15 {
@@ -114,9 +115,9 @@ func TestApply_KilledAtAnyInstant(t *testing.T) {
 			}
 			tree := h.open()
 			_, err := tree.CleanTemporary(context.Background())
-			h.must(err)
+			check.Must(h.t, err)
 			wantNoTemporary(t, h)
-			h.must(applyVersion(tree, 0))
+			check.Must(h.t, applyVersion(tree, 0))
 			if d := manifest.Compare(crashFiles(0), scan(t, tree).Manifest); !d.Empty() {
 				t.Errorf("afterwards: %+v", d)
 			}
@@ -131,13 +132,13 @@ func killDuringApply(t *testing.T, h home) {
 	var stderr strings.Builder
 	child.Stderr = &stderr
 	out, err := child.StdoutPipe()
-	h.must(err)
-	h.must(child.Start())
+	check.Must(h.t, err)
+	check.Must(h.t, child.Start())
 	lines := bufio.NewScanner(out)
 	for n := rand.IntN(4); n > 0 && lines.Scan(); n-- {
 	}
 	<-time.After(time.Duration(rand.IntN(40_000)) * time.Microsecond)
-	h.must(child.Process.Kill())
+	check.Must(h.t, child.Process.Kill())
 	_ = child.Wait() // fails because the child was killed
 	if stderr.Len() > 0 {
 		t.Fatalf("child: %s", stderr.String())
@@ -148,7 +149,7 @@ func killDuringApply(t *testing.T, h home) {
 // the versions that it finds to the map versions.
 func checkWhole(t *testing.T, h home, versions map[string]bool) {
 	t.Helper()
-	h.must(filepath.WalkDir(h.path("etc"), func(path string, e fs.DirEntry, err error) error {
+	check.Must(h.t, filepath.WalkDir(h.path("etc"), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() || strings.HasSuffix(path, ".tmp") {
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 func TestMain(m *testing.M) {
@@ -35,16 +36,9 @@ func newHome(t testing.TB) home {
 	t.Helper()
 	h := home{t, t.TempDir()}
 	for _, dir := range []string{"etc/shared", "var/multigroups", "etc/rules", "etc/decoders", "etc/lists", "queue/db", "queue/cluster"} {
-		h.must(os.MkdirAll(h.path(dir), 0o770))
+		check.Must(h.t, os.MkdirAll(h.path(dir), 0o770))
 	}
 	return h
-}
-
-func (h home) must(err error) {
-	h.t.Helper()
-	if err != nil {
-		h.t.Fatal(err)
-	}
 }
 
 func (h home) path(rel string) string { return filepath.Join(h.dir, rel) }
@@ -53,33 +47,33 @@ func (h home) path(rel string) string { return filepath.Join(h.dir, rel) }
 func (h home) write(pairs ...string) home {
 	h.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
-		h.must(os.MkdirAll(filepath.Dir(h.path(pairs[i])), 0o770))
-		h.must(os.WriteFile(h.path(pairs[i]), []byte(pairs[i+1]), 0o660))
+		check.Must(h.t, os.MkdirAll(filepath.Dir(h.path(pairs[i])), 0o770))
+		check.Must(h.t, os.WriteFile(h.path(pairs[i]), []byte(pairs[i+1]), 0o660))
 	}
 	return h
 }
 
 func (h home) link(target, rel string) {
 	h.t.Helper()
-	h.must(os.MkdirAll(filepath.Dir(h.path(rel)), 0o770))
-	h.must(os.Symlink(target, h.path(rel)))
+	check.Must(h.t, os.MkdirAll(filepath.Dir(h.path(rel)), 0o770))
+	check.Must(h.t, os.Symlink(target, h.path(rel)))
 }
 
 func (h home) fifo(rel string) {
 	h.t.Helper()
-	h.must(syscall.Mkfifo(h.path(rel), 0o660))
+	check.Must(h.t, syscall.Mkfifo(h.path(rel), 0o660))
 }
 
 func (h home) remove(rel string) home {
 	h.t.Helper()
-	h.must(os.RemoveAll(h.path(rel)))
+	check.Must(h.t, os.RemoveAll(h.path(rel)))
 	return h
 }
 
 func (h home) content(rel string) string {
 	h.t.Helper()
 	content, err := os.ReadFile(h.path(rel))
-	h.must(err)
+	check.Must(h.t, err)
 	return string(content)
 }
 
@@ -97,7 +91,7 @@ func (h home) open(change ...func(*Options)) *Tree {
 		f(&o)
 	}
 	tree, err := Open(h.dir, o)
-	h.must(err)
+	check.Must(h.t, err)
 	h.t.Cleanup(func() {
 		if err := tree.Close(); err != nil && !errors.Is(err, os.ErrClosed) {
 			h.t.Error(err)
@@ -182,14 +176,14 @@ func unprivileged(h home) {
 		return
 	}
 	const nobody = 65534
-	h.must(filepath.WalkDir(h.dir, func(path string, _ fs.DirEntry, err error) error {
+	check.Must(h.t, filepath.WalkDir(h.dir, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, nobody, nobody))
 	}))
 	for dir := filepath.Dir(h.dir); dir != "/" && dir != os.TempDir(); dir = filepath.Dir(dir) {
-		h.must(os.Chmod(dir, 0o755))
+		check.Must(h.t, os.Chmod(dir, 0o755))
 	}
-	h.must(syscall.Setresuid(-1, nobody, -1))
-	h.t.Cleanup(func() { h.must(syscall.Setresuid(-1, 0, -1)) })
+	check.Must(h.t, syscall.Setresuid(-1, nobody, -1))
+	h.t.Cleanup(func() { check.Must(h.t, syscall.Setresuid(-1, 0, -1)) })
 }
 
 // manyFiles writes n files of 2 KiB into 50 group directories.
@@ -211,7 +205,7 @@ func cpuTime(t testing.TB) time.Duration {
 
 func wantNoTemporary(t *testing.T, h home) {
 	t.Helper()
-	h.must(filepath.WalkDir(h.path("etc"), func(path string, _ fs.DirEntry, err error) error {
+	check.Must(h.t, filepath.WalkDir(h.path("etc"), func(path string, _ fs.DirEntry, err error) error {
 		if strings.HasSuffix(path, ".tmp") {
 			t.Errorf("%s is left", path)
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 func TestOpenFile(t *testing.T) {
@@ -74,10 +75,10 @@ func TestOpen_HomeMustExist(t *testing.T) {
 		t.Error("a file was accepted as a home")
 	}
 	t.Chdir(h.dir)
-	h.must(os.MkdirAll("etc/rules", 0o770))
+	check.Must(h.t, os.MkdirAll("etc/rules", 0o770))
 	h.write("etc/rules/a", "1")
 	tree, err := Open(".", Options{Items: manifest.DefaultItems()})
-	h.must(err)
+	check.Must(h.t, err)
 	defer tree.Close()
 	t.Chdir("/")
 	wantFiles(t, scan(t, tree).Manifest, "etc/rules/a")

@@ -18,6 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 func TestScan_ListsOnlySynchronisedFiles(t *testing.T) {
@@ -40,7 +41,7 @@ func TestScan_ListsOnlySynchronisedFiles(t *testing.T) {
 		t.Errorf("hashed %d", s.Hashed)
 	}
 	info, err := os.Stat(h.path("etc/rules/local_rules.xml"))
-	h.must(err)
+	check.Must(h.t, err)
 	e, _ := s.Manifest.Lookup("etc/rules/local_rules.xml")
 	want := manifest.Entry{
 		Path: "etc/rules/local_rules.xml", ItemKey: "etc/rules/", Digest: manifest.DigestOf([]byte("<group/>\n")), Size: 9,
@@ -84,23 +85,23 @@ func TestScan_Changes(t *testing.T) {
 		sum    bool // expect the same Manifest.Sum as from the previous scan
 	}{
 		{"content", func() { h.write("etc/rules/a", "11") }, "a dir/b dir/c", 1, false, false},
-		{"touched", func() { h.must(os.Chtimes(h.path("etc/rules/a"), stamp, stamp)) }, "a dir/b dir/c", 1, false, true},
+		{"touched", func() { check.Must(h.t, os.Chtimes(h.path("etc/rules/a"), stamp, stamp)) }, "a dir/b dir/c", 1, false, true},
 		{"content of the same size with its time put back", func() {
 			h.write("etc/rules/a", "22")
-			h.must(os.Chtimes(h.path("etc/rules/a"), stamp, stamp))
+			check.Must(h.t, os.Chtimes(h.path("etc/rules/a"), stamp, stamp))
 		}, "a dir/b dir/c", 1, false, false},
-		{"mode", func() { h.must(os.Chmod(h.path("etc/rules/a"), 0o600)) }, "a dir/b dir/c", 1, true, true},
+		{"mode", func() { check.Must(h.t, os.Chmod(h.path("etc/rules/a"), 0o600)) }, "a dir/b dir/c", 1, true, true},
 		{"new file", func() { h.write("etc/rules/dir/d", "5") }, "a dir/b dir/c dir/d", 1, false, false},
 		{"new directory", func() { h.write("etc/rules/x/y/z", "6") }, "a dir/b dir/c dir/d x/y/z", 1, false, false},
 		{"removed file", func() { h.remove("etc/rules/dir/b") }, "a dir/c dir/d x/y/z", 0, false, false},
 		{"removed directory", func() { h.remove("etc/rules/x") }, "a dir/c dir/d", 0, false, false},
-		{"an empty directory", func() { h.must(os.Mkdir(h.path("etc/rules/x"), 0o770)) }, "a dir/c dir/d", 0, true, true},
+		{"an empty directory", func() { check.Must(h.t, os.Mkdir(h.path("etc/rules/x"), 0o770)) }, "a dir/c dir/d", 0, true, true},
 		{"an empty directory removed", func() { h.remove("etc/rules/x") }, "a dir/c dir/d", 0, true, true},
-		{"renamed file", func() { h.must(os.Rename(h.path("etc/rules/dir/c"), h.path("etc/rules/c"))) }, "a c dir/d", 1, false, false},
-		{"renamed directory", func() { h.must(os.Rename(h.path("etc/rules/dir"), h.path("etc/rules/dir2"))) }, "a c dir2/d", 1, false, false},
+		{"renamed file", func() { check.Must(h.t, os.Rename(h.path("etc/rules/dir/c"), h.path("etc/rules/c"))) }, "a c dir/d", 1, false, false},
+		{"renamed directory", func() { check.Must(h.t, os.Rename(h.path("etc/rules/dir"), h.path("etc/rules/dir2"))) }, "a c dir2/d", 1, false, false},
 		{"replaced by the same content", func() {
 			h.write("etc/rules/n", "5")
-			h.must(os.Rename(h.path("etc/rules/n"), h.path("etc/rules/dir2/d")))
+			check.Must(h.t, os.Rename(h.path("etc/rules/n"), h.path("etc/rules/dir2/d")))
 		}, "a c dir2/d", 1, false, true},
 		{"a file becomes a directory", func() { h.remove("etc/rules/c"); h.write("etc/rules/c/e", "7") }, "a c/e dir2/d", 1, false, false},
 		{"a directory becomes a file", func() { h.remove("etc/rules/c"); h.write("etc/rules/c", "7") }, "a c dir2/d", 1, false, false},
@@ -164,7 +165,7 @@ func TestScan_Links(t *testing.T) {
 func TestScan_ItemDirectoryThroughALink(t *testing.T) {
 	h := newHome(t)
 	elsewhere := t.TempDir()
-	h.must(os.WriteFile(filepath.Join(elsewhere, "a"), []byte("1"), 0o600))
+	check.Must(h.t, os.WriteFile(filepath.Join(elsewhere, "a"), []byte("1"), 0o600))
 	h.remove("etc/lists")
 	h.link(elsewhere, "etc/lists")
 	wantFiles(t, scan(t, h.open()).Manifest, "etc/lists/a")
@@ -202,9 +203,9 @@ func TestScan_WithoutPermission(t *testing.T) {
 	tree := h.open()
 	before := scan(t, tree)
 	wantProblems(t, before.Unreadable)
-	h.must(os.Chmod(h.path("etc/rules/closed"), 0))
-	h.must(os.Chmod(h.path("etc/shared/g"), 0))
-	h.must(os.Chmod(h.path("etc/lists"), 0))
+	check.Must(h.t, os.Chmod(h.path("etc/rules/closed"), 0))
+	check.Must(h.t, os.Chmod(h.path("etc/shared/g"), 0))
+	check.Must(h.t, os.Chmod(h.path("etc/lists"), 0))
 	t.Cleanup(func() {
 		os.Chmod(h.path("etc/shared/g"), 0o700)
 		os.Chmod(h.path("etc/lists"), 0o700)
@@ -219,7 +220,7 @@ func TestScan_WithoutPermission(t *testing.T) {
 			t.Errorf("the worker would get %+v", d)
 		}
 	}
-	h.must(os.Chmod(h.path("etc/rules/closed"), 0o600))
+	check.Must(h.t, os.Chmod(h.path("etc/rules/closed"), 0o600))
 	wantFiles(t, scan(t, tree).Manifest, "etc/rules/open", "etc/rules/closed")
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 func TestScan_RecentChangesAreReadAgain(t *testing.T) {
@@ -66,7 +67,7 @@ func TestScan_FileThatChangesWhileRead(t *testing.T) {
 	n := 1
 	grow := meddler{context.Background(), func() { n++; h.write("etc/rules/log", strings.Repeat("x", n)) }}
 	s, err := tree.Scan(grow)
-	h.must(err)
+	check.Must(h.t, err)
 	wantFiles(t, s.Manifest, "etc/rules/calm")
 	wantProblems(t, s.Unreadable, "etc/rules/log: changes while")
 	if !errors.Is(s.Unreadable[0].Err, ErrChanging) {
@@ -81,7 +82,7 @@ func TestScan_FileThatChangesWhileRead(t *testing.T) {
 	n = 100
 	h.write("etc/rules/log", "changed")
 	s, err = tree.Scan(meddler{context.Background(), func() { n++; h.write("etc/rules/log", strings.Repeat("y", n)) }})
-	h.must(err)
+	check.Must(h.t, err)
 	wantProblems(t, s.Unreadable, "etc/rules/log: changes while")
 	if s.Manifest != known {
 		t.Error("the manifest changed")
@@ -101,7 +102,7 @@ func TestScan_FileThatChangesOnceWhileRead(t *testing.T) {
 			h.write("etc/rules/a", "new!")
 		}
 	}})
-	h.must(err)
+	check.Must(h.t, err)
 	wantProblems(t, s.Unreadable)
 	if e, _ := s.Manifest.Lookup("etc/rules/a"); e.Digest != manifest.DigestOf([]byte("new!")) || e.Size != 4 {
 		t.Errorf("%+v", e)

@@ -11,12 +11,13 @@ import (
 	"testing/iotest"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 func TestStage_Put(t *testing.T) {
 	h := newHome(t)
 	stage, err := h.open().NewStage("queue/cluster/w1/x")
-	h.must(err)
+	check.Must(h.t, err)
 	defer stage.Close()
 	_, err = h.open().NewStage("queue/cluster/w1/x")
 	if want := "making a stage in queue/cluster/w1: file exists"; !errors.Is(err, fs.ErrExist) || err.Error() != want {
@@ -51,11 +52,11 @@ func TestStage_Put(t *testing.T) {
 		}
 	}
 	left, err := os.ReadDir(h.path("queue/cluster/w1/x"))
-	h.must(err)
+	check.Must(h.t, err)
 	if len(left) != 1 {
 		t.Errorf("%d files in the stage", len(left))
 	}
-	h.must(stage.Close())
+	check.Must(h.t, stage.Close())
 	if h.exists("queue/cluster/w1/x") {
 		t.Error("the stage is left")
 	}
@@ -71,7 +72,7 @@ func TestCleanTemporary(t *testing.T) {
 		"etc/.other.tmp", "stays", "etc/rules/a.tmp", "stays", "etc/rules/.tmp", "stays", "etc/rules/.hidden", "stays",
 		"etc/sub/.client.keys.tmp", "stays", "var/multigroups/g/.other.tmp", "stays", "etc/rules/.a.swp.tmp", "stays", "queue/.a.tmp", "stays",
 	)
-	h.must(os.Mkdir(h.path("etc/rules/.dir.tmp"), 0o770))
+	check.Must(h.t, os.Mkdir(h.path("etc/rules/.dir.tmp"), 0o770))
 	h.remove("etc/lists")
 	n, err := h.open().CleanTemporary(context.Background())
 	if n != 5 || err != nil {

@@ -1,19 +1,18 @@
 package filetree
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 // watching starts Watch and returns two functions. The function notified waits for a
@@ -91,40 +90,40 @@ func TestWatch_ReportsChanges(t *testing.T) {
 		{"a file written", func() { h.write("etc/shared/g/a", "11") }},
 		{"a file in a directory below", func() { h.write("etc/rules/dir2/c/d", "44") }},
 		{"client.keys", func() { h.write("etc/client.keys", "33") }},
-		{"a new directory", func() { h.must(os.MkdirAll(h.path("etc/rules/new/deep"), 0o770)) }},
+		{"a new directory", func() { check.Must(h.t, os.MkdirAll(h.path("etc/rules/new/deep"), 0o770)) }},
 		{"a file in it", func() { h.write("etc/rules/new/deep/file", "5") }},
 		{"a removed file", func() { h.remove("etc/rules/dir/b") }},
 		{"a file replaced by renaming", func() {
 			h.write("other", "6")
-			h.must(os.Rename(h.path("other"), h.path("etc/rules/dir/b")))
+			check.Must(h.t, os.Rename(h.path("other"), h.path("etc/rules/dir/b")))
 		}},
 		{"a removed directory", func() { h.remove("etc/rules/new") }},
 		{"a directory moved in", func() {
 			h.write("moved/x", "7")
-			h.must(os.Rename(h.path("moved"), h.path("etc/lists/moved")))
+			check.Must(h.t, os.Rename(h.path("moved"), h.path("etc/lists/moved")))
 		}},
 		{"a file in it", func() { h.write("etc/lists/moved/x", "77") }},
-		{"a directory renamed", func() { h.must(os.Rename(h.path("etc/lists/moved"), h.path("etc/lists/again"))) }},
+		{"a directory renamed", func() { check.Must(h.t, os.Rename(h.path("etc/lists/moved"), h.path("etc/lists/again"))) }},
 		{"a file in it", func() { h.write("etc/lists/again/x", "777") }},
-		{"a directory with subdirectories renamed", func() { h.must(os.Rename(h.path("etc/rules/dir2"), h.path("etc/rules/dir3"))) }},
-		{"a directory in a subdirectory", func() { h.must(os.Mkdir(h.path("etc/rules/dir3/c/e"), 0o770)) }},
+		{"a directory with subdirectories renamed", func() { check.Must(h.t, os.Rename(h.path("etc/rules/dir2"), h.path("etc/rules/dir3"))) }},
+		{"a directory in a subdirectory", func() { check.Must(h.t, os.Mkdir(h.path("etc/rules/dir3/c/e"), 0o770)) }},
 		{"a file in it", func() { h.write("etc/rules/dir3/c/e/f", "9") }},
 		{"an item's directory moved to another disk", func() {
-			h.must(os.Rename(h.path("etc/shared"), disk+"/shared"))
-			h.must(os.Symlink(disk+"/shared", h.path("etc/shared")))
+			check.Must(h.t, os.Rename(h.path("etc/shared"), disk+"/shared"))
+			check.Must(h.t, os.Symlink(disk+"/shared", h.path("etc/shared")))
 		}},
 		{"a file below it", func() { h.write("etc/shared/g/a", "111") }},
-		{"the link's target gone", func() { h.must(os.Rename(disk+"/shared", disk+"/away")) }},
-		{"back again", func() { h.must(os.Rename(disk+"/away", disk+"/shared")) }},
+		{"the link's target gone", func() { check.Must(h.t, os.Rename(disk+"/shared", disk+"/away")) }},
+		{"back again", func() { check.Must(h.t, os.Rename(disk+"/away", disk+"/shared")) }},
 		{"a file below it", func() { h.write("etc/shared/g/a", "1111") }},
 		{"the directory above an item's replaced", func() {
 			h.write("new/multigroups/m/merged.mg", "1")
-			h.must(os.Rename(h.path("var"), h.path("old")))
-			h.must(os.Rename(h.path("new"), h.path("var")))
+			check.Must(h.t, os.Rename(h.path("var"), h.path("old")))
+			check.Must(h.t, os.Rename(h.path("new"), h.path("var")))
 		}},
 		{"a file below it", func() { h.write("var/multigroups/m/merged.mg", "11") }},
 		{"an item's directory removed", func() { h.remove("etc/decoders") }},
-		{"made again", func() { h.must(os.Mkdir(h.path("etc/decoders"), 0o770)) }},
+		{"made again", func() { check.Must(h.t, os.Mkdir(h.path("etc/decoders"), 0o770)) }},
 		{"a file in it", func() { h.write("etc/decoders/x", "8") }},
 	} {
 		step.change()
@@ -142,7 +141,7 @@ func TestWatch_IsSilentAboutOtherFiles(t *testing.T) {
 	began := time.Now()
 	h.write("etc/ossec.conf", "x", "etc/rules/a.swp", "x", "etc/shared/ar.conf", "x", "queue/x", "x", "etc/other/x", "x")
 	h.remove("etc/rules/a.swp")
-	h.must(os.Chmod(h.path("etc/rules/a"), 0o600))
+	check.Must(h.t, os.Chmod(h.path("etc/rules/a"), 0o600))
 	if !quiet() {
 		t.Error("notified of files that are not synchronised")
 	}
@@ -159,7 +158,7 @@ func TestWatch_DirectoriesThatComeLater(t *testing.T) {
 	h := newHome(t).remove("etc/lists").remove("var")
 	notified, quiet := watching(h, h.open())
 	for _, path := range []string{"etc/lists/a", "var/multigroups/g/merged.mg"} {
-		h.must(os.MkdirAll(h.path(path[:strings.LastIndexByte(path, '/')]), 0o770))
+		check.Must(h.t, os.MkdirAll(h.path(path[:strings.LastIndexByte(path, '/')]), 0o770))
 		if !notified() {
 			t.Fatalf("directory of %s: no notification", path)
 		}
@@ -172,36 +171,18 @@ func TestWatch_DirectoriesThatComeLater(t *testing.T) {
 	}
 }
 
-// buffer is a bytes.Buffer that is safe for concurrent use.
-type buffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (b *buffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.b.Write(p)
-}
-
-func (b *buffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.b.String()
-}
-
 func TestWatch_WhenItCannotWatch(t *testing.T) {
 	h := newHome(t)
-	var log buffer
+	var log check.Log
 	tree := h.open(func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 	var old syscall.Rlimit
-	h.must(syscall.Getrlimit(syscall.RLIMIT_NOFILE, &old))
-	h.must(syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 3, Max: old.Max}))
+	check.Must(h.t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &old))
+	check.Must(h.t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 3, Max: old.Max}))
 	ctx, cancel := context.WithCancel(context.Background())
 	changed, ended := make(chan struct{}, 1), make(chan error, 1)
 	go func() { ended <- tree.Watch(ctx, changed) }()
 	<-changed
-	h.must(syscall.Setrlimit(syscall.RLIMIT_NOFILE, &old))
+	check.Must(h.t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &old))
 	select {
 	case err := <-ended:
 		t.Fatalf("ended: %v", err)
@@ -219,7 +200,7 @@ func TestWatch_WhenItCannotWatch(t *testing.T) {
 // A failed watch is logged once, even if the tree has several watchers.
 func TestWatch_FailureIsLoggedOnce(t *testing.T) {
 	h := newHome(t)
-	var log buffer
+	var log check.Log
 	tree := h.open(func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 	for range 3 {
 		w := watch{Tree: tree, failed: map[string]struct{}{}}
@@ -234,16 +215,16 @@ func TestWatch_FailureIsLoggedOnce(t *testing.T) {
 // A directory that root creates is watched as soon as it becomes readable.
 func TestWatch_DirectoryThatBecomesReadable(t *testing.T) {
 	h := newHome(t).write("etc/rules/dir/below/a", "1")
-	h.must(os.Chmod(h.path("etc/rules/dir"), 0))
-	t.Cleanup(func() { h.must(os.Chmod(h.path("etc/rules/dir"), 0o770)) })
+	check.Must(h.t, os.Chmod(h.path("etc/rules/dir"), 0))
+	t.Cleanup(func() { check.Must(h.t, os.Chmod(h.path("etc/rules/dir"), 0o770)) })
 	unprivileged(h)
-	var log buffer
+	var log check.Log
 	tree := h.open(func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&log, nil)) })
 	notified, quiet := watching(h, tree)
 	if tree.Quiet(time.Now().Add(time.Hour)) {
 		t.Error("quiet, but a directory is not watched")
 	}
-	h.must(os.Chmod(h.path("etc/rules/dir"), 0o770))
+	check.Must(h.t, os.Chmod(h.path("etc/rules/dir"), 0o770))
 	if !notified() {
 		t.Error("no notification for a directory that became readable")
 	}
@@ -275,7 +256,7 @@ func TestWatch_NotifiesAfterLostEvents(t *testing.T) {
 	<-changed
 	cancel()
 	<-ended
-	h.must(w.notify.Close())
+	check.Must(h.t, w.notify.Close())
 }
 
 // newWatchOf returns a watch with no directories.
@@ -283,7 +264,7 @@ func newWatchOf(t *testing.T, h home) *watch {
 	t.Helper()
 	tree := h.open(func(o *Options) { o.Items = manifest.DefaultItems() })
 	w, err := tree.newWatch()
-	h.must(err)
+	check.Must(h.t, err)
 	return w
 }
 
@@ -363,9 +344,9 @@ func TestWatch_SurvivesRenamedAndDeletedDirectories(t *testing.T) {
 		quiet()
 		for i := range 40 {
 			dir := h.path("etc/shared/" + strconv.Itoa(i))
-			h.must(os.Rename(dir, dir+"-aside"))
-			h.must(os.RemoveAll(dir + "-aside"))
-			h.must(os.Mkdir(dir, 0o770))
+			check.Must(h.t, os.Rename(dir, dir+"-aside"))
+			check.Must(h.t, os.RemoveAll(dir+"-aside"))
+			check.Must(h.t, os.Mkdir(dir, 0o770))
 		}
 	}
 	quiet()

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -33,33 +34,26 @@ func newSite(t *testing.T) *site {
 	s := &site{t: t, dir: shortdir.New(t)}
 	home.MakeWorkDirectories(s.dir)
 	root, err := confine.Open(s.dir)
-	s.must(err)
+	check.Must(s.t, err)
 	lock, err := home.Lock(s.dir)
-	s.must(err)
+	check.Must(s.t, err)
 	s.socket, err = unixsock.Listen(s.dir+"/queue/db/wdb", 0o660, -1, -1)
-	s.must(err)
-	t.Cleanup(func() { s.must(s.socket.Close(), lock.Release(), root.Close()) })
+	check.Must(s.t, err)
+	t.Cleanup(func() { check.Must(s.t, s.socket.Close(), lock.Release(), root.Close()) })
 	s.Keeper = New(Config{
 		Home: root, Lock: lock, Daemons: []string{home.Daemon, home.DatabaseDaemon},
 		Sockets: func() []Socket { return []Socket{{s.socket, home.DatabaseDaemon, "services.agentdb", false}} },
 		Log:     slog.New(slog.NewTextHandler(&s.log, nil)), Health: status.NewBoard(),
 	})
-	s.must(s.round(s.t.Context(), time.Now()))
+	check.Must(s.t, s.round(s.t.Context(), time.Now()))
 	return s
-}
-
-func (s *site) must(errs ...error) {
-	s.t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		s.t.Fatal(err)
-	}
 }
 
 // wantWhole checks that the socket, the pid file and the lock are all in place.
 func (s *site) wantWhole() {
 	s.t.Helper()
 	_, err := os.Stat(fmt.Sprintf("%s/var/run/wazuh-db-%d.pid", s.dir, os.Getpid()))
-	s.must(err, s.socket.Check())
+	check.Must(s.t, err, s.socket.Check())
 	if _, err := home.Lock(s.dir); !errors.Is(err, home.ErrInUse) {
 		s.t.Errorf("a second lock: %v", err)
 	}
@@ -80,9 +74,9 @@ func TestKeeper_RestoresDeletedFiles(t *testing.T) {
 	for _, name := range []string{"queue/db/wdb", "queue/db", "queue", home.LockPath, "var/run", "logs", "backup/db"} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
-			s.must(os.RemoveAll(filepath.Join(s.dir, name)), s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now()))
+			check.Must(s.t, os.RemoveAll(filepath.Join(s.dir, name)), s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now()))
 			_, err := os.Stat(filepath.Join(s.dir, name))
-			s.must(err)
+			check.Must(s.t, err)
 			s.wantWhole()
 			s.wantConditions("")
 		})
@@ -91,7 +85,7 @@ func TestKeeper_RestoresDeletedFiles(t *testing.T) {
 
 func TestKeeper_LetsAMoveFinish(t *testing.T) {
 	s, target := newSite(t), shortdir.New(t)+"/queue"
-	s.must(os.Rename(s.dir+"/queue", target), s.round(s.t.Context(), time.Now()), os.Symlink(target, s.dir+"/queue"), s.round(s.t.Context(), time.Now()))
+	check.Must(s.t, os.Rename(s.dir+"/queue", target), s.round(s.t.Context(), time.Now()), os.Symlink(target, s.dir+"/queue"), s.round(s.t.Context(), time.Now()))
 	s.wantWhole()
 	if s.log.Len() > 0 {
 		t.Errorf("log: %s", &s.log)
@@ -100,21 +94,21 @@ func TestKeeper_LetsAMoveFinish(t *testing.T) {
 
 func TestKeeper_ReportsAnObstacleOnce(t *testing.T) {
 	s := newSite(t)
-	s.must(os.Remove(s.socket.Path()), os.WriteFile(s.socket.Path(), nil, 0o600), s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now()))
+	check.Must(s.t, os.Remove(s.socket.Path()), os.WriteFile(s.socket.Path(), nil, 0o600), s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now()))
 	s.wantConditions("home-incomplete")
 	if strings.Count(s.log.String(), "level=ERROR") != 1 {
 		t.Errorf("log: %s", &s.log)
 	}
-	s.must(os.Remove(s.socket.Path()), s.round(s.t.Context(), time.Now()))
+	check.Must(s.t, os.Remove(s.socket.Path()), s.round(s.t.Context(), time.Now()))
 	s.wantWhole()
 	s.wantConditions("")
 }
 
 func TestKeeper_TakenSocket(t *testing.T) {
 	s := newSite(t)
-	s.must(os.Remove(s.socket.Path()))
+	check.Must(s.t, os.Remove(s.socket.Path()))
 	other, err := net.Listen("unix", s.socket.Path())
-	s.must(err)
+	check.Must(s.t, err)
 	defer other.Close()
 
 	s.cfg.StepAside = true
@@ -123,19 +117,19 @@ func TestKeeper_TakenSocket(t *testing.T) {
 	}
 
 	s.cfg.StepAside = false
-	s.must(s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now().Add(2*rivalMemory)))
+	check.Must(s.t, s.round(s.t.Context(), time.Now()), s.round(s.t.Context(), time.Now().Add(2*rivalMemory)))
 	s.wantWhole()
 	s.wantConditions("socket-taken-wazuh-db") // the warning stays, since the other process still runs
 }
 
 func TestKeeper_ForgetsAnUnknownRival(t *testing.T) {
 	s := newSite(t)
-	s.must(os.Remove(s.socket.Path()))
+	check.Must(s.t, os.Remove(s.socket.Path()))
 	other, err := net.ListenPacket("unixgram", s.socket.Path())
-	s.must(err)
+	check.Must(s.t, err)
 	defer other.Close()
-	s.must(s.round(s.t.Context(), time.Now()))
+	check.Must(s.t, s.round(s.t.Context(), time.Now()))
 	s.wantConditions("socket-taken-wazuh-db")
-	s.must(s.round(s.t.Context(), time.Now().Add(2*rivalMemory)))
+	check.Must(s.t, s.round(s.t.Context(), time.Now().Add(2*rivalMemory)))
 	s.wantConditions("")
 }

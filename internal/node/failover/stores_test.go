@@ -10,21 +10,17 @@ import (
 	"zombiezen.com/go/sqlite/sqlitex"
 
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/check"
 )
 
 // breakDir makes a directory unusable, even for root, until the returned function is called.
 func (c cluster) breakDir(n *apitest.Node, name string) (repair func()) {
 	path := n.Path(name)
-	check := func(err error) {
-		if err != nil {
-			c.t.Fatal(err)
-		}
-	}
-	check(os.Rename(path, path+".kept"))
-	check(os.Symlink(path, path))
+	check.Must(c.t, os.Rename(path, path+".kept"))
+	check.Must(c.t, os.Symlink(path, path))
 	return func() {
-		check(os.Remove(path))
-		check(os.Rename(path+".kept", path))
+		check.Must(c.t, os.Remove(path))
+		check.Must(c.t, os.Rename(path+".kept", path))
 	}
 }
 

@@ -18,35 +18,30 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 )
 
 func TestTLS(t *testing.T) {
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	home := t.TempDir()
 	root, err := confine.Open(home)
-	must(err)
+	check.Must(t, err)
 	defer root.Close()
 	_, err = certificate.Make(root, certificate.Place{Certificate: "own.pem", Key: "own.key", UID: -1, GID: -1}, "m")
-	must(err)
+	check.Must(t, err)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(out, "7") }))
 	server.TLS, server.Config.ErrorLog = &tls.Config{ClientAuth: tls.RequireAnyClientCert}, slog.NewLogLogger(slog.DiscardHandler, 0)
 	server.StartTLS()
 	defer server.Close()
 
 	text, err := os.ReadFile(filepath.Join(home, "own.key"))
-	must(err)
+	check.Must(t, err)
 	key, _ := pem.Decode(text)
 	encrypted, err := x509.EncryptPEMBlock(rand.Reader, key.Type, key.Bytes, []byte(password), x509.PEMCipherAES256) //nolint:staticcheck // the format under test
-	must(err)
+	check.Must(t, err)
 	for name, block := range map[string]*pem.Block{
 		"ca.pem": {Type: "CERTIFICATE", Bytes: server.Certificate().Raw}, "encrypted.key": encrypted, "pkcs8.key": {Type: "ENCRYPTED PRIVATE KEY"},
 	} {
-		must(os.WriteFile(filepath.Join(home, name), pem.EncodeToMemory(block), 0o600))
+		check.Must(t, os.WriteFile(filepath.Join(home, name), pem.EncodeToMemory(block), 0o600))
 	}
 	for _, tt := range []struct{ ca, key, password, want string }{
 		{"ca.pem", "own.key", "", ""},

@@ -19,8 +19,8 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
-	"testudo/internal/testkit/peertest"
 )
 
 const password = "open-sesame"
@@ -31,7 +31,7 @@ type world struct {
 	sync.Mutex
 	t       *testing.T
 	network *memnet.Network
-	log     *peertest.Lines
+	log     *check.Log
 	health  *status.Board
 	set     *config.HAProxy
 
@@ -60,7 +60,7 @@ type connection struct {
 
 func newWorld(t *testing.T, major int, nodes ...string) *world {
 	w := &world{
-		t: t, network: memnet.New(), log: peertest.NewLines(), health: status.NewBoard(), set: config.DefaultHAProxy(), major: major, version: 1,
+		t: t, network: memnet.New(), log: check.NewLog(), health: status.NewBoard(), set: config.DefaultHAProxy(), major: major, version: 1,
 		conf: map[string]object{"global": {"maxconn": 4000}}, states: map[string]string{}, down: map[string]time.Time{}, agents: map[string]*connection{},
 	}
 	w.set.Address, w.set.User, w.set.Password, w.set.Backend, w.set.AgentPort = "10.0.0.9", "admin", password, "b", 1600

@@ -11,24 +11,18 @@ import (
 	"testing"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 )
 
 const rule = "etc/rules/rule"
-
-func noError(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // homeAndVolume returns a home, and another directory that holds "file".
 func homeAndVolume(t *testing.T) (home confine.Dir, volume string) {
 	t.Helper()
 	dir, volume := t.TempDir(), t.TempDir()
-	noError(t, os.MkdirAll(dir+"/etc/rules", 0o700), os.MkdirAll(dir+"/"+journalDir, 0o700), os.WriteFile(volume+"/file", []byte("the old text"), 0o600))
+	check.Must(t, os.MkdirAll(dir+"/etc/rules", 0o700), os.MkdirAll(dir+"/"+journalDir, 0o700), os.WriteFile(volume+"/file", []byte("the old text"), 0o600))
 	home, err := confine.Open(dir)
-	noError(t, err)
+	check.Must(t, err)
 	t.Cleanup(func() { home.Close() })
 	return home, volume
 }
@@ -36,7 +30,7 @@ func homeAndVolume(t *testing.T) (home confine.Dir, volume string) {
 func TestWrite_FollowsLinks(t *testing.T) {
 	for target, written := range map[string]string{"file": "file", "hop": "file", "new": "new", "gone/file": ""} {
 		home, volume := homeAndVolume(t)
-		noError(t, os.Symlink("./file", volume+"/hop"), os.Symlink(volume+"/"+target, home.Name()+"/"+rule))
+		check.Must(t, os.Symlink("./file", volume+"/hop"), os.Symlink(volume+"/"+target, home.Name()+"/"+rule))
 		err := Write(home, rule, []byte("new"), keep)
 		if got, _ := os.ReadFile(volume + "/" + written); written != "" && string(got) != "new" || written == "" && !errors.Is(err, confine.ErrBrokenLink) {
 			t.Errorf("%s: %q, %v", target, got, err)
@@ -53,9 +47,9 @@ func TestWrite_RootDistrustsPlantedLinks(t *testing.T) {
 	}
 	home, volume := homeAndVolume(t)
 	at := home.Name() + "/etc/rules/"
-	noError(t, home.WriteFile("program", nil, 0o700), os.Symlink(volume+"/planted", at+"chained"))
+	check.Must(t, home.WriteFile("program", nil, 0o700), os.Symlink(volume+"/planted", at+"chained"))
 	for link, target := range map[string]string{at + "out": volume + "/file", at + "in": "../../program", at + "new": volume + "/new", volume + "/planted": "file"} {
-		noError(t, os.Symlink(target, link))
+		check.Must(t, os.Symlink(target, link))
 		if err := os.Lchown(link, 4711, 4711); err != nil {
 			t.Skip("needs another account")
 		}
@@ -93,14 +87,14 @@ func TestWrite_Mounts(t *testing.T) {
 		t.Cleanup(func() { _ = syscall.Unmount(to, syscall.MNT_DETACH) })
 	}
 	rules := home.Name() + "/etc/rules"
-	noError(t, home.WriteFile(rule, nil, 0o600), home.WriteFile("etc/fixed", nil, 0o600))
+	check.Must(t, home.WriteFile(rule, nil, 0o600), home.WriteFile("etc/fixed", nil, 0o600))
 	bind(volume+"/file", home.Name()+"/etc/fixed", syscall.MS_RDONLY)
 	if err := Write(home, "etc/fixed", nil, keep); !strings.Contains(fmt.Sprint(Advice(err, nil)), "read-only mount "+home.Name()+"/etc/fixed;") {
 		t.Errorf("read-only: %v", err)
 	}
 	for _, text := range []string{"a text that is longer than the old one", "short"} { // the second time in a read-only directory
 		bind(volume+"/file", rules+"/rule", 0)
-		noError(t, Write(home, rule, []byte(text), keep))
+		check.Must(t, Write(home, rule, []byte(text), keep))
 		wantFiles(t, volume, map[string]string{"file": text})
 		wantFiles(t, rules, map[string]string{"rule": text})
 		wantFiles(t, home.Name()+"/"+journalDir, nil)
@@ -113,12 +107,12 @@ func TestRecover(t *testing.T) {
 	for now, want := range map[string]string{old: old, data: data, "NEW old text": data, data + "text": data, "the \x00\x00\x00\x00": data, "edited later": "edited later"} {
 		home, _ := homeAndVolume(t)
 		journal := journalDir + "/" + journalPrefix + "0123456789abcdef"
-		noError(t, home.WriteFile(rule, []byte(now), 0o600), home.WriteFile(journal, []byte(fmt.Sprintf(journalHeader, rule, len(old))+old+data), 0o600))
+		check.Must(t, home.WriteFile(rule, []byte(now), 0o600), home.WriteFile(journal, []byte(fmt.Sprintf(journalHeader, rule, len(old))+old+data), 0o600))
 		if os.Geteuid() == 0 && want != now && home.Chown(journal, 4711, 4711) == nil {
 			if _, err := Recover(home.Name()); !errors.Is(err, fs.ErrPermission) {
 				t.Errorf("%q: root used a planted journal: %v", now, err)
 			}
-			noError(t, home.Chown(journal, 0, 0))
+			check.Must(t, home.Chown(journal, 0, 0))
 		}
 		notes, err := Recover(home.Name())
 		got, _ := home.ReadFile(rule)

@@ -7,27 +7,22 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-)
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
+	"testudo/internal/testkit/check"
+)
 
 // moved returns a Dir that contains a/b/c/file and a/file. Each of the given paths is
 // moved out of the Dir and replaced with a symbolic link to its new location.
 func moved(t *testing.T, names ...string) Dir {
 	t.Helper()
 	dir := t.TempDir()
-	must(t, os.MkdirAll(dir+"/a/b/c", 0o700), os.WriteFile(dir+"/a/b/c/file", []byte("x"), 0o600), os.WriteFile(dir+"/a/file", []byte("x"), 0o600))
+	check.Must(t, os.MkdirAll(dir+"/a/b/c", 0o700), os.WriteFile(dir+"/a/b/c/file", []byte("x"), 0o600), os.WriteFile(dir+"/a/file", []byte("x"), 0o600))
 	d, err := Open(dir)
-	must(t, err)
+	check.Must(t, err)
 	t.Cleanup(func() { d.Close() })
 	for _, name := range names {
 		from, to := filepath.Join(dir, name), filepath.Join(t.TempDir(), "target")
-		must(t, os.Rename(from, to), os.Symlink(to, from))
+		check.Must(t, os.Rename(from, to), os.Symlink(to, from))
 	}
 	return d
 }
@@ -36,7 +31,7 @@ func TestDir_FollowsLinksOfTwoLevels(t *testing.T) {
 	for _, links := range []string{"", "a", "a/b", "a a/b", "a/file", "a a/file", "a/b/c/file", "a/b a/b/c/file"} {
 		t.Run(links, func(t *testing.T) {
 			d := moved(t, strings.Fields(links)...)
-			must(t, d.MkdirAll("a/b", 0o700), d.MkdirAll("a/b/new/deep", 0o700), d.Mkdir("a/b/dir", 0o700),
+			check.Must(t, d.MkdirAll("a/b", 0o700), d.MkdirAll("a/b/new/deep", 0o700), d.Mkdir("a/b/dir", 0o700),
 				d.WriteFile("a/b/new/f", []byte("x"), 0o600), d.Chmod("a/b/new/f", 0o640), d.Rename("a/b/new/f", "a/b/g"),
 				d.RemoveAll("a/b/new"), d.Remove("a/b/dir"))
 			for _, name := range []string{"a/file", "a/b/g", "a/b/c/file"} {
@@ -70,7 +65,7 @@ func TestDir_RefusesOtherEscapes(t *testing.T) {
 
 func TestDir_DanglingLinkIsNotErrNotExist(t *testing.T) {
 	d := moved(t)
-	must(t, os.Symlink(filepath.Join(t.TempDir(), "unmounted"), d.Name()+"/a/link"))
+	check.Must(t, os.Symlink(filepath.Join(t.TempDir(), "unmounted"), d.Name()+"/a/link"))
 	if _, err := d.Stat("a/link/file"); err == nil || errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "mount its disk") {
 		t.Errorf("Stat: %v", err)
 	}
@@ -85,7 +80,7 @@ func TestDir_RootDistrustsLinksOfOthers(t *testing.T) {
 	if _, err := d.Stat("a/b/c"); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("link to a directory of root: %v", err)
 	}
-	must(t, os.Chown(d.Name()+"/a/b", account, -1))
+	check.Must(t, os.Chown(d.Name()+"/a/b", account, -1))
 	if _, err := d.Stat("a/b/c"); err != nil {
 		t.Errorf("link to the account's own directory: %v", err)
 	}
@@ -94,13 +89,13 @@ func TestDir_RootDistrustsLinksOfOthers(t *testing.T) {
 func TestDir_RefusesServedLinksToCredentials(t *testing.T) {
 	dir, away := t.TempDir(), t.TempDir()
 	const key = "-----BEGIN CERTIFICATE-----\n-----BEGIN EC " + "PRIVATE KEY-----\n"
-	must(t, os.MkdirAll(dir+"/etc/shared/web", 0o700), os.Mkdir(dir+"/etc/rules", 0o700), os.WriteFile(dir+"/etc/ossec.conf", nil, 0o600),
+	check.Must(t, os.MkdirAll(dir+"/etc/shared/web", 0o700), os.Mkdir(dir+"/etc/rules", 0o700), os.WriteFile(dir+"/etc/ossec.conf", nil, 0o600),
 		os.WriteFile(away+"/keys", nil, 0o600), os.WriteFile(away+"/tls.pem", []byte(key), 0o600), os.WriteFile(away+"/plain", nil, 0o600))
 	d, err := Open(dir)
-	must(t, err, os.Symlink(away+"/keys", dir+"/etc/client.keys"))
+	check.Must(t, err, os.Symlink(away+"/keys", dir+"/etc/client.keys"))
 	defer d.Close()
 	shared, err := Sub(d, "etc/shared")
-	must(t, err)
+	check.Must(t, err)
 	defer shared.Close()
 	for _, c := range []struct {
 		link, target string
@@ -110,7 +105,7 @@ func TestDir_RefusesServedLinksToCredentials(t *testing.T) {
 		{"etc/shared/web/c", away + "/keys", true}, {"etc/shared/web/d", away + "/tls.pem", true},
 		{"etc/shared/web/e", away + "/plain", false}, {"etc/sslmanager.key", away + "/tls.pem", false},
 	} {
-		must(t, os.Symlink(c.target, filepath.Join(dir, c.link)))
+		check.Must(t, os.Symlink(c.target, filepath.Join(dir, c.link)))
 		_, readErr := d.ReadFile(c.link)
 		_, statErr := d.Stat(c.link)
 		at, writeErr := Locate(d, c.link)

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"testudo/internal/testkit/check"
 )
 
 // TestOpen_SecondOpenKeepsTheLocks checks that opening and closing the database again
@@ -12,13 +14,13 @@ import (
 // it closes the database.
 func TestOpen_SecondOpenKeepsTheLocks(t *testing.T) {
 	db, _ := protected(t, nil)
-	must(t, mustOpen(t, db.o).Close())
+	check.Must(t, mustOpen(t, db.o).Close())
 	for _, suffix := range []string{"", "-shm"} {
 		f, err := os.Open(db.Path() + suffix)
-		must(t, err)
+		check.Must(t, err)
 		lock := unix.Flock_t{Type: unix.F_WRLCK}
-		must(t, unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &lock))
-		must(t, f.Close())
+		check.Must(t, unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &lock))
+		check.Must(t, f.Close())
 		if lock.Type == unix.F_UNLCK {
 			t.Errorf("%s isn't locked", f.Name())
 		}

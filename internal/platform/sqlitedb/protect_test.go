@@ -14,14 +14,8 @@ import (
 	"time"
 
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // logLines is an io.Writer that sends each log line to the channel.
 type logLines chan string
@@ -37,13 +31,13 @@ func protected(t *testing.T, board *status.Board) (*DB, logLines) {
 	t.Helper()
 	o := testOptions(t)
 	o.Path, o.Rollback, o.LogPages = filepath.Join(t.TempDir(), "queue", "db", "pets.db"), true, 20
-	must(t, MakeDir(filepath.Dir(o.Path)))
+	check.Must(t, MakeDir(filepath.Dir(o.Path)))
 	db := mustOpen(t, o)
 	addPet(t, db, "in the file")
-	must(t, db.Close())
-	must(t, os.Chtimes(o.Path, time.Time{}, time.Unix(1, 0))) // so that any later write changes the mtime
+	check.Must(t, db.Close())
+	check.Must(t, os.Chtimes(o.Path, time.Time{}, time.Unix(1, 0))) // so that any later write changes the mtime
 	db, log := mustOpen(t, o), make(logLines, 100)
-	must(t, db.Protect(t.Context(), Protection{
+	check.Must(t, db.Protect(t.Context(), Protection{
 		Log: slog.New(slog.NewTextHandler(log, nil)), Health: board, Refill: func(context.Context, string) error { return nil },
 	}))
 	addPet(t, db, "in the log")
@@ -54,15 +48,15 @@ func protected(t *testing.T, board *status.Board) (*DB, logLines) {
 func petsOnDisk(t *testing.T, db *DB) int {
 	t.Helper()
 	o := testOptions(t)
-	must(t, os.CopyFS(filepath.Dir(o.Path), os.DirFS(filepath.Dir(db.Path()))))
+	check.Must(t, os.CopyFS(filepath.Dir(o.Path), os.DirFS(filepath.Dir(db.Path()))))
 	return countPets(t, mustOpen(t, o))
 }
 
 func TestProtect_LosesNothing(t *testing.T) {
 	empty := mustOpen(t, testOptions(t))
-	must(t, empty.Close())
+	check.Must(t, empty.Close())
 	other, err := os.ReadFile(empty.Path())
-	must(t, err)
+	check.Must(t, err)
 	accidents := map[string]func(path string) error{
 		"rm":           os.Remove,
 		"rm wal":       func(p string) error { return os.Remove(p + "-wal") },
@@ -80,7 +74,7 @@ func TestProtect_LosesNothing(t *testing.T) {
 			t.Run(name+"/"+then, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					db, log := protected(t, nil)
-					must(t, accident(db.Path()))
+					check.Must(t, accident(db.Path()))
 					want := 2
 					switch then {
 					case "write":
@@ -91,7 +85,7 @@ func TestProtect_LosesNothing(t *testing.T) {
 							t.Errorf("read %d pets", got)
 						}
 					case "close":
-						must(t, db.Close())
+						check.Must(t, db.Close())
 					}
 					if line := <-log; !strings.Contains(line, "rebuilt it") {
 						t.Error(line)
@@ -114,8 +108,8 @@ func TestProtect_OrdinaryUseIsNotTampering(t *testing.T) {
 	for i := range 70 { // enough writes to trigger several checkpoints
 		addPet(t, db, fmt.Sprint(i))
 	}
-	must(t, os.Chmod(db.Path(), 0o600))
-	must(t, db.WriteWithoutTx(t.Context(), func(c *Conn) error { return Exec(c, "VACUUM") }))
+	check.Must(t, os.Chmod(db.Path(), 0o600))
+	check.Must(t, db.WriteWithoutTx(t.Context(), func(c *Conn) error { return Exec(c, "VACUUM") }))
 	addPet(t, db, "last")
 	if len(log) > 0 {
 		t.Error(<-log)
@@ -133,12 +127,12 @@ func TestProtect_CheckpointOfAnotherProgram(t *testing.T) {
 		t.Run(script[0], func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				db, log := protected(t, nil)
-				must(t, mustOpen(t, db.o).WriteWithoutTx(t.Context(), func(c *Conn) error { return ExecAll(c, script...) }))
+				check.Must(t, mustOpen(t, db.o).WriteWithoutTx(t.Context(), func(c *Conn) error { return ExecAll(c, script...) }))
 				countPets(t, db)
 				if len(log) > 0 {
 					t.Fatal(<-log)
 				}
-				must(t, os.Truncate(db.Path(), 0))
+				check.Must(t, os.Truncate(db.Path(), 0))
 				countPets(t, db)
 				if len(log) == 0 {
 					t.Error("the checkpoint hides a later accident")
@@ -155,9 +149,9 @@ func TestProtect_LogRewound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, log := protected(t, nil)
 		earlier, err := os.ReadFile(db.Path() + "-shm")
-		must(t, err)
+		check.Must(t, err)
 		addPet(t, db, "after the copy")
-		must(t, os.WriteFile(db.Path()+"-shm", earlier, 0o600))
+		check.Must(t, os.WriteFile(db.Path()+"-shm", earlier, 0o600))
 		countPets(t, db)
 		if len(log) == 0 {
 			t.Error("a lost commit wasn't logged")
@@ -171,7 +165,7 @@ func TestProtect_KeepsFileThatArrivesDuringRebuild(t *testing.T) {
 		db.protector.Load().Refill = func(context.Context, string) error {
 			return os.WriteFile(db.Path(), []byte("the only copy"), 0o600)
 		}
-		must(t, errors.Join(os.Remove(db.Path()), os.Truncate(db.Path()+"-wal", 0)))
+		check.Must(t, errors.Join(os.Remove(db.Path()), os.Truncate(db.Path()+"-wal", 0)))
 		addPet(t, db, "afterwards")
 		if kept, _ := filepath.Glob(db.Path() + ".replaced-*"); len(kept) != 1 {
 			t.Errorf("the other file is kept as %v", kept)
@@ -188,7 +182,7 @@ func TestProtect_RefillsAfterFailedRebuild(t *testing.T) {
 			}
 			return nil
 		}
-		must(t, os.Chtimes(db.Path(), time.Time{}, time.Unix(2, 0)))
+		check.Must(t, os.Chtimes(db.Path(), time.Time{}, time.Unix(2, 0)))
 		if db.Write(t.Context(), AnySchema) == nil {
 			t.Fatal("the first attempt didn't fail")
 		}
@@ -211,7 +205,7 @@ func TestProtect_DeletedUnderLoad(t *testing.T) {
 		}
 	})
 	for _, suffix := range []string{"", "-wal", "-shm", ""} {
-		must(t, os.Remove(db.Path()+suffix))
+		check.Must(t, os.Remove(db.Path()+suffix))
 		<-log
 	}
 	stop()
@@ -226,12 +220,12 @@ func TestProtect_RefusesWritesUntilRebuilt(t *testing.T) {
 		board := status.NewBoard()
 		db, log := protected(t, board)
 		dir := filepath.Dir(db.Path())
-		must(t, errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)))
+		check.Must(t, errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)))
 		if err := db.Write(t.Context(), AnySchema); !errors.Is(err, ErrVanished) || board.Worst() != status.Critical {
 			t.Errorf("%v, %v", err, board.All())
 		}
 		<-log
-		must(t, os.Remove(dir))
+		check.Must(t, os.Remove(dir))
 		<-log
 		addPet(t, db, "afterwards")
 		if got := petsOnDisk(t, db); got != 3 || len(board.All()) > 0 {
@@ -244,8 +238,8 @@ func TestGuard_TextInDoubleQuotes(t *testing.T) {
 	db := mustOpen(t, testOptions(t))
 	addPet(t, db, "rex")
 	const query = `SELECT "name" || "'s" FROM pet WHERE name = "rex"`
-	must(t, db.Read(t.Context(), func(c *Conn) error {
-		must(t, Guard(c, func() error {
+	check.Must(t, db.Read(t.Context(), func(c *Conn) error {
+		check.Must(t, Guard(c, func() error {
 			got, err := selectStrings(c, query)
 			if fmt.Sprint(got) != "[rex's]" {
 				t.Error(got)

@@ -6,7 +6,6 @@
 package apitest
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,7 +15,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/release"
-	"testudo/internal/lab/poll"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
@@ -157,9 +156,7 @@ func (c *Cluster) WaitReady() {
 // names the condition.
 func (c *Cluster) Wait(condition string, done func() bool) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
-	defer cancel()
-	if err := poll.UntilTrue(ctx, 10*time.Millisecond, done); err != nil {
-		c.t.Fatalf("waiting until %s: %v", condition, err)
+	if !check.Poll(patience, 10*time.Millisecond, done) {
+		c.t.Fatalf("timed out waiting until %s", condition)
 	}
 }

@@ -1,7 +1,6 @@
 package apitest
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,6 +17,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/node"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 // Node is one node of a Cluster.
@@ -31,7 +31,7 @@ type Node struct {
 	ClusterAddress string
 
 	cluster *Cluster
-	log     logBuffer
+	log     check.Log
 	running sync.WaitGroup
 
 	mu      sync.Mutex
@@ -220,22 +220,4 @@ func (n *Node) Replace(name, old, text string) {
 		n.cluster.t.Fatalf("%s of %s doesn't contain %q", name, n.Name, old)
 	}
 	n.Write(name, strings.Replace(content, old, text, 1))
-}
-
-// logBuffer is a bytes.Buffer that is safe for concurrent use.
-type logBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *logBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *logBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
 }

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -46,7 +47,7 @@ type nodeProcess struct {
 func serveNode(b *testing.B) {
 	n := apitest.Start(b, apitest.Options{Alone: true, Prepare: withAgents(2)}).Master()
 	description := nodeProcess{os.Getpid(), n.URL, n.AgentAddress, n.Read("api/configuration/ssl/server.crt"), nil}
-	check(b, json.NewEncoder(os.NewFile(3, "parent")).Encode(description))
+	check.Must(b, json.NewEncoder(os.NewFile(3, "parent")).Encode(description))
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); {
 		debug.FreeOSMemory()
 	}
@@ -54,19 +55,19 @@ func serveNode(b *testing.B) {
 
 func startNodeProcess(b *testing.B) (n nodeProcess) {
 	fromChild, toParent, err := os.Pipe()
-	check(b, err)
+	check.Must(b, err)
 	defer fromChild.Close()
 	child := exec.CommandContext(context.WithoutCancel(b.Context()), os.Args[0], "-test.run=^$", "-test.bench=^BenchmarkOpenPages$", "-test.benchtime=1x")
 	child.Env, child.ExtraFiles = append(os.Environ(), nodeVariable+"=1"), []*os.File{toParent}
 	input, err := child.StdinPipe()
-	check(b, err)
-	check(b, child.Start())
+	check.Must(b, err)
+	check.Must(b, child.Start())
 	b.Cleanup(func() {
-		check(b, input.Close())
-		check(b, child.Wait())
+		check.Must(b, input.Close())
+		check.Must(b, child.Wait())
 	})
-	check(b, toParent.Close())
-	check(b, json.NewDecoder(fromChild).Decode(&n))
+	check.Must(b, toParent.Close())
+	check.Must(b, json.NewDecoder(fromChild).Decode(&n))
 	n.input = input
 	return n
 }
@@ -131,7 +132,7 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 	}
 	session := signIn(b, n.URL, newTransport(), apitest.Admin, apitest.AdminPassword).client.Jar
 	_, err := io.WriteString(n.input, "\n") // checking the password has taken more memory than the pages will
-	check(b, err)
+	check.Must(b, err)
 	var updates, failures atomic.Int64
 	for i := range pages {
 		v := &visitor{b, n.URL, &http.Client{Jar: session, Transport: newTransport()}}
@@ -151,11 +152,11 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 	updates.Store(0)
 	failures.Store(0)
 	before, err := fleet.UsageOf(n.PID)
-	check(b, err)
+	check.Must(b, err)
 	start := time.Now()
 	lifecycle.Sleep(b.Context(), measureFor)
 	after, err := fleet.UsageOf(n.PID)
-	check(b, err)
+	check.Must(b, err)
 	elapsed := time.Since(start) // longer than measureFor on a busy machine
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(100*float64(after.CPU-before.CPU)/float64(elapsed), "%cpu")
@@ -177,14 +178,14 @@ func BenchmarkAgents(b *testing.B) {
 		b.Run("agents"+path, func(b *testing.B) {
 			admin.get("/page/agents") // fills the lists of the form
 			before, err := fleet.UsageOf(os.Getpid())
-			check(b, err)
+			check.Must(b, err)
 			for b.Loop() {
 				if page := admin.get("/page/agents" + path); page.status != http.StatusOK {
 					b.Fatal(page.text())
 				}
 			}
 			after, err := fleet.UsageOf(os.Getpid())
-			check(b, err)
+			check.Must(b, err)
 			b.ReportMetric(float64(after.CPU-before.CPU)/1e6/float64(b.N), "cpu-ms/op")
 		})
 	}

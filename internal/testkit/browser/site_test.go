@@ -24,6 +24,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/check"
 )
 
 // hostile would run, or load from another host, if a page didn't escape it.
@@ -38,13 +39,6 @@ const rules = `<group name="shop,">
   <rule id="100102" level="12"><decoded_as>json</decoded_as><field name="shop">^high$</field><description>$(what)</description></rule>
 </group>
 `
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // keyOf returns the key of an agent: web-01, db-01, and then desk-003 and so on.
 func keyOf(id agent.ID) agent.Key {
@@ -87,7 +81,7 @@ func connect(t testing.TB, id agent.ID, address string) sender {
 			}
 		},
 	})
-	check(t, err)
+	check.Must(t, err)
 	var running sync.WaitGroup
 	running.Go(func() { s.Run(t.Context()) })
 	t.Cleanup(running.Wait)
@@ -192,7 +186,7 @@ func (v view) link(text string) string {
 func signIn(t testing.TB, address string, transport http.RoundTripper, user, password string) *visitor {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
-	check(t, err)
+	check.Must(t, err)
 	v := &visitor{t, address, &http.Client{Jar: jar, Transport: transport}}
 	if page := v.post(v.get("/page/signin"), "/page/signin", url.Values{"name": {user}, "password": {password}, "next": {"/page/agents/000"}}); !strings.Contains(page.html, "Sign out") {
 		t.Fatalf("%s can't sign in: %s", user, page.text())
@@ -231,10 +225,10 @@ func (v *visitor) load(path string, header http.Header) (page view) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(v.t.Context(), patience)
 	defer cancel()
-	check(v.t, poll.UntilTrue(ctx, 500*time.Millisecond, func() bool {
+	check.Must(v.t, poll.UntilTrue(ctx, 500*time.Millisecond, func() bool {
 		var err error
 		page, err = v.send(ctx, http.MethodGet, path, "", header)
-		check(v.t, err)
+		check.Must(v.t, err)
 		has := func(text string) bool { return strings.Contains(page.html, text) }
 		return !has(tooSlow) && (!has("At least") || has("are missing")) // related alerts give no reason
 	}))
@@ -251,7 +245,7 @@ func (v *visitor) post(from view, path string, form url.Values) view {
 		form.Set("csrf", token[1])
 	}
 	page, err := v.send(v.t.Context(), http.MethodPost, path, form.Encode(), http.Header{"Content-Type": {"application/x-www-form-urlencoded"}})
-	check(v.t, err)
+	check.Must(v.t, err)
 	return page
 }
 
@@ -261,6 +255,6 @@ func query(t testing.TB, n *apitest.Node, command string) string {
 	db := wdb.Dial(n.Path(layout.DatabaseSocket), wdb.ClientOptions{})
 	defer db.Close()
 	answer, err := db.Query(t.Context(), command)
-	check(t, err)
+	check.Must(t, err)
 	return answer
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"testudo/internal/lab/poll"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -45,7 +46,7 @@ func openTab(t *testing.T) *tab {
 		t.Skip("needs Chromium: install the package chromium, or set TESTUDO_CHROMIUM")
 	}
 	dir, err := os.MkdirTemp(shortdir.Parent(), "t") // Chromium puts a socket there
-	check(t, err)
+	check.Must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // fails if a child of Chromium is still writing
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
 		chromedp.ExecPath(chromium), chromedp.UserDataDir(filepath.Join(dir, "profile")), chromedp.Env("HOME="+dir, "TMPDIR="+dir),
@@ -127,7 +128,7 @@ func run[T any](b *tab, action chromedp.Action[T]) T {
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
 	defer cancel()
 	result, err := chromedp.Run(ctx, action)
-	check(b.t, err)
+	check.Must(b.t, err)
 	return result
 }
 
@@ -204,7 +205,7 @@ func (b *tab) click(selector string) {
 func (b *tab) photograph(name string) {
 	b.t.Helper()
 	if dir := os.Getenv("TESTUDO_SCREENSHOTS"); dir != "" {
-		check(b.t, os.MkdirAll(dir, 0o750))
-		check(b.t, os.WriteFile(filepath.Join(dir, name+".png"), run(b, chromedp.FullScreenshot(100)), 0o600))
+		check.Must(b.t, os.MkdirAll(dir, 0o750))
+		check.Must(b.t, os.WriteFile(filepath.Join(dir, name+".png"), run(b, chromedp.FullScreenshot(100)), 0o600))
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -91,26 +92,6 @@ func tree(t *testing.T, n *fleet.Node) *manifest.Manifest {
 	return scan.Manifest
 }
 
-// eventually polls until check returns "". After limit it fails the test with the last
-// result.
-func eventually(t *testing.T, limit time.Duration, check func() string) {
-	t.Helper()
-	ctx := within(t, limit)
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		why := check()
-		if why == "" {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("after %v: %s", limit, why)
-		}
-	}
-}
-
 // pause sleeps for d, for example to kill a node at a random moment.
 func pause(t *testing.T, d time.Duration) {
 	t.Helper()
@@ -124,7 +105,7 @@ func pause(t *testing.T, d time.Duration) {
 // waitEqual waits until each worker has all of the master's files.
 func waitEqual(t *testing.T, f *fleet.Fleet, limit time.Duration) {
 	t.Helper()
-	eventually(t, limit, func() string { return differences(t, f) })
+	check.Within(t, limit, func() string { return differences(t, f) })
 }
 
 func differences(t *testing.T, f *fleet.Fleet) string {

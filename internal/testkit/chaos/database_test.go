@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -356,7 +357,7 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 	if err := master.Start(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, func() string { return groupsMissing(t, master) })
+	check.Within(t, time.Minute, func() string { return groupsMissing(t, master) })
 	if err := master.Kill(); err != nil {
 		t.Fatal(err)
 	}

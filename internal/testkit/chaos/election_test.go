@@ -11,6 +11,7 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/testkit/check"
 )
 
 // enrolLoad enrols agents at all nodes in the background. An agent that gets no key tries
@@ -50,7 +51,7 @@ func startEnrolLoad(t *testing.T, f *fleet.Fleet) *enrolLoad {
 func (l *enrolLoad) waitNext(t *testing.T) {
 	t.Helper()
 	now := time.Now()
-	eventually(t, time.Minute, func() string {
+	check.Within(t, time.Minute, func() string {
 		if l.newest.Load().After(now) {
 			return ""
 		}
@@ -62,7 +63,7 @@ func (l *enrolLoad) waitNext(t *testing.T) {
 func (l *enrolLoad) checkKeys(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	l.stop()
-	must(t, l.CheckHomes(t.Context(), fleet.Homes(f.Nodes()), time.Minute))
+	check.Must(t, l.CheckHomes(t.Context(), fleet.Homes(f.Nodes()), time.Minute))
 	r := l.Report()
 	t.Logf("%d keys; failed attempts: %v", r.Enrolled, r.Failures)
 	if r.Twice > 0 {
@@ -75,18 +76,11 @@ func (l *enrolLoad) checkKeys(t *testing.T, f *fleet.Fleet) {
 	}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // electedMaster waits for a master other than the given nodes.
 func electedMaster(t *testing.T, f *fleet.Fleet, except ...*fleet.Node) *fleet.Node {
 	t.Helper()
 	master, err := f.WaitMaster(within(t, time.Minute), except...)
-	must(t, err)
+	check.Must(t, err)
 	return master
 }
 
@@ -116,13 +110,13 @@ func TestElection_MasterFails(t *testing.T) {
 			for _, fault := range tt.faults {
 				load.waitNext(t)
 				old := electedMaster(t, f)
-				must(t, fault.begin(old))
+				check.Must(t, fault.begin(old))
 				began := time.Now()
 				master := electedMaster(t, f, old)
 				load.waitNext(t)
 				t.Logf("%s took over from %s in %v", master.Name, old.Name, time.Since(began).Round(time.Millisecond))
-				must(t, fault.end(old))
-				must(t, f.WaitMembers(within(t, time.Minute)))
+				check.Must(t, fault.end(old))
+				check.Must(t, f.WaitMembers(within(t, time.Minute)))
 			}
 			load.checkKeys(t, f)
 			put(t, electedMaster(t, f), "etc/lists/after", "key:value\n")

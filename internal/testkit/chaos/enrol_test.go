@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/keyhistory"
 )
 
@@ -283,7 +284,7 @@ func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
 			break
 		}
 		for _, w := range e.f.Workers() {
-			eventually(t, 30*time.Second, func() string {
+			check.Within(t, 30*time.Second, func() string {
 				f, err := finalState(ctx, w)
 				if err != nil {
 					return err.Error()

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -105,7 +106,7 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 	before := tree(t, worker)
 
 	put(t, master, large, string(withHeader(large, randomBytes(t, 3<<20))))
-	eventually(t, 30*time.Second, func() string {
+	check.Within(t, 30*time.Second, func() string {
 		if row := failedRow(t, master, worker.Name, large); !strings.Contains(row.Reason, "no space left") {
 			return fmt.Sprintf("the master says %q: %s; the worker's log ends:\n%s", row.State, row.Reason, tail(worker, 5))
 		}
@@ -115,7 +116,7 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 		t.Errorf("the worker's log does not say why:\n%s", tail(worker, 10))
 	}
 	if states {
-		eventually(t, 10*time.Second, func() string {
+		check.Within(t, 10*time.Second, func() string {
 			if row := failedRow(t, worker, worker.Name, large); !strings.Contains(row.Reason, "no space left") {
 				return fmt.Sprintf("the worker says %q: %s", row.State, row.Reason)
 			}
@@ -131,7 +132,7 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 	pause(t, 2*time.Second) // let a few synchronisation attempts fail
 	grow(t, dir, 64<<10)
 	waitEqual(t, f, 30*time.Second)
-	eventually(t, 10*time.Second, func() string {
+	check.Within(t, 10*time.Second, func() string {
 		if row := failedRow(t, master, worker.Name, large); row.State == filestate.Failed {
 			return "it is still failed: " + row.Reason
 		}

@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -158,8 +159,8 @@ func (f *fullNode) begin(t *testing.T) {
 		t.Fatal(err)
 	}
 	waitEqual(t, f.Fleet, 15*time.Second)
-	eventually(t, 30*time.Second, func() string { return agentsMissing(t, f.node) })
-	eventually(t, 30*time.Second, func() string { return groupsMissing(t, f.node) })
+	check.Within(t, 30*time.Second, func() string { return agentsMissing(t, f.node) })
+	check.Within(t, 30*time.Second, func() string { return groupsMissing(t, f.node) })
 	const writers = 3
 	for w := range writers {
 		r := &reporter{Rand: rand.New(rand.NewPCG(seed, uint64(w))), onWorker: f.onWorker(), answered: map[int]dbRow{}, touched: map[int]bool{}}
@@ -217,7 +218,7 @@ func (f *fullNode) runFull(t *testing.T) {
 	f.change(t)
 	writeAll(t, f.node, f.clients, 0, 25)
 	if f.onWorker() && f.all {
-		eventually(t, 30*time.Second, func() string {
+		check.Within(t, 30*time.Second, func() string {
 			if row := failedRow(t, master, worker.Name, f.large); !strings.Contains(row.Reason, "no space left") {
 				return fmt.Sprintf("the master says %q: %s; the worker's log ends:\n%s", row.State, row.Reason, tail(worker, 5))
 			}
@@ -275,7 +276,7 @@ func (f *fullNode) heal(t *testing.T) {
 	t.Helper()
 	grow(t, f.dir, roomyKiB)
 	waitEqual(t, f.Fleet, 30*time.Second)
-	eventually(t, 30*time.Second, func() string {
+	check.Within(t, 30*time.Second, func() string {
 		if !strings.Contains(fullLog(f.node), canWriteLine) {
 			return fmt.Sprintf("the recovery wasn't logged; its log ends:\n%s", tail(f.node, 10))
 		}
@@ -284,7 +285,7 @@ func (f *fullNode) heal(t *testing.T) {
 	writeAll(t, f.node, f.clients, 40, 0)
 	checkRows(t, f.node, f.clients, true)
 	if f.onWorker() {
-		eventually(t, 30*time.Second, func() string { return f.reportsMissing(t) })
+		check.Within(t, 30*time.Second, func() string { return f.reportsMissing(t) })
 	}
 	if pid := f.node.PID(); pid != f.pid {
 		t.Errorf("process %d became %d", f.pid, pid)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
 )
 
 // A node removes crash leftovers from queue/cluster, even if it is repeatedly killed
@@ -104,7 +105,7 @@ func TestLife_TerminatedDuringASync(t *testing.T) {
 			}
 			put(t, master, path, string(withHeader(path, body)))
 		}
-		eventually(t, 20*time.Second, func() string {
+		check.Within(t, 20*time.Second, func() string {
 			if receiving, _ := transferPhase(worker); !receiving {
 				return "no package is on its way"
 			}
@@ -139,7 +140,7 @@ func TestLife_LogIsReopenedOnHangup(t *testing.T) {
 	if err := master.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 10*time.Second, func() string {
+	check.Within(t, 10*time.Second, func() string {
 		if !strings.Contains(logText(master), "Reopened the log") {
 			return "the new log: " + logText(master)
 		}

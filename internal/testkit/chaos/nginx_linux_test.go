@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/keyhistory"
 )
 
@@ -121,7 +122,7 @@ stream {
 			t.Errorf("nginx: %v: %s", err, output.String())
 		}
 	})
-	eventually(t, 10*time.Second, func() string {
+	check.Within(t, 10*time.Second, func() string {
 		conn, err := net.Dial("tcp", address) //nolint:noctx // loopback
 		if err != nil {
 			return err.Error()
@@ -207,7 +208,7 @@ func TestEnrolment_KnownAtOnce(t *testing.T) {
 		}
 		line := r.Entry.ID + " " + name + " any " + r.Entry.Key + "\n"
 		looks := 0
-		eventually(t, 10*time.Second, func() string {
+		check.Within(t, 10*time.Second, func() string {
 			looks++
 			keys, err := os.ReadFile(filepath.Join(w.Home, "etc/client.keys"))
 			if err != nil || !strings.Contains(string(keys), line) {

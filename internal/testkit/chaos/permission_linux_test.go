@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/check"
 )
 
 // asAccount returns the path of a script that runs testudo as the wazuh account.
@@ -85,7 +86,7 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 	waitFailed(t, master, master.Name, "etc/shared/group", "permission denied")
 	put(t, master, "etc/lists/after", "")
 	chmod(t, master, "etc/lists/after", 0o644)
-	eventually(t, 15*time.Second, func() string {
+	check.Within(t, 15*time.Second, func() string {
 		if _, err := os.Stat(filepath.Join(worker.Home, "etc/lists/after")); err != nil {
 			return err.Error()
 		}
@@ -127,7 +128,7 @@ func chmod(t *testing.T, n *fleet.Node, path string, mode os.FileMode) {
 // sync on the given node, for the given reason.
 func waitFailed(t *testing.T, at *fleet.Node, node, file, why string) {
 	t.Helper()
-	eventually(t, 15*time.Second, func() string {
+	check.Within(t, 15*time.Second, func() string {
 		if row := failedRow(t, at, node, file); row.State != filestate.Failed || !strings.Contains(row.Reason, why) {
 			return fmt.Sprintf("%s records %s on %s as %q, %s; its log ends:\n%s", at.Name, file, node, row.State, row.Reason, tail(at, 8))
 		}

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
+	"testudo/internal/testkit/check"
 )
 
 // syncRows is the size of the tables that the agents synchronise.
@@ -133,7 +134,7 @@ func (a *syncingAgent) repair() {
 		a.t.Fatal("the fault has lost no row")
 	}
 	a.Synchronise()
-	eventually(a.t, time.Minute, func() string {
+	check.Within(a.t, time.Minute, func() string {
 		if c := a.compare(); c.Wrong > 0 {
 			return fmt.Sprintf("%d of %d rows are wrong\n%s", c.Wrong, c.Rows, tail(a.node, 20))
 		}

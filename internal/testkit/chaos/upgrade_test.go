@@ -16,6 +16,7 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/testkit/check"
 )
 
 // A cluster of the previous release is upgraded node by node while agents enrol and send
@@ -26,7 +27,7 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 		t.Skip("TESTUDO_PREVIOUS_BINARY doesn't name the binary of a release without the election")
 	}
 	current, err := os.Executable()
-	must(t, err)
+	check.Must(t, err)
 	f := startCluster(t, fleet.Options{Workers: 2, Program: previous, Prepare: renameMaster})
 	master, workers := f.Master(), f.Workers()
 	const agentCount = 30
@@ -36,7 +37,7 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 		t.Helper()
 		load.waitNext(t)
 		before := agents.Arrived()
-		eventually(t, time.Minute, func() string {
+		check.Within(t, time.Minute, func() string {
 			if connected, alerts := agents.Connected(), agents.Arrived()-before; connected < agentCount || alerts < 2*agentCount {
 				return fmt.Sprintf("%s: %d agents are connected, and have raised %d alerts", step, connected, alerts)
 			}
@@ -47,10 +48,10 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	checkServed("the previous release runs")
 
 	for _, n := range []*fleet.Node{workers[0], master, workers[1]} {
-		must(t, n.Stop(within(t, time.Minute)))
+		check.Must(t, n.Stop(within(t, time.Minute)))
 		n.SetProgram(current)
-		must(t, n.Start())
-		must(t, n.WaitReady(within(t, time.Minute)))
+		check.Must(t, n.Start())
+		check.Must(t, n.WaitReady(within(t, time.Minute)))
 		checkServed(n.Name + " is upgraded")
 	}
 
@@ -64,10 +65,10 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 		t.Errorf("%d connections of agents broke while the masters were added", broken)
 	}
 
-	must(t, master.Kill())
+	check.Must(t, master.Kill())
 	checkServed(electedMaster(t, f).Name + " has taken over")
-	must(t, master.Start())
-	must(t, master.WaitReady(within(t, time.Minute)))
+	check.Must(t, master.Start())
+	check.Must(t, master.WaitReady(within(t, time.Minute)))
 	if r, err := master.Election(t.Context()); err != nil || r.Role != string(config.Worker) {
 		t.Errorf("the former master has returned as %+v, %v", r, err)
 	}
@@ -101,7 +102,7 @@ func renameMaster(n *fleet.Node) error {
 func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fleet, stop func()) {
 	t.Helper()
 	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: enrolAddresses(f), Count: count, Clients: 4})
-	must(t, err)
+	check.Must(t, err)
 	e.Run(t.Context())
 	servers := make([]fakeagent.Server, len(f.Nodes()))
 	for i, n := range f.Nodes() {
@@ -111,7 +112,7 @@ func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fl
 	agents, err = simulate.NewFleet(simulate.FleetOptions{
 		Keys: e.Keys(), Servers: servers, Rate: 100, Retries: 1, RetryInterval: 100 * time.Millisecond, Homes: fleet.Homes(f.Nodes()), Alerts: true,
 	})
-	must(t, err)
+	check.Must(t, err)
 	stop = poll.Start(t.Context(), agents.Run)
 	t.Cleanup(stop)
 	return agents, stop
@@ -122,11 +123,11 @@ func shareMastersKey(t *testing.T, master *fleet.Node, workers []*fleet.Node) {
 	t.Helper()
 	path := filepath.Join(master.Home, home.MastersKeyPath)
 	_, err := masterport.CreateKey(path)
-	must(t, err)
+	check.Must(t, err)
 	key, err := os.ReadFile(path)
-	must(t, err)
+	check.Must(t, err)
 	for _, n := range workers {
-		must(t, os.WriteFile(filepath.Join(n.Home, home.MastersKeyPath), key, 0o640))
+		check.Must(t, os.WriteFile(filepath.Join(n.Home, home.MastersKeyPath), key, 0o640))
 	}
 }
 
@@ -134,7 +135,7 @@ func shareMastersKey(t *testing.T, master *fleet.Node, workers []*fleet.Node) {
 func runCommand(t *testing.T, args ...string) {
 	t.Helper()
 	program, err := os.Executable()
-	must(t, err)
+	check.Must(t, err)
 	cmd := exec.CommandContext(within(t, time.Minute), program, args...)
 	cmd.Args[0] = "testudo"
 	if out, err := cmd.CombinedOutput(); err != nil {

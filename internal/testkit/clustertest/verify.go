@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
 )
 
 // WaitEqual waits until all nodes have the master's synchronised files. It fails the
@@ -35,30 +36,19 @@ func (c *Cluster) WaitEqual(limit time.Duration) {
 	})
 }
 
-// Wait polls until check returns "". After limit it fails the test with the last
+// Wait polls until problem returns "". After limit it fails the test with the last
 // result.
-func (c *Cluster) Wait(limit time.Duration, check func() string) {
+func (c *Cluster) Wait(limit time.Duration, problem func() string) {
 	c.T.Helper()
-	c.poll(limit, 100*time.Millisecond, check)
+	c.poll(limit, 100*time.Millisecond, problem)
 }
 
-func (c *Cluster) poll(limit, every time.Duration, check func() string) {
+func (c *Cluster) poll(limit, every time.Duration, problem func() string) {
 	c.T.Helper()
-	ctx, cancel := context.WithTimeout(c.T.Context(), limit)
-	defer cancel()
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		why := check()
-		if why == "" {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			c.dump()
-			c.T.Fatalf("after %v: %s", limit, why)
-		}
+	var last string
+	if !check.Poll(limit, every, func() bool { last = problem(); return last == "" }) {
+		c.dump()
+		c.T.Fatalf("after %v: %s", limit, last)
 	}
 }
 

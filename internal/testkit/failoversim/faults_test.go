@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 )
 
 // failure is a kind of fault.
@@ -114,7 +115,7 @@ func (n *node) cutPower() func() {
 	n.kill()
 	path := filepath.Join(n.home, layout.Keys)
 	if info, err := os.Stat(path); err == nil && info.Size() > 0 && n.sim.served.Load() {
-		n.sim.must(os.Truncate(path, n.sim.rand.Int64N(info.Size())))
+		check.Must(n.sim.t, os.Truncate(path, n.sim.rand.Int64N(info.Size())))
 	}
 	return all(reconnect, n.restart)
 }
@@ -152,7 +153,7 @@ func (s *sim) addRemoved() {
 
 func (n *node) wipe() func() {
 	n.kill()
-	n.sim.must(os.RemoveAll(filepath.Join(n.home, home.MastersDir)))
+	check.Must(n.sim.t, os.RemoveAll(filepath.Join(n.home, home.MastersDir)))
 	return n.restart
 }
 
@@ -160,14 +161,14 @@ func (n *node) wipe() func() {
 func (n *node) damage() func() {
 	n.kill()
 	paths, err := filepath.Glob(filepath.Join(n.home, home.MastersDir, "raft-*", "*"))
-	n.sim.must(err)
+	check.Must(n.sim.t, err)
 	path := oneOf(n.sim.rand, paths...)
 	data, err := os.ReadFile(path)
-	n.sim.must(err)
+	check.Must(n.sim.t, err)
 	for page := range slices.Chunk(data, 4096) {
 		page[n.sim.rand.IntN(min(40, len(page)))] ^= 0xff
 	}
-	n.sim.must(os.WriteFile(path, data, 0o600))
+	check.Must(n.sim.t, os.WriteFile(path, data, 0o600))
 	return n.restart
 }
 

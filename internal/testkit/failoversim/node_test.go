@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/check"
 )
 
 // node is one machine. Only the goroutine of the test starts and stops it.
@@ -130,7 +131,7 @@ func (n *node) kill() {
 	default:
 		if p.alive.Err() == nil {
 			n.home = n.sim.newHome(n.name)
-			n.sim.must(os.CopyFS(n.home, os.DirFS(p.home)))
+			check.Must(n.sim.t, os.CopyFS(n.home, os.DirFS(p.home)))
 		}
 	}
 	p.port.close()

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 )
 
 // settings describes a cluster and its load.
@@ -112,7 +113,7 @@ func fastDir(t *testing.T) string {
 
 func (s *sim) newHome(name string) string {
 	dir, err := os.MkdirTemp(s.dir, name+"-")
-	s.must(err)
+	check.Must(s.t, err)
 	return dir
 }
 
@@ -120,22 +121,22 @@ func (s *sim) newHome(name string) string {
 // leftovers, which must never reach the ledger.
 func (s *sim) fillHome(dir string, founder bool) {
 	for _, name := range []string{layout.RunDir, layout.ClusterDir, "queue/db", "etc/rules", "etc/decoders", "var/multigroups"} {
-		s.must(os.MkdirAll(filepath.Join(dir, name), 0o750))
+		check.Must(s.t, os.MkdirAll(filepath.Join(dir, name), 0o750))
 	}
 	if !founder {
-		s.must(writeFile(dir, layout.Keys, "900 agent-1 any leftover\n"))
-		s.must(writeFile(dir, pairOf(key{files, 1})[0], "leftover"))
-		s.must(writeFile(dir, "etc/shared/leftover/agent.conf", "<agent_config/>"))
+		check.Must(s.t, writeFile(dir, layout.Keys, "900 agent-1 any leftover\n"))
+		check.Must(s.t, writeFile(dir, pairOf(key{files, 1})[0], "leftover"))
+		check.Must(s.t, writeFile(dir, "etc/shared/leftover/agent.conf", "<agent_config/>"))
 		return
 	}
 	var keys strings.Builder
 	for id := 1; id <= fixedAgents; id++ {
 		fmt.Fprintf(&keys, "%03d %v any secret%d\n", id, key{members, id}, id)
 	}
-	s.must(writeFile(dir, layout.Keys, keys.String()))
-	s.must(writeFile(dir, "etc/lists/imported", strings.Repeat("#", largeFile)))
+	check.Must(s.t, writeFile(dir, layout.Keys, keys.String()))
+	check.Must(s.t, writeFile(dir, "etc/lists/imported", strings.Repeat("#", largeFile)))
 	for _, group := range fixedGroups {
-		s.must(writeFile(dir, "etc/shared/"+group+"/agent.conf", "<agent_config/>"))
+		check.Must(s.t, writeFile(dir, "etc/shared/"+group+"/agent.conf", "<agent_config/>"))
 	}
 }
 
@@ -151,14 +152,6 @@ func (s *sim) stop() {
 	s.network.reset()
 	s.network.pumps.Wait()
 	time.Sleep(time.Minute) // raft doesn't wait for all of its goroutines
-}
-
-// must stops the test if the simulation itself fails.
-func (s *sim) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
 }
 
 // fail records that the cluster has misbehaved.

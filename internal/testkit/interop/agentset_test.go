@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"testudo/internal/testkit/check"
 )
 
 // agentSet tracks the agents of a test cluster: the node that each reports to, and the
@@ -64,7 +66,7 @@ func (k *agentSet) enrol() {
 		if !n.followsFiles() {
 			k.insert(n)
 		}
-		wait(k.c.t, waitTimeout, func() string { return k.hasRows(n) })
+		check.Within(k.c.t, waitTimeout, func() string { return k.hasRows(n) })
 	}
 }
 

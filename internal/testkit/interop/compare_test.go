@@ -10,6 +10,8 @@ import (
 	"time"
 
 	gocmp "github.com/google/go-cmp/cmp"
+
+	"testudo/internal/testkit/check"
 )
 
 // tables holds the agent data of one database.
@@ -59,7 +61,7 @@ const askHash = `global sync-agent-groups-get {"get_global_hash": true}`
 // waitAlike waits until all databases agree about the agents.
 func (k *agentSet) waitAlike() {
 	k.c.t.Helper()
-	wait(k.c.t, waitTimeout, func() string {
+	check.Within(k.c.t, waitTimeout, func() string {
 		began := time.Now()
 		why := k.differ()
 		if why != "" {

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 // startDaemon runs one of the Wazuh reference programs in the node's directory, until
@@ -58,7 +60,7 @@ func lastLines(path string, n int) string {
 // waitForPort waits until a port of the node accepts connections.
 func (n *node) waitForPort(port int) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, waitTimeout, func() string {
+	check.Within(n.cluster.t, waitTimeout, func() string {
 		conn, err := net.DialTimeout("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), time.Second)
 		if err != nil {
 			return err.Error() + n.tail()

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 )
 
 // dbMode selects a non-default way to provide the nodes' agent databases.
@@ -87,7 +88,7 @@ func (n *node) runRealDatabase() *database {
 		defer close(ended)
 		_ = cmd.Wait()
 	}()
-	wait(t, waitTimeout, func() string {
+	check.Within(t, waitTimeout, func() string {
 		c, err := n.dialDatabase()
 		if err != nil {
 			return err.Error()
@@ -134,20 +135,20 @@ func (n *node) serveOurDatabase() *database {
 	}
 	served, endServing := context.WithCancel(ctx)
 	var writing, serving sync.WaitGroup
-	check := func(t *testing.T, err error) {
+	report := func(t *testing.T, err error) {
 		if err != nil {
 			t.Errorf("our database of %s: %v", n, err)
 		}
 	}
-	writing.Go(func() { check(t, store.Run(ctx)) })
-	serving.Go(func() { check(t, server.Serve(served, listener)) })
+	writing.Go(func() { report(t, store.Run(ctx)) })
+	serving.Go(func() { report(t, server.Serve(served, listener)) })
 	return &database{end: func(t *testing.T) {
 		endServing()
 		serving.Wait()
 		cancel()
 		writing.Wait()
-		check(t, inv.Close())
-		check(t, store.Close())
+		report(t, inv.Close())
+		report(t, store.Close())
 	}}
 }
 

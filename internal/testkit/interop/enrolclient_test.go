@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/keyhistory"
 )
 
@@ -279,7 +280,7 @@ func (s *enrolTest) administrate(remove, replace keyhistory.Entry) {
 	if r := s.h.RemoveAt(ctx, socket, remove.ID, true); r.Outcome != keyhistory.Refused {
 		s.t.Errorf("second removal of %s: %v", remove.ID, r.Outcome)
 	}
-	wait(s.t, waitTimeout, func() string { // an agent can't be replaced until it has a database row
+	check.Within(s.t, waitTimeout, func() string { // an agent can't be replaced until it has a database row
 		rows, err := s.master.rows("SELECT id FROM agent WHERE name = '" + replace.Name + "' ORDER BY 1")
 		if err != nil || len(rows) != 1 {
 			return fmt.Sprintf("%s has %d rows of %s, %v", s.master, len(rows), replace.Name, err)
@@ -295,7 +296,7 @@ func (s *enrolTest) administrate(remove, replace keyhistory.Entry) {
 // requests and answers that the test has recorded in s.h.
 func (s *enrolTest) verdict() {
 	s.t.Helper()
-	wait(s.t, waitTimeout, func() string {
+	check.Within(s.t, waitTimeout, func() string {
 		var finals []keyhistory.Final
 		for _, n := range s.nodes() {
 			f := keyhistory.Final{Node: n.name, Keys: []byte(n.read(keysFile))}
@@ -340,7 +341,7 @@ func (n *node) agentRows() ([]keyhistory.Entry, error) {
 // checkGroups waits until the agents that requested groups have them in n's database.
 func (s *enrolTest) checkGroups(n *node) {
 	s.t.Helper()
-	wait(s.t, waitTimeout, func() string {
+	check.Within(s.t, waitTimeout, func() string {
 		rows, err := n.rows("SELECT name, `group` AS g FROM agent WHERE name LIKE '%-g' ORDER BY name")
 		if err != nil {
 			return err.Error()

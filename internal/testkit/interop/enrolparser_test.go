@@ -20,6 +20,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 )
 
 // TestEnrolmentParser sends random valid and almost valid requests to wazuh-authd, and
@@ -75,7 +76,7 @@ func startService(t *testing.T, c *cluster) *service {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	wait(t, 30*time.Second, func() string {
+	check.Within(t, 30*time.Second, func() string {
 		if _, err := os.Stat(s.socket); err != nil {
 			return err.Error()
 		}

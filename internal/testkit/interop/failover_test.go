@@ -9,6 +9,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/testkit/check"
 )
 
 // mastersKey is the content of etc/masters.key in all tests.
@@ -66,7 +67,7 @@ func useWorker(w *node, name string) {
 	}
 	id := strings.TrimLeft(got.entry.ID, "0")
 	w.exec(fmt.Sprintf(`global insert-agent {"id":%s,"name":%q,"register_ip":"any","date_add":1700000000}`, id, name))
-	wait(c.t, waitTimeout, func() string {
+	check.Within(c.t, waitTimeout, func() string {
 		for _, n := range c.nodes() {
 			if !strings.Contains(n.read(keysFile), got.entry.Key) {
 				return fmt.Sprintf("%s lacks the key of %s", n, name)
@@ -90,7 +91,7 @@ func (n *node) masters() failover.Report {
 // waitForVoters waits until n knows count members that vote.
 func (n *node) waitForVoters(count int) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, waitTimeout, func() string {
+	check.Within(n.cluster.t, waitTimeout, func() string {
 		voters := 0
 		if s := n.masters().Replica; s != nil {
 			for _, m := range s.Members {
@@ -110,7 +111,7 @@ func (n *node) waitForVoters(count int) {
 func waitForMaster(nodes []*node) (elected *node) {
 	t := nodes[0].cluster.t
 	t.Helper()
-	wait(t, waitTimeout, func() string {
+	check.Within(t, waitTimeout, func() string {
 		for _, elected = range nodes {
 			if elected.masters().Role == master {
 				return ""

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/check"
 )
 
 // host is a small directory tree for the modules of a Wazuh agent to inspect. Several
@@ -81,19 +83,12 @@ func (h *host) expand(text string) string { return strings.ReplaceAll(text, "HOS
 
 func (h *host) path(name string) string { return filepath.Join(h.dir, name) }
 
-func (h *host) check(err error) {
-	h.t.Helper()
-	if err != nil {
-		h.t.Fatal(err)
-	}
-}
-
 // write replaces a file atomically, so that an agent sees exactly one change.
 func (h *host) write(name, content string) {
 	h.t.Helper()
-	h.check(os.MkdirAll(filepath.Dir(h.path(name)), 0o750))
-	h.check(os.WriteFile(h.path("next"), []byte(content), 0o640))
-	h.check(os.Rename(h.path("next"), h.path(name)))
+	check.Must(h.t, os.MkdirAll(filepath.Dir(h.path(name)), 0o750))
+	check.Must(h.t, os.WriteFile(h.path("next"), []byte(content), 0o640))
+	check.Must(h.t, os.Rename(h.path("next"), h.path(name)))
 }
 
 // changedFiles is the number of monitored files that change touches.
@@ -105,11 +100,11 @@ func (h *host) change() {
 	h.t.Helper()
 	h.write("realtime/added", "new\n")
 	h.write("realtime/edited", "one\n2\nthree\n")
-	h.check(os.Chmod(h.path("realtime/chmod"), 0o600))
-	h.check(os.Remove(h.path("realtime/deleted")))
+	check.Must(h.t, os.Chmod(h.path("realtime/chmod"), 0o600))
+	check.Must(h.t, os.Remove(h.path("realtime/deleted")))
 	h.write("scheduled/added", "new\n")
 	h.write(scheduledFile(1), "changed\n")
-	h.check(os.Remove(h.path(scheduledFile(2))))
+	check.Must(h.t, os.Remove(h.path(scheduledFile(2))))
 	h.write("settings.conf", "log=yes\nguests=no\n")
 }
 
@@ -118,7 +113,7 @@ func (h *host) startProcess() int {
 	h.t.Helper()
 	cmd := exec.Command("sleep", "3600")
 	cmd.Dir, cmd.SysProcAttr = h.dir, attributes()
-	h.check(cmd.Start())
+	check.Must(h.t, cmd.Start())
 	h.t.Cleanup(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
@@ -130,7 +125,7 @@ func (h *host) startProcess() int {
 func (h *host) openPort() int {
 	h.t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	h.check(err)
+	check.Must(h.t, err)
 	h.t.Cleanup(func() { l.Close() })
 	return l.Addr().(*net.TCPAddr).Port
 }

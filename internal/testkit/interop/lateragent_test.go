@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
+	"testudo/internal/testkit/check"
 )
 
 // presentRelease makes a Testudo master present the release of the plan, which a cluster
@@ -77,7 +78,7 @@ func TestLaterAgent_Reload(t *testing.T) {
 		if w.impl == theirs { // it may never report them (docs/internals/interop.md#limits-of-mixed-clusters)
 			labelled = w
 		}
-		wait(t, waitTimeout, func() string {
+		check.Within(t, waitTimeout, func() string {
 			if labels := labelled.exec("global get-labels 1"); !strings.Contains(labels, "reloaded") {
 				return labelled.String() + " has the labels " + labels
 			}
@@ -182,7 +183,7 @@ func (n *node) storedSystems(systems []string) (rows []row) {
 		}
 		agents.Go(func() { a.Run(ctx) })
 	}
-	wait(t, agentTimeout, func() string {
+	check.Within(t, agentTimeout, func() string {
 		var err error
 		rows, err = n.rows("SELECT id, version, os_name, os_version, os_major, os_minor, os_build, os_codename, os_platform, os_uname, os_arch " +
 			"FROM agent WHERE id > 0 AND connection_status = 'active' ORDER BY 1")

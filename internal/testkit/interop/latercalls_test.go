@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -36,7 +38,7 @@ func laterCluster(t *testing.T, p plan) (c *cluster, k *agentSet, analysis map[*
 	c.start()
 	k.enrol()
 	k.report(1, k.ids(nil))
-	wait(t, waitTimeout, func() string {
+	check.Within(t, waitTimeout, func() string {
 		if rows, err := c.master.rows("SELECT id FROM agent WHERE id > 0 AND connection_status = 'active'"); len(rows) != len(k.at) {
 			return fmt.Sprintf("the master has %d active agents: %v", len(rows), err)
 		}

@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/testkit/check"
 )
 
 // These tests run only the databases of the nodes: Wazuh's wazuh-db and Testudo's server,
@@ -203,7 +205,7 @@ func (n *node) pendingByMark() string {
 		return new(net.Dialer).DialContext(ctx, "unix", filepath.Join(n.home, "queue/sockets/wdb-http.sock"))
 	}}}
 	var pending map[string][]struct{ ID int }
-	wait(t, waitTimeout, func() string {
+	check.Within(t, waitTimeout, func() string {
 		request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost/v1/agents/sync", nil)
 		response, err := client.Do(request)
 		if err == nil {

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -69,23 +70,18 @@ func ourTables(t *testing.T, r release.Release) *tableServer {
 	t.Helper()
 	dir := t.TempDir()
 	store, err := inventory.Open(inventory.Options{Dir: dir, Release: release.NewCurrent(r)})
-	check := func(err error) {
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	check(err)
-	t.Cleanup(func() { check(store.Close()) })
+	check.Must(t, err)
+	t.Cleanup(func() { check.Must(t, store.Close()) })
 	return &tableServer{
-		t: t, dir: dir, close: func(id agent.ID) { check(store.CloseFile(t.Context(), id)) },
+		t: t, dir: dir, close: func(id agent.ID) { check.Must(t, store.CloseFile(t.Context(), id)) },
 		ask: func(id agent.ID, command string) string {
 			if statement, ok := strings.CutPrefix(command, "sql "); ok {
 				rows, err := store.SQL(t.Context(), id, statement)
-				check(err)
+				check.Must(t, err)
 				return "ok " + string(rows)
 			}
 			reply, err := store.Exec(t.Context(), id, command)
-			check(err)
+			check.Must(t, err)
 			return strings.TrimSpace(reply)
 		},
 	}
@@ -190,12 +186,12 @@ func tableScript(wazuh *tableServer, n int) (commands []string) {
 			commands = append(commands, "dbsync "+t.name+" INSERTED "+row(0, sign), "dbsync "+t.name+" MODIFIED "+row(0, sign),
 				sync+` save2 {"attributes":`+row(1, sign)+`}`, list)
 		}
-		check := func(side, sum string) string {
+		request := func(side, sum string) string {
 			return fmt.Sprintf(`%s integrity_check_%s {"id":%d,"begin":"%s%d","end":"%[4]s%[6]d","checksum":"%x"}`,
 				sync, side, 1000+n, t.key, n+1, n+3, sha1.Sum([]byte(sum)))
 		}
 		commands = append(commands, "dbsync "+t.name+" INSERTED "+row(2, 1), "dbsync "+t.name+" DELETED "+row(2, 1),
-			check("right", "wrong"), check("global", fmt.Sprint("checksum", n+1)), list)
+			request("right", "wrong"), request("global", fmt.Sprint("checksum", n+1)), list)
 	}
 	return append(commands,
 		"osinfo get ", "package get ", "package get not_triaged", "hotfix get ", "osinfo set_triaged",
@@ -268,9 +264,9 @@ func TestLaterTables_Upgrades(t *testing.T) {
 			our.give(4, wazuh, 4)
 
 			// The agent's next check decides whether it sends its packages again.
-			check := fmt.Sprintf(`syscollector_packages integrity_check_global {"id":1500,"begin":"item_id2","end":"item_id4","checksum":"%x"}`,
+			next := fmt.Sprintf(`syscollector_packages integrity_check_global {"id":1500,"begin":"item_id2","end":"item_id4","checksum":"%x"}`,
 				sha1.Sum([]byte("checksum2")))
-			after := slices.Concat(tableShape, []string{"package get ", check})
+			after := slices.Concat(tableShape, []string{"package get ", next})
 			for _, table := range inventoryTables {
 				after = append(after, "syscollector_"+table.name+` integrity_check_global {"id":1600,"begin":"a","end":"z","checksum":"x"}`)
 			}

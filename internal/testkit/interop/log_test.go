@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 // explanation describes a warning or error that a test expects in the logs, and why.
@@ -40,7 +42,7 @@ func (n *node) count(pattern string) int {
 // waitFor waits until more than "before" log lines match pattern.
 func (n *node) waitFor(before int, pattern string) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, waitTimeout, func() string {
+	check.Within(n.cluster.t, waitTimeout, func() string {
 		if n.count(pattern) > before {
 			return ""
 		}

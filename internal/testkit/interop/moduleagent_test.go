@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/check"
 )
 
 // moduleSettings is the ossec.conf of an agent with all modules that inspect its host.
@@ -154,7 +156,7 @@ func (a *realAgent) count(text string) int { return strings.Count(a.read("logs/o
 // waitFor waits until the agent has logged a text more than "before" times.
 func (a *realAgent) waitFor(before int, text string) {
 	a.c.t.Helper()
-	wait(a.c.t, agentTimeout, func() string {
+	check.Within(a.c.t, agentTimeout, func() string {
 		if a.count(text) > before {
 			return ""
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/sqlfile"
 )
 
@@ -175,7 +176,7 @@ func TestRequests_ModuleData(t *testing.T) {
 		c.start()
 		k.enrol()
 		k.report(1, []int{1, 2})
-		wait(t, waitTimeout, func() string {
+		check.Within(t, waitTimeout, func() string {
 			if rows, err := c.master.rows("SELECT id FROM agent WHERE node_name IN ('w1', 'w2') ORDER BY id"); len(rows) < 2 {
 				return fmt.Sprint("the master knows the nodes of these agents: ", rows, err)
 			}

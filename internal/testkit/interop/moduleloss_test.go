@@ -10,6 +10,7 @@ import (
 	"zombiezen.com/go/sqlite"
 
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // slowSyncFiles is enough files for a first synchronisation of several seconds.
@@ -42,7 +43,7 @@ func startLossTest(t *testing.T, files int, workers ...impl) *lossTest {
 func (l *lossTest) waitHalfway(n *node) {
 	l.t.Helper()
 	var rows int
-	wait(l.t, agentTimeout, func() string {
+	check.Within(l.t, agentTimeout, func() string {
 		if rows = n.countRows("fim_entry"); rows < slowSyncFiles/8 {
 			return fmt.Sprintf("%s has only %d files", n, rows)
 		}
@@ -125,7 +126,7 @@ func TestModules_RowsDeleted(t *testing.T) {
 	settle := func() {
 		t.Helper()
 		l.agent.waitMirrored(m, resultsBefore)
-		wait(t, agentTimeout, slowly(func() string {
+		check.Within(t, agentTimeout, slowly(func() string {
 			if m.countRows("sync_info WHERE component IN ('fim_file', 'syscollector-packages') AND last_manager_checksum <> ''") != 2 {
 				return "the checksums of files and packages haven't matched"
 			}

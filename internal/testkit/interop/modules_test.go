@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/testkit/check"
 )
 
 // inventoryRules raises an alert for the process of [host.startProcess].
@@ -76,7 +78,7 @@ func TestModules(t *testing.T) {
 	}
 
 	for _, s := range stableRows(pid, port) {
-		wait(t, agentTimeout, slowly(func() string { return s.differ(wazuh.master, testudo.master) }))
+		check.Within(t, agentTimeout, slowly(func() string { return s.differ(wazuh.master, testudo.master) }))
 	}
 	want, got := wazuh.master.moduleAlerts(), testudo.master.moduleAlerts()
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -159,7 +161,7 @@ const alertsFile = "logs/alerts/alerts.json"
 // waitAlerts waits until a text occurs in the node's alerts at least count times.
 func (n *node) waitAlerts(part string, count int) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, agentTimeout, func() string {
+	check.Within(n.cluster.t, agentTimeout, func() string {
 		if got := strings.Count(n.read(alertsFile), part); got < count {
 			return fmt.Sprintf("%s has %d alerts with %s, want %d", n, got, part, count)
 		}

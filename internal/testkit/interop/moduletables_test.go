@@ -14,6 +14,7 @@ import (
 	"zombiezen.com/go/sqlite"
 
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // mirror is a table of a manager that must equal a table in one of the agent's own
@@ -153,10 +154,10 @@ func (a *realAgent) differsAt(n *node, m mirror) string {
 	return ""
 }
 
-// slowly wraps an expensive check for [wait], so that it runs once a second.
-func slowly(check func() string) func() string {
+// slowly wraps an expensive check for [check.Within], so that it runs once a second.
+func slowly(problem func() string) func() string {
 	return func() string {
-		why := check()
+		why := problem()
 		if why != "" {
 			<-time.After(time.Second)
 		}
@@ -169,9 +170,9 @@ func slowly(check func() string) func() string {
 func (a *realAgent) waitMirrored(n *node, results string) {
 	a.c.t.Helper()
 	for _, m := range mirrors() {
-		wait(a.c.t, agentTimeout, slowly(func() string { return a.differsAt(n, m) }))
+		check.Within(a.c.t, agentTimeout, slowly(func() string { return a.differsAt(n, m) }))
 	}
-	wait(a.c.t, agentTimeout, slowly(func() string {
+	check.Within(a.c.t, agentTimeout, slowly(func() string {
 		if got := n.policyResults(); got != results {
 			return fmt.Sprintf("%s has the policy results %q, want %q", n, got, results)
 		}

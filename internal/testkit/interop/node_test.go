@@ -10,8 +10,9 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"testing"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 // impl names an implementation: Testudo (ours) or Wazuh (theirs).
@@ -171,7 +172,7 @@ func (n *node) write(path, content string) {
 // may write merged.mg into a group directory that is being deleted.
 func (n *node) remove(path string) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, waitTimeout, func() string {
+	check.Within(n.cluster.t, waitTimeout, func() string {
 		if err := os.RemoveAll(filepath.Join(n.home, path)); err != nil {
 			return err.Error()
 		}
@@ -234,20 +235,3 @@ func (n *node) removeHome() error {
 const pollInterval = 50 * time.Millisecond
 
 func pause() { <-time.After(pollInterval) }
-
-// wait polls until check returns "". After limit it fails the test with the last
-// result.
-func wait(t *testing.T, limit time.Duration, check func() string) {
-	t.Helper()
-	deadline := time.Now().Add(limit)
-	for {
-		why := check()
-		if why == "" {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("after %v: %s", limit, why)
-		}
-		pause()
-	}
-}

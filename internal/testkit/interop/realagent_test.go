@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 // realAgent is a running Wazuh agent.
@@ -88,7 +90,7 @@ const (
 // its group and is connected to the given node, and until the master knows that.
 func (a *realAgent) settle(starts int, group string, at *node) {
 	a.c.t.Helper()
-	wait(a.c.t, agentTimeout, func() string {
+	check.Within(a.c.t, agentTimeout, func() string {
 		want := a.c.master.read(shared + group + "/merged.mg")
 		row := a.c.master.exec("global get-agent-info 1")
 		switch log := a.read("logs/ossec.log"); {
@@ -118,7 +120,7 @@ func (a *realAgent) failLogin(user string, at *node) {
 	if err := errors.Join(err, f.Close()); err != nil {
 		a.c.t.Fatal(err)
 	}
-	wait(a.c.t, agentTimeout, func() string {
+	check.Within(a.c.t, agentTimeout, func() string {
 		for line := range strings.Lines(at.read("logs/alerts/alerts.json")) {
 			if strings.Contains(line, `"srcuser":"`+user+`"`) && strings.Contains(line, `"id":"5710"`) {
 				return ""
@@ -155,7 +157,7 @@ func (c *cluster) insertFirstAgent() {
 			continue
 		}
 		var fields []string
-		wait(c.t, agentTimeout, func() string {
+		check.Within(c.t, agentTimeout, func() string {
 			if fields = strings.Fields(w.read(keysFile)); len(fields) != 4 {
 				return w.String() + " doesn't have the agent's key"
 			}

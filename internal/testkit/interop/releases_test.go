@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 )
 
 // of returns the plan with other releases: see plan.releases.
@@ -145,7 +146,7 @@ func testSideBySide(t *testing.T, p plan) {
 // waitPresents waits until the master lists the node with the given version.
 func (n *node) waitPresents(version string) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, waitTimeout, func() string {
+	check.Within(n.cluster.t, waitTimeout, func() string {
 		answer := normalise(n.cluster.master.askByOurs("get_nodes", "{}"))
 		if !strings.Contains(answer, fmt.Sprintf(`"name":%q,"type":%q,"version":%q`, n.name, n.role, version)) {
 			return fmt.Sprintf("%s doesn't present %s: %s%s", n, version, answer, n.tail())
@@ -160,7 +161,7 @@ func (n *node) upgrade() *node {
 	t := n.cluster.t
 	t.Helper()
 	n.stop()
-	wait(t, waitTimeout, func() string {
+	check.Within(t, waitTimeout, func() string {
 		running, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
 		return strings.Join(running, " ")
 	})

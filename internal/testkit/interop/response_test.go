@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/testkit/check"
 )
 
 // responseSettings makes a manager answer a failed login with the program "note" on the
@@ -53,7 +55,7 @@ func TestActiveResponse(t *testing.T) {
 		a := testudo.startModules(string(m.impl), h, m.agentPort)
 		a.write("active-response/bin/note", noteScript, 0o750)
 		a.waitFor(0, "Analyzing file") //nolint:misspell // the agent's words
-		wait(t, agentTimeout, func() string {
+		check.Within(t, agentTimeout, func() string {
 			if definitions := a.read("etc/shared/ar.conf"); !strings.Contains(definitions, "note3 - note - 3\n") {
 				return fmt.Sprintf("the ar.conf from %s lacks the response: %q", m, definitions)
 			}
@@ -72,7 +74,7 @@ func TestActiveResponse(t *testing.T) {
 // requests without their variable parts.
 func (a *realAgent) waitNotes(commands ...string) (requests []string) {
 	a.c.t.Helper()
-	wait(a.c.t, agentTimeout, func() string {
+	check.Within(a.c.t, agentTimeout, func() string {
 		var got []string
 		requests = nil
 		for line := range strings.Lines(a.read("logs/notes")) {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -114,20 +116,20 @@ func testTooLarge(t *testing.T, p plan) {
 		c.master.write(lists+string(rune('a'+i%26))+strings.Repeat("x", i/26), noise(uint64(100+i), 150_000))
 	}
 	for _, w := range c.workers {
-		wait(t, waitTimeout, func() string {
+		check.Within(t, waitTimeout, func() string {
 			if why := w.differs(); why != "" && !strings.Contains(why, large) {
 				return why + w.tail()
 			}
 			return ""
 		})
 		if w.impl == ours && c.master.impl == ours {
-			wait(t, waitTimeout, w.differs)
+			check.Within(t, waitTimeout, w.differs)
 		} else if w.has(large) {
 			t.Errorf("%s has the large file", w)
 		}
 	}
 	if c.master.impl == ours {
-		wait(t, waitTimeout, func() string { return c.failedState(large, "w2", "too large") })
+		check.Within(t, waitTimeout, func() string { return c.failedState(large, "w2", "too large") })
 	}
 	c.master.remove(large)
 	c.waitInStep()
@@ -180,7 +182,7 @@ func testNamesThatDoNotTravel(t *testing.T, p plan) {
 	}
 	c.master.write(rules, ruleFile("beside them"))
 	c.master.write(lists+"beside", "them\n")
-	wait(t, waitTimeout, func() string {
+	check.Within(t, waitTimeout, func() string {
 		for _, path := range []string{rules, lists + "beside"} {
 			if w.read(path) != c.master.read(path) {
 				return path + " does not arrive" + w.tail() + c.master.tail()
@@ -192,7 +194,7 @@ func testNamesThatDoNotTravel(t *testing.T, p plan) {
 		path := lists + name
 		// A Testudo master can't send a name that isn't valid UTF-8.
 		if w.impl == theirs && !strings.Contains(name, "\xff") {
-			wait(t, waitTimeout, func() string {
+			check.Within(t, waitTimeout, func() string {
 				if w.has(path) {
 					return strconv.Quote(path) + " is still there"
 				}

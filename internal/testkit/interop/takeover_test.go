@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 )
 
 // Testudo takes over the homes of a real master and worker with all services, and changes
@@ -82,7 +83,7 @@ func (c *cluster) switchTo(m impl) {
 	}
 	c.master.stop()
 	for _, n := range c.nodes() {
-		wait(c.t, waitTimeout, func() string { // a real node's database ends after it
+		check.Within(c.t, waitTimeout, func() string { // a real node's database ends after it
 			left, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
 			return strings.Join(left, " ")
 		})
@@ -143,7 +144,7 @@ func (n *node) plainAPI() httpAPI {
 
 func (n *node) waitForRow(id int) {
 	n.cluster.t.Helper()
-	wait(n.cluster.t, waitTimeout, func() string {
+	check.Within(n.cluster.t, waitTimeout, func() string {
 		if rows, err := n.rows(fmt.Sprintf("SELECT id FROM agent WHERE id = %d ORDER BY 1", id)); len(rows) == 0 {
 			return fmt.Sprintf("%s has no agent %d: %v", n, id, err)
 		}

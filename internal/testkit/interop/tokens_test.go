@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -127,7 +129,7 @@ func (a httpAPI) policies(token string) string {
 
 func (a httpAPI) waitRefuses(token, after string) {
 	a.cluster.t.Helper()
-	wait(a.cluster.t, waitTimeout, func() string {
+	check.Within(a.cluster.t, waitTimeout, func() string {
 		if status, answer := a.send(token, "GET", ownPath, ""); status != http.StatusUnauthorized {
 			return fmt.Sprintf("after %s, %s answers %d: %.200s", after, a.node, status, answer)
 		}
@@ -208,7 +210,7 @@ func checkRevocations(at, other httpAPI, name string) {
 func (a httpAPI) goodToken(credentials string) (token string) {
 	t := a.cluster.t
 	t.Helper()
-	wait(t, waitTimeout, func() string {
+	check.Within(t, waitTimeout, func() string {
 		token = a.login(credentials, "")
 		status, answer := a.send(token, "GET", ownPath, "")
 		if status == http.StatusOK {
@@ -298,7 +300,7 @@ func TestTokens_BesideOurMaster(t *testing.T) {
 // waitAccepts waits until the API accepts a new token from elsewhere.
 func (a httpAPI) waitAccepts(newToken func() string) {
 	a.cluster.t.Helper()
-	wait(a.cluster.t, waitTimeout, func() string {
+	check.Within(a.cluster.t, waitTimeout, func() string {
 		if status, answer := a.send(newToken(), "GET", ownPath, ""); status != http.StatusOK {
 			return answer
 		}

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/check"
 )
 
 // A Wazuh agent takes a package from a worker in chunks of the largest size. It confirms the
@@ -33,7 +34,7 @@ func TestUpgrade(t *testing.T) {
 		reply, err := unixsock.Ask(t.Context(), filepath.Join(w.home, layout.UpgradeSocket), unixsock.Limits{}, request)
 		return fmt.Sprint(string(reply), err)
 	}
-	wait(t, agentTimeout, func() string {
+	check.Within(t, agentTimeout, func() string {
 		result := ask("upgrade_result")
 		if strings.Contains(result, "Send upgrade command error") {
 			return ""

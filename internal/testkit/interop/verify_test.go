@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/check"
 )
 
 // synchronised maps the synchronised directories to the mode of their files. It
@@ -85,7 +86,7 @@ func (n *node) differs() string {
 // waitEqual waits until all running workers have the master's files.
 func (c *cluster) waitEqual() {
 	c.t.Helper()
-	wait(c.t, waitTimeout, func() string {
+	check.Within(c.t, waitTimeout, func() string {
 		for _, w := range c.workers {
 			if why := w.differs(); w.process != nil && why != "" {
 				return why + w.tail() + c.master.tail()

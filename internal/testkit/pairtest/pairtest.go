@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
 	"testudo/internal/testkit/recording"
@@ -20,7 +21,7 @@ import (
 // tasks.
 type End struct {
 	*session.Session
-	Log *peertest.Lines
+	Log *check.Log
 	Mux *session.Mux
 
 	works []func(context.Context)
@@ -69,8 +70,8 @@ func ConnectAs(t *testing.T, version, worker string, plain bool, asMaster, asWor
 	key := peertest.NewKey(t, peertest.Key)
 	local, remote := memnet.Pipe()
 	hello := session.Hello{Name: worker, Cluster: "wazuh", Type: "worker", Version: version}
-	m = &End{Session: session.New(local, session.Config{Key: key}), Log: peertest.NewLines(), Mux: session.NewMux()}
-	w = &End{Session: session.New(remote, session.Config{Key: key}), Log: peertest.NewLines(), Mux: session.NewMux()}
+	m = &End{Session: session.New(local, session.Config{Key: key}), Log: check.NewLog(), Mux: session.NewMux()}
+	w = &End{Session: session.New(remote, session.Config{Key: key}), Log: check.NewLog(), Mux: session.NewMux()}
 	asMaster(m)
 	asWorker(w)
 	var running sync.WaitGroup

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 // startHome is like start, but puts the database in queue/db of a new installation
@@ -19,13 +20,13 @@ import (
 func startHome(t *testing.T, b BackupOptions) *Store {
 	t.Helper()
 	home := t.TempDir()
-	must(t, os.MkdirAll(filepath.Join(home, "queue", "db"), 0o750))
+	check.Must(t, os.MkdirAll(filepath.Join(home, "queue", "db"), 0o750))
 	return startAt(t, Options{Path: filepath.Join(home, "queue", "db", "global.db"), Backups: b})
 }
 
 func addAgent(t *testing.T, s *Store, id agent.ID, name string) {
 	t.Helper()
-	must(t, s.InsertAgent(t.Context(), NewAgent{ID: id, Name: name, DateAdd: 5}))
+	check.Must(t, s.InsertAgent(t.Context(), NewAgent{ID: id, Name: name, DateAdd: 5}))
 }
 
 // checkNoTempDirs fails the test if a backup or restore has left temporary files.
@@ -45,13 +46,13 @@ func TestBackup_ThenRestore(t *testing.T) {
 	s := startHome(t, BackupOptions{})
 	addAgent(t, s, 1, "one")
 	path, err := s.Backup(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	name, ok := strings.CutPrefix(path, "backup/db/")
 	if _, valid := backupDate(name); !ok || !valid {
 		t.Errorf("path %q", path)
 	}
 	addAgent(t, s, 2, "two")
-	must(t, s.Restore(t.Context(), name, true))
+	check.Must(t, s.Restore(t.Context(), name, true))
 	if p, err := s.AllAgents(t.Context(), -1); err != nil || string(p.JSON) != `[{"id":0},{"id":1}]` {
 		t.Errorf("%s, %v", p.JSON, err)
 	}
@@ -65,7 +66,7 @@ func TestBackup_ThenRestore(t *testing.T) {
 	}
 	addAgent(t, s, 3, "three") // the restored database accepts writes
 	names, err := s.Backups()
-	must(t, err)
+	check.Must(t, err)
 	if len(names) != 2 || !strings.Contains(strings.Join(names, " "), tagPreRestore) {
 		t.Errorf("backups %v", names)
 	}
@@ -73,7 +74,7 @@ func TestBackup_ThenRestore(t *testing.T) {
 	// The pre_restore backup brings back the state from before the restore.
 	for _, n := range names {
 		if strings.Contains(n, tagPreRestore) {
-			must(t, s.Restore(t.Context(), n, false))
+			check.Must(t, s.Restore(t.Context(), n, false))
 		}
 	}
 	if p, _ := s.AllAgents(t.Context(), 0); string(p.JSON) != `[{"id":1},{"id":2}]` {
@@ -90,10 +91,10 @@ func TestRestore_Refuses(t *testing.T) {
 		}
 	}
 	path, err := s.Backup(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	good := filepath.Join(s.backupOptions().Dir, filepath.Base(path))
 	data, err := os.ReadFile(good)
-	must(t, err)
+	check.Must(t, err)
 	zip := func(text []byte) []byte {
 		var b strings.Builder
 		z := gzip.NewWriter(&b)
@@ -102,9 +103,9 @@ func TestRestore_Refuses(t *testing.T) {
 		return []byte(b.String())
 	}
 	z, err := gzip.NewReader(strings.NewReader(string(data)))
-	must(t, err)
+	check.Must(t, err)
 	plain, err := io.ReadAll(z)
-	must(t, err)
+	check.Must(t, err)
 	spoilt := append([]byte{}, plain...)
 	for i := 4096; i < len(spoilt); i += 7 {
 		spoilt[i] ^= 0x55
@@ -114,7 +115,7 @@ func TestRestore_Refuses(t *testing.T) {
 		"not gzip": []byte("x"), "cut": data[:len(data)/2], "no database": zip([]byte("hello, hello, hello")),
 		"empty": zip(nil), "half a database": zip(plain[:len(plain)/2]), "damaged": zip(spoilt),
 	} {
-		must(t, os.WriteFile(filepath.Join(s.backupOptions().Dir, bad), content, 0o600))
+		check.Must(t, os.WriteFile(filepath.Join(s.backupOptions().Dir, bad), content, 0o600))
 		if err := s.Restore(t.Context(), bad, false); err == nil {
 			t.Errorf("%s: restored", what)
 		}
@@ -129,7 +130,7 @@ func TestRestore_RollsBackIfOpenFails(t *testing.T) {
 	s := startHome(t, BackupOptions{})
 	addAgent(t, s, 1, "one")
 	fresh := filepath.Join(filepath.Dir(s.o.Path), "fresh")
-	must(t, os.WriteFile(fresh, []byte("no database at all"), 0o600))
+	check.Must(t, os.WriteFile(fresh, []byte("no database at all"), 0o600))
 	old := filepath.Join(filepath.Dir(s.o.Path), "old")
 	err := s.runExclusive(t.Context(), func(ctx context.Context) error {
 		if err := s.reopen(ctx, func() error { return swap(s.o.Path, fresh, old) }); err == nil {
@@ -137,7 +138,7 @@ func TestRestore_RollsBackIfOpenFails(t *testing.T) {
 		}
 		return s.reopen(ctx, func() error { return replaceFile(old, s.o.Path) })
 	})
-	must(t, err)
+	check.Must(t, err)
 	addAgent(t, s, 2, "two")
 	if p, err := s.AllAgents(t.Context(), 0); err != nil || string(p.JSON) != `[{"id":1},{"id":2}]` {
 		t.Errorf("%s, %v", p.JSON, err)
@@ -147,14 +148,14 @@ func TestRestore_RollsBackIfOpenFails(t *testing.T) {
 func TestBackup_KeepsTheNewest(t *testing.T) {
 	s := startHome(t, BackupOptions{MaxFiles: 2})
 	dir := s.backupOptions().Dir
-	must(t, os.MkdirAll(dir, 0o750))
+	check.Must(t, os.MkdirAll(dir, 0o750))
 	for _, name := range []string{"global.db-backup-2020-01-01-00:00:00.gz", "global.db-backup-2021-01-01-00:00:00-pre_restore.gz", "other.gz"} {
-		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+		check.Must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 	}
 	path, err := s.Backup(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	names, err := s.Backups()
-	must(t, err)
+	check.Must(t, err)
 	if len(names) != 2 || names[0] != "global.db-backup-2021-01-01-00:00:00-pre_restore.gz" || names[1] != filepath.Base(path) {
 		t.Error(names)
 	}
@@ -166,7 +167,7 @@ func TestBackup_KeepsTheNewest(t *testing.T) {
 func TestRunBackups_OnceUntilDue(t *testing.T) {
 	s := startHome(t, BackupOptions{})
 	o := s.backupOptions()
-	must(t, os.MkdirAll(filepath.Join(o.Dir, ".backup-1"), 0o750))
+	check.Must(t, os.MkdirAll(filepath.Join(o.Dir, ".backup-1"), 0o750))
 	if wait := s.backupWait(o); wait > 0 {
 		t.Errorf("wait %s without a backup", wait)
 	}
@@ -179,7 +180,7 @@ func TestRunBackups_OnceUntilDue(t *testing.T) {
 		}
 	}
 	cancel()
-	must(t, <-ended)
+	check.Must(t, <-ended)
 	if wait := s.backupWait(o); wait < o.Interval-time.Minute {
 		t.Errorf("wait %s after a backup", wait)
 	}
@@ -190,18 +191,18 @@ func TestVacuum_RecordsItsResult(t *testing.T) {
 	s := startHome(t, BackupOptions{})
 	insert(t, s, 2000)
 	for id := agent.ID(1); id < 2000; id += 40 {
-		must(t, s.DeleteAgent(t.Context(), id))
+		check.Must(t, s.DeleteAgent(t.Context(), id))
 	}
-	must(t, s.write(t.Context(), false, func(tx *tx) error {
+	check.Must(t, s.write(t.Context(), false, func(tx *tx) error {
 		tx.reloadRoster()
 		return tx.exec("DELETE FROM agent WHERE id BETWEEN 500 AND 1500")
 	}))
 	_, free, err := s.Fragmentation(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	after, err := s.Vacuum(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	got, left, err := s.Fragmentation(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	if free == 0 || left != 0 || got < after-2 || got > after+2 {
 		t.Errorf("free %d, then %d; fragmentation %d, then %d", free, left, after, got)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 func TestBackups_KeepTheirOrder(t *testing.T) {
@@ -23,17 +25,17 @@ func TestBackups_KeepTheirOrder(t *testing.T) {
 			s := startHome(t, BackupOptions{MaxFiles: 2})
 			o, now := s.backupOptions(), time.Now()
 			last := backupPrefix + now.Add(other.named).Format(backupTime) + backupSuffix
-			must(t, os.MkdirAll(o.Dir, 0o750))
-			must(t, os.WriteFile(filepath.Join(o.Dir, last), nil, 0o600))
-			must(t, os.Chtimes(filepath.Join(o.Dir, last), now, now.Add(other.modified)))
+			check.Must(t, os.MkdirAll(o.Dir, 0o750))
+			check.Must(t, os.WriteFile(filepath.Join(o.Dir, last), nil, 0o600))
+			check.Must(t, os.Chtimes(filepath.Join(o.Dir, last), now, now.Add(other.modified)))
 			if wait := s.backupWait(o); wait <= 0 != other.due {
 				t.Errorf("the next backup is due in %s", wait)
 			}
 			for i := range 3 { // these backups usually fall within the same second
 				path, err := s.Backup(t.Context())
-				must(t, err)
+				check.Must(t, err)
 				if i > 0 { // copying the directory can give the files arbitrary times
-					must(t, os.Chtimes(filepath.Join(o.Dir, last), now, now.Add(day)))
+					check.Must(t, os.Chtimes(filepath.Join(o.Dir, last), now, now.Add(day)))
 				}
 				want := []string{last, filepath.Base(path)}
 				if got, _ := s.Backups(); !slices.Equal(got, want) || s.backupWait(o) <= 0 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 // sendBrief passes the result of the worker's PendingBrief to the master's SetBrief. It
@@ -13,16 +14,16 @@ import (
 func sendBrief(t *testing.T, worker, master *Store) (sent string, refused []agent.ID) {
 	t.Helper()
 	list, _, confirm, err := worker.PendingBrief(t.Context(), 0, 100)
-	must(t, err)
+	check.Must(t, err)
 	rows, err := readBrief(list)
-	must(t, err)
+	check.Must(t, err)
 	ids := []agent.ID{}
 	for _, r := range rows {
 		ids = append(ids, r.id)
 	}
 	refused, err = master.SetBrief(t.Context(), list)
-	must(t, err)
-	must(t, confirm(t.Context(), refused))
+	check.Must(t, err)
+	check.Must(t, confirm(t.Context(), refused))
 	return fmt.Sprint(ids), refused
 }
 
@@ -30,11 +31,11 @@ func sendBrief(t *testing.T, worker, master *Store) (sent string, refused []agen
 func sendFull(t *testing.T, worker, master *Store) (n int) {
 	t.Helper()
 	chunks, _, confirm, err := worker.PendingWhole(t.Context(), 0, 100)
-	must(t, err)
+	check.Must(t, err)
 	for _, c := range chunks {
-		must(t, master.SetSyncInfo(t.Context(), c))
+		check.Must(t, master.SetSyncInfo(t.Context(), c))
 	}
-	must(t, confirm(t.Context()))
+	check.Must(t, confirm(t.Context()))
 	return len(chunks)
 }
 
@@ -49,7 +50,7 @@ func checkSameRows(t *testing.T, worker, master *Store) {
 
 func reportData(t *testing.T, s *Store, id agent.ID, node, os string) {
 	t.Helper()
-	must(t, s.UpdateData(t.Context(), Data{
+	check.Must(t, s.UpdateData(t.Context(), Data{
 		ID: id, OSName: ptr(os), Version: ptr("Wazuh v4.7.5"), NodeName: ptr(node), AgentIP: ptr("10.0.0.1"), ManagerHost: ptr("h"),
 		ConnectionStatus: ptr("active"), SyncStatus: ptr(syncReq), GroupConfigStatus: ptr("synced"), Labels: ptr("k:\"v\""),
 	}))
@@ -78,8 +79,8 @@ func workerAndMaster(t *testing.T) (worker, master *Store) {
 func TestBrief_CarriesVolatileColumns(t *testing.T) {
 	worker, master := workerAndMaster(t)
 	ctx := t.Context()
-	must(t, worker.write(ctx, false, func(t *tx) error { return t.setKeepalive(1, 1800000000, true) }))
-	must(t, worker.UpdateConnectionStatus(ctx, 2, "disconnected", syncReq, 3))
+	check.Must(t, worker.write(ctx, false, func(t *tx) error { return t.setKeepalive(1, 1800000000, true) }))
+	check.Must(t, worker.UpdateConnectionStatus(ctx, 2, "disconnected", syncReq, 3))
 	reportData(t, worker, 3, "w1", "Ubuntu") // the OS name changes, so agent 3 must be sent in full
 	sent, refused := sendBrief(t, worker, master)
 	if sent != "[001 002]" || len(refused) > 0 {
@@ -94,7 +95,7 @@ func TestBrief_CarriesVolatileColumns(t *testing.T) {
 	if due, _, _ := pendingIDs(t, worker, 0); len(due) != 0 {
 		t.Error("still to be sent:", due)
 	}
-	must(t, worker.ReportAll(ctx, "w1")) // as if the worker had reconnected to the same master
+	check.Must(t, worker.ReportAll(ctx, "w1")) // as if the worker had reconnected to the same master
 	if sent, refused := sendBrief(t, worker, master); sent != "[001 002 003]" || len(refused) > 0 {
 		t.Error(sent, refused)
 	}
@@ -103,21 +104,24 @@ func TestBrief_CarriesVolatileColumns(t *testing.T) {
 func TestBrief_RefusedOnFingerprintMismatch(t *testing.T) {
 	for name, change := range map[string]func(worker, master *Store) *Store{
 		"another node": func(_, master *Store) *Store { reportData(t, master, 2, "w2", "Debian"); return master },
-		"renamed":      func(_, master *Store) *Store { must(t, master.RenameAgent(t.Context(), 2, "other")); return master },
+		"renamed": func(_, master *Store) *Store {
+			check.Must(t, master.RenameAgent(t.Context(), 2, "other"))
+			return master
+		},
 		"restarted": func(_, master *Store) *Store {
-			must(t, master.Close())
+			check.Must(t, master.Close())
 			return startAt(t, master.o)
 		},
 		"enrolled anew": func(_, master *Store) *Store {
-			must(t, master.DeleteAgent(t.Context(), 2))
-			must(t, master.InsertAgent(t.Context(), NewAgent{ID: 2, Name: "agent-000002"}))
+			check.Must(t, master.DeleteAgent(t.Context(), 2))
+			check.Must(t, master.InsertAgent(t.Context(), NewAgent{ID: 2, Name: "agent-000002"}))
 			return master
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			worker, master := workerAndMaster(t)
 			master = change(worker, master)
-			must(t, worker.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(2, 2000000000, true) }))
+			check.Must(t, worker.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(2, 2000000000, true) }))
 			sent, refused := sendBrief(t, worker, master)
 			if sent != "[002]" || fmt.Sprint(refused) != "[002]" {
 				t.Error(sent, refused)
@@ -133,8 +137,8 @@ func TestBrief_RefusedOnFingerprintMismatch(t *testing.T) {
 
 func TestBrief_UnknownAgent(t *testing.T) {
 	worker, master := workerAndMaster(t)
-	must(t, master.DeleteAgent(t.Context(), 2))
-	must(t, worker.UpdateKeepalive(t.Context(), 2, "pending", syncReq))
+	check.Must(t, master.DeleteAgent(t.Context(), 2))
+	check.Must(t, worker.UpdateKeepalive(t.Context(), 2, "pending", syncReq))
 	if sent, refused := sendBrief(t, worker, master); sent != "[002]" || len(refused) != 1 {
 		t.Error(sent, refused)
 	}
@@ -142,13 +146,13 @@ func TestBrief_UnknownAgent(t *testing.T) {
 
 func TestBrief_ChangedAgentStaysPending(t *testing.T) {
 	worker, master := workerAndMaster(t)
-	must(t, worker.UpdateKeepalive(t.Context(), 1, "pending", syncReq))
+	check.Must(t, worker.UpdateKeepalive(t.Context(), 1, "pending", syncReq))
 	list, _, confirm, err := worker.PendingBrief(t.Context(), 0, 100)
-	must(t, err)
+	check.Must(t, err)
 	reportData(t, worker, 1, "w1", "Ubuntu")
 	_, err = master.SetBrief(t.Context(), list)
-	must(t, err)
-	must(t, confirm(t.Context(), nil))
+	check.Must(t, err)
+	check.Must(t, confirm(t.Context(), nil))
 	if sendFull(t, worker, master) != 1 {
 		t.Error("the change was not reported")
 	}
@@ -208,12 +212,12 @@ func TestBrief_WithoutNode(t *testing.T) {
 		insert(t, worker, 1)
 		insert(t, master, 1)
 		heard := func(s *Store, at int64) {
-			must(t, s.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(1, at, true) }))
+			check.Must(t, s.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(1, at, true) }))
 		}
-		must(t, worker.UpdateKeepalive(t.Context(), 1, "pending", syncReq))
+		check.Must(t, worker.UpdateKeepalive(t.Context(), 1, "pending", syncReq))
 		sendFull(t, worker, master)
 		heard(master, before)
-		must(t, worker.UpdateConnectionStatus(t.Context(), 1, "disconnected", syncReq, 4))
+		check.Must(t, worker.UpdateConnectionStatus(t.Context(), 1, "disconnected", syncReq, 4))
 		heard(worker, 100)
 		if sent, refused := sendBrief(t, worker, master); sent != "[001]" || len(refused) > 0 {
 			t.Error(sent, refused)

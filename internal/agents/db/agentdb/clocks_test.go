@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func TestSetRelayedInfo_MovesBetweenClocks(t *testing.T) {
@@ -19,7 +20,7 @@ func TestSetRelayedInfo_MovesBetweenClocks(t *testing.T) {
 				report := func(from int, age int64, status agent.Status, want int) {
 					t.Helper()
 					now := time.Now().Unix()
-					must(t, s.SetRelayedInfo(t.Context(), fullReport(1, 1, fmt.Sprint("w", from), now+leads[from]-age, status)))
+					check.Must(t, s.SetRelayedInfo(t.Context(), fullReport(1, 1, fmt.Sprint("w", from), now+leads[from]-age, status)))
 					if r, _ := s.roster.get(1); r.node != fmt.Sprint("w", want) || r.keepalive > now {
 						t.Errorf("the agent is at %s, heard %d s ago; want w%d", r.node, now-r.keepalive, want)
 					}
@@ -54,10 +55,10 @@ func TestDisconnectSilent_IgnoresWallClocks(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := start(t)
 			insert(t, s, 2)
-			must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "w1", time.Now().Unix()+lead, agent.Active)))
+			check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "w1", time.Now().Unix()+lead, agent.Active)))
 			time.Sleep(61 * time.Second)
-			must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "w1", time.Now().Unix()+lead, agent.Active)))
-			must(t, s.write(t.Context(), false, func(t *tx) error { t.reloadRoster(); return nil }))
+			check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "w1", time.Now().Unix()+lead, agent.Active)))
+			check.Must(t, s.write(t.Context(), false, func(t *tx) error { t.reloadRoster(); return nil }))
 			page, err := s.DisconnectSilent(t.Context(), 0, time.Minute, synced)
 			if err != nil || string(page.JSON) != `[{"id":2}]` {
 				t.Errorf("clock %d s ahead: disconnected %s, %v", lead, page.JSON, err)
@@ -70,12 +71,12 @@ func TestUnknownTimes_BecomeNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, ctx, now := start(t), t.Context(), time.Now().Unix()
 		for id, added := range map[agent.ID]int64{1: 0, 2: now + 7200, 3: now - 50} {
-			must(t, s.FollowAgent(ctx, NewAgent{ID: id, Name: "restored", DateAdd: added}))
+			check.Must(t, s.FollowAgent(ctx, NewAgent{ID: id, Name: "restored", DateAdd: added}))
 		}
-		must(t, s.InsertAgent(ctx, NewAgent{ID: 4, Name: "of-1970"}))
-		must(t, s.SetSyncInfo(ctx, []byte(`[{"id":4,"name":"a","connection_status":"disconnected","group_config_status":"synced"}]`)))
+		check.Must(t, s.InsertAgent(ctx, NewAgent{ID: 4, Name: "of-1970"}))
+		check.Must(t, s.SetSyncInfo(ctx, []byte(`[{"id":4,"name":"a","connection_status":"disconnected","group_config_status":"synced"}]`)))
 		time.Sleep(time.Second)
-		must(t, s.FillUnknownTimes(ctx))
+		check.Must(t, s.FillUnknownTimes(ctx))
 		for id, want := range map[agent.ID][2]int64{1: {now, 0}, 2: {now, 0}, 3: {now - 50, 0}, 4: {now + 1, now + 1}} {
 			if r, _ := s.roster.get(id); [2]int64{r.addedAt, r.disconnectedAt} != want {
 				t.Errorf("agent %v: added %d, disconnected %d; want %v", id, r.addedAt, r.disconnectedAt, want)
@@ -87,15 +88,15 @@ func TestUnknownTimes_BecomeNow(t *testing.T) {
 
 func TestGroups_AreSentAfterTheClockWasSetBack(t *testing.T) {
 	s, ctx := start(t), t.Context()
-	must(t, s.InsertAgent(ctx, NewAgent{ID: 1, Name: "a", DateAdd: time.Now().Unix() + 7200}))
-	must(t, s.InsertGroup(ctx, "web"))
-	must(t, s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 1, Groups: []string{"web"}}}}))
+	check.Must(t, s.InsertAgent(ctx, NewAgent{ID: 1, Name: "a", DateAdd: time.Now().Unix() + 7200}))
+	check.Must(t, s.InsertGroup(ctx, "web"))
+	check.Must(t, s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 1, Groups: []string{"web"}}}}))
 	pending, _, err := s.PendingGroups(ctx)
-	must(t, err)
+	check.Must(t, err)
 	all, err := s.AllGroups(ctx)
-	must(t, err)
+	check.Must(t, err)
 	page, err := s.SyncGroups(ctx, GroupsQuery{Condition: GroupsAll})
-	must(t, err)
+	check.Must(t, err)
 	if got := fmt.Sprintf("%s %s %s", pending, all, page.JSON); strings.Count(got, `"web"`) != 3 {
 		t.Error(got)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // rowSyncStatus reads an agent's sync_status from its row without flushing first.
@@ -19,7 +20,7 @@ func rowSyncStatus(t *testing.T, s *Store, id agent.ID) (text string) {
 			return nil
 		}, int64(id))
 	})
-	must(t, err)
+	check.Must(t, err)
 	return text
 }
 
@@ -30,12 +31,12 @@ func startConfirmed(t *testing.T, change ...func(*Options)) *Store {
 	s := start(t, change...)
 	s.journal.pause() // write keep-alives straight to the rows
 	insert(t, s, 3)
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1700000000, agent.Active)))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1700000000, agent.Active)))
 	for id := agent.ID(1); id <= 3; id++ {
-		must(t, s.UpdateKeepalive(t.Context(), id, "active", syncReq))
+		check.Must(t, s.UpdateKeepalive(t.Context(), id, "active", syncReq))
 	}
 	_, _, confirm := pendingIDs(t, s, 0)
-	must(t, confirm(t.Context()))
+	check.Must(t, confirm(t.Context()))
 	if got := rowSyncStatus(t, s, 2); got != syncReq {
 		t.Fatal("the row has", got, "before any flush")
 	}
@@ -65,18 +66,18 @@ func TestSyncStatus_ReadersSeeCurrentValue(t *testing.T) {
 
 func TestSyncStatus_FlushedByNextWrite(t *testing.T) {
 	s := startConfirmed(t)
-	must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // sets "syncreq", which the unflushed row still contains
+	check.Must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // sets "syncreq", which the unflushed row still contains
 	if r, _ := s.roster.get(2); !r.syncreq || r.syncDirty || rowSyncStatus(t, s, 2) != syncReq {
 		t.Error(r)
 	}
-	must(t, s.UpdateConnectionStatus(t.Context(), 1, "active", synced, 0))
+	check.Must(t, s.UpdateConnectionStatus(t.Context(), 1, "active", synced, 0))
 	if r, _ := s.roster.get(1); r.syncreq || r.syncDirty || rowSyncStatus(t, s, 1) != synced {
 		t.Error(r)
 	}
 	if n := s.roster.dirtyCount.Load(); n != 1 {
 		t.Error(n, "records are dirty")
 	}
-	must(t, s.DeleteAgent(t.Context(), 3))
+	check.Must(t, s.DeleteAgent(t.Context(), 3))
 	if n := s.roster.dirtyCount.Load(); n != 0 {
 		t.Error(n, "records are dirty")
 	}
@@ -85,23 +86,23 @@ func TestSyncStatus_FlushedByNextWrite(t *testing.T) {
 
 func TestSyncStatus_FlushedByTimerAndClose(t *testing.T) {
 	s := startConfirmed(t)
-	must(t, s.Close())
+	check.Must(t, s.Close())
 	s = startAt(t, s.o)
 	if got := rowSyncStatus(t, s, 3); got != synced {
 		t.Error("after Close the row has", got)
 	}
-	must(t, s.ReportAll(t.Context(), "worker1"))
+	check.Must(t, s.ReportAll(t.Context(), "worker1"))
 	if got := rowSyncStatus(t, s, 3); got != synced {
 		t.Error("ReportAll wrote", got)
 	}
-	must(t, s.Close())
+	check.Must(t, s.Close())
 	synctest.Test(t, func(t *testing.T) {
 		s := startAt(t, s.o)
 		if due, _, _ := pendingIDs(t, s, 0); len(due) != 3 {
 			t.Error("waiting after ReportAll and a restart:", due)
 		}
 		_, _, confirm := pendingIDs(t, s, 0)
-		must(t, confirm(t.Context()))
+		check.Must(t, confirm(t.Context()))
 		time.Sleep(flushDelay + time.Second) // instant, because synctest's clock is fake
 		synctest.Wait()
 		if n := s.roster.dirtyCount.Load(); n != 0 || rowSyncStatus(t, s, 3) != synced {
@@ -153,10 +154,10 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 		{"SELECT id, 'last_keepalive' AS x FROM agent WHERE id = 2", `[{"id":2,"x":"last_keepalive"}]`, false},
 	} {
 		for _, at := range []int64{first - 1, first} { // report twice: the second keep-alive goes to the journal table
-			must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", at, agent.Active)))
+			check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", at, agent.Active)))
 		}
 		s.journal.pausedUntil.Store(0)
-		must(t, s.SetSyncInfo(t.Context(), fullReport(2, 2, "worker1", later, agent.Active)))
+		check.Must(t, s.SetSyncInfo(t.Context(), fullReport(2, 2, "worker1", later, agent.Active)))
 		if !s.journal.isBehind(2) {
 			t.Fatal("the row is not behind")
 		}
@@ -170,19 +171,19 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 // The store keeps working after a statement has dropped Testudo's own tables.
 func TestSQL_DropsExtensionTables(t *testing.T) {
 	s := startWithJournal(t, func(o *Options) { o.AllowWrites, o.Master = true, true })
-	must(t, s.FollowAgent(t.Context(), NewAgent{ID: 7, Name: "a"}))
+	check.Must(t, s.FollowAgent(t.Context(), NewAgent{ID: 7, Name: "a"}))
 	for _, table := range []string{"t_keepalive", "t_foreseen"} {
 		if _, err := s.SQL(t.Context(), "DROP TABLE "+table, true); err != nil {
 			t.Error(err)
 		}
 	}
 	for at := range int64(2) {
-		must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1990000000+at, agent.Active)))
+		check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1990000000+at, agent.Active)))
 	}
 	if s.journal.behind.Load() != 3 {
 		t.Error(s.journal.behind.Load(), "rows are behind")
 	}
-	must(t, s.FollowAgent(t.Context(), NewAgent{ID: 8, Name: "a"}))
+	check.Must(t, s.FollowAgent(t.Context(), NewAgent{ID: 8, Name: "a"}))
 	checkRoster(t, s)
 	checkCrashCopy(t, s)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 // assignments returns group assignments for n agents, split into chunks as a master
@@ -25,23 +26,16 @@ func assignments(n, groups int, shift int) (chunks [][]byte) {
 
 func withGroups(tb testing.TB, s *Store, n int) {
 	tb.Helper()
-	must(tb, s.InsertGroup(tb.Context(), "default"))
+	check.Must(tb, s.InsertGroup(tb.Context(), "default"))
 	for i := range n {
-		must(tb, s.InsertGroup(tb.Context(), fmt.Sprintf("group-%d", i)))
-	}
-}
-
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
+		check.Must(tb, s.InsertGroup(tb.Context(), fmt.Sprintf("group-%d", i)))
 	}
 }
 
 func apply(tb testing.TB, s *Store, chunks [][]byte) {
 	tb.Helper()
 	for _, c := range chunks {
-		must(tb, s.SetSyncGroups(tb.Context(), c))
+		check.Must(tb, s.SetSyncGroups(tb.Context(), c))
 	}
 }
 
@@ -58,7 +52,7 @@ func startWithGroups(b *testing.B) *Store {
 // markAllGroupsPending sets every agent's group_sync_status to "syncreq".
 func markAllGroupsPending(b *testing.B, s *Store) {
 	b.Helper()
-	must(b, s.write(b.Context(), false, func(t *tx) error {
+	check.Must(b, s.write(b.Context(), false, func(t *tx) error {
 		t.reloadRoster()
 		t.invalidateGroupsHash()
 		return t.exec("UPDATE agent SET group_sync_status = 'syncreq' WHERE id > 0")
@@ -85,7 +79,7 @@ func BenchmarkSetSyncGroups(b *testing.B) {
 				b.StartTimer()
 				apply(b, s, chunks)
 				b.StopTimer()
-				must(b, s.Close())
+				check.Must(b, s.Close())
 				b.StartTimer()
 			}
 		})
@@ -101,12 +95,12 @@ func BenchmarkPendingGroups(b *testing.B) {
 		markAllGroupsPending(b, s)
 		b.StartTimer()
 		chunks, confirm, err := s.PendingGroups(b.Context())
-		must(b, err)
+		check.Must(b, err)
 		if len(chunks) < 50 {
 			b.Fatal(len(chunks))
 		}
 		b.StopTimer()
-		must(b, confirm(b.Context()))
+		check.Must(b, confirm(b.Context()))
 		b.StartTimer()
 	}
 }
@@ -117,9 +111,9 @@ func BenchmarkConfirmGroups(b *testing.B) {
 		b.StopTimer()
 		markAllGroupsPending(b, s)
 		_, confirm, err := s.PendingGroups(b.Context())
-		must(b, err)
+		check.Must(b, err)
 		b.StartTimer()
-		must(b, confirm(b.Context()))
+		check.Must(b, confirm(b.Context()))
 	}
 }
 
@@ -128,14 +122,14 @@ func BenchmarkGroupsHash(b *testing.B) {
 	for b.Loop() {
 		s.groupsEpoch.Add(1)
 		_, _, err := s.GroupsHash(b.Context())
-		must(b, err)
+		check.Must(b, err)
 	}
 }
 
 func BenchmarkRecalculateGroupHashes(b *testing.B) {
 	s := startWithGroups(b)
 	for b.Loop() {
-		must(b, s.RecalculateGroupHashes(b.Context()))
+		check.Must(b, s.RecalculateGroupHashes(b.Context()))
 	}
 }
 
@@ -145,9 +139,9 @@ func BenchmarkAgentsOfGroup(b *testing.B) {
 	for b.Loop() {
 		for after, more := agent.Manager, true; more; {
 			p, err := s.AgentsOfGroup(b.Context(), "default", after)
-			must(b, err)
+			check.Must(b, err)
 			var ids []agent.ID
-			must(b, json.Unmarshal(p.JSON, &ids))
+			check.Must(b, json.Unmarshal(p.JSON, &ids))
 			after, more = ids[len(ids)-1], p.More
 		}
 	}

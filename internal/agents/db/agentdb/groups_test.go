@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 // TestGroups_Dialogue replays recorded commands and compares the replies with Wazuh's.
@@ -18,7 +19,7 @@ import (
 func TestGroups_Dialogue(t *testing.T) {
 	s := start(t, func(o *Options) { o.Master = true })
 	data, err := os.ReadFile("testdata/groups.txt")
-	must(t, err)
+	check.Must(t, err)
 	lines := strings.Split(strings.TrimSuffix(string(data), "\n"), "\n")
 	for i := 0; i < len(lines); i++ {
 		command, ok := strings.CutPrefix(lines[i], "> global ")
@@ -88,7 +89,7 @@ func runCommand(t *testing.T, s *Store, command string) string {
 			Name  string   `json:"name"`
 			Group *string  `json:"group"`
 		}
-		must(t, json.Unmarshal([]byte(args), &a))
+		check.Must(t, json.Unmarshal([]byte(args), &a))
 		return done(s.InsertAgent(ctx, NewAgent{ID: a.ID, Name: a.Name, DateAdd: 5, Group: a.Group}), "")
 	case "sync-agent-groups-get":
 		var q struct {
@@ -98,7 +99,7 @@ func runCommand(t *testing.T, s *Store, command string) string {
 			Hash      bool     `json:"get_global_hash"`
 			Delta     int64    `json:"agent_registration_delta"`
 		}
-		must(t, json.Unmarshal([]byte(args), &q))
+		check.Must(t, json.Unmarshal([]byte(args), &q))
 		return rows(s.SyncGroups(ctx, GroupsQuery{Condition: q.Condition, LastID: q.LastID, SetSynced: q.Set, GlobalHash: q.Hash, RegistrationDelta: q.Delta}))
 	case "set-agent-groups":
 		return done(s.SetGroups(ctx, parseGroupChange(t, args)), "An error occurred during the set of the groups")
@@ -115,7 +116,7 @@ func parseGroupChange(t *testing.T, args string) GroupChange {
 		Sync string            `json:"sync_status"`
 		Data []json.RawMessage `json:"data"`
 	}
-	must(t, json.Unmarshal([]byte(args), &c))
+	check.Must(t, json.Unmarshal([]byte(args), &c))
 	if c.Sync == "" {
 		c.Sync = "synced"
 	}
@@ -147,7 +148,7 @@ func TestSetGroups_Limits(t *testing.T) {
 	var names []string
 	for i := range 130 {
 		names = append(names, fmt.Sprintf("g%d", i))
-		must(t, s.InsertGroup(t.Context(), names[i]))
+		check.Must(t, s.InsertGroup(t.Context(), names[i]))
 	}
 	count := func() string { return dump(t, s, "SELECT count(*) AS n, max(priority) AS p FROM belongs") }
 	for i, step := range []struct {
@@ -198,7 +199,7 @@ func TestDeleteGroup_ManyMembers(t *testing.T) {
 	insert(t, s, n)
 	withGroups(t, s, 2)
 	apply(t, s, assignments(n, 1, 0))
-	must(t, s.DeleteGroup(t.Context(), "group-0"))
+	check.Must(t, s.DeleteGroup(t.Context(), "group-0"))
 	want := fmt.Sprintf(`[{"n":%d,"group":"default","group_hash":"37a8eec1","group_sync_status":"syncreq"}]`, n)
 	const query = "SELECT count(*) AS n, `group`, group_hash, group_sync_status FROM agent WHERE id > 0 GROUP BY 2, 3, 4"
 	if got := dump(t, s, query); got != want {
@@ -212,7 +213,7 @@ func TestAgentsOfGroup_Ascending(t *testing.T) {
 	const n = largeGroup + 100
 	insert(t, s, n)
 	withGroups(t, s, 2)
-	must(t, s.write(t.Context(), false, func(tx *tx) error {
+	check.Must(t, s.write(t.Context(), false, func(tx *tx) error {
 		for id := n; id > 0; id-- {
 			if err := tx.insertRelation(agent.ID(id), relation{group: 1}); err != nil {
 				return err
@@ -220,7 +221,7 @@ func TestAgentsOfGroup_Ascending(t *testing.T) {
 		}
 		return nil
 	}))
-	must(t, s.SetGroups(t.Context(), GroupChange{GroupsAppend, synced, []AgentGroups{
+	check.Must(t, s.SetGroups(t.Context(), GroupChange{GroupsAppend, synced, []AgentGroups{
 		{ID: 9, Groups: []string{"group-0"}}, {ID: 3, Groups: []string{"group-0"}}, {ID: 0, Groups: []string{"group-0"}},
 	}}))
 	p, err := s.AgentsOfGroup(t.Context(), "group-0", 0)
@@ -230,9 +231,9 @@ func TestAgentsOfGroup_Ascending(t *testing.T) {
 	next := agent.ID(0)
 	for more := true; more; {
 		p, err := s.AgentsOfGroup(t.Context(), "default", next)
-		must(t, err)
+		check.Must(t, err)
 		var ids []agent.ID
-		must(t, json.Unmarshal(p.JSON, &ids))
+		check.Must(t, json.Unmarshal(p.JSON, &ids))
 		for _, id := range ids {
 			if next++; id != next {
 				t.Fatalf("%d instead of %d", id, next)

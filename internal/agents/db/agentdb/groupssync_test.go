@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 // page is a decoded page of SyncGroups.
@@ -26,7 +27,7 @@ type page []struct {
 func readPage(t testing.TB, text []byte) page {
 	t.Helper()
 	var p page
-	must(t, json.Unmarshal(text, &p))
+	check.Must(t, json.Unmarshal(text, &p))
 	if len(p) != 1 || p[0].Data == nil {
 		t.Fatalf("page %s", text)
 	}
@@ -36,7 +37,7 @@ func readPage(t testing.TB, text []byte) page {
 // insertPlain adds agents without groups.
 func insertPlain(t testing.TB, s *Store, from, to int) {
 	t.Helper()
-	must(t, s.write(t.Context(), false, func(tx *tx) error {
+	check.Must(t, s.write(t.Context(), false, func(tx *tx) error {
 		for i := from; i <= to; i++ {
 			if err := tx.exec("INSERT INTO agent (id, name, date_add, `group`) VALUES (?1, 'a', 5, NULL)", i); err != nil {
 				return err
@@ -54,13 +55,13 @@ func TestSyncGroups_PageLimits(t *testing.T) {
 	insertPlain(t, s, 999, 5999)
 	group := strings.Repeat("n", 41)
 	for i := 38; i <= 41; i++ {
-		must(t, s.InsertGroup(t.Context(), group[:i]))
+		check.Must(t, s.InsertGroup(t.Context(), group[:i]))
 	}
 	ask := func(q GroupsQuery) (int, int, bool) {
 		t.Helper()
 		q.Condition = GroupsAll
 		p, err := s.SyncGroups(t.Context(), q)
-		must(t, err)
+		check.Must(t, err)
 		return len(p.JSON), len(readPage(t, p.JSON)[0].Data), p.More
 	}
 	expect := func(what string, q GroupsQuery, size, rows int, more bool) {
@@ -71,12 +72,12 @@ func TestSyncGroups_PageLimits(t *testing.T) {
 	}
 	expect("full", GroupsQuery{LastID: 999}, 65004, 2708, true)
 	expect("full from three digits", GroupsQuery{LastID: 998}, 65003, 2708, true)
-	must(t, set(t, s, GroupsOverride, synced, 5999, group[:39]))
+	check.Must(t, set(t, s, GroupsOverride, synced, 5999, group[:39]))
 	expect("the hash just fits", GroupsQuery{LastID: 5999 - 2705, GlobalHash: true}, 65023, 2705, false)
-	must(t, set(t, s, GroupsOverride, synced, 5999, group[:40]))
+	check.Must(t, set(t, s, GroupsOverride, synced, 5999, group[:40]))
 	expect("the hash does not fit", GroupsQuery{LastID: 5999 - 2705, GlobalHash: true}, 64974, 2705, true)
 	p, err := s.SyncGroups(t.Context(), GroupsQuery{Condition: GroupsAll, LastID: 5999, GlobalHash: true})
-	must(t, err)
+	check.Must(t, err)
 	if last := readPage(t, p.JSON); p.More || len(last[0].Data) != 0 || last[0].Hash == nil {
 		t.Errorf("the hash comes as %s", p.JSON)
 	}
@@ -87,10 +88,10 @@ func TestSyncGroups_Bounds(t *testing.T) {
 	if _, err := s.SyncGroups(t.Context(), GroupsQuery{Condition: "x"}); !errors.Is(err, ErrCondition) {
 		t.Error(err)
 	}
-	must(t, s.InsertAgent(t.Context(), NewAgent{ID: 1, Name: "a", DateAdd: 5}))
+	check.Must(t, s.InsertAgent(t.Context(), NewAgent{ID: 1, Name: "a", DateAdd: 5}))
 	for _, delta := range []int64{0, 1 << 40} {
 		p, err := s.SyncGroups(t.Context(), GroupsQuery{Condition: GroupsAll, RegistrationDelta: delta})
-		must(t, err)
+		check.Must(t, err)
 		if got := len(readPage(t, p.JSON)[0].Data); (got == 1) != (delta == 0) {
 			t.Errorf("delta %d: %d agents", delta, got)
 		}
@@ -106,11 +107,11 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 	for id := agent.ID(1); id <= n; id++ {
 		all = append(all, AgentGroups{ID: id, Groups: []string{"default", fmt.Sprintf("group-%d", id%3)}})
 	}
-	must(t, s.SetGroups(t.Context(), GroupChange{GroupsOverride, syncReq, all}))
+	check.Must(t, s.SetGroups(t.Context(), GroupChange{GroupsOverride, syncReq, all}))
 	pending := func() (ids []agent.ID, confirm func()) {
 		t.Helper()
 		chunks, ok, err := s.PendingGroups(t.Context())
-		must(t, err)
+		check.Must(t, err)
 		for i, c := range chunks {
 			p := readPage(t, c)
 			for _, a := range p[0].Data {
@@ -120,7 +121,7 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 				t.Errorf("chunk %d of %d: hash %v, %d bytes", i, len(chunks), p[0].Hash, len(c))
 			}
 		}
-		return ids, func() { t.Helper(); must(t, ok(t.Context())) }
+		return ids, func() { t.Helper(); check.Must(t, ok(t.Context())) }
 	}
 	if ids, _ := pending(); len(ids) != n { // don't confirm this call, so the next returns the same agents
 		t.Fatalf("%d agents", len(ids))
@@ -129,11 +130,11 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 	if len(ids) != n {
 		t.Fatalf("%d agents the second time", len(ids))
 	}
-	must(t, set(t, s, GroupsOverride, syncReq, 7, "default"))
-	must(t, set(t, s, GroupsOverride, syncReq, 8, "default"))
-	must(t, set(t, s, GroupsOverride, syncReq, 8, "default", "group-2")) // agent 8 has its old groups back, but must still be resent
-	must(t, s.DeleteAgent(t.Context(), 9))
-	must(t, s.UpdateKeepalive(t.Context(), 10, "active", synced))
+	check.Must(t, set(t, s, GroupsOverride, syncReq, 7, "default"))
+	check.Must(t, set(t, s, GroupsOverride, syncReq, 8, "default"))
+	check.Must(t, set(t, s, GroupsOverride, syncReq, 8, "default", "group-2")) // agent 8 has its old groups back, but must still be resent
+	check.Must(t, s.DeleteAgent(t.Context(), 9))
+	check.Must(t, s.UpdateKeepalive(t.Context(), 10, "active", synced))
 	confirm()
 	if ids, confirm = pending(); !cmp.Equal(ids, []agent.ID{7, 8}) {
 		t.Errorf("pending are %v", ids)
@@ -150,7 +151,7 @@ func TestPendingGroups_UntilConfirmed(t *testing.T) {
 func TestPendingGroups_NoGroups(t *testing.T) {
 	s := start(t)
 	chunks, _, err := s.PendingGroups(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	if len(chunks) != 1 || string(chunks[0]) != `[{"data":[],"hash":null}]` {
 		t.Errorf("%s", chunks)
 	}
@@ -315,12 +316,12 @@ func TestRecalculateGroupHashes_Repairs(t *testing.T) {
 	insertPlain(t, s, 1, recalculateBatch+5)
 	withGroups(t, s, 2)
 	apply(t, s, assignments(recalculateBatch+5, 2, 0))
-	must(t, s.write(t.Context(), false, func(tx *tx) error {
+	check.Must(t, s.write(t.Context(), false, func(tx *tx) error {
 		tx.reloadRoster()
 		tx.invalidateGroupsHash()
 		return tx.exec("UPDATE agent SET `group` = 'wrong', group_hash = CASE id % 2 WHEN 0 THEN 'x' END WHERE id % 700 = 1 OR id % 700 = 2")
 	}))
-	must(t, s.RecalculateGroupHashes(t.Context()))
+	check.Must(t, s.RecalculateGroupHashes(t.Context()))
 	checkGroupsConsistent(t, s)
 }
 
@@ -368,9 +369,9 @@ func FuzzReadAssignments(f *testing.F) {
 func TestPendingGroups_ChangedBeforeConfirm(t *testing.T) {
 	s := start(t, func(o *Options) { o.Master, o.AllowWrites = true, true })
 	insert(t, s, 1)
-	must(t, errors.Join(s.InsertGroup(t.Context(), "default"), s.InsertGroup(t.Context(), "a")))
+	check.Must(t, errors.Join(s.InsertGroup(t.Context(), "default"), s.InsertGroup(t.Context(), "a")))
 	set := func(mode string) {
-		must(t, s.SetGroups(t.Context(), GroupChange{mode, syncReq, []AgentGroups{{ID: 1, Groups: []string{"a"}}}}))
+		check.Must(t, s.SetGroups(t.Context(), GroupChange{mode, syncReq, []AgentGroups{{ID: 1, Groups: []string{"a"}}}}))
 	}
 	set(GroupsOverride)
 	readAgain := func() {
@@ -380,16 +381,16 @@ func TestPendingGroups_ChangedBeforeConfirm(t *testing.T) {
 	}
 	readAgain()
 	_, confirm, err := s.PendingGroups(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	set(GroupsRemove)
 	readAgain()
-	must(t, confirm(t.Context()))
+	check.Must(t, confirm(t.Context()))
 	if r, _ := s.roster.get(1); !r.groupsPending {
 		t.Error("the changed groups will not be sent")
 	}
 	_, confirm, err = s.PendingGroups(t.Context())
-	must(t, err)
-	must(t, confirm(t.Context()))
+	check.Must(t, err)
+	check.Must(t, confirm(t.Context()))
 	if r, _ := s.roster.get(1); r.groupsPending {
 		t.Error("the confirmed groups still wait to be sent")
 	}

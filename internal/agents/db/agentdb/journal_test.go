@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // openCrashCopy opens a copy of the database file and its write-ahead log, as a killed
@@ -26,7 +27,7 @@ func openCrashCopy(t testing.TB, s *Store) *Store {
 		if err == nil {
 			err = os.WriteFile(path+suffix, data, 0o600)
 		}
-		must(t, err)
+		check.Must(t, err)
 	}
 	return startAt(t, Options{Path: path})
 }
@@ -53,9 +54,9 @@ func startWithJournal(t *testing.T, change ...func(*Options)) *Store {
 	t.Helper()
 	s := start(t, change...)
 	insert(t, s, 3)
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1650000000, agent.Active)))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1650000000, agent.Active)))
 	for id := agent.ID(1); id <= 3; id++ {
-		must(t, s.UpdateKeepalive(t.Context(), id, "active", syncReq))
+		check.Must(t, s.UpdateKeepalive(t.Context(), id, "active", syncReq))
 	}
 	if got := rowKeepalive(t, s, 2); got != 1650000000 || s.journal.behind.Load() != 3 {
 		t.Fatalf("the row has %d before any flush, %d rows are behind", got, s.journal.behind.Load())
@@ -66,7 +67,7 @@ func startWithJournal(t *testing.T, change ...func(*Options)) *Store {
 // rowKeepalive reads an agent's last_keepalive from its row without flushing first.
 func rowKeepalive(t *testing.T, s *Store, id agent.ID) (at int64) {
 	t.Helper()
-	must(t, s.read(t.Context(), func(c *sqlitedb.Conn) error {
+	check.Must(t, s.read(t.Context(), func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "SELECT last_keepalive FROM agent WHERE id = ?1", func(st *sqlitedb.Stmt) error {
 			at = st.ColumnInt64(0)
 			return nil
@@ -123,18 +124,18 @@ func TestJournal_IsFlushed(t *testing.T) {
 	behind := startWithJournal(t)
 	checkRoster(t, behind)
 	checkCrashCopy(t, behind)
-	must(t, behind.Close())
+	check.Must(t, behind.Close())
 	s := startAt(t, behind.o)
 	if got := rowKeepalive(t, s, 3); got <= 1650000000 {
 		t.Error("after Close the row has", got)
 	}
-	must(t, s.Close())
+	check.Must(t, s.Close())
 	synctest.Test(t, func(t *testing.T) {
 		s := startAt(t, behind.o)
 		// synctest's clock starts in 2000. Set an earlier keep-alive first, so that the
 		// next one counts as newer and goes to the journal.
-		must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "worker1", 1, agent.Active)))
-		must(t, s.UpdateKeepalive(t.Context(), 1, "active", syncReq))
+		check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "worker1", 1, agent.Active)))
+		check.Must(t, s.UpdateKeepalive(t.Context(), 1, "active", syncReq))
 		if n := s.journal.behind.Load(); n != 1 {
 			t.Fatal(n, "rows are behind")
 		}
@@ -173,7 +174,7 @@ func TestJournal_LaterWritesWin(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startWithJournal(t, func(o *Options) { o.AllowWrites = true })
-			must(t, write(t.Context(), s))
+			check.Must(t, write(t.Context(), s))
 			checkRoster(t, s)
 			checkCrashCopy(t, s)
 		})
@@ -185,7 +186,7 @@ func TestJournal_LaterWritesWin(t *testing.T) {
 func TestJournal_AnotherProgramInBetween(t *testing.T) {
 	s := startWithJournal(t)
 	now, _ := s.roster.get(1)
-	must(t, s.write(t.Context(), false, func(t *tx) error {
+	check.Must(t, s.write(t.Context(), false, func(t *tx) error {
 		return t.exec("UPDATE agent SET last_keepalive = ?1 WHERE id = 1", now.keepalive+5)
 	}))
 	reopened := openCrashCopy(t, s)
@@ -217,19 +218,19 @@ func TestJournal_Pauses(t *testing.T) {
 func TestJournal_IsBounded(t *testing.T) {
 	s := start(t)
 	insert(t, s, 2)
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000000, agent.Active)))
-	must(t, s.UpdateKeepalive(t.Context(), 1, "active", synced))
-	must(t, s.runExclusive(t.Context(), func(context.Context) error {
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000000, agent.Active)))
+	check.Must(t, s.UpdateKeepalive(t.Context(), 1, "active", synced))
+	check.Must(t, s.runExclusive(t.Context(), func(context.Context) error {
 		s.journal.idCount = maxJournalIDs
 		return nil
 	}))
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000000, agent.Active)))
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000001, agent.Active)))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000000, agent.Active)))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000001, agent.Active)))
 	if got := rowKeepalive(t, s, 2); got != 1700000001 {
 		t.Error("the row has", got)
 	}
-	must(t, s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() }))
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000002, agent.Active)))
+	check.Must(t, s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() }))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 2, "worker1", 1700000002, agent.Active)))
 	if got := rowKeepalive(t, s, 2); got != 1700000001 || s.journal.idCount != 2 {
 		t.Errorf("the row has %d, the journal has %d ids", got, s.journal.idCount)
 	}
@@ -243,10 +244,10 @@ func TestJournal_FailedFlush(t *testing.T) {
 	const n = batchSize + 100
 	insert(t, s, n)
 	for at := range int64(2) {
-		must(t, s.SetSyncInfo(t.Context(), fullReport(1, n, "worker1", 1700000000+at, agent.Active)))
+		check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, n, "worker1", 1700000000+at, agent.Active)))
 	}
 	set := func(statement string) {
-		must(t, s.write(t.Context(), false, func(t *tx) error { return t.exec(statement) }))
+		check.Must(t, s.write(t.Context(), false, func(t *tx) error { return t.exec(statement) }))
 	}
 	set("CREATE TEMP TRIGGER no BEFORE UPDATE ON agent WHEN old.id = 2 BEGIN SELECT raise(ABORT, 'no room'); END")
 	for range 3 {
@@ -260,7 +261,7 @@ func TestJournal_FailedFlush(t *testing.T) {
 	for range 2 {
 		_ = s.write(t.Context(), false, func(t *tx) error { return t.flushJournalBatch() })
 	}
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, n, "worker1", 1600000000, agent.Active)))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, n, "worker1", 1600000000, agent.Active)))
 	checkCrashCopy(t, s)
 	set("DROP TRIGGER no")
 }
@@ -269,15 +270,15 @@ func TestJournal_FailedFlush(t *testing.T) {
 func TestJournal_RetriesFlushLater(t *testing.T) {
 	logged := make(logLines, 100)
 	home := startAt(t, Options{Path: filepath.Join(t.TempDir(), "global.db")})
-	must(t, home.Close())
+	check.Must(t, home.Close())
 	synctest.Test(t, func(t *testing.T) {
 		s := startAt(t, Options{Path: home.o.Path, Log: slog.New(logged)})
 		insert(t, s, 1)
 		for at := range int64(2) {
-			must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "worker1", 1+at, agent.Active)))
+			check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 1, "worker1", 1+at, agent.Active)))
 		}
 		set := func(statement string) {
-			must(t, s.write(t.Context(), false, func(t *tx) error { return t.exec(statement) }))
+			check.Must(t, s.write(t.Context(), false, func(t *tx) error { return t.exec(statement) }))
 		}
 		set("CREATE TABLE tries (n)")
 		// raise(FAIL) keeps the trigger's insert, so the table counts the attempts.
@@ -299,9 +300,9 @@ func TestJournal_ReusedID(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := startWithJournal(t)
 			if ours {
-				must(t, s.DeleteAgent(t.Context(), 2))
+				check.Must(t, s.DeleteAgent(t.Context(), 2))
 			}
-			must(t, s.write(t.Context(), false, func(t *tx) error {
+			check.Must(t, s.write(t.Context(), false, func(t *tx) error {
 				return errors.Join(t.exec("DELETE FROM agent WHERE id = 2"), t.exec(put))
 			}))
 			if r, _ := openCrashCopy(t, s).roster.get(2); r.name != "new" || r.keepalive != nullTime {
@@ -316,16 +317,16 @@ func TestJournal_InABackup(t *testing.T) {
 	s := startWithJournal(t, func(o *Options) { o.Backups.Dir = t.TempDir() })
 	want, _ := s.roster.get(2)
 	set := func(statement string) {
-		must(t, s.write(t.Context(), false, func(t *tx) error { return t.exec(statement) }))
+		check.Must(t, s.write(t.Context(), false, func(t *tx) error { return t.exec(statement) }))
 	}
 	set("CREATE TEMP TRIGGER no BEFORE UPDATE ON agent BEGIN SELECT raise(ABORT, 'no room'); END")
 	path, err := s.Backup(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	set("DROP TRIGGER no")
-	must(t, s.UpdateKeepalive(t.Context(), 3, "active", synced))
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1990000000, agent.Active)))
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1990000001, agent.Active)))
-	must(t, s.Restore(t.Context(), filepath.Base(path), false))
+	check.Must(t, s.UpdateKeepalive(t.Context(), 3, "active", synced))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1990000000, agent.Active)))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, 3, "worker1", 1990000001, agent.Active)))
+	check.Must(t, s.Restore(t.Context(), filepath.Base(path), false))
 	if got := rowKeepalive(t, s, 2); got != want.keepalive || s.journal.behind.Load() != 0 {
 		t.Error("the row has", got)
 	}
@@ -336,7 +337,7 @@ func TestJournal_InABackup(t *testing.T) {
 // Malformed journal entries don't prevent opening the file.
 func TestJournal_MalformedEntries(t *testing.T) {
 	s := startWithJournal(t)
-	must(t, s.write(t.Context(), false, func(t *tx) error {
+	check.Must(t, s.write(t.Context(), false, func(t *tx) error {
 		return t.exec("INSERT INTO t_keepalive VALUES (99, 1800000000, 'odd', '1,,a'), (100, 'then', '', '')")
 	}))
 	reopened := openCrashCopy(t, s)

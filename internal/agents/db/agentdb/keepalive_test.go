@@ -4,41 +4,36 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func TestAgentState(t *testing.T) {
 	s := start(t)
 	ctx := t.Context()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	check := func(step string, want AgentState) {
+	expect := func(step string, want AgentState) {
 		t.Helper()
 		if got, err := s.AgentState(ctx, 1, "w1"); err != nil || got != want {
 			t.Errorf("%s: got %+v, %v, want %+v", step, got, err, want)
 		}
 	}
 	data := Data{ID: 1, NodeName: new("w1"), ConnectionStatus: new("active"), GroupConfigStatus: new("synced"), Version: new("Wazuh v4.7.5")}
-	check("unknown agent", AgentState{})
-	must(s.InsertGroup(ctx, "default"))
-	must(s.InsertAgent(ctx, NewAgent{ID: 1, Name: "a"}))
-	check("enrolled", AgentState{Known: true})
-	must(s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: synced, Data: []AgentGroups{{ID: 1, Groups: []string{"default"}}}}))
-	must(s.UpdateKeepalive(ctx, 1, "active", syncReq))
-	check("active without a report", AgentState{Known: true, Groups: "default"})
-	must(s.UpdateData(ctx, data))
-	check("reported", AgentState{Known: true, Groups: "default", UpToDate: true})
-	must(s.UpdateKeepalive(ctx, 1, "pending", syncReq))
-	check("pending", AgentState{Known: true, Groups: "default"})
-	must(s.UpdateData(ctx, data))
+	expect("unknown agent", AgentState{})
+	check.Must(t, s.InsertGroup(ctx, "default"))
+	check.Must(t, s.InsertAgent(ctx, NewAgent{ID: 1, Name: "a"}))
+	expect("enrolled", AgentState{Known: true})
+	check.Must(t, s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: synced, Data: []AgentGroups{{ID: 1, Groups: []string{"default"}}}}))
+	check.Must(t, s.UpdateKeepalive(ctx, 1, "active", syncReq))
+	expect("active without a report", AgentState{Known: true, Groups: "default"})
+	check.Must(t, s.UpdateData(ctx, data))
+	expect("reported", AgentState{Known: true, Groups: "default", UpToDate: true})
+	check.Must(t, s.UpdateKeepalive(ctx, 1, "pending", syncReq))
+	expect("pending", AgentState{Known: true, Groups: "default"})
+	check.Must(t, s.UpdateData(ctx, data))
 	data.NodeName = new("m1")
-	must(s.UpdateData(ctx, data))
-	check("at another node", AgentState{Known: true, Groups: "default"})
-	must(s.UpdateArrival(ctx, 1, "w1", syncReq))
-	check("back", AgentState{Known: true, Groups: "default"})
+	check.Must(t, s.UpdateData(ctx, data))
+	expect("at another node", AgentState{Known: true, Groups: "default"})
+	check.Must(t, s.UpdateArrival(ctx, 1, "w1", syncReq))
+	expect("back", AgentState{Known: true, Groups: "default"})
 	if r, _ := s.roster.get(1); r.node != "w1" || r.status != agent.Pending || !r.syncreq {
 		t.Errorf("after its arrival the agent is %s at %s", r.status, r.node)
 	}

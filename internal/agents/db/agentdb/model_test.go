@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // model holds the store under test and the state that it should have after its
@@ -87,7 +88,7 @@ func (p *model) recordKeepalive(t *rapid.T, since int64, id agent.ID, status age
 // limitPages lets the file grow by at most n pages, to simulate a full disk.
 func (p *model) limitPages(t *rapid.T, n int) {
 	ctx := context.Background()
-	mustRapid(t, p.s.runExclusive(ctx, func(ctx context.Context) error {
+	check.Must(t, p.s.runExclusive(ctx, func(ctx context.Context) error {
 		return p.s.db.Load().WriteWithoutTx(ctx, func(c *sqlitedb.Conn) (err error) {
 			pages := 0
 			for _, pragma := range []string{"PRAGMA page_count", "PRAGMA max_page_count = "} {
@@ -121,8 +122,8 @@ func (p *model) checkMemory(t *rapid.T) {
 
 func (p *model) checkFile(t *rapid.T) {
 	got := map[agent.ID]agentModel{}
-	mustRapid(t, p.s.flushAll(context.Background()))
-	mustRapid(t, p.s.read(context.Background(), func(c *sqlitedb.Conn) error {
+	check.Must(t, p.s.flushAll(context.Background()))
+	check.Must(t, p.s.read(context.Background(), func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "SELECT id, last_keepalive, connection_status, name FROM agent WHERE id > 0", func(st *sqlitedb.Stmt) error {
 			want := agentModel{nullTime, agent.Status(st.ColumnText(2)), st.ColumnText(3)}
 			if !st.ColumnIsNull(1) {
@@ -159,12 +160,12 @@ func (p *model) changes(ctx context.Context) map[string]func(*rapid.T) {
 		},
 		"delete": func(t *rapid.T) {
 			id := someID().Draw(t, "id")
-			mustRapid(t, p.s.DeleteAgent(ctx, id))
+			check.Must(t, p.s.DeleteAgent(ctx, id))
 			delete(p.agents, id)
 		},
 		"rename": func(t *rapid.T) {
 			id := someID().Draw(t, "id")
-			mustRapid(t, p.s.RenameAgent(ctx, id, "c"))
+			check.Must(t, p.s.RenameAgent(ctx, id, "c"))
 			if want, exists := p.agents[id]; exists {
 				want.name = "c"
 				p.agents[id] = want
@@ -172,7 +173,7 @@ func (p *model) changes(ctx context.Context) map[string]func(*rapid.T) {
 		},
 		"status": func(t *rapid.T) {
 			id, status := someID().Draw(t, "id"), someStatus().Draw(t, "status")
-			mustRapid(t, p.s.UpdateConnectionStatus(ctx, id, string(status), syncReq, 3))
+			check.Must(t, p.s.UpdateConnectionStatus(ctx, id, string(status), syncReq, 3))
 			if want, exists := p.agents[id]; exists {
 				want.status = status
 				p.agents[id] = want
@@ -186,7 +187,7 @@ func (p *model) changes(ctx context.Context) map[string]func(*rapid.T) {
 		"silent": func(t *rapid.T) {
 			before := time.Now().Unix() + rapid.Int64Range(-6, 6).Draw(t, "before")
 			_, err := p.s.DisconnectAgents(ctx, 0, before, synced)
-			mustRapid(t, err)
+			check.Must(t, err)
 			for id, want := range p.agents {
 				if want.keepalive != nullTime && want.keepalive < before && (want.status == agent.Active || want.status == agent.Pending) {
 					want.status = agent.Disconnected
@@ -194,11 +195,11 @@ func (p *model) changes(ctx context.Context) map[string]func(*rapid.T) {
 				}
 			}
 		},
-		"mark all": func(t *rapid.T) { mustRapid(t, p.s.ReportAll(ctx, "w1")) },
+		"mark all": func(t *rapid.T) { check.Must(t, p.s.ReportAll(ctx, "w1")) },
 		"report and confirm": func(t *rapid.T) {
 			_, _, confirm, err := p.s.PendingInfo(ctx, 0)
-			mustRapid(t, err)
-			mustRapid(t, confirm(ctx))
+			check.Must(t, err)
+			check.Must(t, confirm(ctx))
 		},
 	}
 }
@@ -208,7 +209,7 @@ func (p *model) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 	return map[string]func(*rapid.T){
 		"keepalive": func(t *rapid.T) {
 			id, status, since := someID().Draw(t, "id"), someStatus().Draw(t, "status"), time.Now().Unix()
-			mustRapid(t, p.s.UpdateKeepalive(ctx, id, string(status), rapid.SampledFrom([]string{synced, syncReq}).Draw(t, "sync")))
+			check.Must(t, p.s.UpdateKeepalive(ctx, id, string(status), rapid.SampledFrom([]string{synced, syncReq}).Draw(t, "sync")))
 			p.recordKeepalive(t, since, id, status)
 		},
 		"report": func(t *rapid.T) { p.report(ctx, t) },
@@ -235,7 +236,7 @@ func (p *model) keepalives(ctx context.Context) map[string]func(*rapid.T) {
 			}
 		},
 		"flush journal": func(t *rapid.T) {
-			mustRapid(t, p.s.write(ctx, false, func(t *tx) error { return t.flushJournalBatch() }))
+			check.Must(t, p.s.write(ctx, false, func(t *tx) error { return t.flushJournalBatch() }))
 		},
 		"full disk": func(t *rapid.T) {
 			p.limitPages(t, rapid.IntRange(0, 1).Draw(t, "pages"))
@@ -276,7 +277,7 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 		r, _ := p.s.roster.get(id)
 		placed[id] = isNode(r.node)
 	}
-	mustRapid(t, p.s.SetSyncInfo(ctx, fullReport(from, to, "w1", at, status)))
+	check.Must(t, p.s.SetSyncInfo(ctx, fullReport(from, to, "w1", at, status)))
 	for id := agent.ID(from); id <= agent.ID(to); id++ {
 		want, exists := p.agents[id]
 		stale := !placed[id] && want.keepalive != nullTime && at < want.keepalive && want.keepalive <= time.Now().Unix()
@@ -296,7 +297,7 @@ func (p *model) disruptions(ctx context.Context) map[string]func(*rapid.T) {
 		"statement": func(t *rapid.T) {
 			id, at := someID().Draw(t, "id"), time.Now().Unix()-rapid.Int64Range(0, 9).Draw(t, "ago")
 			_, err := p.s.SQL(ctx, fmt.Sprintf("UPDATE agent SET last_keepalive = %d WHERE id = %d", at, id), true)
-			mustRapid(t, err)
+			check.Must(t, err)
 			if want, exists := p.agents[id]; exists {
 				want.keepalive = at
 				p.agents[id] = want
@@ -305,12 +306,12 @@ func (p *model) disruptions(ctx context.Context) map[string]func(*rapid.T) {
 		"delete by statement": func(t *rapid.T) {
 			id := someID().Draw(t, "id")
 			_, err := p.s.SQL(ctx, fmt.Sprintf("DELETE FROM agent WHERE id = %d", id), true)
-			mustRapid(t, err)
+			check.Must(t, err)
 			delete(p.agents, id)
 		},
 		"back up": func(t *rapid.T) {
 			name, err := p.s.createBackup(ctx, fmt.Sprint("-", len(p.backups)))
-			mustRapid(t, err)
+			check.Must(t, err)
 			p.backups[name] = maps.Clone(p.agents)
 		},
 		"restore": func(t *rapid.T) {
@@ -326,7 +327,7 @@ func (p *model) disruptions(ctx context.Context) map[string]func(*rapid.T) {
 		},
 		"close": func(t *rapid.T) {
 			path := p.s.o.Path
-			mustRapid(t, p.s.Close())
+			check.Must(t, p.s.Close())
 			p.open(t, path)
 		},
 		"kill": func(t *rapid.T) { p.kill(t, nil) },
@@ -360,12 +361,12 @@ func (p *model) disruptions(ctx context.Context) map[string]func(*rapid.T) {
 func TestStore_MatchesModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "run-*")
-		mustRapid(rt, err)
+		check.Must(rt, err)
 		p := &model{agents: map[agent.ID]agentModel{}, backups: map[string]map[agent.ID]agentModel{}}
 		home := filepath.Join(dir, "home")
-		mustRapid(rt, os.Mkdir(home, 0o750))
+		check.Must(rt, os.Mkdir(home, 0o750))
 		p.open(rt, filepath.Join(home, "global.db"))
-		defer func() { mustRapid(rt, p.s.Close()) }()
+		defer func() { check.Must(rt, p.s.Close()) }()
 		actions := map[string]func(*rapid.T){"": p.checkMemory}
 		for _, some := range []map[string]func(*rapid.T){p.changes(t.Context()), p.keepalives(t.Context()), p.disruptions(t.Context())} {
 			maps.Copy(actions, some)
@@ -373,11 +374,4 @@ func TestStore_MatchesModel(t *testing.T) {
 		rt.Repeat(actions)
 		p.checkFile(rt)
 	})
-}
-
-func mustRapid(t *rapid.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 var keepalivePattern = regexp.MustCompile(`"last_keepalive":(\d+)`)
@@ -25,7 +26,7 @@ func TestReaders_SeeAcknowledgedWrites(t *testing.T) {
 	}
 	s := start(t, func(o *Options) { o.AllowWrites, o.Backups.Dir = true, t.TempDir() })
 	insert(t, s, agents)
-	must(t, s.SetSyncInfo(t.Context(), fullReport(1, agents, "w1", first, agent.Active)))
+	check.Must(t, s.SetSyncInfo(t.Context(), fullReport(1, agents, "w1", first, agent.Active)))
 	var owners, others sync.WaitGroup
 	var ended atomic.Bool
 	for _, disturb := range backgroundOps(t.Context(), s) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 func TestRefill_AfterTruncation(t *testing.T) {
@@ -14,23 +15,23 @@ func TestRefill_AfterTruncation(t *testing.T) {
 		addAgent(t, s, 2, "early")
 		if backup {
 			_, err := s.Backup(t.Context())
-			must(t, err)
+			check.Must(t, err)
 		}
-		must(t, s.DeleteAgent(t.Context(), 1))
+		check.Must(t, s.DeleteAgent(t.Context(), 1))
 		addAgent(t, s, 3, "late")
-		must(t, s.InsertGroup(t.Context(), "web"))
-		must(t, s.SetGroups(t.Context(), GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 3, Groups: []string{"web"}}}}))
-		must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq))
-		must(t, os.Mkdir(s.homePath("etc"), 0o750))
-		must(t, os.WriteFile(s.homePath("etc/client.keys"), []byte("003 late any abc\n"), 0o600))
+		check.Must(t, s.InsertGroup(t.Context(), "web"))
+		check.Must(t, s.SetGroups(t.Context(), GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 3, Groups: []string{"web"}}}}))
+		check.Must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq))
+		check.Must(t, os.Mkdir(s.homePath("etc"), 0o750))
+		check.Must(t, os.WriteFile(s.homePath("etc/client.keys"), []byte("003 late any abc\n"), 0o600))
 		want := dump(t, s, selectRecord)
 
-		must(t, s.db.Load().WriteWithoutTx(t.Context(), func(c *sqlitedb.Conn) error {
-			must(t, os.Truncate(s.o.Path, 0))
-			must(t, os.Truncate(s.o.Path+"-wal", 0))
+		check.Must(t, s.db.Load().WriteWithoutTx(t.Context(), func(c *sqlitedb.Conn) error {
+			check.Must(t, os.Truncate(s.o.Path, 0))
+			check.Must(t, os.Truncate(s.o.Path+"-wal", 0))
 			return sqlitedb.ExecAll(c, "PRAGMA shrink_memory") // empty the page cache, as if the file were too large for it
 		}))
-		must(t, s.Close())
+		check.Must(t, s.Close())
 
 		s = startAt(t, s.o)
 		wantRows(t, s, selectRecord, want)

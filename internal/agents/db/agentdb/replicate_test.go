@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -24,14 +25,14 @@ import (
 func eligibleNode(t *testing.T, groups ...string) *Store {
 	t.Helper()
 	home := t.TempDir()
-	must(t, os.MkdirAll(filepath.Join(home, "queue", "db"), 0o750))
+	check.Must(t, os.MkdirAll(filepath.Join(home, "queue", "db"), 0o750))
 	s := startAt(t, Options{Path: filepath.Join(home, "queue", "db", "global.db"), AllowWrites: true})
 	for id := agent.ID(1); id <= 3; id++ {
 		addAgent(t, s, id, "agent"+id.String())
 	}
 	for _, name := range groups {
-		must(t, os.MkdirAll(s.groupDir(name), 0o750))
-		must(t, s.InsertGroup(t.Context(), name))
+		check.Must(t, os.MkdirAll(s.groupDir(name), 0o750))
+		check.Must(t, s.InsertGroup(t.Context(), name))
 	}
 	return s
 }
@@ -39,7 +40,7 @@ func eligibleNode(t *testing.T, groups ...string) *Store {
 func lead(t *testing.T, s *Store, l *ledgertest.Ledger) *ledgertest.Lease {
 	t.Helper()
 	lease := l.Elect()
-	must(t, s.Lead(t.Context(), lease))
+	check.Must(t, s.Lead(t.Context(), lease))
 	return lease
 }
 
@@ -51,7 +52,7 @@ func join(ctx context.Context, s *Store, id agent.ID, groups ...string) error {
 func wantGroups(t *testing.T, s *Store, want string) {
 	t.Helper()
 	var g groupTables
-	must(t, s.read(t.Context(), func(c *sqlitedb.Conn) (err error) { g, err = readGroupTables(c); return err }))
+	check.Must(t, s.read(t.Context(), func(c *sqlitedb.Conn) (err error) { g, err = readGroupTables(c); return err }))
 	if got := fmt.Sprint(g.names, " ", g.members); got != want {
 		t.Errorf("groups and members: %s, want %s", got, want)
 	}
@@ -66,14 +67,14 @@ func TestLead_TheNextMasterHasEveryChange(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx := t.Context()
 	first := eligibleNode(t, "default", "web", "old")
-	must(t, join(ctx, first, 1, "web", "default"))
+	check.Must(t, join(ctx, first, 1, "web", "default"))
 	lease := lead(t, first, &l)
-	must(t, first.InsertGroup(ctx, "db"))
-	must(t, join(ctx, first, 1, "db"))
-	must(t, join(ctx, first, 2, "old"))
-	must(t, join(ctx, first, 3, "web"))
-	must(t, first.DeleteGroup(ctx, "old"))
-	must(t, first.DeleteAgent(ctx, 3))
+	check.Must(t, first.InsertGroup(ctx, "db"))
+	check.Must(t, join(ctx, first, 1, "db"))
+	check.Must(t, join(ctx, first, 2, "old"))
+	check.Must(t, join(ctx, first, 3, "web"))
+	check.Must(t, first.DeleteGroup(ctx, "old"))
+	check.Must(t, first.DeleteAgent(ctx, 3))
 	if n := len(slices.Collect(lease.All(ledger.Members))); n != 2 {
 		t.Errorf("the ledger has the groups of %d agents", n)
 	}
@@ -81,9 +82,9 @@ func TestLead_TheNextMasterHasEveryChange(t *testing.T) {
 	// The standby has old memberships, hasn't got the directory "db", and has "new" although
 	// the first master never inserted it.
 	next := eligibleNode(t, "default", "web", "old", "new")
-	must(t, join(ctx, next, 2, "old"))
-	must(t, join(ctx, next, 3, "web"))
-	must(t, os.Remove(next.groupDir("old")))
+	check.Must(t, join(ctx, next, 2, "old"))
+	check.Must(t, join(ctx, next, 3, "web"))
+	check.Must(t, os.Remove(next.groupDir("old")))
 	lease = lead(t, next, &l)
 	wantGroups(t, next, "[db default new web] map[001:web,default,db 002:default]")
 	if _, err := os.Stat(next.groupDir("db")); err != nil {
@@ -99,7 +100,7 @@ func TestLead_CorrectsKeysAndEnrolmentTimes(t *testing.T) {
 	lease := lead(t, eligibleNode(t), &l)
 	line := agentrecord.Line{Serial: 1, Added: 1700000000, Text: agent.NewSecret("002 agent002 192.0.2.7 newkey")}
 	repeated := agentrecord.Line{Serial: 2, Added: 1600000000, Text: agent.NewSecret("2 again any otherkey")}
-	must(t, lease.Commit(t.Context(), line.Put(), repeated.Put()))
+	check.Must(t, lease.Commit(t.Context(), line.Put(), repeated.Put()))
 	s := eligibleNode(t)
 	lead(t, s, &l)
 	const want = `[{"internal_key":"newkey","register_ip":"192.0.2.7","date_add":1700000000}]`
@@ -119,7 +120,7 @@ func TestLead_CorrectsManyEnrolmentTimesAfterwards(t *testing.T) {
 		for i := range changes {
 			changes[i] = agentrecord.Line{Serial: uint64(i + 1), Added: 5, Text: agent.NewSecret(fmt.Sprintf("%03d agent any %064x", i+1, i+1))}.Put()
 		}
-		must(t, lead(t, s, &l).Commit(t.Context(), changes...))
+		check.Must(t, lead(t, s, &l).Commit(t.Context(), changes...))
 		lead(t, s, &l)
 		synctest.Wait()
 		if got := dump(t, s, "SELECT DISTINCT date_add FROM agent WHERE id > 0"); got != `[{"date_add":5}]` {
@@ -133,12 +134,12 @@ func TestLead_EnrolmentNeedsNoCommitOfItsOwn(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx, s := t.Context(), eligibleNode(t, "default")
 	lease := lead(t, s, &l)
-	must(t, lease.Commit(ctx, agentrecord.SetGroups(3, "default"), agentrecord.SetGroups(4, "fresh,default"), agentrecord.SetGroups(5, "default")))
+	check.Must(t, lease.Commit(ctx, agentrecord.SetGroups(3, "default"), agentrecord.SetGroups(4, "fresh,default"), agentrecord.SetGroups(5, "default")))
 	before := l.Commits()
-	must(t, s.DeleteRemovedAgent(ctx, 3))
+	check.Must(t, s.DeleteRemovedAgent(ctx, 3))
 	addAgent(t, s, 3, "successor")
 	addAgent(t, s, 4, "enrolled")
-	must(t, s.FollowAgent(ctx, NewAgent{ID: 5, Name: "found in client.keys"}))
+	check.Must(t, s.FollowAgent(ctx, NewAgent{ID: 5, Name: "found in client.keys"}))
 	wantGroups(t, s, "[default fresh] map[003:default 004:fresh,default 005:default]")
 	if n := l.Commits() - before; n != 0 || len(s.roster.pendingGroups()) != 3 {
 		t.Errorf("%d commits; groups to send to the workers: %v", n, s.roster.pendingGroups())
@@ -185,7 +186,7 @@ func TestLead_ADeposedMasterNeitherAcceptsNorRefuses(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx, s := t.Context(), eligibleNode(t, "default", "web")
 	lead(t, s, &l)
-	must(t, join(ctx, s, 1, "web"))
+	check.Must(t, join(ctx, s, 1, "web"))
 	l.Elect()
 	results := map[string]error{
 		"no change": join(ctx, s, 1, "web"), "unknown agent": join(ctx, s, 9, "web"), "delete an agent": s.DeleteAgent(ctx, 1),
@@ -201,10 +202,10 @@ func TestLead_ADeposedMasterNeitherAcceptsNorRefuses(t *testing.T) {
 	}
 	wantGroups(t, s, "[default web] map[001:web]")
 
-	must(t, s.InsertGroup(ctx, "db")) // a worker follows its directories and its master
-	must(t, s.SetSyncGroups(ctx, []byte(`[{"id":2,"groups":["db"]}]`)))
-	must(t, s.Lead(ctx, nil))
-	must(t, join(ctx, s, 3, "db"))
+	check.Must(t, s.InsertGroup(ctx, "db")) // a worker follows its directories and its master
+	check.Must(t, s.SetSyncGroups(ctx, []byte(`[{"id":2,"groups":["db"]}]`)))
+	check.Must(t, s.Lead(ctx, nil))
+	check.Must(t, join(ctx, s, 3, "db"))
 	wantGroups(t, s, "[db default web] map[001:web 002:db 003:db]")
 }
 
@@ -224,10 +225,10 @@ func TestLead_NeitherSQLNorARestoreChangesGroups(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx, s := t.Context(), eligibleNode(t, "default", "web")
 	lead(t, s, &l)
-	must(t, join(ctx, s, 1, "default"))
+	check.Must(t, join(ctx, s, 1, "default"))
 	_, err := s.Backup(ctx)
-	must(t, err)
-	must(t, join(ctx, s, 1, "web"))
+	check.Must(t, err)
+	check.Must(t, join(ctx, s, 1, "web"))
 	for statement, want := range map[string]error{
 		"DELETE FROM belongs": ErrReplicated, "INSERT INTO `group` (name) VALUES ('db')": ErrReplicated,
 		"DELETE FROM agent WHERE id = 1": ErrReplicated, "UPDATE agent SET os_name = 'Debian'": nil,
@@ -236,7 +237,7 @@ func TestLead_NeitherSQLNorARestoreChangesGroups(t *testing.T) {
 			t.Errorf("%s: %v", statement, err)
 		}
 	}
-	must(t, s.Restore(ctx, "", false))
+	check.Must(t, s.Restore(ctx, "", false))
 	wantGroups(t, s, "[default web] map[001:default,web]")
 }
 
@@ -244,12 +245,12 @@ func TestFollow_ReportsOnlyTheNodesOwnAgents(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx, s := t.Context(), eligibleNode(t)
 	lead(t, s, &l)
-	must(t, s.SetSyncInfo(ctx, fullReport(1, 1, "self", 1700000000, agent.Active)))
-	must(t, s.SetSyncInfo(ctx, fullReport(2, 3, "other", 1700000000, agent.Active)))
+	check.Must(t, s.SetSyncInfo(ctx, fullReport(1, 1, "self", 1700000000, agent.Active)))
+	check.Must(t, s.SetSyncInfo(ctx, fullReport(2, 3, "other", 1700000000, agent.Active)))
 	s.Follow()
-	must(t, s.ReportAll(ctx, "self"))
+	check.Must(t, s.ReportAll(ctx, "self"))
 	chunks, _, _, err := s.PendingWhole(ctx, agent.Manager, 10)
-	must(t, err)
+	check.Must(t, err)
 	if len(chunks) != 1 || strings.Count(string(chunks[0]), `"id":`) != 1 || !strings.Contains(string(chunks[0]), `"node_name":"self"`) {
 		t.Errorf("report: %s", chunks)
 	}

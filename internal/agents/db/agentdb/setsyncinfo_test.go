@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func TestSetSyncInfo(t *testing.T) {
@@ -111,7 +112,7 @@ func TestSetSyncInfo_Labels(t *testing.T) {
 func TestSetSyncInfo_RemovedAgentWithLabels(t *testing.T) {
 	s := start(t)
 	insert(t, s, 300)
-	must(t, s.DeleteAgent(t.Context(), 2))
+	check.Must(t, s.DeleteAgent(t.Context(), 2))
 	var report []string
 	for id := 1; id <= 300; id++ {
 		report = append(report, fmt.Sprintf(`{"id":%d,"name":"a%d","connection_status":"active","group_config_status":"synced","labels":[{"id":%d,"key":"k","value":"v"}]}`, id, id, id))

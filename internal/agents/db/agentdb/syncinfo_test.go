@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 func pendingIDs(t *testing.T, s *Store, max int) (ids []int, more bool, confirm func(context.Context) error) {
@@ -209,9 +210,9 @@ func TestPendingInfo_ScanAndLookUp(t *testing.T) {
 		}
 	}
 	pending := s.roster.pendingInfo(0, 0)
-	must(t, s.flushPending(ctx, pending))
+	check.Must(t, s.flushPending(ctx, pending))
 	var scanned, lookedUp chunker
-	must(t, s.read(ctx, func(c *sqlitedb.Conn) error {
+	check.Must(t, s.read(ctx, func(c *sqlitedb.Conn) error {
 		w, err := newReportWriter(c)
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 )
 
 func atNewest(o *Options) { o.Release = release.NewCurrent(release.Newest) }
@@ -46,9 +47,9 @@ func TestSyncMarks_Precedence(t *testing.T) {
 		insert(t, s, 1)
 		for name, write := range markWriters(t, s) {
 			for _, tt := range tests {
-				must(t, s.UpdateKeepalive(t.Context(), 1, "active", synced))
-				must(t, s.UpdateKeepalive(t.Context(), 1, "active", tt.old))
-				must(t, write(tt.requested))
+				check.Must(t, s.UpdateKeepalive(t.Context(), 1, "active", synced))
+				check.Must(t, s.UpdateKeepalive(t.Context(), 1, "active", tt.old))
+				check.Must(t, write(tt.requested))
 				want := tt.base
 				if s.Schema() == NewestSchema {
 					want = tt.newest
@@ -65,9 +66,9 @@ func TestSyncMarks_Precedence(t *testing.T) {
 func TestSyncMarks_PartialOnesArePending(t *testing.T) {
 	s, ctx := start(t, atNewest), t.Context()
 	insert(t, s, 3)
-	must(t, s.SetSyncInfo(ctx, fullReport(1, 3, "w1", 1700000000, agent.Active)))
-	must(t, s.UpdateKeepalive(ctx, 1, "active", "syncreq_keepalive")) // only in the journal
-	must(t, s.UpdateConnectionStatus(ctx, 2, "disconnected", "syncreq_status", 3))
+	check.Must(t, s.SetSyncInfo(ctx, fullReport(1, 3, "w1", 1700000000, agent.Active)))
+	check.Must(t, s.UpdateKeepalive(ctx, 1, "active", "syncreq_keepalive")) // only in the journal
+	check.Must(t, s.UpdateConnectionStatus(ctx, 2, "disconnected", "syncreq_status", 3))
 	const marks = "SELECT group_concat(sync_status, ' ') m FROM agent WHERE id > 0"
 
 	s = openCrashCopy(t, s)
@@ -76,12 +77,12 @@ func TestSyncMarks_PartialOnesArePending(t *testing.T) {
 	if fmt.Sprint(ids) != "[1 2]" {
 		t.Fatal("pending:", ids)
 	}
-	must(t, confirm(ctx))
-	must(t, s.UpdateKeepalive(ctx, 2, "active", "syncreq_keepalive")) // the row still has the confirmed, higher mark
+	check.Must(t, confirm(ctx))
+	check.Must(t, s.UpdateKeepalive(ctx, 2, "active", "syncreq_keepalive")) // the row still has the confirmed, higher mark
 	wantRows(t, s, marks, `[{"m":"synced syncreq_keepalive synced"}]`)
 
 	// A new master knows nothing, so whoever reads the file next must send whole rows.
-	must(t, s.ReportAll(ctx, "w1"))
-	must(t, s.Close())
+	check.Must(t, s.ReportAll(ctx, "w1"))
+	check.Must(t, s.Close())
 	wantRows(t, startAt(t, s.o), marks, `[{"m":"syncreq syncreq syncreq"}]`)
 }

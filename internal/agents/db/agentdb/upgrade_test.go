@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // oldFile creates an installation directory with a global.db of the given schema
@@ -49,15 +50,15 @@ func oldFile(t *testing.T, version int, more ...string) string {
 		"ALTER TABLE agent ADD status_code DEFAULT 0",
 	}}
 	path := filepath.Join(t.TempDir(), "queue", "db", "global.db")
-	must(t, sqlitedb.MakeDir(filepath.Dir(path)))
+	check.Must(t, sqlitedb.MakeDir(filepath.Dir(path)))
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: path, Rollback: true, Setup: func(c *sqlitedb.Conn) error {
 		for _, step := range steps[:min(version+1, len(steps))] {
-			must(t, sqlitedb.ExecAll(c, step...))
+			check.Must(t, sqlitedb.ExecAll(c, step...))
 		}
 		return sqlitedb.ExecAll(c, more...)
 	}})
-	must(t, err)
-	must(t, db.Close())
+	check.Must(t, err)
+	check.Must(t, db.Close())
 	return path
 }
 
@@ -73,7 +74,7 @@ func TestUpgrade_EachVersion(t *testing.T) {
 	for version := range BaseSchema {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			s := startAt(t, Options{Path: oldFile(t, version), Backups: BackupOptions{MaxFiles: 1}})
-			check := func() {
+			verify := func() {
 				if got := describeSchema(t, s); got != current {
 					t.Errorf("schema:\n%s\nwant:\n%s", got, current)
 				}
@@ -82,21 +83,21 @@ func TestUpgrade_EachVersion(t *testing.T) {
 				wantRows(t, s, "SELECT id_group g FROM belongs ORDER BY priority", `[{"g":2},{"g":1}]`)
 				wantRows(t, s, "SELECT count(*) n FROM labels", fmt.Sprintf(`[{"n":%d}]`, min(version, 1)))
 			}
-			check()
+			verify()
 			_, err := s.Backup(t.Context())
-			must(t, err)
+			check.Must(t, err)
 			names, _ := s.Backups()
 			if len(names) != 2 || !strings.Contains(names[0], tagPreUpgrade) {
 				t.Fatal(names)
 			}
 			saved := filepath.Join(t.TempDir(), "saved.db")
-			must(t, unpack(t.Context(), filepath.Join(s.backupOptions().Dir, names[0]), saved))
+			check.Must(t, unpack(t.Context(), filepath.Join(s.backupOptions().Dir, names[0]), saved))
 			if got, err := FileVersion(t.Context(), saved); got != version || err != nil {
 				t.Errorf("the backup has version %d, %v", got, err)
 			}
-			must(t, s.DeleteAgent(t.Context(), 1))
-			must(t, s.Restore(t.Context(), names[0], false))
-			check()
+			check.Must(t, s.DeleteAgent(t.Context(), 1))
+			check.Must(t, s.Restore(t.Context(), names[0], false))
+			verify()
 		})
 	}
 }
@@ -105,14 +106,14 @@ func TestUpgrade_TimesAsText(t *testing.T) {
 	const at = 1500000000
 	path := oldFile(t, 0, "UPDATE agent SET last_keepalive = '"+time.Unix(at, 0).Format(time.DateTime)+"'")
 	db, _, err := openAnyVersion(t.Context(), path)
-	must(t, err)
+	check.Must(t, err)
 	const query = "SELECT last_keepalive t, connection_status s FROM agent WHERE id = 1"
 	p := newPager()
-	must(t, db.Read(t.Context(), func(c *sqlitedb.Conn) error {
+	check.Must(t, db.Read(t.Context(), func(c *sqlitedb.Conn) error {
 		view, err := AgentView(c)
 		return errors.Join(err, addRows(c, p, view+query))
 	}))
-	must(t, db.Close())
+	check.Must(t, db.Close())
 	want := fmt.Sprintf(`[{"t":%d,"s":"disconnected"}]`, at)
 	if got := string(p.page().JSON); got != want {
 		t.Errorf("through the view: %s", got)
@@ -122,7 +123,7 @@ func TestUpgrade_TimesAsText(t *testing.T) {
 
 func TestUpgrade_RefusalLeavesTheFile(t *testing.T) {
 	noBackup := oldFile(t, 3)
-	must(t, os.WriteFile(filepath.Join(noBackup, "../../../backup"), nil, 0o600))
+	check.Must(t, os.WriteFile(filepath.Join(noBackup, "../../../backup"), nil, 0o600))
 	for text, path := range map[string]string{
 		"it has version 8":    oldFile(t, 8),
 		"before its upgrade":  noBackup,
@@ -145,12 +146,12 @@ func TestImportGroupFiles(t *testing.T) {
 	} {
 		s := startAt(t, Options{Path: oldFile(t, version), Master: true})
 		dir := s.homePath(layout.OldGroupsDir)
-		must(t, os.Mkdir(dir, 0o750))
+		check.Must(t, os.Mkdir(dir, 0o750))
 		for name, text := range map[string]string{"001": "web", "002": "default,gone,web\r\n", "009": "web"} {
-			must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+			check.Must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 		}
 		for range 2 {
-			must(t, s.importGroupFiles(t.Context(), dir))
+			check.Must(t, s.importGroupFiles(t.Context(), dir))
 		}
 		wantRows(t, s, "SELECT `group` g FROM agent WHERE id > 0", `[{"g":"`+want.first+`"},{"g":"default,web"}]`)
 		left, _ := filepath.Glob(dir + "/*")

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -26,12 +27,12 @@ const allContent = "SELECT * FROM agent LEFT JOIN labels USING (id) LEFT JOIN be
 func startFilled(t *testing.T, o Options) *Store {
 	t.Helper()
 	o.Path, o.Master = filepath.Join(t.TempDir(), "queue", "db", "global.db"), true
-	must(t, sqlitedb.MakeDir(filepath.Dir(o.Path)))
+	check.Must(t, sqlitedb.MakeDir(filepath.Dir(o.Path)))
 	s, ctx := startAt(t, o), t.Context()
-	must(t, s.InsertGroup(ctx, "web"))
-	must(t, s.FollowAgent(ctx, NewAgent{ID: 1, Name: "one"}))
-	must(t, s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 1, Groups: []string{"web"}}}}))
-	must(t, s.UpdateData(ctx, Data{ID: 1, ConnectionStatus: ptr("active"), GroupConfigStatus: ptr(synced), Labels: ptr("site:north")}))
+	check.Must(t, s.InsertGroup(ctx, "web"))
+	check.Must(t, s.FollowAgent(ctx, NewAgent{ID: 1, Name: "one"}))
+	check.Must(t, s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 1, Groups: []string{"web"}}}}))
+	check.Must(t, s.UpdateData(ctx, Data{ID: 1, ConnectionStatus: ptr("active"), GroupConfigStatus: ptr(synced), Labels: ptr("site:north")}))
 	journalKeepalive(t, s, 4000000000)
 	return s
 }
@@ -39,7 +40,7 @@ func startFilled(t *testing.T, o Options) *Store {
 // journalKeepalive gives agent 1 a pending keep-alive.
 func journalKeepalive(t *testing.T, s *Store, at int64) {
 	t.Helper()
-	must(t, s.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(1, at, true) }))
+	check.Must(t, s.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(1, at, true) }))
 }
 
 func wantSchema(t *testing.T, s *Store, version int) {
@@ -77,13 +78,13 @@ func TestRunUpgrades_FollowsTheRelease(t *testing.T) {
 	wantRows(t, s, allContent, before)
 	checkRoster(t, s)
 
-	must(t, s.DeleteAgent(ctx, 1))
+	check.Must(t, s.DeleteAgent(ctx, 1))
 	wantRows(t, s, "SELECT id FROM labels UNION SELECT id_agent FROM belongs", "[]") // foreign keys are on again
 	names, _ := s.Backups()
 	if len(names) != 1 || !strings.Contains(names[0], tagPreUpgrade) {
 		t.Fatal(names)
 	}
-	must(t, s.Restore(ctx, names[0], false))
+	check.Must(t, s.Restore(ctx, names[0], false))
 	wantSchema(t, s, NewestSchema)
 	wantRows(t, s, allContent, before)
 }
@@ -160,7 +161,7 @@ func TestUpgradeOpenFile_BusyElectedMaster(t *testing.T) {
 		for id := agent.ID(2); id <= last; id++ {
 			addAgent(t, next, id, id.String())
 		}
-		must(t, next.UpdateConnectionStatus(ctx, 2, "pending", "syncreq_status", 0))
+		check.Must(t, next.UpdateConnectionStatus(ctx, 2, "pending", "syncreq_status", 0))
 		lead(t, next, &l)
 		wantRows(t, next, members, want)
 		wantRows(t, next, "SELECT sync_status s FROM agent WHERE id = 2", `[{"s":"`+mark+`"}]`)
@@ -171,10 +172,10 @@ func TestUpgradeOpenFile_BusyElectedMaster(t *testing.T) {
 func TestRunBackups_CleansUpAfterAnUpgradeWhenOff(t *testing.T) {
 	s := startFilled(t, Options{Backups: BackupOptions{Off: true}})
 	left := s.homePath("backup/db/.backup-1")
-	must(t, os.MkdirAll(left, backupDirMode))
+	check.Must(t, os.MkdirAll(left, backupDirMode))
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	must(t, s.RunBackups(ctx))
+	check.Must(t, s.RunBackups(ctx))
 	if _, err := os.Stat(left); err == nil {
 		t.Error("the copy of an interrupted backup is still there")
 	}
@@ -195,7 +196,7 @@ func TestUpgradeOpenFile_FullDisk(t *testing.T) {
 	if names, _ := s.Backups(); len(names) > 0 {
 		t.Errorf("the failed attempt left %v", names)
 	}
-	must(t, s.DeleteAgent(t.Context(), 1))
+	check.Must(t, s.DeleteAgent(t.Context(), 1))
 	wantRows(t, s, "SELECT id FROM labels", "[]")
 
 	limitPages(t, s, 1000)
@@ -211,24 +212,24 @@ func TestOpen_ChoosesTheSchema(t *testing.T) {
 	before, o := dump(t, s, allContent), s.o
 	restart := func(r release.Release, want int) {
 		t.Helper()
-		must(t, s.Close())
+		check.Must(t, s.Close())
 		o.Release = release.NewCurrent(r)
 		s = startAt(t, o)
 		wantSchema(t, s, want)
 		wantRows(t, s, allContent, before)
 	}
 	blocker := s.homePath("backup")
-	must(t, os.WriteFile(blocker, nil, 0o600))
+	check.Must(t, os.WriteFile(blocker, nil, 0o600))
 	restart(release.Newest, BaseSchema) // no upgrade without a backup
-	must(t, os.Remove(blocker))
+	check.Must(t, os.Remove(blocker))
 	restart(release.Newest, NewestSchema)
 	restart(release.Baseline, NewestSchema)
 
 	_, err := s.Backup(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	names, _ := s.Backups()
 	for i, want := range []int{BaseSchema, NewestSchema} {
-		must(t, s.Restore(t.Context(), names[i], false))
+		check.Must(t, s.Restore(t.Context(), names[i], false))
 		wantSchema(t, s, want)
 		wantRows(t, s, allContent, before)
 	}
@@ -243,12 +244,12 @@ func TestRefill_KeepsTheSchema(t *testing.T) {
 	stored.Set(release.Newest)
 	s.upgradeOpenFile(t.Context(), s.runExclusive)
 	before := dump(t, s, allContent)
-	must(t, s.db.Load().WriteWithoutTx(t.Context(), func(c *sqlitedb.Conn) error {
-		must(t, os.Truncate(s.o.Path, 0))
-		must(t, os.Truncate(s.o.Path+"-wal", 0))
+	check.Must(t, s.db.Load().WriteWithoutTx(t.Context(), func(c *sqlitedb.Conn) error {
+		check.Must(t, os.Truncate(s.o.Path, 0))
+		check.Must(t, os.Truncate(s.o.Path+"-wal", 0))
 		return sqlitedb.ExecAll(c, "PRAGMA shrink_memory")
 	}))
-	must(t, s.Close())
+	check.Must(t, s.Close())
 	s = startAt(t, Options{Path: s.o.Path, Master: true})
 	wantSchema(t, s, NewestSchema)
 	wantRows(t, s, allContent, before)

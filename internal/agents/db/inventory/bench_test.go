@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 )
 
 func checksum(n int) string { return fmt.Sprintf("%x", sha1.Sum([]byte(strconv.Itoa(n)))) }
@@ -43,16 +44,16 @@ func BenchmarkPost(b *testing.B) {
 // result, and then stores the new one.
 func BenchmarkQuery(b *testing.B) {
 	benchmarkAgents(b, "checks", func(s *Store, id agent.ID, n int) error {
-		check := strconv.Itoa(1 + n%200)
-		reply, err := s.Query(b.Context(), id, "sca query "+check)
+		number := strconv.Itoa(1 + n%200)
+		reply, err := s.Query(b.Context(), id, "sca query "+number)
 		switch {
 		case err != nil:
 			return err
 		case reply == "ok not found":
-			return s.Post(b.Context(), id, `sca insert {"type":"check","id":1,"policy":"CIS","policy_id":"cis","check":{"id":`+check+
+			return s.Post(b.Context(), id, `sca insert {"type":"check","id":1,"policy":"CIS","policy_id":"cis","check":{"id":`+number+
 				`,"title":"Ensure that a setting is safe","description":"`+checksum(n)+`","result":"passed"}}`)
 		}
-		return s.Post(b.Context(), id, "sca update "+check+"|failed||"+strconv.Itoa(n))
+		return s.Post(b.Context(), id, "sca update "+number+"|failed||"+strconv.Itoa(n))
 	})
 }
 
@@ -64,9 +65,9 @@ func benchmarkAgents(b *testing.B, name string, step func(s *Store, id agent.ID,
 			s := openStore(b, Options{})
 			before := cpuTime(b)
 			for i := range b.N { // not b.Loop: the last commits belong to the measurement
-				must(b, step(s, agent.ID(1+i%agents), i/agents))
+				check.Must(b, step(s, agent.ID(1+i%agents), i/agents))
 			}
-			must(b, s.Close())
+			check.Must(b, s.Close())
 			b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 			counts := s.Status().Counts
 			b.ReportMetric(float64(counts.Committed)/float64(counts.Commits), "commands/commit")
@@ -79,7 +80,7 @@ func benchmarkAgents(b *testing.B, name string, step func(s *Store, id agent.ID,
 
 func cpuTime(b *testing.B) time.Duration {
 	var usage syscall.Rusage
-	must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	check.Must(b, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
@@ -88,17 +89,17 @@ func cpuTime(b *testing.B) time.Duration {
 func BenchmarkUpgrade(b *testing.B) {
 	old := openStore(b, Options{})
 	for i := range 5000 {
-		must(b, old.Post(b.Context(), 1, fileCommand(i)))
-		must(b, old.Post(b.Context(), 1, packageCommand(i%1000)))
+		check.Must(b, old.Post(b.Context(), 1, fileCommand(i)))
+		check.Must(b, old.Post(b.Context(), 1, packageCommand(i%1000)))
 	}
-	must(b, old.CloseFile(b.Context(), 1))
+	check.Must(b, old.CloseFile(b.Context(), 1))
 	data, err := os.ReadFile(old.path(1))
-	must(b, err)
+	check.Must(b, err)
 	s := openStore(b, Options{Release: release.NewCurrent(release.Newest)})
 	for id := agent.ID(1); b.Loop(); id++ {
 		b.StopTimer()
-		must(b, os.WriteFile(s.path(id), data, fileMode))
+		check.Must(b, os.WriteFile(s.path(id), data, fileMode))
 		b.StartTimer()
-		must(b, s.Commit(b.Context(), id))
+		check.Must(b, s.Commit(b.Context(), id))
 	}
 }

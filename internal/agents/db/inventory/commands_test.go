@@ -15,13 +15,14 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/testkit/check"
 )
 
 // postHotfixes posts the hotfixes named from to to-1.
 func postHotfixes(t *testing.T, s *Store, id agent.ID, from, to int) {
 	t.Helper()
 	for n := from; n < to; n++ {
-		must(t, s.Post(t.Context(), id, hotfix(strconv.Itoa(n))))
+		check.Must(t, s.Post(t.Context(), id, hotfix(strconv.Itoa(n))))
 	}
 }
 
@@ -70,7 +71,7 @@ func TestQuery_SeesEarlierPosts(t *testing.T) {
 	s := openStore(t, Options{MaxOpen: 2})
 	for round, want := range []string{"ok 2", "ok 1", "ok 1"} { // 2 means new, 1 known
 		for id := range agent.ID(3) {
-			must(t, s.Post(t.Context(), id, "rootcheck save 1 posted "+strconv.Itoa(round)))
+			check.Must(t, s.Post(t.Context(), id, "rootcheck save 1 posted "+strconv.Itoa(round)))
 			for command, want := range map[string]string{"queried": want, "posted " + strconv.Itoa(round): "ok 1"} {
 				if reply, err := s.Query(t.Context(), id, "rootcheck save 2 "+command); reply != want || err != nil {
 					t.Errorf("round %d, agent %v, %s: %q, %v", round, id, command, reply, err)
@@ -104,7 +105,7 @@ func TestPost_FloodKeepsOrderAndBounds(t *testing.T) {
 		})
 	}
 	all.Wait()
-	must(t, s.Close()) // writes the rest
+	check.Must(t, s.Close()) // writes the rest
 	s = openStore(t, s.o)
 	for id := range agent.ID(agents) {
 		if got := query(t, s, id, inOrder); got != `[{"ordered":150,"other":0}]` {
@@ -116,15 +117,15 @@ func TestPost_FloodKeepsOrderAndBounds(t *testing.T) {
 func TestPost_StaysBelowTheDescriptorLimit(t *testing.T) {
 	const agents = 80
 	var before syscall.Rlimit
-	must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &before))
-	must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 64, Max: before.Max}))
-	defer func() { must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &before)) }()
+	check.Must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &before))
+	check.Must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 64, Max: before.Max}))
+	defer func() { check.Must(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &before)) }()
 	s := openStore(t, Options{})
 	for id := range agent.ID(agents) {
 		_, err := s.Query(t.Context(), id, hotfix("KB1"))
-		must(t, err)
+		check.Must(t, err)
 	}
-	must(t, s.Close())
+	check.Must(t, s.Close())
 	if got := s.Status(); got.Committed != agents || got.Failures != 0 {
 		t.Errorf("%+v", got)
 	}
@@ -146,7 +147,7 @@ func TestStore_ClosesIdleFiles(t *testing.T) {
 		s := openStore(t, Options{MaxIdle: 2, MaxOpen: 10})
 		for id := range agent.ID(6) {
 			_, err := s.Query(t.Context(), id, "sca query 1")
-			must(t, err)
+			check.Must(t, err)
 		}
 		busy := s.Status().OpenFiles
 		advance(2 * minDelay)
@@ -161,9 +162,9 @@ func TestPost_RefusalsDontBlockTheQueue(t *testing.T) {
 	s := openStore(t, Options{Writable: true, Log: slog.New(slog.NewTextHandler(&log, nil))})
 	query(t, s, 1, "DROP TABLE pm_event")
 	for _, command := range []string{hotfix("KB1"), "dbsync hotfixes INSERTED {", "rootcheck save 1 x", hotfix("KB2")} {
-		must(t, s.Post(t.Context(), 1, command))
+		check.Must(t, s.Post(t.Context(), 1, command))
 	}
-	must(t, s.Commit(t.Context(), 1))
+	check.Must(t, s.Commit(t.Context(), 1))
 	wantCommitted(t, s, 1, 2)
 	if got := s.Status(); got.Refused != 2 || got.Failures != 0 || strings.Count(log.String(), "refused data") != 1 {
 		t.Errorf("%+v\n%s", got, &log)
@@ -175,11 +176,11 @@ func TestSQL_YieldsToEvents(t *testing.T) {
 	for name, event := range map[string]func(*testing.T, *Store){
 		"query": func(t *testing.T, s *Store) {
 			_, err := s.Query(t.Context(), 1, "sca query 1")
-			must(t, err)
+			check.Must(t, err)
 		},
 		"full queue": func(t *testing.T, s *Store) { postHotfixes(t, s, 1, 0, rows) },
 		"removal":    func(t *testing.T, s *Store) { s.Remove(t.Context(), []agent.ID{1}) },
-		"stop":       func(t *testing.T, s *Store) { must(t, s.Close()) },
+		"stop":       func(t *testing.T, s *Store) { check.Must(t, s.Close()) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openStore(t, Options{QueueBytes: 128 << 10, SlowTime: time.Millisecond, Timeout: time.Hour})
@@ -194,7 +195,7 @@ func TestSQL_YieldsToEvents(t *testing.T) {
 			// Other agents aren't affected, and neither are a few posts.
 			postHotfixes(t, s, 1, 0, 3)
 			postHotfixes(t, s, 2, 0, rows)
-			must(t, s.Commit(t.Context(), 2))
+			check.Must(t, s.Commit(t.Context(), 2))
 			select {
 			case err := <-result:
 				t.Fatalf("interrupted without need: %v", err)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 // crashDirEnv names the environment variable that passes the directory to TestCrash's
@@ -23,7 +24,7 @@ const crashAgents = 6
 func storedHotfixes(t *testing.T, s *Store, id agent.ID) int {
 	t.Helper()
 	var rows []struct{ Ordered, Other int }
-	must(t, json.Unmarshal([]byte(query(t, s, id, inOrder)), &rows))
+	check.Must(t, json.Unmarshal([]byte(query(t, s, id, inOrder)), &rows))
 	if rows[0].Other != 0 {
 		t.Fatalf("agent %v has lost commands other than the last: %+v", id, rows[0])
 	}
@@ -53,7 +54,7 @@ func writeForever(t *testing.T, dir string) {
 		default:
 			err = s.Post(t.Context(), id, command)
 		}
-		must(t, err)
+		check.Must(t, err)
 	}
 }
 
@@ -75,7 +76,7 @@ func TestCrash(t *testing.T) {
 				t.Fatalf("agent %v has %d hotfixes, but %d were acknowledged", id, got, acknowledged[id])
 			}
 		}
-		must(t, s.Close())
+		check.Must(t, s.Close())
 	}
 }
 
@@ -84,14 +85,14 @@ func TestCrash(t *testing.T) {
 func killAfter(t *testing.T, dir string, lines int) (acknowledged [crashAgents]int) {
 	t.Helper()
 	program, err := os.Executable()
-	must(t, err)
+	check.Must(t, err)
 	child := exec.CommandContext(t.Context(), program, "-test.run=^TestCrash$")
 	child.Env = append(os.Environ(), crashDirEnv+"="+dir)
 	out, err := child.StdoutPipe()
-	must(t, err)
-	must(t, child.Start())
+	check.Must(t, err)
+	check.Must(t, child.Start())
 	defer func() {
-		must(t, child.Process.Kill())
+		check.Must(t, child.Process.Kill())
 		_ = child.Wait() // reports the signal
 	}()
 	scanner := bufio.NewScanner(out)

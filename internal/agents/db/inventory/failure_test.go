@@ -12,11 +12,12 @@ import (
 
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/filelimit"
 )
 
 // breakFile makes the database of agent 1 impossible to open, even for root.
-func breakFile(t *testing.T, s *Store) { must(t, os.Symlink(s.path(1), s.path(1))) }
+func breakFile(t *testing.T, s *Store) { check.Must(t, os.Symlink(s.path(1), s.path(1))) }
 
 func TestPost_RetriesUntilTheFileIsWritable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -33,7 +34,7 @@ func TestPost_RetriesUntilTheFileIsWritable(t *testing.T) {
 		if _, err := s.Query(t.Context(), 1, hotfix("refused")); !errors.Is(err, ErrOpen) {
 			t.Errorf("%v, want ErrOpen", err)
 		}
-		must(t, os.Remove(s.path(1)))
+		check.Must(t, os.Remove(s.path(1)))
 		advance(maxRetry + tick)
 		wantCommitted(t, s, 1, 10)
 		if all := board.All(); len(all) != 0 || s.Status().Lost != 0 {
@@ -78,7 +79,7 @@ func TestPost_KeepsCommandsAfterAnOldFailure(t *testing.T) {
 		advance(time.Hour)
 		postHotfixes(t, s, 1, 0, rows)
 		advance(graceTime / 2)
-		must(t, os.Remove(s.path(1)))
+		check.Must(t, os.Remove(s.path(1)))
 		advance(graceTime / 2)
 		wantCommitted(t, s, 1, rows)
 	})
@@ -88,13 +89,13 @@ func TestCommit_FullDiskLosesNothing(t *testing.T) {
 	filelimit.Run(t, func(limit filelimit.Limit) {
 		board := status.NewBoard()
 		s := openStore(t, Options{Health: board})
-		must(t, addHotfix(t, s, 1, "0"))
+		check.Must(t, addHotfix(t, s, 1, "0"))
 		info, err := os.Stat(s.path(1))
-		must(t, err)
+		check.Must(t, err)
 		limit(info.Size(), func() {
 			// The query's change must survive the rollback as well.
 			_, err := s.Query(t.Context(), 1, hotfix("1"))
-			must(t, err)
+			check.Must(t, err)
 			postHotfixes(t, s, 1, 2, 2000)
 			if _, err := s.Exec(t.Context(), 1, hotfix("refused")); !sqlitedb.IsFull(err) || len(board.All()) != 1 {
 				t.Errorf("%v, conditions %+v", err, board.All())
@@ -110,15 +111,15 @@ func TestQuery_FileVanishesDuringTheTransaction(t *testing.T) {
 	for name, change := range map[string]string{"after a write": hotfix("1"), "after a read": "sca query 1"} {
 		t.Run(name, func(t *testing.T) {
 			s := openStore(t, Options{})
-			must(t, addHotfix(t, s, 1, "0"))
+			check.Must(t, addHotfix(t, s, 1, "0"))
 			_, err := s.Query(t.Context(), 1, change)
-			must(t, err)
-			must(t, os.Remove(s.path(1)))
+			check.Must(t, err)
+			check.Must(t, os.Remove(s.path(1)))
 			for n := 1; n < 3; n++ {
 				_, err = s.Query(t.Context(), 1, hotfix(strconv.Itoa(n)))
-				must(t, err)
+				check.Must(t, err)
 			}
-			must(t, s.Close())
+			check.Must(t, s.Close())
 			wantCommitted(t, s, 1, 3)
 		})
 	}

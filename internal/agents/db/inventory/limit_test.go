@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 func TestPost_StopsAtTheFileLimit(t *testing.T) {
@@ -14,9 +15,9 @@ func TestPost_StopsAtTheFileLimit(t *testing.T) {
 		s := openStore(t, Options{FileBytes: limit, Health: board})
 		var sizes []int64
 		for n := range 10 * batch {
-			must(t, s.Post(t.Context(), 1, fileCommand(n)))
+			check.Must(t, s.Post(t.Context(), 1, fileCommand(n)))
 			if n%batch == batch-1 {
-				must(t, s.Commit(t.Context(), 1))
+				check.Must(t, s.Commit(t.Context(), 1))
 				st, _ := readStamp(s.path(1))
 				sizes = append(sizes, st.size)
 			}
@@ -30,10 +31,10 @@ func TestPost_StopsAtTheFileLimit(t *testing.T) {
 		}
 
 		// Other agents aren't affected, and the agent can make room.
-		must(t, s.Post(t.Context(), 2, fileCommand(0)))
-		must(t, s.Post(t.Context(), 1, `fim_file integrity_clear {"id":1}`))
+		check.Must(t, s.Post(t.Context(), 2, fileCommand(0)))
+		check.Must(t, s.Post(t.Context(), 1, `fim_file integrity_clear {"id":1}`))
 		for n := range batch {
-			must(t, s.Post(t.Context(), 1, fileCommand(n)))
+			check.Must(t, s.Post(t.Context(), 1, fileCommand(n)))
 		}
 		const count = "SELECT count(*) n FROM fim_entry"
 		if got := query(t, s, 1, count) + query(t, s, 2, count); got != `[{"n":200}][{"n":1}]` {

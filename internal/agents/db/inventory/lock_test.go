@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // holdLock runs statements on the file of agent 1 as another program would, and keeps
@@ -13,7 +14,7 @@ import (
 func holdLock(t *testing.T, s *Store, statements ...string) (release func()) {
 	t.Helper()
 	other, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: s.path(1), Existing: true, Setup: sqlitedb.AnySchema})
-	must(t, err)
+	check.Must(t, err)
 	locked, done := make(chan error), make(chan struct{})
 	go func() {
 		locked <- other.WriteWithoutTx(context.Background(), func(c *sqlitedb.Conn) error {
@@ -22,10 +23,10 @@ func holdLock(t *testing.T, s *Store, statements ...string) (release func()) {
 			return nil
 		})
 	}()
-	must(t, <-locked)
+	check.Must(t, <-locked)
 	return func() {
 		close(done)
-		must(t, errors.Join(<-locked, other.Close()))
+		check.Must(t, errors.Join(<-locked, other.Close()))
 	}
 }
 
@@ -47,10 +48,10 @@ func TestCommit_AnotherProgramsLock(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel() // each case waits for busyTimeout
 			s := openStore(t, Options{Writable: true})
-			must(t, addHotfix(t, s, 1, "0"))
+			check.Must(t, addHotfix(t, s, 1, "0"))
 			if test.prepare != "" {
 				query(t, s, 1, test.prepare)
-				must(t, s.CloseFile(t.Context(), 1))
+				check.Must(t, s.CloseFile(t.Context(), 1))
 			}
 			release := holdLock(t, s, test.lock...)
 			postHotfixes(t, s, 1, 1, 3)
@@ -58,7 +59,7 @@ func TestCommit_AnotherProgramsLock(t *testing.T) {
 				t.Errorf("got %v, want ErrBusy", err)
 			}
 			release()
-			must(t, s.Commit(t.Context(), 1))
+			check.Must(t, s.Commit(t.Context(), 1))
 			wantCommitted(t, s, 1, 3)
 		})
 	}
@@ -67,7 +68,7 @@ func TestCommit_AnotherProgramsLock(t *testing.T) {
 func TestSQL_AnotherProgramsLock(t *testing.T) {
 	t.Parallel()
 	s := openStore(t, Options{})
-	must(t, addHotfix(t, s, 1, "0"))
+	check.Must(t, addHotfix(t, s, 1, "0"))
 	defer holdLock(t, s, "BEGIN EXCLUSIVE")()
 	if _, err := s.SQL(t.Context(), 1, "SELECT * FROM sys_hotfixes"); !errors.Is(err, sqlitedb.ErrBusy) {
 		t.Errorf("got %v, want ErrBusy", err)

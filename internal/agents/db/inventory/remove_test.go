@@ -10,12 +10,13 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func wantFiles(t *testing.T, s *Store, want string) {
 	t.Helper()
 	entries, err := os.ReadDir(s.o.Dir)
-	must(t, err)
+	check.Must(t, err)
 	got := ""
 	for _, e := range entries {
 		got += e.Name() + " "
@@ -28,14 +29,14 @@ func wantFiles(t *testing.T, s *Store, want string) {
 func TestRemove_DropsUncommittedCommands(t *testing.T) {
 	s := openStore(t, Options{})
 	_, err := s.Query(t.Context(), 1, hotfix("in the transaction"))
-	must(t, err)
+	check.Must(t, err)
 	postHotfixes(t, s, 1, 5, 10)
 	postHotfixes(t, s, 2, 5, 10) // has no file yet
 	if got := s.Remove(t.Context(), []agent.ID{1, 2}); got[1] != Removed || got[2] != Removed {
 		t.Error(got)
 	}
 	postHotfixes(t, s, 1, 0, 1) // from a new agent with this id
-	must(t, s.Close())
+	check.Must(t, s.Close())
 	wantFiles(t, s, "001.db ")
 	wantCommitted(t, s, 1, 1)
 }
@@ -49,7 +50,7 @@ func TestRemove_LateCommandsDontRecreateTheFile(t *testing.T) {
 		func() error { _, err := s.Query(t.Context(), 1, hotfix("KB2")); return err },
 		func() error { _, err := s.SQL(t.Context(), 1, "select 1"); return err },
 	} {
-		must(t, send())
+		check.Must(t, send())
 		senders.Go(func() {
 			err := send()
 			for ; err == nil; err = send() {
@@ -62,7 +63,7 @@ func TestRemove_LateCommandsDontRecreateTheFile(t *testing.T) {
 	removed.Store(true)
 	s.Remove(t.Context(), []agent.ID{1})
 	senders.Wait()
-	must(t, s.Close())
+	check.Must(t, s.Close())
 	wantFiles(t, s, "")
 }
 
@@ -70,9 +71,9 @@ func TestRemoveOrphan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openStore(t, Options{})
 		for id := range agent.ID(4) {
-			must(t, addHotfix(t, s, id, "KB1"))
+			check.Must(t, addHotfix(t, s, id, "KB1"))
 		}
-		must(t, s.Close())
+		check.Must(t, s.Close())
 
 		// Agent 1 was removed while the node was down, and agents 2 and 5 lose their rows now.
 		var later atomic.Bool

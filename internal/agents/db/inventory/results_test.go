@@ -11,16 +11,17 @@ import (
 
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func insertCheck(id int, result string) string {
 	return fmt.Sprintf(`sca insert {"id":1,"policy_id":"p","check":{"id":%d,"title":"T","result":%q}}`, id, result)
 }
 
-func wantResult(t *testing.T, s *Store, id agent.ID, check int, want string) {
+func wantResult(t *testing.T, s *Store, id agent.ID, number int, want string) {
 	t.Helper()
-	if got, err := s.Query(t.Context(), id, "sca query "+strconv.Itoa(check)); got != want {
-		t.Fatalf("agent %s, check %d: got %q, %v, want %q", id, check, got, err, want)
+	if got, err := s.Query(t.Context(), id, "sca query "+strconv.Itoa(number)); got != want {
+		t.Fatalf("agent %s, check %d: got %q, %v, want %q", id, number, got, err, want)
 	}
 }
 
@@ -37,9 +38,9 @@ func TestQuery_ScansInTurnOpenEachFileOnce(t *testing.T) {
 		s := openStore(t, Options{MaxOpen: 2})
 		for _, want := range []string{"ok not found", "ok found passed"} {
 			for i := range agents * checks {
-				id, check := agent.ID(1+i%agents), 1+i/agents
-				wantResult(t, s, id, check, want)
-				must(t, s.Post(t.Context(), id, insertCheck(check, "passed")))
+				id, number := agent.ID(1+i%agents), 1+i/agents
+				wantResult(t, s, id, number, want)
+				check.Must(t, s.Post(t.Context(), id, insertCheck(number, "passed")))
 			}
 		}
 		if got := s.Status().Opened; got != agents {
@@ -81,16 +82,16 @@ func TestQuery_CacheChangesNoReply(t *testing.T) {
 			switch n := r.IntN(100); {
 			case n == 0:
 				s.Remove(ctx, []agent.ID{id})
-				must(t, reference.Close())
+				check.Must(t, reference.Close())
 				continue
 			case n == 1:
 				query(t, s, id, "DELETE FROM sca_check WHERE policy_id = 'a'")
-				must(t, reference.Post(ctx, "agent 1 sca delete_check a"))
+				check.Must(t, reference.Post(ctx, "agent 1 sca delete_check a"))
 				continue
 			case n < 5:
 				run = s.Exec
 			case n >= 10 && !agenttable.ParseCheckCommand(text).IsQuery():
-				must(t, errors.Join(s.Post(ctx, id, text), reference.Post(ctx, "agent 1 "+text)))
+				check.Must(t, errors.Join(s.Post(ctx, id, text), reference.Post(ctx, "agent 1 "+text)))
 				continue
 			}
 			if _, ok := s.cachedReply(id, agenttable.ParseCheckCommand(text)); ok {
@@ -107,7 +108,7 @@ func TestQuery_CacheChangesNoReply(t *testing.T) {
 		if cached < 50 {
 			t.Errorf("only %d replies came from the cache", cached)
 		}
-		must(t, errors.Join(s.Close(), references[0].Close(), references[1].Close(), references[2].Close()))
+		check.Must(t, errors.Join(s.Close(), references[0].Close(), references[1].Close(), references[2].Close()))
 		wantCached(t, s, 0)
 	}
 }
@@ -116,17 +117,17 @@ func TestQuery_FloodOfChecksIsBounded(t *testing.T) {
 	const checks = agenttable.MaxResults + 2
 	s := openStore(t, Options{})
 	wantResult(t, s, 1, 1, "ok not found")
-	for check := range checks {
-		must(t, s.Post(t.Context(), 1, insertCheck(1+check, "failed")))
+	for number := range checks {
+		check.Must(t, s.Post(t.Context(), 1, insertCheck(1+number, "failed")))
 	}
 	for range 2 { // the second round reads the cache from the file
-		must(t, s.Post(t.Context(), 1, insertCheck(checks, "passed"))) // ignored, because the id exists
+		check.Must(t, s.Post(t.Context(), 1, insertCheck(checks, "passed"))) // ignored, because the id exists
 		wantResult(t, s, 1, 1, "ok found failed")
 		wantResult(t, s, 1, checks, "ok found failed")
 		wantResult(t, s, 1, checks+1, "ok not found")
 		wantCached(t, s, agenttable.MaxResults)
-		must(t, s.Post(t.Context(), 1, "sca delete_check other"))
-		must(t, s.CloseFile(t.Context(), 1))
+		check.Must(t, s.Post(t.Context(), 1, "sca delete_check other"))
+		check.Must(t, s.CloseFile(t.Context(), 1))
 	}
 }
 
@@ -135,15 +136,15 @@ func TestQuery_LostFileDiscardsTheCache(t *testing.T) {
 		harm func(t *testing.T, s *Store)
 		want string // "" for an error
 	}{
-		"deleted":    {func(t *testing.T, s *Store) { must(t, os.Remove(s.path(1))) }, "ok not found"},
-		"damaged":    {func(t *testing.T, s *Store) { must(t, os.WriteFile(s.path(1), []byte("not a database"), 0o600)) }, "ok not found"},
-		"unwritable": {func(t *testing.T, s *Store) { must(t, os.Remove(s.path(1))); breakFile(t, s) }, ""},
+		"deleted":    {func(t *testing.T, s *Store) { check.Must(t, os.Remove(s.path(1))) }, "ok not found"},
+		"damaged":    {func(t *testing.T, s *Store) { check.Must(t, os.WriteFile(s.path(1), []byte("not a database"), 0o600)) }, "ok not found"},
+		"unwritable": {func(t *testing.T, s *Store) { check.Must(t, os.Remove(s.path(1))); breakFile(t, s) }, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openStore(t, Options{})
 			wantResult(t, s, 1, 7, "ok not found")
-			must(t, s.Post(t.Context(), 1, insertCheck(7, "passed")))
-			must(t, s.CloseFile(t.Context(), 1))
+			check.Must(t, s.Post(t.Context(), 1, insertCheck(7, "passed")))
+			check.Must(t, s.CloseFile(t.Context(), 1))
 			wantCached(t, s, 1)
 			c.harm(t, s)
 			_ = s.Commit(t.Context(), 1) // the next use of the file

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func TestStore_LogsLostInventory(t *testing.T) {
-	remove := func(t *testing.T, s *Store) { must(t, os.Remove(s.path(1))) }
+	remove := func(t *testing.T, s *Store) { check.Must(t, os.Remove(s.path(1))) }
 	overwrite := func(t *testing.T, s *Store) {
-		must(t, os.WriteFile(s.path(1), s.template.data, fileMode))
-		must(t, os.Chtimes(s.path(1), time.Time{}, time.Unix(1, 0))) // the clock may not have ticked, so force a different mtime
+		check.Must(t, os.WriteFile(s.path(1), s.template.data, fileMode))
+		check.Must(t, os.Chtimes(s.path(1), time.Time{}, time.Unix(1, 0))) // the clock may not have ticked, so force a different mtime
 	}
 	for name, tt := range map[string]struct {
 		maxOpen  int
@@ -32,15 +33,15 @@ func TestStore_LogsLostInventory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var log strings.Builder
 			s := openStore(t, Options{MaxOpen: tt.maxOpen, Log: slog.New(slog.NewTextHandler(&log, nil))})
-			must(t, addHotfix(t, s, 1, "KB1"))
-			must(t, addHotfix(t, s, 2, "KB1"))
+			check.Must(t, addHotfix(t, s, 1, "KB1"))
+			check.Must(t, addHotfix(t, s, 2, "KB1"))
 			if tt.restart {
-				must(t, s.Close())
+				check.Must(t, s.Close())
 				s = openStore(t, s.o)
 			}
 			tt.accident(t, s)
-			must(t, addHotfix(t, s, 1, "KB2"))
-			must(t, addHotfix(t, s, 1, "KB3"))
+			check.Must(t, addHotfix(t, s, 1, "KB2"))
+			check.Must(t, addHotfix(t, s, 1, "KB3"))
 			if got := log.String(); !strings.Contains(got, tt.want) || strings.Count(got, "001.db") != min(len(tt.want), 1) {
 				t.Errorf("log: %q", got)
 			}

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -219,7 +220,7 @@ func TestOpen_DamagedFile(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(s.o.Dir, "001.db"), []byte("no database at all, no"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	must(t, s.Post(t.Context(), 1, hotfix("KB1")))
+	check.Must(t, s.Post(t.Context(), 1, hotfix("KB1")))
 	if got := query(t, s, 1, "select hotfix from sys_hotfixes"); got != `[{"hotfix":"KB1"}]` {
 		t.Error(got)
 	}

@@ -12,14 +12,8 @@ import (
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // oldFile creates a database of an old schema version. It contains mainly the tables
 // and values that an upgrade from that version must convert.
@@ -46,12 +40,12 @@ func oldFile(t *testing.T, path string, version int) {
 	}
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: path, Rollback: version >= 5, Setup: func(c *sqlitedb.Conn) error {
 		for step := range version + 1 {
-			must(t, sqlitedb.ExecAll(c, steps[step]...))
+			check.Must(t, sqlitedb.ExecAll(c, steps[step]...))
 		}
 		return nil
 	}})
-	must(t, err)
-	must(t, db.Close())
+	check.Must(t, err)
+	check.Must(t, db.Close())
 }
 
 // hotfix returns the command that stores a hotfix.
@@ -89,7 +83,7 @@ func TestUpgrade_EachVersion(t *testing.T) {
 			}
 		}
 		_, err := os.Stat(filepath.Join(s.o.Backups, fmt.Sprintf("%s.db-backup-v%d-pre_upgrade", id, id)))
-		must(t, err)
+		check.Must(t, err)
 	}
 }
 
@@ -97,7 +91,7 @@ func TestUpgrade_NewerIsOnlyRead(t *testing.T) {
 	s := openStore(t, Options{})
 	oldFile(t, s.path(1), int(agenttable.Newest)+1)
 	before, _ := os.ReadFile(s.path(1))
-	must(t, s.Post(t.Context(), 1, hotfix("KB0")))
+	check.Must(t, s.Post(t.Context(), 1, hotfix("KB0")))
 	query(t, s, 1, "SELECT * FROM notes")
 	if lost := s.Status().Lost; lost != 1 {
 		t.Errorf("%d commands are counted as lost", lost)
@@ -106,8 +100,8 @@ func TestUpgrade_NewerIsOnlyRead(t *testing.T) {
 	if after, _ := os.ReadFile(s.path(1)); err == nil || !bytes.Equal(before, after) {
 		t.Errorf("the file was written: %v", err)
 	}
-	must(t, os.Remove(s.path(1)))
-	must(t, addHotfix(t, s, 1, "KB1"))
+	check.Must(t, os.Remove(s.path(1)))
+	check.Must(t, addHotfix(t, s, 1, "KB1"))
 }
 
 func TestSQL_ClearsSyscheckWithoutTheSetting(t *testing.T) {
@@ -135,10 +129,10 @@ func TestStore_FileVanishes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := openStore(t, Options{})
-			must(t, addHotfix(t, s, 1, "KB1"))
-			must(t, tt.accident(s.path(1)))
-			must(t, addHotfix(t, s, 1, "KB2"))
-			must(t, addHotfix(t, s, 2, "KB9"))
+			check.Must(t, addHotfix(t, s, 1, "KB1"))
+			check.Must(t, tt.accident(s.path(1)))
+			check.Must(t, addHotfix(t, s, 1, "KB2"))
+			check.Must(t, addHotfix(t, s, 2, "KB9"))
 			if got := query(t, openStore(t, s.o), 1, "SELECT group_concat(hotfix) h FROM sys_hotfixes"); got != `[{"h":"`+tt.want+`"}]` {
 				t.Error(got)
 			}
@@ -149,10 +143,10 @@ func TestStore_FileVanishes(t *testing.T) {
 // A current file with Wazuh's indexes gets ours and keeps its rows.
 func TestOpen_ReplacesIndexes(t *testing.T) {
 	s := openStore(t, Options{Writable: true})
-	must(t, addHotfix(t, s, 1, "KB1"))
+	check.Must(t, addHotfix(t, s, 1, "KB1"))
 	query(t, s, 1, "DROP INDEX fim_file_sync")
 	query(t, s, 1, "CREATE INDEX fim_file_index ON fim_entry (file)")
-	must(t, s.CloseFile(t.Context(), 1))
+	check.Must(t, s.CloseFile(t.Context(), 1))
 	const want = `[{"name":"fim_file_sync","hotfix":"KB1"}]`
 	if got := query(t, s, 1, "SELECT name, hotfix FROM sqlite_schema, sys_hotfixes WHERE name LIKE 'fim_file%'"); got != want {
 		t.Errorf("got %s, want %s", got, want)

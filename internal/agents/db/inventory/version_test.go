@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 )
 
 const addUser = `dbsync users INSERTED {"user_name":"root","checksum":"c"}`
@@ -30,11 +31,11 @@ func TestUpgrade_ReleaseRisesWhileRunning(t *testing.T) {
 	stored := release.NewCurrent(release.Baseline)
 	s := openStore(t, Options{Release: stored, Backups: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	for _, id := range []agent.ID{closed, open, unused} {
-		must(t, addHotfix(t, s, id, "KB1"))
+		check.Must(t, addHotfix(t, s, id, "KB1"))
 	}
-	must(t, s.CloseFile(t.Context(), closed))
+	check.Must(t, s.CloseFile(t.Context(), closed))
 	_, err := s.Query(t.Context(), inTransaction, hotfix("KB1"))
-	must(t, err)
+	check.Must(t, err)
 	oldFile(t, s.path(ancient), 4)
 	before, _ := os.ReadFile(s.path(unused))
 
@@ -55,34 +56,34 @@ func TestUpgrade_ReleaseRisesWhileRunning(t *testing.T) {
 		t.Fatalf("backups %v, log %q", backups, log.String())
 	}
 	earlier := openStore(t, Options{})
-	must(t, os.Rename(backups[inTransaction-1], earlier.path(1)))
+	check.Must(t, os.Rename(backups[inTransaction-1], earlier.path(1)))
 	wantState(t, earlier, 1, "13 KB1")
 }
 
 func TestUpgrade_OnlyAsFarAsAskedAndNeverBack(t *testing.T) {
 	s := openStore(t, Options{})
-	must(t, addHotfix(t, s, 1, "KB0"))
-	must(t, s.CloseFile(t.Context(), 1))
+	check.Must(t, addHotfix(t, s, 1, "KB0"))
+	check.Must(t, s.CloseFile(t.Context(), 1))
 	want := "KB0"
 	for _, step := range []struct {
 		minor           int
 		version, hotfix string
 	}{{11, "14", "KB1"}, {7, "14", "KB2"}, {13, "15", "KB3"}, {14, "16", "KB4"}, {7, "16", "KB5"}} {
 		s = openStore(t, Options{Dir: s.o.Dir, Release: release.NewCurrent(release.Release{Major: 4, Minor: step.minor})})
-		must(t, addHotfix(t, s, 1, step.hotfix))
+		check.Must(t, addHotfix(t, s, 1, step.hotfix))
 		want += "," + step.hotfix
 		wantState(t, s, 1, step.version+" "+want)
-		must(t, s.CloseFile(t.Context(), 1))
+		check.Must(t, s.CloseFile(t.Context(), 1))
 	}
 }
 
 func TestUpgrade_FailureLeavesTheFileInUse(t *testing.T) {
 	stored := release.NewCurrent(release.Baseline)
 	s := openStore(t, Options{Release: stored, Writable: true})
-	must(t, addHotfix(t, s, 1, "KB1"))
+	check.Must(t, addHotfix(t, s, 1, "KB1"))
 	query(t, s, 1, "CREATE INDEX obstacle ON sys_programs (triaged)")
 	stored.Set(release.Newest)
-	must(t, addHotfix(t, s, 1, "KB2"))
+	check.Must(t, addHotfix(t, s, 1, "KB2"))
 	query(t, s, 1, "SELECT triaged FROM sys_osinfo, vuln_cves") // the first steps were rolled back
 	query(t, s, 1, "DROP INDEX obstacle")
 	wantState(t, s, 1, "13 KB1,KB2")
@@ -93,7 +94,7 @@ func TestUpgrade_FailureLeavesTheFileInUse(t *testing.T) {
 func endUpgradePause(t *testing.T, s *Store, id agent.ID) {
 	t.Helper()
 	f, err := s.lock(t.Context(), id, forClient)
-	must(t, err)
+	check.Must(t, err)
 	f.upgradeAt = time.Now()
 	s.unlock(f)
 }
@@ -104,9 +105,9 @@ func TestUpgrade_BackupsLeaveTheReserveFree(t *testing.T) {
 	s := openStore(t, Options{Release: stored, Backups: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))})
 	free := int64(maxReserve)
 	s.diskSpace = func(string) (int64, int64) { return free, 1 << 40 }
-	must(t, addHotfix(t, s, 1, "KB1"))
+	check.Must(t, addHotfix(t, s, 1, "KB1"))
 	stored.Set(release.Newest)
-	must(t, addHotfix(t, s, 1, "KB2"))
+	check.Must(t, addHotfix(t, s, 1, "KB2"))
 	wantState(t, s, 1, "13 KB1,KB2")
 	if backups, _ := os.ReadDir(s.o.Backups); len(backups) > 0 || !strings.Contains(log.String(), "has 1024 MiB free and needs 1025 MiB") {
 		t.Errorf("backups %v, log %q", backups, log.String())
@@ -120,7 +121,7 @@ func TestOpen_RemovesUnfinishedBackups(t *testing.T) {
 	const finished = "001.db-backup-v13-pre_upgrade"
 	dir := t.TempDir()
 	for _, name := range []string{finished, "." + finished + ".42.tmp", "." + finished + ".42.tmp-journal"} {
-		must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+		check.Must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 	}
 	openStore(t, Options{Backups: dir})
 	if left, _ := os.ReadDir(dir); len(left) != 1 || left[0].Name() != finished {
@@ -132,9 +133,9 @@ func TestPost_LackingTableIsLoggedOnce(t *testing.T) {
 	var log strings.Builder
 	s := openStore(t, Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
 	for id := range agent.ID(2) {
-		must(t, s.Post(t.Context(), id, addUser))
-		must(t, s.Post(t.Context(), id, `syscollector_services integrity_clear {"id":1}`))
-		must(t, s.Commit(t.Context(), id))
+		check.Must(t, s.Post(t.Context(), id, addUser))
+		check.Must(t, s.Post(t.Context(), id, `syscollector_services integrity_clear {"id":1}`))
+		check.Must(t, s.Commit(t.Context(), id))
 	}
 	if got := log.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "4.14") || s.Status().Refused > 0 {
 		t.Errorf("%d refusals, log %q", s.Status().Refused, got)

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 // external returns an External for a socket of our server or of wazuh-db.
@@ -29,12 +30,6 @@ func TestReference_External(t *testing.T) { checkExternal(t, external(t, referen
 func checkExternal(t *testing.T, e *External) {
 	t.Helper()
 	ctx := t.Context()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	const agents = 600
 	var adding errgroup.Group
 	for id := agent.ID(1); id <= agents; id++ {
@@ -42,17 +37,17 @@ func checkExternal(t *testing.T, e *External) {
 			return e.AddAgent(ctx, agent.Key{ID: id, Name: fmt.Sprintf("agent-%d", id), Address: "any", Secret: agent.NewSecret("k")}, 5)
 		})
 	}
-	must(adding.Wait())
-	must(e.UpdateSelf(ctx, map[string]string{"node_name": "m1", "connection_status": "active", "group_config_status": "synced"}))
-	must(e.RenameAgent(ctx, 0, "host"))
-	must(e.InsertGroup(ctx, "default"))
-	must(e.InsertGroup(ctx, "web"))
-	must(e.SetSyncGroups(ctx, []byte(`[{"id":1,"groups":["default","web"]},{"id":2,"groups":["web"]}]`)))
-	must(e.UpdateKeepalive(ctx, 7, "active", "syncreq"))
-	must(e.DeleteAgent(ctx, agents))
+	check.Must(t, adding.Wait())
+	check.Must(t, e.UpdateSelf(ctx, map[string]string{"node_name": "m1", "connection_status": "active", "group_config_status": "synced"}))
+	check.Must(t, e.RenameAgent(ctx, 0, "host"))
+	check.Must(t, e.InsertGroup(ctx, "default"))
+	check.Must(t, e.InsertGroup(ctx, "web"))
+	check.Must(t, e.SetSyncGroups(ctx, []byte(`[{"id":1,"groups":["default","web"]},{"id":2,"groups":["web"]}]`)))
+	check.Must(t, e.UpdateKeepalive(ctx, 7, "active", "syncreq"))
+	check.Must(t, e.DeleteAgent(ctx, agents))
 
 	seen := 0
-	must(e.EachAgent(ctx, func(id agent.ID, name string) {
+	check.Must(t, e.EachAgent(ctx, func(id agent.ID, name string) {
 		if want := fmt.Sprintf("agent-%d", id); id > 0 && name != want || id == 0 && name != "host" {
 			t.Errorf("agent %d is called %q", id, name)
 		}
@@ -60,11 +55,11 @@ func checkExternal(t *testing.T, e *External) {
 	}))
 	nodes := map[agent.ID]string{}
 	note := func(id agent.ID, node string) { nodes[id] = node }
-	must(e.EachNode(ctx, []agent.ID{0, 7, 9999}, note))
+	check.Must(t, e.EachNode(ctx, []agent.ID{0, 7, 9999}, note))
 	if len(nodes) != 2 || nodes[0] != "m1" || nodes[7] != "unknown" {
 		t.Errorf("nodes of two agents: %v", nodes)
 	}
-	must(e.EachNode(ctx, nil, note))
+	check.Must(t, e.EachNode(ctx, nil, note))
 	if len(nodes) != agents {
 		t.Errorf("nodes of %d agents", len(nodes))
 	}
@@ -72,11 +67,11 @@ func checkExternal(t *testing.T, e *External) {
 		t.Errorf("%d agents", seen)
 	}
 	names, err := e.GroupNames(ctx)
-	must(err)
+	check.Must(t, err)
 	groups, err := e.GroupsOf(ctx, []agent.ID{1, 2, 3})
-	must(err)
+	check.Must(t, err)
 	counts, err := e.CountAgents(ctx)
-	must(err)
+	check.Must(t, err)
 	if diff := cmp.Diff([]string{"default", "web"}, names); diff != "" {
 		t.Error(diff)
 	}
@@ -91,7 +86,7 @@ func checkExternal(t *testing.T, e *External) {
 		t.Errorf("%q, %v, %v", hash, ok, err)
 	}
 	checkPending(t, e)
-	must(e.RemoveFiles(ctx, []agent.ID{agents}))
+	check.Must(t, e.RemoveFiles(ctx, []agent.ID{agents}))
 }
 
 func checkPending(t *testing.T, e *External) {

@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func TestExternal_StatesOfAgents(t *testing.T) {
@@ -17,33 +18,27 @@ func TestReference_StatesOfAgents(t *testing.T) { checkStates(t, external(t, ref
 // checkStates runs the status updates that the agent listener performs.
 func checkStates(t *testing.T, e *External) {
 	ctx := t.Context()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	must(e.AddAgent(ctx, agent.Key{ID: 1, Name: "web-01", Address: "any", Secret: agent.NewSecret("k")}, 5))
-	must(e.InsertGroup(ctx, "default"))
-	must(e.SetSyncGroups(ctx, []byte(`[{"id":1,"groups":["default"]}]`)))
-	must(e.UpdateSeen(ctx, []agent.ID{1, 9}, "syncreq"))
-	must(e.UpdateStatusCode(ctx, 1, 1, "synced", new("Wazuh v4.8.0")))
+	check.Must(t, e.AddAgent(ctx, agent.Key{ID: 1, Name: "web-01", Address: "any", Secret: agent.NewSecret("k")}, 5))
+	check.Must(t, e.InsertGroup(ctx, "default"))
+	check.Must(t, e.SetSyncGroups(ctx, []byte(`[{"id":1,"groups":["default"]}]`)))
+	check.Must(t, e.UpdateSeen(ctx, []agent.ID{1, 9}, "syncreq"))
+	check.Must(t, e.UpdateStatusCode(ctx, 1, 1, "synced", new("Wazuh v4.8.0")))
 	for id, want := range map[agent.ID]agentdb.AgentState{1: {Known: true, Groups: "default", UpToDate: true}, 9: {}} {
 		if got, err := e.AgentState(ctx, id, "m1"); err != nil || got != want {
 			t.Errorf("agent %v: got %+v, %v, want %+v", id, got, err, want)
 		}
 	}
-	check := func(want ...string) {
+	expect := func(want ...string) {
 		t.Helper()
 		row, err := e.AgentInfo(ctx, 1)
-		must(err)
+		check.Must(t, err)
 		for _, field := range want {
 			if !strings.Contains(string(row.JSON), field) {
 				t.Errorf("no %s in %s", field, row.JSON)
 			}
 		}
 	}
-	check(`"connection_status":"active"`, `"status_code":1`, `"version":"Wazuh v4.8.0"`, `"last_keepalive":`)
-	must(e.UpdateConnectionStatus(ctx, 1, "disconnected", "syncreq", 3))
-	check(`"connection_status":"disconnected"`, `"status_code":3`, `"sync_status":"syncreq"`)
+	expect(`"connection_status":"active"`, `"status_code":1`, `"version":"Wazuh v4.8.0"`, `"last_keepalive":`)
+	check.Must(t, e.UpdateConnectionStatus(ctx, 1, "disconnected", "syncreq", 3))
+	expect(`"connection_status":"disconnected"`, `"status_code":3`, `"sync_status":"syncreq"`)
 }

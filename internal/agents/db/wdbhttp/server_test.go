@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
@@ -20,7 +19,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/unixsock"
-	"testudo/internal/testkit/peertest"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -30,27 +29,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type world struct {
 	*Server
 	t      *testing.T
-	log    *peertest.Lines
+	log    *check.Log
 	client *http.Client
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// eventually waits until done returns true.
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for tick, limit := time.Tick(time.Millisecond), time.After(time.Minute); !done(); {
-		select {
-		case <-tick:
-		case <-limit:
-			t.Fatal("timed out waiting for " + what)
-		}
-	}
 }
 
 // start runs a Server. Its database has the agents 1 to 3, and the groups a and b.
@@ -58,8 +38,8 @@ func start(t *testing.T, o Options) *world {
 	t.Helper()
 	dir := shortdir.New(t)
 	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(dir, "global.db"), Release: release.NewCurrent(release.Newest)})
-	must(t, err)
-	w := &world{t: t, log: peertest.NewLines()}
+	check.Must(t, err)
+	w := &world{t: t, log: check.NewLog()}
 	if o.Path == "" {
 		o.Path = filepath.Join(dir, "s")
 	}
@@ -79,13 +59,13 @@ func start(t *testing.T, o Options) *world {
 	t.Cleanup(func() {
 		running.Wait()
 		w.client.CloseIdleConnections()
-		must(t, store.Close())
+		check.Must(t, store.Close())
 	})
 	for id := range agent.ID(3) {
-		must(t, store.InsertAgent(t.Context(), agentdb.NewAgent{ID: id + 1, Name: fmt.Sprint("n", int(id+1)), DateAdd: 1}))
+		check.Must(t, store.InsertAgent(t.Context(), agentdb.NewAgent{ID: id + 1, Name: fmt.Sprint("n", int(id+1)), DateAdd: 1}))
 	}
-	must(t, errors.Join(store.InsertGroup(t.Context(), "a"), store.InsertGroup(t.Context(), "b")))
-	must(t, store.SetSyncGroups(t.Context(), []byte(`[{"id":1,"groups":["b","a"]},{"id":2,"groups":["b"]}]`)))
+	check.Must(t, errors.Join(store.InsertGroup(t.Context(), "a"), store.InsertGroup(t.Context(), "b")))
+	check.Must(t, store.SetSyncGroups(t.Context(), []byte(`[{"id":1,"groups":["b","a"]},{"id":2,"groups":["b"]}]`)))
 	return w
 }
 
@@ -100,7 +80,7 @@ func serving(t *testing.T, o Options) *world {
 
 func (w *world) awaitSocket() {
 	w.t.Helper()
-	eventually(w.t, "the socket", func() bool { return len(w.Sockets()) > 0 })
+	check.Eventually(w.t, "the socket", func() bool { return len(w.Sockets()) > 0 })
 }
 
 // want sends "METHOD PATH" with a body, and checks the answer, given as "STATUS BODY".
@@ -108,11 +88,11 @@ func (w *world) want(request, body, want string) {
 	w.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
 	r, err := http.NewRequestWithContext(w.t.Context(), method, "http://localhost/v1/agents/"+path, strings.NewReader(body))
-	must(w.t, err)
+	check.Must(w.t, err)
 	answer, err := w.client.Do(r)
-	must(w.t, err)
+	check.Must(w.t, err)
 	text, err := io.ReadAll(answer.Body)
-	must(w.t, errors.Join(err, answer.Body.Close()))
+	check.Must(w.t, errors.Join(err, answer.Body.Close()))
 	if got := strings.TrimSpace(fmt.Sprintf("%d %s", answer.StatusCode, text)); got != want {
 		w.t.Errorf("%s %s:\n got %s\nwant %s", request, body, got, want)
 	}
@@ -153,9 +133,9 @@ func TestEndpoints(t *testing.T) {
 func TestSummary_KeepsTheFiveMostFrequent(t *testing.T) {
 	w := serving(t, Options{})
 	for _, name := range strings.Fields("c d e f") {
-		must(t, w.store.InsertGroup(t.Context(), name))
+		check.Must(t, w.store.InsertGroup(t.Context(), name))
 	}
-	must(t, w.store.SetSyncGroups(t.Context(), []byte(`[{"id":2,"groups":["f"]},{"id":3,"groups":["c","d","e","f"]}]`)))
+	check.Must(t, w.store.SetSyncGroups(t.Context(), []byte(`[{"id":2,"groups":["f"]},{"id":3,"groups":["c","d","e","f"]}]`)))
 	w.want("POST summary", "", `200 {"agents_by_status":{"never_connected":3},"agents_by_groups":{"a":1,"b":1,"c":1,"d":1,"f":2}}`)
 }
 
@@ -163,9 +143,9 @@ func TestSync_ReturnsEachMarkOnce(t *testing.T) {
 	w, ctx := serving(t, Options{}), t.Context()
 	w.want("POST sync", report, "200")
 	w.want("GET sync", "", "200 {}")
-	must(t, w.store.ReportAgain(ctx, []agent.ID{1}))
-	must(t, w.store.UpdateKeepalive(ctx, 2, "active", "syncreq_keepalive"))
-	must(t, w.store.UpdateStatusCode(ctx, 3, 1, "syncreq_status", nil))
+	check.Must(t, w.store.ReportAgain(ctx, []agent.ID{1}))
+	check.Must(t, w.store.UpdateKeepalive(ctx, 2, "active", "syncreq_keepalive"))
+	check.Must(t, w.store.UpdateStatusCode(ctx, 3, 1, "syncreq_status", nil))
 	w.want("HEAD sync", "", "200")
 	w.want("GET sync", "", `200 {"syncreq":[{"id":1,"name":"n1","os_platform":"debian","version":"v1","node_name":"w1","last_keepalive":5,`+
 		`"connection_status":"pending","disconnection_time":0,"group_config_status":"synced","status_code":0,"labels":[{"key":"k"},{"key":"l","value":"v"}]}],`+
@@ -176,7 +156,7 @@ func TestSync_ReturnsEachMarkOnce(t *testing.T) {
 func TestLimits(t *testing.T) {
 	w := serving(t, Options{BodyBytes: 8, Connections: 1})
 	idle, err := new(net.Dialer).DialContext(t.Context(), "unix", w.o.Path)
-	must(t, err)
+	check.Must(t, err)
 	defer idle.Close()
 	w.want("POST summary", "[1, 2, 3]", "413")
 	if _, err := idle.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
@@ -202,18 +182,18 @@ func TestSocket_CanBeRestored(t *testing.T) {
 	w := serving(t, Options{})
 	w.want("GET ids", "", "200 [1,2,3]")
 	w.client.CloseIdleConnections()
-	must(t, os.Remove(w.o.Path))
+	check.Must(t, os.Remove(w.o.Path))
 	for _, socket := range w.Sockets() {
-		must(t, socket.Renew())
+		check.Must(t, socket.Renew())
 	}
 	w.want("GET ids", "", "200 [1,2,3]")
 }
 
 func TestSocket_OfAnotherProcessIsLeftAlone(t *testing.T) {
 	other, err := unixsock.Listen(filepath.Join(shortdir.New(t), "s"), 0o600, -1, -1)
-	must(t, err)
+	check.Must(t, err)
 	defer other.Close()
 	w := start(t, Options{Path: other.Path(), Release: release.NewCurrent(release.Newest)})
-	eventually(t, "the warning", func() bool { return w.log.Count("Can't create the agent database's HTTP socket") == 1 })
-	must(t, other.Check())
+	check.Eventually(t, "the warning", func() bool { return w.log.Count("Can't create the agent database's HTTP socket") == 1 })
+	check.Must(t, other.Check())
 }

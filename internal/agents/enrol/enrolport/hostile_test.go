@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/platform/logging"
+	"testudo/internal/testkit/check"
 )
 
 // dial opens a TCP connection and sends nothing.
@@ -104,7 +105,7 @@ func TestServer_PartialRequestIsAnswered(t *testing.T) {
 }
 
 func TestServer_Garbage(t *testing.T) {
-	var book logBuffer
+	var book check.Log
 	p := open(t, func(c *Config) { c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false)) })
 	const times = 200
 	for i := range times {
@@ -131,7 +132,7 @@ func TestServer_Garbage(t *testing.T) {
 
 // A flood of refused requests causes only a limited number of log lines.
 func TestServer_FloodOfRefusals(t *testing.T) {
-	var book logBuffer
+	var book check.Log
 	r := newReporter(slog.New(logging.NewHandler(&book, slog.LevelInfo, false)), nil)
 	for i := range 10_000 {
 		r.requested(netAddr, fmt.Sprintf("agent-%d", i))
@@ -316,7 +317,7 @@ func TestServer_GraceEnds(t *testing.T) {
 }
 
 func TestServer_RegistrarThatPanics(t *testing.T) {
-	var book logBuffer
+	var book check.Log
 	p := open(t, func(c *Config) { c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false)) })
 	p.registrar.setDecide(func(context.Context, enrolment.Request) error { panic("a mistake") })
 	c := p.dialTLS(t)

@@ -15,8 +15,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -26,6 +24,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
+	"testudo/internal/testkit/check"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -201,10 +200,8 @@ func (d *fakeRegistrar) wait(t testing.TB, want string) {
 // after the client has seen the connection close.
 func (p *testServer) waitFor(t testing.TB, done func(Stats) bool) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); !done(p.Stats()); runtime.Gosched() {
-		if time.Now().After(end) {
-			t.Fatalf("%+v", p.Stats())
-		}
+	if !check.Poll(time.Minute, time.Millisecond, func() bool { return done(p.Stats()) }) {
+		t.Fatalf("%+v", p.Stats())
 	}
 }
 
@@ -269,22 +266,4 @@ func writePEM(t testing.TB, file, kind string, der []byte) string {
 		t.Fatal(err)
 	}
 	return file
-}
-
-// logBuffer collects log output. It is safe for concurrent use.
-type logBuffer struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (l *logBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *logBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
 }

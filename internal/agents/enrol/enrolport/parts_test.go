@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 )
 
 var netAddr = netip.MustParseAddrPort("192.0.2.7:4711")
@@ -115,7 +116,7 @@ func TestPassword_DirectoryInItsPlace(t *testing.T) {
 
 func TestPassword_IsMadeOnce(t *testing.T) {
 	root := passwordRoot(t)
-	var book logBuffer
+	var book check.Log
 	log := slog.New(slog.NewTextHandler(&book, nil))
 	first, err := Password(root, Owner{-1, -1}, log)
 	if err != nil || len(first.Reveal()) != 32 {

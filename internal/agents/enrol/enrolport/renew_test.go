@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 )
 
 // reload makes the server load changed files. That takes two checks: one finds the
@@ -25,7 +26,7 @@ func (p *testServer) reload() {
 }
 
 func TestServer_CertificateIsRenewed(t *testing.T) {
-	var book logBuffer
+	var book check.Log
 	p := open(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&book, nil)) })
 	cert, key := filepath.Join(p.home, layout.EnrolCertificate), filepath.Join(p.home, layout.EnrolPrivateKey)
 	before := p.Stats().Certificate
@@ -91,7 +92,7 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 }
 
 func TestServer_PasswordIsRenewed(t *testing.T) {
-	var book logBuffer
+	var book check.Log
 	p := open(t, func(c *Config) {
 		c.Log = slog.New(slog.NewTextHandler(&book, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
@@ -128,7 +129,7 @@ func TestServer_PasswordIsRenewed(t *testing.T) {
 // A FIFO in place of the key or password file doesn't block the reload; it is logged as
 // an error.
 func TestServer_PipeInPlaceOfAFile(t *testing.T) {
-	var book logBuffer
+	var book check.Log
 	p := open(t, func(c *Config) {
 		c.Log = slog.New(slog.NewTextHandler(&book, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
@@ -170,7 +171,7 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 // When the password file disappears, the old password stays in use and no reload is
 // logged. A message is logged when the file is back.
 func TestServer_PasswordIsGone(t *testing.T) {
-	var book logBuffer
+	var book check.Log
 	p := open(t, func(c *Config) {
 		c.Log = slog.New(slog.NewTextHandler(&book, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
 
@@ -257,7 +258,7 @@ func TestListen_Refusals(t *testing.T) {
 }
 
 func TestServer_Log(t *testing.T) {
-	var book logBuffer
+	var book check.Log
 	p := open(t, func(c *Config) {
 		c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false))
 		c.Ciphers = "HIGH:NONSENSE"

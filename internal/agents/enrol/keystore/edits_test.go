@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -30,9 +31,9 @@ func TestLedger_CommitsAnEditByHand(t *testing.T) {
 	var l ledgertest.Ledger
 	m := elect(t, &l, "001 a any aa\n002 b any bb\n", Options{})
 	write(t, m.dir, layout.Keys, "001 a any aa\n050 hand any hh\n")
-	must(t, m.Refresh(t.Context()))
+	check.Must(t, m.Refresh(t.Context()))
 	write(t, m.dir, layout.Keys, "001 a any aa\n")
-	must(t, m.Refresh(t.Context()))
+	check.Must(t, m.Refresh(t.Context()))
 
 	next := elect(t, &l, "", Options{})
 	wantFile(t, next.dir, layout.Keys, "001 a any aa\n")
@@ -68,7 +69,7 @@ func TestLedger_AnAccidentDoesNotWipeTheKeys(t *testing.T) {
 				defer m.stop()
 				write(t, m.dir, layout.Keys, tt.text)
 				if tt.text == missing {
-					must(t, os.Remove(filepath.Join(m.dir, layout.Keys)))
+					check.Must(t, os.Remove(filepath.Join(m.dir, layout.Keys)))
 				}
 				if err := m.Refresh(t.Context()); !errors.Is(err, tt.refresh) || m.Len() != 30 || m.Emptied() {
 					t.Errorf("Refresh: %v; %d agents", err, m.Len())
@@ -95,7 +96,7 @@ func TestLedger_AnEnrolmentRestoresAnEmptiedFile(t *testing.T) {
 	write(t, m.dir, layout.Keys, "")
 	mustAdd(t, m.Store, newcomer("b", "any"))
 	wantFile(t, m.dir, layout.Keys, "001 a any aa\n002 b any key-of-b\n")
-	must(t, m.Refresh(t.Context()))
+	check.Must(t, m.Refresh(t.Context()))
 }
 
 // busyLease calls during, once, in the middle of a commit.
@@ -136,7 +137,7 @@ func TestLedger_AnEditDuringACommit(t *testing.T) {
 				var l ledgertest.Ledger
 				root, dir := homeInMemory(t)
 				write(t, dir, layout.Keys, a+b)
-				must(t, root.Chtimes(layout.Keys, time.Unix(1, 0), time.Unix(1, 0))) // so that the edit changes the time
+				check.Must(t, root.Chtimes(layout.Keys, time.Unix(1, 0), time.Unix(1, 0))) // so that the edit changes the time
 				lease := &busyLease{Lease: l.Elect()}
 				s, _ := start(t, root, Options{Ledger: lease})
 				lease.during = func() {
@@ -146,11 +147,11 @@ func TestLedger_AnEditDuringACommit(t *testing.T) {
 				}
 				if tt.removal {
 					_, err := s.Remove(t.Context(), "002", false)
-					must(t, err)
+					check.Must(t, err)
 				} else {
 					mustAdd(t, s, newcomer("c", "any"))
 				}
-				must(t, s.Refresh(t.Context()))
+				check.Must(t, s.Refresh(t.Context()))
 				wantFile(t, dir, layout.Keys, tt.want)
 				if saved := (elected{dir: dir}).undone(t); slices.Equal(saved, []string{tt.edit}) != tt.saved {
 					t.Errorf("saved copies: %q", saved)
@@ -167,7 +168,7 @@ func TestLedger_BoundsTheSavedCopies(t *testing.T) {
 	m := elect(t, &l, "", Options{Now: func() time.Time { now = now.Add(time.Second); return now }})
 	for i := range maxUndone + 2 {
 		_, err := m.o.saveUndone(m.root, fmt.Sprint(i))
-		must(t, err)
+		check.Must(t, err)
 	}
 	if saved := m.undone(t); len(saved) != maxUndone || saved[0] != "2" {
 		t.Errorf("saved copies: %q", saved)
@@ -189,10 +190,10 @@ func TestKeepEdits(t *testing.T) {
 			write(t, dir, layout.Keys, tt.own)
 			task := KeepEdits(root, Options{})
 			write(t, dir, "etc/new", masters)
-			must(t, root.Rename("etc/new", layout.Keys))
+			check.Must(t, root.Rename("etc/new", layout.Keys))
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // simulated time
 			defer cancel()
-			must(t, task(ctx))
+			check.Must(t, task(ctx))
 			if saved := (elected{dir: dir}).undone(t); slices.Equal(saved, []string{tt.own}) != tt.saved {
 				t.Errorf("%s: saved copies: %q", name, saved)
 			}

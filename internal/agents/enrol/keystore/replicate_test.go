@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -42,7 +43,7 @@ func elect(t *testing.T, l *ledgertest.Ledger, text string, o Options) elected {
 func (e elected) text(t *testing.T) string {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(e.dir, layout.Keys))
-	must(t, err)
+	check.Must(t, err)
 	return string(data)
 }
 
@@ -50,20 +51,13 @@ func (e elected) text(t *testing.T) string {
 func (e elected) undone(t *testing.T) (texts []string) {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(e.dir, layout.UndoneDir, "*"))
-	must(t, err)
+	check.Must(t, err)
 	for _, name := range names {
 		data, err := os.ReadFile(name)
-		must(t, err)
+		check.Must(t, err)
 		texts = append(texts, string(data))
 	}
 	return texts
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestLedger_TheNextMasterHasEverything(t *testing.T) {
@@ -71,9 +65,9 @@ func TestLedger_TheNextMasterHasEverything(t *testing.T) {
 	first := elect(t, &l, "# by hand\n001 old any aa\n", Options{})
 	web, db := mustAdd(t, first.Store, newcomer("web", "any")), mustAdd(t, first.Store, newcomer("db", "any"))
 	_, err := first.Remove(t.Context(), "001", false)
-	must(t, err)
+	check.Must(t, err)
 	_, err = first.Remove(t.Context(), db.ID, true)
-	must(t, err)
+	check.Must(t, err)
 
 	next := elect(t, &l, "", Options{})
 	wantFile(t, next.dir, layout.Keys, "# by hand\n002 web any key-of-web\n001 !old any aa\n")
@@ -98,7 +92,7 @@ func TestLedger_MarksUndeliveredKeys(t *testing.T) {
 		lost, removed, delivered, later := add("lost"), add("removed"), add("delivered"), add("later")
 		first.Delivered(removed, 0) // shares a commit with the removal, and must not undo it
 		_, err := first.Remove(t.Context(), removed.ID, true)
-		must(t, err)
+		check.Must(t, err)
 		first.Delivered(delivered, 0)
 		first.Delivered(later, time.Minute)
 		first.Delivered(Entry{ID: lost.ID, Name: "an earlier agent with this id"}, 0)
@@ -135,9 +129,9 @@ func TestLedger_AdoptsOverTheNodesOwnFile(t *testing.T) {
 			write(t, dir, layout.Keys, tt.own)
 			write(t, dir, markPath, "damaged")
 			before, err := root.Stat(layout.Keys)
-			must(t, err)
+			check.Must(t, err)
 			s, _ := start(t, root, Options{Ledger: l.Elect()})
-			must(t, s.Refresh(t.Context()))
+			check.Must(t, s.Refresh(t.Context()))
 			wantFile(t, dir, layout.Keys, tt.want)
 			if after, err := root.Stat(layout.Keys); err != nil || os.SameFile(before, after) == tt.rewritten {
 				t.Errorf("want rewritten = %v; error %v", tt.rewritten, err)
@@ -155,7 +149,7 @@ func TestLedger_PurgedKeysAreNotEdits(t *testing.T) {
 	first := elect(t, &l, lagging, Options{})
 	for _, id := range []string{"001", "003"} {
 		_, err := first.Remove(t.Context(), id, true)
-		must(t, err)
+		check.Must(t, err)
 	}
 	next := elect(t, &l, lagging, Options{})
 	if text, saved := next.text(t), next.undone(t); text != "002 b any bb\n" || len(saved) > 0 {
@@ -169,7 +163,7 @@ func TestLedger_ABatchWithItsGroupsIsOneCommit(t *testing.T) {
 		root, _ := homeInMemory(t)
 		lease := l.Elect()
 		s, err := Open(root, Options{Ledger: lease})
-		must(t, err)
+		check.Must(t, err)
 		var tasks sync.WaitGroup
 		defer tasks.Wait()
 		defer s.Close()
@@ -182,7 +176,7 @@ func TestLedger_ABatchWithItsGroupsIsOneCommit(t *testing.T) {
 		}
 		tasks.Go(func() { _ = s.Run(t.Context()) })
 		synctest.Wait()
-		must(t, s.Refresh(t.Context()))
+		check.Must(t, s.Refresh(t.Context()))
 		if n := l.Commits() - before; n != 1 || s.Len() != 4 {
 			t.Errorf("%d commits for %d agents", n, s.Len())
 		}
@@ -201,18 +195,18 @@ func TestLedger_GroupsGoWithTheKey(t *testing.T) {
 	var l ledgertest.Ledger
 	m := elect(t, &l, "001 a any aa\n002 b any bb\n003 c any cc\n3 c2 any cc\n004 d any dd\n", Options{})
 	for id := range agent.ID(4) {
-		must(t, m.lease.Commit(t.Context(), agentrecord.SetGroups(id+1, "old")))
+		check.Must(t, m.lease.Commit(t.Context(), agentrecord.SetGroups(id+1, "old")))
 	}
 	for _, id := range []string{"001", "3"} {
 		_, err := m.Remove(t.Context(), id, false)
-		must(t, err)
+		check.Must(t, err)
 	}
 	old, _ := m.ByID("002")
 	successor := newcomer("b2", "any")
 	successor.ID, successor.Replace, successor.Groups = "002", []Entry{old}, []string{"new"}
 	mustAdd(t, m.Store, successor)
 	write(t, m.dir, layout.Keys, strings.Replace(m.text(t), "004 d any dd\n", "", 1))
-	must(t, m.Refresh(t.Context()))
+	check.Must(t, m.Refresh(t.Context()))
 	// 003 is still in use, and the database decides when a key deleted by hand is gone.
 	for id, want := range map[agent.ID]string{1: "", 2: "new", 3: "old", 4: "old"} {
 		if got := agentrecord.Groups(m.lease, id); got != want {
@@ -244,7 +238,7 @@ func TestLedger_ResignsIfACommittedKeyCannotBeWritten(t *testing.T) {
 	var l ledgertest.Ledger
 	m := elect(t, &l, "", Options{})
 	mustAdd(t, m.Store, newcomer("a", "any"))
-	must(t, m.file.end.Close()) // the next append fails
+	check.Must(t, m.file.end.Close()) // the next append fails
 	if _, err := m.Add(t.Context(), newcomer("b", "any")); !errors.Is(err, ledger.ErrDeposed) || m.lease.Resigned() == nil {
 		t.Errorf("error %v, resigned with %v", err, m.lease.Resigned())
 	}
@@ -266,13 +260,13 @@ func TestLedger_FollowsTheFile(t *testing.T) {
 				m = elect(t, &l, []string{"", m.text(t)}[r.IntN(2)], o)
 			case action == 1:
 				write(t, m.dir, layout.Keys, fmt.Sprintf("%d hand%d any hh\n%s", 1000*(step+1), step, m.text(t)))
-				must(t, m.Refresh(t.Context()))
+				check.Must(t, m.Refresh(t.Context()))
 			case taken && action == 2:
 				write(t, m.dir, layout.Keys, strings.Replace(m.text(t), lineText(old), "", 1))
-				must(t, m.Refresh(t.Context()))
+				check.Must(t, m.Refresh(t.Context()))
 			case taken && action < 5:
 				_, err := m.Remove(t.Context(), old.ID, action == 3)
-				must(t, err)
+				check.Must(t, err)
 			default:
 				a.Replace = []Entry{old}
 				mustAdd(t, m.Store, a)
@@ -301,8 +295,8 @@ func BenchmarkAdopt(b *testing.B) {
 	write(b, dir, layout.Keys, text.String())
 	open := func() {
 		s, err := Open(root, Options{Ledger: l.Elect()})
-		must(b, err)
-		must(b, s.Close())
+		check.Must(b, err)
+		check.Must(b, s.Close())
 	}
 	open()
 	for b.Loop() {

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -129,7 +130,7 @@ type fixture struct {
 	root   *os.Root
 	keys   *keystore.Store
 	db     *fakeDatabase
-	log    *logBuffer
+	log    *check.Log
 	health *status.Board
 	stop   func() // stops the master and closes the key store
 }
@@ -178,7 +179,7 @@ func openElected(t testing.TB, dir string, db *fakeDatabase, lease ledger.Lease,
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &fixture{dir: dir, root: root, db: db, log: &logBuffer{}, health: status.NewBoard()}
+	w := &fixture{dir: dir, root: root, db: db, log: &check.Log{}, health: status.NewBoard()}
 	cfg := MasterConfig{
 		Agents: db, Home: root, HostName: hostName, Settings: enrolment.DefaultSettings(),
 		Log: slog.New(slog.NewTextHandler(w.log, nil)), Metrics: status.NewRegistry("testudo"), Health: w.health,
@@ -203,24 +204,6 @@ func openElected(t testing.TB, dir string, db *fakeDatabase, lease ledger.Lease,
 	})
 	t.Cleanup(w.stop)
 	return w
-}
-
-// logBuffer collects log output from concurrent goroutines.
-type logBuffer struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (l *logBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
-
-func (l *logBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
 }
 
 var peer = netip.MustParseAddr("192.0.2.7")

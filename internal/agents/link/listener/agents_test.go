@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/testkit/check"
 )
 
 func TestClaim_SecondAgentWithOneKey(t *testing.T) {
@@ -128,7 +129,7 @@ func TestKeys_ArriveLate(t *testing.T) {
 			t.Errorf("asked for %q, want %q", got, tc.query)
 		}
 		n.writeKeys("005 unrelated any k5\n")
-		waitFor(t, "new keys", func() bool { return n.l.keys.byID([]byte("005")) != nil })
+		check.Eventually(t, "new keys", func() bool { return n.l.keys.byID([]byte("005")) != nil })
 		n.writeKeys(tc.line + "\n")
 		c.expect("#!-agent ack ")
 	}

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -25,7 +26,7 @@ func trusting(network string) func(*node, *Config) {
 func (n *node) waitLog(parts ...string) {
 	n.t.Helper()
 	for _, part := range parts {
-		waitFor(n.t, "the log has "+part, func() bool { return strings.Contains(n.log.String(), part) })
+		check.Eventually(n.t, "the log has "+part, func() bool { return strings.Contains(n.log.String(), part) })
 	}
 }
 
@@ -80,7 +81,7 @@ func TestDescriptors_SilentConnectionsGiveWay(t *testing.T) {
 		t.Errorf("conditions: %s", got)
 	}
 	first.conn.Close()
-	waitFor(t, "a descriptor is free", func() bool { return n.l.pending.open.Load() == 1 })
+	check.Eventually(t, "a descriptor is free", func() bool { return n.l.pending.open.Load() == 1 })
 	n.dial("tcp", line(threeKeys, 3)).startUp()
 }
 

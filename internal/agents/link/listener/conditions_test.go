@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 func conditions(b *status.Board) string {
@@ -52,7 +53,7 @@ func TestWatch_Refused(t *testing.T) {
 	} {
 		refuse(step.refused)
 		ticks <- time.Now()
-		waitFor(t, "condition after "+step.want, func() bool { return conditions(board) == step.want })
+		check.Eventually(t, "condition after "+step.want, func() bool { return conditions(board) == step.want })
 	}
 }
 

@@ -12,20 +12,8 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/testkit/check"
 )
-
-// waitFor polls until the given condition is true, and fails the test after
-// testTimeout.
-func waitFor(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(testTimeout); !holds(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
-}
 
 // TestSubmit_AnalysisIsBehind blocks the analysis engine and checks that control
 // messages overtake waiting events, and that no event is lost or reordered.
@@ -156,7 +144,7 @@ func TestSend_SlowAgent(t *testing.T) {
 	for range sent {
 		slow.expect(message)
 	}
-	waitFor(t, "room in the queue", func() bool { return n.l.Send("001", []byte("#!-after")) == nil })
+	check.Eventually(t, "room in the queue", func() bool { return n.l.Send("001", []byte("#!-after")) == nil })
 	slow.expect("#!-after")
 	if got := n.l.Statistics().Unsent; got == 0 {
 		t.Error("the refused message isn't counted")
@@ -318,7 +306,7 @@ func TestStatistics(t *testing.T) {
 		t.Errorf("connected: %q, want %q", connected, want)
 	}
 	c.conn.Close()
-	waitFor(t, "end of the connection", func() bool { return n.l.Statistics().Connections == 0 })
+	check.Eventually(t, "end of the connection", func() bool { return n.l.Statistics().Connections == 0 })
 	if err := n.l.Send("001", []byte("#!-x")); !errors.Is(err, ErrNotConnected) {
 		t.Errorf("sent to an agent that has gone: %v", err)
 	}

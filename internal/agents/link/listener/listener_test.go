@@ -19,6 +19,7 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -32,30 +33,12 @@ type node struct {
 	t    testing.TB
 	l    *Listener
 	dir  string
-	log  *logBuffer
+	log  *check.Log
 	stop func()
 
 	events   chan string
 	controls chan string
 	gate     chan struct{} // if set, Submit blocks until it can receive from gate
-}
-
-// logBuffer collects log output. It is safe for concurrent use.
-type logBuffer struct {
-	mu   sync.Mutex
-	text strings.Builder
-}
-
-func (l *logBuffer) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(b)
-}
-
-func (l *logBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
 }
 
 func (n *node) Control(from Peer, text []byte) {
@@ -94,7 +77,7 @@ func start(t testing.TB, keys string, configure func(*node, *Config)) *node {
 			t.Fatal(err)
 		}
 	}
-	n := &node{t: t, dir: dir, log: &logBuffer{}, events: make(chan string, 10000), controls: make(chan string, 10000)}
+	n := &node{t: t, dir: dir, log: &check.Log{}, events: make(chan string, 10000), controls: make(chan string, 10000)}
 	n.writeKeys(keys)
 	home, err := os.OpenRoot(dir)
 	if err != nil {

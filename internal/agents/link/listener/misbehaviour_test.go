@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/testkit/check"
 )
 
 // writeUntilBlocked sends numbered events until the listener stops reading, and returns
@@ -75,10 +76,10 @@ func TestSend_AgentResetsTheConnection(t *testing.T) {
 		c.send(fmt.Sprintf("1:a:%d%s", i, noise(8000)))
 	}
 	conn := n.l.connections()[0]
-	waitFor(t, "connection that waits", conn.throttled.Load)
+	check.Eventually(t, "connection that waits", conn.throttled.Load)
 	c.conn.Close()
-	waitFor(t, "reset", conn.isClosedByPeer)
-	waitFor(t, "end of writing", func() bool { return !conn.isWriting() })
+	check.Eventually(t, "reset", conn.isClosedByPeer)
+	check.Eventually(t, "end of writing", func() bool { return !conn.isWriting() })
 	close(gate)
 	for range events {
 		next(t, n.events)
@@ -98,7 +99,7 @@ func TestIsCurrent_AgentHasClosed(t *testing.T) {
 	}
 	c.send("1:a:waits")
 	c.conn.Close()
-	waitFor(t, "end", func() bool { return !n.l.IsCurrent(peer) })
+	check.Eventually(t, "end", func() bool { return !n.l.IsCurrent(peer) })
 	if got := n.l.Statistics().Connections; got != 1 {
 		t.Errorf("%d connections; the event should keep one", got)
 	}
@@ -144,10 +145,10 @@ func TestRefusals_Many(t *testing.T) {
 	wrong := n.dial("udp", "001 web-01 any wrong")
 	for i := range messages {
 		wrong.send("#!-agent startup ")
-		waitFor(t, "refusal", func() bool { return n.l.Statistics().Unknown == uint64(i+1) })
+		check.Eventually(t, "refusal", func() bool { return n.l.Statistics().Unknown == uint64(i+1) })
 		good.send("malformed")
 	}
-	waitFor(t, "events", func() bool { return n.l.Statistics().Lost[BadEvent] == messages })
+	check.Eventually(t, "events", func() bool { return n.l.Statistics().Lost[BadEvent] == messages })
 	good.send("1:a:x")
 	if got := next(t, n.events); !strings.HasSuffix(got, "a:x") {
 		t.Errorf("event %q", got)
@@ -202,7 +203,7 @@ func TestCounters_AfterKill(t *testing.T) {
 	c := n.dial("tcp", threeKeys)
 	c.startUp()
 	c.send("1:a:x")
-	waitFor(t, "saved counter", func() bool { return n.readIfAny("queue/rids/001") == "0:2:" })
+	check.Eventually(t, "saved counter", func() bool { return n.readIfAny("queue/rids/001") == "0:2:" })
 	sent, _ := envelope.ParseCounter(n.read("queue/rids/sender_counter"))
 	if now := n.l.counters.latest(); !sent.After(now) || now.Local == 0 {
 		t.Errorf("the next listener begins at %v, this one is at %v", sent, now)
@@ -266,7 +267,7 @@ func TestListener_MisbehavingPeers(t *testing.T) {
 		good.send("#!-keep-alive\n")
 		good.expect("#!-agent ack ")
 	}
-	waitFor(t, "refusals", func() bool { return n.l.Statistics().Unknown == 37 })
+	check.Eventually(t, "refusals", func() bool { return n.l.Statistics().Unknown == 37 })
 	for _, conn := range conns {
 		conn.Close()
 	}
@@ -274,7 +275,7 @@ func TestListener_MisbehavingPeers(t *testing.T) {
 		t.Fatal(err)
 	}
 	slow.expect("#!-agent ack ")
-	waitFor(t, "end of the others", func() bool { return n.l.Statistics().Connections == 2 })
+	check.Eventually(t, "end of the others", func() bool { return n.l.Statistics().Connections == 2 })
 }
 
 // TestPending_UnreadMessage checks that an unauthenticated connection isn't evicted
@@ -307,7 +308,7 @@ func TestPending_UnreadMessage(t *testing.T) {
 	if _, err := client.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "message", func() bool { return first.unread() == 1 })
+	check.Eventually(t, "message", func() bool { return first.unread() == 1 })
 	if wait := s.tryEnter(second, now.Add(evictionGrace)); wait != busyPause || first.out.closed {
 		t.Errorf("wait for %v, want %v; the first one is closed: %v", wait, busyPause, first.out.closed)
 	}

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 // device is a job for a script that contacts no host, with its events and its log.
@@ -27,28 +28,21 @@ type device struct {
 	log    bytes.Buffer
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newDevice(t *testing.T, script string) *device {
 	t.Helper()
 	home, err := confine.Open(t.TempDir())
-	must(t, err)
+	check.Must(t, err)
 	t.Cleanup(func() { _ = home.Close() })
 	for _, dir := range []string{scriptDir, "queue/diff", "queue/agentless"} {
-		must(t, home.MkdirAll(dir, 0o750))
+		check.Must(t, home.MkdirAll(dir, 0o750))
 	}
-	must(t, home.WriteFile(scriptDir+"/probe", []byte("#!/bin/sh\n[ \"$*\" = 'test test' ] && exec test ! -e broken\n"+script+"\n"), 0o500))
-	must(t, home.WriteFile(passwordFile, []byte(base64.StdEncoding.EncodeToString([]byte("me@box|s3|cret|s3|\nyou@box|hunter2|\n"))+"\n"), 0o600))
+	check.Must(t, home.WriteFile(scriptDir+"/probe", []byte("#!/bin/sh\n[ \"$*\" = 'test test' ] && exec test ! -e broken\n"+script+"\n"), 0o500))
+	check.Must(t, home.WriteFile(passwordFile, []byte(base64.StdEncoding.EncodeToString([]byte("me@box|s3|cret|s3|\nyou@box|hunter2|\n"))+"\n"), 0o600))
 	d := new(device)
 	host := config.AgentlessHost{Name: "me@box"}
-	check := config.AgentlessCheck{Script: "probe", Hosts: []config.AgentlessHost{host}, Frequency: time.Hour, Diff: true}
-	d.job = &job{check: check, host: host, Options: &Options{
-		Home: home, Checks: []config.AgentlessCheck{check}, TimeLimit: time.Minute, UID: -1, GID: -1,
+	probe := config.AgentlessCheck{Script: "probe", Hosts: []config.AgentlessHost{host}, Frequency: time.Hour, Diff: true}
+	d.job = &job{check: probe, host: host, Options: &Options{
+		Home: home, Checks: []config.AgentlessCheck{probe}, TimeLimit: time.Minute, UID: -1, GID: -1,
 		Log: slog.New(slog.NewTextHandler(&d.log, nil)), Health: status.NewBoard(),
 		Submit: func(_ context.Context, event []byte) error {
 			d.events = append(d.events, string(event))
@@ -99,7 +93,7 @@ func TestCheck_Arguments(t *testing.T) {
 	t.Setenv("SECRET", "x")
 	d := newDevice(t, `printf 'LOG: '; printf '[%s]' "$@" "$SECRET"; echo`)
 	d.host, d.check.Arguments = config.AgentlessHost{Name: "me@2001:db8::1", Become: "use_sudo"}, "/etc  $(id); *"
-	must(t, d.run(t.Context()))
+	check.Must(t, d.run(t.Context()))
 	if want := "1:(probe) me@2001|:db8|:|:1->syscheck:[use_sudo][me@2001:db8::1][/etc][$(id);][*][]"; !slices.Equal(d.events, []string{want}) {
 		t.Errorf("got %q, want %q", d.events, want)
 	}
@@ -118,7 +112,7 @@ func TestCheck_TimeLimit(t *testing.T) {
 
 func TestCheck_RefusesWritableScript(t *testing.T) {
 	d := newDevice(t, "echo 'LOG: a'")
-	must(t, d.Home.Chmod(scriptDir+"/probe", 0o777))
+	check.Must(t, d.Home.Chmod(scriptDir+"/probe", 0o777))
 	if err := d.run(t.Context()); err == nil || !strings.Contains(err.Error(), "writable") || d.events != nil {
 		t.Errorf("got %v and %q", err, d.events)
 	}
@@ -136,7 +130,7 @@ func TestCheck_Diff(t *testing.T) {
 		{"a\nc\n" + strings.Repeat("1234567\n", 10000), changed + "2a3,10002\n" + strings.Repeat("> 1234567\n", 6499) + moreChanges},
 	} {
 		d.events = nil
-		must(t, d.Home.WriteFile("answer", []byte(step.answer), 0o600))
+		check.Must(t, d.Home.WriteFile("answer", []byte(step.answer), 0o600))
 		err := d.run(t.Context())
 		if got := strings.Join(d.events, ""); got != step.event || (err != nil) != strings.Contains(step.answer, "ERROR") {
 			t.Errorf("after %.40q: got %.200q and %v, want %.200q", step.answer, got, err, step.event)
@@ -151,16 +145,16 @@ func TestCheck_Diff(t *testing.T) {
 
 func TestCheck_ChangeIsRepeatedUntilSubmitted(t *testing.T) {
 	d := newDevice(t, "echo 'STORE: now'; cat answer")
-	must(t, d.Home.WriteFile("answer", []byte("a\n"), 0o600))
-	must(t, d.run(t.Context()))
-	must(t, d.Home.WriteFile("answer", []byte("b\n"), 0o600))
+	check.Must(t, d.Home.WriteFile("answer", []byte("a\n"), 0o600))
+	check.Must(t, d.run(t.Context()))
+	check.Must(t, d.Home.WriteFile("answer", []byte("b\n"), 0o600))
 	submit := d.Submit
 	d.Submit = func(context.Context, []byte) error { return os.ErrClosed }
 	if err := d.run(t.Context()); err == nil {
 		t.Error("no error")
 	}
 	d.Submit = submit
-	if must(t, d.run(t.Context())); len(d.events) != 1 {
+	if check.Must(t, d.run(t.Context())); len(d.events) != 1 {
 		t.Errorf("got %q", d.events)
 	}
 }
@@ -168,9 +162,9 @@ func TestCheck_ChangeIsRepeatedUntilSubmitted(t *testing.T) {
 func TestKeep_DeletesTheOldest(t *testing.T) {
 	d := newDevice(t, "")
 	for i := range keptChanges {
-		must(t, d.Home.WriteFile("queue/diff/state."+fmt.Sprintf("%010d", i), nil, 0o600))
+		check.Must(t, d.Home.WriteFile("queue/diff/state."+fmt.Sprintf("%010d", i), nil, 0o600))
 	}
-	must(t, d.keep("queue/diff/state.", passwordFile, nil))
+	check.Must(t, d.keep("queue/diff/state.", passwordFile, nil))
 	if names, _ := os.ReadDir(filepath.Join(d.Home.Name(), "queue/diff")); len(names) != keptChanges || names[0].Name() != "state.0000000001" {
 		t.Errorf("%d files, from %s", len(names), names[0].Name())
 	}
@@ -179,7 +173,7 @@ func TestKeep_DeletesTheOldest(t *testing.T) {
 func TestRun_RepeatsAndRecovers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDevice(t, "echo 'LOG: a'")
-		must(t, d.Home.WriteFile("broken", nil, 0o600))
+		check.Must(t, d.Home.WriteFile("broken", nil, 0o600))
 		submitted := make(chan struct{}, 8)
 		d.Submit = func(context.Context, []byte) error {
 			submitted <- struct{}{}
@@ -195,7 +189,7 @@ func TestRun_RepeatsAndRecovers(t *testing.T) {
 			}
 		}
 		after(time.Minute, 0, 1)
-		must(t, d.Home.Remove("broken"))
+		check.Must(t, d.Home.Remove("broken"))
 		after(retestDelay, 1, 0)
 		after(2*time.Hour, 3, 0)
 	})

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -29,12 +31,12 @@ func following(t *testing.T, location string) *rig {
 	return r
 }
 
-func (r *rig) rename(from, to string) { r.Helper(); r.must(os.Rename(r.path(from), r.path(to))) }
+func (r *rig) rename(from, to string) { r.Helper(); check.Must(r, os.Rename(r.path(from), r.path(to))) }
 
 func (r *rig) copyAndTruncate(to string) {
 	text, err := os.ReadFile(r.path("a.log"))
 	r.write(to, string(text))
-	r.must(errors.Join(err, os.Truncate(r.path("a.log"), 0)))
+	check.Must(r, errors.Join(err, os.Truncate(r.path("a.log"), 0)))
 }
 
 func (r *rig) compress(name string) {
@@ -42,9 +44,9 @@ func (r *rig) compress(name string) {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, _ = w.Write(text)
-	r.must(errors.Join(err, w.Close()))
+	check.Must(r, errors.Join(err, w.Close()))
 	r.write(name+".gz", packed.String())
-	r.must(os.Remove(r.path(name)))
+	check.Must(r, os.Remove(r.path(name)))
 }
 
 func TestRotation_LosesNoLine(t *testing.T) {
@@ -117,7 +119,7 @@ func TestRotation_SeveralTimesWhileDown(t *testing.T) {
 		for _, copies := range []bool{false, true} {
 			r := newRig(t, fileSection("syslog", "a.log"))
 			age := func(name string, by time.Duration) {
-				r.must(os.Chtimes(r.path(name), time.Time{}, time.Now().Add(-by)))
+				check.Must(r, os.Chtimes(r.path(name), time.Time{}, time.Now().Add(-by)))
 			}
 			r.write("a.log.9", "ancient\n")
 			age("a.log.9", 9*time.Hour)
@@ -176,7 +178,7 @@ func TestRotation_InodeReusedWhileDown(t *testing.T) {
 		files := r.c.files.Files // a.log.3, b.log, a.log
 		files[1], files[2] = files[2], files[1]
 		info, err := os.Stat(r.path("a.log.1"))
-		r.must(err)
+		check.Must(r, err)
 		stale := files[slices.IndexFunc(files, func(t *tail) bool { return t.Path == r.path(owner) })]
 		if stale.ID = idOf(info); stale.Rotated {
 			stale.Name = r.path("a.log.1")
@@ -194,7 +196,7 @@ func TestRotation_UnreadGenerationIsCompressed(t *testing.T) {
 	r.c.files.checkpoint()
 	r.kill()
 	r.compress("a.log.1")
-	r.must(os.Chtimes(r.path("a.log.1.gz"), time.Time{}, modified))
+	check.Must(r, os.Chtimes(r.path("a.log.1.gz"), time.Time{}, modified))
 	r.start()
 	r.expectLines("unread")
 }
@@ -203,7 +205,7 @@ func TestReadDir_CachesUntilAChange(t *testing.T) {
 	r := following(t, "a.log")
 	r.write("many/a", "")
 	dir, f := r.path("many"), r.c.files
-	r.must(os.Chtimes(dir, time.Time{}, time.Now().Add(-time.Hour)))
+	check.Must(r, os.Chtimes(dir, time.Time{}, time.Now().Add(-time.Hour)))
 	if first, second := f.readDir(dir), f.readDir(dir); &first[0] != &second[0] {
 		t.Error("an unchanged directory is read again")
 	}
@@ -222,7 +224,7 @@ func TestCopy_WhileLinesArrive(t *testing.T) {
 			r.write("a.log.1", copied)
 			r.write("a.log", "two\n")
 			r.expect("1:a.log:two")
-			r.must(os.Truncate(r.path("a.log"), 0))
+			check.Must(r, os.Truncate(r.path("a.log"), 0))
 			r.write("a.log", "new\n")
 			r.expectLines(append(unread, "new")...)
 			r.expect()
@@ -234,7 +236,7 @@ func TestTruncation_WithoutCopy(t *testing.T) {
 	r := following(t, "a.log")
 	r.write("a.log", "half")
 	r.expect()
-	r.must(os.Truncate(r.path("a.log"), 0))
+	check.Must(r, os.Truncate(r.path("a.log"), 0))
 	r.write("a.log", strings.Repeat("\x00", 2*readBytes+5)+"after the hole\n")
 	r.expect("1:a.log:half", reduced, "1:a.log:after the hole")
 	r.expectFlaw(notFound, true)
@@ -280,7 +282,7 @@ func TestStart_Positions(t *testing.T) {
 	})
 	t.Run("a later version", func(t *testing.T) {
 		r := following(t, "a.log")
-		r.must(os.WriteFile(r.path(positionsFile), []byte(`{"version":2}`), 0o640))
+		check.Must(r, os.WriteFile(r.path(positionsFile), []byte(`{"version":2}`), 0o640))
 		r.start()
 		r.expect()
 		if !strings.Contains(r.log.String(), "has version 2") {
@@ -312,8 +314,8 @@ func TestLocation_Patterns(t *testing.T) {
 	for _, name := range []string{"d/a", "d/x", "d/.a", "d/a.tmp", "d/a.gz", "d/stale", yesterday, "1999-01-01.log"} {
 		r.write(name, "line\n")
 	}
-	r.must(os.Symlink("a", r.path("d/link")))
-	r.must(os.Chtimes(r.path("d/stale"), time.Time{}, time.Now().Add(-48*time.Hour)))
+	check.Must(r, os.Symlink("a", r.path("d/link")))
+	check.Must(r, os.Chtimes(r.path("d/stale"), time.Time{}, time.Now().Add(-48*time.Hour)))
 	r.start()
 	r.expect("1:d/a:line", "1:"+yesterday+":line")
 	r.write("d/stale", "fresh\n")

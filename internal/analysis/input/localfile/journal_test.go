@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 // useJournal makes the real journalctl read a journal in the rig's home, and returns a
@@ -19,7 +21,7 @@ func useJournal(t *testing.T, r *rig) (add func(entries ...string)) {
 	}
 	r.write("journal/x", "")
 	r.write("bin/journalctl", fmt.Sprintf("#!/bin/sh\nexec %s --directory='%s' \"$@\"\n", program, r.path("journal")))
-	r.must(os.Chmod(r.path("bin/journalctl"), 0o700))
+	check.Must(r, os.Chmod(r.path("bin/journalctl"), 0o700))
 	t.Setenv("PATH", r.path("bin")+":"+os.Getenv("PATH"))
 	dirs := journalDirs
 	journalDirs = nil
@@ -61,7 +63,7 @@ func TestJournal_FollowsAndResumes(t *testing.T) {
 	stop()
 	r.expectFlaw(notFound, false)
 
-	r.must(os.Remove(r.path("journal/a.journal")))
+	check.Must(r, os.Remove(r.path("journal/a.journal")))
 	add("MESSAGE=in a new journal")
 	stop = r.run()
 	r.await(entryHeader + "unknown: in a new journal")

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -38,9 +39,9 @@ type rig struct {
 func newRig(t testing.TB, sections ...string) *rig {
 	t.Helper()
 	r := &rig{TB: t, dir: realName(t.TempDir()), events: make(chan string, 10_000)}
-	r.must(os.MkdirAll(r.path(layout.DatabaseDir), 0o750))
+	check.Must(r, os.MkdirAll(r.path(layout.DatabaseDir), 0o750))
 	home, err := confine.Open(r.dir)
-	r.must(err)
+	check.Must(r, err)
 	t.Cleanup(func() { r.kill(); home.Close() })
 	r.options = Options{
 		Home: home, UID: -1, GID: -1, MaxOpen: 4, Log: slog.New(slog.NewTextHandler(&r.log, nil)), Health: status.NewBoard(),
@@ -66,22 +67,15 @@ func fileSection(format, location string, options ...string) string {
 	return "<log_format>" + format + "</log_format><location>DIR/" + location + "</location>" + strings.Join(options, "")
 }
 
-func (r *rig) must(err error) {
-	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
-}
-
 func (r *rig) path(name string) string { return filepath.Join(r.dir, name) }
 
 func (r *rig) write(name, text string) {
 	r.Helper()
-	r.must(os.MkdirAll(filepath.Dir(r.path(name)), 0o750))
+	check.Must(r, os.MkdirAll(filepath.Dir(r.path(name)), 0o750))
 	file, err := os.OpenFile(r.path(name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
-	r.must(err)
+	check.Must(r, err)
 	_, err = file.WriteString(text)
-	r.must(errors.Join(err, file.Close()))
+	check.Must(r, errors.Join(err, file.Close()))
 }
 
 // start replaces the collector with a new one. The old one saves nothing, as after kill -9.
@@ -132,7 +126,7 @@ func (r *rig) run() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error)
 	go func() { done <- r.c.Run(ctx) }()
-	stop = sync.OnceFunc(func() { cancel(); r.must(<-done) })
+	stop = sync.OnceFunc(func() { cancel(); check.Must(r, <-done) })
 	r.Cleanup(stop)
 	return stop
 }
@@ -210,7 +204,7 @@ func TestAnswer(t *testing.T) {
 	var state struct {
 		Data map[string]struct{ Files []struct{ Events, Bytes int } }
 	}
-	r.must(json.Unmarshal(r.c.Answer("getstate"), &state))
+	check.Must(r, json.Unmarshal(r.c.Answer("getstate"), &state))
 	if got := fmt.Sprint(state.Data); got != "map[global:{[{3 30}]} interval:{[{1 10}]}]" {
 		t.Errorf("statistics: %s", got)
 	}
@@ -243,12 +237,12 @@ func TestObstacle_NamesTheGroup(t *testing.T) {
 	r := newRig(t, fileSection("syslog", "a.log"))
 	r.write("a.log", "")
 	if os.Getegid() == 0 {
-		r.must(os.Chown(r.path("a.log"), -1, 4242))
+		check.Must(r, os.Chown(r.path("a.log"), -1, 4242))
 	}
 	if o := obstacleAt(r.path("a.log"), os.ErrPermission); !strings.Contains(o.remedy, " to the group ") || os.Getegid() == 0 && !strings.Contains(o.remedy, "usermod -aG 4242 ") {
 		t.Errorf("remedy: %s", o.remedy)
 	}
-	r.must(os.Chmod(r.path("a.log"), 0o600))
+	check.Must(r, os.Chmod(r.path("a.log"), 0o600))
 	if o := obstacleAt(r.path("a.log"), os.ErrPermission); !strings.Contains(o.remedy, "to the group adm with read access") {
 		t.Errorf("remedy: %s", o.remedy)
 	}
@@ -261,7 +255,7 @@ func TestUnreadable_LosesNothingAndRepeatsNothing(t *testing.T) {
 	r := newRig(t, fileSection("syslog", "a.log"), fileSection("syslog", "closed/*.log"))
 	r.write("a.log", "old\n")
 	r.write("closed/b.log", "old\n")
-	r.must(errors.Join(os.Chmod(r.path("a.log"), 0o200), os.Chmod(r.path("closed"), 0)))
+	check.Must(r, errors.Join(os.Chmod(r.path("a.log"), 0o200), os.Chmod(r.path("closed"), 0)))
 	r.start()
 	r.write("a.log", "new\n")
 	r.expect()
@@ -269,7 +263,7 @@ func TestUnreadable_LosesNothingAndRepeatsNothing(t *testing.T) {
 		t.Errorf("condition: %s", got)
 	}
 	r.stop()
-	r.must(errors.Join(os.Chmod(r.path("a.log"), 0o600), os.Chmod(r.path("closed"), 0o700)))
+	check.Must(r, errors.Join(os.Chmod(r.path("a.log"), 0o600), os.Chmod(r.path("closed"), 0o700)))
 	r.start()
 	r.expect("1:a.log:new")
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 func utf16(order unicode.Endianness, text string) string {
@@ -115,7 +116,7 @@ func FuzzRead(f *testing.F) {
 	r := newRig(f, sections...)
 	r.start()
 	file, err := os.Create(r.path("fuzz"))
-	r.must(err)
+	check.Must(r, err)
 	defer file.Close()
 	f.Fuzz(func(t *testing.T, text string, format, at uint8) {
 		events := func(parts ...string) (all []string) {
@@ -167,7 +168,7 @@ func BenchmarkFile(b *testing.B) {
 			r.options.Submit = func(context.Context, []byte) error { return nil }
 			r.options.Metrics = status.NewRegistry("bench")
 			r.start()
-			r.must(os.WriteFile(r.path("a.log"), []byte(strings.Repeat(line, b.N)), 0o640))
+			check.Must(r, os.WriteFile(r.path("a.log"), []byte(strings.Repeat(line, b.N)), 0o640))
 			b.ReportAllocs()
 			b.ResetTimer()
 			before := cpuTime()

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -25,16 +26,16 @@ func TestSource_Parse(t *testing.T) {
 		Stamp: "2023-11-14T23:13:20.000+0100", Description: `It's "bad".`, Groups: []string{"syslog", "sshd"},
 		Location: "/var/log/auth.log", Origin: "(web-01) 10.0.0.5->/var/log/auth.log",
 	}
-	check := func(source Source) {
+	compare := func(source Source) {
 		got, _ := source.Parse(want.Record)
 		if diff := cmp.Diff(&want, got, cmp.AllowUnexported(Alert{})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", source, diff)
 		}
 	}
-	check(JSON)
+	compare(JSON)
 	want.Record, want.Stamp, want.Groups = textAlert, "2023 Nov 14 23:13:20", []string{"syslog,sshd,"}
 	want.SrcIP, want.User, want.Lines = "192.0.2.7", "root", []string{"site: hq", "Failed password", "User: forged", ""}
-	check(Text)
+	compare(Text)
 }
 
 func TestFilter_Match(t *testing.T) {
@@ -51,7 +52,7 @@ func TestFilter_Match(t *testing.T) {
 		{config.AlertFilter{Location: "^auth"}, false},
 	} {
 		f, err := NewFilter(test.filter)
-		if must(t, err); f.Match(a, a.Location) != test.want {
+		if check.Must(t, err); f.Match(a, a.Location) != test.want {
 			t.Errorf("%+v matches: %t", test.filter, !test.want)
 		}
 	}

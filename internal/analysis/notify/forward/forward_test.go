@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 // testHome is a home in which a test writes alerts as the analysis does. The tests run in
@@ -35,16 +36,9 @@ type testHome struct {
 	failure  func(description string) error
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func newTestHome(t *testing.T, source Source) *testHome {
 	home, err := confine.Open(t.TempDir())
-	must(t, err)
+	check.Must(t, err)
 	s := &testHome{t: t, source: source, home: home, health: status.NewBoard(), stop: func() {}}
 	t.Cleanup(func() {
 		s.stop()
@@ -69,20 +63,20 @@ func (s *testHome) path(name string) string {
 
 // rotate makes an empty file the current one.
 func (s *testHome) rotate(name string) {
-	must(s.t, os.MkdirAll(filepath.Dir(s.path(name)), 0o750))
-	must(s.t, os.WriteFile(s.path(name), nil, 0o640))
-	must(s.t, os.Link(s.path(name), s.path("new")))
-	must(s.t, os.Rename(s.path("new"), s.path("alerts")))
+	check.Must(s.t, os.MkdirAll(filepath.Dir(s.path(name)), 0o750))
+	check.Must(s.t, os.WriteFile(s.path(name), nil, 0o640))
+	check.Must(s.t, os.Link(s.path(name), s.path("new")))
+	check.Must(s.t, os.Rename(s.path("new"), s.path("alerts")))
 }
 
 func (s *testHome) compress(name string) {
 	text, err := os.ReadFile(s.path(name))
-	must(s.t, err)
+	check.Must(s.t, err)
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, err = w.Write(text)
-	must(s.t, errors.Join(err, w.Close()))
-	must(s.t, errors.Join(os.WriteFile(s.path(name)+".gz", packed.Bytes(), 0o640), os.Remove(s.path(name))))
+	check.Must(s.t, errors.Join(err, w.Close()))
+	check.Must(s.t, errors.Join(os.WriteFile(s.path(name)+".gz", packed.Bytes(), 0o640), os.Remove(s.path(name))))
 }
 
 func record(source Source, level int, description string) string {
@@ -97,9 +91,9 @@ func record(source Source, level int, description string) string {
 
 func (s *testHome) write(text string) {
 	file, err := os.OpenFile(s.path("alerts"), os.O_WRONLY|os.O_APPEND, 0)
-	must(s.t, err)
+	check.Must(s.t, err)
 	_, err = file.WriteString(text)
-	must(s.t, errors.Join(err, file.Close()))
+	check.Must(s.t, errors.Join(err, file.Close()))
 }
 
 // alert writes an alert that the destination wants for each description.
@@ -147,7 +141,7 @@ func (s *testHome) start(destinations ...Destination) {
 		}
 	}
 	all, err := New(Options{Home: s.home, UID: -1, GID: -1, MaxAge: 3 * time.Hour, Log: slog.New(slog.DiscardHandler), Health: s.health}, destinations)
-	must(s.t, err)
+	check.Must(s.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { _ = all.Run(ctx) })
@@ -200,7 +194,7 @@ func TestForwarder_SendsOnlyNewAndWantedAlerts(t *testing.T) {
 
 func TestForwarder_StartsBeforeTheFirstFileExists(t *testing.T) {
 	forBothSources(t, func(s *testHome) {
-		must(s.t, s.home.RemoveAll("logs"))
+		check.Must(s.t, s.home.RemoveAll("logs"))
 		s.start(Destination{})
 		s.expect(time.Second)
 		s.rotate("2000/Jan/ossec-alerts-01")
@@ -238,11 +232,11 @@ func TestForwarder_SavesItsPositionWhileRunning(t *testing.T) {
 		s.alert("a", "b")
 		s.expect(2*time.Second, "a", "b")
 		atCrash, err := s.home.ReadFile(s.all[0].stateFile)
-		must(s.t, err)
+		check.Must(s.t, err)
 		s.alert("c")
 		s.expect(time.Second, "c")
 		s.stop()
-		must(s.t, s.home.WriteFile(s.all[0].stateFile, atCrash, 0o640))
+		check.Must(s.t, s.home.WriteFile(s.all[0].stateFile, atCrash, 0o640))
 		s.start(Destination{})
 		s.expect(time.Second, "c")
 	})
@@ -266,40 +260,40 @@ func TestForwarder_SurvivesAccidents(t *testing.T) {
 	}{
 		"an unfinished record is truncated": {accident: func(s *testHome) {
 			info, err := os.Stat(s.path(first))
-			must(s.t, err)
+			check.Must(s.t, err)
 			s.write(record(s.source, 10, "half")[:50])
 			s.expect(time.Second)
-			must(s.t, os.Truncate(s.path(first), info.Size()))
+			check.Must(s.t, os.Truncate(s.path(first), info.Size()))
 		}},
-		"the file is emptied": {accident: func(s *testHome) { must(s.t, os.Truncate(s.path(first), 0)) }},
+		"the file is emptied": {accident: func(s *testHome) { check.Must(s.t, os.Truncate(s.path(first), 0)) }},
 		"the file is replaced": {accident: func(s *testHome) {
-			must(s.t, os.Remove(s.path(first)))
+			check.Must(s.t, os.Remove(s.path(first)))
 			s.rotate(first)
 			s.alert("unwanted", "unwanted", "unwanted")
 		}},
 		"a power cut shortens the file": {accident: func(s *testHome) {
 			info, err := os.Stat(s.path(first))
-			must(s.t, err)
+			check.Must(s.t, err)
 			s.stop()
-			must(s.t, os.Truncate(s.path(first), info.Size()/2))
+			check.Must(s.t, os.Truncate(s.path(first), info.Size()/2))
 			s.start(Destination{})
 		}},
 		"the file is deleted while the node is down": {unreadable: 1, accident: func(s *testHome) {
 			s.stop()
 			s.rotate(second)
-			must(s.t, os.Remove(s.path(first)))
+			check.Must(s.t, os.Remove(s.path(first)))
 			s.start(Destination{})
 		}},
 		"the compressed file is damaged": {unreadable: 1, accident: func(s *testHome) {
 			s.stop()
 			s.rotate(second)
 			s.compress(first)
-			must(s.t, os.Truncate(s.path(first)+".gz", 30))
+			check.Must(s.t, os.Truncate(s.path(first)+".gz", 30))
 			s.start(Destination{})
 		}},
 		"the position is damaged": {unreadable: 1, accident: func(s *testHome) {
 			s.stop()
-			must(s.t, s.home.WriteFile(s.all[0].stateFile, []byte("{"), 0o640))
+			check.Must(s.t, s.home.WriteFile(s.all[0].stateFile, []byte("{"), 0o640))
 			s.start(Destination{})
 		}},
 		"the clock is set back": {unreadable: 1, accident: func(s *testHome) {
@@ -329,7 +323,7 @@ func TestForwarder_SurvivesAccidents(t *testing.T) {
 func TestForwarder_WaitsForAnUnreadableDirectory(t *testing.T) {
 	forBothSources(t, func(s *testHome) {
 		// A link to itself can't be listed, even by root.
-		breakDir := func(dir string) { must(s.t, os.Symlink(dir, dir)) }
+		breakDir := func(dir string) { check.Must(s.t, os.Symlink(dir, dir)) }
 		february := filepath.Dir(s.path("2000/Feb/x"))
 		breakDir(filepath.Dir(s.path("1999/x"))) // before the position
 		breakDir(filepath.Dir(s.path("2001/x"))) // after the newest file
@@ -340,13 +334,13 @@ func TestForwarder_WaitsForAnUnreadableDirectory(t *testing.T) {
 		s.alert("b")
 		s.rotate("2000/Mar/ossec-alerts-01")
 		s.alert("c")
-		must(s.t, os.Rename(february, february+".away"))
+		check.Must(s.t, os.Rename(february, february+".away"))
 		breakDir(february)
 
 		s.start(Destination{})
 		s.expect(time.Second, "a")
 		s.expectStatus(Status{Delivered: 1}, "alerts-unread:test")
-		must(s.t, errors.Join(os.Remove(february), os.Rename(february+".away", february)))
+		check.Must(s.t, errors.Join(os.Remove(february), os.Rename(february+".away", february)))
 		s.expect(time.Second, "b", "c")
 		s.expectStatus(Status{Delivered: 3})
 	})
@@ -365,7 +359,7 @@ func TestReader_DecompressesOnlyWhileRunning(t *testing.T) {
 		s.compress("2000/Jan/ossec-alerts-01")
 
 		all, err := New(s.all[0].o, []Destination{s.all[0].d})
-		must(s.t, err)
+		check.Must(s.t, err)
 		in := &all[0].in
 		if in.stream != nil {
 			s.t.Error("New has opened the compressed file")

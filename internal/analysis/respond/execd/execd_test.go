@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
-	"testudo/internal/testkit/peertest"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -46,41 +46,34 @@ malformed line
 type fixture struct {
 	*testing.T
 	Config
-	log     *peertest.Lines
+	log     *check.Log
 	service *Service
 }
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	f := &fixture{T: t, log: peertest.NewLines()}
+	f := &fixture{T: t, log: check.NewLog()}
 	f.Config = Config{Home: shortdir.New(t), TimeLimit: time.Minute, Log: f.log.Logger()}
 	for _, dir := range []string{layout.ResponseProgramsDir, "etc/shared", "queue/alerts", "var"} {
-		f.must(os.MkdirAll(f.path(dir), 0o750))
+		check.Must(f, os.MkdirAll(f.path(dir), 0o750))
 	}
 	for name, text := range programs {
-		f.must(os.WriteFile(f.path(layout.ResponseProgramsDir+"/"+name), []byte("#!/bin/sh\n"+text+"\n"), 0o750))
+		check.Must(f, os.WriteFile(f.path(layout.ResponseProgramsDir+"/"+name), []byte("#!/bin/sh\n"+text+"\n"), 0o750))
 	}
-	f.must(os.WriteFile(f.path("outside"), []byte("#!/bin/sh\n"+programs["plain"]+"\n"), 0o750))
-	f.must(os.WriteFile(f.path(commandsFile), []byte(commands), 0o640))
+	check.Must(f, os.WriteFile(f.path("outside"), []byte("#!/bin/sh\n"+programs["plain"]+"\n"), 0o750))
+	check.Must(f, os.WriteFile(f.path(commandsFile), []byte(commands), 0o640))
 	return f
 }
 
 func (f *fixture) path(name string) string { return filepath.Join(f.Home, name) }
 
-func (f *fixture) must(err error) {
-	f.Helper()
-	if err != nil {
-		f.Fatal(err)
-	}
-}
-
 // start runs a service until stop is called or the test ends.
 func (f *fixture) start() (stop func()) {
 	f.Helper()
 	socket, err := unixsock.ListenDatagrams(f.path(layout.ExecSocket), 0o660, -1, -1)
-	f.must(err)
+	check.Must(f, err)
 	service, err := New(f.Config)
-	f.must(err)
+	check.Must(f, err)
 	f.service = service
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -100,20 +93,18 @@ func (f *fixture) start() (stop func()) {
 func (f *fixture) send(datagrams ...string) {
 	f.Helper()
 	conn, err := net.Dial("unixgram", f.path(layout.ExecSocket))
-	f.must(err)
+	check.Must(f, err)
 	defer conn.Close()
 	for _, datagram := range datagrams {
 		_, err := conn.Write([]byte(datagram + "\x00"))
-		f.must(err)
+		check.Must(f, err)
 	}
 }
 
 func (f *fixture) eventually(what string, holds func() bool) {
 	f.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); <-time.After(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			f.Fatalf("timed out waiting for %s; counters %+v, log:\n%s", what, f.service.Stats(), f.log)
-		}
+	if !check.Poll(time.Minute, 2*time.Millisecond, holds) {
+		f.Fatalf("timed out waiting for %s; counters %+v, log:\n%s", what, f.service.Stats(), f.log)
 	}
 }
 
@@ -187,8 +178,8 @@ func TestRun_UndoesAfterACrash(t *testing.T) {
 	crashed.start()
 	crashed.send(request("block3600", "a"))
 	crashed.await(Stats{Done: 1, InForce: 1})
-	f.must(os.CopyFS(f.path(stateDir), os.DirFS(crashed.path(stateDir))))
-	f.must(os.WriteFile(f.path(stateDir+"/damaged"), []byte("block\n{"), 0o600))
+	check.Must(f, os.CopyFS(f.path(stateDir), os.DirFS(crashed.path(stateDir))))
+	check.Must(f, os.WriteFile(f.path(stateDir+"/damaged"), []byte("block\n{"), 0o600))
 	f.start()
 	f.await(Stats{Undone: 1, Failed: 1})
 	f.expectRuns(input("block", "delete", "a"))
@@ -201,17 +192,17 @@ func TestRun_KeepsAResponseThatItCannotUndo(t *testing.T) {
 	f.send(request("block3600", "a"))
 	f.await(Stats{Done: 1, InForce: 1})
 	program := f.path(layout.ResponseProgramsDir + "/block")
-	f.must(os.Rename(program, program+".away"))
+	check.Must(f, os.Rename(program, program+".away"))
 	stop()
 	f.expectLog("the next start undoes them")
-	f.must(os.Rename(program+".away", program))
+	check.Must(f, os.Rename(program+".away", program))
 	f.start()
 	f.await(Stats{Undone: 1})
 }
 
 func TestRun_AbortsAResponseThatItCannotRecord(t *testing.T) {
 	f := newFixture(t)
-	f.must(os.Symlink("missing/directory", f.path(stateDir)))
+	check.Must(f, os.Symlink("missing/directory", f.path(stateDir)))
 	f.start()
 	f.send(request("block3600", "a"))
 	f.await(Stats{Failed: 1})
@@ -278,8 +269,8 @@ func TestRun_HangingProgram(t *testing.T) {
 	}
 	f.send(request("!plain", "a"))
 	f.await(Stats{Done: 1, Failed: 2})
-	f.must(os.Remove(f.path(layout.ResponseProgramsDir + "/hanging"))) // so that the waiting commands fail quickly
-	f.must(os.WriteFile(f.path("fifo"), nil, 0))
+	check.Must(f, os.Remove(f.path(layout.ResponseProgramsDir+"/hanging"))) // so that the waiting commands fail quickly
+	check.Must(f, os.WriteFile(f.path("fifo"), nil, 0))
 	stop()
 	if s := f.service.Stats(); s != (Stats{Done: 2, Failed: maxQueued + 2}) {
 		t.Errorf("counters: %+v", s)
@@ -289,7 +280,7 @@ func TestRun_HangingProgram(t *testing.T) {
 func TestExecute_KillsTheProcessGroup(t *testing.T) {
 	f := newFixture(t)
 	s, err := New(f.Config)
-	f.must(err)
+	check.Must(f, err)
 	f.service = s
 	ctx, kill := context.WithCancel(t.Context())
 	ended := make(chan error)
@@ -336,7 +327,7 @@ func TestRunner_NeverShortensAResponse(t *testing.T) {
 	start := time.Now()
 	for _, timeout := range []time.Duration{time.Minute, 24 * time.Hour, time.Second} {
 		_, err := r.schedule(command{timeout: timeout}, []string{"a"})
-		f.must(err)
+		check.Must(f, err)
 	}
 	if _, p := r.earliest(); p.due.Sub(start) < 24*time.Hour {
 		t.Errorf("undone after %v", p.due.Sub(start))

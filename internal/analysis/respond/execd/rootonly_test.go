@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 )
 
 const nobody = 65534
@@ -42,7 +43,7 @@ func TestAsRoot_Programs(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			f := rootFixture(t)
-			f.must(test.change(f))
+			check.Must(f, test.change(f))
 			f.start()
 			f.send(request("plain60", "a"))
 			if test.refusal == "" {
@@ -59,10 +60,10 @@ func TestAsRoot_StateFiles(t *testing.T) {
 	f := rootFixture(t)
 	for _, asRoot := range []bool{true, false} {
 		store := newStore(f.Home, asRoot)
-		f.must(store.save("theirs", record{"block", input("block", "delete", "theirs")}))
-		f.must(os.Chown(store.dir+"/theirs", nobody, -1))
+		check.Must(f, store.save("theirs", record{"block", input("block", "delete", "theirs")}))
+		check.Must(f, os.Chown(store.dir+"/theirs", nobody, -1))
 	}
-	f.must(newStore(f.Home, true).save("ours", record{"block", input("block", "delete", "ours")}))
+	check.Must(f, newStore(f.Home, true).save("ours", record{"block", input("block", "delete", "ours")}))
 	f.start()
 	f.await(Stats{Undone: 1, Failed: 1})
 	f.expectRuns(input("block", "delete", "ours"))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/api/access/password"
+	"testudo/internal/testkit/check"
 )
 
 func BenchmarkMaster(b *testing.B) {
@@ -12,14 +13,14 @@ func BenchmarkMaster(b *testing.B) {
 	s := New(Config{Home: openHome(b, home), Users: newStore(b, home, hasher), Hasher: hasher, MaxAttempts: attempts, BlockTime: blockTime})
 	login := func() string {
 		who, err := s.CheckPassword(b.Context(), "wazuh", secret, office)
-		must(b, err)
+		check.Must(b, err)
 		token, err := s.NewToken(b.Context(), who, nil)
-		must(b, err)
+		check.Must(b, err)
 		return token
 	}
 	token := login()
 	key, err := s.keys.current()
-	must(b, err)
+	check.Must(b, err)
 	parsed, _ := parseToken(token)
 
 	for _, c := range []struct {
@@ -33,7 +34,7 @@ func BenchmarkMaster(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			for b.Loop() {
-				must(b, c.run())
+				check.Must(b, c.run())
 			}
 		})
 	}

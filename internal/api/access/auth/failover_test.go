@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -21,7 +22,7 @@ func (w *world) elect(l *ledgertest.Ledger, s *Service, home string) {
 		NewPassword: func(context.Context, string) (string, string, error) { return secret, w.hash(secret), nil },
 	})
 	w.t.Cleanup(w.users.Close)
-	must(w.t, w.users.Adopt(w.t.Context()))
+	check.Must(w.t, w.users.Adopt(w.t.Context()))
 	s.SetUsers(w.users, w.hasher)
 	w.master, w.home, w.link.functions = s, home, s.Functions()
 }
@@ -39,9 +40,9 @@ func TestFailover_KeepsTokensAndRevocations(t *testing.T) {
 		first, firstHome := w.master, w.home
 		w.elect(&l, first, firstHome)
 		who, err := w.worker.CheckPassword(w.t.Context(), "wazuh", secret, office)
-		must(w.t, err)
+		check.Must(w.t, err)
 		good, err := w.worker.NewToken(w.t.Context(), who, nil) // creates the key
-		must(w.t, err)
+		check.Must(w.t, err)
 
 		w.failOver(&l)
 		revoked := w.login(first, "alice")
@@ -52,11 +53,11 @@ func TestFailover_KeepsTokensAndRevocations(t *testing.T) {
 			w.refuses(s, revoked, "a token that an earlier master has revoked")
 		}
 		_, err = w.worker.Renew(w.t.Context(), good, who.Receipt, office)
-		must(w.t, err)
+		check.Must(w.t, err)
 
 		w.run(request(moduleCore, "revoke_tokens", "wazuh"))
 		key, err := w.master.keys.current()
-		must(w.t, err)
+		check.Must(w.t, err)
 		w.elect(&l, first, firstHome)
 		w.refuses(first, good, "at a former master, which had the old key and a verdict")
 		if own, err := first.keys.current(); err != nil || !own.private.Equal(key.private) {

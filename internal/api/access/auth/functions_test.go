@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 )
 
 // The test's clock stands at 946684801, and alice got her role a second before.
@@ -37,7 +38,7 @@ func TestFunctions_ForWazuhsWorkers(t *testing.T) {
 			{moduleCore, "revoke_tokens", `{}`, `{"result":"True"}`},
 		} {
 			r := request(c.module, c.name, "alice")
-			must(w.t, r.Args.UnmarshalJSON([]byte(c.args)))
+			check.Must(w.t, r.Args.UnmarshalJSON([]byte(c.args)))
 			answer := w.link.Call(w.t.Context(), r)
 			if plain, ok := answer.Result.(*result.Plain); !ok || string(plain.Body) != c.want {
 				w.t.Errorf("%s %s:\ngot  %s\nwant %s", c.name, c.args, answer.JSON(), c.want)

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/api/access/password"
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 )
 
 func TestCheckPassword(t *testing.T) {
@@ -44,7 +45,7 @@ func TestCheckPassword(t *testing.T) {
 func TestCheckPassword_UnknownUserCostsARealUsersHash(t *testing.T) {
 	inWorld(t, func(w *world) {
 		db, err := w.users.Read(w.t.Context())
-		must(w.t, err)
+		check.Must(w.t, err)
 		decoy := w.master.master().decoy(db, "mallory")
 		hashes := []string{w.user("wazuh").Hash, w.user("wazuh-wui").Hash, w.user("alice").Hash}
 		if !slices.Contains(hashes, decoy) || w.master.master().decoy(db, "mallory") != decoy {
@@ -109,7 +110,7 @@ func TestNewToken_PasswordChangesDuringTheLogin(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for node, s := range w.nodes() {
 			who, err := s.CheckPassword(w.t.Context(), "alice", secret, office)
-			must(w.t, err)
+			check.Must(w.t, err)
 			w.setPassword("alice", secret)
 			passTime(2 * time.Second)
 			if token, err := s.NewToken(w.t.Context(), who, nil); !errors.Is(err, ErrCredentials) {
@@ -127,7 +128,7 @@ func TestNewToken_NeedsAPasswordCheckByThisMaster(t *testing.T) {
 				other = w.worker
 			}
 			checkedElsewhere, err := other.CheckPassword(w.t.Context(), "alice", secret, office)
-			must(w.t, err)
+			check.Must(w.t, err)
 			for what, who := range map[string]Identity{
 				"a bare name":             {User: "alice"},
 				"a token":                 w.accepts(s, w.login(s, "alice")),
@@ -162,7 +163,7 @@ func TestNewToken_RunAs(t *testing.T) {
 					wantCode(w.t, what, err, c.code)
 					continue
 				}
-				must(w.t, err)
+				check.Must(w.t, err)
 				who := w.accepts(s, token)
 				if !who.RunAs || len(who.ContextHash) != 32 || !slices.Equal(who.Roles, c.roles) ||
 					who.Permissions.Allows("agent:read", "agent:id:001") != (c.roles != nil) {
@@ -181,19 +182,19 @@ func TestLimits_BlockAnAddress(t *testing.T) {
 		} {
 			guesser, same, other := netip.MustParseAddr(c.guesser), netip.MustParseAddr(c.same), netip.MustParseAddr(c.other)
 			for range attempts {
-				must(w.t, w.try(w.worker, "wazuh", secret, guesser)) // a success doesn't end the count
+				check.Must(w.t, w.try(w.worker, "wazuh", secret, guesser)) // a success doesn't end the count
 				if err := w.try(w.worker, "alice", "wrong", guesser); !errors.Is(err, ErrCredentials) {
 					w.t.Fatalf("a guess within the limit gives %v", err)
 				}
 				passTime(time.Second)
 			}
 			wantCode(w.t, "the right password from "+c.same, w.try(w.worker, "alice", secret, same), fault.LoginsBlocked)
-			must(w.t, w.try(w.worker, "alice", secret, other))
+			check.Must(w.t, w.try(w.worker, "alice", secret, other))
 			if !w.worker.Blocked(same) || w.worker.Blocked(other) {
 				w.t.Errorf("Blocked is wrong for %s or %s", same, other)
 			}
 			passTime(blockTime - attempts*time.Second) // counted from the first failure
-			must(w.t, w.try(w.worker, "alice", secret, same))
+			check.Must(w.t, w.try(w.worker, "alice", secret, same))
 		}
 	})
 }
@@ -202,7 +203,7 @@ func TestLimits_StrangersCantLockAUserOut(t *testing.T) {
 	inWorld(t, func(w *world) {
 		token, laptop := w.login(w.worker, "alice"), netip.MustParseAddr("192.0.2.2")
 		_, err := w.worker.CheckToken(w.t.Context(), token, laptop)
-		must(w.t, err)
+		check.Must(w.t, err)
 		for _, user := range []string{"alice", "mallory"} { // an unknown user is blocked alike
 			for i := range attempts * userFactor {
 				if err := w.try(w.worker, user, "wrong", stranger(i)); !errors.Is(err, ErrCredentials) {
@@ -215,11 +216,11 @@ func TestLimits_StrangersCantLockAUserOut(t *testing.T) {
 		passTime(time.Second)
 		w.accepts(w.worker, token)
 		for _, from := range []netip.Addr{office, laptop, netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()} {
-			must(w.t, w.try(w.worker, "alice", secret, from))
+			check.Must(w.t, w.try(w.worker, "alice", secret, from))
 		}
-		must(w.t, w.try(w.worker, "wazuh", secret, stranger(100)))
+		check.Must(w.t, w.try(w.worker, "wazuh", secret, stranger(100)))
 		passTime(blockTime)
-		must(w.t, w.try(w.worker, "alice", secret, stranger(100)))
+		check.Must(w.t, w.try(w.worker, "alice", secret, stranger(100)))
 	})
 }
 

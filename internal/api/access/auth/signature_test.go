@@ -16,12 +16,13 @@ import (
 	"golang.org/x/time/rate"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 )
 
 func (w *world) read(name string) []byte {
 	w.t.Helper()
 	text, err := os.ReadFile(filepath.Join(w.home, name))
-	must(w.t, err)
+	check.Must(w.t, err)
 	return text
 }
 
@@ -30,12 +31,12 @@ func forge(t *testing.T, token string, method jwt.SigningMethod, key any, change
 	t.Helper()
 	content := jwt.MapClaims{}
 	_, _, err := jwt.NewParser().ParseUnverified(token, content)
-	must(t, err)
+	check.Must(t, err)
 	for name, value := range changes {
 		content[name] = value
 	}
 	forged, err := jwt.NewWithClaims(method, content).SignedString(key)
-	must(t, err)
+	check.Must(t, err)
 	return forged
 }
 
@@ -47,16 +48,16 @@ func withSignatureOf(token, other string) string {
 func TestCheckToken_Forged(t *testing.T) {
 	inWorld(t, func(w *world) {
 		otherKey, err := ecdsa.GenerateKey(elliptic.P521(), rand.Reader)
-		must(w.t, err)
+		check.Must(w.t, err)
 		for node, s := range w.nodes() {
 			good, signer := w.login(s, "alice"), w.master
 			if s == w.mixed {
 				signer = s
 			}
 			key, err := signer.keys.current()
-			must(w.t, err)
+			check.Must(w.t, err)
 			public, err := signer.cfg.Home.ReadFile(publicKeyFile)
-			must(w.t, err)
+			check.Must(w.t, err)
 			signed := func(changes jwt.MapClaims) string {
 				return forge(w.t, good, jwt.SigningMethodES512, key.private, changes)
 			}
@@ -96,11 +97,11 @@ func TestCheckToken_Forged(t *testing.T) {
 func TestNewToken_IsAnOrdinaryJWT(t *testing.T) {
 	inWorld(t, func(w *world) {
 		token, err := w.loginAs(w.worker, "alice", json.RawMessage("{}"))
-		must(w.t, err)
+		check.Must(w.t, err)
 		public, err := jwt.ParseECPublicKeyFromPEM(w.read(publicKeyFile))
-		must(w.t, err)
+		check.Must(w.t, err)
 		_, err = jwt.Parse(token, func(*jwt.Token) (any, error) { return public, nil }, jwt.WithAudience(audience))
-		must(w.t, err)
+		check.Must(w.t, err)
 		const want = `{"iss":"wazuh","aud":"Wazuh API REST","nbf":946684801,"exp":946685701,"sub":"alice","run_as":true,` +
 			`"rbac_roles":[2],"rbac_mode":"white","hash_auth_context":"2afb9b83f9314e5d029766197f539792","last_revocation":946684800000000}`
 		if got, _ := tokenEncoding.DecodeString(strings.Split(token, ".")[1]); string(got) != want {
@@ -145,12 +146,12 @@ func TestCheckToken_ForgeriesAreRationed(t *testing.T) {
 		w.accepts(w.worker, old)
 
 		key, err := w.master.keys.current()
-		must(w.t, err)
+		check.Must(w.t, err)
 		key.forgeries = rate.NewLimiter(forgeriesInAll, 1)
 		_ = try(2)
 		wantCode(w.t, "too many from all addresses", try(3), fault.Busy)
 		_, err = w.worker.CheckToken(w.t.Context(), good, stranger(1))
-		must(w.t, err) // the master has signed it, so the forger's address doesn't matter
+		check.Must(w.t, err) // the master has signed it, so the forger's address doesn't matter
 		if n := len(w.worker.verdicts.good.recent); n != 2 {
 			w.t.Errorf("the worker keeps %d verdicts for 2 good tokens", n)
 		}
@@ -167,7 +168,7 @@ func TestCheckToken_TokensOfAReplacedKeyAreNoForgeries(t *testing.T) {
 		token := w.login(w.worker, "alice")
 		w.run(request(moduleCore, "revoke_tokens", "wazuh"))
 		key, err := w.master.keys.current()
-		must(w.t, err)
+		check.Must(w.t, err)
 		key.forgeries = rate.NewLimiter(0, 0)
 		w.refuses(w.worker, token, "when no more signatures are verified")
 	})
@@ -187,24 +188,24 @@ func TestKeyFiles(t *testing.T) {
 		}
 
 		public, private := w.read(publicKeyFile), w.read(privateKeyFile)
-		must(w.t, w.master.cfg.Home.WriteFile(publicKeyFile, []byte("left by a crash"), 0o640))
+		check.Must(w.t, w.master.cfg.Home.WriteFile(publicKeyFile, []byte("left by a crash"), 0o640))
 		w.startMaster()
 		w.accepts(w.master, token)
 		if string(w.read(publicKeyFile)) != string(public) {
 			w.t.Error("the public key isn't repaired")
 		}
 
-		must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, append(private, '\n'), 0o640))
+		check.Must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, append(private, '\n'), 0o640))
 		passTime(verdictTime)
 		w.accepts(w.master, token) // the key is the same
 
-		must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, private[:100], 0o640))
+		check.Must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, private[:100], 0o640))
 		_, err := w.loginAs(w.worker, "alice", nil)
 		wantCode(w.t, "a login with a damaged key", err, fault.TokenKey)
 		if raised := w.master.cfg.Health.All(); len(raised) != 1 || !strings.Contains(raised[0].Detail, privateKeyFile) {
 			w.t.Errorf("the conditions are %v", raised)
 		}
-		must(w.t, w.master.cfg.Home.Remove(privateKeyFile))
+		check.Must(w.t, w.master.cfg.Home.Remove(privateKeyFile))
 		w.accepts(w.worker, w.login(w.worker, "alice"))
 		if raised := w.master.cfg.Health.All(); len(raised) != 0 {
 			w.t.Errorf("the conditions are still %v", raised)
@@ -215,7 +216,7 @@ func TestKeyFiles(t *testing.T) {
 // FuzzParseToken checks that a token is accepted only in its one spelling.
 func FuzzParseToken(f *testing.F) {
 	payload, err := json.Marshal(newClaims("alice", nil, nil, settings{900, "white"}, 1))
-	must(f, err)
+	check.Must(f, err)
 	encode := tokenEncoding.EncodeToString
 	f.Add(encode([]byte(header)) + "." + encode(payload) + "." + encode(make([]byte, signatureBytes)))
 	f.Add("..")

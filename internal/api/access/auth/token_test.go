@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 )
 
 func TestCheckToken_GoodOnEveryNodeUntilItExpires(t *testing.T) {
@@ -63,7 +64,7 @@ func revocations() map[string]func(w *world, bob, role int) {
 			w.addUser("bob")
 		},
 		"mode": func(w *world, _, _ int) {
-			must(w.t, w.users.SetSettings(w.t.Context(), userdb.Settings{TokenSeconds: 900, Mode: rbac.Black}))
+			check.Must(w.t, w.users.SetSettings(w.t.Context(), userdb.Settings{TokenSeconds: 900, Mode: rbac.Black}))
 			w.run(request(moduleCore, "revoke_tokens", "wazuh"))
 		},
 	}
@@ -120,9 +121,9 @@ func TestCheckToken_FilesChangedByHand(t *testing.T) {
 			token := w.login(w.master, "wazuh")
 			w.accepts(w.master, token)
 			if path := filepath.Join(w.home, file); content == "" {
-				must(w.t, os.Remove(path))
+				check.Must(w.t, os.Remove(path))
 			} else {
-				must(w.t, os.WriteFile(path, []byte(content), 0o600))
+				check.Must(w.t, os.WriteFile(path, []byte(content), 0o600))
 			}
 			passTime(time.Second)
 			w.refuses(w.master, token, file)
@@ -168,7 +169,7 @@ func TestCheckToken_SlowVerdictIsOldOnArrival(t *testing.T) {
 		first.Go(func() { _, _ = w.worker.CheckToken(w.t.Context(), token, office) })
 		defer first.Wait()
 		synctest.Wait()
-		must(w.t, w.master.master().logOut(w.t.Context(), "alice"))
+		check.Must(w.t, w.master.master().logOut(w.t.Context(), "alice"))
 		passTime(verdictTime)
 		w.refuses(w.worker, token, "while an earlier verdict is on its way")
 	})
@@ -276,7 +277,7 @@ func TestRenew(t *testing.T) {
 		for node, s := range w.nodes() {
 			token := w.login(s, "alice")
 			login, err := s.CheckPassword(w.t.Context(), "alice", secret, office)
-			must(w.t, err)
+			check.Must(w.t, err)
 			passTime(lifetime / 2)
 			for _, guess := range []string{"", "a guess"} {
 				if _, err := s.Renew(w.t.Context(), token, guess, office); s != w.mixed && !errors.Is(err, ErrToken) {
@@ -284,13 +285,13 @@ func TestRenew(t *testing.T) {
 				}
 			}
 			token, err = s.Renew(w.t.Context(), token, login.Receipt, office)
-			must(w.t, err)
+			check.Must(w.t, err)
 			passTime(lifetime / 2)
 			w.accepts(s, token)
 
 			w.run(logOutRequest("alice")) // a worker still has its verdict
 			runAs, err := w.loginAs(w.master, "wazuh", json.RawMessage(`{"username": "nobody"}`))
-			must(w.t, err)
+			check.Must(w.t, err)
 			for what, token := range map[string]string{"revoked": token, "run_as": runAs} {
 				if _, err := s.Renew(w.t.Context(), token, login.Receipt, office); !errors.Is(err, ErrToken) {
 					w.t.Errorf("renewing a %s token on the %s gives %v", what, node, err)

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -92,7 +93,7 @@ func newStore(tb testing.TB, home string, hasher *password.Hasher) *userdb.Store
 
 func openHome(tb testing.TB, home string) confine.Dir {
 	dir, err := confine.Open(home)
-	must(tb, err)
+	check.Must(tb, err)
 	tb.Cleanup(func() { _ = dir.Close() })
 	return dir
 }
@@ -107,14 +108,14 @@ func (w *world) newService(home string, users *userdb.Store) *Service {
 // audited makes s write an audit log, and returns a function that reads it.
 func (w *world) audited(s *Service) (read func() string) {
 	home := w.t.TempDir()
-	must(w.t, os.Mkdir(filepath.Join(home, "logs"), 0o750))
+	check.Must(w.t, os.Mkdir(filepath.Join(home, "logs"), 0o750))
 	log, err := audit.Open(audit.Config{Home: home, UID: -1, GID: -1})
-	must(w.t, err)
+	check.Must(w.t, err)
 	w.t.Cleanup(func() { _ = log.Close() })
 	s.cfg.Audit = log
 	return func() string {
 		text, err := os.ReadFile(filepath.Join(home, layout.AuditLog))
-		must(w.t, err)
+		check.Must(w.t, err)
 		return string(text)
 	}
 }
@@ -126,12 +127,12 @@ func (w *world) nodes() map[string]*Service {
 func (w *world) update(change func(tx *userdb.Tx) error) {
 	w.t.Helper()
 	_, err := w.users.Update(w.t.Context(), change)
-	must(w.t, err)
+	check.Must(w.t, err)
 }
 
 func (w *world) hash(text string) string {
 	hash, err := w.hasher.Hash(w.t.Context(), text)
-	must(w.t, err)
+	check.Must(w.t, err)
 	return hash
 }
 
@@ -147,7 +148,7 @@ func (w *world) addUser(name string, roles ...int) {
 func (w *world) user(name string) *userdb.User {
 	w.t.Helper()
 	db, err := w.users.Read(w.t.Context())
-	must(w.t, err)
+	check.Must(w.t, err)
 	return db.User(name)
 }
 
@@ -173,7 +174,7 @@ func (w *world) loginAs(s *Service, user string, authContext json.RawMessage) (s
 func (w *world) login(s *Service, user string) string {
 	w.t.Helper()
 	token, err := w.loginAs(s, user, nil)
-	must(w.t, err)
+	check.Must(w.t, err)
 	return token
 }
 
@@ -256,13 +257,6 @@ func (l *link) run(ctx context.Context, sent *dapi.Request) result.Outcome {
 // slowAnswers makes each answer of the master take the given time to arrive.
 func (l *link) slowAnswers(d time.Duration) {
 	l.around = func(run func()) { run(); passTime(d) }
-}
-
-func must(tb testing.TB, err error) {
-	tb.Helper()
-	if err != nil {
-		tb.Fatal(err)
-	}
 }
 
 func wantCode(t *testing.T, what string, err error, code fault.Code) {

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/filelimit"
 	"testudo/internal/testkit/ledgertest"
 )
@@ -34,7 +35,7 @@ func adopted(t *testing.T, lease ledger.Lease, node *Store) *Store {
 	cfg := node.cfg
 	cfg.Ledger = lease
 	s := openStore(t, cfg)
-	must(t, s.Adopt(t.Context()))
+	check.Must(t, s.Adopt(t.Context()))
 	return s
 }
 
@@ -47,8 +48,8 @@ func successor(t *testing.T, l *ledgertest.Ledger) *Store {
 
 func writeText(t *testing.T, s *Store, name, text string) {
 	t.Helper()
-	must(t, s.makeDir())
-	must(t, os.WriteFile(s.path(name), []byte(text), 0o600))
+	check.Must(t, s.makeDir())
+	check.Must(t, os.WriteFile(s.path(name), []byte(text), 0o600))
 }
 
 func wantDeposed(t *testing.T, err error) {
@@ -64,7 +65,7 @@ func TestAdopt_NextMasterHasEverything(t *testing.T) {
 	update(t, founder, addUser("imported"))
 	writeText(t, founder, PrivateKeyFile, someKey)
 	first, _ := elect(t, &l, founder)
-	must(t, first.SetSettings(t.Context(), Settings{TokenSeconds: 60, Mode: rbac.Black}))
+	check.Must(t, first.SetSettings(t.Context(), Settings{TokenSeconds: 60, Mode: rbac.Black}))
 	update(t, first, func(tx *Tx) error {
 		_, userErr := tx.AddUser("zoë", "hash")
 		_, roleErr := tx.AddRole("team")
@@ -92,7 +93,7 @@ func TestAdopt_WithoutUsersCreatesNothing(t *testing.T) {
 	var l ledgertest.Ledger
 	for range 2 {
 		s := successor(t, &l)
-		must(t, s.Sync(t.Context()))
+		check.Must(t, s.Sync(t.Context()))
 		if entries, _ := os.ReadDir(s.cfg.Home); len(entries) > 0 {
 			t.Fatalf("the home has %v", entries)
 		}
@@ -154,7 +155,7 @@ func TestAdopt_KeepsLinks(t *testing.T) {
 	writeText(t, node, SettingsFile, "rbac_mode: black")
 	targets := map[string]string{File: volume + "/users", SettingsFile: volume + "/settings"}
 	for name, target := range targets {
-		must(t, errors.Join(os.Rename(node.path(name), target), os.Symlink(target, node.path(name))))
+		check.Must(t, errors.Join(os.Rename(node.path(name), target), os.Symlink(target, node.path(name))))
 	}
 	s, _ := elect(t, &l, node)
 	if got := read(t, s); !maps.Equal(got.records(), want.records()) || got.Settings != want.Settings {
@@ -184,7 +185,7 @@ func TestAdopt_RecordsOfOtherReleases(t *testing.T) {
 	read(t, s)
 	later := ledger.Put(ledger.Security, "roles/100", []byte(`{"name":"team","created":"2020-01-01 00:00:00.000000","colour":"red"}`))
 	unknown := ledger.Put(ledger.Security, "tenants/1", []byte("?"))
-	must(t, lease.Commit(t.Context(), later, unknown))
+	check.Must(t, lease.Commit(t.Context(), later, unknown))
 	s, lease = elect(t, &l, newStore(t))
 	if update(t, s, addUser("alice")).Roles[100] == nil {
 		t.Error("a record with an unknown field is missing")
@@ -195,7 +196,7 @@ func TestAdopt_RecordsOfOtherReleases(t *testing.T) {
 		}
 	}
 
-	must(t, lease.Commit(t.Context(), ledger.Put(ledger.Security, "users/100", []byte("{"))))
+	check.Must(t, lease.Commit(t.Context(), ledger.Put(ledger.Security, "users/100", []byte("{"))))
 	node := newStore(t)
 	node.cfg.Ledger = l.Elect()
 	if err := node.Adopt(t.Context()); err == nil || !strings.Contains(err.Error(), "users/100") {
@@ -302,7 +303,7 @@ func TestSetSettings_ResignsIfItCannotWrite(t *testing.T) {
 	var l ledgertest.Ledger
 	lease := &hookedLease{l.Elect(), func() {}}
 	s := adopted(t, lease, newStore(t))
-	lease.after = func() { must(t, os.Mkdir(s.path(SettingsFile), 0o750)) }
+	lease.after = func() { check.Must(t, os.Mkdir(s.path(SettingsFile), 0o750)) }
 	want := Settings{TokenSeconds: 60, Mode: rbac.Black}
 	wantDeposed(t, s.SetSettings(t.Context(), want))
 	if got := read(t, successor(t, &l)).Settings; lease.Resigned() == nil || got != want {
@@ -329,7 +330,7 @@ func TestWatch_CommitsChangesOfOtherPrograms(t *testing.T) {
 			settle()
 			writeText(t, s, name, good)
 		}
-		must(t, os.Remove(s.path(File)))
+		check.Must(t, os.Remove(s.path(File)))
 		if l.Commits() != commits {
 			t.Error("a damaged file was committed")
 		}

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
 
@@ -25,7 +26,7 @@ func TestDefaults_AsSpecified(t *testing.T) {
 		rbac.Policy
 	}
 	var want, got struct{ Users, Roles, Policies, Rules []object }
-	must(t, json.Unmarshal(recording.Read(t, "spec/api-rbac-defaults.json"), &want))
+	check.Must(t, json.Unmarshal(recording.Read(t, "spec/api-rbac-defaults.json"), &want))
 	db := read(t, newStore(t))
 	for _, id := range db.IDs(Users) {
 		u := db.Users[id]
@@ -37,12 +38,12 @@ func TestDefaults_AsSpecified(t *testing.T) {
 	}
 	for _, id := range db.IDs(Policies) {
 		o := object{ID: id, Name: db.Policies[id].Name}
-		must(t, json.Unmarshal(db.Policies[id].JSON, &o.Policy))
+		check.Must(t, json.Unmarshal(db.Policies[id].JSON, &o.Policy))
 		got.Policies = append(got.Policies, o)
 	}
 	for _, id := range db.IDs(Rules) {
 		o := object{ID: id, Name: db.Rules[id].Name, Roles: db.Rules[id].Roles}
-		must(t, json.Unmarshal(db.Rules[id].JSON, &o.Rule))
+		check.Must(t, json.Unmarshal(db.Rules[id].JSON, &o.Rule))
 		got.Rules = append(got.Rules, o)
 	}
 	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
@@ -65,10 +66,10 @@ func TestPermissions_Recorded(t *testing.T) {
 		want := result.Object{{Name: "rbac_mode", Value: []byte(`"white"`)}}
 		for _, action := range l.Answer {
 			var pairs [][2]string
-			must(t, json.Unmarshal(action.Value, &pairs))
+			check.Must(t, json.Unmarshal(action.Value, &pairs))
 			var entries result.Object
 			for _, pair := range pairs {
-				must(t, entries.Set(pair[0], pair[1]))
+				check.Must(t, entries.Set(pair[0], pair[1]))
 			}
 			want = append(want, result.Member{Name: action.Name, Value: entries.JSON()})
 		}
@@ -114,7 +115,7 @@ func TestStore_UpgradesOldDatabase(t *testing.T) {
 	if !bytes.Equal(content(t, s.path(oldFile)), old) {
 		t.Error("the old file isn't kept as it was")
 	}
-	must(t, os.Remove(s.path(oldFile)))
+	check.Must(t, os.Remove(s.path(oldFile)))
 	read(t, openStore(t, s.cfg))
 	if _, err := os.Stat(s.path(oldFile)); err == nil {
 		t.Error("the database was upgraded twice")

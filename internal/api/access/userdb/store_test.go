@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/filelimit"
 )
 
@@ -38,28 +39,21 @@ func openStore(t testing.TB, cfg Config) *Store {
 func read(t testing.TB, s *Store) *Snapshot {
 	t.Helper()
 	snapshot, err := s.Read(t.Context())
-	must(t, err)
+	check.Must(t, err)
 	return snapshot
 }
 
 func update(t testing.TB, s *Store, fn func(*Tx) error) *Snapshot {
 	t.Helper()
 	snapshot, err := s.Update(t.Context(), fn)
-	must(t, err)
+	check.Must(t, err)
 	return snapshot
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func content(t *testing.T, path string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(path)
-	must(t, err)
+	check.Must(t, err)
 	return data
 }
 
@@ -68,8 +62,8 @@ func content(t *testing.T, path string) []byte {
 func execSQL(t *testing.T, path string, statements ...string) {
 	t.Helper()
 	db, err := openFile(t.Context(), path, func(c *sqlitedb.Conn) error { return sqlitedb.ExecAll(c, statements...) })
-	must(t, err)
-	must(t, db.Close())
+	check.Must(t, err)
+	check.Must(t, db.Close())
 }
 
 func addUser(name string) func(*Tx) error {
@@ -164,13 +158,13 @@ func TestStore_NoticesOtherWriters(t *testing.T) {
 		{"another store", func() { update(t, other, addUser("alice")) }, 3},
 		{"a write that keeps the file's time", func() {
 			info, err := os.Stat(s.path(File))
-			must(t, err)
+			check.Must(t, err)
 			execSQL(t, s.path(File), "INSERT INTO users VALUES (200, 'bob', 'hash', 0, NULL)")
-			must(t, os.Chtimes(s.path(File), info.ModTime(), info.ModTime()))
+			check.Must(t, os.Chtimes(s.path(File), info.ModTime(), info.ModTime()))
 		}, 4},
-		{"a backup copied over the file", func() { must(t, os.WriteFile(s.path(File), backup, 0o640)) }, 2},
+		{"a backup copied over the file", func() { check.Must(t, os.WriteFile(s.path(File), backup, 0o640)) }, 2},
 		{"a write after another store's", func() { update(t, other, addUser("carol")); update(t, s, addUser("dave")) }, 4},
-		{"a deletion", func() { must(t, os.Remove(s.path(File))) }, 2},
+		{"a deletion", func() { check.Must(t, os.Remove(s.path(File))) }, 2},
 	} {
 		step.write()
 		got := read(t, s)
@@ -200,13 +194,13 @@ func TestStore_KeepsRollbackJournal(t *testing.T) {
 
 func TestStore_LeavesCorruptFileAlone(t *testing.T) {
 	write := func(data []byte) func(string) {
-		return func(path string) { must(t, os.WriteFile(path, data, 0o640)) }
+		return func(path string) { check.Must(t, os.WriteFile(path, data, 0o640)) }
 	}
 	run := func(statement string) func(string) { return func(path string) { execSQL(t, path, statement) } }
 	for name, damage := range map[string]func(path string){
 		"empty":           write(nil),
 		"text":            write(bytes.Repeat([]byte("junk"), 1000)),
-		"truncated":       func(path string) { must(t, os.Truncate(path, 8192)) },
+		"truncated":       func(path string) { check.Must(t, os.Truncate(path, 8192)) },
 		"missing table":   run("DROP TABLE roles_rules"),
 		"broken policy":   run("UPDATE policies SET policy = '{' WHERE id = 3"),
 		"a later version": run("PRAGMA user_version = 2"),
@@ -291,7 +285,7 @@ func TestSettings(t *testing.T) {
 		"auth_token_exp_timeout: one\n": "line 1",
 		strings.Repeat("#", 70000):      "larger than",
 	} {
-		must(t, os.WriteFile(s.path(SettingsFile), []byte(text), 0o640))
+		check.Must(t, os.WriteFile(s.path(SettingsFile), []byte(text), 0o640))
 		got, err := s.Read(t.Context())
 		if problem, invalid := want.(string); !invalid && (err != nil || got.Settings != want) {
 			t.Errorf("%q: got %v, %v", text, got, err)
@@ -299,9 +293,9 @@ func TestSettings(t *testing.T) {
 			t.Errorf("%.40q: got %v, %v", text, err, s.cfg.Health.All())
 		}
 	}
-	must(t, s.SetSettings(t.Context(), Settings{60, rbac.White}))
+	check.Must(t, s.SetSettings(t.Context(), Settings{60, rbac.White}))
 	before := read(t, s)
-	must(t, s.SetSettings(t.Context(), Settings{60, rbac.Black}))
+	check.Must(t, s.SetSettings(t.Context(), Settings{60, rbac.Black}))
 	if after := read(t, s); after.Settings != (Settings{60, rbac.Black}) || after.Version == before.Version || before.Settings.Mode != rbac.White {
 		t.Errorf("before %v, after %v", before.Settings, after.Settings)
 	}
@@ -322,7 +316,7 @@ func TestRolesFor(t *testing.T) {
 		{"wazuh-wui", `{"username": "elastic", "user_name": "admin", "team": "ops"}`, []int{1, 4, 7}},
 	} {
 		context, err := rbac.ParseContext([]byte(test.context))
-		must(t, err)
+		check.Must(t, err)
 		if got := db.RolesFor(db.User(test.user), context); !slices.Equal(got, test.want) {
 			t.Errorf("%s with %s: got %v, want %v", test.user, test.context, got, test.want)
 		}
@@ -331,7 +325,7 @@ func TestRolesFor(t *testing.T) {
 
 func BenchmarkRead(b *testing.B) {
 	s := newStore(b)
-	must(b, s.SetSettings(b.Context(), DefaultSettings()))
+	check.Must(b, s.SetSettings(b.Context(), DefaultSettings()))
 	for b.Loop() {
 		read(b, s)
 	}

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
-	"testudo/internal/testkit/peertest"
 )
 
 func inBubble(t *testing.T, f func(t *testing.T)) { t.Helper(); synctest.Test(t, f) }
@@ -40,7 +40,7 @@ var recordedAgents = roster{
 type world struct {
 	*Master
 	t       *testing.T
-	log     *peertest.Lines
+	log     *check.Log
 	workers map[string]*member
 
 	mu    sync.Mutex
@@ -67,7 +67,7 @@ func (w *world) node(name string, change func(*Config)) Config {
 // configuration.
 func newWorld(t *testing.T, change func(*Config)) *world {
 	t.Helper()
-	w := &world{t: t, log: peertest.NewLines(), workers: make(map[string]*member)}
+	w := &world{t: t, log: check.NewLog(), workers: make(map[string]*member)}
 	w.Master = NewMaster(w.node("m3", change), functions(t), recordedAgents, func() []string {
 		w.mu.Lock()
 		defer w.mu.Unlock()

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
 )
@@ -199,7 +200,7 @@ func TestServer_AskerGone(t *testing.T) {
 
 func TestServer_Room(t *testing.T) {
 	may := new(gate)
-	log := peertest.NewLines()
+	log := check.NewLog()
 	o := Options{Connections: 2, Silent: time.Second, Log: log.Logger()}
 	bubble(t, Commands{DAPI: hanging(may)}, o, func(t *testing.T, s *Server, meet func() *peertest.Peer) {
 		silent := meet()
@@ -288,7 +289,7 @@ func TestServer_ResultNotTaken(t *testing.T) {
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
-			log := peertest.NewLines()
+			log := check.NewLog()
 			api := func(_ context.Context, _ string, request []byte, take func(...[]byte) error) error {
 				return take(request)
 			}

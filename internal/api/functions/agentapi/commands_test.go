@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -29,7 +30,7 @@ const (
 // setVersion sets an agent's version in the database.
 func (w *fixture) setVersion(id agent.ID, version string) {
 	w.Helper()
-	must(w.T, w.store.UpdateStatusCode(w.Context(), id, 0, "synced", &version))
+	check.Must(w.T, w.store.UpdateStatusCode(w.Context(), id, 0, "synced", &version))
 }
 
 func TestCommands_Messages(t *testing.T) {
@@ -114,7 +115,7 @@ func TestCommand_Refused(t *testing.T) {
 		}
 	}
 	w.expect(ask(`"command": "block10", "arguments": ["`+strings.Repeat("a", 1<<20)+`"]`), `| 1012 [001] `)
-	must(t, os.Remove(w.path("etc/shared/ar.conf")))
+	check.Must(t, os.Remove(w.path("etc/shared/ar.conf")))
 	w.setVersion(1, "Wazuh v4.1.5")
 	w.expect(ask(`"command": "block10"`), `| 1652 [001] `)
 }
@@ -139,12 +140,12 @@ func TestCommands_WithoutQueue(t *testing.T) {
 func TestCommands_FullQueue(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
-	must(t, err)
+	check.Must(t, err)
 	defer conn.Close()
 	filler, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
-	must(t, err)
+	check.Must(t, err)
 	defer filler.Close()
-	must(t, filler.SetWriteDeadline(time.Now().Add(100*time.Millisecond)))
+	check.Must(t, filler.SetWriteDeadline(time.Now().Add(100*time.Millisecond)))
 	for err == nil {
 		_, err = filler.Write([]byte("x"))
 	}
@@ -177,10 +178,10 @@ func (w *fixture) enrolment(answer func(request string) string) *fakeDaemon {
 
 func (w *fixture) daemon(socket string, answer func(request string) string) *fakeDaemon {
 	w.Helper()
-	must(w.T, os.MkdirAll(filepath.Dir(w.path(socket)), 0o770))
+	check.Must(w.T, os.MkdirAll(filepath.Dir(w.path(socket)), 0o770))
 	r := &fakeDaemon{}
 	ln, err := unixsock.Listen(w.path(socket), 0o660, -1, -1)
-	must(w.T, err)
+	check.Must(w.T, err)
 	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{}, nil)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(w.Context()))
 	ended := make(chan error, 1)

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 )
 
 // fakeForeign implements [Foreign], the interface to an agent database that another
@@ -59,10 +60,10 @@ func TestExternal_Paging(t *testing.T) {
 		{"get_agents_keys", `{}`},
 	} {
 		want, err := run(t, own, c.function, c.args)
-		must(t, err)
+		check.Must(t, err)
 		before := db.queries
 		got, err := run(t, other, c.function, c.args)
-		must(t, err)
+		check.Must(t, err)
 		if g, w := string(result.Outcome{Result: got}.JSON()), string(result.Outcome{Result: want}.JSON()); g != w {
 			t.Errorf("%s %s\ngives %s\nwant  %s", c.function, c.args, g, w)
 		}

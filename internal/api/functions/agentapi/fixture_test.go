@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -105,7 +106,7 @@ func (w *fixture) enrol(has func(id int) bool) {
 		if !has(id) {
 			continue
 		}
-		must(w.T, w.store.InsertAgent(w.Context(), agentdb.NewAgent{ID: agent.ID(id), Name: fmt.Sprintf("agent-%06d", id), DateAdd: 1700000000}))
+		check.Must(w.T, w.store.InsertAgent(w.Context(), agentdb.NewAgent{ID: agent.ID(id), Name: fmt.Sprintf("agent-%06d", id), DateAdd: 1700000000}))
 		w.setGroups(agent.ID(id), names...)
 		if id < 12 {
 			status := agent.Active
@@ -119,8 +120,8 @@ func (w *fixture) enrol(has func(id int) bool) {
 		}
 	}
 	data, err := json.Marshal(reports)
-	must(w.T, err)
-	must(w.T, w.store.SetSyncInfo(w.Context(), data))
+	check.Must(w.T, err)
+	check.Must(w.T, w.store.SetSyncInfo(w.Context(), data))
 	w.put("etc/client.keys", keys)
 }
 
@@ -136,24 +137,17 @@ func nodeOf(id int) string {
 	return "w9"
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // setGroups sets an agent's groups, creating their database rows as needed.
 func (w *fixture) setGroups(id agent.ID, names ...string) {
 	w.Helper()
 	have, err := w.store.GroupNames(w.Context())
-	must(w.T, err)
+	check.Must(w.T, err)
 	for _, name := range names {
 		if !slices.Contains(have, name) {
-			must(w.T, w.store.InsertGroup(w.Context(), name))
+			check.Must(w.T, w.store.InsertGroup(w.Context(), name))
 		}
 	}
-	must(w.T, w.store.SetGroups(w.Context(), agentdb.GroupChange{
+	check.Must(w.T, w.store.SetGroups(w.Context(), agentdb.GroupChange{
 		Mode: agentdb.GroupsOverride, Sync: "synced", Data: []agentdb.AgentGroups{{ID: id, Groups: names}},
 	}))
 }
@@ -161,7 +155,7 @@ func (w *fixture) setGroups(id agent.ID, names ...string) {
 func (w *fixture) groupsOf(id agent.ID) []string {
 	w.Helper()
 	all, err := w.store.GroupsOf(w.Context(), []agent.ID{id})
-	must(w.T, err)
+	check.Must(w.T, err)
 	return all[id]
 }
 
@@ -169,14 +163,14 @@ func (w *fixture) path(name string) string { return filepath.Join(w.dir, name) }
 
 func (w *fixture) put(name, text string) {
 	w.Helper()
-	must(w.T, os.MkdirAll(filepath.Dir(w.path(name)), 0o770))
-	must(w.T, os.WriteFile(w.path(name), []byte(text), 0o660))
+	check.Must(w.T, os.MkdirAll(filepath.Dir(w.path(name)), 0o770))
+	check.Must(w.T, os.WriteFile(w.path(name), []byte(text), 0o660))
 }
 
 func (w *fixture) read(name string) string {
 	w.Helper()
 	text, err := os.ReadFile(w.path(name))
-	must(w.T, err)
+	check.Must(w.T, err)
 	return string(text)
 }
 
@@ -185,7 +179,7 @@ func (w *fixture) read(name string) string {
 func (w *fixture) listen() {
 	w.Helper()
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
-	must(w.T, err)
+	check.Must(w.T, err)
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -233,7 +227,7 @@ func (w *fixture) ask(a apiCall) result.Outcome {
 		w.Fatalf("there is no %s", a.function)
 	}
 	permissions, err := rbac.Parse(json.RawMessage(a.permissions))
-	must(w.T, err)
+	check.Must(w.T, err)
 	call := &dapi.Call{Node: w.node, Master: !a.worker, Permissions: permissions, Nodes: []string{"m3", "w3", "w4"}, Broadcasting: a.broadcasting}
 	r, err := list[i].Run(w.Context(), call, json.RawMessage(a.args))
 	if err != nil {

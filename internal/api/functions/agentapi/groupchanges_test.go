@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -29,7 +30,7 @@ func allInDatabase(int) bool { return true }
 func (w *fixture) files(dir string) (names []string) {
 	w.Helper()
 	entries, err := os.ReadDir(w.path(dir))
-	must(w.T, err)
+	check.Must(w.T, err)
 	for _, e := range entries {
 		names = append(names, e.Name())
 	}
@@ -39,7 +40,7 @@ func (w *fixture) files(dir string) (names []string) {
 func TestCreateGroup_InvalidName(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.put("etc/shared/file", "")
-	must(t, os.Symlink("../../..", w.path("etc/shared/link")))
+	check.Must(t, os.Symlink("../../..", w.path("etc/shared/link")))
 	before := w.files("etc/shared")
 	for name, want := range map[string]string{
 		``: "1722", `.`: "1722", `..`: "1722", `a b`: "1722", `a/b`: "1722", `../x`: "1722", `/etc`: "1722", `a\u0000`: "1722", `ü`: "1722",
@@ -82,13 +83,13 @@ func TestGroup_Lifecycle(t *testing.T) {
 func TestGroup_AfterCrash(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.put("etc/shared/directory/agent.conf", "")
-	must(t, w.store.InsertGroup(t.Context(), "row"))
+	check.Must(t, w.store.InsertGroup(t.Context(), "row"))
 	w.expect(apiCall{function: create, args: `{"group_id": "directory"}`}, "Error 1711 - The group already exists: directory")
 	w.expect(apiCall{function: assign, args: `{"group_list": ["directory"], "agent_list": ["009"]}`}, `"009" `)
 	w.expect(apiCall{function: assign, args: `{"group_list": ["row"], "agent_list": ["009"]}`}, "Error 1710 - The group does not exist")
 	w.expect(apiCall{function: create, args: `{"group_id": "row"}`}, `{"message":"Group 'row' created."}`)
 	w.expect(apiCall{function: assign, args: `{"group_list": ["row"], "agent_list": ["009"]}`}, `"009" `)
-	must(t, os.RemoveAll(w.path("etc/shared/row")))
+	check.Must(t, os.RemoveAll(w.path("etc/shared/row")))
 	w.expect(apiCall{function: leaveAll, args: `{"group_list": ["row", "directory"], "agent_list": ["009"]}`}, `"directory" | 1710 [row] `)
 }
 
@@ -235,9 +236,9 @@ func (r *racing) SetGroups(ctx context.Context, c agentdb.GroupChange) error {
 
 func TestAssign_ConcurrentDeletion(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
-	w.changes = w.open(&racing{w.store, func() { must(t, w.store.DeleteAgent(t.Context(), 9)) }})
+	w.changes = w.open(&racing{w.store, func() { check.Must(t, w.store.DeleteAgent(t.Context(), 9)) }})
 	w.expect(apiCall{function: assign, args: `{"group_list": ["web"], "agent_list": ["005", "009", "010"]}`}, `"005" "010" | 1701 [009] `)
-	w.changes = w.open(&racing{w.store, func() { must(t, w.store.DeleteGroup(t.Context(), "db")) }})
+	w.changes = w.open(&racing{w.store, func() { check.Must(t, w.store.DeleteGroup(t.Context(), "db")) }})
 	w.expect(apiCall{function: leaving, args: `{"group_list": ["db"], "agent_list": ["002", "003"]}`}, `"002" "003" `)
 }
 

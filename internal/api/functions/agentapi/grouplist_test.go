@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/call/query"
+	"testudo/internal/testkit/check"
 )
 
 func TestUsesHashes(t *testing.T) {
@@ -18,7 +19,7 @@ func TestUsesHashes(t *testing.T) {
 		`{"Select": ["name"], "Search": {"value": "ab"}}`:                              true,
 	} {
 		var req query.Request
-		must(t, json.NewDecoder(strings.NewReader(args)).Decode(&req))
+		check.Must(t, json.NewDecoder(strings.NewReader(args)).Decode(&req))
 		if got := usesHashes(&req); got != want {
 			t.Errorf("%s: got %v", args, got)
 		}

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 )
 
 func TestFunctionsOfLaterReleases(t *testing.T) {
@@ -26,7 +27,7 @@ func TestFunctionsOfLaterReleases(t *testing.T) {
 				`{"file_name":"emptyfile","file_size":0,"file_content":""},{"file_name":"cut","file_size":9,"file_content":"abc"}]`},
 		} {
 			r, err := run(t, api, c.function, c.args)
-			must(t, err)
+			check.Must(t, err)
 			if got := strings.ReplaceAll(string(result.Outcome{Result: r}.JSON()), " ", ""); !strings.Contains(got, c.want) {
 				t.Errorf("%T: %s %s: got %s, want %s", db, c.function, c.args, got, c.want)
 			}
@@ -43,9 +44,9 @@ func TestSummary_CountsOnlyReadableAgents(t *testing.T) {
 		`{"agent:id:002": "allow", "agent:id:007": "allow"}`: `"active":1,"disconnected":1,"never_connected":0,"pending":0},"os":{},"groups":{"db":2,"default":2}}`,
 	} {
 		permissions, err := rbac.Parse([]byte(`{"rbac_mode": "white", "agent:read": ` + rules + `}`))
-		must(t, err)
+		check.Must(t, err)
 		r, err := summary.Run(t.Context(), &dapi.Call{Permissions: permissions}, []byte(`{}`))
-		must(t, err)
+		check.Must(t, err)
 		if got := strings.ReplaceAll(string(result.Outcome{Result: r}.JSON()), " ", ""); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", rules, got, want)
 		}

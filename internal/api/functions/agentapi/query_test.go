@@ -19,6 +19,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -38,8 +39,8 @@ func storeOf(t *testing.T, rows []map[string]any) *agentdb.Store {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "global.db")
 	empty, err := agentdb.Open(t.Context(), agentdb.Options{Path: path, Master: true})
-	must(t, err)
-	must(t, empty.Close())
+	check.Must(t, err)
+	check.Must(t, empty.Close())
 	statements := []string{"DELETE FROM agent"}
 	for _, row := range rows {
 		var columns, values []string
@@ -74,7 +75,7 @@ func recordedForm(t *testing.T, r result.Result, err error, whole bool) map[stri
 	ids, items := []any{}, []any{}
 	for _, raw := range agents.Items {
 		var item map[string]any
-		must(t, json.Unmarshal(timestamps.ReplaceAll(raw, []byte("$1")), &item))
+		check.Must(t, json.Unmarshal(timestamps.ReplaceAll(raw, []byte("$1")), &item))
 		ids, items = append(ids, item["id"]), append(items, item)
 	}
 	if whole {
@@ -113,7 +114,7 @@ func TestAgents_AsRecorded(t *testing.T) {
 	const file = "golden/api/query.jsonl"
 	lines, inputs := recording.Lines[recordedQuery](t, file), recording.Lines[map[string]json.RawMessage](t, file)
 	home, err := os.OpenRoot(t.TempDir())
-	must(t, err)
+	check.Must(t, err)
 	defer home.Close()
 	now := time.Unix(1797635300, 0) // when the answers were recorded
 	api := New(Config{Home: home, Database: Embedded{storeOf(t, lines[0].Rows)}, Now: func() time.Time { return now }})
@@ -128,7 +129,7 @@ func TestAgents_AsRecorded(t *testing.T) {
 			return slices.Contains([]string{"engine", "data", "now", "answer", "must_be", "better"}, name)
 		})
 		args, err := json.Marshal(inputs[i])
-		must(t, err)
+		check.Must(t, err)
 		r, err := getAgents.Run(t.Context(), &dapi.Call{Master: true, Permissions: rbac.All()}, args)
 		got, want := recordedForm(t, r, err, l.Answer["items"] != nil), l.Answer
 		switch {
@@ -136,7 +137,7 @@ func TestAgents_AsRecorded(t *testing.T) {
 			want = l.MustBe
 		case otherAnswers[string(args)] != "":
 			want = nil
-			must(t, json.Unmarshal([]byte(otherAnswers[string(args)]), &want))
+			check.Must(t, json.Unmarshal([]byte(otherAnswers[string(args)]), &want))
 		case want["error"] == float64(fault.DatabaseRefused): // Wazuh passes a malformed query on to SQLite
 			want["error"] = float64(fault.BadQuery)
 		case l.Better != "" && err == nil:

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
 
@@ -48,7 +49,7 @@ func (w *fixture) hasFunction(function string) bool {
 func normalised(t *testing.T, o result.Outcome) any {
 	t.Helper()
 	var v map[string]any
-	must(t, json.Unmarshal(o.JSON(), &v))
+	check.Must(t, json.Unmarshal(o.JSON(), &v))
 	a, ok := o.Result.(*result.Affected)
 	if !ok {
 		return v
@@ -61,7 +62,7 @@ func normalised(t *testing.T, o result.Outcome) any {
 		ids := slices.Clone(f.IDs)
 		slices.SortFunc(ids, result.ID.Compare)
 		text, err := json.Marshal(ids)
-		must(t, err)
+		check.Must(t, err)
 		failed = append(failed, string(f.Err.InnerJSON())+string(text))
 	}
 	slices.Sort(failed)
@@ -72,7 +73,7 @@ func normalised(t *testing.T, o result.Outcome) any {
 func decoded(t *testing.T, reply json.RawMessage) result.Outcome {
 	t.Helper()
 	o, err := result.Decode(reply, result.Limits{})
-	must(t, err)
+	check.Must(t, err)
 	return o
 }
 
@@ -143,7 +144,7 @@ func replayParts(t *testing.T, r recorded, world func(node string) *fixture) (co
 		if part.To == "" {
 			continue
 		}
-		must(t, json.Unmarshal(part.Request, &request))
+		check.Must(t, json.Unmarshal(part.Request, &request))
 		elsewhere = append(elsewhere, request.Arguments.Agents...)
 		if w == nil {
 			continue
@@ -197,7 +198,7 @@ func arguments(t *testing.T, ids []string) string {
 		return "{}"
 	}
 	text, err := json.Marshal(map[string][]string{"agent_list": ids})
-	must(t, err)
+	check.Must(t, err)
 	return string(text)
 }
 
@@ -207,7 +208,7 @@ func ownPart(t *testing.T, r recorded, elsewhere []string) (own []string) {
 	var a struct {
 		Agents nameList `json:"agent_list"`
 	}
-	must(t, json.Unmarshal(r.Arguments, &a))
+	check.Must(t, json.Unmarshal(r.Arguments, &a))
 	ids := a.Agents.names
 	if strings.Contains(string(r.Arguments), `"*"`) {
 		ids = []string{"001", "002", "003", "004", "012"}

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // taskDB implements query.SQLQuerier with replies in the format of wazuh-db.
@@ -69,8 +70,8 @@ const fiveTasks = `CREATE TABLE TASKS (TASK_ID INTEGER PRIMARY KEY AUTOINCREMENT
 // The expected replies were recorded from Wazuh.
 func TestTasks(t *testing.T) {
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: filepath.Join(t.TempDir(), "tasks.db"), AppID: 1, Migrations: []string{fiveTasks}})
-	must(t, err)
-	t.Cleanup(func() { must(t, db.Close()) })
+	check.Must(t, err)
+	t.Cleanup(func() { check.Must(t, db.Close()) })
 	a := New(Config{Tasks: taskDB{db}, Now: func() time.Time { return time.Unix(1700345700, 0) }})
 	for args, want := range map[string]string{
 		`{"limit": 2}`: `{"task_id":1,"agent_id":"002","node":"w2","module":"upgrade_module","command":"upgrade","create_time":"2023-11-15T22:13:20Z",` +
@@ -96,7 +97,7 @@ func TestTasks(t *testing.T) {
 		if f, failed := errors.AsType[*fault.Error](err); failed {
 			got = fmt.Sprint(int(f.Code), " ", f.Extra)
 		} else {
-			must(t, err)
+			check.Must(t, err)
 			got = listed(r)
 		}
 		if got != want {
@@ -110,7 +111,7 @@ func TestTasks_Refused(t *testing.T) {
 		t.Errorf("without tasks: %v", err)
 	}
 	p, err := rbac.Parse([]byte(`{"rbac_mode": "black", "task:status": {"*:*:*": "deny"}}`))
-	must(t, err)
+	check.Must(t, err)
 	_, err = New(Config{}).tasks(t.Context(), &dapi.Call{Permissions: p}, tasksArgs{})
 	if f := fault.From(err); f.Code != fault.PermissionDenied || f.Extra != "Resource type: *:*" || fmt.Sprint(f.IDs) != "[*]" {
 		t.Errorf("without permission: %v of %v", err, f.IDs)

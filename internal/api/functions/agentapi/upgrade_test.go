@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -29,7 +30,7 @@ func TestUpgrade(t *testing.T) {
 				Agents []int `json:"agents"`
 			} `json:"parameters"`
 		}
-		must(t, json.Unmarshal([]byte(request), &asked))
+		check.Must(t, json.Unmarshal([]byte(request), &asked))
 		var each []string
 		for i, id := range asked.Parameters.Agents {
 			one := fmt.Sprintf(`{"error":0,"message":"Success","agent":%d,"task_id":%d}`, id, 40+i)

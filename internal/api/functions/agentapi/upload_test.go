@@ -8,13 +8,15 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/testkit/check"
 )
 
 // uploadCall returns a call that replaces the agent.conf of the group web.
 func uploadCall(t *testing.T, text string) apiCall {
 	t.Helper()
 	data, err := json.Marshal(text)
-	must(t, err)
+	check.Must(t, err)
 	return apiCall{function: upload, args: `{"group_list": ["web"], "file_data": ` + string(data) + `}`}
 }
 
@@ -77,14 +79,14 @@ func TestUpload_Refused(t *testing.T) {
 func TestUpload_Links(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.put("outside", "precious")
-	must(t, os.Symlink("../../../outside", w.path("etc/shared/web/agent.conf")))
+	check.Must(t, os.Symlink("../../../outside", w.path("etc/shared/web/agent.conf")))
 	o := w.ask(uploadCall(t, "<agent_config></agent_config>"))
 	if got := w.read("outside"); got != "<agent_config></agent_config>" {
 		t.Errorf("the file behind the link is now %q: %s", got, w.summary(o))
 	}
-	must(t, os.Remove(w.path("etc/shared/web/agent.conf")))
-	must(t, os.RemoveAll(w.path("etc/shared/db")))
-	must(t, os.Symlink("web", w.path("etc/shared/db")))
+	check.Must(t, os.Remove(w.path("etc/shared/web/agent.conf")))
+	check.Must(t, os.RemoveAll(w.path("etc/shared/db")))
+	check.Must(t, os.Symlink("web", w.path("etc/shared/db")))
 	o = w.ask(apiCall{function: upload, args: `{"group_list": ["db"], "file_data": "<agent_config></agent_config>"}`})
 	if got := fmt.Sprint(o.Err); !strings.HasPrefix(got, "Error 1710") {
 		t.Errorf("through a link: got %s", w.summary(o))
@@ -101,7 +103,7 @@ case $(cat "$2") in
 esac
 `
 	w.put("bin/verify-agent-conf", script)
-	must(t, os.Chmod(w.path("bin/verify-agent-conf"), 0o755))
+	check.Must(t, os.Chmod(w.path("bin/verify-agent-conf"), 0o755))
 	w.expect(uploadCall(t, "<agent_config>good</agent_config>"), uploaded)
 	got := fmt.Sprint(w.ask(uploadCall(t, "<agent_config>bad</agent_config>")).Err)
 	if !strings.HasPrefix(got, "Error 1114") || !strings.HasSuffix(got, ": ERROR: (1230): Invalid element in agent.conf") {
@@ -110,7 +112,7 @@ esac
 	if got := fmt.Sprint(w.ask(uploadCall(t, "<agent_config>silent</agent_config>")).Err); !strings.HasPrefix(got, "Error 1115") {
 		t.Errorf("got %s", got)
 	}
-	must(t, os.Chmod(w.path("bin/verify-agent-conf"), 0o644))
+	check.Must(t, os.Chmod(w.path("bin/verify-agent-conf"), 0o644))
 	if got := fmt.Sprint(w.ask(uploadCall(t, "<agent_config>x</agent_config>")).Err); !strings.HasPrefix(got, "Error 1743") {
 		t.Errorf("got %s", got)
 	}

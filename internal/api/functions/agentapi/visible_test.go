@@ -7,6 +7,7 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 )
 
 func TestVisible(t *testing.T) {
@@ -25,9 +26,9 @@ func TestVisible(t *testing.T) {
 		{"black", ``, "none", "[]"},
 	} {
 		p, err := rbac.Parse(fmt.Appendf(nil, `{"rbac_mode":%q,"agent:read":{%s}}`, c.mode, c.entries))
-		must(t, err)
+		check.Must(t, err)
 		passes, err := api.Visible(t.Context(), p, c.group)
-		must(t, err)
+		check.Must(t, err)
 		var visible []agent.ID
 		for _, id := range []agent.ID{0, 1, 2, 3, 4, 99} {
 			if passes == nil || passes(id) {
@@ -42,11 +43,11 @@ func TestVisible(t *testing.T) {
 
 func TestVisible_DeniedAnyGroupCoversAgentWithoutGroup(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
-	must(t, w.store.InsertAgent(t.Context(), agentdb.NewAgent{ID: 50, Name: "new"}))
+	check.Must(t, w.store.InsertAgent(t.Context(), agentdb.NewAgent{ID: 50, Name: "new"}))
 	p, err := rbac.Parse([]byte(`{"rbac_mode": "black", "agent:read": {"agent:group:*": "deny"}}`))
-	must(t, err)
+	check.Must(t, err)
 	passes, err := w.changes.cfg.Reader.Visible(t.Context(), p, "")
-	must(t, err)
+	check.Must(t, err)
 	if passes(50) || !passes(agent.Manager) {
 		t.Errorf("the new agent is visible: %t; the manager: %t", passes(50), passes(agent.Manager))
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 func TestFilters(t *testing.T) {
@@ -119,7 +121,7 @@ func TestOneAlert(t *testing.T) {
 	outer := testAlert{name: "real", level: 9, rule: 7, agent: 1, log: "two\nlines", data: `{"srcip":"192.0.2.7","__callable__":` + inner + `}`}
 	w.nodes[0].raise(daysAgo(0), outer)
 	a, err := w.Alert(t.Context(), admin, "master", daysAgo(0).at(0))
-	check(t, err)
+	check.Must(t, err)
 	got := fmt.Sprint(a.Description, "|", a.Node, "|", a.AgentName, "|", a.Groups, "|", a.Hint, "|", a.Log, "|", a.Location, "|", a.Fields[0])
 	if want := "real|master|Web-001|[odd]|from 192.0.2.7|two\nlines|/var/log/auth.log|{data.srcip 192.0.2.7}"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -147,14 +149,14 @@ func TestOpenAlertDoesNotWaitForSearches(t *testing.T) {
 		n.raise(daysAgo(1), testAlert{agent: 1})
 		n.compress(daysAgo(1))
 		_, err := w.Alert(t.Context(), admin, "master", daysAgo(1).at(0))
-		check(t, err)
+		check.Must(t, err)
 
 		time.Sleep(5 * time.Second)
-		check(t, n.turn.lock(t.Context()))
+		check.Must(t, n.turn.lock(t.Context()))
 		defer n.turn.unlock()
 		for day := range 2 {
 			_, err = w.Alert(t.Context(), admin, "master", daysAgo(day).at(0))
-			check(t, err)
+			check.Must(t, err)
 			if _, err = w.Alert(t.Context(), User{}, "master", daysAgo(day).at(0)); !errors.Is(err, ErrNoAlert) {
 				t.Errorf("a user without permissions gets %v", err)
 			}
@@ -203,7 +205,7 @@ func TestFileThatIsEmptied(t *testing.T) {
 	n, today := w.nodes[0], daysAgo(0)
 	n.raise(today, numbered("old", 2, 0)...)
 	wantNames(t, w.find(admin, Filter{}, 10, ""), "old1 old0")
-	check(t, os.Truncate(n.path(today), 0))
+	check.Must(t, os.Truncate(n.path(today), 0))
 	n.raise(today, testAlert{name: "new"})
 	wantNames(t, w.find(admin, Filter{}, 10, ""), "new")
 }
@@ -217,11 +219,11 @@ func TestProblemsAreNamed(t *testing.T) {
 		{"longer than 1 MiB", func(n *testNode, old fileID) { n.raise(old, testAlert{log: strings.Repeat("x", maxLine)}) }},
 		{"invalid header", func(n *testNode, old fileID) {
 			n.write(old, "not compressed\x40\x00\x00\x00")
-			check(n.t, os.Rename(n.path(old), n.path(old)+".gz"))
+			check.Must(n.t, os.Rename(n.path(old), n.path(old)+".gz"))
 		}},
 		{"use zcat", func(n *testNode, old fileID) {
 			n.write(old, "its trailer says 1 GiB\x00\x00\x00\x40")
-			check(n.t, os.Rename(n.path(old), n.path(old)+".gz"))
+			check.Must(n.t, os.Rename(n.path(old), n.path(old)+".gz"))
 		}},
 		{"too large", func(n *testNode, old fileID) { // as above 4 GiB, the trailer states only a part of the size
 			var members []byte
@@ -229,10 +231,10 @@ func TestProblemsAreNamed(t *testing.T) {
 				n.raise(old, testAlert{name: "old"})
 				n.compress(old)
 				member, err := os.ReadFile(n.path(old) + ".gz")
-				check(n.t, err)
+				check.Must(n.t, err)
 				members = append(members, member...)
 			}
-			check(n.t, os.WriteFile(n.path(old)+".gz", members, 0o600))
+			check.Must(n.t, os.WriteFile(n.path(old)+".gz", members, 0o600))
 		}},
 		{"jsonout_output", func(n *testNode, _ fileID) { n.cfg.Off = true }},
 	} {

@@ -19,16 +19,10 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 )
 
 var admin = User{"admin", rbac.All()}
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // testAlert is an alert that a test writes. Its description identifies it in results.
 type testAlert struct {
@@ -102,12 +96,12 @@ func (n *testNode) path(id fileID) string { return filepath.Join(n.cfg.Dir, id.n
 // write appends text to a file.
 func (n *testNode) write(id fileID, text string) {
 	n.t.Helper()
-	check(n.t, os.MkdirAll(filepath.Dir(n.path(id)), 0o750))
+	check.Must(n.t, os.MkdirAll(filepath.Dir(n.path(id)), 0o750))
 	f, err := os.OpenFile(n.path(id), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	check(n.t, err)
+	check.Must(n.t, err)
 	_, err = f.WriteString(text)
-	check(n.t, err)
-	check(n.t, f.Close())
+	check.Must(n.t, err)
+	check.Must(n.t, f.Close())
 }
 
 func (n *testNode) raise(id fileID, alerts ...testAlert) {
@@ -123,14 +117,14 @@ func (n *testNode) raise(id fileID, alerts ...testAlert) {
 func (n *testNode) compress(id fileID) {
 	n.t.Helper()
 	plain, err := os.ReadFile(n.path(id))
-	check(n.t, err)
+	check.Must(n.t, err)
 	var packed bytes.Buffer
 	z := gzip.NewWriter(&packed)
 	_, err = z.Write(plain)
-	check(n.t, err)
-	check(n.t, z.Close())
-	check(n.t, os.WriteFile(n.path(id)+".gz", packed.Bytes(), 0o600))
-	check(n.t, os.Remove(n.path(id)))
+	check.Must(n.t, err)
+	check.Must(n.t, z.Close())
+	check.Must(n.t, os.WriteFile(n.path(id)+".gz", packed.Bytes(), 0o600))
+	check.Must(n.t, os.Remove(n.path(id)))
 }
 
 // world is a cluster whose requests go straight to the functions of its nodes. The first
@@ -191,7 +185,7 @@ func (w *world) find(who User, f Filter, rows int, cursor string) *Result {
 	w.t.Helper()
 	w.results.clear()
 	r, err := w.Search(w.t.Context(), who, Query{Filter: f, Span: 72 * time.Hour, Step: time.Hour, Rows: rows}, cursor)
-	check(w.t, err)
+	check.Must(w.t, err)
 	return r
 }
 
@@ -223,6 +217,6 @@ func wantNames(t *testing.T, r *Result, want string) {
 
 func user(t testing.TB, permissions string) User {
 	p, err := rbac.Parse(json.RawMessage(permissions))
-	check(t, err)
+	check.Must(t, err)
 	return User{"somebody", p}
 }

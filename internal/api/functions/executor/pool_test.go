@@ -1,7 +1,6 @@
 package executor
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,28 +16,11 @@ import (
 	"time"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 )
 
-// syncBuffer is a log buffer that is safe for concurrent use.
-type syncBuffer struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
-
-func (o *syncBuffer) Write(b []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buf.Write(b)
-}
-
-func (o *syncBuffer) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buf.String()
-}
-
 // newPool returns a Pool whose program is the test binary, and its log.
-func newPool(t *testing.T, change func(*Config)) (*Pool, *syncBuffer) {
+func newPool(t *testing.T, change func(*Config)) (*Pool, *check.Log) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -49,7 +31,7 @@ func newPool(t *testing.T, change func(*Config)) (*Pool, *syncBuffer) {
 	if err := os.Symlink(self, path); err != nil {
 		t.Fatal(err)
 	}
-	log := new(syncBuffer)
+	log := new(check.Log)
 	cfg := Config{Program: path, Home: home, Pause: time.Nanosecond, Log: slog.New(slog.NewTextHandler(log, nil))}
 	if change != nil {
 		change(&cfg)

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -37,13 +38,6 @@ type fixture struct {
 	stored *release.Current
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // newFixture creates the node. The statements add to the data of agents 001 and 002.
 func newFixture(t testing.TB, statements ...string) *fixture {
 	t.Helper()
@@ -54,15 +48,15 @@ func newFixture(t testing.TB, statements ...string) *fixture {
 		keys += fmt.Sprintf("%03d host-%d any %064d\n", id, id, id)
 	}
 	for name, content := range map[string][]byte{"queue/db/001.db": data, "queue/db/002.db": data, "etc/client.keys": []byte(keys)} {
-		must(t, os.MkdirAll(filepath.Dir(f.path(name)), 0o770))
-		must(t, os.WriteFile(f.path(name), content, 0o660))
+		check.Must(t, os.MkdirAll(filepath.Dir(f.path(name)), 0o770))
+		check.Must(t, os.WriteFile(f.path(name), content, 0o660))
 	}
 	store := f.openAgents()
 	inv, err := inventory.Open(inventory.Options{Dir: f.path("queue/db"), Release: f.stored})
-	must(t, err)
+	check.Must(t, err)
 	root, err := os.OpenRoot(f.dir)
-	must(t, err)
-	t.Cleanup(func() { must(t, errors.Join(inv.Close(), root.Close())) })
+	check.Must(t, err)
+	t.Cleanup(func() { check.Must(t, errors.Join(inv.Close(), root.Close())) })
 	f.server = wdb.NewServer(store, inv, wdb.Options{Path: f.path(layout.DatabaseSocket), UID: -1, GID: -1})
 	reader := agentapi.New(agentapi.Config{Home: root, Database: agentapi.Embedded{Store: store}})
 	f.cfg = Config{
@@ -76,15 +70,15 @@ func (f *fixture) path(name string) string { return filepath.Join(f.dir, name) }
 
 func (f *fixture) openAgents() *agentdb.Store {
 	store, err := agentdb.Open(f.Context(), agentdb.Options{Path: f.path("queue/db/global.db"), Master: true})
-	must(f, err)
+	check.Must(f, err)
 	ended := make(chan error, 1)
 	go func() { ended <- store.Run(context.WithoutCancel(f.Context())) }()
-	f.Cleanup(func() { must(f, errors.Join(store.Close(), <-ended)) })
+	f.Cleanup(func() { check.Must(f, errors.Join(store.Close(), <-ended)) })
 	for id := range agent.ID(3) {
-		must(f, store.InsertAgent(f.Context(), agentdb.NewAgent{ID: id + 1, Name: "host-" + (id + 1).String(), DateAdd: 1}))
+		check.Must(f, store.InsertAgent(f.Context(), agentdb.NewAgent{ID: id + 1, Name: "host-" + (id + 1).String(), DateAdd: 1}))
 	}
 	const state = `"node_name": "m", "last_keepalive": 1, "connection_status": "active", "disconnection_time": 0, "group_config_status": "synced", "status_code": 0`
-	must(f, store.SetSyncInfo(f.Context(), []byte(`[{"id": 1, "name": "host-001", "version": "Wazuh v4.7.5", "os_name": "Debian", `+state+`},
+	check.Must(f, store.SetSyncInfo(f.Context(), []byte(`[{"id": 1, "name": "host-001", "version": "Wazuh v4.7.5", "os_name": "Debian", `+state+`},
 		{"id": 2, "name": "host-002", "version": "Wazuh v3.9.5", "os_name": "Microsoft Windows 10", `+state+`}]`)))
 	return store
 }
@@ -93,11 +87,11 @@ func (f *fixture) openAgents() *agentdb.Store {
 // external one.
 func (f *fixture) useSocket() {
 	listener, err := f.server.Listen()
-	must(f, err)
+	check.Must(f, err)
 	ended := make(chan error, 1)
 	go func() { ended <- f.server.Serve(f.Context(), listener) }()
 	client := wdb.Dial(f.path(layout.DatabaseSocket), wdb.ClientOptions{})
-	f.Cleanup(func() { must(f, errors.Join(client.Close(), <-ended)) })
+	f.Cleanup(func() { check.Must(f, errors.Join(client.Close(), <-ended)) })
 	f.cfg.Database = client
 }
 

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
 
@@ -88,7 +89,7 @@ func TestInventory_AllFields(t *testing.T) {
 	for kind, v := range inventoryViews {
 		if v.optional {
 			_, err := f.server.Query(t.Context(), "agent 001 dbsync "+kind+` INSERTED {"checksum":"c"}`)
-			must(t, err)
+			check.Must(t, err)
 		}
 		got := summary(f.ask(`syscollector.get_item_agent "element_type": "` + kind + `", "search": {"value": "nothing", "negation": true}`))
 		if !strings.HasPrefix(got, "{scan") {
@@ -121,7 +122,7 @@ func TestPermissions(t *testing.T) {
 			return `{"agent_list": ` + agents + `}`
 		}
 		only2, err := rbac.Parse(json.RawMessage(`{"rbac_mode": "white", "` + function.Needs[0].Action + `": {"agent:id:002": "allow"}}`))
-		must(t, err)
+		check.Must(t, err)
 		c := &dapi.Call{Permissions: only2}
 		if got := summary(f.run(c, name, args(`["001"]`))); got != "error 4000" {
 			t.Errorf("%s for a denied agent: %s", name, got)
@@ -171,7 +172,7 @@ func TestLargePage(t *testing.T) {
 	}
 	for i, item := range r.Items {
 		var file struct{ Size int }
-		if must(t, json.Unmarshal(item, &file)); file.Size != 3400-i {
+		if check.Must(t, json.Unmarshal(item, &file)); file.Size != 3400-i {
 			t.Fatalf("item %d has size %d", i, file.Size)
 		}
 	}
@@ -217,7 +218,7 @@ func TestRecorded(t *testing.T) {
 				continue
 			}
 			want, err := result.Decode(part.Reply, result.Limits{})
-			must(t, err)
+			check.Must(t, err)
 			got := f.run(&dapi.Call{Node: "w3", Permissions: rbac.All()}, strings.TrimPrefix(x.Function, "wazuh."), string(part.Request.Args))
 			if compared++; string(got.JSON()) != string(want.JSON()) {
 				t.Errorf("%s %s\ngives %s\nwant  %s", x.Function, part.Request.Args, got.JSON(), want.JSON())

@@ -28,14 +28,8 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // fakeNodes answers requests for other nodes. The worker "frozen" never answers, and "old"
 // lacks the functions.
@@ -66,12 +60,12 @@ func (f *fakeNodes) Call(ctx context.Context, r *dapi.Request) (a dapi.Answer) {
 func newService(t *testing.T, files map[string]string, workers ...string) (*Service, *fakeNodes) {
 	dir := t.TempDir()
 	for name, text := range files {
-		check(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o750))
-		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		check.Must(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o750))
+		check.Must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	home, err := confine.Open(dir)
-	check(t, err)
-	t.Cleanup(func() { check(t, home.Close()) })
+	check.Must(t, err)
+	t.Cleanup(func() { check.Must(t, home.Close()) })
 	var health nodeinfo.Health
 	for _, name := range workers {
 		health.Nodes = append(health.Nodes, nodeinfo.NodeHealth{Node: nodeinfo.Node{Name: name}, Status: &nodeinfo.Status{}})
@@ -117,7 +111,7 @@ func TestCluster_MasterAsksOnlyTestudoWorkers(t *testing.T) {
 		want := []string{"m well with vitals", "alien refused", "frozen well but silent", "lost gone", "old well", "w1 well with vitals", "wazuh well"}
 		for range 2 { // the second survey reuses the first
 			c, err := s.Cluster(t.Context())
-			check(t, err)
+			check.Must(t, err)
 			if diff := cmp.Diff(want, describe(c)); diff != "" {
 				t.Error(diff)
 			}
@@ -142,7 +136,7 @@ func TestCluster_OnAWorker(t *testing.T) {
 	expect := func(situation string, basic bool, asked int, want ...string) {
 		t.Helper()
 		c, err := s.Cluster(t.Context())
-		check(t, err)
+		check.Must(t, err)
 		if !slices.Equal(describe(c), want) || c.Basic != basic || (c.NoMaster == nil) != basic || len(nodes.asked) != asked {
 			t.Errorf("%s: %q, basic %v, outage %v, %d requests", situation, describe(c), c.Basic, c.NoMaster, len(nodes.asked))
 		}
@@ -159,7 +153,7 @@ func TestCluster_OnAWorker(t *testing.T) {
 func TestFunctions_NeedPermissionsForEverything(t *testing.T) {
 	s, _ := newService(t, nil)
 	some, err := rbac.Parse(json.RawMessage(`{"rbac_mode":"black","cluster:read":{"node:id:w2":"deny"}}`))
-	check(t, err)
+	check.Must(t, err)
 	for _, f := range s.Functions() {
 		for _, permissions := range []rbac.Permissions{{}, some} {
 			if _, err := f.Run(t.Context(), &dapi.Call{Permissions: permissions}, json.RawMessage("{}")); !fault.Has(err, fault.PermissionDenied) {
@@ -196,7 +190,7 @@ func TestFiles(t *testing.T) {
 		"etc/rules/bad.xml": "1\n2\n3\n4\n5\n6\n7\n8\n9\n", "etc/rules/late.xml": "late", "etc/client.keys": "001 a any secret\n",
 	})
 	states, err := filestate.Open(t.Context(), filepath.Join(t.TempDir(), "cluster.db"), slog.New(slog.DiscardHandler))
-	check(t, err)
+	check.Must(t, err)
 	defer states.Close()
 	s.cfg.Node, s.cfg.Master, s.cfg.States = "m", &MasterConfig{}, states
 	s.cfg.Own = func() (v Vitals) {
@@ -216,10 +210,10 @@ func TestFiles(t *testing.T) {
 		{File: "etc/rules/late.xml", State: filestate.Failed, Reason: "disk full"},
 		{File: rows[len(rows)-1].File, State: filestate.Pending},
 	}))
-	check(t, states.Flush(t.Context()))
+	check.Must(t, states.Flush(t.Context()))
 	query := func(behind string, prefixes ...string) Files {
 		files, err := s.Files(t.Context(), FileQuery{Prefixes: prefixes, Behind: behind}, false)
-		check(t, err)
+		check.Must(t, err)
 		return files
 	}
 
@@ -252,7 +246,7 @@ func TestLogAndExcerpt_MaskCredentials(t *testing.T) {
 		conf:              "<github><api_token>\nopen\nsesame\n</api_token>\n<broken\n",
 	})
 	lines, err := s.Log(t.Context(), "w1", "")
-	check(t, err)
+	check.Must(t, err)
 	if len(lines) != 1 || !strings.HasSuffix(lines[0], "https://ann:***@example.com") {
 		t.Errorf("the log: %q", lines)
 	}

@@ -31,6 +31,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -96,16 +97,16 @@ func start(t testing.TB, settings string, change func(*Config)) *fixture {
 	t.Helper()
 	f := &fixture{t: t, held: make(chan struct{}, 100), release: make(chan struct{})}
 	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
-	must(t, os.MkdirAll(filepath.Join(dir, config.APITLSDir), 0o750))
-	must(t, os.Mkdir(filepath.Join(dir, "logs"), 0o750))
-	must(t, os.WriteFile(filepath.Join(dir, config.APIConfPath), []byte(settings), 0o600))
+	check.Must(t, os.MkdirAll(filepath.Join(dir, config.APITLSDir), 0o750))
+	check.Must(t, os.Mkdir(filepath.Join(dir, "logs"), 0o750))
+	check.Must(t, os.WriteFile(filepath.Join(dir, config.APIConfPath), []byte(settings), 0o600))
 	conf, err := config.ReadAPIConf(dir)
-	must(t, err)
+	check.Must(t, err)
 	conf.Host, conf.Port = "127.0.0.1", 0
 	root, err := confine.Open(dir)
-	must(t, err)
+	check.Must(t, err)
 	trail, err := audit.Open(audit.Config{Home: dir, UID: -1, GID: -1, Log: log})
-	must(t, err)
+	check.Must(t, err)
 	cfg := Config{
 		Dir: dir, Home: root, Node: "node01", UID: -1, GID: -1, Settings: conf, Limits: DefaultLimits(),
 		Auth: &f.auth, Operations: f, Audit: trail, Health: status.NewBoard(), Log: log,
@@ -117,7 +118,7 @@ func start(t testing.TB, settings string, change func(*Config)) *fixture {
 		change(&cfg)
 	}
 	f.Server, err = New(t.Context(), cfg)
-	must(t, err)
+	check.Must(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- f.Server.Run(ctx) }()
@@ -133,21 +134,10 @@ func start(t testing.TB, settings string, change func(*Config)) *fixture {
 
 const plainHTTP = "https: {enabled: no}\n"
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func (f *fixture) wait(what string, done func() bool) {
 	f.t.Helper()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for begin := time.Now(); !done(); <-tick.C {
-		if time.Since(begin) > patience {
-			f.t.Fatalf("timed out waiting until %s; %+v", what, f.Status())
-		}
+	if !check.Poll(patience, 2*time.Millisecond, done) {
+		f.t.Fatalf("timed out waiting until %s; %+v", what, f.Status())
 	}
 }
 
@@ -158,7 +148,7 @@ func (f *fixture) raised(name string) bool {
 func (f *fixture) read(name string) string {
 	f.t.Helper()
 	text, err := os.ReadFile(filepath.Join(f.cfg.Dir, name))
-	must(f.t, err)
+	check.Must(f.t, err)
 	return string(text)
 }
 
@@ -247,11 +237,11 @@ const (
 func (f *fixture) dial(text string) net.Conn {
 	f.t.Helper()
 	conn, err := net.Dial("tcp", f.Status().Address)
-	must(f.t, err)
+	check.Must(f.t, err)
 	f.t.Cleanup(func() { _ = conn.Close() })
-	must(f.t, conn.SetDeadline(time.Now().Add(patience)))
+	check.Must(f.t, conn.SetDeadline(time.Now().Add(patience)))
 	_, err = io.WriteString(conn, text)
-	must(f.t, err)
+	check.Must(f.t, err)
 	return conn
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/testkit/check"
 )
 
 const upload = "PUT /manager/configuration"
@@ -86,7 +87,7 @@ func TestBodiesInMemory(t *testing.T) {
 	if got := statusOn(t, begin("Authorization: Bearer good-eve")); got != 429 {
 		t.Errorf("beyond the total: %d", got)
 	}
-	must(t, first.Close())
+	check.Must(t, first.Close())
 	reserved(1000)
 }
 
@@ -199,7 +200,7 @@ func TestConnectionLimit(t *testing.T) {
 	}
 	hold := head("GET /agents?hold", asAnn)
 	_, err := io.WriteString(operator, hold)
-	must(t, err)
+	check.Must(t, err)
 	<-f.held
 	for range 2 {
 		f.dial(hold)

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 )
 
@@ -54,25 +55,25 @@ func TestHostList(t *testing.T) {
 	}
 	for _, listener := range f.listeners {
 		conn, err := net.Dial("tcp", listener.Addr().String())
-		must(t, err)
+		check.Must(t, err)
 		_, err = conn.Write([]byte(head("GET /agents")))
-		must(t, err)
+		check.Must(t, err)
 		if got := statusOn(t, conn); got != http.StatusUnauthorized {
 			t.Errorf("%s answers %d", listener.Addr(), got)
 		}
-		must(t, conn.Close())
+		check.Must(t, conn.Close())
 	}
 }
 
 func TestPortInUse(t *testing.T) {
 	port := freeport.New(t)
 	other, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
-	must(t, err)
+	check.Must(t, err)
 	f := start(t, "", func(c *Config) { c.Settings.Port = port })
 	if f.Status().Serving || !f.raised(Unserved) {
 		t.Errorf("%+v, %+v", f.Status(), f.cfg.Health.All())
 	}
-	must(t, other.Close())
+	check.Must(t, other.Close())
 	f.wait("the port is open", func() bool { return f.Status().Serving && !f.raised(Unserved) })
 	f.client(nil).do("GET /agents", nil, asAnn).want(t, 200, "")
 }
@@ -81,27 +82,27 @@ func TestPortInUse(t *testing.T) {
 func writePair(t *testing.T, dir, name string, validFor time.Duration) tls.Certificate {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
+	check.Must(t, err)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), DNSNames: []string{"localhost"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(validFor),
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	must(t, err)
+	check.Must(t, err)
 	private, err := x509.MarshalPKCS8PrivateKey(key)
-	must(t, err)
+	check.Must(t, err)
 	path := filepath.Join(dir, config.APITLSDir, name)
-	must(t, os.WriteFile(path+".key", pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600))
-	must(t, os.WriteFile(path+".crt", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
+	check.Must(t, os.WriteFile(path+".key", pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), 0o600))
+	check.Must(t, os.WriteFile(path+".crt", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
 func TestCertificate_IsCreated(t *testing.T) {
 	f := start(t, "", nil)
 	for _, name := range []string{"localhost", "127.0.0.1", "::1", "node01"} {
-		must(t, f.tls.leaf().VerifyHostname(name))
+		check.Must(t, f.tls.leaf().VerifyHostname(name))
 	}
 	key, err := os.Stat(f.cfg.Settings.HTTPS.Key)
-	must(t, err)
+	check.Must(t, err)
 	if key.Mode().Perm()&^0o640 != 0 {
 		t.Errorf("the key has mode %s", key.Mode())
 	}
@@ -113,7 +114,7 @@ func TestCertificate_IsRenewed(t *testing.T) {
 	if !f.raised(certificateExpires) {
 		t.Error("no warning about the expiry")
 	}
-	must(t, os.WriteFile(f.cfg.Settings.HTTPS.Key, []byte("half a key"), 0o600))
+	check.Must(t, os.WriteFile(f.cfg.Settings.HTTPS.Key, []byte("half a key"), 0o600))
 	f.wait("the broken key is reported", func() bool { return f.raised(certificateUnusable) })
 	old.do("GET /agents", nil, asAnn).want(t, 200, "")
 

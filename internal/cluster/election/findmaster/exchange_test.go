@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -32,7 +33,7 @@ func TestTheListFollowsTheMaster(t *testing.T) {
 
 func TestADamagedListIsReplaced(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.check(save(w.home, []Master{{Name: "no address"}}))
+		check.Must(w, save(w.home, []Master{{Name: "no address"}}))
 		w.startCluster().lines.Want(w.T, "Ignoring the saved list of masters")
 		if saved, err := load(w.home); !slices.Equal(saved, three) {
 			w.Errorf("saved %v, %v", saved, err)
@@ -42,11 +43,11 @@ func TestADamagedListIsReplaced(t *testing.T) {
 
 func TestAnUnsavedListStillWorks(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.check(w.home.Remove("queue/db"))
+		check.Must(w, w.home.Remove("queue/db"))
 		worker := w.startCluster()
 		worker.lines.Want(w.T, "Can't save the list of masters")
 		w.kill("a")
-		w.check(w.home.Mkdir("queue/db", 0o750))
+		check.Must(w, w.home.Mkdir("queue/db", 0o750))
 		w.elect(2, "b", "c")
 		w.wantRoute(worker, promptly, member.Route{Address: "b:1516", Term: 2})
 		if saved, err := load(w.home); !slices.Equal(saved, three) {
@@ -62,7 +63,7 @@ func TestOlderWorkersNoticeNothing(t *testing.T) {
 				w.open("a")
 				a := w.elect(1, "a")
 				conn, err := w.dial(w.Context(), "a:1516")
-				w.check(err)
+				check.Must(w, err)
 				old := peertest.New(w.T, conn)
 				old.OK("hello", "old wazuh worker 4.7.5")
 				if features != "" {

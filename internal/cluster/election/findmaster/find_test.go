@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/testkit/check"
 )
 
 const promptly = 100 * time.Millisecond
@@ -152,7 +153,7 @@ func TestAStandbyDoesNotRelayItself(t *testing.T) {
 
 func TestStartWhileTheConfiguredMasterIsDead(t *testing.T) {
 	for name, prepare := range map[string]func(w *world) worker{
-		"saved list": func(w *world) worker { w.check(save(w.home, three)); return w.startWorker() },
+		"saved list": func(w *world) worker { check.Must(w, save(w.home, three)); return w.startWorker() },
 		"seeds":      func(w *world) worker { return w.startWorker(seeded) },
 		"given list": func(w *world) worker { worker := w.startWorker(); worker.finder.Set(three); return worker },
 	} {

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
@@ -43,7 +44,7 @@ type node struct {
 	path   *faultnet.Control // the network between the worker and this node
 	port   *masterport.Port
 	master *member.Master
-	lines  *peertest.Lines
+	lines  *check.Log
 
 	closePort, resign func()
 }
@@ -54,7 +55,7 @@ func inWorld(t *testing.T, test func(w *world)) {
 		w := &world{T: t, network: memnet.New(), nodes: make(map[string]*node)}
 		w.home = w.newHome()
 		for _, m := range three {
-			n := &node{path: faultnet.New(), lines: peertest.NewLines(), closePort: func() {}, resign: func() {}}
+			n := &node{path: faultnet.New(), lines: check.NewLog(), closePort: func() {}, resign: func() {}}
 			t.Cleanup(n.path.Close)
 			w.nodes[m.Name] = n
 		}
@@ -62,18 +63,11 @@ func inWorld(t *testing.T, test func(w *world)) {
 	})
 }
 
-func (w *world) check(err error) {
-	w.Helper()
-	if err != nil {
-		w.Fatal(err)
-	}
-}
-
 func (w *world) newHome() confine.Dir {
 	dir := w.TempDir()
-	w.check(os.MkdirAll(filepath.Join(dir, "queue/db"), 0o750))
+	check.Must(w, os.MkdirAll(filepath.Join(dir, "queue/db"), 0o750))
 	home, err := confine.Open(dir)
-	w.check(err)
+	check.Must(w, err)
 	w.Cleanup(func() { _ = home.Close() })
 	return home
 }
@@ -95,7 +89,7 @@ func (w *world) run(task func(context.Context) error) (stop func()) {
 
 func (w *world) listen(name string) net.Listener {
 	l, err := w.network.Listen(name + ":1516")
-	w.check(err)
+	check.Must(w, err)
 	return l
 }
 
@@ -105,7 +99,7 @@ func (w *world) open(names ...string) {
 		port, err := masterport.New(masterport.Config{
 			Listener: w.listen(name), Dial: w.network.Dial, Key: masterport.Key{1}, Cluster: "wazuh", Name: name,
 		})
-		w.check(err)
+		check.Must(w, err)
 		w.nodes[name].port, w.nodes[name].closePort = port, w.run(port.Serve)
 	}
 }
@@ -159,13 +153,13 @@ func (w *world) dial(ctx context.Context, address string) (net.Conn, error) {
 type worker struct {
 	*member.Worker
 	finder *Worker
-	lines  *peertest.Lines
+	lines  *check.Log
 	stop   func()
 }
 
 // startWorker runs the worker w1, which is configured to connect to a.
 func (w *world) startWorker(change ...func(*WorkerConfig)) worker {
-	lines := peertest.NewLines()
+	lines := check.NewLog()
 	lines.SetLevel(slog.LevelInfo)
 	cfg := WorkerConfig{Home: w.home, Cluster: "wazuh", Name: "w1", Dial: w.dial, Log: lines.Logger()}
 	for _, c := range change {

@@ -9,15 +9,17 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 // pair returns both ends of a connection from n to the listener l of node "a".
 func (w world) pair(n node, l net.Listener, protocol string) (client, server net.Conn) {
 	w.Helper()
 	client, err := n.Dial(w.Context(), "a:1516", protocol)
-	w.check(err)
+	check.Must(w, err)
 	server, err = l.Accept()
-	w.check(err)
+	check.Must(w, err)
 	w.Cleanup(func() { _, _ = client.Close(), server.Close() })
 	return client, server
 }
@@ -29,13 +31,13 @@ func TestEachProtocolHasItsListener(t *testing.T) {
 			client, server := w.pair(b, l, protocol)
 			time.Sleep(time.Hour) // no timeout of the port outlives Accept
 			_, err := io.WriteString(client, protocol)
-			w.check(errors.Join(err, client.Close()))
+			check.Must(w, errors.Join(err, client.Close()))
 			if got, err := io.ReadAll(server); err != nil || string(got) != protocol {
 				w.Errorf("the listener of %s got %q, %v", protocol, got, err)
 			}
 		}
 		conn, err := b.Dial(w.Context(), "a:1516", "unknown")
-		w.check(err)
+		check.Must(w, err)
 		w.wantClosedAfter(conn, 0)
 	})
 }
@@ -47,7 +49,7 @@ func TestListenReplacesTheListener(t *testing.T) {
 		if _, err := old.Accept(); !errors.Is(err, net.ErrClosed) {
 			w.Errorf("the old listener: %v", err)
 		}
-		w.check(old.Close())
+		check.Must(w, old.Close())
 		w.pair(b, current, "raft")
 		a.stop()
 		for _, l := range []net.Listener{current, a.Listen("raft"), a.Lead(1)} {
@@ -101,12 +103,12 @@ func TestMastersHaveAQuota(t *testing.T) {
 	inWorld(t, func(w world) {
 		a, b := w.start("a"), w.start("b")
 		l := a.Listen("raft")
-		w.check(a.masters.Acquire(w.Context(), maxMasters-1))
+		check.Must(w, a.masters.Acquire(w.Context(), maxMasters-1))
 		_, last := w.pair(b, l, "raft")
 		refused, err := b.Dial(w.Context(), "a:1516", "raft")
-		w.check(err)
+		check.Must(w, err)
 		w.wantClosedAfter(refused, 0)
-		w.check(last.Close())
+		check.Must(w, last.Close())
 		w.pair(b, l, "raft")
 	})
 }
@@ -115,7 +117,7 @@ func TestCloseDoesNotWaitForAFrozenPeer(t *testing.T) {
 	inWorld(t, func(w world) {
 		a, b := w.start("a"), w.start("b")
 		client, _ := w.pair(b, a.Listen("raft"), "raft")
-		w.check(client.SetWriteDeadline(time.Now().Add(time.Second)))
+		check.Must(w, client.SetWriteDeadline(time.Now().Add(time.Second)))
 		if _, err := client.Write(make([]byte, 1<<20)); !isTimeout(err) {
 			w.Fatalf("the buffer isn't full: %v", err)
 		}
@@ -140,7 +142,7 @@ func TestSilentConnectionsEnd(t *testing.T) {
 				w.start("a")
 				conn := w.dial("stranger", "a")
 				_, err := io.WriteString(conn, c.sent)
-				w.check(err)
+				check.Must(w, err)
 				w.wantClosedAfter(conn, c.after)
 			})
 		})

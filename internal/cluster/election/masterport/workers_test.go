@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -105,7 +106,7 @@ func TestAWorkerWithoutAMasterIsClosed(t *testing.T) {
 		"too many relayed": {func(w world, b node) {
 			w.lead(w.start("a"), 1)
 			b.Follow(1, "a:1516")
-			w.check(b.relayed.Acquire(w.Context(), maxRelayed))
+			check.Must(w, b.relayed.Acquire(w.Context(), maxRelayed))
 		}, "relays 4096 connections already"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -163,13 +164,13 @@ func TestTheRelayNeverSendsAHeaderAlone(t *testing.T) {
 		worker := w.dial("w1", "b")
 		peertest.New(w.T, worker).Send(1, "hello", hello("w1"))
 		master, err := a.Lead(1).Accept()
-		w.check(err)
+		check.Must(w, err)
 		defer master.Close()
 		stream, err := wire.AppendFrame(nil, nil, wire.Frame{Command: "file_upd", Payload: make([]byte, wire.Chunk+1)})
-		w.check(err)
+		check.Must(w, err)
 		go func() { _, _ = master.Write(stream) }()
 		_, err = io.CopyN(io.Discard, worker, int64(len(stream)))
-		w.check(err)
+		check.Must(w, err)
 		for end := 0; end < len(stream); {
 			if end += <-writes; end%wire.Chunk == wire.HeaderSize {
 				w.Errorf("a write ends after the header, at byte %d", end)
@@ -229,8 +230,8 @@ func TestProbe(t *testing.T) {
 		want("a", "wazuh", Answer{Standby, 9})
 
 		plain, err := w.network.Listen("plain:1516")
-		w.check(err)
-		lines := peertest.NewLines()
+		check.Must(w, err)
+		lines := check.NewLog()
 		w.master(plain, lines)
 		want("plain", "wazuh", Answer{Role: Plain})
 		if lines.Count("ERROR") > 0 {
@@ -238,7 +239,7 @@ func TestProbe(t *testing.T) {
 		}
 
 		frozen, err := w.network.Listen("frozen:1516")
-		w.check(err)
+		check.Must(w, err)
 		defer frozen.Close()
 		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
 		defer cancel()

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
 )
@@ -34,15 +35,8 @@ func inWorld(t *testing.T, test func(w world)) {
 
 type node struct {
 	*Port
-	lines *peertest.Lines
+	lines *check.Log
 	stop  func()
-}
-
-func (w world) check(err error) {
-	w.Helper()
-	if err != nil {
-		w.Fatal(err)
-	}
 }
 
 func (w world) dialer(host string) DialFunc {
@@ -70,14 +64,14 @@ func (w world) run(serve func(context.Context) error) (stop func()) {
 func (w world) start(name string, change ...func(*Config)) node {
 	w.Helper()
 	l, err := w.network.Host(name).Listen("tcp", ":1516")
-	w.check(err)
-	lines := peertest.NewLines()
+	check.Must(w, err)
+	lines := check.NewLog()
 	cfg := Config{Listener: l, Dial: w.dialer(name), Key: Key{1}, Cluster: "wazuh", Name: name, Log: lines.Logger()}
 	for _, c := range change {
 		c(&cfg)
 	}
 	p, err := New(cfg)
-	w.check(err)
+	check.Must(w, err)
 	w.Cleanup(func() {
 		if p.strangers.count != 0 || len(p.strangers.byHost) != 0 {
 			w.Errorf("%s still counts %d strangers", name, p.strangers.count)
@@ -87,10 +81,10 @@ func (w world) start(name string, change ...func(*Config)) node {
 }
 
 // master runs a real master on l. It allows two connections from each address.
-func (w world) master(l net.Listener, lines *peertest.Lines) (_ *member.Master, stop func()) {
+func (w world) master(l net.Listener, lines *check.Log) (_ *member.Master, stop func()) {
 	w.Helper()
 	home, err := confine.Open(w.TempDir())
-	w.check(err)
+	check.Must(w, err)
 	w.Cleanup(func() { _ = home.Close() })
 	m := member.NewMaster(member.MasterConfig{
 		NodeName: "master", Cluster: "wazuh", Log: lines.Logger(),
@@ -110,7 +104,7 @@ func (w world) lead(n node, term uint64) (_ *member.Master, stop func()) {
 func (w world) dial(from, to string) net.Conn {
 	w.Helper()
 	conn, err := w.dialer(from)(w.Context(), to+":1516")
-	w.check(err)
+	check.Must(w, err)
 	w.Cleanup(func() { _ = conn.Close() })
 	return conn
 }

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
 )
@@ -42,25 +43,8 @@ type node struct {
 	name   string
 	health *status.Board
 	fault  atomic.Pointer[func(op string) error]
-	log    lockedBuffer
+	log    check.Log
 	stop   func()
-}
-
-type lockedBuffer struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *lockedBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(p)
-}
-
-func (b *lockedBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.String()
 }
 
 // simulate runs a test with a list of seeds, none of which is started yet.
@@ -95,7 +79,7 @@ func formed(t *testing.T, names []string, test func(*testing.T, *cluster)) {
 			c.start(name)
 		}
 		for _, name := range names {
-			c.must(c.nodes[names[0]].WaitMember(c.within(10*time.Second), name))
+			check.Must(c.t, c.nodes[names[0]].WaitMember(c.within(10*time.Second), name))
 		}
 		time.Sleep(time.Second)
 		test(t, c)
@@ -108,30 +92,18 @@ var (
 	three = []string{"a", "b", "c"}
 )
 
-func (c *cluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
 func (c *cluster) within(d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(c.t.Context(), d)
 	c.t.Cleanup(cancel)
 	return ctx
 }
 
-// eventually waits for a condition and returns how long that took.
-func (c *cluster) eventually(what string, limit time.Duration, condition func() bool) time.Duration {
+// eventually waits for a condition, and ends the test after limit.
+func (c *cluster) eventually(what string, limit time.Duration, condition func() bool) {
 	c.t.Helper()
-	start := time.Now()
-	for !condition() {
-		if time.Since(start) > limit {
-			c.t.Fatalf("not within %v: %s", limit, what)
-		}
-		time.Sleep(10 * time.Millisecond)
+	if !check.Poll(limit, 10*time.Millisecond, condition) {
+		c.t.Fatalf("not within %v: %s", limit, what)
 	}
-	return time.Since(start)
 }
 
 func (c *cluster) link(from, to string) *faultnet.Control {
@@ -192,7 +164,7 @@ func (c *cluster) open(name string, adjust ...func(*Config)) (*node, error) {
 func (c *cluster) start(name string, adjust ...func(*Config)) *node {
 	c.t.Helper()
 	n, err := c.open(name, adjust...)
-	c.must(err)
+	check.Must(c.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	var tasks sync.WaitGroup
 	tasks.Go(func() {
@@ -233,7 +205,7 @@ func (c *cluster) kill(name string) {
 	c.isolate(name, false)
 }
 
-func (c *cluster) wipe(name string) { c.must(os.RemoveAll(filepath.Join(c.dir, name))) }
+func (c *cluster) wipe(name string) { check.Must(c.t, os.RemoveAll(filepath.Join(c.dir, name))) }
 
 func (n *node) lease() *Lease {
 	_, in := n.current()
@@ -258,7 +230,7 @@ func (c *cluster) master(among ...string) (n *node, lease *Lease) {
 func (c *cluster) put(lease *Lease, keys ...string) {
 	c.t.Helper()
 	for _, key := range keys {
-		c.must(lease.Commit(c.t.Context(), ledger.Put(ledger.Keys, key, []byte("secret of "+key))))
+		check.Must(c.t, lease.Commit(c.t.Context(), ledger.Put(ledger.Keys, key, []byte("secret of "+key))))
 	}
 }
 
@@ -266,7 +238,7 @@ func (c *cluster) put(lease *Lease, keys ...string) {
 func (c *cluster) putFile(lease *Lease, key string) error {
 	data := bytes.Repeat([]byte(key), 10000)
 	record := ledger.Record{Key: key, Content: manifest.DigestOf(data)}
-	c.must(lease.Contents().Put(record.Content, bytes.NewReader(data)))
+	check.Must(c.t, lease.Contents().Put(record.Content, bytes.NewReader(data)))
 	return lease.Commit(c.t.Context(), ledger.Change{Table: ledger.Files, Record: record})
 }
 
@@ -274,7 +246,7 @@ func (c *cluster) checkFile(lease *Lease, key string) {
 	c.t.Helper()
 	record, _ := lease.Get(ledger.Files, key)
 	f, err := lease.Contents().Open(c.t.Context(), record.Content)
-	c.must(err)
+	check.Must(c.t, err)
 	defer f.Close()
 	if data, err := io.ReadAll(f); err != nil || !bytes.Equal(data, bytes.Repeat([]byte(key), 10000)) {
 		c.t.Errorf("file %s has %d bytes, error %v", key, len(data), err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 )
 
@@ -19,7 +20,7 @@ func TestElection_KeepsAcknowledgedChanges(t *testing.T) {
 		for _, key := range strings.Split("0123456789", "") {
 			old, lease := c.master()
 			c.put(lease, key)
-			c.must(c.putFile(lease, key))
+			check.Must(c.t, c.putFile(lease, key))
 			keys = append(keys, key)
 			c.kill(old.name)
 			start := time.Now()
@@ -128,9 +129,9 @@ func TestTransfer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			formed(t, names, func(t *testing.T, c *cluster) {
 				a, lease := c.master()
-				c.must(c.putFile(lease, "file"))
+				check.Must(c.t, c.putFile(lease, "file"))
 				start := time.Now()
-				c.must(c.nodes["b"].Transfer(t.Context(), "b"))
+				check.Must(c.t, c.nodes["b"].Transfer(t.Context(), "b"))
 				next := c.nodes["b"].lease()
 				if next == nil || lease.Err() == nil || time.Since(start) > defaultTimeout {
 					t.Fatalf("after %v: b's lease is %v, a's has the error %v", time.Since(start), next, lease.Err())
@@ -154,7 +155,7 @@ func TestTransfer_Refusals(t *testing.T) {
 				t.Errorf("Transfer(%q): %v, want %q", target, err, want)
 			}
 		}
-		c.must(a.Transfer(t.Context(), "a"))
+		check.Must(c.t, a.Transfer(t.Context(), "a"))
 		c.put(lease, "the term goes on")
 	})
 }
@@ -199,7 +200,7 @@ func TestWitness_BringsTheStandbyUpToDate(t *testing.T) {
 		_, lease := c.master()
 		c.kill("b")
 		c.put(lease, "1")
-		c.must(c.putFile(lease, "file"))
+		check.Must(c.t, c.putFile(lease, "file"))
 		c.kill("a")
 		c.start("b")
 		b, next := c.master() // only the witness can win, because b's log is older

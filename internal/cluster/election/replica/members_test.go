@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/cluster/election/replica/content"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 )
 
 func (c *cluster) wantError(err error, text string) {
@@ -34,10 +35,10 @@ func TestFounding_WaitsForAMajorityOfTheList(t *testing.T) {
 			t.Error("a lone node has founded the cluster, or doesn't warn")
 		}
 		c.start("b")
-		c.must(a.WaitMember(c.within(5*time.Second), "b"))
+		check.Must(c.t, a.WaitMember(c.within(5*time.Second), "b"))
 		c.awaitVoters(a, "a")
 		c.start("c")
-		c.must(a.WaitMember(c.within(5*time.Second), "c"))
+		check.Must(c.t, a.WaitMember(c.within(5*time.Second), "c"))
 		if got := a.voters(); !slices.Equal(got, three) {
 			t.Errorf("voters: %v", got)
 		}
@@ -67,15 +68,15 @@ func TestFounding_WipedMasterJoinsInstead(t *testing.T) {
 func TestJoin_WaitsUntilTheFounderIsReady(t *testing.T) {
 	simulate(t, two, func(t *testing.T, c *cluster) {
 		a, err := c.open("a")
-		c.must(err)
+		check.Must(c.t, err)
 		go a.Run(t.Context())
-		c.must(a.Found(t.Context()))
+		check.Must(c.t, a.Found(t.Context()))
 		lease, err := a.WaitLease(t.Context())
-		c.must(err)
+		check.Must(c.t, err)
 		c.awaitProblem(c.start("b"), "still importing")
 		c.wantError(a.WaitMember(c.within(time.Second), "b"), "still importing")
 		lease.Ready()
-		c.must(a.WaitMember(c.within(5*time.Second), "b"))
+		check.Must(c.t, a.WaitMember(c.within(5*time.Second), "b"))
 	})
 }
 
@@ -122,7 +123,7 @@ func TestRemove_LastsUntilRejoin(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		_, lease := c.master()
 		c.put(lease, "1")
-		c.must(c.nodes["b"].Remove(t.Context(), "a")) // the master
+		check.Must(c.t, c.nodes["b"].Remove(t.Context(), "a")) // the master
 		if s := c.nodes["a"].Status(); !s.Removed || len(c.nodes["a"].keys()) > 0 {
 			t.Errorf("the removed node: %+v", s)
 		}
@@ -131,12 +132,12 @@ func TestRemove_LastsUntilRejoin(t *testing.T) {
 
 		c.nodes["a"].stop()
 		a := c.start("a")
-		c.must(a.Rejoin(t.Context()))
+		check.Must(c.t, a.Rejoin(t.Context()))
 		c.eventually("the master refuses a", 5*time.Second, func() bool { return a.Status().Removed })
 
-		c.must(a.Allow(t.Context(), "a"))
-		c.must(a.Rejoin(t.Context()))
-		c.must(a.WaitMember(c.within(5*time.Second), "a"))
+		check.Must(c.t, a.Allow(t.Context(), "a"))
+		check.Must(c.t, a.Rejoin(t.Context()))
+		check.Must(c.t, a.WaitMember(c.within(5*time.Second), "a"))
 		c.converge(three, "1")
 		c.awaitVoters(a, three...)
 	})
@@ -150,13 +151,13 @@ func TestRemove_DeadMemberFirst(t *testing.T) {
 		c.wantError(a.Remove(t.Context(), "b"), "remove the unreachable members first")
 		c.wantError(a.Remove(t.Context(), "x"), "isn't a member")
 		c.wantError(a.Disband(), "is still a member")
-		c.must(a.Remove(t.Context(), "c"))
+		check.Must(c.t, a.Remove(t.Context(), "c"))
 		returned := c.start("c")
 		c.eventually("c learns of its removal", 5*time.Second, func() bool { return returned.Status().Removed })
 
-		c.must(a.Remove(t.Context(), "b"))
+		check.Must(c.t, a.Remove(t.Context(), "b"))
 		c.wantError(a.Remove(t.Context(), "a"), "can't hand over")
-		c.must(a.Disband())
+		check.Must(c.t, a.Disband())
 		time.Sleep(5 * time.Second)
 		if HasState(a.cfg.Dir) || lease.Err() == nil {
 			t.Error("the state or the lease has survived Disband")
@@ -183,8 +184,8 @@ func TestRemove_NodeKeepsItsLogWhileItVotes(t *testing.T) {
 		a, lease := c.master()
 		c.kill("b")
 		time.Sleep(time.Second)
-		c.must(lease.l.commit(kindChange, ledger.Put(tableRemoved, "c", nil)))
-		c.must(c.nodes["c"].join(t.Context(), c.nodes["c"].instance().id, a.name))
+		check.Must(c.t, lease.l.commit(kindChange, ledger.Put(tableRemoved, "c", nil)))
+		check.Must(c.t, c.nodes["c"].join(t.Context(), c.nodes["c"].instance().id, a.name))
 		if c.nodes["c"].Status().Removed {
 			t.Fatal("the node has deleted a log that the majority needs")
 		}
@@ -198,13 +199,13 @@ func TestHandOver_SecondOfTwoGetsTheContentsOfCommitsUnderWay(t *testing.T) {
 	formed(t, two, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
 		b := c.nodes["b"]
-		c.must(b.WaitMember(t.Context(), "b"))
+		check.Must(c.t, b.WaitMember(t.Context(), "b"))
 		// The commit comes after the master has seen that b has caught up.
 		c.preventFetches([]string{"b"}, one)
-		c.must(c.putFile(lease, "file"))
+		check.Must(c.t, c.putFile(lease, "file"))
 		target, _ := findServer(a.instance().servers(), withName("b"))
-		c.must(lease.l.acquire(t.Context(), lease.l.turn))
-		c.must(lease.l.makeVoter(t.Context(), target))
+		check.Must(c.t, lease.l.acquire(t.Context(), lease.l.turn))
+		check.Must(c.t, lease.l.makeVoter(t.Context(), target))
 		record, _ := lease.Get(ledger.Files, "file")
 		if !b.contents.Has(record.Content) {
 			t.Error("b votes, but lacks an acknowledged file")
@@ -232,7 +233,7 @@ func TestCommit_SpreadsContentsAgainForNewVoters(t *testing.T) {
 		c.awaitVoters(a, "a", "b", "c", "d", "e")
 		c.preventFetches([]string{"d", "e"}, two)
 		close(joined)
-		c.must(<-committed)
+		check.Must(c.t, <-committed)
 		c.kill("a")
 		c.kill("b")
 		c.nodes["c"].fault.Store(nil)
@@ -256,12 +257,12 @@ func TestRemove_LeavesContentsOnAMajority(t *testing.T) {
 		c.nodes["d"].setFault(contentsFull)
 		c.nodes["e"].setFault(contentsFull)
 		c.preventFetches([]string{"d", "e"}, three)
-		c.must(c.putFile(lease, "file"))
+		check.Must(c.t, c.putFile(lease, "file"))
 		c.wantError(a.Remove(t.Context(), "b"), "no space left")
 		c.nodes["d"].fault.Store(nil)
 		c.nodes["e"].fault.Store(nil)
-		c.must(a.Remove(t.Context(), "b"))
-		c.must(a.Remove(t.Context(), "c"))
+		check.Must(c.t, a.Remove(t.Context(), "b"))
+		check.Must(c.t, a.Remove(t.Context(), "c"))
 		c.kill("a")
 		_, next := c.master("d", "e")
 		c.checkFile(next, "file")

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 )
 
 // These tests cover the places where the library's behaviour needs a guard.
@@ -64,7 +65,7 @@ func TestSnapshot_ReplacesALogOfTheSameLength(t *testing.T) {
 		c.isolate("b", true)
 		index, term := b.report().LastIndex, b.report().Term+1
 		var body bytes.Buffer
-		c.must(a.instance().machine.clone().write(&body))
+		check.Must(c.t, a.instance().machine.clone().write(&body))
 		if response := b.send(a.snapshotFor(index, term, body.Len()), body.Bytes()); !response.Success {
 			t.Fatalf("the snapshot: %+v", response)
 		}
@@ -103,8 +104,8 @@ func TestVote_InterruptedOneIsNotForTheLastCandidate(t *testing.T) {
 		c.isolate("b", true)
 		term := b.report().Term + 1
 		store := b.instance().disk.store
-		c.must(store.Set([]byte("LastVoteCand"), []byte("a")))
-		c.must(store.SetUint64([]byte("LastVoteTerm"), term))
+		check.Must(c.t, store.Set([]byte("LastVoteCand"), []byte("a")))
+		check.Must(c.t, store.SetUint64([]byte("LastVoteTerm"), term))
 		stale := &raft.RequestVoteRequest{RPCHeader: a.header(), Term: term, LastLogIndex: firstIndex, LastLogTerm: 1}
 		if b.send(raftRequest{Vote: stale}, nil).Success {
 			t.Error("the node has voted for a candidate that lacks committed entries")
@@ -116,13 +117,13 @@ func TestVote_MissingFileIsDamageAlsoWithAnEmptyLog(t *testing.T) {
 	simulate(t, one, func(_ *testing.T, c *cluster) {
 		a := c.start("a", compactEarly)
 		_, lease := c.master()
-		c.must(lease.Commit(c.t.Context(), ledger.Put(ledger.Keys, "1", nil)))
+		check.Must(c.t, lease.Commit(c.t.Context(), ledger.Put(ledger.Keys, "1", nil)))
 		c.eventually("the log is empty", 3*time.Second, func() bool {
 			last, _ := a.instance().disk.store.LastIndex()
 			return last == 0
 		})
 		c.kill("a")
-		c.must(os.Remove(a.path(logstore.VoteFile)))
+		check.Must(c.t, os.Remove(a.path(logstore.VoteFile)))
 		_, err := c.open("a")
 		c.wantError(err, "damaged")
 	})
@@ -142,6 +143,6 @@ func TestSnapshot_FullDiskOfAJoiningNodeIsReported(t *testing.T) {
 		})
 		c.awaitProblem(b, "no space left")
 		full.Store(false)
-		c.must(b.WaitMember(c.within(30*time.Second), "b"))
+		check.Must(c.t, b.WaitMember(c.within(30*time.Second), "b"))
 	})
 }

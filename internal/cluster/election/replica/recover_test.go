@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/election/replica/content"
 	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 )
 
 func (n *node) setFault(fault func(op string) error) { n.fault.Store(&fault) }
@@ -50,7 +51,7 @@ func TestPromote_OldLineageGivesWayAndKeepsABackup(t *testing.T) {
 		c.isolate("a", true)
 		c.put(lease, "only at a")
 		time.Sleep(2 * time.Second)
-		c.must(b.Promote(t.Context()))
+		check.Must(c.t, b.Promote(t.Context()))
 		_, promoted := c.master("b")
 		c.put(promoted, "2")
 		epoch := promoted.Epoch()
@@ -64,8 +65,8 @@ func TestPromote_OldLineageGivesWayAndKeepsABackup(t *testing.T) {
 			t.Error("the old lineage still has a master")
 		}
 		backup, err := os.ReadFile(filepath.Join(a.cfg.Dir, "lineage-1.backup"))
-		c.must(err)
-		c.must(b.Restore(t.Context(), bytes.NewReader(backup)))
+		check.Must(c.t, err)
+		check.Must(c.t, b.Restore(t.Context(), bytes.NewReader(backup)))
 		c.converge(two, "1", "only at a")
 		if _, restored := c.master(); lease.Epoch() != 0 || epoch == 0 || restored.Epoch() == 0 || restored.Epoch() == epoch {
 			t.Errorf("epochs: %d, %d, %d", lease.Epoch(), epoch, restored.Epoch())
@@ -79,8 +80,8 @@ func TestPromote_TwoSurvivorsAgreeOnOne(t *testing.T) {
 			c.isolate(name, true)
 		}
 		time.Sleep(2 * time.Second)
-		c.must(c.nodes["b"].Promote(t.Context()))
-		c.must(c.nodes["c"].Promote(t.Context()))
+		check.Must(c.t, c.nodes["b"].Promote(t.Context()))
+		check.Must(c.t, c.nodes["c"].Promote(t.Context()))
 		_, atB := c.master("b")
 		if _, atC := c.master("c"); atB.Epoch() == atC.Epoch() {
 			t.Error("workers can't tell the two ledgers apart")
@@ -101,7 +102,7 @@ func TestPromote_TwoSurvivorsAgreeOnOne(t *testing.T) {
 func TestPromote_TakesTheNewestLogThatAnswers(t *testing.T) {
 	tests := map[string]func(*cluster, *node){
 		"lagging": func(*cluster, *node) {},
-		"damaged": func(c *cluster, b *node) { c.must(flipBit(b.path(snapshotFile))) },
+		"damaged": func(c *cluster, b *node) { check.Must(c.t, flipBit(b.path(snapshotFile))) },
 		"wiped":   func(c *cluster, b *node) { c.wipe(b.name) },
 	}
 	for name, harm := range tests {
@@ -111,7 +112,7 @@ func TestPromote_TakesTheNewestLogThatAnswers(t *testing.T) {
 				c.kill("b")
 				c.kill("c")
 				c.put(lease, "1")
-				c.must(c.putFile(lease, "file"))
+				check.Must(c.t, c.putFile(lease, "file"))
 				c.kill("d")
 				c.kill("a")
 				harm(c, c.nodes["b"])
@@ -121,13 +122,13 @@ func TestPromote_TakesTheNewestLogThatAnswers(t *testing.T) {
 				c.nodes["w"].setFault(contentsFull)
 				c.wantError(b.Promote(t.Context()), "w has a newer log, but copying it failed")
 				c.nodes["w"].fault.Store(nil)
-				c.must(b.Promote(t.Context()))
+				check.Must(c.t, b.Promote(t.Context()))
 				_, promoted := c.master()
 				c.checkFile(promoted, "file")
 				c.eventually("the witness joins", 5*time.Second, func() bool { return len(b.Status().Members) == 2 })
 				c.converge([]string{"b", "w"}, "1")
 				_, err := os.Stat(filepath.Join(c.nodes["w"].cfg.Dir, "lineage-1.backup"))
-				c.must(err)
+				check.Must(c.t, err)
 			})
 		})
 	}
@@ -138,11 +139,11 @@ func TestPromote_KeepsRecordsWhoseContentsAreLost(t *testing.T) {
 		_, lease := c.master()
 		b := c.nodes["b"]
 		b.setFault(contentsFull)
-		c.must(c.putFile(lease, "file"))
+		check.Must(c.t, c.putFile(lease, "file"))
 		time.Sleep(2 * time.Second)
 		c.kill("a")
 		time.Sleep(2 * time.Second)
-		c.must(b.Promote(t.Context()))
+		check.Must(c.t, b.Promote(t.Context()))
 		_, promoted := c.master()
 		record, kept := promoted.Get(ledger.Files, "file")
 		if _, err := promoted.Contents().Open(t.Context(), record.Content); !kept || !errors.Is(err, fs.ErrNotExist) {
@@ -155,8 +156,8 @@ func TestPromote_FoundsIfNoNodeHasALedger(t *testing.T) {
 	simulate(t, three, func(t *testing.T, c *cluster) {
 		c.start("c")
 		b := c.start("b")
-		c.must(b.Promote(t.Context()))
-		c.must(b.WaitMember(c.within(5*time.Second), "c"))
+		check.Must(c.t, b.Promote(t.Context()))
+		check.Must(c.t, b.WaitMember(c.within(5*time.Second), "c"))
 	})
 }
 
@@ -165,18 +166,18 @@ func TestRestore_OldBackupSupersedesTheSurvivors(t *testing.T) {
 		a, lease := c.master()
 		c.put(lease, "1")
 		var backup bytes.Buffer
-		c.must(a.Backup(t.Context(), &backup))
+		check.Must(c.t, a.Backup(t.Context(), &backup))
 		for _, pair := range [][2]string{{"a", "b"}, {"b", "a"}} {
 			c.kill(pair[0])
 			time.Sleep(2 * time.Second)
-			c.must(c.nodes[pair[1]].Promote(t.Context()))
-			c.must(c.start(pair[0]).WaitMember(c.within(20*time.Second), pair[0]))
+			check.Must(c.t, c.nodes[pair[1]].Promote(t.Context()))
+			check.Must(c.t, c.start(pair[0]).WaitMember(c.within(20*time.Second), pair[0]))
 		}
 		c.kill("a")
 		c.wipe("a")
 		time.Sleep(2 * time.Second)
 		a = c.start("a")
-		c.must(a.Restore(t.Context(), &backup))
+		check.Must(c.t, a.Restore(t.Context(), &backup))
 		c.eventually("b joins", 10*time.Second, func() bool { return c.nodes["b"].Status().Master == "a" })
 	})
 }
@@ -187,7 +188,7 @@ func TestRestore_InterruptedOneChangesNothing(t *testing.T) {
 		c.put(lease, "1")
 		backup := newTables()
 		backup.change(ledger.Put(ledger.Keys, "staged", nil))
-		c.must(lease.stage(t.Context(), backup))
+		check.Must(c.t, lease.stage(t.Context(), backup))
 		c.kill("a")
 		next, nextLease := c.master()
 		if !slices.Equal(next.keys(), []string{"1"}) || nextLease.Epoch() != 0 || next.instance().machine.has(stagedPrefix+ledger.Keys, "staged") {
@@ -210,7 +211,7 @@ func TestDamage_NodeCopiesFromAnother(t *testing.T) {
 				old, lease := c.master()
 				c.put(lease, "1")
 				c.kill("a")
-				c.must(damage(old))
+				check.Must(c.t, damage(old))
 				a := c.start("a", func(cfg *Config) { cfg.Seeds = nil })
 				c.converge(three, "1")
 				c.awaitVoters(a, three...)
@@ -225,7 +226,7 @@ func TestDamage_NodeCopiesFromAnother(t *testing.T) {
 func TestDamage_OnlyMemberRefuses(t *testing.T) {
 	formed(t, one, func(_ *testing.T, c *cluster) {
 		c.kill("a")
-		c.must(flipBit(c.nodes["a"].path(snapshotFile)))
+		check.Must(c.t, flipBit(c.nodes["a"].path(snapshotFile)))
 		_, err := c.open("a")
 		c.wantError(err, "no other master has a copy; move ")
 	})
@@ -267,7 +268,7 @@ func TestDisk_MasterIsReplacedAndReturns(t *testing.T) {
 				c.converge(three, "1")
 				c.wantError(next.Transfer(t.Context(), "a"), "its disk has just failed")
 				time.Sleep(unfitTime)
-				c.must(next.Transfer(t.Context(), "a"))
+				check.Must(c.t, next.Transfer(t.Context(), "a"))
 			})
 		})
 	}
@@ -280,7 +281,7 @@ func TestCommit_Refusals(t *testing.T) {
 			t.Errorf("a large commit: %v", err)
 		}
 		c.nodes["b"].setFault(contentsFull)
-		c.must(c.putFile(lease, "on two disks"))
+		check.Must(c.t, c.putFile(lease, "on two disks"))
 		c.nodes["c"].setFault(contentsFull)
 		if err := c.putFile(lease, "on one disk"); !errors.Is(err, ledger.ErrContents) {
 			t.Errorf("a file without a majority: %v", err)
@@ -295,7 +296,7 @@ func TestCommit_Refusals(t *testing.T) {
 func TestCompaction_OldMasterGetsASnapshot(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
-		c.must(c.putFile(lease, "file"))
+		check.Must(c.t, c.putFile(lease, "file"))
 		// Its log ends up longer than the new master's, with entries that were never committed.
 		c.isolate("a", true)
 		for range 50 {
@@ -303,7 +304,7 @@ func TestCompaction_OldMasterGetsASnapshot(t *testing.T) {
 		}
 		next, nextLease := c.master("b", "c")
 		for range 3 {
-			c.must(nextLease.Commit(t.Context(), ledger.Put(ledger.Keys, "big", make([]byte, compactBytes/3))))
+			check.Must(c.t, nextLease.Commit(t.Context(), ledger.Put(ledger.Keys, "big", make([]byte, compactBytes/3))))
 		}
 		_, in := next.current()
 		c.eventually("the log is compacted", 3*time.Second, func() bool {
@@ -313,7 +314,7 @@ func TestCompaction_OldMasterGetsASnapshot(t *testing.T) {
 		c.isolate("a", false)
 		c.put(nextLease, "next")
 		c.converge(three, "big", "next")
-		c.must(next.Transfer(t.Context(), "a"))
+		check.Must(c.t, next.Transfer(t.Context(), "a"))
 		c.checkFile(a.lease(), "file")
 	})
 }
@@ -322,9 +323,9 @@ func TestBackup_RestoresAndFounds(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
 		c.put(lease, "1")
-		c.must(c.putFile(lease, "file"))
+		check.Must(c.t, c.putFile(lease, "file"))
 		var backup bytes.Buffer
-		c.must(a.Backup(t.Context(), &backup))
+		check.Must(c.t, a.Backup(t.Context(), &backup))
 		c.put(lease, "2")
 
 		c.wantError(c.nodes["b"].Restore(t.Context(), bytes.NewReader(backup.Bytes())), "isn't the master")
@@ -338,7 +339,7 @@ func TestBackup_RestoresAndFounds(t *testing.T) {
 		}
 		c.converge(three, "1", "2")
 
-		c.must(a.Restore(t.Context(), bytes.NewReader(backup.Bytes())))
+		check.Must(c.t, a.Restore(t.Context(), bytes.NewReader(backup.Bytes())))
 		if _, next := c.master(); lease.Err() == nil || next.Term() <= lease.Term() {
 			t.Error("the restore hasn't ended the term")
 		}
@@ -348,7 +349,7 @@ func TestBackup_RestoresAndFounds(t *testing.T) {
 			c.kill(name)
 			c.wipe(name)
 		}
-		c.must(c.start("b").Restore(t.Context(), &backup))
+		check.Must(c.t, c.start("b").Restore(t.Context(), &backup))
 		_, founded := c.master()
 		c.checkFile(founded, "file")
 		c.start("a")
@@ -360,10 +361,10 @@ func TestSecrets_StayInPrivateFiles(t *testing.T) {
 	formed(t, two, func(t *testing.T, c *cluster) {
 		_, lease := c.master()
 		c.put(lease, "1")
-		c.must(c.putFile(lease, "file"))
+		check.Must(c.t, c.putFile(lease, "file"))
 		c.converge(two, "1")
 		for _, n := range c.nodes {
-			c.must(filepath.Walk(n.cfg.Dir, func(path string, info fs.FileInfo, err error) error {
+			check.Must(c.t, filepath.Walk(n.cfg.Dir, func(path string, info fs.FileInfo, err error) error {
 				if err == nil && info.Mode().Perm()&^0o750 != 0 {
 					t.Errorf("%s has the mode %v", path, info.Mode())
 				}

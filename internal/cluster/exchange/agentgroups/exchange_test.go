@@ -10,14 +10,14 @@ import (
 	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
-	"testudo/internal/testkit/peertest"
 )
 
 // runMaster starts a master without a delay before its first message.
-func runMaster(t *testing.T, src Source, change func(*MasterConfig)) (*Master, *peertest.Lines) {
+func runMaster(t *testing.T, src Source, change func(*MasterConfig)) (*Master, *check.Log) {
 	t.Helper()
-	log := peertest.NewLines()
+	log := check.NewLog()
 	cfg := MasterConfig{Log: log.Logger()}
 	if change != nil {
 		change(&cfg)

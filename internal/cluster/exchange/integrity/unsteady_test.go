@@ -3,12 +3,12 @@ package integrity
 import (
 	"testing"
 
-	"testudo/internal/testkit/peertest"
+	"testudo/internal/testkit/check"
 )
 
 func TestWarn_OnlyOfFilesThatKeepChanging(t *testing.T) {
 	var c masterSession
-	lines := peertest.NewLines()
+	lines := check.NewLog()
 	for round := range maxUnsteady + 1 {
 		c.warn(lines.Logger(), &outgoing{leftOut: map[string]string{"etc/client.keys": reasonChanged}})
 		if warned := lines.Count("level=WARN") > 0; warned != (round == maxUnsteady) {

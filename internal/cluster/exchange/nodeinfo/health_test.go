@@ -15,8 +15,8 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
-	"testudo/internal/testkit/peertest"
 )
 
 func namesOf(h Health) (names []string) {
@@ -181,7 +181,7 @@ func TestTally(t *testing.T) {
 		var mu sync.Mutex
 		active, broken := 5, error(nil)
 		set := func(n int, err error) { mu.Lock(); defer mu.Unlock(); active, broken = n, err }
-		log := peertest.NewLines()
+		log := check.NewLog()
 		tally := NewTally(func(context.Context) (map[string]map[agent.Status]int, error) {
 			mu.Lock()
 			defer mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
-	"testudo/internal/testkit/peertest"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -85,9 +85,9 @@ func hang(got chan<- string, may <-chan struct{}) func(context.Context, string) 
 }
 
 // worker connects a worker to m, without the Testudo features.
-func worker(t *testing.T, m *Master, name string, change ...func(*WorkerConfig)) (w *Worker, log *peertest.Lines, stop func()) {
+func worker(t *testing.T, m *Master, name string, change ...func(*WorkerConfig)) (w *Worker, log *check.Log, stop func()) {
 	t.Helper()
-	log = peertest.NewLines()
+	log = check.NewLog()
 	cfg := WorkerConfig{Log: log.Logger()}
 	for _, f := range change {
 		f(&cfg)
@@ -111,8 +111,8 @@ func awaitSession(w *Worker) {
 	}
 }
 
-func master(home string, change ...func(*MasterConfig)) (*Master, *peertest.Lines) {
-	log := peertest.NewLines()
+func master(home string, change ...func(*MasterConfig)) (*Master, *check.Log) {
+	log := check.NewLog()
 	cfg := MasterConfig{Home: home, Log: slog.New(log.Logger().Handler())}
 	for _, f := range change {
 		f(&cfg)

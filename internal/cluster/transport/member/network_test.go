@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/peertest"
 )
 
 // onSockets starts a master on a real socket and returns its port.
-func onSockets(t *testing.T, host string, change func(*MasterConfig)) (*Master, *peertest.Lines, int) {
+func onSockets(t *testing.T, host string, change func(*MasterConfig)) (*Master, *check.Log, int) {
 	t.Helper()
-	log := peertest.NewLines()
+	log := check.NewLog()
 	cfg := MasterConfig{
 		NodeName: "master", Cluster: "wazuh", Log: log.Logger(),
 		Limits: AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 100},
@@ -127,7 +128,7 @@ func TestNetwork_Package(t *testing.T) {
 		return nil
 	})
 	dir, root := homeRoot(t)
-	log := peertest.NewLines()
+	log := check.NewLog()
 	cfg := MasterConfig{NodeName: "master", Cluster: "wazuh", Log: log.Logger(),
 		Limits: AdmissionLimits{Connections: 10, PerAddress: 10, StrangersPerAddress: 10}}
 	cfg.Session.Key, cfg.Session.Home = peertest.NewKey(t, peertest.Key), root

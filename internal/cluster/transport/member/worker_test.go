@@ -16,9 +16,9 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
-	"testudo/internal/testkit/peertest"
 )
 
 func TestWorker_Connects(t *testing.T) {
@@ -301,7 +301,7 @@ func TestDialText(t *testing.T) {
 
 func TestWorker_GivesTheMasterTimeToRestart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		lines := peertest.NewLines()
+		lines := check.NewLog()
 		w := NewWorker(WorkerConfig{Log: lines.Logger(), Retry: 10 * time.Second})
 		w.explain(syscall.ECONNRESET, &attempt{welcome: true})
 		for want := range 2 {

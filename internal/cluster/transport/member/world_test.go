@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
@@ -26,7 +27,7 @@ type world struct {
 	*Master
 	t       *testing.T
 	network *memnet.Network
-	lines   *peertest.Lines
+	lines   *check.Log
 	home    string
 	stop    context.CancelFunc
 	served  chan error
@@ -48,7 +49,7 @@ func homeRoot(t *testing.T) (string, *os.Root) {
 // newWorld starts a master called "master" of cluster "wazuh".
 func newWorld(t *testing.T, change func(*MasterConfig), exchanges ...Exchange) *world {
 	t.Helper()
-	w := &world{t: t, network: memnet.New(), lines: peertest.NewLines(), served: make(chan error, 1)}
+	w := &world{t: t, network: memnet.New(), lines: check.NewLog(), served: make(chan error, 1)}
 	cfg := MasterConfig{
 		NodeName: "master", Cluster: "wazuh", Log: w.lines.Logger(),
 		Limits: AdmissionLimits{Connections: 1024, PerAddress: 256, StrangersPerAddress: 64},
@@ -112,7 +113,7 @@ func (w *world) names() string {
 // testWorker is a real Worker on the test network.
 type testWorker struct {
 	*Worker
-	lines *peertest.Lines
+	lines *check.Log
 	stop  context.CancelFunc
 	ended chan error
 }
@@ -125,7 +126,7 @@ func (w *world) startWorker(name string, change func(*WorkerConfig), exchanges .
 
 func startWorker(t *testing.T, dial faultnet.DialFunc, name string, change func(*WorkerConfig), exchanges ...Exchange) *testWorker {
 	t.Helper()
-	s := &testWorker{lines: peertest.NewLines(), ended: make(chan error, 1)}
+	s := &testWorker{lines: check.NewLog(), ended: make(chan error, 1)}
 	cfg := WorkerConfig{
 		Hello:  session.Hello{Name: name, Cluster: "wazuh", Type: "worker", Version: "4.7.5"},
 		Master: "10.0.0.1", Port: 1516,

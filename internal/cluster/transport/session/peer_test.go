@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
 )
@@ -17,7 +18,7 @@ type fixture struct {
 	*Session
 	p     *peertest.Peer
 	t     *testing.T
-	lines *peertest.Lines
+	lines *check.Log
 	home  string
 	as    Hello      // the worker of the session
 	ended chan error // receives the result of Run
@@ -34,7 +35,7 @@ func newFixture(t *testing.T, cfg Config) *fixture {
 
 func newFixtureOver(t *testing.T, ours, theirs net.Conn, cfg Config) *fixture {
 	t.Helper()
-	fx := &fixture{t: t, as: worker, lines: peertest.NewLines(), home: t.TempDir(), ended: make(chan error, 1)}
+	fx := &fixture{t: t, as: worker, lines: check.NewLog(), home: t.TempDir(), ended: make(chan error, 1)}
 	root, err := os.OpenRoot(fx.home)
 	if err != nil {
 		t.Fatal(err)

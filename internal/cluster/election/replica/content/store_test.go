@@ -14,14 +14,8 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func wantError(t *testing.T, err, want error) {
 	t.Helper()
@@ -33,7 +27,7 @@ func wantError(t *testing.T, err, want error) {
 func open(t *testing.T, dir string, opts Options) *Store {
 	t.Helper()
 	s, err := Open(dir, opts)
-	must(t, err)
+	check.Must(t, err)
 	return s
 }
 
@@ -45,7 +39,7 @@ func put(t *testing.T, s *Store, texts ...string) []Digest {
 	digests := make([]Digest, len(texts))
 	for i, text := range texts {
 		digests[i] = digestOf(text)
-		must(t, s.Put(digests[i], strings.NewReader(text)))
+		check.Must(t, s.Put(digests[i], strings.NewReader(text)))
 	}
 	return digests
 }
@@ -55,15 +49,15 @@ func wantFiles(t *testing.T, s *Store, texts ...string) {
 	t.Helper()
 	for _, text := range texts {
 		r, err := s.Open(digestOf(text))
-		must(t, err)
+		check.Must(t, err)
 		got, err := io.ReadAll(r)
-		must(t, errors.Join(err, r.Close()))
+		check.Must(t, errors.Join(err, r.Close()))
 		if string(got) != text {
 			t.Errorf("read %.20q, want %.20q", got, text)
 		}
 	}
 	entries, err := os.ReadDir(s.dir)
-	must(t, err)
+	check.Must(t, err)
 	if len(entries) != len(texts) {
 		t.Errorf("the directory holds %d files, want %d", len(entries), len(texts))
 	}
@@ -72,14 +66,14 @@ func wantFiles(t *testing.T, s *Store, texts ...string) {
 func TestStore_OnlySyncedFilesSurviveARestart(t *testing.T) {
 	s := open(t, t.TempDir(), Options{})
 	digests := put(t, s, "rules", "", "maybe torn")
-	must(t, s.Sync(digests[:2]...))
+	check.Must(t, s.Sync(digests[:2]...))
 	wantFiles(t, s, "rules", "", "maybe torn")
 
 	s = open(t, s.dir, Options{})
 	wantFiles(t, s, "rules", "")
 	wantError(t, s.Sync(digests...), ErrMissing)
 	put(t, s, "rules", "lists")
-	must(t, s.Sync())
+	check.Must(t, s.Sync())
 	wantFiles(t, open(t, s.dir, Options{}), "rules", "", "lists")
 }
 
@@ -91,7 +85,7 @@ func TestStore_ConcurrentCallsForOneFile(t *testing.T) {
 			return errors.Join(s.Put(digestOf("rules"), strings.NewReader("rules")), s.Sync(digestOf("rules")))
 		})
 	}
-	must(t, group.Wait())
+	check.Must(t, group.Wait())
 	wantFiles(t, open(t, s.dir, Options{}), "rules")
 }
 
@@ -120,14 +114,14 @@ func TestOpen_DropsADamagedFile(t *testing.T) {
 	for _, damaged := range []string{"rulez", "rul", "rules and more", ""} {
 		s := open(t, t.TempDir(), Options{NoSync: true})
 		digest := put(t, s, "rules")[0]
-		must(t, os.WriteFile(s.path(digest, false), []byte(damaged), 0o600))
+		check.Must(t, os.WriteFile(s.path(digest, false), []byte(damaged), 0o600))
 		if r, err := s.Open(digest); damaged == "" {
 			wantError(t, err, ErrMissing)
 		} else {
 			// A caller that knows the size never reads up to io.EOF.
 			_, err = io.CopyN(new(bytes.Buffer), r, int64(len(damaged)))
 			wantError(t, err, ledger.ErrMismatch)
-			must(t, r.Close())
+			check.Must(t, r.Close())
 		}
 		wantFiles(t, s)
 		put(t, s, "rules")
@@ -138,7 +132,7 @@ func TestOpen_DropsADamagedFile(t *testing.T) {
 func TestHas_NoticesAFileDeletedByHand(t *testing.T) {
 	s := open(t, t.TempDir(), Options{NoSync: true})
 	digest := put(t, s, "rules")[0]
-	must(t, os.Remove(s.path(digest, false)))
+	check.Must(t, os.Remove(s.path(digest, false)))
 	if s.Has(digest) {
 		t.Error("Has reports the deleted file")
 	}
@@ -148,11 +142,11 @@ func TestCollect_SparesAFileTwiceAfterItsLastUse(t *testing.T) {
 	s := open(t, t.TempDir(), Options{NoSync: true})
 	none := func(Digest) bool { return false }
 	put(t, s, "named", "asked for", "unused")
-	must(t, s.Collect(none))
-	must(t, s.Collect(func(d Digest) bool { return d == digestOf("named") }))
+	check.Must(t, s.Collect(none))
+	check.Must(t, s.Collect(func(d Digest) bool { return d == digestOf("named") }))
 	s.Has(digestOf("asked for"))
 	for round, want := range []int{2, 2, 0} {
-		must(t, s.Collect(none))
+		check.Must(t, s.Collect(none))
 		if entries, _ := os.ReadDir(s.dir); len(entries) != want {
 			t.Errorf("round %d leaves %d files, want %d", round, len(entries), want)
 		}

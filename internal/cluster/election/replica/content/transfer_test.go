@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 )
 
@@ -33,16 +34,16 @@ func newPair(t *testing.T, remote Options) pair {
 	remote.NoSync = true
 	network := memnet.New()
 	listener, err := network.Listen("b:1516")
-	must(t, err)
+	check.Must(t, err)
 	p := pair{local: open(t, t.TempDir(), Options{NoSync: true}), remote: open(t, t.TempDir(), remote)}
 	p.dial = func() net.Conn {
 		conn, err := network.Dial(t.Context(), "b:1516")
-		must(t, err)
+		check.Must(t, err)
 		return conn
 	}
 	done := make(chan error)
 	go func() { done <- p.remote.Serve(t.Context(), listener) }()
-	t.Cleanup(func() { must(t, <-done) })
+	t.Cleanup(func() { check.Must(t, <-done) })
 	return p
 }
 
@@ -57,8 +58,8 @@ func TestSend_CopiesOnlyMissingFilesAndSyncsAll(t *testing.T) {
 	digests := put(t, p.local, large, "", "there already")
 	put(t, p.remote, "there already")
 	conn := p.dial()
-	must(t, p.local.Send(t.Context(), conn, slices.Repeat(digests, 2)))
-	must(t, p.local.Send(t.Context(), conn, digests))
+	check.Must(t, p.local.Send(t.Context(), conn, slices.Repeat(digests, 2)))
+	check.Must(t, p.local.Send(t.Context(), conn, digests))
 	if writes.Load() != 3 {
 		t.Errorf("the remote store wrote %d files, want each of the 3 once", writes.Load())
 	}
@@ -68,7 +69,7 @@ func TestSend_CopiesOnlyMissingFilesAndSyncsAll(t *testing.T) {
 
 func TestFetch_CopiesWhatTheOtherStoreHas(t *testing.T) {
 	p := newPair(t, Options{})
-	must(t, p.local.Fetch(t.Context(), p.dial(), put(t, p.remote, large)))
+	check.Must(t, p.local.Fetch(t.Context(), p.dial(), put(t, p.remote, large)))
 	digests := append([]Digest{digestOf("nowhere")}, put(t, p.remote, "lists")...)
 	wantError(t, p.local.Fetch(t.Context(), p.dial(), digests), ErrMissing)
 	wantFiles(t, open(t, p.local.dir, Options{}), large, "lists")
@@ -144,7 +145,7 @@ func TestFetch_MayTakeLongWhileItProgresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, Options{})
 		start := time.Now()
-		must(t, p.local.Fetch(t.Context(), slowConn{p.dial()}, put(t, p.remote, large)))
+		check.Must(t, p.local.Fetch(t.Context(), slowConn{p.dial()}, put(t, p.remote, large)))
 		if took := time.Since(start); took <= progressTimeout {
 			t.Errorf("the transfer took only %v", took)
 		}
@@ -155,7 +156,7 @@ func TestSend_NeverSpreadsADamagedFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, Options{})
 		digests := put(t, p.local, large)
-		must(t, os.WriteFile(p.local.path(digests[0], false), []byte("X"+large[1:]), 0o600))
+		check.Must(t, os.WriteFile(p.local.path(digests[0], false), []byte("X"+large[1:]), 0o600))
 		wantError(t, p.local.Send(t.Context(), p.dial(), digests), ledger.ErrMismatch)
 		synctest.Wait()
 		wantFiles(t, p.local)
@@ -184,9 +185,9 @@ func TestServe_EndsBadConnections(t *testing.T) {
 				p := newPair(t, Options{})
 				conn, start := p.dial(), time.Now()
 				_, err := io.WriteString(conn, tt.request)
-				must(t, err)
+				check.Must(t, err)
 				answer, err := io.ReadAll(conn)
-				must(t, err)
+				check.Must(t, err)
 				if !strings.HasSuffix(string(answer), tt.answer) || time.Since(start) != tt.after {
 					t.Errorf("closed after %v with %q, want %v and %q", time.Since(start), answer, tt.after, tt.answer)
 				}
@@ -205,7 +206,7 @@ func TestServe_LimitsItsConnections(t *testing.T) {
 		}
 		time.AfterFunc(time.Second, func() { _ = first.Close() })
 		start := time.Now()
-		must(t, p.local.Send(t.Context(), p.dial(), put(t, p.local, "rules")))
+		check.Must(t, p.local.Send(t.Context(), p.dial(), put(t, p.local, "rules")))
 		if took := time.Since(start); took != time.Second {
 			t.Errorf("served after %v, want when the first connection closed", took)
 		}

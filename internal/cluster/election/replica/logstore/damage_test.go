@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/cluster/election/replica/logstore"
+	"testudo/internal/testkit/check"
 )
 
 const pageSize = 4096
@@ -20,19 +21,19 @@ func filled(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	s := open(t, dir, noSync)
-	must(t, s.StoreLogs(entries(1, 1, 15)))
-	must(t, s.DeleteRange(1, 2))
-	must(t, s.StoreLogs(entries(1, 16, 16)))
-	must(t, s.SetUint64([]byte("CurrentTerm"), 6))
-	must(t, s.SetUint64([]byte("CurrentTerm"), 7))
-	must(t, s.Close())
+	check.Must(t, s.StoreLogs(entries(1, 1, 15)))
+	check.Must(t, s.DeleteRange(1, 2))
+	check.Must(t, s.StoreLogs(entries(1, 16, 16)))
+	check.Must(t, s.SetUint64([]byte("CurrentTerm"), 6))
+	check.Must(t, s.SetUint64([]byte("CurrentTerm"), 7))
+	check.Must(t, s.Close())
 	return dir
 }
 
 func readFile(t *testing.T, path string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(path)
-	must(t, err)
+	check.Must(t, err)
 	return data
 }
 
@@ -40,12 +41,12 @@ func readFile(t *testing.T, path string) []byte {
 func flip(t *testing.T, path string, offset int, mask byte) {
 	t.Helper()
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
-	must(t, err)
+	check.Must(t, err)
 	b := make([]byte, 1)
 	_, err = f.ReadAt(b, int64(offset))
-	must(t, err)
+	check.Must(t, err)
 	_, err = f.WriteAt([]byte{b[0] ^ mask}, int64(offset))
-	must(t, errors.Join(err, f.Close()))
+	check.Must(t, errors.Join(err, f.Close()))
 }
 
 // The start of each page holds the structure of the tree; the rest is sampled.
@@ -67,7 +68,7 @@ func TestOpen_FlippedBitsAreHarmlessOrDetected(t *testing.T) {
 			t.Fatalf("byte %d: %v, want ErrDamaged", offset, err)
 		default:
 			wantLog(t, s, want)
-			must(t, s.Close())
+			check.Must(t, s.Close())
 		}
 		flip(t, path, offset, mask)
 	}
@@ -105,7 +106,7 @@ func TestOpen_ReportsDamage(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := filled(t)
 			path := filepath.Join(dir, tt.file)
-			must(t, tt.damage(path))
+			check.Must(t, tt.damage(path))
 			for range 2 { // the first attempt must not cover up the damage
 				if _, err := logstore.Open(dir, noSync); !errors.Is(err, logstore.ErrDamaged) || !strings.Contains(err.Error(), path) {
 					t.Fatalf("Open: %v, want ErrDamaged with the file's path", err)
@@ -121,25 +122,25 @@ func TestOpen_DropsATornTail(t *testing.T) {
 	path := filepath.Join(dir, logstore.LogFile)
 	before := readFile(t, path)
 	s := open(t, dir, noSync)
-	must(t, s.StoreLogs(entries(1, 17, 30)))
-	must(t, s.Close())
+	check.Must(t, s.StoreLogs(entries(1, 17, 30)))
+	check.Must(t, s.Close())
 	after := readFile(t, path)
 	before = append(before, make([]byte, len(after)-len(before))...)
 	for written := 2 * pageSize; written < len(after); written += 2*pageSize + 512 {
-		must(t, os.WriteFile(path, slices.Concat(before[:2*pageSize], after[2*pageSize:written], before[written:]), 0o600))
+		check.Must(t, os.WriteFile(path, slices.Concat(before[:2*pageSize], after[2*pageSize:written], before[written:]), 0o600))
 		s := open(t, dir, noSync)
 		wantLog(t, s, entries(1, 3, 16))
-		must(t, s.StoreLogs(entries(1, 17, 18)))
+		check.Must(t, s.StoreLogs(entries(1, 17, 18)))
 		wantLog(t, s, entries(1, 3, 18))
-		must(t, s.Close())
+		check.Must(t, s.Close())
 	}
 }
 
 func TestOpen_FinishesAnInterruptedCreation(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, logstore.LogFile+".new"), []byte("torn"), 0o600))
-	must(t, open(t, dir, noSync).Close())
-	must(t, os.Remove(filepath.Join(dir, logstore.VoteFile)))
+	check.Must(t, os.WriteFile(filepath.Join(dir, logstore.LogFile+".new"), []byte("torn"), 0o600))
+	check.Must(t, open(t, dir, noSync).Close())
+	check.Must(t, os.Remove(filepath.Join(dir, logstore.VoteFile)))
 	wantNumber(t, open(t, dir, noSync), "CurrentTerm", 0)
 }
 
@@ -151,8 +152,8 @@ func TestOpen_KeepsTheLatestVoteIfOneCopyIsDamaged(t *testing.T) {
 		s := open(t, dir, noSync)
 		wantNumber(t, s, "CurrentTerm", 7)
 		// The next change repairs the copy.
-		must(t, s.SetUint64([]byte("CurrentTerm"), 8))
-		must(t, s.Close())
+		check.Must(t, s.SetUint64([]byte("CurrentTerm"), 8))
+		check.Must(t, s.Close())
 		flip(t, path, (1-slot)*pageSize+20, 4)
 		wantNumber(t, open(t, dir, noSync), "CurrentTerm", 8)
 	}
@@ -163,12 +164,12 @@ func TestStore_FindsDamageWhileRunning(t *testing.T) {
 		"flipped bit": func(t *testing.T, path string) {
 			flip(t, path, bytes.Index(readFile(t, path), []byte("entry 5 of")), 1)
 		},
-		"mapped pages vanish": func(t *testing.T, path string) { must(t, os.Truncate(path, 2*pageSize)) },
+		"mapped pages vanish": func(t *testing.T, path string) { check.Must(t, os.Truncate(path, 2*pageSize)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			s := open(t, dir, noSync)
-			must(t, s.StoreLogs(entries(1, 1, 20)))
+			check.Must(t, s.StoreLogs(entries(1, 1, 20)))
 			damage(t, filepath.Join(dir, logstore.LogFile))
 			if _, err := readAll(s); !errors.Is(err, logstore.ErrDamaged) {
 				t.Fatalf("reading: %v, want ErrDamaged", err)

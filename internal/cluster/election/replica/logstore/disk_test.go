@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/election/replica/logstore"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/filelimit"
 )
 
@@ -54,19 +55,19 @@ func TestStore_FullDiskFailsAppendsButNotVotes(t *testing.T) {
 	filelimit.Run(t, func(limit filelimit.Limit) {
 		dir := t.TempDir()
 		s := open(t, dir, logstore.Options{})
-		must(t, s.StoreLogs(entries(1, 1, 20)))
+		check.Must(t, s.StoreLogs(entries(1, 1, 20)))
 		limit(256<<10, func() {
 			if err := s.StoreLogs(entries(1, 21, 2000)); err == nil || errors.Is(err, logstore.ErrDamaged) {
 				t.Fatalf("append beyond the limit: %v, want an error other than damage", err)
 			}
-			must(t, s.SetUint64([]byte("CurrentTerm"), 2))
+			check.Must(t, s.SetUint64([]byte("CurrentTerm"), 2))
 		})
 		if s.Problem() == nil {
 			t.Error("a saved vote has cleared the problem of the log")
 		}
-		must(t, s.StoreLogs(entries(1, 21, 22)))
+		check.Must(t, s.StoreLogs(entries(1, 21, 22)))
 		wantHealthy(t, s)
-		must(t, s.Close())
+		check.Must(t, s.Close())
 		wantLog(t, open(t, dir, noSync), entries(1, 1, 22))
 	})
 }
@@ -84,7 +85,7 @@ func TestStore_HungDiskBlocksOnlyWrites(t *testing.T) {
 		wantLog(t, s, nil)
 		wantNumber(t, s, "CurrentTerm", 0)
 		close(release)
-		must(t, errors.Join(<-appended, <-voted))
+		check.Must(t, errors.Join(<-appended, <-voted))
 		wantHealthy(t, s)
 	})
 }
@@ -99,7 +100,7 @@ func TestSet_RetriesUntilTheDiskWorks(t *testing.T) {
 			t.Errorf("Problem() = %v", err)
 		}
 		broken.Store(false)
-		must(t, <-done)
+		check.Must(t, <-done)
 		wantNumber(t, s, "CurrentTerm", 2)
 		wantHealthy(t, s)
 	})
@@ -108,13 +109,13 @@ func TestSet_RetriesUntilTheDiskWorks(t *testing.T) {
 func TestStopWrites_NeitherPanicsRaftNorGrantsAVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, broken := failing(t, logstore.OpVote)
-		must(t, s.StoreLogs(entries(1, 1, 2)))
+		check.Must(t, s.StoreLogs(entries(1, 1, 2)))
 		broken.Store(true)
 		term := background(func() error { return s.SetUint64([]byte("CurrentTerm"), 2) })
 		vote := background(func() error { return s.SetUint64([]byte("LastVoteTerm"), 2) })
 		wantStalled(t, s, vote)
 		s.StopWrites()
-		must(t, <-term)
+		check.Must(t, <-term)
 		for _, err := range []error{<-vote, s.StoreLogs(entries(2, 3, 3)), s.DeleteRange(1, 1)} {
 			if !errors.Is(err, logstore.ErrStopped) {
 				t.Errorf("got %v, want ErrStopped", err)

@@ -11,24 +11,18 @@ import (
 	"github.com/hashicorp/raft"
 
 	"testudo/internal/cluster/election/replica/logstore"
+	"testudo/internal/testkit/check"
 )
 
 func open(t testing.TB, dir string, opts logstore.Options) *logstore.Store {
 	t.Helper()
 	s, err := logstore.Open(dir, opts)
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Close()) })
+	check.Must(t, err)
+	t.Cleanup(func() { check.Must(t, s.Close()) })
 	return s
 }
 
 var noSync = logstore.Options{NoSync: true}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // entries returns the entries from first to last. Every seventh is larger than a page.
 func entries(term, first, last uint64) []*raft.Log {
@@ -66,7 +60,7 @@ func readAll(s *logstore.Store) ([]*raft.Log, error) {
 func wantLog(t *testing.T, s *logstore.Store, want []*raft.Log) {
 	t.Helper()
 	got, err := readAll(s)
-	must(t, err)
+	check.Must(t, err)
 	same := func(a, b *raft.Log) bool {
 		return a.Index == b.Index && a.Term == b.Term && bytes.Equal(a.Data, b.Data)
 	}
@@ -82,17 +76,17 @@ func TestStore_KeepsEverythingAcrossARestart(t *testing.T) {
 		Index: 1, Term: 3, Type: raft.LogConfiguration,
 		Data: []byte("data"), Extensions: []byte("more"), AppendedAt: time.Unix(1700000000, 5),
 	}
-	must(t, s.StoreLog(want))
-	must(t, s.SetUint64([]byte("CurrentTerm"), 3))
-	must(t, s.Set([]byte("LastVoteCand"), []byte("b")))
+	check.Must(t, s.StoreLog(want))
+	check.Must(t, s.SetUint64([]byte("CurrentTerm"), 3))
+	check.Must(t, s.Set([]byte("LastVoteCand"), []byte("b")))
 	if _, err := logstore.Open(dir, noSync); err == nil || errors.Is(err, logstore.ErrDamaged) {
 		t.Errorf("opening a store that is in use: %v, want an error other than damage", err)
 	}
-	must(t, s.Close())
+	check.Must(t, s.Close())
 
 	s = open(t, dir, noSync)
 	got := new(raft.Log)
-	must(t, s.GetLog(1, got))
+	check.Must(t, s.GetLog(1, got))
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("entry (-want +got):\n%s", diff)
 	}
@@ -142,12 +136,12 @@ func TestStore_NeverHasAGap(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := t.TempDir()
 			s := open(t, dir, noSync)
-			must(t, s.StoreLogs(before))
+			check.Must(t, s.StoreLogs(before))
 			if err := tt.change(s); (err != nil) != tt.refused {
 				t.Fatalf("error = %v, want refused = %v", err, tt.refused)
 			}
 			wantLog(t, s, tt.want)
-			must(t, s.Close())
+			check.Must(t, s.Close())
 			wantLog(t, open(t, dir, noSync), tt.want)
 		})
 	}
@@ -158,6 +152,6 @@ func BenchmarkStoreLog(b *testing.B) {
 	entry := &raft.Log{Term: 1, Data: make([]byte, 200)}
 	for b.Loop() {
 		entry.Index++
-		must(b, s.StoreLog(entry))
+		check.Must(b, s.StoreLog(entry))
 	}
 }

@@ -1,0 +1,54 @@
+// Package check holds what tests of every layer need: it ends a test on an error, waits
+// for a condition, and collects log output. It imports only the standard library, so the
+// tests of any package can use it.
+package check
+
+import (
+	"errors"
+	"time"
+)
+
+// T is the part of [testing.TB] that ends a test. The T of a property test has it too.
+type T interface {
+	Helper()
+	Fatalf(format string, args ...any)
+}
+
+// Must ends the test if any of errs isn't nil.
+func Must(t T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatalf("%v", err)
+	}
+}
+
+// Eventually calls holds every millisecond until it returns true. After a minute it ends
+// the test with a message that quotes what.
+func Eventually(t T, what string, holds func() bool) {
+	t.Helper()
+	if !Poll(time.Minute, time.Millisecond, holds) {
+		t.Fatalf("timed out waiting for %q", what)
+	}
+}
+
+// Within calls problem every 50 ms until it returns "". After limit it ends the test with
+// the last result.
+func Within(t T, limit time.Duration, problem func() string) {
+	t.Helper()
+	var last string
+	if !Poll(limit, 50*time.Millisecond, func() bool { last = problem(); return last == "" }) {
+		t.Fatalf("after %v: %s", limit, last)
+	}
+}
+
+// Poll calls holds, at once and then after each pause, and reports whether it returned
+// true. It gives up when holds returns false after more than limit has passed. In a
+// bubble of testing/synctest, limit and pause are fake time.
+func Poll(limit, pause time.Duration, holds func() bool) bool {
+	for start := time.Now(); !holds(); time.Sleep(pause) {
+		if time.Since(start) > limit {
+			return false
+		}
+	}
+	return true
+}
