@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
-	"testudo/internal/node"
+	"testudo/internal/node/services"
 	"testudo/internal/platform/buildinfo"
 )
 
@@ -72,12 +72,10 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 	}
 	// As a replacement for wazuh-clusterd, assume by default that Wazuh's other
 	// daemons, such as wazuh-db, still provide their services.
-	cfg, problems := config.Load(config.LoadOptions{
-		Home: dir, ConfFile: conf, AsClusterd: true,
-		AgentDB: config.External, Enrolment: config.External, Listener: config.External, Analysis: config.External,
-	})
-	service, isService := config.ServiceOf(name)
-	replaced := isService && cfg.Runs(service) || !isService && slices.Contains(node.Daemons(cfg), name)
+	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf, External: config.MainServices(), AsClusterd: true})
+	service, ok := config.ServiceOf(name)
+	isMinor := ok && !service.IsMain()
+	replaced := isMinor && cfg.Runs(service) || !isMinor && slices.Contains(services.NewPlan(cfg).Daemons(), name)
 	_, running := home.LockHolder(dir)
 	r := &runner{
 		env: e, cfg: cfg, problems: slices.Concat(warnings, problems), debug: c.Debug, stayRoot: c.Root, original: true, stderr: c.Foreground,
@@ -94,7 +92,7 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 		return nil
 	case c.Test:
 		return r.reportProblems()
-	case isService && running: // the service has no pid file, because ossec.conf gives it nothing to do
+	case isMinor && running: // the service has no pid file, because ossec.conf gives it nothing to do
 		return nil
 	case !c.Foreground && e.daemon == nil:
 		return e.becomeDaemon()

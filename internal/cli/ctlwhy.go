@@ -16,7 +16,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node"
+	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
 )
 
@@ -41,7 +41,7 @@ func (c *ctlWhyCmd) Run(e *env) error {
 	case fault.Has(err, fault.NotRunning):
 		reports, err = stoppedReport(dir, name), nil
 		if name == cfg.Cluster.NodeName {
-			cfg, problems = node.ReadAgain(e.ctx, cfg, problems)
+			cfg, problems = preflight.ReadAgain(e.ctx, cfg, problems)
 			reports[0].Findings = append(reports[0].Findings, startErrors(startProblems(e.ctx, cfg, problems, false))...)
 		}
 	case errors.Is(err, ctl.ErrSilent):

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node"
+	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
 )
 
@@ -95,7 +95,7 @@ func (m *madeHome) files(verbose bool) string {
 func (m *madeHome) enrolment() string {
 	auth, address := &m.cfg.Auth, m.cfg.EnrolmentAddress()
 	switch {
-	case !m.cfg.EnrolmentEmbedded() || !auth.RemoteEnrollment:
+	case !m.cfg.Enrols() || !auth.RemoteEnrollment:
 		return ""
 	case m.cfg.IsEnrolmentOpen():
 		return "Enrolment is open to everyone who reaches " + address + ". To require a password, set <use_password> in " + config.ConfPath + "."
@@ -144,7 +144,7 @@ func (m *madeHome) localLogs() string {
 	var text string
 	if len(names) > 0 {
 		text = "The node reads " + strings.Join(names, ", ") + ". "
-		if problems := node.CheckLocalLogs(m.cfg, false); len(problems) > 0 {
+		if problems := preflight.LocalLogs(m.cfg, false); len(problems) > 0 {
 			text = "WARNING: the node can't read all logs yet. " + problems[0].Text + " "
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/node"
+	"testudo/internal/node/preflight"
 )
 
 // nodeCmd implements "testudo node".
@@ -53,7 +53,7 @@ func (c *nodeCmd) Run(e *env) error {
 		return err
 	}
 	cfg, problems := config.Load(config.LoadOptions{Home: dir, ConfFile: conf})
-	cfg, problems = node.ReadAgain(e.ctx, cfg, problems)
+	cfg, problems = preflight.ReadAgain(e.ctx, cfg, problems)
 	if c.Test {
 		return e.check(cfg, append(warnings, startProblems(e.ctx, cfg, problems, c.Root)...), c.Verbose, c.JSON)
 	}
@@ -63,7 +63,7 @@ func (c *nodeCmd) Run(e *env) error {
 	case config.HasErrors(problems):
 		return r.refuse()
 	case cfg.Cluster.Disabled:
-		return fmt.Errorf("the cluster is disabled in %s; %s", confName(dir, conf), node.EnableHint(cfg))
+		return fmt.Errorf("the cluster is disabled in %s; %s", confName(dir, conf), preflight.EnableHint(cfg))
 	}
 	return r.run()
 }
@@ -75,7 +75,7 @@ func startProblems(ctx context.Context, cfg *config.Config, problems []config.Pr
 	if config.HasErrors(problems) {
 		return problems
 	}
-	return slices.Concat(problems, node.Check(ctx, cfg, stayRoot))
+	return slices.Concat(problems, preflight.Check(ctx, cfg, stayRoot))
 }
 
 func confName(dir, conf string) string {

@@ -51,7 +51,7 @@ func (r *runner) becomeOwner() error {
 // account. It needs root privileges.
 func handOverHome(cfg *config.Config, to identity) error {
 	var keys []string
-	if cfg.EnrolmentEmbedded() {
+	if cfg.Enrols() {
 		if err := makeTimestamps(cfg); err != nil {
 			return fmt.Errorf("create queue/agents-timestamp: %w", err)
 		}

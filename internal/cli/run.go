@@ -15,6 +15,8 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node"
+	"testudo/internal/node/preflight"
+	"testudo/internal/platform/garbage"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -63,7 +65,7 @@ func (r *runner) reportProblems() error {
 
 // run runs the node until a signal ends it or it fails.
 func (r *runner) run() (err error) {
-	node.LimitGarbage()
+	garbage.Limit()
 	as := ""
 	if r.original {
 		as = clusterdName
@@ -145,11 +147,17 @@ func (r *runner) serve(lock *home.Hold) error {
 			r.cfg, r.problems = cfg, warnings
 			stop()
 		}
-		err := r.runNode(ctx, o, hangup)
+		built, err := node.New(ctx, o)
+		if err == nil {
+			err = r.runNode(ctx, built, hangup)
+		}
 		stop()
 		switch taken, ok := errors.AsType[*upkeep.TakenError](err); {
 		case ok:
 			o.SteppedAside = append(o.SteppedAside, taken)
+			if r.cfg == o.Config { // no restart has replaced it
+				r.cfg = built.Config() // the services that the node has left stay external
+			}
 		case r.cfg != o.Config && r.ctx.Err() == nil:
 			if err != nil {
 				r.log.Logger().Error(err.Error())
@@ -162,12 +170,8 @@ func (r *runner) serve(lock *home.Hold) error {
 	}
 }
 
-// runNode builds a node and runs it together with the tasks that maintain the log.
-func (r *runner) runNode(ctx context.Context, o node.Options, hangup <-chan os.Signal) error {
-	built, err := node.New(ctx, o)
-	if err != nil {
-		return err
-	}
+// runNode runs a node together with the tasks that maintain the log, and closes it.
+func (r *runner) runNode(ctx context.Context, built *node.Node, hangup <-chan os.Signal) error {
 	defer built.Close()
 	if err := r.detach(); err != nil {
 		return err
@@ -190,7 +194,7 @@ func (r *runner) detach() error {
 		return fmt.Errorf("become a daemon: %w", err)
 	}
 	if !r.original { // otherwise a new user would wait for alerts in vain
-		for _, p := range node.CheckLocalLogs(r.cfg, true) {
+		for _, p := range preflight.LocalLogs(r.cfg, true) {
 			fmt.Fprintln(r.err, p)
 		}
 	}

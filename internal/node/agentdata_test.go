@@ -17,11 +17,11 @@ import (
 // storeHotfix gives an agent a database with one committed and one queued command.
 func (s site) storeHotfix(n *Node, id agent.ID) {
 	s.Helper()
-	eventually(s.T, "the node knows the agent", func() bool { return n.agents.store.Has(id) })
+	eventually(s.T, "the node knows the agent", func() bool { return n.db.store.Has(id) })
 	request := "agent " + id.String() + ` dbsync hotfixes INSERTED {"checksum":"c","hotfix":"KB1"}`
-	s.must(n.agents.queries.Post(s.Context(), request))
-	s.must(n.agents.inventory.Commit(s.Context(), id))
-	s.must(n.agents.queries.Post(s.Context(), request))
+	s.must(n.db.queries.Post(s.Context(), request))
+	s.must(n.db.inventory.Commit(s.Context(), id))
+	s.must(n.db.queries.Post(s.Context(), request))
 }
 
 func (s site) awaitDatabases(n *Node, want string) {
@@ -91,11 +91,11 @@ func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
 	ln.Close()
 	s := site{t, port, peertest.NewLines()}
 	m, _ := s.start(s.home("m", config.Master))
-	s.must(m.registrarAgents().Insert(t.Context(), newcomer(7)))
+	s.must(m.db.rows.Insert(t.Context(), newcomer(7)))
 	s.storeHotfix(m, 7)
-	s.must(m.agents.store.DeleteAgent(t.Context(), 7)) // leaves the file
-	s.must(m.registrarAgents().Insert(t.Context(), newcomer(7)))
-	if answer, err := m.agents.queries.Query(t.Context(), "agent 007 sql select * from sys_hotfixes"); answer != "ok []" {
+	s.must(m.db.store.DeleteAgent(t.Context(), 7)) // leaves the file
+	s.must(m.db.rows.Insert(t.Context(), newcomer(7)))
+	if answer, err := m.db.queries.Query(t.Context(), "agent 007 sql select * from sys_hotfixes"); answer != "ok []" {
 		t.Errorf("%q, %v", answer, err)
 	}
 }
@@ -107,13 +107,13 @@ func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
 	m, _ := s.start(s.home("m", config.Master))
 	key, err := enrol(t, m, enrolment.Request{Name: "host"})
 	s.must(err)
-	eventually(t, "the node knows the agent", func() bool { return m.agents.store.Has(key.ID) })
+	eventually(t, "the node knows the agent", func() bool { return m.db.store.Has(key.ID) })
 	post := func(id, hotfix string) {
-		s.must(m.agents.queries.Post(t.Context(), "agent "+id+` dbsync hotfixes INSERTED {"checksum":"c","hotfix":"`+hotfix+`"}`))
+		s.must(m.db.queries.Post(t.Context(), "agent "+id+` dbsync hotfixes INSERTED {"checksum":"c","hotfix":"`+hotfix+`"}`))
 	}
 	want := func(request, want string) {
 		t.Helper()
-		if answer, err := m.agents.queries.Query(t.Context(), request); answer != want {
+		if answer, err := m.db.queries.Query(t.Context(), request); answer != want {
 			t.Errorf("%s: %q, %v; want %q", request, answer, err, want)
 		}
 	}
@@ -122,11 +122,11 @@ func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
 	s.editKeys(m.cfg, 1, key.Line()+"\n002 new any "+strings.Repeat("f", 64)+"\n")
 	post("002", "KB1")
 	// A restore takes the row away, but not the key.
-	s.must(m.agents.store.DeleteAgent(t.Context(), 2))
+	s.must(m.db.store.DeleteAgent(t.Context(), 2))
 	want("agent 002 sca query 1", "ok not found")
-	s.must(m.agents.store.DeleteAgent(t.Context(), 2))
+	s.must(m.db.store.DeleteAgent(t.Context(), 2))
 	want("agent 002 commit", "ok")
-	_, err = m.agents.reconciler.Round(t.Context())
+	_, err = m.db.reconciler.Round(t.Context())
 	s.must(err)
 	want("agent 002 sql select hotfix from sys_hotfixes", `ok [{"hotfix":"KB1"}]`)
 
@@ -135,7 +135,7 @@ func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
 	s.awaitDatabases(m, "")
 	post("002", "KB2")
 	want("agent 002 sca query 1", "err Agent not found")
-	if dropped := metricValues(m)["agent_data_unknown_total"]; dropped != "2" || m.agents.store.Has(2) || m.agents.inventory.Exists(2) {
+	if dropped := metricValues(m)["agent_data_unknown_total"]; dropped != "2" || m.db.store.Has(2) || m.db.inventory.Exists(2) {
 		t.Errorf("%q commands were dropped, want 2 and no trace of the agent", dropped)
 	}
 }

@@ -4,26 +4,26 @@ import (
 	"context"
 
 	"testudo/internal/analysis/input/agentless"
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/status"
 )
 
-// addAgentless adds the checks of devices without an agent. Their events go to the
+// newAgentless builds the checks of devices without an agent. Their events go to the
 // embedded or the external analysis.
-func (n *Node) addAgentless(o Options) {
-	set := &n.cfg.Agentless
-	if len(set.Unusable) > 0 {
-		n.board.Raise("agentless-unusable", status.Warning, "A device isn't checked: "+set.Unusable[0].String(), "Correct ossec.conf and restart the node.")
-	}
-	if len(set.Checks) == 0 || !n.cfg.Runs(config.AgentlessService) {
-		return
+func newAgentless(b *base, events events) *service {
+	s, set := new(service), &b.cfg.Agentless
+	b.warnOfUnusable("agentless-unusable", "A device isn't checked", set.Unusable)
+	if !b.plan.Embeds(config.AgentlessService) || len(set.Checks) == 0 {
+		return s
 	}
 	options := agentless.Options{
-		Home: n.home, Checks: set.Checks, TimeLimit: n.cfg.Testudo.Agentless.TimeLimit, Submit: n.events().Submit,
-		UID: o.UID, GID: o.GID, Log: n.log.With(logging.Task("Agentless")), Health: n.board, Metrics: n.metrics,
+		Home: b.home, Checks: set.Checks, TimeLimit: b.cfg.Testudo.Agentless.TimeLimit, Submit: events.Submit,
+		UID: b.uid, GID: b.gid, Log: b.log.With(logging.Task("Agentless")), Health: b.health, Metrics: b.metrics,
 	}
-	n.provide(config.AgentlessService, func(ctx context.Context) error { return agentless.Run(ctx, options) })
-	n.addConfigSocket(config.AgentlessService, o, func(section string) *jsontext.Object { return agentless.ConfigSection(set.Checks, section) })
+	s.provide(config.AgentlessService, func(ctx context.Context) error { return agentless.Run(ctx, options) })
+	sections := forward.Sections(func(name string) *jsontext.Object { return agentless.ConfigSection(set.Checks, name) })
+	s.serveSettings(b, config.AgentlessService, forward.ConfigSocket(config.AgentlessService), sections.Answer)
+	return s
 }

@@ -1,12 +1,12 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,86 +17,102 @@ import (
 	"testudo/internal/analysis/module/builtin"
 	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
-	"testudo/internal/analysis/service"
-	"testudo/internal/cluster/exchange/sightings"
+	"testudo/internal/analysis/rules/ruleset"
+	analyser "testudo/internal/analysis/service"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/preflight"
+	"testudo/internal/node/report"
 	"testudo/internal/platform/logging"
 )
 
-// mitreFile is the database of MITRE techniques.
-const mitreFile = "var/db/mitre.db"
-
-// analysis holds the embedded analysis service, or the client of an external one.
+// analysis turns events into alerts, or passes them to an external wazuh-analysisd.
 type analysis struct {
-	service *service.Service    // nil when external
-	socket  *eventsocket.Socket // nil when embedded
-	outbox  *outbox.Outbox      // nil when external
-	rules   *filetree.Tree      // watches the files of the ruleset; nil when external
-
+	service
+	events    events
+	analyser  *analyser.Service   // nil when external
 	responses *response.Responder // nil when external
-	sightings *sightings.Worker   // sends events to the master for cluster-wide correlation; may be nil
-	sharing   sync.RWMutex        // keeps an event from entering sightings after a new master has drained it
-
-	reloaded atomic.Pointer[config.Config] // the latest valid result of reloadAnalysis; nil before the first
 }
 
-// events is the input of the analysis service. It accepts messages of the form
-// "QUEUE:LOCATION:TEXT".
+// events is the input of the analysis. It accepts messages of the form "QUEUE:LOCATION:TEXT".
 type events interface {
 	Submit(ctx context.Context, message []byte) error
 }
 
-// addAnalysis sets up the analysis service. The service must outlive the tasks that
-// send it events. Tasks stop in reverse order, so it must be added before them.
-func (n *Node) addAnalysis(ctx context.Context, o Options) error {
-	if !n.cfg.AnalysisEmbedded() {
-		n.analysis.socket = eventsocket.New(filepath.Join(n.cfg.Home, layout.EventSocket), n.log, n.metrics)
-		return nil
+// newAnalysis builds the embedded analysis, or the client of an external one.
+func newAnalysis(ctx context.Context, b *base, files *files, db *database, sightings *sightingQueue, roles *roleSwitch) (*analysis, error) {
+	s, cfg := &analysis{service: service{stage: stageAnalysis}}, b.cfg
+	if !b.plan.Embeds(config.AnalysisService) {
+		socket := eventsocket.New(b.path(layout.EventSocket), b.log, b.metrics)
+		s.events = socket
+		s.onClose(socket.Close)
+		s.show(snapshotOf("analysis", report.ExternalOf(cfg.Home, config.AnalysisService, "Another program analyses events")))
+		return s, nil
 	}
-	var err error
-	if n.analysis.rules, err = filetree.Open(n.cfg.Home, filetree.Options{Items: ruleFiles()}); err != nil {
-		return fmt.Errorf("open files of the ruleset: %w", err)
+	rules, err := filetree.Open(cfg.Home, filetree.Options{Items: ruleFiles()})
+	if err != nil {
+		return s, fmt.Errorf("open files of the ruleset: %w", err)
 	}
-	log := n.log.With(logging.Tag("Analysis"))
-	n.analysis.outbox = outbox.New(n.cfg.Home, log)
+	s.onClose(rules.Close)
+	log := b.log.With(logging.Tag("Analysis"))
+	sender := outbox.New(cfg.Home, log)
+	s.onClose(always(sender.Close))
 	modules := builtin.New(builtin.Options{
-		Env:      module.Env{Database: n.agents.queries, Sender: n.analysis.outbox, Log: log},
-		Settings: &n.cfg.Analysis, Home: n.cfg.Home, UID: o.UID, GID: o.GID,
+		Env:      module.Env{Database: db.queries, Sender: sender, Log: log},
+		Settings: &cfg.Analysis, Home: cfg.Home, UID: b.uid, GID: b.gid,
 	})
-	settings := n.cfg.Analysis
-	settings.Release = n.homeRelease()
-	c := service.Config{
-		Home: n.cfg.Home, Settings: &settings, NodeName: n.cfg.Cluster.NodeName,
-		UID: o.UID, GID: o.GID, Health: n.board, Metrics: n.metrics, Log: n.log, Descriptors: n.budget,
-		Database: n.agents.queries, Labels: n.labels(), Techniques: n.techniques(ctx),
-		Modules: modules.Worker, Responses: n.addResponses(o, log),
-		Watch: n.analysis.rules.Watch, Replacing: n.tree.IsApplying, ConfFile: n.cfg.ConfFile,
-		Reload: n.reloadAnalysis, Loaded: n.warnOfUnused(), MemoryBytes: int64(n.cfg.Testudo.Correlation.MemoryBytes),
+	settings, reloads := cfg.Analysis, &analysisReloads{base: b}
+	settings.Release = b.homeRelease()
+	c := analyser.Config{
+		Home: cfg.Home, Settings: &settings, NodeName: cfg.Cluster.NodeName,
+		UID: b.uid, GID: b.gid, Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
+		Database: db.queries, Labels: newLabels(b, db), Techniques: loadTechniques(ctx, b, db),
+		Modules: modules.Worker, Responses: s.addResponses(b, db, sender, roles, log),
+		Watch: rules.Watch, Replacing: files.tree.IsApplying, ConfFile: cfg.ConfFile,
+		Reload: reloads.read, Loaded: reloads.warnOfUnused, MemoryBytes: int64(cfg.Testudo.Correlation.MemoryBytes),
 	}
-	if n.countsOverCluster() {
-		c.Share, c.CountsCluster = n.shareSighting, true
+	if sightings != nil {
+		c.Share, c.CountsCluster = sightings.share, true
 	}
-	if n.cfg.Cluster.Hidden != "yes" {
-		c.Cluster = &alert.Cluster{Name: n.cfg.Cluster.Name, Node: n.cfg.Cluster.NodeName}
+	if cfg.Cluster.Hidden != "yes" {
+		c.Cluster = &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName}
 	}
-	if n.analysis.service, err = service.New(c); err != nil {
-		return fmt.Errorf("analyse events: %w", err)
+	if s.analyser, err = analyser.New(c); err != nil {
+		return s, fmt.Errorf("analyse events: %w", err)
 	}
-	n.group.Add("analysis", n.analysis.service.Run)
-	return nil
+	s.events = s.analyser
+	s.keepChanging(config.AnalysisService, s.analyser.Sockets)
+	s.run("analysis", s.analyser.Run)
+	s.show(snapshotOf("analysis", func() *report.Analysis { return report.AnalysisOf(s.analyser, sender.Lost(), sightings.counts()) }))
+	return s, nil
 }
 
-// reloadAnalysis rereads the configuration files and returns the analysis settings.
-func (n *Node) reloadAnalysis() (*config.Analysis, error) {
-	cfg, problems := config.Load(loadOptions(n.cfg))
-	cfg.Analysis.Release = n.homeRelease()
+// ready reports whether the embedded analysis is running, or the analysis is external.
+func (s *analysis) ready() bool { return s.analyser == nil || s.analyser.Running() }
+
+// analysisReloads reads the configuration again whenever the analysis reloads its ruleset.
+type analysisReloads struct {
+	*base
+	latest atomic.Pointer[config.Config] // the last valid result of read; nil before the first
+	logged []config.Problem              // the last result of warnOfUnused
+}
+
+// read rereads the configuration files and returns the settings of the analysis.
+func (r *analysisReloads) read() (*config.Analysis, error) {
+	cfg, problems := config.Load(r.cfg.ReloadOptions())
 	if !config.HasErrors(problems) {
-		n.analysis.reloaded.Store(cfg)
+		r.latest.Store(cfg)
 	}
-	return &cfg.Analysis, config.Error(problems)
+	settings := cfg.Analysis
+	settings.Release = r.homeRelease()
+	return &settings, config.Error(problems)
+}
+
+// warnOfUnused logs the settings that have no effect with a new ruleset.
+func (r *analysisReloads) warnOfUnused(rules *ruleset.Ruleset) {
+	r.logged = config.LogNew(r.log, r.logged, preflight.Unused(rules, r.cfg, cmp.Or(r.latest.Load(), r.cfg)))
 }
 
 // ruleDirs are the usual directories of rules, decoders and lists.
@@ -112,56 +128,35 @@ func ruleFiles() manifest.Items {
 	return items
 }
 
-// labels returns the cache of agent labels for alerts.
-func (n *Node) labels() *enrich.LabelCache {
-	set := &n.cfg.Analysis
-	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: n.log}
+// newLabels returns the cache of agent labels for alerts.
+func newLabels(b *base, db *database) *enrich.LabelCache {
+	set := &b.cfg.Analysis
+	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log}
 	for _, l := range set.Labels {
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}
-	return enrich.NewLabelCache(n.agents.queries, o)
+	return enrich.NewLabelCache(db.queries, o)
 }
+
+// mitreFile is the database of MITRE techniques.
+const mitreFile = "var/db/mitre.db"
 
 // techniquesTime is the timeout for loading the MITRE data at start-up.
 const techniquesTime = 10 * time.Second
 
-// techniques loads the MITRE data for alerts. It returns nil if the data isn't
-// available.
-func (n *Node) techniques(ctx context.Context) alert.Techniques {
+// loadTechniques loads the MITRE data for alerts. It returns nil if the data isn't available.
+func loadTechniques(ctx context.Context, b *base, db *database) alert.Techniques {
 	ctx, cancel := context.WithTimeout(ctx, techniquesTime)
 	defer cancel()
 	const missing = "Alerts lack the names of MITRE techniques. To get them, copy " + mitreFile + " from a 4.7.5 installation and restart the node."
-	if _, err := n.home.Stat(mitreFile); errors.Is(err, fs.ErrNotExist) {
-		n.log.Info(missing)
+	if _, err := b.home.Stat(mitreFile); errors.Is(err, fs.ErrNotExist) {
+		b.log.Info(missing)
 		return nil
 	}
-	techniques, err := enrich.LoadTechniques(ctx, n.agents.queries)
+	techniques, err := enrich.LoadTechniques(ctx, db.queries)
 	if err != nil {
-		n.log.Warn(missing, "err", err)
+		b.log.Warn(missing, "err", err)
 		return nil
 	}
 	return techniques
-}
-
-// events returns the destination of this node's events: the embedded or the external
-// analysis.
-func (n *Node) events() events {
-	if n.analysis.socket != nil {
-		return n.analysis.socket
-	}
-	return n.analysis.service
-}
-
-// close releases the resources that addAnalysis opened.
-func (a *analysis) close() (err error) {
-	if a.socket != nil {
-		err = a.socket.Close()
-	}
-	if a.outbox != nil {
-		a.outbox.Close()
-	}
-	if a.rules != nil {
-		err = errors.Join(err, a.rules.Close())
-	}
-	return err
 }

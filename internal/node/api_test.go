@@ -9,11 +9,12 @@ import (
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/home"
 )
 
 // localClient returns a function that sends a command to a node's local socket.
 func localClient(t *testing.T, c *config.Config) func(command, payload string) (string, error) {
-	path := filepath.Join(c.Home, localSocket)
+	path := filepath.Join(c.Home, home.LocalSocket)
 	return func(command, payload string) (string, error) {
 		t.Helper()
 		answer, err := localsock.Ask(t.Context(), path, localsock.ClientOptions{}, command, []byte(payload))

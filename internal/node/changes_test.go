@@ -58,13 +58,13 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 	eventually(t, "the master knows that the agent reports to the worker", func() bool {
 		// Retry the update: it does nothing until the agent's row has been created from
 		// client.keys.
-		err := worker.agents.store.UpdateData(t.Context(), agentdb.Data{
+		err := worker.db.store.UpdateData(t.Context(), agentdb.Data{
 			ID: 1, Version: &version, NodeName: &name, ConnectionStatus: &status, SyncStatus: &sync, GroupConfigStatus: &conf,
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		return master.agents.store.ActiveAgents("w1") == 1
+		return master.db.store.ActiveAgents("w1") == 1
 	})
 	ask := localClient(t, w)
 	must := func(payload, part string) {
@@ -77,7 +77,7 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 	must(apiRequest("assign_agents_to_group", "local_master", `{"group_list": ["web"], "agent_list": ["001"]}`), `"affected_items": ["001"]`)
 	must(apiRequest("upload_group_file", "local_master", `{"group_list": ["web"], "file_data": "<agent_config>\n<x1>1</x1>\n</agent_config>\n"}`), "successfully")
 	eventually(t, "the worker has the group of the agent and its file", func() bool {
-		groups, err := worker.agents.store.GroupsOf(t.Context(), []agent.ID{1})
+		groups, err := worker.db.store.GroupsOf(t.Context(), []agent.ID{1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +92,7 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 	}
 	must(apiRequest("delete_groups", "local_master", `{"group_list": ["web"]}`), `"affected_items": ["web"]`)
 	eventually(t, "the worker has neither the group nor its files", func() bool {
-		groups, err := worker.agents.store.GroupsOf(t.Context(), []agent.ID{1})
+		groups, err := worker.db.store.GroupsOf(t.Context(), []agent.ID{1})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -50,7 +50,7 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 	}
 	for i := range 8 {
 		message := fmt.Sprintf("1:[%03d] (web-%[1]d) any->/x:Dec 18 21:00:00 h app: attempt %[1]d from 192.0.2.7", i+1)
-		if err := nodes[i%4].events().Submit(t.Context(), []byte(message)); err != nil {
+		if err := nodes[i%4].analysis.events.Submit(t.Context(), []byte(message)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -78,10 +78,10 @@ func TestCorrelation_UnsentEventsCountAfterATakeover(t *testing.T) {
 	n := s.runChanging(c, peertest.NewLines())
 	for i := range 8 {
 		if i == 4 {
-			s.await("the events are analysed", func() bool { return n.analysis.service.Statistics().Analysed >= 4 })
+			s.await("the events are analysed", func() bool { return n.analysis.analyser.Statistics().Analysed >= 4 })
 			n.become(roleSpec{master: true})
 		}
-		s.must(n.events().Submit(t.Context(), fmt.Appendf(nil, "1:[%03d] (web-%[1]d) any->/x:Dec 18 21:00:00 h app: attempt %[1]d from 192.0.2.7", i+1)))
+		s.must(n.analysis.events.Submit(t.Context(), fmt.Appendf(nil, "1:[%03d] (web-%[1]d) any->/x:Dec 18 21:00:00 h app: attempt %[1]d from 192.0.2.7", i+1)))
 	}
 	s.await("the rule fires", func() bool { return n.analysis.responses.Stats().Sent == 1 })
 }

@@ -37,8 +37,8 @@ func TestDailyAndAgentless_TellTheirConfiguration(t *testing.T) {
 func TestMonitor_WithExternalAnalysis(t *testing.T) {
 	for choice, want := range map[string]bool{config.Embedded: true, config.External: false} {
 		c := eventHome(t, goodRules)
-		c.Testudo.Services.Analysis, c.Testudo.Services.Choice[config.MonitorService] = config.External, choice
-		if got := run(t, c).monitor != nil; got != want {
+		c.Testudo.Services.Choice[config.AnalysisService], c.Testudo.Services.Choice[config.MonitorService] = config.External, choice
+		if got := run(t, c).monitor.tasks != nil; got != want {
 			t.Errorf("services.monitor is %s: the node sends events about agents: %v, want %v", choice, got, want)
 		}
 	}

@@ -1,29 +1,66 @@
 package node
 
 import (
+	"context"
 	"time"
 
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/config"
+	"testudo/internal/node/failover"
 )
 
-// strandedAfter is how long a member waits for a master, before it serves agents with the
-// files that it has.
+// strandedAfter is how long a master-eligible node waits for a master, before it serves
+// agents with the files that it has.
 const strandedAfter = 10 * time.Second
 
-// election returns nil unless this node is master-eligible.
-func (n *Node) election() *why.Election { return n.failover.Report().Election() }
+// election holds the controller that chooses the node's roles.
+type election struct {
+	service
+	controller *failover.Controller
+	first      roleSpec // the role in which the node starts
+}
 
-// electionForHealth is election for /readyz, which leaves out a nil interface.
-func (n *Node) electionForHealth() any {
-	if e := n.election(); e != nil {
-		return e
+// newElection builds the controller, and tells b the node's first role. A master-eligible
+// node takes part in the election from here on.
+func newElection(ctx context.Context, b *base, roles *roleSwitch) (s *election, err error) {
+	s = &election{service: service{stage: stageElection}}
+	s.controller, err = failover.New(ctx, failover.Config{
+		Node: b.cfg, Home: b.home, Workers: roles.connectedWorkers,
+		Reload: func() (*config.Config, error) {
+			cfg, problems := config.Load(b.cfg.ReloadOptions())
+			return cfg, config.Error(problems)
+		},
+		Log: b.log, Metrics: b.metrics, Health: b.health, Descriptors: b.budget,
+	})
+	if err != nil {
+		return s, err
+	}
+	s.onClose(always(s.controller.Close))
+	s.show(snapshotOf("masters", s.controller.Report))
+	s.first = specOf(s.controller.FirstRole())
+	b.setMaster(s.first.master)
+	return s, nil
+}
+
+func specOf(r failover.Role) roleSpec {
+	return roleSpec{master: r.Master, lease: r.Lease, epoch: r.Epoch, workers: r.Workers}
+}
+
+// view returns the election as this node sees it, or nil unless the node is master-eligible.
+func (e *election) view() *why.Election { return e.controller.Report().Election() }
+
+// viewOrNil is view for /readyz, which leaves out a nil interface but not a nil pointer.
+func (e *election) viewOrNil() any {
+	if view := e.view(); view != nil {
+		return view
 	}
 	return nil
 }
 
 // knownEligible returns the master-eligible nodes that this node follows as a worker.
-func (n *Node) knownEligible() (names []string) {
-	for _, m := range n.failover.Report().Masters {
+func (e *election) knownEligible() (names []string) {
+	for _, m := range e.controller.Report().Masters {
 		if !m.Witness {
 			names = append(names, m.Name)
 		}
@@ -31,7 +68,17 @@ func (n *Node) knownEligible() (names []string) {
 	return names
 }
 
-// isStranded reports whether e is the view of a member that has been without a master for
+// standbyOf returns the master's name if this node is a standby.
+func (e *election) standbyOf() (master string, ok bool) {
+	own := e.controller.Replica()
+	if own == nil {
+		return "", false
+	}
+	s := own.Status()
+	return s.Master, s.State != replica.StateRemoved
+}
+
+// isStranded reports whether e is the view of a node that has been without a master for
 // strandedAfter. Its home has the files of an earlier master, and it can't get newer ones.
 func isStranded(e *why.Election) bool {
 	return e != nil && len(e.Eligible) > 0 && !e.ChangesPossible && time.Since(e.Since) >= strandedAfter

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"syscall"
-	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
@@ -17,54 +15,69 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/report"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
 
-// enroller holds the socket and the port of the embedded enrolment service. They pass
+// enrolmentService holds the socket and the port at which agents get their keys. They pass
 // requests to the role: a master issues keys itself, and a worker asks its master
 // (docs/enrolment.md).
-type enroller struct {
-	socket *registrar.Socket // nil if enrolment is external
-	port   *enrolport.Server // nil if remote enrolment is disabled
-
-	confirmations *registrar.Confirmations // passed from each role to the next
+type enrolmentService struct {
+	service
+	port *enrolport.Server // nil unless agents enrol at this node from other machines
 }
 
-// addEnrolment opens the enrolment socket and port. Their tasks are added after the
-// components that they use, so that they stop first.
-func (n *Node) addEnrolment(ctx context.Context, o Options) (err error) {
-	if !n.cfg.EnrolmentEmbedded() {
-		return nil
+// newEnrolment opens the enrolment socket and port.
+func newEnrolment(ctx context.Context, b *base, tooNew *versionRefusals, roles *roleSwitch) (*enrolmentService, error) {
+	s := &enrolmentService{service: service{stage: stageEnrolment}}
+	if !b.plan.Embeds(config.EnrolmentService) {
+		return s, nil
 	}
-	e := &n.enrol
-	e.socket, err = registrar.Listen(registrar.SocketConfig{
-		Path: filepath.Join(n.cfg.Home, layout.EnrolSocket), UID: o.UID, GID: o.GID,
-		Answer: n.roles.answerEnrolment, ReadTime: n.cfg.Auth.ReadTime(), Log: n.log, Descriptors: n.budget, Metrics: n.metrics,
+	socket, err := registrar.Listen(registrar.SocketConfig{
+		Path: b.path(layout.EnrolSocket), UID: b.uid, GID: b.gid,
+		Answer: roles.answerEnrolment, ReadTime: b.cfg.Auth.ReadTime(), Log: b.log, Descriptors: b.budget, Metrics: b.metrics,
 	})
 	if err != nil {
-		return fmt.Errorf("serve enrolment on the local socket: %w%s", err, n.enrolHint(err))
+		return s, fmt.Errorf("serve enrolment on the local socket: %w%s", err, enrolHint(b.cfg, err))
 	}
-	n.group.Add("enrolment socket", e.socket.Serve)
-	if !n.cfg.Auth.RemoteEnrollment {
-		return nil
+	s.onClose(socket.Close)
+	s.keep(config.EnrolmentService, socket.Named())
+	s.run("enrolment socket", socket.Serve)
+	s.show(snapshotOf("enrolment", func() *report.Enrolment { return s.statusIn(roles.latest()) }))
+	if !b.cfg.Auth.RemoteEnrollment {
+		return s, nil
 	}
-	settings, err := n.portConfig(o)
-	if err == nil {
-		e.port, err = enrolport.Listen(ctx, settings)
+	if err := s.openPort(ctx, b, tooNew, roles); err != nil {
+		return s, fmt.Errorf("serve enrolment: %w%s", err, enrolHint(b.cfg, err))
 	}
-	if err != nil {
-		return fmt.Errorf("serve enrolment: %w%s", err, n.enrolHint(err))
+	return s, nil
+}
+
+func (s *enrolmentService) openPort(ctx context.Context, b *base, tooNew *versionRefusals, roles *roleSwitch) (err error) {
+	c := enrolPortSettings(b.cfg)
+	c.Descriptors, c.Proxy = b.budget, b.proxyGate("enrolment")
+	c.Line.Release, c.Line.TooNew = b.releases.presented, tooNew.usedBy(&s.service).Note
+	c.Registrar, c.Log, c.Metrics = roles, b.log, b.metrics
+	if c.Line.WantPassword {
+		owner := enrolport.Owner{UID: atomicfile.Keep, GID: b.gid}
+		if c.Line.Password, err = enrolport.Password(b.home, owner, b.log.With(logging.Task("Enrolment"))); err != nil {
+			return err
+		}
 	}
-	n.group.Add("enrolment port", e.port.Serve)
+	if s.port, err = enrolport.Listen(ctx, c); err != nil {
+		return err
+	}
+	s.onClose(always(s.port.Close))
+	s.run("enrolment port", s.port.Serve)
 	return nil
 }
 
 // enrolHint returns advice to append to an error that keeps enrolment from starting, or
 // "" if there is none.
-func (n *Node) enrolHint(err error) string {
-	switch _, missing := os.Stat(certificate.Path(n.cfg.Home, n.cfg.Auth.Certificate)); {
+func enrolHint(cfg *config.Config, err error) string {
+	switch _, missing := os.Stat(certificate.Path(cfg.Home, cfg.Auth.Certificate)); {
 	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, unixsock.ErrInUse):
 		return "; if that is the wazuh-authd of the installation, set services.enrolment to external in " + layout.Settings
 	case errors.Is(missing, fs.ErrNotExist):
@@ -95,25 +108,9 @@ func enrolPortSettings(cfg *config.Config) enrolport.Config {
 	return c
 }
 
-// portConfig returns the complete configuration of the enrolment port, including its
-// password.
-func (n *Node) portConfig(o Options) (enrolport.Config, error) {
-	c := enrolPortSettings(n.cfg)
-	c.Descriptors, c.Proxy = n.budget, n.proxyGate("enrolment")
-	c.Line.Release, c.Line.TooNew = n.releases.presented, n.newerAgents().Note
-	c.Registrar, c.Log, c.Metrics = &n.roles, n.log, n.metrics
-	if !c.Line.WantPassword {
-		return c, nil
-	}
-	own := enrolport.Owner{UID: atomicfile.Keep, GID: o.GID}
-	var err error
-	c.Line.Password, err = enrolport.Password(n.home, own, n.log.With(logging.Task("Enrolment")))
-	return c, err
-}
-
 // authSettings converts the <auth> section of ossec.conf to enrolment.Settings.
-func (n *Node) authSettings() enrolment.Settings {
-	a := n.cfg.Auth
+func authSettings(cfg *config.Config) enrolment.Settings {
+	a := cfg.Auth
 	s := enrolment.Settings{
 		Port: a.Port, Disabled: a.Disabled, RemoteEnrollment: a.RemoteEnrollment, IPv6: a.IPv6,
 		UseSourceIP: a.UseSourceIP, Purge: a.Purge, UsePassword: a.UsePassword,
@@ -129,44 +126,19 @@ func (n *Node) authSettings() enrolment.Settings {
 	return s
 }
 
-// EnrolmentStatus is the status of the embedded enrolment service, as /status shows it.
-type EnrolmentStatus struct {
-	Keys int              `json:"keys,omitempty"` // number of agent keys; master only
-	Port *enrolport.Stats `json:"port,omitempty"`
-	// NoKeys explains why agents can't enrol at this worker. It is empty while they
-	// can.
-	NoKeys string     `json:"no_keys,omitempty"`
-	Since  *time.Time `json:"no_keys_since,omitempty"`
-}
-
-func (n *Node) enrolmentStatus() *EnrolmentStatus {
-	e, r := &n.enrol, n.roles.latest()
-	if e.socket == nil {
-		return nil
-	}
-	s := &EnrolmentStatus{}
+// statusIn returns the status of enrolment while r is the node's role.
+func (s *enrolmentService) statusIn(r *role) *report.Enrolment {
+	e := new(report.Enrolment)
 	if r.master != nil {
-		s.Keys = r.master.keys.Len()
+		e.Keys = r.master.keys.Len()
 	}
-	if e.port != nil {
-		stats := e.port.Stats()
-		s.Port = &stats
+	if s.port == nil {
+		return e
 	}
-	if e.port != nil && r.worker != nil {
+	e.Port = new(s.port.Stats())
+	if r.worker != nil {
 		text, since, _ := why.NoKeys(r.worker.member, r.worker.enrolments)
-		s.NoKeys, s.Since = text, optionalTime(since)
+		e.NoKeys, e.Since = text, report.OptionalTime(since)
 	}
-	return s
-}
-
-// close releases the port and the socket. They are normally closed by their tasks, but
-// those never run if New fails.
-func (e *enroller) close() error {
-	if e.port != nil {
-		e.port.Close()
-	}
-	if e.socket != nil {
-		return e.socket.Close()
-	}
-	return nil
+	return e
 }

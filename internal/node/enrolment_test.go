@@ -86,7 +86,7 @@ func hasKey(t *testing.T, c *config.Config, k agent.Key) bool {
 // none.
 func rowOf(t *testing.T, n *Node, id agent.ID) string {
 	t.Helper()
-	page, err := n.agents.store.AgentInfo(t.Context(), id)
+	page, err := n.db.store.AgentInfo(t.Context(), id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -233,7 +233,7 @@ func TestEnrolment_NotEmbedded(t *testing.T) {
 	tests := map[string]func(c *config.Config){
 		"no section": func(c *config.Config) { c.Auth.Present = false },
 		"disabled":   func(c *config.Config) { c.Auth.Disabled = true },
-		"external":   func(c *config.Config) { c.Testudo.Services.Enrolment = config.External },
+		"external":   func(c *config.Config) { c.Testudo.Services.Choice[config.EnrolmentService] = config.External },
 	}
 	for name, change := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -310,7 +310,7 @@ func TestEmbedded_Daemons(t *testing.T) {
 		ln.Close()
 		c := enrolmentHome(t, "m", config.Master, port)
 		c.Auth.Present = present
-		if got := strings.Join(Daemons(run(t, c).cfg), " "); got != want {
+		if got := strings.Join(run(t, c).plan.Daemons(), " "); got != want {
 			t.Errorf("embedded are %s, want %s", got, want)
 		}
 	}

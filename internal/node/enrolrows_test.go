@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -69,12 +68,12 @@ func TestEnrolRows(t *testing.T) {
 			var store *agentdb.Store
 			if external {
 				store = serveDatabase(t, c)
-				c.Testudo.Services.AgentDB = config.External
+				c.Testudo.Services.Choice[config.AgentDBService] = config.External
 			}
 			n := run(t, c)
 			awaitReady(t, n) // wait for the start-up clean-up, which would delete the test's keyless agents
 			if !external {
-				store = n.agents.store
+				store = n.db.store
 			}
 			if err := store.InsertGroup(t.Context(), "default"); err != nil && external {
 				t.Fatal(err)
@@ -92,8 +91,8 @@ func TestEnrolRows_OnAnElectedMaster(t *testing.T) {
 	n := run(t, enrolmentHome(t, "m", config.Master, port))
 	awaitReady(t, n)
 	var l ledgertest.Ledger
-	ctx, lease, rows := t.Context(), l.Elect(), n.registrarAgents()
-	err := errors.Join(rows.Insert(ctx, newcomer(7)), n.agents.store.Lead(ctx, lease), lease.Commit(ctx, agentrecord.SetGroups(7, "default")))
+	ctx, lease, rows := t.Context(), l.Elect(), n.db.rows
+	err := errors.Join(rows.Insert(ctx, newcomer(7)), n.db.store.Lead(ctx, lease), lease.Commit(ctx, agentrecord.SetGroups(7, "default")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +101,7 @@ func TestEnrolRows_OnAnElectedMaster(t *testing.T) {
 	if err := errors.Join(rows.Delete(ctx, 7, ""), rows.Insert(ctx, successor)); err != nil {
 		t.Fatal(err)
 	}
-	page, err := n.agents.store.GroupsOfAgent(ctx, 7)
+	page, err := n.db.store.GroupsOfAgent(ctx, 7)
 	if err != nil || string(page.JSON) != `["default"]` || l.Commits() != before {
 		t.Errorf("groups %s, error %v, %d commits", page.JSON, err, l.Commits()-before)
 	}
@@ -117,7 +116,7 @@ func newcomer(id agent.ID, groups ...string) registrar.NewAgent {
 
 func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
 	t.Helper()
-	rows := n.registrarAgents()
+	rows := n.db.rows
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -175,23 +174,6 @@ func checkRows(t *testing.T, n *Node, store *agentdb.Store) {
 	for i, path := range left {
 		if _, err := os.Stat(filepath.Join(n.cfg.Home, path)); errors.Is(err, fs.ErrNotExist) != (i < 2) {
 			t.Errorf("%s: %v", path, err)
-		}
-	}
-}
-
-// An unreachable database causes errors other than ErrRefused, so that the registrar
-// retries.
-func TestEnrolRows_DatabaseUnreachable(t *testing.T) {
-	c := enrolmentHome(t, "m", config.Master, 0)
-	client := wdb.Dial(filepath.Join(c.Home, layout.DatabaseSocket), wdb.ClientOptions{})
-	defer client.Close()
-	rows := registrarAgents{table: wdb.NewExternal(client, nil), log: slog.New(slog.DiscardHandler)}
-	_, stateErr := rows.State(t.Context(), 1)
-	for name, err := range map[string]error{
-		"state": stateErr, "insert": rows.Insert(t.Context(), newcomer(1, "default")), "delete": rows.Delete(t.Context(), 1, "a"),
-	} {
-		if err == nil || errors.Is(err, registrar.ErrRefused) {
-			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

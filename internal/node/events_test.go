@@ -153,7 +153,7 @@ func TestMetrics_Events(t *testing.T) {
 	}
 	<-connected
 	connect(t, n, strings.Repeat("b", 64)) // an agent with an outdated key
-	device, err := net.Dial("tcp", n.listen.syslog[0].Addr().String())
+	device, err := net.Dial("tcp", n.syslog.ports[0].Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,10 +184,10 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	c := eventHome(t, "<group><rule>")
 	n := run(t, c)
 	daemon := func() string {
-		return managerapi.Daemons{Dir: c.Home, Embedded: Daemons(n.cfg), Starting: n.starting}.State("wazuh-analysisd")
+		return managerapi.Daemons{Dir: c.Home, Embedded: n.plan.Daemons(), Starting: n.isStarting}.State("wazuh-analysisd")
 	}
 	eventually(t, "agents can connect, and the ruleset is reported", func() bool {
-		return n.agents.ready() && n.listen.ready() && len(n.board.All()) > 0
+		return n.db.ready() && n.listen.ready() && len(n.health.All()) > 0
 	})
 	if s := statusOf(t, n); s.Ready || s.Analysis.Running || daemon() != managerapi.Starting {
 		t.Errorf("ready %t, analysis %+v, daemon %s", s.Ready, s.Analysis, daemon())
@@ -198,8 +198,8 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	setRules(t, c, goodRules)
 	awaitReady(t, n)
 	eventually(t, "the event that waited raises an alert", func() bool { return statusOf(t, n).Analysis.Events.Alerts == 1 })
-	if daemon() != managerapi.Running || len(n.board.All()) > 0 {
-		t.Errorf("daemon %s, conditions %+v", daemon(), n.board.All())
+	if daemon() != managerapi.Running || len(n.health.All()) > 0 {
+		t.Errorf("daemon %s, conditions %+v", daemon(), n.health.All())
 	}
 }
 
@@ -209,7 +209,7 @@ func TestServices(t *testing.T) {
 	embedded := run(t, eventHome(t, goodRules))
 	awaitReady(t, embedded)
 	c := eventHome(t, goodRules)
-	c.Testudo.Services.Listener, c.Testudo.Services.Analysis = config.External, config.External
+	c.Testudo.Services.Choice[config.ListenerService], c.Testudo.Services.Choice[config.AnalysisService] = config.External, config.External
 	for _, test := range []struct {
 		node     *Node
 		severity why.Severity

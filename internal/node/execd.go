@@ -13,6 +13,9 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/preflight"
+	"testudo/internal/node/report"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -22,11 +25,12 @@ import (
 // restartDelay gives the API's answer time to reach its client before the node stops.
 const restartDelay = time.Second
 
-// execdParts holds the service that runs active responses on this machine.
-type execdParts struct {
-	service    *execd.Service      // nil when external
-	socket     *unixsock.Datagrams // nil when external
-	restarting bool                // the node is stopping in order to start again; read it after the tasks have ended
+// execdService runs active responses on this machine, as wazuh-execd does. One of them
+// restarts the node.
+type execdService struct {
+	service
+	runner     *execd.Service // nil when external
+	restarting bool           // the node is stopping in order to start again; read it after the tasks have ended
 }
 
 func execdConfig(cfg *config.Config, log *slog.Logger) execd.Config {
@@ -36,80 +40,62 @@ func execdConfig(cfg *config.Config, log *slog.Logger) execd.Config {
 	}
 }
 
-// addExecd does the work of wazuh-execd. It runs before anything asks which daemons the
-// node replaces, because the node goes without the service if its socket can't be opened.
-func (n *Node) addExecd(o Options) (err error) {
-	if !n.cfg.Runs(config.ExecService) {
-		return nil
+// newExecd opens the socket for active responses. If it can't, it makes the service external
+// in b's plan, and the node starts without it.
+func newExecd(b *base) (*execdService, error) {
+	s := &execdService{service: service{stage: stageExecd}}
+	if !b.plan.Embeds(config.ExecService) {
+		return s, nil
 	}
-	socket, err := unixsock.ListenDatagrams(filepath.Join(n.cfg.Home, layout.ExecSocket), 0o660, o.UID, o.GID)
+	socket, err := unixsock.ListenDatagrams(b.path(layout.ExecSocket), 0o660, b.uid, b.gid)
 	if err != nil {
-		n.cfg.Testudo.Services.Choice[config.ExecService] = config.External
-		n.log.Warn("This node doesn't run active responses on its machine, because it can't serve "+layout.ExecSocket+
-			". If another process does, set services.execd to external in "+layout.Settings+".", "err", err)
-		return nil
+		b.adopt(b.plan.WithoutExecd(err))
+		return s, nil
 	}
-	n.execd.socket = socket
-	c := execdConfig(n.cfg, n.log)
-	if o.Restart != nil {
+	s.onClose(socket.Close)
+	s.keep(config.ExecService, socket)
+	c := execdConfig(b.cfg, b.log)
+	if b.options.Restart != nil {
 		requests := make(chan struct{}, 1)
 		c.Restart = func() { wakeup.Notify(requests) }
-		n.group.Add("restart", func(ctx context.Context) error { return n.awaitRestart(ctx, requests, o.Restart) })
+		s.run("restart", func(ctx context.Context) error { return s.awaitRestart(ctx, b, requests) })
 	}
-	if n.execd.service, err = execd.New(c); err != nil {
-		return err
+	if s.runner, err = execd.New(c); err != nil {
+		return s, err
 	}
-	n.provide(config.ExecService, func(ctx context.Context) error { return n.execd.service.Run(ctx, socket) })
-	n.warnOfFailures("responses-failed", "Active responses have failed on this machine", func() uint64 { return n.execd.service.Stats().Failed })
-	return nil
+	s.provide(config.ExecService, func(ctx context.Context) error { return s.runner.Run(ctx, socket) })
+	s.warnOfFailures(b, "responses-failed", "Active responses have failed on this machine", func() uint64 { return s.runner.Stats().Failed })
+	s.show(snapshotOf("execd", func() report.Execd { return report.Execd{Stats: s.runner.Stats()} }))
+	return s, nil
 }
 
-// awaitRestart calls restart with the new configuration after each request, until ctx
+// awaitRestart calls Options.Restart with the new configuration after each request, until ctx
 // ends. It ignores a request if the node couldn't start with that configuration.
-func (n *Node) awaitRestart(ctx context.Context, requests <-chan struct{}, restart func(*config.Config, []config.Problem)) error {
+func (s *execdService) awaitRestart(ctx context.Context, b *base, requests <-chan struct{}) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-requests:
 		}
-		select {
-		case <-ctx.Done():
+		if !lifecycle.Sleep(ctx, restartDelay) {
 			return nil
-		case <-time.After(restartDelay):
 		}
-		cfg, problems := config.Load(loadOptions(n.cfg))
+		cfg, problems := config.Load(b.cfg.ReloadOptions())
 		err := config.Error(problems)
 		if err == nil {
-			err = config.Error(Check(ctx, cfg, true))
+			err = config.Error(preflight.Check(ctx, cfg, true))
 		}
 		if err == nil {
-			n.log.Info("Restarting, as the API has asked.")
-			n.execd.restarting = true
-			restart(cfg, problems)
+			b.log.Info("Restarting, as the API has asked.")
+			s.restarting = true
+			b.options.Restart(cfg, problems)
 			continue
 		}
-		n.board.Raise("restart-refused", status.Warning, "The node didn't restart, because it couldn't start with its new configuration.",
+		b.health.Raise("restart-refused", status.Warning, "The node didn't restart, because it couldn't start with its new configuration.",
 			"Run 'testudo node -t', correct the errors and restart the node.")
-		n.log.Error("The node doesn't restart, because it couldn't start with its new configuration.", "err", err)
+		b.log.Error("The node doesn't restart, because it couldn't start with its new configuration.", "err", err)
 	}
-}
-
-func (e *execdParts) close() error {
-	if e.socket == nil {
-		return nil
-	}
-	return e.socket.Close()
-}
-
-// execdStatus is the status of the responses on this machine, as /status shows it.
-type execdStatus struct{ execd.Stats }
-
-// Measure implements status.Measurer.
-func (s execdStatus) Measure(m status.Samples) {
-	m.Counters("execd_commands_total", "Active responses on this machine, by result (done, repeated, undone, failed).", "result",
-		map[string]uint64{"done": s.Done, "repeated": s.Repeated, "undone": s.Undone, "failed": s.Failed})
-	m.Gauge("execd_responses_in_force", "Active responses on this machine that are waiting to be undone.", float64(s.InForce))
 }
 
 // RunExecd runs only the active responses of a node's machine, until ctx ends. It keeps
@@ -128,7 +114,7 @@ func RunExecd(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 	// change owners or modes there.
 	if uid, gid, ok := home.Identity(); !ok || !c.AsRoot {
 		listen()
-	} else if failure := runAs(uid, gid, listen); failure != nil {
+	} else if failure := home.RunAs(uid, gid, listen); failure != nil {
 		return fmt.Errorf("become user %s: %w", home.Account, failure)
 	}
 	if errors.Is(err, unixsock.ErrInUse) {

@@ -15,14 +15,14 @@ func TestAgentFunctions_ExternalDatabase(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	keeper := homeOf(t, "keeper", config.Master, port)
-	store := run(t, keeper).agents.store
+	store := run(t, keeper).db.store
 	if err := store.UpdateKeepalive(t.Context(), 0, "active", "synced"); err != nil {
 		t.Fatal(err)
 	}
 	ln, port = listenOnFreePort(t)
 	ln.Close()
 	m := homeOf(t, "m", config.Master, port)
-	m.Testudo.Services.AgentDB = config.External
+	m.Testudo.Services.Choice[config.AgentDBService] = config.External
 	if err := os.Symlink(filepath.Join(keeper.Home, layout.DatabaseSocket), filepath.Join(m.Home, layout.DatabaseSocket)); err != nil {
 		t.Fatal(err)
 	}

@@ -3,41 +3,111 @@ package node
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
-	"testudo/internal/agents/groups"
+	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions"
 	"testudo/internal/api/functions/agentapi"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/executor"
+	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/api/functions/mitreapi"
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/filecheck"
 	"testudo/internal/platform/atomicfile"
 )
 
-// addFunctions builds the API functions that are the same in both roles.
-func (n *Node) addFunctions() {
-	agents, changes := n.agentFunctions()
-	ruleset := rulesetapi.New(rulesetapi.Config{Home: n.home, Identity: home.Identity, ExternalAnalysis: !n.cfg.AnalysisEmbedded(), Loads: n.uploadCheck()})
-	n.api.parts = []functions.Part{
-		agents, changes, n.managerFunctions(), ruleset, n.tokens,
-		moduleapi.New(moduleapi.Config{Home: n.home, Database: n.agents.queries, Agents: changes, Release: n.releases.presented}),
-		mitreapi.New(mitreapi.Config{Path: filepath.Join(n.cfg.Home, mitreFile), Techniques: ruleset.Techniques, Release: n.releases.presented}),
-		n.scannerFunctions(changes),
-	}
-	n.api.alerts, n.api.executor, n.api.survey = n.alertStore(agents), n.executor(), survey.New(n.surveyConfig())
+// apiFunctions holds the functions of the distributed API that are the same in both roles.
+type apiFunctions struct {
+	service
+	parts    []functions.Part
+	manager  *managerapi.API
+	alerts   *alertapi.Store // this node's alerts, which the pages of all nodes search
+	executor dapi.Fallback   // runs the functions that the node lacks; nil unless one is configured
+
+	// Every node has a survey, because a node without the HTTP API is asked too. This one takes
+	// the samples; each role has its own view of them.
+	survey       *survey.Service
+	surveyConfig survey.Config
 }
 
-// functionRegistry returns the table of API functions that a role can run. deps holds
-// the role's own dependencies and functions.
-func (n *Node) functionRegistry(r *role, deps functions.Deps) (*dapi.Registry, error) {
-	section := &n.cfg.Cluster
-	deps.Cluster, deps.Role, deps.Enabled = section.Name, string(r.name), section.Present && !section.Disabled
-	deps.Config, deps.Parts = r.clusterSection, slices.Concat(deps.Parts, n.api.parts)
+// nodeState answers the API's questions about services that are built after its functions.
+type nodeState interface {
+	isStarting(daemon string) bool
+	receivedEvents() uint64
+	vitals() survey.Vitals
+}
+
+func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState) *apiFunctions {
+	s, cfg := &apiFunctions{manager: managerFunctions(b, state)}, b.cfg
+	analyses := b.plan.Embeds(config.AnalysisService)
+	agents, changes := agentFunctions(b, db)
+	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, Identity: home.Identity, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
+	s.parts = []functions.Part{
+		agents, changes, s.manager, ruleset, tokens,
+		moduleapi.New(moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Release: b.releases.presented}),
+		mitreapi.New(mitreapi.Config{Path: b.path(mitreFile), Techniques: ruleset.Techniques, Release: b.releases.presented}),
+		// Requests about vulnerabilities are refused, unless an executor may be able to answer them.
+		moduleapi.NoScanner{Agents: changes, Off: cfg.Testudo.Executor.Program != ""},
+	}
+	s.alerts = alertapi.NewStore(alertapi.StoreConfig{Dir: b.path(layout.AlertsDir), Agents: agents, Off: analyses && !cfg.Analysis.JSONAlerts})
+	if set := cfg.Testudo.Executor; set.Program != "" { // docs/internals/executor.md
+		pool := executor.New(executor.Config{
+			Program: set.Program, Home: cfg.Home, Processes: set.Processes, IdleTime: set.IdleTime,
+			AnswerBytes: int64(set.AnswerBytes), MemoryBytes: int64(set.MemoryBytes), Log: b.log,
+		})
+		s.executor = pool
+		s.run("external executor", pool.Serve)
+	}
+	s.surveyConfig = survey.Config{Node: cfg.Cluster.NodeName, Home: b.home, States: files.states, Own: state.vitals}
+	if analyses {
+		s.surveyConfig.Events = state.receivedEvents
+	}
+	s.survey = survey.New(s.surveyConfig)
+	return s
+}
+
+// agentFunctions returns the API functions for agents and groups: first those that
+// read, then those that make changes.
+func agentFunctions(b *base, db *database) (*agentapi.API, *agentapi.Changes) {
+	read, change := db.read, db.change
+	read.Home, read.Release = b.home, b.releases.presented
+	change.Home, change.Dir, change.Log, change.Reader = b.home, b.cfg.Home, b.log, agentapi.New(read)
+	change.Owner.UID, change.Owner.GID = apiFileOwner()
+	return change.Reader, agentapi.NewChanges(change)
+}
+
+// apiFileOwner returns the owner of the files that API functions create: the wazuh account
+// if the node runs as root, and otherwise the process's user.
+func apiFileOwner() (uid, gid int) {
+	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
+		return uid, gid
+	}
+	return atomicfile.Keep, atomicfile.Keep
+}
+
+// uploadCheck returns the function that keeps broken rules and decoders from being
+// uploaded, or nil if broken files are allowed.
+func uploadCheck(cfg *config.Config) func(name string, isDecoder bool, content []byte) error {
+	if !cfg.Testudo.Integrity.HoldBroken {
+		return nil
+	}
+	return func(name string, isDecoder bool, content []byte) error {
+		return filecheck.Upload(cfg, name, isDecoder, content)
+	}
+}
+
+// registry returns the table of API functions that a role can run. deps holds the role's
+// own dependencies and functions.
+func (s *apiFunctions) registry(b *base, r *role, deps functions.Deps) (*dapi.Registry, error) {
+	deps.Cluster, deps.Role, deps.Enabled = b.cfg.Cluster.Name, string(r.name), !b.isAlone()
+	deps.Config, deps.Parts = r.clusterSection, slices.Concat(deps.Parts, s.parts)
 	registry, err := dapi.NewRegistry(functions.Table(deps)...)
 	if err != nil {
 		return nil, fmt.Errorf("functions of the distributed API: %w", err)
@@ -45,34 +115,32 @@ func (n *Node) functionRegistry(r *role, deps functions.Deps) (*dapi.Registry, e
 	return registry, nil
 }
 
-// agentFunctions returns the API functions for agents and groups: first those that
-// read, then those that make changes.
-func (n *Node) agentFunctions() (*agentapi.API, *agentapi.Changes) {
-	read := agentapi.Config{Home: n.home, Release: n.releases.presented}
-	change := agentapi.ChangeConfig{
-		Home: n.home, Dir: n.cfg.Home, Owner: groups.Owner{UID: atomicfile.Keep, GID: atomicfile.Keep}, Log: n.log,
+// requestsConfig returns the configuration of the distributed API for either role.
+func (s *apiFunctions) requestsConfig(b *base) dapi.Config {
+	cfg, set := b.cfg, b.cfg.Testudo.Requests
+	return dapi.Config{
+		Node: cfg.Cluster.NodeName, Single: !cfg.DistributedAPI, Alone: b.isAlone(), Ready: readiness(b),
+		Fallback: s.executor, Timeout: cfg.Intervals.Communication.TimeoutDAPIRequest, RequestBytes: int(cfg.Testudo.Local.MessageBytes),
+		Queue: dapi.QueueConfig{Running: set.Running, Open: set.Open}, Owed: set.Owed, AnswerBytes: int64(set.AnswerBytes),
+		Log: b.log, Metrics: b.metrics,
 	}
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		change.Owner = groups.Owner{UID: uid, GID: gid}
-	}
-	if n.agents.store != nil {
-		read.Database, change.Groups = agentapi.Embedded{Store: n.agents.store}, n.agents.store
-		read.Tasks = n.agents.tasks
-	} else if n.agents.external != nil {
-		read.Database, read.Tasks = agentapi.External{Foreign: n.agents.external}, n.agents.external.Tasks()
-		change.Groups, change.States = n.agents.external, n.agents.external
-	}
-	change.Reader = agentapi.New(read)
-	return change.Reader, agentapi.NewChanges(change)
 }
 
-// clusterSection returns the <cluster> section of ossec.conf as local programs may see
-// it: with the current role, and with the key masked unless local.show_key is on.
-func (n *Node) clusterSection() *config.Cluster {
-	section := n.cfg.Cluster
-	section.Role = n.roleName()
-	if !n.cfg.Testudo.Local.ShowKey {
-		section.Key, section.HAProxy = config.Secret(section.Key.String()), section.HAProxy.Masked()
+// readiness returns the daemons whose state the distributed API checks before it runs a
+// function.
+func readiness(b *base) dapi.Readiness {
+	daemons := managerapi.Daemons{Dir: b.cfg.Home, Embedded: b.plan.Daemons(), StandIns: b.plan.StandIns()}
+	embedded := b.plan.Daemons()
+	if b.cfg.Runs(config.UpgradeService) { // the API needs wazuh-modulesd for nothing else
+		embedded = append(embedded, home.ModulesDaemon)
 	}
-	return &section
+	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: embedded, Release: b.releases.presented}
+}
+
+// surveyOf returns a role's view of the survey. Either master or worker is nil.
+func (s *apiFunctions) surveyOf(r *role, master *survey.MasterConfig, worker *survey.WorkerConfig) *survey.Service {
+	cfg := s.surveyConfig
+	cfg.Master, cfg.Worker, cfg.Health = master, worker, r.clusterHealth
+	cfg.Calls = func() dapi.Caller { return r.requests }
+	return s.survey.With(cfg)
 }

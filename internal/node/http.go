@@ -2,84 +2,94 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
 
 	"testudo/internal/api/access/audit"
+	"testudo/internal/api/access/auth"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/page"
 	"testudo/internal/api/web/httpapi"
 	"testudo/internal/api/web/operation"
 	"testudo/internal/installation/config"
+	"testudo/internal/node/services"
+	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/status"
 )
 
-// httpParts holds the parts of the HTTP API. Both are nil if the node doesn't serve it.
-type httpParts struct {
-	audit  *audit.Log
-	server *httpapi.Server
+// auditLog holds the API's audit log. The API is served only if that log can be opened.
+type auditLog struct {
+	service
+	trail *audit.Log // nil if the node doesn't serve the API
 }
 
-// addAudit opens the audit log. The API is served only if that works. Nothing about the
-// API keeps the node from starting.
-func (n *Node) addAudit(o Options) {
-	if !n.cfg.Runs(config.APIService) {
-		return
+// newAuditLog opens the audit log. Nothing about the API keeps the node from starting.
+func newAuditLog(b *base) *auditLog {
+	s := &auditLog{service: service{stage: stageHTTP}}
+	if !b.plan.Embeds(config.APIService) {
+		if b.plan.Of(config.APIService).Mode == services.Off { // the caller has logged the error with the other problems
+			b.health.Raise(httpapi.Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", b.cfg.APIError),
+				"Correct the file, check it with 'testudo node -t', and restart the node.")
+		}
+		return s
 	}
-	if err := n.cfg.APIError; err != nil { // the caller has logged it with the other problems
-		n.board.Raise(httpapi.Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err),
-			"Correct the file, check it with 'testudo node -t', and restart the node.")
-		return
-	}
-	trail, err := audit.Open(audit.Config{Home: n.cfg.Home, UID: o.UID, GID: o.GID, Log: n.log})
+	trail, err := audit.Open(audit.Config{Home: b.cfg.Home, UID: b.uid, GID: b.gid, Log: b.log})
 	if err != nil {
-		n.reportAPILogs(err)
-		return
+		reportAPILogs(b, err)
+		return s
 	}
-	n.http.audit = trail
-	n.group.Add("audit log", trail.Run)
+	s.trail = trail
+	s.onClose(trail.Close)
+	s.run("audit log", trail.Run)
+	return s
 }
 
-func (n *Node) reportAPILogs(err error) {
+func reportAPILogs(b *base, err error) {
 	const remedy = "Make the file writable for the node, and restart it."
-	n.board.Raise(httpapi.Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err), remedy)
-	n.log.Error("Can't serve the API without its logs. "+remedy, slog.Any("error", err))
+	b.health.Raise(httpapi.Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err), remedy)
+	b.log.Error("Can't serve the API without its logs. "+remedy, slog.Any("error", err))
 }
 
-// addHTTP opens the port of the HTTP API. Its task is added after those of the services,
-// so that running requests finish while the services still work.
-func (n *Node) addHTTP(ctx context.Context, o Options) {
-	if n.http.audit == nil {
-		return
+// httpAPI serves the HTTP API and the operators' page.
+type httpAPI struct {
+	service
+	server *httpapi.Server // nil if the node doesn't serve the API
+}
+
+// newHTTPAPI opens the port of the HTTP API.
+func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch) *httpAPI {
+	s, cfg := &httpAPI{service: service{stage: stageHTTP}}, b.cfg
+	if audit.trail == nil {
+		return s
 	}
-	cfg, calls := n.cfg, n.tokens.Watch(&n.roles)
+	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
 	dir, _ := filepath.Abs(cfg.Home) // it fails only if the home can't be opened either
 	operations := operation.New(operation.Config{
-		Calls: calls, Tokens: n.tokens, Audit: n.http.audit, Log: n.log,
-		Node: cfg.Cluster.NodeName, Home: dir, Cluster: cfg.Cluster.Present && !cfg.Cluster.Disabled,
-		Nodes: n.roles.nodeNames, TestudoMaster: n.roles.masterIsTestudo, IsMaster: n.isMaster.Load,
-		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(), Release: n.releases.presented,
+		Calls: calls, Tokens: tokens, Audit: audit.trail, Log: b.log, Node: name, Home: dir, Cluster: !b.isAlone(),
+		Nodes: roles.nodeNames, TestudoMaster: roles.masterIsTestudo, IsMaster: b.isMaster.Load,
+		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(), Release: b.releases.presented,
+	})
+	pages := page.New(page.Config{
+		Node: name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
+		Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.log,
+		Alerts: alertapi.NewCluster(alertapi.ClusterConfig{Node: name, Calls: calls, Alone: !cfg.DistributedAPI, WazuhMaster: roles.masterIsWazuh}),
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{
-		Dir: cfg.Home, Home: n.home, Node: cfg.Cluster.NodeName, UID: o.UID, GID: o.GID,
-		Settings: cfg.API, Limits: httpapi.DefaultLimits(),
-		Auth: n.tokens, Operations: operations, Page: n.newPage(n.tokens, operations, calls, n.http.audit),
-		Audit: n.http.audit, Health: n.board, Metrics: n.metrics, Log: n.log, Descriptors: n.budget, Proxy: n.proxyGate("API"),
+		Dir: cfg.Home, Home: b.home, Node: name, UID: b.uid, GID: b.gid, Settings: cfg.API, Limits: httpapi.DefaultLimits(),
+		Auth: tokens, Operations: operations, Page: pages, Audit: audit.trail,
+		Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget, Proxy: b.proxyGate("API"),
 	})
 	if err != nil {
-		n.reportAPILogs(err)
-		return
+		reportAPILogs(b, err)
+		return s
 	}
-	n.http.server = server
-	n.provide(config.APIService, server.Run)
+	s.server = server
+	s.onClose(server.Close)
+	s.provide(config.APIService, server.Run)
+	s.show(snapshotOf("http", server.Status))
+	return s
 }
 
 // serving reports whether the API's port is open.
-func (h *httpParts) serving() bool { return h.server != nil && h.server.Status().Serving }
-
-func (h *httpParts) close() (err error) {
-	if h.server != nil {
-		err = h.server.Close()
-	}
-	return errors.Join(err, h.audit.Close())
-}
+func (s *httpAPI) serving() bool { return s.server != nil && s.server.Status().Serving }

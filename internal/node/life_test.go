@@ -108,7 +108,7 @@ func (s site) call(n *Node, function, args string) {
 func (s site) awaitSameGroups(master *Node, workers ...*Node) {
 	s.Helper()
 	hash := func(n *Node) string {
-		sum, _, err := n.agents.store.GroupsHash(s.Context())
+		sum, _, err := n.db.store.GroupsHash(s.Context())
 		s.must(err)
 		return sum
 	}
@@ -190,7 +190,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 			t.Fatalf("%s: %s", message, answer)
 		}
 	}
-	_, err := m.agents.store.Backup(t.Context())
+	_, err := m.db.store.Backup(t.Context())
 	s.must(err)
 	stopMaster()
 	m, _ = s.start(m.cfg)

@@ -1,17 +1,26 @@
 package node
 
 import (
+	"time"
+
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/proxy"
 )
 
-func (n *Node) sessionConfig(uploadBytes int64) session.Config {
-	l := n.cfg.Testudo.Limits
+// This file holds the limits of the cluster protocol that both roles use.
+
+// pushInterval is the minimum interval between two early pushes. Between Testudo nodes,
+// changes are pushed early instead of waiting for the next periodic synchronisation.
+const pushInterval = time.Second
+
+// sessionConfig returns the settings of a connection to another node, which may upload files
+// of up to uploadBytes.
+func (s *roleRunner) sessionConfig(uploadBytes int64) session.Config {
+	l := s.cfg.Testudo.Limits
 	return session.Config{
-		Key: n.key, Home: n.home, Metrics: n.metrics, Log: n.log,
-		RequestTimeout: n.cfg.Intervals.Communication.TimeoutRequest,
+		Key: s.key, Home: s.home, Metrics: s.metrics, Log: s.log,
+		RequestTimeout: s.cfg.Intervals.Communication.TimeoutRequest,
 		Limits: session.Limits{
 			HelloTimeout: l.HelloTimeout, HelloBytes: int(l.HelloBytes), FrameTimeout: l.FrameTimeout,
 			DividedMessages: l.DividedMessages, DividedBytes: int64(l.DividedBytes), DividedAge: l.DividedAge,
@@ -22,19 +31,14 @@ func (n *Node) sessionConfig(uploadBytes int64) session.Config {
 	}
 }
 
-// proxyGate returns the reader of PROXY headers for the named port.
-func (n *Node) proxyGate(port string) *proxy.Gate {
-	return &proxy.Gate{Port: port, Trusted: n.cfg.Testudo.TrustedProxies, Metrics: n.metrics, Log: n.log}
-}
-
 // bytesPerFile is a generous estimate of the size of one entry in the file list that a
 // worker sends, assuming a path of typical length.
 const bytesPerFile = 1 << 10
 
-func (n *Node) metadataLimit() config.ByteSize {
-	return config.ByteSize(n.cfg.Testudo.Limits.ManifestFiles) * bytesPerFile
+func (s *roleRunner) metadataLimit() config.ByteSize {
+	return config.ByteSize(s.cfg.Testudo.Limits.ManifestFiles) * bytesPerFile
 }
 
-func (n *Node) manifestLimits() manifest.Limits {
-	return manifest.Limits{Entries: n.cfg.Testudo.Limits.ManifestFiles, Bytes: int64(n.metadataLimit())}
+func (s *roleRunner) manifestLimits() manifest.Limits {
+	return manifest.Limits{Entries: s.cfg.Testudo.Limits.ManifestFiles, Bytes: int64(s.metadataLimit())}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/node/preflight"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -23,7 +24,7 @@ func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
 	s.responder("web", m, m)
 	s.responder("db", w, m)
 
-	cluster := balanced{m, m.roles.latest()}
+	cluster := m.runner.balanced(m.roles.latest())
 	agents, err := cluster.Agents(t.Context())
 	s.must(err)
 	if got := fmt.Sprint(cluster.Nodes(), agents); got != "[{m 127.0.0.1} {w 127.0.0.1}] map[m:[001] w:[002]]" {
@@ -42,11 +43,10 @@ func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
 	for n, want := range map[*Node]bool{m: true, w: false} {
 		status, err := n.metrics.MarshalJSON()
 		s.must(err)
-		check := newStartCheck(n.cfg)
-		check.haproxy()
-		if strings.Contains(string(status), `"haproxy":`) != want || strings.Contains(fmt.Sprint(n.board.All()), missing) != want ||
-			strings.Contains(fmt.Sprint(check.problems), missing) != want {
-			t.Errorf("%s: status %s, problems %v", n.cfg.Cluster.NodeName, status, check.problems)
+		problems := preflight.Check(t.Context(), n.cfg, true)
+		if strings.Contains(string(status), `"haproxy":`) != want || strings.Contains(fmt.Sprint(n.health.All()), missing) != want ||
+			strings.Contains(fmt.Sprint(problems), missing) != want {
+			t.Errorf("%s: status %s, problems %v", n.cfg.Cluster.NodeName, status, problems)
 		}
 	}
 }

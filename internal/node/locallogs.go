@@ -2,6 +2,7 @@ package node
 
 import (
 	"testudo/internal/analysis/input/localfile"
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
@@ -10,43 +11,28 @@ import (
 // maxOpenLogs is the most log files that a node keeps open.
 const maxOpenLogs = 256
 
-// addLocalLogs adds the reader of this machine's logs. Its events go to the embedded or the
+// newLocalLogs builds the reader of this machine's logs. Its events go to the embedded or the
 // external analysis.
-func (n *Node) addLocalLogs(o Options) {
-	if !n.cfg.Runs(config.LocalLogService) {
-		return
+func newLocalLogs(b *base, to *analysis) *service {
+	s := new(service)
+	if !b.plan.Embeds(config.LocalLogService) {
+		return s
 	}
 	options := localfile.Options{
-		Home: n.home, Files: &n.cfg.LocalFiles, Submit: n.events().Submit,
-		UID: o.UID, GID: o.GID, Log: n.log.With(logging.Task("Local logs")), Health: n.board, Metrics: n.metrics,
+		Home: b.home, Files: &b.cfg.LocalFiles, Submit: to.events.Submit,
+		UID: b.uid, GID: b.gid, Log: b.log.With(logging.Task("Local logs")), Health: b.health, Metrics: b.metrics,
 	}
-	if n.analysis.service != nil { // the socket of an external analysis keeps its events when this process dies
-		options.Flush = n.analysis.service.Flush
+	if to.analyser != nil { // the socket of an external analysis keeps its events when this process dies
+		options.Flush = to.analyser.Flush
 	}
-	hasLogs := len(n.cfg.LocalFiles.List) > 0
+	hasLogs := len(b.cfg.LocalFiles.List) > 0
 	if hasLogs {
-		options.MaxOpen = n.budget.Claim("local_logs", descriptors.Medium, maxOpenLogs).Limit()
+		options.MaxOpen = b.budget.Claim("local_logs", descriptors.Medium, maxOpenLogs).Limit()
 	}
 	collector := localfile.New(options)
 	if hasLogs {
-		n.provide(config.LocalLogService, collector.Run)
+		s.provide(config.LocalLogService, collector.Run)
 	}
-	n.addDaemonSocket(config.LocalLogService, o, collector.Answer)
-}
-
-// CheckLocalLogs is the part of Check that concerns the logs of this machine.
-func CheckLocalLogs(cfg *config.Config, stayRoot bool) []config.Problem {
-	c := &startCheck{cfg: cfg}
-	c.runAsNode(stayRoot, c.localLogs)
-	return c.problems
-}
-
-// localLogs checks that the logs of this machine can be read.
-func (c *startCheck) localLogs() {
-	for i := range c.cfg.LocalFiles.List {
-		file := &c.cfg.LocalFiles.List[i]
-		for _, text := range localfile.Check(file, c.cfg.Home) {
-			c.add(config.SeverityWarning, file.Setting, "", text)
-		}
-	}
+	s.serveSettings(b, config.LocalLogService, forward.ConfigSocket(config.LocalLogService), collector.Answer)
+	return s
 }

@@ -13,7 +13,7 @@ import (
 
 func TestLocalLogs_WithExternalAnalysis(t *testing.T) {
 	c := eventHome(t, goodRules)
-	c.Testudo.Services.Analysis = config.External
+	c.Testudo.Services.Choice[config.AnalysisService] = config.External
 	c.LocalFiles.List = []config.LocalFile{{Format: "syslog", Location: "logs/app.log"}}
 	analysis, err := net.ListenPacket("unixgram", filepath.Join(c.Home, layout.EventSocket))
 	if err != nil {

@@ -2,56 +2,80 @@ package node
 
 import (
 	"context"
-	"errors"
-	"os"
+	"encoding/json"
 
-	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
-	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/unixsock"
+	"testudo/internal/node/preflight"
 )
 
 // managerFunctions builds the API functions about this node itself.
-func (n *Node) managerFunctions() *managerapi.API {
+func managerFunctions(b *base, state nodeState) (manager *managerapi.API) {
 	cfg := managerapi.Config{
-		Dir: n.cfg.Home, Home: n.home, Release: n.releases.presented, Stored: n.releases.stored,
-		Alone: !n.cfg.Cluster.Present || n.cfg.Cluster.Disabled, Embedded: Daemons(n.cfg), Starting: n.starting,
-		StandIns: n.standIns, Key: n.cfg.Cluster.Key, HideKey: !n.cfg.Testudo.Local.ShowKey, Check: n.checkConf, Section: n.ownSection,
-		UID: atomicfile.Keep, GID: atomicfile.Keep, Log: n.log, Metrics: n.metrics,
+		Dir: b.cfg.Home, Home: b.home, Release: b.releases.presented, Stored: b.releases.stored,
+		Alone: b.isAlone(), Embedded: b.plan.Daemons(), StandIns: b.plan.StandIns(), Starting: state.isStarting,
+		Key: b.cfg.Cluster.Key, HideKey: !b.cfg.Testudo.Local.ShowKey, Log: b.log, Metrics: b.metrics,
+		Check:   func(ctx context.Context, text []byte) []config.Problem { return preflight.CheckConf(ctx, b.cfg, text) },
+		Section: func(component, name string) (any, bool) { return activeSection(b, manager, component, name) },
 	}
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		cfg.UID, cfg.GID = uid, gid
-	}
-	n.api.manager = managerapi.New(cfg)
-	return n.api.manager
+	cfg.UID, cfg.GID = apiFileOwner()
+	return managerapi.New(cfg)
 }
 
-// addExecSocket serves the socket of wazuh-execd if that daemon isn't installed,
-// because Wazuh's API needs it.
-func (n *Node) addExecSocket(o Options) {
-	listener, err := n.api.manager.ListenAsExecutor(o.UID, o.GID)
-	if err != nil && !errors.Is(err, unixsock.ErrInUse) {
-		n.log.Warn("Can't serve the socket of wazuh-execd; the installed API can't show logs or check configurations", "error", err)
+// activeSection returns a section of the active configuration of wazuh-execd ("com") or
+// wazuh-modulesd ("wmodules"). The section is nil if it is unknown; replaced is false if
+// the node doesn't do that component's work.
+func activeSection(b *base, manager *managerapi.API, component, name string) (section any, replaced bool) {
+	switch {
+	case component == "com" && b.plan.Embeds(config.ExecService):
+		return execdSection(b, manager, name), true
+	case component == "wmodules" && b.plan.Embeds(config.UpgradeService):
+		return modulesSection(&b.cfg.Upgrades, name), true
 	}
-	if listener == nil {
-		return
-	}
-	n.api.execSocket = listener
-	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Descriptors: n.budget, Metrics: n.metrics}, n.log)
-	n.group.Add("socket of wazuh-execd", func(ctx context.Context) error {
-		return server.Serve(ctx, listener, n.api.manager.AnswerAsExecutor)
-	})
+	return nil, false
 }
 
-// readiness returns the daemons whose state the distributed API checks before it runs a
-// function.
-func (n *Node) readiness() dapi.Readiness {
-	daemons := managerapi.Daemons{Dir: n.cfg.Home, Embedded: Daemons(n.cfg), StandIns: n.standIns}
-	embedded := daemons.Embedded
-	if n.cfg.Runs(config.UpgradeService) { // the API needs wazuh-modulesd for nothing else
-		embedded = append(Daemons(n.cfg), home.ModulesDaemon)
+type members = map[string]any
+
+func execdSection(b *base, manager *managerapi.API, name string) any {
+	set := &b.cfg.Execd
+	switch name {
+	case "active-response":
+		responses := members{"disabled": yesNo(set.Disabled)}
+		if len(set.RepeatedOffenders) > 0 {
+			minutes := make([]int, len(set.RepeatedOffenders))
+			for i, timeout := range set.RepeatedOffenders {
+				minutes[i] = int(timeout.Minutes())
+			}
+			responses["repeated_offenders"] = minutes
+		}
+		return members{name: responses}
+	case "internal":
+		return members{name: members{"execd": members{"request_timeout": set.RequestTimeout, "max_restart_lock": set.MaxRestartLock}}}
+	case "logging":
+		return members{name: manager.LogFormats()}
+	case "cluster":
+		if text, err := b.clusterSection().JSON(); err == nil {
+			return json.RawMessage(text)
+		}
 	}
-	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: embedded, Release: n.releases.presented}
+	return nil
+}
+
+func modulesSection(set *config.Upgrades, name string) any {
+	if name != "wmodules" {
+		return nil
+	}
+	upgrades := members{"enabled": yesNo(set.Enabled), "max_threads": set.Parallel, "chunk_size": set.ChunkSize}
+	if set.Repository != "" {
+		upgrades["wpk_repository"] = set.Repository
+	}
+	return members{name: []members{{"agent-upgrade": upgrades}, {"task-manager": members{"enabled": "yes"}}}}
+}
+
+func yesNo(yes bool) string {
+	if yes {
+		return "yes"
+	}
+	return "no"
 }

@@ -19,35 +19,38 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
 )
 
-// authd is the daemon name to which workers address enrolment requests.
-const authd = "authd"
+// The names under which workers address the master's daemons.
+const (
+	authd   = "authd"   // for enrolment
+	remoted = "remoted" // for the first group of a new agent
+)
 
 // masterAPI builds the master's handlers for requests from local programs. Workers
 // forward such requests to the master too, so masterAPI returns the components that
 // must handle them on each worker's connection.
-func (n *Node) masterAPI(r *role) ([]member.Exchange, error) {
-	m, cfg := r.master, n.cfg
+func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
+	m, cfg := r.master, s.cfg
 	m.nodes = nodeinfo.NewMaster(nodeinfo.MasterConfig{
-		Name: cfg.Cluster.NodeName, Release: n.releases.presented, Address: n.masterHost(),
-		Members: m.members, Files: m.files, Info: m.reports, Groups: m.groups, Agents: n.activeAgents(r),
-		Tree: integrity.NewReader(n.tree), Items: cfg.Items,
+		Name: cfg.Cluster.NodeName, Release: s.releases.presented, Address: s.masterHost(),
+		Members: m.members, Files: m.files, Info: m.reports, Groups: m.groups, Agents: s.db.activeAgents(r),
+		Tree: integrity.NewReader(s.files.tree), Items: cfg.Items,
 	})
-	reasons := n.masterWhy(r)
-	r.survey = n.newSurvey(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: reasons.All}, nil)
-	alerts := alertapi.Functions{Store: n.api.alerts, Nodes: func() []alertapi.Node { return n.alertNodes(m) }}
-	registry, err := n.functionRegistry(r, functions.Deps{
+	reasons := s.masterWhy(r)
+	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: reasons.All}, nil)
+	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }}
+	registry, err := s.functions.registry(s.base, r, functions.Deps{
 		Nodes: m.nodes, Files: workersFiles{m.files, m}, Parts: []functions.Part{securityapi.New(m.users, m.hasher), alerts, r.survey},
 	})
 	if err != nil {
 		return nil, err
 	}
 	nodes := func() []string { return nodeNames(cfg.Cluster.NodeName, m.members()) }
-	requestsConfig := n.requestsConfig()
+	requestsConfig := s.functions.requestsConfig(s.base)
 	requestsConfig.Settle = m.settle
-	requests := dapi.NewMaster(requestsConfig, registry, agentNodes{n.eachNode()}, nodes)
+	requests := dapi.NewMaster(requestsConfig, registry, s.db.nodeOf, nodes)
 	r.requests, r.nodeNames = requests, m.nodes.Names
 	r.commands = localsock.Commands{
 		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget,
@@ -56,37 +59,37 @@ func (n *Node) masterAPI(r *role) ([]member.Exchange, error) {
 			return slices.ContainsFunc(m.members(), func(w member.Member) bool { return w.Name == node })
 		},
 	}
-	return []member.Exchange{m.nodes, requests, n.masterDaemons(r), n.tokens, reasons}, nil
+	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, reasons}, nil
 }
 
 // masterHost returns the address under which the master lists itself. For an elected
 // master, the one in ossec.conf may be another node's.
-func (n *Node) masterHost() string {
-	if election := n.failover.Report().Replica; election != nil && election.Master == election.Name {
+func (s *roleRunner) masterHost() string {
+	if election := s.election.controller.Report().Replica; election != nil && election.Master == election.Name {
 		if host, _, err := net.SplitHostPort(election.MasterAddress); err == nil {
 			return host
 		}
 	}
-	return n.cfg.Cluster.MasterAddress()
+	return s.cfg.Cluster.MasterAddress()
 }
 
 // masterDaemons builds the master's end of sendsync, with the daemons that this node
 // replaces and that workers may ask.
-func (n *Node) masterDaemons(r *role) *sendsync.Master {
-	m, set := r.master, n.cfg.Testudo
+func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
+	m, set := r.master, s.cfg.Testudo
 	c := sendsync.MasterConfig{
-		Embedded: map[string]sendsync.Embedded{}, Home: n.cfg.Home,
+		Embedded: map[string]sendsync.Embedded{}, Home: s.cfg.Home,
 		Parallel: set.SendSync.Parallel, Waiting: set.SendSync.Waiting, AnswerTime: set.SendSync.AnswerTime,
-		MessageBytes: int(set.Local.MessageBytes), Log: n.log,
+		MessageBytes: int(set.Local.MessageBytes), Log: s.log,
 	}
 	if m.registrar != nil {
 		c.Embedded[authd], c.Features = m.registrar.AnswerWorker, []string{session.FeatureEnrol, session.FeatureOrder}
 	}
-	if n.cfg.ListenerEmbedded() && n.cfg.Remote.Secure != nil {
-		c.Embedded[remoted] = n.listen.answerWorker
+	if s.plan.AcceptsAgents() {
+		c.Embedded[remoted] = func(ctx context.Context, _ string, message []byte) []byte { return s.askListener(ctx, message) }
 	}
-	if n.runsUpgrades() {
-		m.tasks = &upgrade.TaskManager{DB: n.agents.tasks.DB(), Timeout: n.cfg.Upgrades.TaskTimeout, Keep: n.cfg.Upgrades.KeepTasks, Log: n.log}
+	if s.plan.Embeds(config.UpgradeService) {
+		m.tasks = &upgrade.TaskManager{DB: s.db.tasks.DB(), Timeout: s.cfg.Upgrades.TaskTimeout, Keep: s.cfg.Upgrades.KeepTasks, Log: s.log}
 		c.Embedded[upgrade.TaskDaemon] = func(ctx context.Context, _ string, message []byte) []byte { return m.tasks.Answer(ctx, message) }
 		r.group.Add("tasks of upgrades", m.tasks.Run)
 	}
@@ -94,14 +97,14 @@ func (n *Node) masterDaemons(r *role) *sendsync.Master {
 }
 
 // masterWhy builds the master's handlers for `ctl why` and `ctl forget`.
-func (n *Node) masterWhy(r *role) *why.Master {
+func (s *roleRunner) masterWhy(r *role) *why.Master {
 	m := r.master
 	return why.NewMaster(why.MasterConfig{
-		Name: n.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
-		Health: r.board, Silence: n.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
-		Components: n.metrics, Registry: func() why.Registry { return m.member },
+		Name: s.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
+		Health: r.board, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
+		Components: s.metrics, Registry: func() why.Registry { return m.member },
 		Forget: func(ctx context.Context, name string) (why.Outcome, error) {
-			return n.forgetNode(ctx, m.member, m.files, name)
+			return s.files.roster.Forget(ctx, m.member, m.files, name)
 		},
 	})
 }
@@ -144,38 +147,30 @@ func nodeNames(master string, workers []member.Member) []string {
 	return list
 }
 
-// activeAgents returns a source of active-agent counts that answers from memory. For an
-// external database it adds a task that refreshes the counts periodically.
-func (n *Node) activeAgents(r *role) nodeinfo.Agents {
-	if n.agents.store != nil {
-		return n.agents.store
+// alertNodes returns the nodes whose alerts make up the cluster's. The master-eligible nodes
+// are among them even if they have never been this master's workers, like the master that it
+// has replaced. Otherwise a search would leave out their alerts without saying so.
+func (s *roleRunner) alertNodes(m *masterRole) []alertapi.Node {
+	var expected []string
+	for _, d := range m.absent() {
+		expected = append(expected, d.Name)
 	}
-	tally := nodeinfo.NewTally(n.agents.external.CountAgents, n.log)
-	r.group.Add("agents of other nodes", tally.Run)
-	return tally
+	if e := s.election.view(); e != nil {
+		expected = append(expected, e.Eligible...)
+	}
+	return listAlertNodes(s.cfg.Cluster.NodeName, m.members(), expected)
 }
 
-// eachNode returns a function that looks up which node each agent is connected to.
-func (n *Node) eachNode() eachNode {
-	if n.agents.store != nil {
-		return n.agents.store.EachNode
+// listAlertNodes returns the master, its workers, and the expected nodes that are neither.
+func listAlertNodes(master string, workers []member.Member, expected []string) []alertapi.Node {
+	nodes := []alertapi.Node{{Name: master, Connected: true, Testudo: true}}
+	for _, w := range workers {
+		nodes = append(nodes, alertapi.Node{Name: w.Name, Connected: true, Testudo: w.Testudo})
 	}
-	return n.agents.external.EachNode
-}
-
-type eachNode func(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error
-
-// agentNodes adapts an eachNode function to dapi.Agents.
-type agentNodes struct{ each eachNode }
-
-// NodesOf implements dapi.Agents.
-func (a agentNodes) NodesOf(ctx context.Context, ids []agent.ID) (list []dapi.AgentNode, err error) {
-	if ids != nil {
-		if len(ids) == 0 { // sorting would turn it into nil, which means all agents
-			return nil, nil
+	for _, name := range expected {
+		if !slices.ContainsFunc(nodes, func(n alertapi.Node) bool { return n.Name == name }) {
+			nodes = append(nodes, alertapi.Node{Name: name})
 		}
-		ids = slices.Compact(slices.Sorted(slices.Values(ids)))
 	}
-	err = a.each(ctx, ids, func(id agent.ID, node string) { list = append(list, dapi.AgentNode{ID: id, Node: node}) })
-	return list, err
+	return nodes
 }

@@ -27,6 +27,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/node/haproxy"
+	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
@@ -46,7 +47,7 @@ var (
 
 // NewRegistry returns the metrics registry for one Node. It declares the metrics of all
 // components up front, so that they are exported from the start, on masters and workers
-// alike.
+// alike. The builder of a further service can declare its own; see service.
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
 	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
@@ -56,9 +57,35 @@ func NewRegistry(name, role string) *status.Registry {
 	return r
 }
 
+// newMetrics builds the tasks that sample the node's state, and the HTTP server for metrics and
+// health checks. If its port can't be opened, the node raises a warning and runs without it.
+func newMetrics(ctx context.Context, b *base, files *files, election *election, functions *apiFunctions, roles *roleSwitch, ready func() bool) *service {
+	s := new(service)
+	s.run("gauges", func(ctx context.Context) error { return updateGauges(ctx, b, files.states, roles) })
+	s.run("descriptors", b.budget.Run)
+	s.run("health of the stores", election.controller.WatchStores)
+	s.run("survey", functions.survey.Run)
+	s.show(snapshotOf("descriptors", b.budget.Status))
+	s.show(snapshotOf("conditions", b.health.All))
+	address := b.cfg.Testudo.Metrics.Address // package config has warned if it isn't a loopback address
+	if address == "" {
+		return s
+	}
+	server := &status.Server{Registry: b.metrics, Health: b.health, Ready: ready, Election: election.viewOrNil, Log: b.log}
+	server.Conns = b.budget.Claim("metrics", descriptors.Medium, status.MaxConns).Limit()
+	listener, err := server.Listen(ctx, address)
+	if err != nil {
+		b.health.Raise("metrics-unserved", status.Warning, err.Error(), "set metrics.address in etc/testudo.yaml to a free loopback port")
+		b.log.Error("Metrics are not served: " + err.Error())
+		return s
+	}
+	s.run("metrics", func(ctx context.Context) error { return server.Serve(ctx, listener) })
+	return s
+}
+
 // updateGauges refreshes two gauges every ten seconds: the size of the cache of
 // compressed files, and the number of files in each state.
-func (n *Node) updateGauges(ctx context.Context) error {
+func updateGauges(ctx context.Context, b *base, states *filestate.Store, roles *roleSwitch) error {
 	tick := time.NewTicker(10 * time.Second)
 	defer tick.Stop()
 	for {
@@ -68,31 +95,31 @@ func (n *Node) updateGauges(ctx context.Context) error {
 			return nil
 		}
 		var cached int64
-		if m := n.roles.latest().master; m != nil {
+		if m := roles.latest().master; m != nil {
 			cached = m.spool.Bytes()
 		}
-		n.metrics.Set(bundleCache, float64(cached))
-		if err := n.countFiles(ctx); err != nil && ctx.Err() == nil {
-			n.log.Debug("Can't count the files by state", "error", err)
+		b.metrics.Set(bundleCache, float64(cached))
+		if err := countFiles(ctx, b, states); err != nil && ctx.Err() == nil {
+			b.log.Debug("Can't count the files by state", "error", err)
 		}
 	}
 }
 
-func (n *Node) countFiles(ctx context.Context) error {
-	counts, err := n.states.Counts(ctx)
+func countFiles(ctx context.Context, b *base, states *filestate.Store) error {
+	counts, err := states.Counts(ctx)
 	if err != nil {
 		return fmt.Errorf("count files by state: %w", err)
 	}
 	total := map[filestate.State]int{
 		filestate.Synchronized: 0, filestate.Pending: 0, filestate.Failed: 0, filestate.ToBeDeleted: 0,
 	}
-	for _, states := range counts {
-		for state, count := range states {
+	for _, ofNode := range counts {
+		for state, count := range ofNode {
 			total[state] += count
 		}
 	}
 	for state, count := range total {
-		n.metrics.Set(filesByState, float64(count), string(state))
+		b.metrics.Set(filesByState, float64(count), string(state))
 	}
 	return nil
 }

@@ -8,27 +8,28 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// addMonitor adds the task that generates an event whenever an agent times out or is
-// removed, and submits it for analysis. With an external analysis, it does so only if the
-// node replaces wazuh-monitord, which would send the same events.
-func (n *Node) addMonitor() {
-	if n.agents.store == nil || n.analysis.service == nil && !n.cfg.Runs(config.MonitorService) {
-		return
-	}
-	n.monitor = monitor.New(monitor.Config{
-		Store: n.agents.store, Events: n.events(), Log: n.log,
-		Report:      n.cfg.Monitor.Report,
-		IsWorker:    n.isWorker,
-		AlertAfter:  n.cfg.Agents.DisconnectionAlertTime,
-		RemoveAfter: time.Duration(n.cfg.Monitor.DeleteOld) * time.Minute,
-		Remove:      monitor.RemoveThrough(n.cfg.Home),
-	})
-	n.group.Add("events about agents", n.monitor.Run)
+// agentMonitor generates an event whenever an agent times out or is removed.
+type agentMonitor struct {
+	service
+	disconnected func([]agent.ID) // takes the agents that have timed out
 }
 
-// agentsSilent passes agents that have timed out to the monitor.
-func (n *Node) agentsSilent(ids []agent.ID) {
-	if n.monitor != nil {
-		n.monitor.Disconnected(ids)
+// newMonitor builds the monitor, if the agent database is embedded. With an external analysis,
+// it does so only if the node replaces wazuh-monitord, which would send the same events.
+func newMonitor(b *base, db *database, events events) *agentMonitor {
+	s := &agentMonitor{disconnected: func([]agent.ID) {}}
+	if db.store == nil || !b.plan.Embeds(config.AnalysisService) && !b.plan.Embeds(config.MonitorService) {
+		return s
 	}
+	m := monitor.New(monitor.Config{
+		Store: db.store, Events: events, Log: b.log,
+		Report:      b.cfg.Monitor.Report,
+		IsWorker:    b.isWorker,
+		AlertAfter:  b.cfg.Agents.DisconnectionAlertTime,
+		RemoveAfter: time.Duration(b.cfg.Monitor.DeleteOld) * time.Minute,
+		Remove:      monitor.RemoveThrough(b.cfg.Home),
+	})
+	s.disconnected = m.Disconnected
+	s.run("events about agents", m.Run)
+	return s
 }

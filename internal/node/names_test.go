@@ -59,7 +59,7 @@ func TestReservedNames_InOldDataDoNoHarm(t *testing.T) {
 	s.call(n, "create_group", `{"group_id": "web"}`)
 	s.call(n, "delete_groups", `{"group_list": ["all", "agent-template.conf", "ar.conf"]}`)
 	eventually(t, "only default and web are left", func() bool {
-		names, err := n.agents.store.GroupNames(t.Context())
+		names, err := n.db.store.GroupNames(t.Context())
 		return err == nil && len(names) == 2
 	})
 	for _, id := range []string{"000", "002", "003"} {

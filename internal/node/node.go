@@ -1,40 +1,35 @@
 // Package node builds one cluster node from its configuration and runs it. It only
 // wires the other packages together; the logic lives in them.
 //
+// A node is a list of services (service.go). Each has one builder in one file, and
+// New calls the builders from top to bottom.
+//
 // A node is the master or a worker, and can change between the two while it runs. The
 // files about that are:
 //   - role.go, which builds, runs and closes a role;
 //   - master.go and worker.go, with masterapi.go and workerapi.go, for the parts of each;
-//   - roleswitch.go and rolecalls.go, through which the other parts reach the current role.
-//
-// The files check*.go tell whether a node could start. Each other file adds one service.
+//   - roleswitch.go and rolecalls.go, through which the services reach the current role.
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"os"
-	"sync/atomic"
+	"slices"
 
-	"testudo/internal/agents/enrol/registrar"
-	"testudo/internal/agents/monitor"
-	"testudo/internal/agents/upgrade"
+	"testudo/internal/agents/link/syslogport"
+	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/access/password"
-	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/files/filetree"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/upkeep"
-	"testudo/internal/node/failover"
-	"testudo/internal/platform/confine"
-	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
 )
@@ -62,132 +57,184 @@ type Options struct {
 	Downloads http.RoundTripper
 }
 
-// Node is one node of a cluster. New builds it and Run runs it. Its parts live as long as
-// the node, except for its role.
+// Node is one node of a cluster. New builds it and Run runs it. Its services live as long as
+// the node; only its role changes.
 type Node struct {
-	cfg      *config.Config
-	options  Options
-	log      *slog.Logger
-	tag      logging.TagVar // of log; follows the role
-	metrics  *status.Registry
-	board    *status.Board
-	budget   *descriptors.Budget
-	home     confine.Dir
-	tree     *filetree.Tree
-	states   *filestate.Store
-	key      *wire.Key // the cluster's key
-	releases releases
-	agents   agents
-	enrol    enroller
-	api      api
-	http     httpParts
-	tokens   *auth.Service
-	execd    execdParts
-	analysis analysis
-	monitor  *monitor.Monitor // nil if the agent database or the analysis is external
-	listen   listenerParts
-	notify   notifications
-	upgrader *upgrade.Upgrader // nil if the node upgrades no agents
-
-	provided []string // daemons whose work a config.Service of this node does; see provide
-	standIns []string // uninstalled daemons whose pid files the API needs; see missingDaemons
-	pidFiles []string // daemons whose pid files this node has written
-
-	failover *failover.Controller
+	*base
+	services []*service // in the order of building
+	group    *lifecycle.Group
 	roles    roleSwitch
-	isMaster atomic.Bool // the role that the node has, or is building
-	hadFiles atomic.Bool // an earlier role had the cluster's files; see also isStranded
-	// runRoles is the task that runs the role that New has built, and any later ones. It
-	// may be replaced before Run.
-	runRoles func(ctx context.Context, first *role) error
 
-	group *lifecycle.Group
+	// A service needs a field here only if a later step or state.go uses it.
+	execd     *execdService
+	files     *files
+	election  *election
+	audit     *auditLog
+	tokens    *auth.Service
+	db        *database
+	functions *apiFunctions
+	sightings *sightingQueue
+	runner    *roleRunner
+	local     *localSocket
+	enrol     *enrolmentService
+	analysis  *analysis
+	monitor   *agentMonitor
+	listen    *agentListener
+	syslog    *syslogPorts
+	http      *httpAPI
 
-	onClosing func(part string) // lets a test see the order of closing; may be nil
+	onClosing func(stage) // lets a test see the order of closing; may be nil
 }
 
 // New builds a node. The caller must have locked and prepared the node's home directory
-// (see package home), and must call Close on the node.
-func New(ctx context.Context, o Options) (n *Node, err error) {
-	cfg := o.Config
-	n = &Node{cfg: cfg, options: o, board: status.NewBoard(), metrics: o.Metrics}
-	n.enrol.confirmations = registrar.NewConfirmations()
-	if n.metrics == nil {
-		n.metrics = NewRegistry(cfg.Cluster.NodeName, string(cfg.Cluster.Role))
-	}
-	n.setMaster(cfg.Cluster.Role != config.Worker)
-	n.log = o.Log.With(n.tag.Attr())
-	n.group, n.runRoles = lifecycle.New(n.log), n.runChosenRoles
-	n.budget = descriptors.New(descriptors.Limit(), n.board, n.log)
-	defer func() {
-		if err != nil {
+// (see package home), and must call Close on the node. After an error the node is
+// already closed, and only its method Config is of use.
+func New(ctx context.Context, o Options) (*Node, error) {
+	n := &Node{base: newBase(o)}
+	n.group = lifecycle.New(n.log)
+	for _, step := range []func(context.Context) error{n.buildFoundation, n.buildCluster, n.buildEvents, n.buildOperations} {
+		if err := step(ctx); err != nil {
 			n.Close()
+			return n, err
 		}
-	}()
-	if err = n.chooseReleases(); err != nil {
-		return n, err
 	}
-	n.leaveToOthers(ctx)
-	n.stepAside(o.SteppedAside)
-	if err = n.addExecd(o); err != nil {
-		return n, err
-	}
-	n.standIns = n.missingDaemons()
-	if err = n.openFiles(ctx, o); err != nil {
-		return n, err
-	}
-	if n.key, err = wire.NewKey(cfg.Cluster.Key.Reveal()); err != nil {
-		return n, fmt.Errorf("cluster key: %w", err)
-	}
-	first, err := n.addFailover(ctx)
-	if err != nil {
-		return n, err
-	}
-	n.addAudit(o)
-	n.addTokens()
-	if err = n.addAgents(ctx, o); err != nil {
-		return n, err
-	}
-	n.addFunctions()
-	n.addSightings()
-	if err = n.addRole(ctx, first); err != nil {
-		return n, err
-	}
-	return n, n.addServices(ctx, o)
+	publishStatus(n.metrics, n.services)
+	return n, nil
 }
 
-// addServices adds the parts that use the role, and so must stop before it.
-func (n *Node) addServices(ctx context.Context, o Options) error {
-	if err := n.addAPI(o); err != nil {
+// The four steps below call the builders.
+//
+//   - Tasks start in this order and stop in reverse, so a service outlives all services below it.
+//   - A service that needs a later one gets a function, which it must not call before Run. Each
+//     such case is marked "Late".
+//   - A builder that fails returns what it has opened so far. So its result is added before its
+//     error is checked, and Close releases it.
+
+// buildFoundation decides which services the node runs, and opens the home.
+func (n *Node) buildFoundation(ctx context.Context) (err error) {
+	b := n.base
+	if err = b.chooseReleases(); err != nil {
 		return err
 	}
-	if err := n.addEnrolment(ctx, o); err != nil {
+	b.adopt(b.plan.LeaveServed(ctx).StepAside(b.options.SteppedAside))
+	n.execd, err = newExecd(b) // first, because it changes the plan if it can't open its socket
+	if n.add(n.execd); err != nil {
 		return err
 	}
-	if err := n.addAnalysis(ctx, o); err != nil {
-		return err
-	}
-	n.addLocalLogs(o)
-	if err := n.addNotifications(o); err != nil {
-		return err
-	}
-	n.addMonitor()
-	n.addDaily(o)
-	n.addAgentless(o)
-	if err := n.addListener(o); err != nil {
-		return err
-	}
-	n.addUpgrades(o)
-	if err := n.addSyslog(); err != nil {
-		return err
-	}
-	n.addHTTP(ctx, o)
-	n.addOps(ctx)
-	if err := n.addUpkeep(o); err != nil {
-		return err
-	}
-	return n.addDaemonWatch(ctx)
+	n.files, err = newFiles(ctx, b) // sets b.home
+	n.add(n.files)
+	return err
 }
+
+// buildCluster builds the node's role, the services that a role uses, and the local socket.
+// Late: n.roles leads to a role only after newRoleRunner.
+func (n *Node) buildCluster(ctx context.Context) (err error) {
+	b, roles := n.base, &n.roles
+	key, err := wire.NewKey(b.cfg.Cluster.Key.Reveal())
+	if err != nil {
+		return fmt.Errorf("cluster key: %w", err)
+	}
+	n.election, err = newElection(ctx, b, roles)
+	if n.add(n.election); err != nil {
+		return err
+	}
+	n.audit = newAuditLog(b)
+	n.add(n.audit)
+	n.tokens = newTokens(b, n.audit, roles)
+	n.db, err = newDatabase(ctx, b, roles, func(ids []agent.ID) { n.monitor.disconnected(ids) }) // Late: monitor
+	if n.add(n.db); err != nil {
+		return err
+	}
+	n.functions = newFunctions(b, n.files, n.db, n.tokens, n) // Late: n reports on listener, analysis and HTTP API
+	n.add(n.functions)
+	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: analysis
+	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
+		key: key, files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
+		isReady:      n.ready,                                                                               // Late: listener, analysis
+		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: listener
+		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: local socket
+	})
+	if n.add(n.runner); err != nil {
+		return err
+	}
+	n.local, err = newLocalSocket(b, n.election, n.functions, roles)
+	n.add(n.local)
+	return err
+}
+
+// buildEvents builds the services for agents, their events and the alerts.
+func (n *Node) buildEvents(ctx context.Context) (err error) {
+	b, roles, tooNew := n.base, &n.roles, newVersionRefusals(n.base)
+	n.enrol, err = newEnrolment(ctx, b, tooNew, roles)
+	if n.add(n.enrol); err != nil {
+		return err
+	}
+	n.analysis, err = newAnalysis(ctx, b, n.files, n.db, n.sightings, roles)
+	if n.add(n.analysis); err != nil {
+		return err
+	}
+	events := n.analysis.events
+	n.add(newLocalLogs(b, n.analysis))
+	notifications, err := newNotifications(b)
+	if n.add(notifications); err != nil {
+		return err
+	}
+	n.monitor = newMonitor(b, n.db, events)
+	n.add(n.monitor)
+	n.add(newDaily(b))
+	n.add(newAgentless(b, events))
+	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports }) // Late: syslog
+	if n.add(n.listen); err != nil {
+		return err
+	}
+	n.add(newUpgrades(b, n.db, roles))
+	n.syslog, err = newSyslog(b, events)
+	n.add(n.syslog)
+	return err
+}
+
+// buildOperations builds the services for operators. They stop first, so the API's running
+// requests can finish, and the upkeep doesn't restore the sockets of stopping services.
+func (n *Node) buildOperations(ctx context.Context) error {
+	b, roles := n.base, &n.roles
+	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles)
+	n.add(n.http)
+	n.add(newMetrics(ctx, b, n.files, n.election, n.functions, roles, n.ready))
+	keeper, err := newUpkeep(ctx, b, n.provided(), n.sockets)
+	n.add(keeper)
+	return err
+}
+
+// add makes a builder's result a part of the node.
+func (n *Node) add(built interface{ asService() *service }) {
+	s := built.asService()
+	n.services = append(n.services, s)
+	for _, t := range s.tasks {
+		n.group.Add(t.name, t.run)
+	}
+}
+
+// provided returns the services whose daemons the node replaces; see service.provide.
+func (n *Node) provided() (all []config.Service) {
+	for _, s := range n.services {
+		all = append(all, s.provides...)
+	}
+	return all
+}
+
+// sockets returns the local sockets that the node serves now.
+func (n *Node) sockets() (all []upkeep.Socket) {
+	for _, s := range n.services {
+		for _, list := range s.sockets {
+			all = append(all, list()...)
+		}
+	}
+	return n.plan.MarkYielding(all)
+}
+
+// Config returns the configuration in effect: the one from Options, except that the services
+// which the node has left to other processes are external.
+func (n *Node) Config() *config.Config { return n.cfg }
 
 // Run runs the node until ctx ends or one of its tasks fails.
 func (n *Node) Run(ctx context.Context) error {
@@ -204,66 +251,19 @@ func (n *Node) Run(ctx context.Context) error {
 // Close releases the resources that New opened. It must not be called while Run is
 // running.
 func (n *Node) Close() {
-	n.closing("role", n.roles.latest() != nil)
-	if r := n.roles.latest(); r != nil {
-		n.closeRole(r) // still open if it never ran
-	}
-	n.closing("election", n.failover != nil)
-	if n.failover != nil {
-		n.failover.Close()
-	}
-	n.closing("HTTP API", n.http.audit != nil)
-	if err := n.http.close(); err != nil {
-		n.log.Error("Closing the logs of the API failed", "error", err)
-	}
-	n.closing("listener", n.listen.listener != nil || n.listen.syslog != nil)
-	if err := n.listen.close(); err != nil {
-		n.log.Error("Closing the sockets of the listener failed", "error", err)
-	}
-	n.closing("other services", n.notify.listeners != nil)
-	n.notify.close()
-	n.closing("analysis", true)
-	if err := n.analysis.close(); err != nil {
-		n.log.Error("Closing the analysis failed", "error", err)
-	}
-	n.closing("execd", n.execd.socket != nil)
-	if err := n.execd.close(); err != nil {
-		n.log.Error("Closing the socket for active responses failed", "error", err)
-	}
-	n.closing("local socket", n.api.listener != nil)
-	if err := n.api.close(); err != nil {
-		n.log.Error("Closing the local socket failed", "error", err)
-	}
-	n.closing("enrolment", n.enrol.socket != nil)
-	if err := n.enrol.close(); err != nil {
-		n.log.Error("Closing enrolment failed", "error", err)
-	}
-	n.closing("agent database", true)
-	if err := n.agents.close(); err != nil {
-		n.log.Error("Closing the agent database failed", "error", err)
-	}
-	n.closing("files", n.home != nil)
-	if n.states != nil {
-		n.states.Close()
-	}
-	if n.tree != nil {
-		if err := n.tree.Close(); err != nil {
-			n.log.Warn("Can't save the digest cache; the next start will hash every file", "error", err)
+	for _, stage := range closingOrder {
+		var errs []error
+		for _, s := range slices.Backward(n.services) {
+			if s.stage != stage.stage || s.closers == nil {
+				continue
+			}
+			if n.onClosing != nil {
+				n.onClosing(s.stage)
+			}
+			errs = append(errs, s.close())
 		}
-	}
-	if n.home != nil {
-		_ = n.home.Close()
-	}
-	n.closing("pid files", n.pidFiles != nil)
-	// Remove the pid files last, because a script may be waiting for them to disappear
-	// before it starts a new node.
-	if err := home.RemovePIDs(n.cfg.Home, os.Getpid(), n.pidFiles...); err != nil {
-		n.log.Error("Removing the pid files failed", "error", err)
-	}
-}
-
-func (n *Node) closing(part string, isOpen bool) {
-	if isOpen && n.onClosing != nil {
-		n.onClosing(part)
+		if err := errors.Join(errs...); err != nil {
+			n.log.Error(cmp.Or(stage.failure, "Closing a service failed"), "error", err)
+		}
 	}
 }

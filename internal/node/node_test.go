@@ -127,7 +127,7 @@ func TestStatus_Agents(t *testing.T) {
 	for {
 		// Retry the update: it does nothing until the agent's row has been created from
 		// client.keys.
-		if err := worker.agents.store.UpdateKeepalive(t.Context(), 1, "active", "syncreq"); err != nil {
+		if err := worker.db.store.UpdateKeepalive(t.Context(), 1, "active", "syncreq"); err != nil {
 			t.Fatal(err)
 		}
 		s := statusOf(t, master)
@@ -162,7 +162,7 @@ func TestReady_GroupsOfAFirstStart(t *testing.T) {
 	for _, c := range []*config.Config{master, worker} {
 		n := run(t, c)
 		awaitReady(t, n)
-		if names, err := n.agents.store.GroupNames(t.Context()); err != nil || len(names) != 101 {
+		if names, err := n.db.store.GroupNames(t.Context()); err != nil || len(names) != 101 {
 			t.Errorf("%s is ready with %d groups, %v", c.Cluster.NodeName, len(names), err)
 		}
 	}

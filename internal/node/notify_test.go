@@ -49,7 +49,7 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 	alarm := func(t *testing.T, n *Node, text string) {
 		t.Helper()
 		awaitReady(t, n)
-		if err := n.events().Submit(t.Context(), []byte("1:/var/log/app:"+text)); err != nil {
+		if err := n.analysis.events.Submit(t.Context(), []byte("1:/var/log/app:"+text)); err != nil {
 			t.Fatal(err)
 		}
 		buffer := make([]byte, 4096)
@@ -65,7 +65,9 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 	t.Run("before the restart", func(t *testing.T) {
 		n := run(t, c)
 		alarm(t, n, "first alarm")
-		eventually(t, "the node warns", func() bool { return strings.Contains(fmt.Sprint(n.board.All()), "alerts-undelivered:integration hook") })
+		eventually(t, "the node warns", func() bool {
+			return strings.Contains(fmt.Sprint(n.health.All()), "alerts-undelivered:integration hook")
+		})
 		socket := filepath.Join(c.Home, forward.ConfigSocket(config.MailService))
 		reply, err := unixsock.Ask(t.Context(), socket, unixsock.DefaultLimits(), []byte("getconfig global"))
 		if err != nil || !strings.HasPrefix(string(reply), `ok {"global":{"email_to":["ops"]`) {

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/preflight"
 )
 
 // Unless a service is configured explicitly, the node doesn't run it if a Wazuh daemon
@@ -18,17 +19,17 @@ func TestNew_BesideOtherDaemons(t *testing.T) {
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)
 	otherAnalysis(t, c.Home)
-	problems := Check(t.Context(), c, true)
+	problems := preflight.Check(t.Context(), c, true)
 	if len(problems) != 1 || problems[0].Severity != config.SeverityWarning || problems[0].Path != "services.analysis" {
 		t.Errorf("node -t says %v", problems)
 	}
 	n := run(t, c)
 	awaitReady(t, n)
-	if n.analysis.service != nil || n.analysis.socket == nil || c.AnalysisEmbedded() {
+	if n.analysis.analyser != nil || n.analysis.events == nil || n.Config().Runs(config.AnalysisService) {
 		t.Errorf("the node analyses events itself")
 	}
-	if c.Testudo.Services.Listener != config.Embedded {
-		t.Errorf("listener: %s", c.Testudo.Services.Listener)
+	if !n.Config().Runs(config.ListenerService) {
+		t.Error("the node has left the listener too")
 	}
 }
 
@@ -53,8 +54,8 @@ func TestReadAgain(t *testing.T) {
 	const badAnalysis, badListener = "<global><logall>1</logall></global>", "<remote><port>x</port></remote>"
 	for name, test := range map[string]struct {
 		sections, settings string
-		listener           string // the value of services.listener that the node was started with
-		beside             bool   // another program serves the analysis socket
+		external           []config.Service // the services that the node was started without
+		beside             bool             // another program serves the analysis socket
 		errors             int
 	}{
 		"nobody else":            {sections: badAnalysis, errors: 1},
@@ -62,7 +63,7 @@ func TestReadAgain(t *testing.T) {
 		"another section":        {sections: badAnalysis + badListener, beside: true, errors: 1},
 		"the node's by settings": {sections: badAnalysis, settings: "services: {analysis: embedded}\n", beside: true, errors: 1},
 		"external listener":      {sections: badListener, settings: "services: {listener: external}\n"},
-		"started without one":    {sections: badListener, listener: config.External},
+		"started without one":    {sections: badListener, external: []config.Service{config.ListenerService}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			home := homeOf(t, "m", config.Master, 1516).Home
@@ -78,8 +79,8 @@ func TestReadAgain(t *testing.T) {
 			if test.beside {
 				otherAnalysis(t, home)
 			}
-			cfg, problems := config.Load(config.LoadOptions{Home: home, Listener: test.listener})
-			cfg, problems = ReadAgain(t.Context(), cfg, problems)
+			cfg, problems := config.Load(config.LoadOptions{Home: home, External: test.external})
+			cfg, problems = preflight.ReadAgain(t.Context(), cfg, problems)
 			errors := 0
 			for _, p := range problems {
 				if p.Severity == config.SeverityError {
@@ -89,8 +90,8 @@ func TestReadAgain(t *testing.T) {
 			if errors != test.errors {
 				t.Errorf("%d errors, want %d: %v", errors, test.errors, problems)
 			}
-			n := Node{cfg: cfg}
-			if _, err := n.reloadAnalysis(); (err != nil) != (test.errors > 0) {
+			reloads := analysisReloads{base: &base{cfg: cfg}}
+			if _, err := reloads.read(); (err != nil) != (test.errors > 0) {
 				t.Errorf("reload: %v", err)
 			}
 		})

@@ -15,7 +15,7 @@ func TestPolicies_DumpRequestReachesAgent(t *testing.T) {
 	sender, connected := connect(t, n, strings.Repeat("a", 64))
 	<-connected
 	eventually(t, "the agent is in the database", func() bool {
-		answer, _ := n.agents.queries.Query(t.Context(), "agent 001 sca query 7")
+		answer, _ := n.db.queries.Query(t.Context(), "agent 001 sca query 7")
 		return answer == "ok not found"
 	})
 	summary := fmt.Appendf(nil, `p:sca:{"type":"summary","scan_id":1,"name":"P","policy_id":"p1","file":"p.yml","passed":1,"failed":0,`+
@@ -30,7 +30,7 @@ func TestPolicies_DumpRequestReachesAgent(t *testing.T) {
 	sender.Offer(summary)
 	sender.Offer([]byte(`p:sca:{"type":"policies","policies":[]}`))
 	eventually(t, "the last message has deleted the policy", func() bool {
-		answer, _ := n.agents.queries.Query(t.Context(), "agent 001 sca query_policy p1")
+		answer, _ := n.db.queries.Query(t.Context(), "agent 001 sca query_policy p1")
 		return answer == "ok not found"
 	})
 	if got := dumps(); got != "1" {

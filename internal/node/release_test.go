@@ -36,7 +36,7 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 	for _, n := range []*Node{master, follower} {
 		eventually(t, "the row of agent 0 has the version", func() bool { return strings.Contains(rowOf(t, n, 0), `"Wazuh v4.9.2"`) })
 		eventually(t, "the file states have the version", func() bool {
-			stored, _ := n.storedNodes(t.Context()) // an error fails the condition
+			stored, _ := n.files.roster.Nodes(t.Context()) // an error fails the condition
 			return len(stored) > 0 && !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Version != "4.9.2" && s.Node != "new" })
 		})
 	}

@@ -93,7 +93,7 @@ func TestReleasedHomes(t *testing.T) {
 func checkReleased(t *testing.T, n *Node) {
 	t.Helper()
 	name := n.cfg.Cluster.NodeName
-	store := n.agents.store
+	store := n.db.store
 	var names []string
 	if err := store.EachAgent(t.Context(), func(_ agent.ID, name string) { names = append(names, name) }); err != nil {
 		t.Fatal(err)
@@ -113,7 +113,7 @@ func checkReleased(t *testing.T, n *Node) {
 	if err != nil || !strings.Contains(string(info.JSON), `"version":"Wazuh v4.7.5"`) || !strings.Contains(string(info.JSON), `"192.0.2.17"`) {
 		t.Errorf("%s: agent 001: %s, %v", name, info.JSON, err)
 	}
-	counts, err := n.states.Counts(t.Context())
+	counts, err := n.files.states.Counts(t.Context())
 	if err != nil || len(counts) == 0 {
 		t.Errorf("%s: states of files: %v, %v", name, counts, err)
 	}
@@ -147,7 +147,7 @@ func checkReleasedInventory(t *testing.T, n *Node) {
 		{`sql SELECT name FROM sqlite_schema WHERE name LIKE 'fim_file%'`, `ok [{"name":"fim_file_sync"}]`},
 		{`sql PRAGMA integrity_check`, `ok [{"integrity_check":"ok"}]`},
 	} {
-		if got, err := n.agents.queries.Query(t.Context(), "agent 001 "+step[0]); got != step[1] || err != nil {
+		if got, err := n.db.queries.Query(t.Context(), "agent 001 "+step[0]); got != step[1] || err != nil {
 			t.Errorf("%s\n got %s, %v\nwant %s", step[0], got, err, step[1])
 		}
 	}

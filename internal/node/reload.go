@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
@@ -16,8 +17,8 @@ var rulesetDirs = []string{layout.RulesDir + "/", layout.DecodersDir + "/", layo
 
 // askReload has the worker's analysis reload its ruleset in the background. It returns an
 // error if the analysis can't reload.
-func (n *Node) askReload(w *workerRole) error {
-	err := n.api.manager.CheckReload()
+func (s *roleRunner) askReload(w *workerRole) error {
+	err := s.functions.manager.CheckReload()
 	if err == nil {
 		wakeup.Notify(w.reload)
 	}
@@ -26,31 +27,31 @@ func (n *Node) askReload(w *workerRole) error {
 
 // reloadIfRuleset has an external wazuh-analysisd load the files of the ruleset that the
 // master has sent. The embedded analysis watches them itself.
-func (n *Node) reloadIfRuleset(w *workerRole, changed manifest.Difference) {
+func (s *roleRunner) reloadIfRuleset(w *workerRole, changed manifest.Difference) {
 	inRuleset := func(e manifest.Entry) bool {
 		return slices.ContainsFunc(rulesetDirs, func(dir string) bool { return strings.HasPrefix(e.Path, dir) })
 	}
-	if !n.cfg.AnalysisEmbedded() && slices.ContainsFunc(slices.Concat(changed.Missing, changed.Shared, changed.Extra), inRuleset) {
-		_ = n.askReload(w) // an older daemon loads the files at its next start
+	if !s.plan.Embeds(config.AnalysisService) && slices.ContainsFunc(slices.Concat(changed.Missing, changed.Shared, changed.Extra), inRuleset) {
+		_ = s.askReload(w) // an older daemon loads the files at its next start
 	}
 }
 
 // reloadWhenAsked runs the reloads of askReload until ctx ends, and logs their outcomes.
-func (n *Node) reloadWhenAsked(ctx context.Context, w *workerRole) error {
+func (s *roleRunner) reloadWhenAsked(ctx context.Context, w *workerRole) error {
 	for {
 		select {
 		case <-w.reload:
 		case <-ctx.Done():
 			return nil
 		}
-		switch warnings, err := n.api.manager.ReloadRuleset(ctx); {
+		switch warnings, err := s.functions.manager.ReloadRuleset(ctx); {
 		case ctx.Err() != nil:
 		case err != nil:
-			n.log.Error("Ruleset reload failed after cluster integrity check: " + logging.Quote(err.Error()))
+			s.log.Error("Ruleset reload failed after cluster integrity check: " + logging.Quote(err.Error()))
 		case len(warnings) > 0:
-			n.log.Warn("Ruleset reloaded with warnings after cluster integrity check: " + logging.Quote(strings.Join(warnings, ", ")))
+			s.log.Warn("Ruleset reloaded with warnings after cluster integrity check: " + logging.Quote(strings.Join(warnings, ", ")))
 		default:
-			n.log.Info("Ruleset reload triggered by cluster integrity check: reload message sent successfully.")
+			s.log.Info("Ruleset reload triggered by cluster integrity check: reload message sent successfully.")
 		}
 	}
 }

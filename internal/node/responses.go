@@ -9,37 +9,40 @@ import (
 	"time"
 
 	"testudo/internal/agents/groups"
+	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/home"
+	"testudo/internal/node/report"
 	"testudo/internal/platform/status"
 )
 
 // relayTime is the time limit for another node to send a response to its agent.
 const relayTime = 10 * time.Second
 
-// addResponses builds the sender of active responses. Its task must be added before the
-// analysis, so that it stops later.
-func (n *Node) addResponses(o Options, log *slog.Logger) *response.Responder {
+// addResponses builds the sender of active responses. Its task must be added before that of
+// the analysis, so that it stops later.
+func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, roles *roleSwitch, log *slog.Logger) *response.Responder {
 	r := response.New(response.Config{
-		Node: n.cfg.Cluster.NodeName, Database: n.agents.queries, Sender: n.analysis.outbox, Log: log, Relay: n.relayResponse,
+		Node: b.cfg.Cluster.NodeName, Database: db.queries, Sender: sender, Log: log, Relay: roles.relayResponse,
 		Publish: func(lines string) {
-			if err := groups.WriteCommands(n.home, groups.Owner{UID: o.UID, GID: o.GID}, lines); err != nil {
+			if err := groups.WriteCommands(b.home, groups.Owner{UID: b.uid, GID: b.gid}, lines); err != nil {
 				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)
 			}
 		},
-	}, &n.cfg.Analysis)
-	n.group.Add("active responses", r.Run)
-	n.warnOfFailures("responses-not-sent", "Active responses couldn't be sent", func() uint64 { return r.Stats().Failed })
-	n.analysis.responses = r
+	}, &b.cfg.Analysis)
+	s.responses = r
+	s.run("active responses", r.Run)
+	s.warnOfFailures(b, "responses-not-sent", "Active responses couldn't be sent", func() uint64 { return r.Stats().Failed })
+	s.show(snapshotOf("responses", func() report.Responses { return report.Responses{Stats: r.Stats()} }))
 	return r
 }
 
 // relayResponse sends a response to an agent of another node. It calls the function of
 // the distributed API that does this for users, so the other node can be Wazuh's.
-func (n *Node) relayResponse(ctx context.Context, c response.Command) error {
+func (s *roleSwitch) relayResponse(ctx context.Context, c response.Command) error {
 	request := dapi.Request{
 		Function: result.Callable{Name: "run_command", Qualname: "run_command", Module: "wazuh.active_response", Type: "function"},
 		Type:     dapi.DistributedMaster, Services: []string{home.DatabaseDaemon, home.ListenerDaemon}, Permissions: rbac.All(), Timeout: relayTime,
@@ -50,7 +53,7 @@ func (n *Node) relayResponse(ctx context.Context, c response.Command) error {
 	if err != nil {
 		return err
 	}
-	return n.roles.handle(ctx, "active response", request.JSON(), func(answer ...[]byte) error {
+	return s.handle(ctx, "active response", request.JSON(), func(answer ...[]byte) error {
 		outcome, err := result.Decode(slices.Concat(answer...), result.Limits{})
 		affected, _ := outcome.Result.(*result.Affected)
 		switch {
@@ -72,9 +75,9 @@ const failuresInterval = time.Second
 
 // warnOfFailures adds a task that raises a health condition while a counter grows. text
 // says what is counted.
-func (n *Node) warnOfFailures(condition, text string, count func() uint64) {
-	n.group.Add(condition, func(ctx context.Context) error {
-		losses := status.Losses{Health: n.board, Name: condition}
+func (s *service) warnOfFailures(b *base, condition, text string, count func() uint64) {
+	s.run(condition, func(ctx context.Context) error {
+		losses := status.Losses{Health: b.health, Name: condition}
 		ticker := time.NewTicker(failuresInterval)
 		defer ticker.Stop()
 		for {
@@ -88,22 +91,4 @@ func (n *Node) warnOfFailures(condition, text string, count func() uint64) {
 			}
 		}
 	})
-}
-
-// responseStatus is the status of the sender of active responses, as /status shows it.
-type responseStatus struct{ response.Stats }
-
-// Measure implements status.Measurer.
-func (s responseStatus) Measure(m status.Samples) {
-	m.Counters("responses_total", "Active responses that rules triggered, by result (sent, white_listed, refused, failed).", "result",
-		map[string]uint64{"sent": s.Sent, "white_listed": s.WhiteListed, "refused": s.Refused, "failed": s.Failed})
-}
-
-func (n *Node) publishResponses() {
-	if r := n.analysis.responses; r != nil {
-		status.Publish(n.metrics, "responses", func() responseStatus { return responseStatus{r.Stats()} })
-	}
-	if s := n.execd.service; s != nil {
-		status.Publish(n.metrics, "execd", func() execdStatus { return execdStatus{s.Stats()} })
-	}
 }

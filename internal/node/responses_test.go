@@ -225,7 +225,7 @@ func TestExecd_LeftToARunningDaemon(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	if n := run(t, c); n.execd.service != nil || slices.Contains(Daemons(n.cfg), home.ExecDaemon) {
-		t.Errorf("the node does the work of %v", Daemons(n.cfg))
+	if n := run(t, c); n.execd.runner != nil || slices.Contains(n.plan.Daemons(), home.ExecDaemon) {
+		t.Errorf("the node does the work of %v", n.plan.Daemons())
 	}
 }

@@ -4,15 +4,22 @@ import (
 	"context"
 	"net"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/node/failover"
+	"testudo/internal/node/report"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 )
@@ -68,104 +75,12 @@ type keyRegistrar interface {
 	Answer(ctx context.Context, message []byte) []byte
 }
 
-// addRole builds the node's first role, so that its errors come at the start, and adds the
-// task that runs roles.
-func (n *Node) addRole(ctx context.Context, spec roleSpec) error {
-	first, err := n.buildRole(ctx, spec)
-	if err != nil {
-		return err
-	}
-	n.roles.publish(first)
-	n.group.Add("role", func(ctx context.Context) error { return n.runRoles(ctx, first) })
-	return nil
-}
-
-// buildRole builds a role, and changes the node's other parts over to it. The previous
-// role must be closed. The caller must pass the result to runRole or closeRole. After an
-// error it must build another role or stop the node. ctx limits only the building.
-func (n *Node) buildRole(ctx context.Context, spec roleSpec) (_ *role, err error) {
-	n.setMaster(spec.master)
-	r := &role{name: n.roleName(), group: lifecycle.New(n.log), board: n.board.Scope()}
-	r.life, r.end = context.WithCancel(context.Background())
-	if spec.master {
-		err = n.buildMaster(ctx, r, spec)
-	} else {
-		err = n.buildWorker(ctx, r)
-	}
-	if err == nil {
-		r.section, err = n.clusterSection().JSON()
-	}
-	if err != nil {
-		n.closeRole(r)
-		return nil, err
-	}
-	return r, nil
-}
-
-// runRole makes r the node's role until ctx ends or one of its tasks fails, and then
-// closes it.
-func (n *Node) runRole(ctx context.Context, r *role) error {
-	defer n.closeRole(r)
-	r.group.Add("switch", func(ctx context.Context) error { // the last task stops first
-		n.publishAs(r)
-		<-ctx.Done()
-		n.roles.withdraw(r)
-		return nil
-	})
-	return r.group.Run(ctx)
-}
-
-// publishAs passes new calls to r, and shows it as the node's role.
-func (n *Node) publishAs(r *role) {
-	n.api.server.SetCommands(n.localCommands(r))
-	n.metrics.Delete(nodeInfo, n.cfg.Cluster.NodeName)
-	n.metrics.Set(nodeInfo, 1, n.cfg.Cluster.NodeName, string(r.name))
-	n.roles.publish(r)
-}
-
-// closeRole releases a role that isn't running, and removes its health conditions. It may
-// be called more than once.
-func (n *Node) closeRole(r *role) {
-	r.closing.Do(func() {
-		n.roles.withdraw(r)
-		r.awaitCalls()
-		if n.roles.latest() == r && r.hasFiles() {
-			n.hadFiles.Store(true)
-		}
-		if r.master != nil {
-			n.closeMaster(r.master)
-		}
-		r.board.ClearOwn()
-	})
-}
-
 // awaitCalls waits for the calls and API functions that are under way in a withdrawn role.
 func (r *role) awaitCalls() {
 	r.calls.Wait()
 	if r.requests != nil {
 		r.requests.Close()
 	}
-}
-
-// setMaster tells the parts that outlive roles how to behave, and tags the log.
-func (n *Node) setMaster(master bool) {
-	n.isMaster.Store(master)
-	if master {
-		n.tag.Set("Master")
-	} else {
-		n.tag.Set("Worker " + n.cfg.Cluster.NodeName)
-	}
-}
-
-func (n *Node) isWorker() bool { return !n.isMaster.Load() }
-
-// roleName returns the role that the node has or is building. It may differ from the one
-// in ossec.conf.
-func (n *Node) roleName() config.Role {
-	if n.isWorker() {
-		return config.Worker
-	}
-	return config.Master
 }
 
 // clusterSection returns the <cluster> section of ossec.conf as JSON, with this role.
@@ -178,4 +93,165 @@ func (r *role) clusterHealth(ctx context.Context) (nodeinfo.Health, error) {
 		return nodeinfo.Health{}, err
 	}
 	return nodeinfo.ParseHealth(text)
+}
+
+// roleRunner builds the node's roles and runs them, one after the other.
+type roleRunner struct {
+	service
+	*base
+	roleParts
+	roles         *roleSwitch
+	confirmations *registrar.Confirmations // of new keys; passed from each role to the next
+	hadFiles      atomic.Bool              // an earlier role had the cluster's files; see hasFiles
+	// runRoles is the task that runs the first role and any later ones. A test may replace it
+	// before the node runs.
+	runRoles func(ctx context.Context, first *role) error
+}
+
+// roleParts holds the services that the roles use.
+type roleParts struct {
+	key       *wire.Key // the cluster's key
+	files     *files
+	election  *election
+	tokens    *auth.Service
+	db        *database
+	functions *apiFunctions
+	sightings *sightingQueue
+
+	isReady      func() bool                                      // see Node.ready
+	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
+	showCommands func(*role)                                      // gives the local socket the commands of a new role
+}
+
+// newRoleRunner builds the node's first role, so that its errors come at the start.
+func newRoleRunner(ctx context.Context, b *base, roles *roleSwitch, parts roleParts) (*roleRunner, error) {
+	s := &roleRunner{service: service{stage: stageRole}, base: b, roleParts: parts, roles: roles, confirmations: registrar.NewConfirmations()}
+	first, err := s.buildRole(ctx, s.election.first)
+	if err != nil {
+		return s, err
+	}
+	roles.publish(first)
+	s.runRoles = s.runChosenRoles
+	s.run("role", func(ctx context.Context) error { return s.runRoles(ctx, first) })
+	s.onClose(always(func() { s.closeRole(roles.latest()) })) // still open if it never ran
+	s.showRole()
+	return s, nil
+}
+
+// runChosenRoles runs first, and then each role that the election's controller chooses.
+func (s *roleRunner) runChosenRoles(ctx context.Context, first *role) error {
+	return s.election.controller.Run(ctx, func(ctx context.Context, chosen failover.Role) (err error) {
+		r := first
+		first = nil
+		if r == nil {
+			if r, err = s.buildRole(ctx, specOf(chosen)); err != nil {
+				return err
+			}
+		}
+		if chosen.Adopted != nil {
+			chosen.Adopted()
+		}
+		return s.runRole(ctx, r)
+	})
+}
+
+// buildRole builds a role, and changes the node's services over to it. The previous
+// role must be closed. The caller must pass the result to runRole or closeRole. After an
+// error it must build another role or stop the node. ctx limits only the building.
+func (s *roleRunner) buildRole(ctx context.Context, spec roleSpec) (_ *role, err error) {
+	s.setMaster(spec.master)
+	r := &role{name: s.roleName(), group: lifecycle.New(s.log), board: s.health.Scope()}
+	r.life, r.end = context.WithCancel(context.Background())
+	if spec.master {
+		err = s.buildMaster(ctx, r, spec)
+	} else {
+		err = s.buildWorker(ctx, r)
+	}
+	if err == nil {
+		r.section, err = s.clusterSection().JSON()
+	}
+	if err != nil {
+		s.closeRole(r)
+		return nil, err
+	}
+	return r, nil
+}
+
+// runRole makes r the node's role until ctx ends or one of its tasks fails, and then
+// closes it.
+func (s *roleRunner) runRole(ctx context.Context, r *role) error {
+	defer s.closeRole(r)
+	r.group.Add("switch", func(ctx context.Context) error { // the last task stops first
+		s.publishAs(r)
+		<-ctx.Done()
+		s.roles.withdraw(r)
+		return nil
+	})
+	return r.group.Run(ctx)
+}
+
+// publishAs passes new calls to r, and shows it as the node's role.
+func (s *roleRunner) publishAs(r *role) {
+	s.showCommands(r)
+	s.metrics.Delete(nodeInfo, s.cfg.Cluster.NodeName)
+	s.metrics.Set(nodeInfo, 1, s.cfg.Cluster.NodeName, string(r.name))
+	s.roles.publish(r)
+}
+
+// closeRole releases a role that isn't running, and removes its health conditions. It may
+// be called more than once.
+func (s *roleRunner) closeRole(r *role) {
+	r.closing.Do(func() {
+		s.roles.withdraw(r)
+		r.awaitCalls()
+		if s.roles.latest() == r && r.hasFiles() {
+			s.hadFiles.Store(true)
+		}
+		if r.master != nil {
+			s.closeMaster(r.master)
+		}
+		r.board.ClearOwn()
+	})
+}
+
+// hasFiles reports whether the home has the cluster's files. Once it has had them, that stays
+// true through changes of the role, even if no master is left.
+func (s *roleRunner) hasFiles() bool {
+	if !s.hadFiles.Load() && isStranded(s.election.view()) {
+		s.hadFiles.Store(true)
+	}
+	return s.hadFiles.Load() || s.roles.latest().hasFiles()
+}
+
+// showRole adds the role to /status. Between two roles it shows the one that has ended.
+func (s *roleRunner) showRole() {
+	latest := s.roles.latest
+	s.show(snapshotOf("", func() report.Identity {
+		return report.Identity{Node: s.cfg.Cluster.NodeName, Role: string(latest().name), Version: s.releases.presented.Get().String(), Ready: s.isReady()}
+	}))
+	s.show(snapshotOf("", func() why.VersionSnapshot {
+		if m := latest().master; m != nil {
+			return why.Version(s.releases.chooser, m.member)
+		}
+		return why.Version(s.releases.chooser, nil)
+	}))
+	s.show(snapshotOf("", func() report.Master {
+		if m := latest().master; m != nil {
+			return report.MasterOf(m.files.Files(), m.workers(), m.haproxy)
+		}
+		return report.Master{}
+	}))
+	s.show(snapshotOf("", func() status.Measurer {
+		if m := latest().master; m != nil {
+			return why.LostNodes(m.member)
+		}
+		return nil
+	}))
+	s.show(snapshotOf("connected_to_master_since", func() *time.Time {
+		if w := latest().worker; w != nil {
+			return report.OptionalTime(w.member.Connected())
+		}
+		return nil
+	}))
+	s.show(snapshotOf("requests", func() dapi.Status { return latest().requests.Status() })) // docs/internals/dapi.md#the-queue
 }

@@ -47,7 +47,7 @@ func (s site) runChanging(c *config.Config, out *peertest.Lines) *changingNode {
 	n, err := New(s.Context(), Options{Config: c, Log: slog.New(logging.NewHandler(out, slog.LevelInfo, false)), UID: -1, GID: -1})
 	s.must(err)
 	changing := &changingNode{Node: n, site: s}
-	n.runRoles = func(ctx context.Context, _ *role) error {
+	n.runner.runRoles = func(ctx context.Context, _ *role) error {
 		<-ctx.Done()
 		return nil
 	}
@@ -63,7 +63,7 @@ func (s site) runChanging(c *config.Config, out *peertest.Lines) *changingNode {
 
 func (n *changingNode) run(r *role) {
 	n.stopRole = n.site.background(func(ctx context.Context) {
-		if err := n.runRole(ctx, r); err != nil {
+		if err := n.runner.runRole(ctx, r); err != nil {
 			n.site.Error(err)
 		}
 	})
@@ -72,7 +72,7 @@ func (n *changingNode) run(r *role) {
 // become ends the node's role, and runs the next.
 func (n *changingNode) become(spec roleSpec) {
 	n.stopRole()
-	r, err := n.buildRole(n.site.Context(), spec)
+	r, err := n.runner.buildRole(n.site.Context(), spec)
 	n.site.must(err)
 	n.run(r)
 	n.site.await("the role serves", func() bool { return n.roles.latest() == r })
@@ -170,7 +170,7 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 		t.Errorf("the agent has connected %d times", got)
 	}
 	s.await("the agent's events are analysed", func() bool {
-		return watcher.sent.Load() == swaps && a.analysis.service.Statistics().Analysed >= swaps
+		return watcher.sent.Load() == swaps && a.analysis.analyser.Statistics().Analysed >= swaps
 	})
 	for _, want := range []string{"[Master] [Main] Serving on", "[Worker a] [Main] Successfully connected", "[Worker b] [Main] Successfully connected"} {
 		if got := log.Count(want); got < swaps/2 {
@@ -193,16 +193,16 @@ func TestRoles_CleanUp(t *testing.T) {
 	awaitReady(t, n.Node)
 	old := n.roles.latest()
 	old.board.Raise("of-the-role", status.Critical, "", "")
-	n.board.Raise("of-the-node", status.Warning, "", "")
+	n.health.Raise("of-the-node", status.Warning, "", "")
 	n.stopRole()
-	if left := fmt.Sprint(n.board.All()); strings.Contains(left, "of-the-role") || !strings.Contains(left, "of-the-node") {
+	if left := fmt.Sprint(n.health.All()); strings.Contains(left, "of-the-role") || !strings.Contains(left, "of-the-node") {
 		t.Errorf("conditions after the role: %s", left)
 	}
 
 	// The master can't be built while its port is taken, but can with another listener.
 	taken, err := net.Listen("tcp", old.master.listener.Addr().String())
 	s.must(err)
-	if _, err := n.buildRole(t.Context(), roleSpec{master: true}); err == nil {
+	if _, err := n.runner.buildRole(t.Context(), roleSpec{master: true}); err == nil {
 		t.Fatal("built a master although its port is taken")
 	}
 	n.become(roleSpec{master: true, workers: taken})

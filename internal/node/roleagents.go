@@ -79,15 +79,15 @@ func (s *roleSwitch) answerEnrolment(ctx context.Context, message []byte) []byte
 	return call.registrar.Answer(ctx, message)
 }
 
-// newAgentGroups assigns an agent its first group, as the current role does.
-type newAgentGroups struct {
+// firstGroups assigns an agent its first group, as the current role does.
+type firstGroups struct {
 	roles  *roleSwitch
 	own    *control.MasterGroups
 	mayAsk bool // a worker asks its master; otherwise it fails with errors.ErrUnsupported
 }
 
 // Assign implements control.Groups and remote.Groups.
-func (g newAgentGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
+func (g firstGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
 	return withRole(ctx, g.roles, func(ctx context.Context, r *role) (string, error) {
 		switch {
 		case r.master != nil:
@@ -100,16 +100,17 @@ func (g newAgentGroups) Assign(ctx context.Context, id agent.ID, sum string) (st
 }
 
 // expectedAgents returns the agents that have just enrolled at this worker, whose keys may
-// still be missing from the client.keys that the master sends.
-func (n *Node) expectedAgents() map[agent.ID]bool {
-	if w := n.roles.latest().worker; w != nil && w.keys != nil && n.isWorker() {
+// still be missing from the client.keys that the master sends. isWorker is false once the node
+// has begun to build a master's role.
+func (s *roleSwitch) expectedAgents(isWorker bool) map[agent.ID]bool {
+	if w := s.latest().worker; w != nil && w.keys != nil && isWorker {
 		return w.keys.Expected()
 	}
 	return nil
 }
 
 // keysArrived reports whether client.keys is the master's.
-func (n *Node) keysArrived() bool {
-	r := n.roles.latest()
+func (s *roleSwitch) keysArrived() bool {
+	r := s.latest()
 	return !r.hasEnded() && (r.master != nil || r.hasFiles())
 }

@@ -8,6 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/fault"
 )
 
@@ -112,6 +113,20 @@ func (s *roleSwitch) nodeNames(ctx context.Context) ([]string, error) {
 func (s *roleSwitch) masterIsTestudo() bool {
 	w := s.latest().worker
 	return w != nil && w.requests.MasterIsTestudo()
+}
+
+// masterIsWazuh reports whether this node is a worker that is connected to a Wazuh master.
+func (s *roleSwitch) masterIsWazuh() bool {
+	w := s.latest().worker
+	return w != nil && w.isConnected() && !w.requests.MasterIsTestudo()
+}
+
+// connectedWorkers returns nil unless this node is the master.
+func (s *roleSwitch) connectedWorkers() []member.Member {
+	if r := s.latest(); r != nil && r.master != nil && !r.hasEnded() {
+		return r.master.members()
+	}
+	return nil
 }
 
 // Cluster implements page.Survey.

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lifecycle"
 )
@@ -90,7 +91,7 @@ func (c *clients) enrol(ctx context.Context, name string) error {
 
 func (c *clients) askLocalSocket(ctx context.Context, _ int) error {
 	request := apiRequest("get_agents_summary_status", "local_master", "{}")
-	answer, err := localsock.Ask(ctx, filepath.Join(c.node.cfg.Home, localSocket), localsock.ClientOptions{}, "dapi", []byte(request))
+	answer, err := localsock.Ask(ctx, filepath.Join(c.node.cfg.Home, home.LocalSocket), localsock.ClientOptions{}, "dapi", []byte(request))
 	if err != nil {
 		return err
 	}

@@ -89,7 +89,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	master, worker := run(t, m), run(t, w)
 	// alerts sends an event and returns the alerts so far.
 	alerts := func() string {
-		if err := worker.events().Submit(t.Context(), []byte("1:[001] (web-01) any->/x:Dec 18 21:00:00 h app: hello")); err != nil {
+		if err := worker.analysis.events.Submit(t.Context(), []byte("1:[001] (web-01) any->/x:Dec 18 21:00:00 h app: hello")); err != nil {
 			t.Fatal(err)
 		}
 		text, err := os.ReadFile(filepath.Join(w.Home, "logs/alerts/alerts.json"))
@@ -105,7 +105,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	write(m, "etc/shared/default/agent.conf", "<agent_config>broken")
 	write(m, "etc/shared/default/later", "travels")
 	eventually(t, "the master names the broken files", func() bool {
-		conditions := fmt.Sprint(master.board.All())
+		conditions := fmt.Sprint(master.health.All())
 		return strings.Contains(fmt.Sprint(metricValues(master)), `ruleset_error_info{file="etc/rules/local_rules.xml",line="2",reason="`) &&
 			strings.Contains(conditions, "etc/rules/local_rules.xml, line 2") && strings.Contains(conditions, "agent.conf, line 1")
 	})
@@ -116,7 +116,7 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	})
 	write(m, "etc/rules/local_rules.xml", fmt.Sprintf(rule, "Mended"))
 	eventually(t, "the mended rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Mended") })
-	if !strings.Contains(alerts(), "Saved once") || metricValues(worker)["ruleset_broken"] != "0" || slices.ContainsFunc(worker.board.All(), func(c status.Condition) bool { return c.Name == "ruleset-broken" }) {
-		t.Errorf("conditions after the repair: %+v", worker.board.All())
+	if !strings.Contains(alerts(), "Saved once") || metricValues(worker)["ruleset_broken"] != "0" || slices.ContainsFunc(worker.health.All(), func(c status.Condition) bool { return c.Name == "ruleset-broken" }) {
+		t.Errorf("conditions after the repair: %+v", worker.health.All())
 	}
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -16,7 +17,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
+	gocmp "github.com/google/go-cmp/cmp"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -31,13 +32,8 @@ var update = flag.Bool("update", false, "rewrite "+shapeFile)
 
 const shapeFile = "testdata/shape.txt"
 
-// shapeServices has the key in testudo.yaml and the daemon of each service.
-var shapeServices = [][2]string{
-	{"agentdb", "wazuh-db"}, {"enrolment", "wazuh-authd"}, {"listener", "wazuh-remoted"}, {"analysis", "wazuh-analysisd"},
-	{"execd", "wazuh-execd"}, {"mail", "wazuh-maild"}, {"integrations", "wazuh-integratord"}, {"syslog_output", "wazuh-csyslogd"},
-	{"monitor", "wazuh-monitord"}, {"agentless", "wazuh-agentlessd"}, {"api", "wazuh-apid"}, {"upgrades", "wazuh-modulesd"},
-	{"local_logs", "wazuh-logcollector"},
-}
+// keyOf returns the key of a service in the section "services" of testudo.yaml.
+func keyOf(s config.Service) string { return strings.TrimPrefix(s.Setting(), "services.") }
 
 // shapeSections gives work to each service that has none in a new home.
 const shapeSections = `<ossec_config>
@@ -71,14 +67,14 @@ func TestNew_Shape(t *testing.T) {
 		}
 		add("all external", h.record(choices(config.External, "")))
 		var taken []*upkeep.TakenError
-		for _, s := range shapeServices {
-			add(s[0]+" external", h.record(choices(config.Embedded, s[0])))
-			taken = append(taken, &upkeep.TakenError{Service: "services." + s[0], Daemon: s[1]})
+		for _, s := range config.Services() {
+			add(keyOf(s)+" external", h.record(choices(config.Embedded, keyOf(s))))
+			taken = append(taken, &upkeep.TakenError{Service: s.Setting(), Daemon: s.Daemon()})
 		}
 		add("stepped aside from all", h.record("", taken...))
 		add("other processes serve the sockets of events and responses", h.recordBeside("queue/sockets/queue", "queue/alerts/execq"))
-		for _, s := range shapeServices {
-			h.write("bin/"+s[1], "")
+		for _, s := range config.Services() {
+			h.write("bin/"+s.Daemon(), "")
 		}
 		add("daemons installed", h.record(""))
 	}
@@ -88,7 +84,7 @@ func TestNew_Shape(t *testing.T) {
 		}
 	}
 	want, err := os.ReadFile(shapeFile)
-	if diff := cmp.Diff(string(want), got.String()); err != nil || diff != "" {
+	if diff := gocmp.Diff(string(want), got.String()); err != nil || diff != "" {
 		t.Errorf("%v; if the change is intended, run the test with -update (-want +got):\n%s", err, diff)
 	}
 }
@@ -97,11 +93,11 @@ func TestNew_Shape(t *testing.T) {
 // for the one that is named as external.
 func choices(choice, external string) string {
 	text := "services:\n"
-	for _, s := range shapeServices {
-		if s[0] == external {
-			text += "  " + s[0] + ": external\n"
+	for _, s := range config.Services() {
+		if keyOf(s) == external {
+			text += "  " + keyOf(s) + ": external\n"
 		} else {
-			text += "  " + s[0] + ": " + choice + "\n"
+			text += "  " + keyOf(s) + ": " + choice + "\n"
 		}
 	}
 	return text
@@ -197,7 +193,7 @@ func (h shapeHome) record(settings string, steppedAside ...*upkeep.TakenError) (
 	add("socket", h.sockets(n.sockets())...)
 	add("status", h.keys(n.metrics)...)
 	var closed []string
-	n.onClosing = func(part string) { closed = append(closed, part) }
+	n.onClosing = func(s stage) { closed = append(closed, cmp.Or(string(s), "other services")) }
 	n.Close()
 	add("close", slices.Compact(closed)...)
 	add("pid file left", h.pidFiles()...)

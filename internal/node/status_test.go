@@ -10,18 +10,19 @@ import (
 	"time"
 
 	"testudo/internal/api/call/localsock"
+	"testudo/internal/node/report"
 	"testudo/internal/platform/status"
 )
 
 // statusPage is the part of /status that the tests read.
 type statusPage struct {
-	identity
-	masterStatus
+	report.Identity
+	report.Master
 	Connected  time.Time         `json:"connected_to_master_since"`
 	Local      *localsock.Stats  `json:"local_socket"`
-	Enrolment  *EnrolmentStatus  `json:"enrolment"`
-	Listener   *ListenerStatus   `json:"listener"`
-	Analysis   *AnalysisStatus   `json:"analysis"`
+	Enrolment  *report.Enrolment `json:"enrolment"`
+	Listener   *report.Listener  `json:"listener"`
+	Analysis   *report.Analysis  `json:"analysis"`
 	Conditions status.Conditions `json:"conditions"`
 }
 
@@ -40,7 +41,7 @@ func statusOf(t *testing.T, n *Node) (page statusPage) {
 // NewRegistry must declare the metrics of every component. An undeclared metric would
 // be missing from /metrics until its first use.
 func TestNewRegistry_MetricsExistFromTheStart(t *testing.T) {
-	got := metricValues(&Node{metrics: NewRegistry("m", "master")})
+	got := metricValues(&Node{base: &base{metrics: NewRegistry("m", "master")}})
 	if got[`node_info{node="m",role="master"}`] != "1" {
 		t.Errorf("node_info is missing: %v", got)
 	}

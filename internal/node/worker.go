@@ -39,39 +39,37 @@ type workerRole struct {
 const sendSyncMargin = time.Minute
 
 // buildWorker makes r a worker's role.
-func (n *Node) buildWorker(ctx context.Context, r *role) error {
-	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: n.cfg.Testudo.SendSync.AnswerTime + sendSyncMargin, Log: n.log})
+func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
+	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: s.cfg.Testudo.SendSync.AnswerTime + sendSyncMargin, Log: s.log})
 	r.worker = &workerRole{daemons: daemons, enrolments: daemons.NewWatch(), groups: &control.WorkerGroups{Ask: daemons.Ask}}
 	r.worker.reload = make(chan struct{}, 1)
-	r.group.Add("reloads of the ruleset", func(ctx context.Context) error { return n.reloadWhenAsked(ctx, r.worker) })
-	n.stepDown(ctx)
-	n.workerFiles(r)
-	api, err := n.workerAPI(r)
+	r.group.Add("reloads of the ruleset", func(ctx context.Context) error { return s.reloadWhenAsked(ctx, r.worker) })
+	s.stepDown(ctx)
+	s.workerFiles(r)
+	api, err := s.workerAPI(r)
 	if err != nil {
 		return err
 	}
-	n.workerCluster(r, slices.Concat(n.workerAgents(daemons), []member.Exchange{r.worker.files, n.failover.Follower()}, api, n.workerSightings()))
-	n.workerKeys(r)
+	s.workerCluster(r, slices.Concat(s.workerAgents(daemons), []member.Exchange{r.worker.files, s.election.controller.Follower()}, api, s.sightings.workerEnd()))
+	s.workerKeys(r)
 	return nil
 }
 
 // stepDown removes what the node has kept as the master, in this run or an earlier one.
-func (n *Node) stepDown(ctx context.Context) {
-	if n.agents.store != nil {
-		n.agents.store.Follow()
+func (s *roleRunner) stepDown(ctx context.Context) {
+	s.db.follow()
+	s.files.roster.ForgetOthers(ctx)
+	if err := integrity.ForgetReleased(s.home); err != nil {
+		s.log.Warn("Can't delete the copies of files that this node kept as a master; delete them by hand.", "error", err)
 	}
-	n.forgetOtherNodes(ctx)
-	if err := integrity.ForgetReleased(n.home); err != nil {
-		n.log.Warn("Can't delete the copies of files that this node kept as a master; delete them by hand.", "error", err)
-	}
-	if err := n.states.SetHeld(ctx, nil); err != nil && ctx.Err() == nil {
-		n.log.Warn("'testudo files' may still show a change that this node held back as a master.", "error", err)
+	if err := s.files.states.SetHeld(ctx, nil); err != nil && ctx.Err() == nil {
+		s.log.Warn("'testudo files' may still show a change that this node held back as a master.", "error", err)
 	}
 }
 
 // workerFiles builds the worker's end of the synchronisation of files.
-func (n *Node) workerFiles(r *role) {
-	w, cfg := r.worker, n.cfg
+func (s *roleRunner) workerFiles(r *role) {
+	w, cfg := r.worker, s.cfg
 	com, set := cfg.Intervals.Communication, cfg.Testudo
 	c := integrity.WorkerConfig{
 		Node: cfg.Cluster.NodeName, Interval: cfg.Intervals.Worker.SyncIntegrity, Rescan: cfg.Intervals.Master.RecalculateIntegrity,
@@ -79,56 +77,53 @@ func (n *Node) workerFiles(r *role) {
 		Package: bundle.Limits{
 			Members: set.Limits.ManifestFiles + 1, MemberBytes: int64(set.Limits.BundleBytes), TotalBytes: int64(set.Limits.BundleBytes),
 		},
-		Limits: n.manifestLimits(), Checker: filecheck.New(cfg, false), Standby: n.standbyOf,
-		Applied: func(d manifest.Difference) { n.reloadIfRuleset(w, d) },
-		Home:    n.home, States: n.states, Health: r.board, Metrics: n.metrics, Log: n.log,
+		Limits: s.manifestLimits(), Checker: filecheck.New(cfg, false), Standby: s.election.standbyOf, BackupAgents: s.db.backup,
+		Applied: func(d manifest.Difference) { s.reloadIfRuleset(w, d) },
+		Home:    s.home, States: s.files.states, Health: r.board, Metrics: s.metrics, Log: s.log,
 	}
-	if cfg.EnrolmentEmbedded() {
+	if s.plan.Embeds(config.EnrolmentService) {
 		c.Ahead = integrity.Ahead{Path: layout.Keys, Is: func() bool { return w.keys.Ahead() }}
 	}
-	if n.agents.store != nil {
-		c.BackupAgents = n.agents.store.Backup
-	}
-	w.files = integrity.NewWorker(c, n.tree)
+	w.files = integrity.NewWorker(c, s.files.tree)
 	r.hasFiles = w.files.Ready
 }
 
 // workerKeys builds the registrar, which forwards enrolment requests to the master. Its
 // task is added after the cluster's, so that it stops before the connection closes.
-func (n *Node) workerKeys(r *role) {
-	if !n.cfg.EnrolmentEmbedded() {
+func (s *roleRunner) workerKeys(r *role) {
+	if !s.plan.Embeds(config.EnrolmentService) {
 		return
 	}
 	w := r.worker
-	w.keys = keystore.OpenLocal(n.home)
-	w.keys.Log = n.log
-	if n.failover.Replica() != nil {
-		r.group.Add("edited keys", keystore.KeepEdits(n.home, keystore.Options{UID: n.options.UID, GID: n.options.GID, Log: n.log}))
+	w.keys = keystore.OpenLocal(s.home)
+	w.keys.Log = s.log
+	if s.election.controller.Replica() != nil {
+		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{UID: s.uid, GID: s.gid, Log: s.log}))
 	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.keys.Learn,
 		MasterHolds:   func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
 		MasterOrders:  func() bool { return w.daemons.PeerHas(session.FeatureOrder) },
-		Confirmations: n.enrol.confirmations, Settings: n.authSettings(), Log: n.log, Metrics: n.metrics,
+		Confirmations: s.confirmations, Settings: authSettings(s.cfg), Log: s.log, Metrics: s.metrics,
 	})
 	r.registrar = forwarder
-	r.group.Add("new keys", func(ctx context.Context) error { return n.keepNewKeys(ctx, w.keys) })
+	r.group.Add("new keys", func(ctx context.Context) error { return s.keepNewKeys(ctx, w.keys) })
 	r.group.Add("enrolment", forwarder.Run)
 }
 
 // keepNewKeys puts newly enrolled keys back into client.keys whenever synchronisation
 // overwrites it with an older version from the master. It uses the file watcher if the
 // node has one, and otherwise polls every second.
-func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
+func (s *roleRunner) keepNewKeys(ctx context.Context, local *keystore.Local) error {
 	changed := make(chan struct{}, 1)
-	if n.agents.watcher == nil {
+	if s.db.watcher == nil {
 		return local.Run(ctx, nil)
 	}
 	watching := make(chan struct{})
 	go func() {
 		defer close(watching)
-		if err := n.agents.watcher.Watch(ctx, changed); err != nil && ctx.Err() == nil {
-			n.log.Warn("Can't watch client.keys for changes", "error", err)
+		if err := s.db.watcher.Watch(ctx, changed); err != nil && ctx.Err() == nil {
+			s.log.Warn("Can't watch client.keys for changes", "error", err)
 		}
 	}()
 	err := local.Run(ctx, changed)
@@ -137,28 +132,28 @@ func (n *Node) keepNewKeys(ctx context.Context, local *keystore.Local) error {
 }
 
 // workerAgents returns the worker's ends of agent-info and agent-groups.
-func (n *Node) workerAgents(daemons *sendsync.Worker) []member.Exchange {
-	own := n.cfg.Intervals.Worker
+func (s *roleRunner) workerAgents(daemons *sendsync.Worker) []member.Exchange {
+	own := s.cfg.Intervals.Worker
 	return []member.Exchange{
 		agentinfo.NewWorker(agentinfo.WorkerConfig{
-			Node: n.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: daemons.Ask,
-		}, n.agents.infoSource()),
+			Node: s.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: daemons.Ask,
+		}, s.db.infoSource),
 		agentgroups.NewWorker(agentgroups.WorkerConfig{
 			Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit,
-		}, n.agents.groupSink()),
+		}, s.db.groupSink),
 	}
 }
 
 // workerCluster builds the part that connects to the master and runs the exchanges.
-func (n *Node) workerCluster(r *role, exchanges []member.Exchange) {
-	w, cfg := r.worker, n.cfg
+func (s *roleRunner) workerCluster(r *role, exchanges []member.Exchange) {
+	w, cfg := r.worker, s.cfg
 	own, set := cfg.Intervals.Worker, cfg.Testudo
 	w.member = member.NewWorker(member.WorkerConfig{
-		Hello: session.Hello{Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker)}, Chooser: n.releases.chooser,
-		Master: cfg.Cluster.MasterAddress(), Port: cfg.Cluster.Port, Finder: n.failover.Follower(),
-		Session:   n.sessionConfig(int64(set.Limits.BundleBytes)),
+		Hello: session.Hello{Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker)}, Chooser: s.releases.chooser,
+		Master: cfg.Cluster.MasterAddress(), Port: cfg.Cluster.Port, Finder: s.election.controller.Follower(),
+		Session:   s.sessionConfig(int64(set.Limits.BundleBytes)),
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
-		Log: n.log, Metrics: n.metrics,
+		Log: s.log, Metrics: s.metrics,
 	}, exchanges...)
 	r.group.Add("integrity", w.files.Run)
 	r.group.Add("cluster", w.member.Run)

@@ -13,27 +13,28 @@ import (
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 )
 
 // workerAPI builds a worker's handlers for requests from local programs. It returns the
 // components that need the connection to the master.
-func (n *Node) workerAPI(r *role) ([]member.Exchange, error) {
+func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w := r.worker
-	nodes := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: integrity.NewReader(n.tree), Items: n.cfg.Items})
-	reasons := n.workerWhy(r)
-	r.survey = n.newSurvey(r, nil, &survey.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
-	registry, err := n.functionRegistry(r, functions.Deps{
-		Nodes: nodes, Parts: []functions.Part{securityapi.New(nil, nil), alertapi.Functions{Store: n.api.alerts}, r.survey},
+	nodes := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: integrity.NewReader(s.files.tree), Items: s.cfg.Items})
+	reasons := s.workerWhy(r)
+	r.survey = s.functions.surveyOf(r, nil, &survey.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
+	registry, err := s.functions.registry(s.base, r, functions.Deps{
+		Nodes: nodes, Parts: []functions.Part{securityapi.New(nil, nil), alertapi.Functions{Store: s.functions.alerts}, r.survey},
 	})
 	if err != nil {
 		return nil, err
 	}
-	w.requests = dapi.NewWorker(n.requestsConfig(), registry)
+	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget,
-		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return n.askReload(w) },
+		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
 		Connected: func() error {
 			if w.isConnected() {
 				return nil
@@ -41,17 +42,17 @@ func (n *Node) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, n.tokens, reasons}, nil
+	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, reasons}, nil
 }
 
 // workerWhy builds a worker's handlers for `ctl why` and `ctl forget`.
-func (n *Node) workerWhy(r *role) *why.Worker {
+func (s *roleRunner) workerWhy(r *role) *why.Worker {
 	w := r.worker
 	c := why.WorkerConfig{
-		Name: n.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.board, Started: time.Now(),
-		Components: n.metrics, NodeHealth: r.clusterHealth,
+		Name: s.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.board, Started: time.Now(),
+		Components: s.metrics, NodeHealth: r.clusterHealth,
 	}
-	if n.cfg.EnrolmentEmbedded() && n.cfg.Auth.RemoteEnrollment {
+	if s.plan.Embeds(config.EnrolmentService) && s.cfg.Auth.RemoteEnrollment {
 		c.Enrolment = w.enrolments
 	}
 	return why.NewWorker(c)

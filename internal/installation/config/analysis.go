@@ -134,9 +134,6 @@ type AnalysisQueues struct {
 	Archives, Statistical, Alerts, Firewall, FTS, DBSync, Upgrade           int
 }
 
-// AnalysisEmbedded reports whether this node analyses events itself.
-func (c *Config) AnalysisEmbedded() bool { return c.Testudo.Services.Analysis != External }
-
 // Defaults for an ossec.conf that names no directory of decoders or rules.
 const (
 	defaultPattern = ".xml$"

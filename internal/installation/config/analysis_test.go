@@ -12,7 +12,7 @@ import (
 
 func TestAnalysis_NothingSet(t *testing.T) {
 	c, problems := loadConf(t, daemonConf())
-	if diff := cmp.Diff(defaultAnalysis(), c.Analysis); diff != "" || problems != "" || !c.AnalysisEmbedded() {
+	if diff := cmp.Diff(defaultAnalysis(), c.Analysis); diff != "" || problems != "" || !c.Runs(AnalysisService) {
 		t.Errorf("%s (-want +got):\n%s", problems, diff)
 	}
 }
@@ -160,8 +160,8 @@ func TestAnalysis_External(t *testing.T) {
 		ConfPath:    daemonConf("<global><logall>1</logall></global>"),
 		OptionsPath: "analysisd.log_fw=7\n",
 	})
-	c, problems := Load(LoadOptions{Home: home, Analysis: External})
-	if len(problems) > 0 || c.AnalysisEmbedded() {
+	c, problems := Load(LoadOptions{Home: home, External: []Service{AnalysisService}})
+	if len(problems) > 0 || c.Runs(AnalysisService) {
 		t.Error(lines(home, problems))
 	}
 	for _, s := range c.Explain() {

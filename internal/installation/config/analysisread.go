@@ -200,7 +200,7 @@ func (d *daemonReader) ruleTest(section *ossecxml.Element) {
 
 // analysisRelations checks the settings of the analysis for conflicts.
 func (c *Config) analysisRelations() []Problem {
-	if !c.AnalysisEmbedded() || c.Cluster.Disabled {
+	if !c.Runs(AnalysisService) || c.Cluster.Disabled {
 		return nil
 	}
 	a := &c.Analysis

@@ -13,7 +13,7 @@ import (
 
 // Auth holds the enrolment settings: the section <auth> of ossec.conf and the internal
 // options auth.* (docs/configuration.md#auth-enrolment). They are ignored if an
-// external daemon handles enrolment; see EnrolmentEmbedded.
+// external daemon handles enrolment; see Enrols.
 type Auth struct {
 	Present          bool // the <auth> section exists; without it, the node enrols no agents
 	Disabled         bool
@@ -78,11 +78,11 @@ func defaultAuth() Auth {
 	}
 }
 
-// EnrolmentEmbedded reports whether this node enrols agents itself. If so, it listens
+// Enrols reports whether this node enrols agents itself. If so, it listens
 // on the local enrolment socket and, unless RemoteEnrollment is off, on the enrolment
 // port.
-func (c *Config) EnrolmentEmbedded() bool {
-	return c.Testudo.Services.Enrolment != External && c.Auth.Present && !c.Auth.Disabled
+func (c *Config) Enrols() bool {
+	return c.Runs(EnrolmentService) && c.Auth.Present && !c.Auth.Disabled
 }
 
 // EnrolmentAddress returns the host and port at which agents enrol. The host is empty for all
@@ -97,7 +97,7 @@ func (c *Config) EnrolmentAddress() string {
 
 // IsEnrolmentOpen reports whether the node's port gives a key to anyone who reaches it.
 func (c *Config) IsEnrolmentOpen() bool {
-	return c.EnrolmentEmbedded() && c.Auth.RemoteEnrollment && !c.Auth.UsePassword && c.Auth.AgentCA == ""
+	return c.Enrols() && c.Auth.RemoteEnrollment && !c.Auth.UsePassword && c.Auth.AgentCA == ""
 }
 
 // authFields returns the options of <auth>.
@@ -264,7 +264,7 @@ func (d *daemonReader) authDone() {
 
 // authRelations checks the enrolment settings for conflicts.
 func (c *Config) authRelations() []Problem {
-	if !c.EnrolmentEmbedded() || c.Cluster.Disabled {
+	if !c.Enrols() || c.Cluster.Disabled {
 		return nil
 	}
 	var problems []Problem

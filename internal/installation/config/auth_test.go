@@ -20,8 +20,8 @@ func TestAuth_NothingSet(t *testing.T) {
 		c, problems := loadConf(t, daemonConf(test.section))
 		want := defaultAuth()
 		want.Present, want.Disabled = test.section != "", name == "disabled"
-		if diff := cmp.Diff(want, c.Auth); diff != "" || problems != "" || c.EnrolmentEmbedded() != test.embedded {
-			t.Errorf("%s: enrols %v; %s (-want +got):\n%s", name, c.EnrolmentEmbedded(), problems, diff)
+		if diff := cmp.Diff(want, c.Auth); diff != "" || problems != "" || c.Enrols() != test.embedded {
+			t.Errorf("%s: enrols %v; %s (-want +got):\n%s", name, c.Enrols(), problems, diff)
 		}
 	}
 }
@@ -133,9 +133,9 @@ func TestAuth_External(t *testing.T) {
 		{"", "services:\n  enrolment: external\n", "etc/testudo.yaml:2"}, {External, "", AsStarted},
 	} {
 		home := writeHome(t, map[string]string{ConfPath: bad, OptionsPath: "auth.timeout_seconds=x\n", layout.Settings: test.file})
-		c, problems := Load(LoadOptions{Home: home, Enrolment: test.program})
-		source := strings.TrimPrefix(c.source(enrolmentService), home+"/")
-		if len(problems) > 0 || c.EnrolmentEmbedded() || source != test.source {
+		c, problems := Load(LoadOptions{Home: home, External: externalIf(test.program, EnrolmentService)})
+		source := strings.TrimPrefix(c.source(EnrolmentService.Setting()), home+"/")
+		if len(problems) > 0 || c.Enrols() || source != test.source {
 			t.Errorf("%+v: %s from %s", test, lines(home, problems), source)
 		}
 		for _, s := range c.Explain() {

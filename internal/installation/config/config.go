@@ -31,7 +31,7 @@ type Config struct {
 	DebugUnusable bool
 	// Agents, Backup, Database and Shared are the settings of the agent database and
 	// related tasks, from ossec.conf and the internal options. They are ignored unless
-	// AgentDBEmbedded is true.
+	// the node runs AgentDBService.
 	Agents   Agents
 	Backup   Backup
 	Database DatabaseOptions

@@ -46,16 +46,16 @@ func (r *report) readOptionFile() *optionFile {
 // Wazuh's C daemons, a malformed line does not affect other lines.
 func (c *Config) readDaemonOptions(shipped, local *optionFile) {
 	var missing []field
-	if c.AgentDBEmbedded() {
+	if c.Runs(AgentDBService) {
 		missing = optionFields()
 	}
-	if c.EnrolmentEmbedded() {
+	if c.Enrols() {
 		missing = append(missing, authOptionFields()...)
 	}
-	if c.ownsListener() {
+	if c.Runs(ListenerService) {
 		missing = append(missing, remoteOptionFields()...)
 	}
-	if c.AnalysisEmbedded() {
+	if c.Runs(AnalysisService) {
 		missing = append(missing, analysisOptionFields()...)
 	}
 	if missing == nil {

@@ -59,11 +59,6 @@ func defaultDatabase() DatabaseOptions {
 
 func defaultShared() SharedOptions { return SharedOptions{Reload: 10 * time.Second, Merge: true} }
 
-// AgentDBEmbedded reports whether this node runs the agent database itself, rather than
-// using Wazuh's wazuh-db. If so, it also does the related tasks of Wazuh's other
-// daemons, such as building the groups' shared files.
-func (c *Config) AgentDBEmbedded() bool { return c.Testudo.Services.AgentDB != External }
-
 // agentFields returns the options about agents in <global>.
 func agentFields() []field {
 	return []field{

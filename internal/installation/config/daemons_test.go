@@ -166,12 +166,12 @@ func TestServices_DefaultOfTheProgram(t *testing.T) {
 	}
 	for _, test := range tests {
 		home := writeHome(t, map[string]string{ConfPath: daemonConf(), layout.Settings: test.file})
-		c, problems := Load(LoadOptions{Home: home, AgentDB: test.program})
+		c, problems := Load(LoadOptions{Home: home, External: externalIf(test.program, AgentDBService)})
 		if len(problems) > 0 {
 			t.Fatal(lines(home, problems))
 		}
-		source := strings.TrimPrefix(c.source(agentDBService), home+"/")
-		if got := c.Testudo.Services.AgentDB; got != test.want || source != test.source || c.AgentDBEmbedded() != (test.want == Embedded) {
+		source := strings.TrimPrefix(c.source(AgentDBService.Setting()), home+"/")
+		if got := c.Testudo.Services.Choice[AgentDBService]; got != test.want || source != test.source || c.Runs(AgentDBService) != (test.want == Embedded) {
 			t.Errorf("program says %q, file %q: got %s from %s", test.program, test.file, got, source)
 		}
 	}
@@ -213,4 +213,12 @@ func FuzzDaemons(f *testing.F) {
 			}
 		}
 	})
+}
+
+// externalIf returns s as LoadOptions.External if the program's default for it is External.
+func externalIf(program string, s Service) []Service {
+	if program == External {
+		return []Service{s}
+	}
+	return nil
 }

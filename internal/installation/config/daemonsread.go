@@ -34,10 +34,10 @@ func tableOf(fields []field) map[string]*field {
 // all reads the sections in all root elements. If an option is repeated, the last one
 // wins.
 func (d *daemonReader) all(roots []*ossecxml.Element) {
-	agentDB, enrolment := d.config.AgentDBEmbedded(), d.config.Testudo.Services.Enrolment != External
-	listener := d.config.ownsListener()
+	agentDB, enrolment := d.config.Runs(AgentDBService), d.config.Runs(EnrolmentService)
+	listener := d.config.Runs(ListenerService)
 	at := tableOf(append(agentFields(), databaseFields()...))
-	analysis := d.config.AnalysisEmbedded()
+	analysis := d.config.Runs(AnalysisService)
 	isRead := map[string]bool{
 		"global": agentDB || listener || analysis, "wdb": agentDB, "auth": enrolment, "remote": listener,
 		"alerts": analysis, "rule_test": analysis, "command": analysis, "active-response": analysis,

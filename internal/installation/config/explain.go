@@ -35,22 +35,22 @@ func (c *Config) Explain() []Setting {
 	c.Cluster.HAProxy.explain(add)
 	c.explainMasters(add)
 	tables := [][]field{intervalFields(), settingFields()}
-	if c.EnrolmentEmbedded() {
+	if c.Enrols() {
 		tables = append([][]field{authFields(), authOptionFields()}, tables...)
 	} else if c.Auth.Present {
 		add("auth.disabled", show(&c.Auth.Disabled))
 	}
-	if c.AgentDBEmbedded() {
+	if c.Runs(AgentDBService) {
 		tables = append([][]field{databaseFields(), optionFields()}, tables...)
 	}
-	if c.ownsListener() {
+	if c.Runs(ListenerService) {
 		tables = append([][]field{remoteOptionFields()}, tables...)
 		c.explainRemote(add)
 	}
-	if c.AgentDBEmbedded() || c.ownsListener() {
+	if c.Runs(AgentDBService) || c.Runs(ListenerService) {
 		tables = append([][]field{agentFields()}, tables...)
 	}
-	if c.AnalysisEmbedded() {
+	if c.Runs(AnalysisService) {
 		tables = append([][]field{analysisFields(), analysisOptionFields()}, tables...)
 		c.explainAnalysis(add)
 	}

@@ -64,7 +64,7 @@ func TestHAProxy_AgentPort(t *testing.T) {
 		"<connection>syslog</connection>":                         0,
 	} {
 		text := helperConf("<excluded_nodes><node>a</node><node>b</node></excluded_nodes>") + "<ossec_config><remote>" + remote + "</remote></ossec_config>"
-		c, _ := Load(LoadOptions{Home: writeHome(t, map[string]string{ConfPath: text}), Listener: External})
+		c, _ := Load(LoadOptions{Home: writeHome(t, map[string]string{ConfPath: text}), External: []Service{ListenerService}})
 		if h := c.Cluster.HAProxy; h.AgentPort != want || fmt.Sprint(h.Excluded) != "[a b]" {
 			t.Errorf("%s: got %+v, want port %d", remote, h, want)
 		}

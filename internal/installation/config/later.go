@@ -34,7 +34,7 @@ func (c *Config) HomeRelease() *release.Current { return c.Analysis.Release }
 // options that have no effect because this node does a daemon's work
 // (docs/releases.md#take-over-a-home-and-give-it-back).
 func (d *daemonReader) laterSections(global *ossecxml.Element, sections map[string][]*ossecxml.Element, files alertFiles) {
-	if d.config.AnalysisEmbedded() {
+	if d.config.Runs(AnalysisService) {
 		d.socketOutputs(global, sections["socket"], files)
 	}
 	if d.config.Runs(APIService) && childText(global, "update_check") == "yes" {
@@ -43,13 +43,13 @@ func (d *daemonReader) laterSections(global *ossecxml.Element, sections map[stri
 	if url := global.Child("cti-url"); url != nil && d.config.Runs(APIService) && d.config.Runs(UpgradeService) {
 		d.warnf(url.Line, "global.cti-url", "<cti-url> has no effect without wazuh-apid and wazuh-modulesd; remove it")
 	}
-	if !d.config.ownsListener() {
+	if !d.config.Runs(ListenerService) {
 		return
 	}
 	for _, name := range []string{"vulnerability-detection", "indexer"} {
 		if all := sections[name]; len(all) > 0 && childText(all[len(all)-1], "enabled") == "yes" {
 			d.warnf(all[len(all)-1].Line, name, "<%s> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
-				"set <enabled> to no, or %s to external", name, listenerService)
+				"set <enabled> to no, or %s to external", name, ListenerService.Setting())
 			d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == name }) // one warning is enough
 		}
 	}

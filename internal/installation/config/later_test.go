@@ -39,7 +39,7 @@ func TestLoad_LaterSections(t *testing.T) {
 	if got := warned(LoadOptions{}); !slices.Equal(got, want) {
 		t.Errorf("a node that does all the work warns of %q, want %q", got, want)
 	}
-	if got := warned(LoadOptions{AsClusterd: true, Listener: External, Analysis: External}); got != nil {
+	if got := warned(LoadOptions{AsClusterd: true, External: []Service{ListenerService, AnalysisService}}); got != nil {
 		t.Errorf("a node beside Wazuh's daemons warns of %q", got)
 	}
 }

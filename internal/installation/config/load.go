@@ -24,13 +24,10 @@ type LoadOptions struct {
 	Home     string // the node's installation directory
 	ConfFile string // if not empty, this file is read instead of Home/etc/ossec.conf
 	ConfText []byte // if not nil, used as the content of ossec.conf, to validate a change
-	// AgentDB, Enrolment and Analysis give the defaults for the settings of the same
-	// names in the "services" section of testudo.yaml. Each is Embedded or External;
-	// empty means Embedded.
-	AgentDB, Enrolment, Analysis string
-	Listener                     string // default for services.listener: Embedded (or empty) or External
-	// AsClusterd says that the node was started under the name of a Wazuh daemon. Each
-	// Service is then external unless testudo.yaml makes it embedded.
+	// External lists the services that are external unless testudo.yaml says otherwise.
+	External []Service
+	// AsClusterd says that the node was started under the name of a Wazuh daemon. Auto
+	// then means external for each service.
 	AsClusterd bool
 }
 
@@ -54,17 +51,8 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	shipped, local := in(OptionsPath).readOptionFile(), in(layout.LocalInternalOptions).readOptionFile()
 	settings := in(layout.Settings)
 
-	if o.AgentDB == External {
-		c.Testudo.Services.AgentDB, c.sources[agentDBService] = External, AsStarted
-	}
-	if o.Enrolment == External {
-		c.Testudo.Services.Enrolment, c.sources[enrolmentService] = External, AsStarted
-	}
-	if o.Listener == External {
-		c.Testudo.Services.Listener, c.sources[listenerService] = External, AsStarted
-	}
-	if o.Analysis == External {
-		c.Testudo.Services.Analysis, c.sources[analysisService] = External, AsStarted
+	for _, s := range o.External {
+		c.Testudo.Services.Choice[s], c.sources[s.Setting()] = External, AsStarted
 	}
 	settings.readSettings(c) // read this first: it decides which services the node runs itself
 	c.findDaemons(o.AsClusterd, enabledUnit)

@@ -41,17 +41,14 @@ func (c *Config) OwnMasterEntry() (entry MasterEntry, listed bool) {
 // read their role from ossec.conf once, so they can't follow an election.
 func (c *Config) CheckEligible() error {
 	var external []string
-	services := &c.Testudo.Services
-	for _, s := range [...]struct{ path, value string }{
-		{agentDBService, services.AgentDB}, {enrolmentService, services.Enrolment}, {listenerService, services.Listener},
-	} {
-		if s.value == External {
-			external = append(external, s.path)
+	for _, s := range []Service{AgentDBService, EnrolmentService, ListenerService} {
+		if !c.Runs(s) {
+			external = append(external, s.Setting())
 		}
 	}
 	// Wazuh's API on a standby whose ossec.conf says master would acknowledge changes that
 	// are then undone.
-	if _, err := os.Stat(filepath.Join(c.Home, "bin", APIService.Daemon())); err == nil && services.Choice[APIService] != Embedded {
+	if _, err := os.Stat(filepath.Join(c.Home, "bin", APIService.Daemon())); err == nil && c.Testudo.Services.Choice[APIService] != Embedded {
 		external = append(external, APIService.Setting())
 	}
 	if external != nil {

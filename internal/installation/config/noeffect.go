@@ -117,7 +117,7 @@ func (d *daemonReader) unusedInSection(section, global *ossecxml.Element, sectio
 		group, category := section.Child("group"), section.Child("category")
 		idleIf(group != nil && len(group.Attrs) == 0 && category != nil, "category", "<group> replaces it")
 	case "logging":
-		if strings.Contains(childText(section, "log_format"), "json") && c.Testudo.Log.Format != "json" && c.AnalysisEmbedded() {
+		if strings.Contains(childText(section, "log_format"), "json") && c.Testudo.Log.Format != "json" && c.Runs(AnalysisService) {
 			d.warnf(section.Line, name, "<logging> has no effect on the node's log; set log.format in %s instead", layout.Settings)
 		}
 	case "socket":
@@ -206,9 +206,9 @@ func (c *Config) unusedSettings() (problems []Problem) {
 		reason   string
 	}{
 		{"intervals.worker.sync_agent_groups intervals.master.timeout_extra_valid", true, "it is obsolete; remove it"},
-		{"agentdb.", !c.AgentDBEmbedded(), external(agentDBService)},
-		{"enrolment.", !c.replaces(enrolmentDaemon), external(enrolmentService)},
-		{"correlation.memory_bytes", !c.AnalysisEmbedded(), external(analysisService)},
+		{"agentdb.", !c.Runs(AgentDBService), external(AgentDBService.Setting())},
+		{"enrolment.", !c.replaces(enrolmentDaemon), external(EnrolmentService.Setting())},
+		{"correlation.memory_bytes", !c.Runs(AnalysisService), external(AnalysisService.Setting())},
 		{"agentless.", !c.Runs(AgentlessService), external(AgentlessService.Setting())},
 		{"executor.", c.Testudo.Executor.Program == "", "executor.program isn't set; set that, or remove it"},
 		{"api.cors.", !c.API.CORS.Enabled, off("cors.enabled")},

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -95,4 +97,18 @@ func (r *report) ifEnabled(c *Config) *report {
 		return &report{file: r.file}
 	}
 	return r
+}
+
+// LogNew logs the warnings and notices in problems that aren't among the earlier ones, and returns problems.
+func LogNew(log *slog.Logger, earlier, problems []Problem) []Problem {
+	for _, p := range problems {
+		level := slog.LevelWarn
+		if p.Severity == SeverityInfo {
+			level = slog.LevelInfo
+		}
+		if !slices.Contains(earlier, p) {
+			log.Log(context.Background(), level, p.Text, "setting", p.Path, "file", p.File, "line", p.Line)
+		}
+	}
+	return problems
 }

@@ -9,7 +9,7 @@ import (
 
 // Remote holds the <remote> sections of ossec.conf, for agents and for syslog, and the
 // internal options remoted.*. They are ignored if an external daemon listens for
-// agents; see ListenerEmbedded.
+// agents; see Listens.
 type Remote struct {
 	Secure  *RemoteLine  // the port for agents; nil if none is configured
 	Syslog  []RemoteLine // the ports for syslog
@@ -114,15 +114,11 @@ func defaultRemote() Remote {
 
 func defaultMonitor() MonitorOptions { return MonitorOptions{Report: true} }
 
-// ListenerEmbedded reports whether this node itself accepts agents or syslog: the
+// Listens reports whether this node itself accepts agents or syslog: the
 // service isn't external and ossec.conf has a section <remote>.
-func (c *Config) ListenerEmbedded() bool {
-	return c.ownsListener() && (c.Remote.Secure != nil || len(c.Remote.Syslog) > 0)
+func (c *Config) Listens() bool {
+	return c.Runs(ListenerService) && (c.Remote.Secure != nil || len(c.Remote.Syslog) > 0)
 }
-
-// ownsListener reports whether listening for agents is this node's job, rather than
-// that of Wazuh's wazuh-remoted.
-func (c *Config) ownsListener() bool { return c.Testudo.Services.Listener != External }
 
 // remoteOptionFields returns the internal options of the listener. Times are in seconds.
 func remoteOptionFields() []field {
@@ -169,4 +165,4 @@ func monitorOptionFields() []field {
 }
 
 // usesMonitorOptions reports whether the node may act on c.Monitor, or report it to the API.
-func (c *Config) usesMonitorOptions() bool { return c.AnalysisEmbedded() || c.Runs(MonitorService) }
+func (c *Config) usesMonitorOptions() bool { return c.Runs(AnalysisService) || c.Runs(MonitorService) }

@@ -25,8 +25,8 @@ func TestRemote_NothingSet(t *testing.T) {
 		if embedded {
 			want.Secure = secureLine()
 		}
-		if diff := cmp.Diff(want, c.Remote, compareRemote); diff != "" || problems != "" || c.ListenerEmbedded() != embedded {
-			t.Errorf("%q: listens %v; %s (-want +got):\n%s", section, c.ListenerEmbedded(), problems, diff)
+		if diff := cmp.Diff(want, c.Remote, compareRemote); diff != "" || problems != "" || c.Listens() != embedded {
+			t.Errorf("%q: listens %v; %s (-want +got):\n%s", section, c.Listens(), problems, diff)
 		}
 	}
 }
@@ -117,9 +117,9 @@ func TestRemote_Options(t *testing.T) {
 
 func TestRemote_External(t *testing.T) {
 	home := writeHome(t, map[string]string{ConfPath: daemonConf("<remote><port>x</port></remote>")})
-	c, problems := Load(LoadOptions{Home: home, Listener: External})
-	if len(problems) > 0 || c.ListenerEmbedded() {
-		t.Errorf("listens %v; %s", c.ListenerEmbedded(), lines(home, problems))
+	c, problems := Load(LoadOptions{Home: home, External: []Service{ListenerService}})
+	if len(problems) > 0 || c.Listens() {
+		t.Errorf("listens %v; %s", c.Listens(), lines(home, problems))
 	}
 	for _, s := range c.Explain() {
 		if strings.HasPrefix(s.Path, "remote") && !strings.HasSuffix(s.Path, "shared_reload") && !strings.HasSuffix(s.Path, "merge_shared") {

@@ -282,7 +282,7 @@ func (r *remoteReader) queueSize() {
 
 // remoteRelations checks the listener's settings for conflicts.
 func (c *Config) remoteRelations() []Problem {
-	if !c.ListenerEmbedded() || c.Cluster.Disabled || len(c.Remote.Syslog) == 0 || len(c.Remote.Allowed) > 0 {
+	if !c.Listens() || c.Cluster.Disabled || len(c.Remote.Syslog) == 0 || len(c.Remote.Allowed) > 0 {
 		return nil
 	}
 	r, line := c.place(0, "remote.syslog")

@@ -1,19 +1,26 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+
+	"testudo/internal/installation/layout"
 )
 
-// Service is a job that a node does only if Wazuh's daemon for it isn't in charge
+// Service is a job that either the node or one of Wazuh's daemons does
 // (docs/daemons.md#services-that-follow-the-installation).
 type Service int
 
-// The services.
+// The services. The first four are the main ones; see IsMain.
 const (
-	ExecService         Service = iota // runs active responses on the node's machine
+	AgentDBService      Service = iota // keeps the agent database, and builds the groups' shared files
+	EnrolmentService                   // gives agents their keys
+	ListenerService                    // accepts agents and syslog
+	AnalysisService                    // turns events into alerts
+	ExecService                        // runs active responses on the node's machine
 	MailService                        // sends alerts by mail
 	IntegrationService                 // passes alerts to programs and webhooks
 	SyslogOutputService                // sends alerts to syslog servers
@@ -25,27 +32,67 @@ const (
 	serviceCount
 )
 
-// Auto is the default of each Service's setting: embedded, unless the daemon is running or
-// is expected to start; see findDaemons. APIService also needs api.yaml.
+// Auto is the default of each service but the main ones: embedded, unless the daemon is
+// running or is expected to start; see findDaemons. APIService also needs api.yaml.
 const Auto = "auto"
 
-var serviceTable = [serviceCount]struct{ key, daemon, work string }{
-	ExecService:         {"execd", "wazuh-execd", "Active responses on this machine"},
-	MailService:         {"mail", "wazuh-maild", "Alerts by mail"},
-	IntegrationService:  {"integrations", "wazuh-integratord", "Alerts to programs and webhooks"},
-	SyslogOutputService: {"syslog_output", "wazuh-csyslogd", "Alerts to syslog servers"},
-	MonitorService:      {"monitor", "wazuh-monitord", "The daily work on old logs"},
-	AgentlessService:    {"agentless", "wazuh-agentlessd", "Checks of devices without an agent"},
-	UpgradeService:      {"upgrades", "wazuh-modulesd", "Upgrades of agents"},
-	LocalLogService:     {"local_logs", "wazuh-logcollector", "The logs of this machine"},
-	APIService:          {"api", "wazuh-apid", "The HTTP API and the page"},
+// serviceRow describes one Service.
+type serviceRow struct {
+	key    string // in the section "services" of testudo.yaml
+	daemon string // of Wazuh, which does the same work
+	work   string // names the work at the start of a message
+
+	// The other fields are optional.
+	isMain          bool   // the values are Embedded (the default) and External, without Auto
+	network, socket string // a daemon that runs without a pid file answers here
+	doc             string // replaces the standard text in the reference of testudo.yaml
 }
 
-// Setting returns the service's path in testudo.yaml, such as "services.mail".
-func (s Service) Setting() string { return "services." + serviceTable[s].key }
+var serviceTable = [serviceCount]serviceRow{
+	AgentDBService: {
+		key: "agentdb", daemon: databaseDaemon, work: "The agent database", isMain: true, network: "unix", socket: layout.DatabaseSocket,
+		doc: "The agent database: \"embedded\" (this node) or \"external\" (the installation's wazuh-db,\n" +
+			"which must run). If the node is started as wazuh-clusterd, the default is external.",
+	},
+	EnrolmentService: {
+		key: "enrolment", daemon: enrolmentDaemon, work: "Enrolment", isMain: true, network: "unix", socket: layout.EnrolSocket,
+		doc: "Agent enrolment: \"embedded\" (this node, if ossec.conf has an enabled section <auth>)\n" +
+			"or \"external\" (the installation's wazuh-authd). If the node is started as\nwazuh-clusterd, the default is external.",
+	},
+	ListenerService: {
+		key: "listener", daemon: listenerDaemon, work: "Connections of agents", isMain: true, network: "unix", socket: layout.ListenerSocket,
+		doc: "The agents' port: \"embedded\" (this node, if ossec.conf has a section <remote>) or\n" +
+			"\"external\" (the installation's wazuh-remoted). If the node is started as\nwazuh-clusterd, the default is external.",
+	},
+	AnalysisService: {
+		key: "analysis", daemon: analysisDaemon, work: "The analysis of events", isMain: true, network: "unixgram", socket: layout.EventSocket,
+		doc: "Event analysis and alerts: \"embedded\" (this node) or \"external\" (the installation's\n" +
+			"wazuh-analysisd). If the node is started as wazuh-clusterd, the default is external.",
+	},
+	ExecService:         {key: "execd", daemon: "wazuh-execd", work: "Active responses on this machine", network: "unixgram", socket: layout.ExecSocket},
+	MailService:         {key: "mail", daemon: "wazuh-maild", work: "Alerts by mail"},
+	IntegrationService:  {key: "integrations", daemon: "wazuh-integratord", work: "Alerts to programs and webhooks"},
+	SyslogOutputService: {key: "syslog_output", daemon: "wazuh-csyslogd", work: "Alerts to syslog servers"},
+	MonitorService:      {key: "monitor", daemon: "wazuh-monitord", work: "The daily work on old logs"},
+	AgentlessService:    {key: "agentless", daemon: "wazuh-agentlessd", work: "Checks of devices without an agent"},
+	APIService:          {key: "api", daemon: "wazuh-apid", work: "The HTTP API and the page"},
+	UpgradeService:      {key: "upgrades", daemon: modulesDaemon, work: "Upgrades of agents"},
+	LocalLogService:     {key: "local_logs", daemon: "wazuh-logcollector", work: "The logs of this machine"},
+}
 
-// Daemon returns the name of Wazuh's daemon for the service.
-func (s Service) Daemon() string { return serviceTable[s].daemon }
+// Services returns all services.
+func Services() []Service {
+	all := make([]Service, serviceCount)
+	for s := range serviceCount {
+		all[s] = s
+	}
+	return all
+}
+
+// MainServices returns the agent database, enrolment, the listener and the analysis.
+func MainServices() []Service {
+	return slices.DeleteFunc(Services(), func(s Service) bool { return !s.IsMain() })
+}
 
 // ServiceOf returns the service that replaces the named daemon.
 func ServiceOf(daemon string) (s Service, ok bool) {
@@ -57,6 +104,22 @@ func ServiceOf(daemon string) (s Service, ok bool) {
 	return 0, false
 }
 
+// Setting returns the service's path in testudo.yaml, such as "services.mail".
+func (s Service) Setting() string { return "services." + serviceTable[s].key }
+
+// Daemon returns the name of Wazuh's daemon for the service.
+func (s Service) Daemon() string { return serviceTable[s].daemon }
+
+// IsMain reports whether the service is embedded by default, instead of following the
+// installation with Auto.
+func (s Service) IsMain() bool { return serviceTable[s].isMain }
+
+// Socket returns the socket that reveals a running daemon, relative to the home. Both results
+// are empty if only a pid file reveals it.
+func (s Service) Socket() (network, path string) {
+	return serviceTable[s].network, serviceTable[s].socket
+}
+
 // Runs reports whether the service is this node's job. Whether ossec.conf gives the
 // service anything to do is a separate question.
 func (c *Config) Runs(s Service) bool {
@@ -64,8 +127,19 @@ func (c *Config) Runs(s Service) bool {
 	return choice == Embedded || choice == Auto && !c.leftToDaemon[s]
 }
 
-// AsClusterd returns the LoadOptions.AsClusterd with which c was loaded.
-func (c *Config) AsClusterd() bool { return c.asClusterd }
+// WithExternal returns a shallow copy of c in which a service is external. The copy still has
+// the service's sections of ossec.conf.
+func (c *Config) WithExternal(s Service) *Config {
+	changed := *c
+	changed.Testudo.Services.Choice[s] = External
+	return &changed
+}
+
+// ReloadOptions returns the options that load the files of c again. The main services that
+// are external in c stay so, unless testudo.yaml says otherwise.
+func (c *Config) ReloadOptions() LoadOptions {
+	return LoadOptions{Home: c.Home, ConfFile: c.ConfFile, External: slices.DeleteFunc(MainServices(), c.Runs), AsClusterd: c.asClusterd}
+}
 
 // IsInstalled reports whether the home has the program of a service's daemon.
 func (c *Config) IsInstalled(s Service) bool {
@@ -80,12 +154,12 @@ func (c *Config) hasAPIConf() bool {
 
 // findDaemons decides what Auto means for each service. An installed daemon is expected to
 // start if something is going to run wazuh-control: systemd, or an operator who leaves one
-// of the four main services to Wazuh. A running node keeps the work that it has taken.
+// of the main services to Wazuh. A running node keeps the work that it has taken.
 func (c *Config) findDaemons(asClusterd bool, unit string) {
 	c.asClusterd = asClusterd
-	set, processes := &c.Testudo.Services, FindProcesses(c.Home)
+	processes := FindProcesses(c.Home)
 	expected := processes.Unsettled || startsHome(unit, c.Home) ||
-		slices.Contains([]string{set.AgentDB, set.Enrolment, set.Listener, set.Analysis}, External)
+		slices.ContainsFunc(MainServices(), func(s Service) bool { return !c.Runs(s) })
 	for s := range serviceCount {
 		c.leftToDaemon[s] = asClusterd || processes.IsRunning(s.Daemon()) || expected && c.IsInstalled(s) && !processes.node[s.Daemon()]
 	}
@@ -95,29 +169,51 @@ func (c *Config) findDaemons(asClusterd bool, unit string) {
 }
 
 func defaultChoices() (choices [serviceCount]string) {
-	for s := range choices {
-		choices[s] = Auto
+	for s := range serviceCount {
+		if choices[s] = Auto; s.IsMain() {
+			choices[s] = Embedded
+		}
 	}
 	return choices
 }
 
-// choiceFields returns the settings of all Services.
-func choiceFields() []field {
-	fields := make([]field, 0, serviceCount)
+// serviceFields returns the settings in the section "services" of testudo.yaml.
+func serviceFields() []field {
+	var fields []field
 	for s := range serviceCount {
-		fields = append(fields, field{
-			path: s.Setting(), check: checkChoice, at: func(c *Config) any { return &c.Testudo.Services.Choice[s] },
-			doc: fmt.Sprintf("%s: \"embedded\", \"external\" (%s) or \"auto\"\n"+
-				"(external if that daemon runs, or wazuh-control is going to start it).", serviceTable[s].work, s.Daemon()),
-		})
+		f := field{path: s.Setting(), check: checkChoice, at: func(c *Config) any { return &c.Testudo.Services.Choice[s] }}
+		f.doc = cmp.Or(serviceTable[s].doc, fmt.Sprintf("%s: \"embedded\", \"external\" (%s) or \"auto\"\n"+
+			"(external if that daemon runs, or wazuh-control is going to start it).", serviceTable[s].work, s.Daemon()))
+		if s.IsMain() {
+			f.check = checkMainChoice
+		}
+		fields = append(fields, f)
 	}
 	fields[APIService].doc += "\nWith \"auto\", the API also needs the file " + APIConfPath + "."
-	return fields
+	return slices.Insert(fields, len(MainServices()), field{
+		path: "services.socket_taken", check: checkSocketTaken, at: func(c *Config) any { return &c.Testudo.Services.SocketTaken },
+		doc: "What the node does when another process takes the socket of an embedded service:\n" +
+			"\"reclaim\" (take it back) or \"step_aside\" (leave the service to that process until the\nnode restarts).",
+	})
 }
 
 func checkChoice(text string) error {
 	if text != Auto && text != Embedded && text != External {
 		return fmt.Errorf("%.64q is not %q, %q or %q", text, Auto, Embedded, External)
+	}
+	return nil
+}
+
+func checkMainChoice(text string) error {
+	if text != Embedded && text != External {
+		return fmt.Errorf("%.64q is neither %q nor %q", text, Embedded, External)
+	}
+	return nil
+}
+
+func checkSocketTaken(text string) error {
+	if text != Reclaim && text != StepAside {
+		return fmt.Errorf("%.64q is neither %q nor %q", text, Reclaim, StepAside)
 	}
 	return nil
 }

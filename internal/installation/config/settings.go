@@ -52,18 +52,6 @@ const (
 
 // ServicesSettings is the "services" section of testudo.yaml.
 type ServicesSettings struct {
-	// AgentDB selects who runs the agent database: Embedded or External. With External,
-	// Wazuh's daemons also do the related tasks, such as building the groups' shared
-	// files (docs/agents.md).
-	AgentDB string
-	// Enrolment selects who enrols agents: Embedded or External. Embedded needs an
-	// enabled <auth> section in ossec.conf.
-	Enrolment string
-	// Listener selects who accepts the agents' connections: Embedded or External.
-	// Embedded needs a <remote> section in ossec.conf.
-	Listener string
-	// Analysis selects who analyses events: Embedded or External.
-	Analysis string
 	// Choice holds the setting of each Service: Auto, Embedded or External. Config.Runs
 	// interprets it.
 	Choice [serviceCount]string
@@ -193,13 +181,10 @@ type Limits struct {
 
 func defaultSettings() Settings {
 	return Settings{
-		Version: release.Auto,
-		Metrics: MetricsSettings{Address: "127.0.0.1:9616"},
-		Log:     LogSettings{Format: "text"},
-		Services: ServicesSettings{
-			AgentDB: Embedded, Enrolment: Embedded, Listener: Embedded, Analysis: Embedded,
-			Choice: defaultChoices(), SocketTaken: Reclaim,
-		},
+		Version:  release.Auto,
+		Metrics:  MetricsSettings{Address: "127.0.0.1:9616"},
+		Log:      LogSettings{Format: "text"},
+		Services: ServicesSettings{Choice: defaultChoices(), SocketTaken: Reclaim},
 		AgentDB: AgentDBSettings{
 			Connections: 256, MessageBytes: 64 << 10, MessageTime: 10 * time.Second, QueryTime: time.Minute, FileBytes: 2 * gibi,
 		},

@@ -72,23 +72,7 @@ func settingFields() []field {
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },
 			doc: "Format of logs/cluster.log: \"text\" (as in Wazuh) or \"json\"."},
 	}
-	return slices.Concat(general, serviceFields(), choiceFields(), componentFields(), notificationFields(), retentionFields(), agentlessFields(), execdFields(), limitFields())
-}
-
-// serviceFields returns the settings in the "services" section of testudo.yaml.
-func serviceFields() []field {
-	return []field{
-		{path: agentDBService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.AgentDB },
-			doc: "The agent database: \"embedded\" (this node) or \"external\" (the installation's wazuh-db,\nwhich must run). If the node is started as wazuh-clusterd, the default is external."},
-		{path: enrolmentService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.Enrolment },
-			doc: "Agent enrolment: \"embedded\" (this node, if ossec.conf has an enabled section <auth>)\nor \"external\" (the installation's wazuh-authd). If the node is started as\nwazuh-clusterd, the default is external."},
-		{path: listenerService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.Listener },
-			doc: "The agents' port: \"embedded\" (this node, if ossec.conf has a section <remote>) or\n\"external\" (the installation's wazuh-remoted). If the node is started as\nwazuh-clusterd, the default is external."},
-		{path: analysisService, check: checkService, at: func(c *Config) any { return &c.Testudo.Services.Analysis },
-			doc: "Event analysis and alerts: \"embedded\" (this node) or \"external\" (the installation's\nwazuh-analysisd). If the node is started as wazuh-clusterd, the default is external."},
-		{path: "services.socket_taken", check: checkSocketTaken, at: func(c *Config) any { return &c.Testudo.Services.SocketTaken },
-			doc: "What the node does when another process takes the socket of an embedded service:\n\"reclaim\" (take it back) or \"step_aside\" (leave the service to that process until the\nnode restarts)."},
-	}
+	return slices.Concat(general, serviceFields(), componentFields(), notificationFields(), retentionFields(), agentlessFields(), execdFields(), limitFields())
 }
 
 // componentFields returns the settings in those sections of testudo.yaml that configure
@@ -212,27 +196,6 @@ func limitFields() []field {
 func checkVersion(text string) error {
 	if _, err := release.Parse(text); err != nil && text != release.Auto {
 		return fmt.Errorf("%.64q is neither auto nor a version such as 4.7.5", text)
-	}
-	return nil
-}
-
-const (
-	agentDBService   = "services.agentdb"
-	enrolmentService = "services.enrolment"
-	listenerService  = "services.listener"
-	analysisService  = "services.analysis"
-)
-
-func checkService(text string) error {
-	if text != Embedded && text != External {
-		return fmt.Errorf("%.64q is neither %q nor %q", text, Embedded, External)
-	}
-	return nil
-}
-
-func checkSocketTaken(text string) error {
-	if text != Reclaim && text != StepAside {
-		return fmt.Errorf("%.64q is neither %q nor %q", text, Reclaim, StepAside)
 	}
 	return nil
 }

@@ -45,30 +45,11 @@ func byWord(lists map[string]string) map[string]string {
 	return keys
 }
 
-// job is the work of one daemon that a node can do in its place.
-type job struct {
-	setting, daemon, work string
-	own                   bool // the node does it
-}
-
-func (c *Config) jobs() []job {
-	set := &c.Testudo.Services
-	jobs := append(make([]job, 0, 4+serviceCount),
-		job{agentDBService, databaseDaemon, "The agent database", set.AgentDB != External},
-		job{enrolmentService, enrolmentDaemon, "Enrolment", set.Enrolment != External},
-		job{listenerService, listenerDaemon, "Connections of agents", set.Listener != External},
-		job{analysisService, analysisDaemon, "The analysis of events", set.Analysis != External})
-	for s := range serviceCount {
-		jobs = append(jobs, job{s.Setting(), s.Daemon(), serviceTable[s].work, c.Runs(s)})
-	}
-	return jobs
-}
-
 // replaces reports whether the node does all the work of a daemon that it ever will. Of
 // wazuh-modulesd it does only a small part.
 func (c *Config) replaces(daemon string) bool {
-	return daemon == clusterDaemon ||
-		daemon != modulesDaemon && slices.ContainsFunc(c.jobs(), func(j job) bool { return j.own && j.daemon == daemon })
+	s, ok := ServiceOf(daemon)
+	return daemon == clusterDaemon || ok && daemon != modulesDaemon && c.Runs(s)
 }
 
 func isUpgradeSection(name string) bool { return name == "agent-upgrade" || name == "task-manager" }
@@ -116,7 +97,8 @@ func (d *daemonReader) demands(global *ossecxml.Element, sections map[string][]*
 			case name == "active-response" && (slices.Contains(locations, "server") || slices.Contains(locations, "local")):
 				add(ExecService.Daemon(), section, false)
 			default:
-				add(daemon, section, daemon == modulesDaemon || !slices.ContainsFunc(d.config.jobs(), func(j job) bool { return j.daemon == daemon }))
+				_, isService := ServiceOf(daemon)
+				add(daemon, section, daemon == modulesDaemon || !isService)
 			}
 		}
 	}
@@ -143,27 +125,27 @@ func configuresScan(option *ossecxml.Element) bool {
 // Unattended returns a problem for each service and each module that the node leaves to a
 // daemon which isn't running. It is a mere notice if the daemon would have nothing to do.
 func (c *Config) Unattended(isRunning func(daemon string) bool) (problems []Problem) {
-	for _, j := range c.jobs() {
-		if j.own {
+	for s := range serviceCount {
+		if c.Runs(s) {
 			continue
 		}
-		asked, needed := c.needs(j)
-		r, line := c.place(0, j.setting)
-		if !needed && line == 0 || isRunning(j.daemon) {
+		asked, needed := c.needs(s)
+		r, line := c.place(0, s.Setting())
+		if !needed && line == 0 || isRunning(s.Daemon()) {
 			continue
 		}
-		p := Problem{Severity: SeverityInfo, File: r.file, Line: line, Path: j.setting}
+		p := Problem{Severity: SeverityInfo, File: r.file, Line: line, Path: s.Setting()}
 		if line == 0 {
 			p.File, p.Line = cmp.Or(asked.file, c.ConfFile), asked.line
 		}
 		if needed {
 			p.Severity = SeverityWarning
 		}
-		p.Text = fmt.Sprintf("%s: nobody does this work, because it is left to %s, which isn't running", j.work, j.daemon)
+		p.Text = fmt.Sprintf("%s: nobody does this work, because it is left to %s, which isn't running", serviceTable[s].work, s.Daemon())
 		if asked.what != "" {
 			p.Text += ", so " + asked.what + " has no effect"
 		}
-		p.Text += fmt.Sprintf("; start that daemon, or set %s to embedded in %s", j.setting, layout.Settings)
+		p.Text += fmt.Sprintf("; start that daemon, or set %s to embedded in %s", s.Setting(), layout.Settings)
 		problems = append(problems, p)
 	}
 	for _, m := range c.demands {
@@ -175,19 +157,19 @@ func (c *Config) Unattended(isRunning func(daemon string) bool) (problems []Prob
 	return problems
 }
 
-// needs reports whether there is anything to do for a job, and returns the first setting
+// needs reports whether there is anything to do for a service, and returns the first setting
 // that asks for it, if any.
-func (c *Config) needs(j job) (asked demand, needed bool) {
-	if i := slices.IndexFunc(c.demands, func(m demand) bool { return m.daemon == j.daemon && !m.module }); i >= 0 {
+func (c *Config) needs(s Service) (asked demand, needed bool) {
+	if i := slices.IndexFunc(c.demands, func(m demand) bool { return m.daemon == s.Daemon() && !m.module }); i >= 0 {
 		return c.demands[i], true
 	}
-	switch j.setting {
-	case UpgradeService.Setting():
+	switch s {
+	case UpgradeService:
 		return asked, !c.noUpgrades
-	case APIService.Setting(): // without the daemon, "external" is the way to turn the API off
+	case APIService: // without the daemon, "external" is the way to turn the API off
 		return asked, c.hasAPIConf() && c.IsInstalled(APIService)
 	}
-	return asked, j.setting == agentDBService || j.setting == analysisService || j.setting == MonitorService.Setting()
+	return asked, s == AgentDBService || s == AnalysisService || s == MonitorService
 }
 
 func (m *demand) remedy() string {

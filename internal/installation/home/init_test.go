@@ -185,7 +185,7 @@ func TestInit_Enrolment(t *testing.T) {
 			t.Fatal(err)
 		}
 		c, problems := config.Load(config.LoadOptions{Home: dir})
-		if c.EnrolmentEmbedded() != (want > 0) || want > 0 && c.Auth.Port != want || len(problems) > 0 {
+		if c.Enrols() != (want > 0) || want > 0 && c.Auth.Port != want || len(problems) > 0 {
 			t.Errorf("port %d: %+v, %v", given, c.Auth, problems)
 		}
 		wantAuth := config.Default("").Auth

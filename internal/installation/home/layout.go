@@ -20,8 +20,9 @@ const Account = "wazuh"
 
 // Paths relative to the installation directory.
 const (
-	Socket   = "c-internal.sock" // name of the local socket in QueueDir
-	LockPath = layout.RunDir + "/testudo.lock"
+	Socket      = "c-internal.sock" // name of the local socket in layout.ClusterDir
+	LocalSocket = layout.ClusterDir + "/" + Socket
+	LockPath    = layout.RunDir + "/testudo.lock"
 
 	MastersDir     = "queue/masters"   // a master-eligible node's part of the election
 	MastersKeyPath = "etc/masters.key" // the secret that master-eligible nodes share

@@ -119,8 +119,7 @@ func LockHolder(dir string) (pid int, isHeld bool) {
 func ReadConfig(dir, as string) (*config.Config, []config.Problem) {
 	o := config.LoadOptions{Home: dir}
 	if as == Daemon {
-		o.AgentDB, o.Enrolment, o.Listener, o.Analysis = config.External, config.External, config.External, config.External
-		o.AsClusterd = true
+		o.External, o.AsClusterd = config.MainServices(), true
 	}
 	return config.Load(o)
 }

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -32,14 +33,8 @@ const (
 	IntegrationDaemon  = "wazuh-integratord"
 	SyslogOutputDaemon = "wazuh-csyslogd"
 	AgentlessDaemon    = "wazuh-agentlessd"
-	LocalLogDaemon     = "wazuh-logcollector"
 	APIDaemon          = "wazuh-apid"
 )
-
-var otherDaemons = []string{
-	DatabaseDaemon, EnrolmentDaemon, ListenerDaemon, AnalysisDaemon, MonitorDaemon, ExecDaemon, ModulesDaemon,
-	MailDaemon, IntegrationDaemon, SyslogOutputDaemon, AgentlessDaemon, LocalLogDaemon, APIDaemon,
-}
 
 func pidPath(daemon string, pid int) string {
 	return fmt.Sprintf("%s/%s-%d.pid", layout.RunDir, daemon, pid)
@@ -115,14 +110,17 @@ func ClearPIDs(dir string) (removed []int, err error) {
 }
 
 // daemonsBut returns the daemons whose pid files may be removed after the node with
-// this pid has crashed. It returns otherDaemons, but leaves out a daemon that is really
+// this pid has crashed. It returns the daemon of each service, except one that is really
 // running with this pid. That can happen after a reboot, when a Wazuh daemon gets the
 // pid that the node had.
-func daemonsBut(pid int) []string {
+func daemonsBut(pid int) (daemons []string) {
 	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // empty if there is no such process
-	return slices.DeleteFunc(slices.Clone(otherDaemons), func(daemon string) bool {
-		return fmt.Sprintf("%.15s\n", daemon) == string(name) // the kernel keeps 15 bytes of a name
-	})
+	for _, s := range config.Services() {
+		if fmt.Sprintf("%.15s\n", s.Daemon()) != string(name) { // the kernel keeps 15 bytes of a name
+			daemons = append(daemons, s.Daemon())
+		}
+	}
+	return daemons
 }
 
 // originalScript is the script in the command line of Wazuh's cluster daemon.

@@ -151,7 +151,7 @@ func TestLock_SaysAsWhatTheNodeWasStarted(t *testing.T) {
 
 func TestReadConfig_AsItWasStarted(t *testing.T) {
 	for as, want := range map[string]string{"": config.Embedded, Daemon: config.External} {
-		if cfg, _ := ReadConfig(t.TempDir(), as); cfg.Testudo.Services.Enrolment != want || cfg.Testudo.Services.AgentDB != want {
+		if cfg, _ := ReadConfig(t.TempDir(), as); cfg.Testudo.Services.Choice[config.EnrolmentService] != want || cfg.Testudo.Services.Choice[config.AgentDBService] != want {
 			t.Errorf("%q: %+v", as, cfg.Testudo.Services)
 		}
 	}

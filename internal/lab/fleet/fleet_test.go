@@ -133,7 +133,7 @@ func TestFleet_EnrolmentPorts(t *testing.T) {
 	seen := map[int]bool{f.Master().Port: true}
 	for _, n := range f.Nodes() {
 		c, problems := config.Load(config.LoadOptions{Home: n.Home})
-		if config.HasErrors(problems) || !c.EnrolmentEmbedded() || c.Auth.Port != n.EnrolPort || c.Testudo.Enrolment.Address != "127.0.0.1" {
+		if config.HasErrors(problems) || !c.Enrols() || c.Auth.Port != n.EnrolPort || c.Testudo.Enrolment.Address != "127.0.0.1" {
 			t.Errorf("%s enrols at %q, %d, want %d; %v", n.Name, c.Testudo.Enrolment.Address, c.Auth.Port, n.EnrolPort, problems)
 		}
 		if seen[n.EnrolPort] {

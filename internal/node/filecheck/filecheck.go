@@ -32,7 +32,7 @@ type Checker struct {
 // program may have merged a broken agent.conf into them.
 func New(cfg *config.Config, foreignMerger bool) *Checker {
 	c := &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
-	if cfg.AnalysisEmbedded() { // otherwise cfg lacks <ruleset>, and a zero c.conf makes Select load it
+	if cfg.Runs(config.AnalysisService) { // otherwise cfg lacks <ruleset>, and a zero c.conf makes Select load it
 		c.conf = ruleset.NewFileStamp(cfg.ConfFile)
 	}
 	return c

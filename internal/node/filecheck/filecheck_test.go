@@ -39,7 +39,7 @@ func put(t testing.TB, home, name, text string) {
 func newChecker(t testing.TB) *Checker {
 	t.Helper()
 	cfg := config.Default(t.TempDir())
-	cfg.ConfFile, cfg.Testudo.Services.Analysis = filepath.Join(cfg.Home, config.ConfPath), config.External
+	cfg.ConfFile, cfg.Testudo.Services.Choice[config.AnalysisService] = filepath.Join(cfg.Home, config.ConfPath), config.External
 	put(t, cfg.Home, config.ConfPath, `<ossec_config><cluster><disabled>no</disabled></cluster><ruleset>
 		<decoder_dir>etc/decoders</decoder_dir><rule_dir>etc/rules/</rule_dir>
 		<rule_exclude>off.xml</rule_exclude><list>etc/lists/named</list></ruleset></ossec_config>`)

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/config"
 	"testudo/internal/platform/textfile"
 )
 
@@ -51,7 +52,7 @@ func (c *Checker) checkSyntax(change *integrity.Change) error {
 	if problem == nil {
 		return nil
 	}
-	if c.cfg.AnalysisEmbedded() {
+	if c.cfg.Runs(config.AnalysisService) {
 		_, err := rulexml.Parse(change.Path, change.Content)
 		ours, refused := errors.AsType[*rulexml.Problem](err)
 		if !refused {

@@ -22,7 +22,7 @@ func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) err
 	if !c.Select()(name) {
 		return nil // the settings don't load the file
 	}
-	if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) && !cfg.AnalysisEmbedded() {
+	if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) && !cfg.Runs(config.AnalysisService) {
 		return nil // only wazuh-analysisd can tell
 	}
 	before, err := ruleset.Read(cfg.Home, c.settings)

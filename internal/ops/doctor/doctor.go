@@ -20,7 +20,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node"
+	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
 )
 
@@ -135,7 +135,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 		as = home.StartedAs(dir)
 	}
 	x.cfg, x.problems = home.ReadConfig(dir, as)
-	x.cfg, x.problems = node.ReadAgain(ctx, x.cfg, x.problems)
+	x.cfg, x.problems = preflight.ReadAgain(ctx, x.cfg, x.problems)
 	x.Node, x.Role = x.cfg.Cluster.NodeName, string(x.cfg.Cluster.Role)
 	if x.eligible = ctl.IsEligible(x.cfg); x.eligible {
 		x.Role = ctl.RoleEligible // until the node tells its role
@@ -213,7 +213,7 @@ func (x *exam) configuration(context.Context) {
 		}
 	}
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
-		x.fail("Edit etc/ossec.conf; "+node.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.")
+		x.fail("Edit etc/ossec.conf; "+preflight.EnableHint(x.cfg)+".", "The cluster is disabled: no node runs with this configuration.")
 	}
 	if len(x.Findings) == n {
 		x.fine("The configuration is valid: %s %s of cluster %s.", ctl.ConfiguredRole(x.cfg), x.Node, x.cfg.Cluster.Name)

@@ -30,10 +30,10 @@ func (x *exam) enrolment(ctx context.Context) {
 	switch {
 	case x.cfg.Cluster.Disabled:
 		return
-	case x.cfg.Testudo.Services.Enrolment == config.External:
+	case !x.cfg.Runs(config.EnrolmentService):
 		x.externalEnrolment(ctx)
 		return
-	case !x.cfg.EnrolmentEmbedded():
+	case !x.cfg.Enrols():
 		x.fine("Agents do not enrol at this node.")
 		return
 	}

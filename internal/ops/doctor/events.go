@@ -17,7 +17,7 @@ func (x *exam) agents(ctx context.Context) {
 	secure := x.cfg.Remote.Secure
 	switch {
 	case x.cfg.Cluster.Disabled:
-	case x.cfg.Testudo.Services.Listener == config.External || x.isImplicitlyExternal(ctx, "services.listener", layout.ListenerSocket):
+	case !x.cfg.Runs(config.ListenerService) || x.isImplicitlyExternal(ctx, "services.listener", layout.ListenerSocket):
 		x.externalService(ctx, "The listener", "services.listener", layout.ListenerSocket)
 	case secure == nil:
 		x.fine("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
@@ -32,7 +32,7 @@ func (x *exam) analysis(ctx context.Context) {
 	switch {
 	case x.cfg.Cluster.Disabled:
 		return
-	case !x.cfg.AnalysisEmbedded() || x.isImplicitlyExternal(ctx, "services.analysis", layout.AnalysisSocket):
+	case !x.cfg.Runs(config.AnalysisService) || x.isImplicitlyExternal(ctx, "services.analysis", layout.AnalysisSocket):
 		x.externalService(ctx, "The analysis", "services.analysis", layout.AnalysisSocket)
 		return
 	}

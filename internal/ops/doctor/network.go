@@ -24,7 +24,7 @@ const dialTimeout = 5 * time.Second
 
 // sockets checks the node's Unix sockets.
 func (x *exam) sockets(ctx context.Context) {
-	external := !x.cfg.AgentDBEmbedded()
+	external := !x.cfg.Runs(config.AgentDBService)
 
 	err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.DatabaseSocket))
 	switch {
@@ -42,11 +42,11 @@ func (x *exam) sockets(ctx context.Context) {
 		x.fine("The node answers at %s/%s.", layout.ClusterDir, home.Socket)
 		return
 	}
-	x.ownSocket(ctx, layout.ClusterDir+"/"+home.Socket)
+	x.ownSocket(ctx, home.LocalSocket)
 	if !external {
 		x.ownSocket(ctx, layout.DatabaseSocket)
 	}
-	if x.cfg.EnrolmentEmbedded() {
+	if x.cfg.Enrols() {
 		x.ownSocket(ctx, layout.EnrolSocket)
 	}
 }

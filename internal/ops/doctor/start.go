@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/node"
+	"testudo/internal/node/preflight"
 )
 
 // checkOfSetting maps the first component of a [config.Problem]'s Path, such as "auth",
@@ -21,7 +21,9 @@ var checkOfSetting = map[string]string{
 	"masters": "masters",
 }
 
-var mainServices = []string{"services.agentdb", "services.enrolment", "services.listener", "services.analysis"}
+func isMainService(setting string) bool {
+	return slices.ContainsFunc(config.MainServices(), func(s config.Service) bool { return s.Setting() == setting })
+}
 
 // start adds the problems that `testudo node -t` finds, so that the two commands never
 // disagree. It skips a problem if the matching check already has a finding about the
@@ -34,7 +36,7 @@ func (x *exam) start(ctx context.Context) {
 		return // the running node is Wazuh's wazuh-clusterd, not Testudo
 	}
 	own := slices.Clone(x.Findings)
-	for _, p := range node.Check(ctx, x.cfg, x.Running) {
+	for _, p := range preflight.Check(ctx, x.cfg, x.Running) {
 		word, _, _ := strings.Cut(p.Path, ".")
 		check, severity := cmp.Or(checkOfSetting[word], "configuration"), Warning
 		if p.Severity == config.SeverityError {
@@ -47,7 +49,7 @@ func (x *exam) start(ctx context.Context) {
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool {
 			return f.Check == check && f.Severity.rank() >= severity.rank() && strings.Contains(f.Text, subject)
 		})
-		if isKnown || p.Severity == config.SeverityInfo || word == "version" || slices.Contains(mainServices, p.Path) { // other checks report on these settings
+		if isKnown || p.Severity == config.SeverityInfo || word == "version" || isMainService(p.Path) { // other checks report on these settings
 			continue
 		}
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })

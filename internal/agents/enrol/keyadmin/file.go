@@ -42,13 +42,13 @@ func openFile(ctx context.Context, dir string, cfg *config.Config) (k *fileKeys,
 		}
 	}()
 	k.lock, err = home.Reserve(dir)
-	if errors.Is(err, home.ErrInUse) && home.WasReserved(dir) && cfg.EnrolmentEmbedded() {
+	if errors.Is(err, home.ErrInUse) && home.WasReserved(dir) && cfg.Enrols() {
 		return k, fmt.Errorf("%w, which may change its keys; try again when it has finished", err)
 	}
 	if inUse, ok := errors.AsType[*home.InUseError](err); ok && inUse.As != "" {
 		cfg, _ = home.ReadConfig(dir, inUse.As)
 	}
-	if errors.Is(err, home.ErrInUse) && !cfg.EnrolmentEmbedded() {
+	if errors.Is(err, home.ErrInUse) && !cfg.Enrols() {
 		k.lock, err = nil, nil
 	}
 	if errors.Is(err, home.ErrInUse) {

@@ -1,6 +1,7 @@
 package syslogport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/config"
 )
 
 const (
@@ -49,4 +51,13 @@ func (p *Port) handshake(conn net.Conn) (io.Reader, error) {
 	defer cancel()
 	secure := tls.Server(conn, p.c.TLS)
 	return secure, secure.HandshakeContext(ctx)
+}
+
+// SectionTLS returns the TLS configuration of a syslog port, or nil for a plain port. The
+// default certificate is that of the enrolment port.
+func SectionTLS(cfg *config.Config, section *config.RemoteLine) (secure *tls.Config, err error) {
+	if t := section.TLS; t.Enabled {
+		secure, err = LoadTLS(cfg.Home, cmp.Or(t.Certificate, cfg.Auth.Certificate), cmp.Or(t.Key, t.Certificate, cfg.Auth.CertificateKey), t.ClientCA)
+	}
+	return secure, err
 }

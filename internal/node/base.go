@@ -1,0 +1,104 @@
+package node
+
+import (
+	"log/slog"
+	"path/filepath"
+	"sync/atomic"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/node/services"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/status"
+)
+
+// base holds what every builder gets. Its fields don't change after Node.buildFoundation.
+type base struct {
+	options  Options
+	plan     services.Plan
+	cfg      *config.Config // plan.Config(), which may have more external services than options.Config
+	home     confine.Dir
+	uid, gid int // the owner of new files
+	log      *slog.Logger
+	metrics  *status.Registry
+	health   *status.Board
+	budget   *descriptors.Budget
+	releases releases
+
+	isMaster atomic.Bool    // the role that the node has, or is building
+	tag      logging.TagVar // of log; follows the role
+}
+
+func newBase(o Options) *base {
+	cluster := &o.Config.Cluster
+	b := &base{options: o, plan: services.NewPlan(o.Config), cfg: o.Config, uid: o.UID, gid: o.GID, metrics: o.Metrics, health: status.NewBoard()}
+	if b.metrics == nil {
+		b.metrics = NewRegistry(cluster.NodeName, string(cluster.Role))
+	}
+	b.setMaster(cluster.Role != config.Worker)
+	b.log = o.Log.With(b.tag.Attr())
+	b.budget = descriptors.New(descriptors.Limit(), b.health, b.log)
+	return b
+}
+
+// adopt replaces the plan with one that is derived from it, and warns of each further service
+// that the node leaves to another process.
+func (b *base) adopt(plan services.Plan) {
+	for _, left := range plan.Left()[len(b.plan.Left()):] {
+		left.Warn(b.log, b.health)
+	}
+	b.plan, b.cfg = plan, plan.Config()
+}
+
+// path returns the full path of a file in the home.
+func (b *base) path(name string) string { return filepath.Join(b.cfg.Home, name) }
+
+// setMaster tells the services how to behave in the node's next role, and tags the log.
+func (b *base) setMaster(master bool) {
+	b.isMaster.Store(master)
+	if master {
+		b.tag.Set("Master")
+	} else {
+		b.tag.Set("Worker " + b.cfg.Cluster.NodeName)
+	}
+}
+
+func (b *base) isWorker() bool { return !b.isMaster.Load() }
+
+// roleName returns the role that the node has or is building. It may differ from the one
+// in ossec.conf.
+func (b *base) roleName() config.Role {
+	if b.isWorker() {
+		return config.Worker
+	}
+	return config.Master
+}
+
+// isAlone reports whether the node runs without a cluster.
+func (b *base) isAlone() bool { return !b.cfg.Cluster.Present || b.cfg.Cluster.Disabled }
+
+// clusterSection returns the <cluster> section of ossec.conf as local programs may see
+// it: with the current role, and with the key masked unless local.show_key is on.
+func (b *base) clusterSection() *config.Cluster {
+	section := b.cfg.Cluster
+	section.Role = b.roleName()
+	if !b.cfg.Testudo.Local.ShowKey {
+		section.Key, section.HAProxy = config.Secret(section.Key.String()), section.HAProxy.Masked()
+	}
+	return &section
+}
+
+// proxyGate returns the reader of PROXY headers for the named port.
+func (b *base) proxyGate(port string) *proxy.Gate {
+	return &proxy.Gate{Port: port, Trusted: b.cfg.Testudo.TrustedProxies, Metrics: b.metrics, Log: b.log}
+}
+
+// warnOfUnusable raises a condition that names the first of the sections of ossec.conf which
+// a service can't use, if there is one. effect says what the operator loses.
+func (b *base) warnOfUnusable(condition, effect string, unusable []config.Problem) {
+	if len(unusable) > 0 {
+		b.health.Raise(condition, status.Warning, effect+": "+unusable[0].String(), "Correct ossec.conf and restart the node.")
+	}
+}

@@ -1,0 +1,244 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/census"
+	"testudo/internal/agents/db/inventory"
+	"testudo/internal/agents/db/reconcile"
+	"testudo/internal/agents/db/storeadapter"
+	"testudo/internal/agents/db/wdb"
+	"testudo/internal/agents/db/wdbhttp"
+	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/agents/enrol/rows"
+	"testudo/internal/agents/link/control"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/functions/agentapi"
+	"testudo/internal/cluster/exchange/agentgroups"
+	"testudo/internal/cluster/exchange/agentinfo"
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/files/filetree"
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
+)
+
+// taskDatabase holds the tasks of agents' upgrades.
+const taskDatabase = "queue/tasks/tasks.db"
+
+// database is the agent database as the other services see it. newDatabase fills it with the
+// node's own database or with a client of an external wazuh-db, so that they needn't ask which.
+type database struct {
+	service
+	queries requester
+	agents  connectedAgents
+	rows    registrar.Agents // for enrolment
+	nodeOf  eachNode
+	read    agentapi.Config       // the database's fields of the API's functions that read
+	change  agentapi.ChangeConfig // the database's fields of the API's functions that write
+
+	// The ends of agent-info and agent-groups. The sources of an embedded database also signal changes.
+	infoSource  agentinfo.Source
+	infoSink    agentinfo.Sink
+	groupSource agentgroups.Source
+	groupSink   agentgroups.Sink
+
+	// ready reports whether the database matches client.keys and etc/shared.
+	ready func() bool
+	// lead and follow change the database over to the master's role and to a worker's; see takeOver.
+	lead   func(ctx context.Context, lease ledger.Lease, keysReplicated bool) error
+	follow func()
+	// activeAgents returns counts that answer from memory. It may add a task to a master's role.
+	activeAgents func(*role) nodeinfo.Agents
+
+	// The remaining fields are zero if the database is external. Wazuh's daemons then do the
+	// work that needs them.
+	store      *agentdb.Store
+	inventory  *inventory.Store
+	tasks      wdb.EmbeddedTasks
+	reconciler *reconcile.Reconciler
+	watcher    *filetree.Tree // watches client.keys and etc/shared
+	backup     func(context.Context) (path string, err error)
+}
+
+// requester executes requests in the protocol of wazuh-db's socket.
+type requester interface {
+	Query(ctx context.Context, request string) (answer string, err error)
+	Post(ctx context.Context, request string) error
+}
+
+// connectedAgents is the part of the database that the listener uses.
+type connectedAgents interface {
+	control.Store
+	control.GroupStore
+}
+
+// eachNode calls f with the node to which each of the agents is connected.
+type eachNode func(ctx context.Context, ids []agent.ID, f func(id agent.ID, node string)) error
+
+// NodesOf implements dapi.Agents.
+func (each eachNode) NodesOf(ctx context.Context, ids []agent.ID) (list []dapi.AgentNode, err error) {
+	if ids != nil {
+		if len(ids) == 0 { // sorting would turn it into nil, which means all agents
+			return nil, nil
+		}
+		ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	}
+	err = each(ctx, ids, func(id agent.ID, node string) { list = append(list, dapi.AgentNode{ID: id, Node: node}) })
+	return list, err
+}
+
+// newDatabase opens the embedded agent database, or creates a client of an external one. The
+// embedded one calls disconnected with the agents that have timed out.
+func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected func([]agent.ID)) (*database, error) {
+	db := &database{service: service{stage: stageDatabase}}
+	if !b.plan.Embeds(config.AgentDBService) {
+		db.useExternal(b)
+		return db, nil
+	}
+	if err := db.open(ctx, b); err != nil {
+		return db, err
+	}
+	if err := db.serve(b); err != nil {
+		return db, fmt.Errorf("serve agent database: %w", err)
+	}
+	db.maintain(b, roles, disconnected)
+	db.useEmbedded(b)
+	return db, nil
+}
+
+func (db *database) useExternal(b *base) {
+	client := wdb.Dial(b.path(layout.DatabaseSocket), wdb.ClientOptions{})
+	db.onClose(client.Close)
+	external := wdb.NewExternal(client, b.log)
+	db.queries = wdb.NewRemote(client, b.log, b.metrics)
+	db.agents, db.rows, db.nodeOf = external, rows.External(external, b.home, b.log), external.EachNode
+	db.read = agentapi.Config{Database: agentapi.External{Foreign: external}, Tasks: external.Tasks()}
+	db.change = agentapi.ChangeConfig{Groups: external, States: external}
+	db.infoSource, db.infoSink, db.groupSource, db.groupSink = external, external, external, external
+	db.ready = func() bool { return true }
+	db.lead, db.follow = func(context.Context, ledger.Lease, bool) error { return nil }, func() {}
+	db.activeAgents = func(r *role) nodeinfo.Agents {
+		tally := nodeinfo.NewTally(external.CountAgents, b.log)
+		r.group.Add("agents of other nodes", tally.Run)
+		return tally
+	}
+}
+
+func (db *database) useEmbedded(b *base) {
+	store := db.store
+	db.agents, db.rows, db.nodeOf = store, rows.Embedded(store, db.inventory, b.home, b.log), store.EachNode
+	db.read = agentapi.Config{Database: agentapi.Embedded{Store: store}, Tasks: db.tasks}
+	db.change = agentapi.ChangeConfig{Groups: store}
+	db.ready, db.backup = db.reconciler.Ready, store.Backup
+	db.infoSource, db.infoSink = storeadapter.InfoSource{Store: store}, storeadapter.InfoSink{Store: store, Complete: db.ready}
+	db.groupSource, db.groupSink = storeadapter.GroupSource{Store: store}, store
+	db.lead, db.follow = db.takeOver, store.Follow
+	db.activeAgents = func(*role) nodeinfo.Agents { return store }
+	db.show(snapshotOf("agent_data", db.inventory.Status))
+}
+
+// open opens the embedded database, the agents' own databases, and the files that they follow.
+func (db *database) open(ctx context.Context, b *base) (err error) {
+	cfg, set := b.cfg, b.cfg.Testudo.AgentDB
+	db.store, err = agentdb.Open(ctx, agentdb.Options{
+		Path: b.path(layout.GlobalDB), Master: b.isMaster.Load(), Release: b.releases.stored,
+		AllowWrites: set.SQLWrites, QueryTime: set.QueryTime,
+		Backups: agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
+		Log:     b.log, Metrics: b.metrics, Health: b.health,
+	})
+	if errors.Is(err, agentdb.ErrInUse) {
+		return err // the error already tells the operator what to do
+	} else if err != nil {
+		return fmt.Errorf("open agent database: %w", err)
+	}
+	db.onClose(db.store.Close)
+	db.run("agent database", db.store.Run)
+	db.inventory, err = inventory.Open(inventory.Options{
+		Dir: b.path(layout.DatabaseDir), Writable: set.SQLWrites, MaxIdle: cfg.Database.OpenFiles,
+		Timeout: set.QueryTime, Log: b.log, Health: b.health, Backups: b.path(layout.DatabaseBackupDir),
+		FileBytes: int64(set.FileBytes), Release: b.releases.stored, Registered: db.store.Has,
+		Descriptors: b.budget, Metrics: b.metrics,
+		Register: func(ctx context.Context, id agent.ID) { db.reconciler.AddIfKeyed(ctx, id, db.store.Has) },
+	})
+	if err != nil {
+		return fmt.Errorf("open agents' own databases: %w", err)
+	}
+	db.onClose(db.inventory.Close)
+	followed := filetree.Options{Items: manifest.DefaultItems(), Log: b.log}
+	followed.Items.List = slices.DeleteFunc(followed.Items.List, func(i manifest.Item) bool { return i.Key != "etc/" && i.Key != layout.SharedDir+"/" })
+	if cfg.Testudo.Integrity.Watch {
+		followed.Log = nil // avoid duplicates: the synchronised tree also warns about unwatchable directories
+	}
+	if db.watcher, err = filetree.Open(cfg.Home, followed); err != nil {
+		return fmt.Errorf("open files of agents and groups: %w", err)
+	}
+	db.onClose(db.watcher.Close)
+	return nil
+}
+
+// serve opens the sockets at which Wazuh's programs expect wazuh-db.
+func (db *database) serve(b *base) error {
+	set := b.cfg.Testudo.AgentDB
+	server := wdb.NewServer(db.store, db.inventory, wdb.Options{
+		Path: b.path(layout.DatabaseSocket), UID: b.uid, GID: b.gid,
+		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
+		SQLWrites: set.SQLWrites, Mitre: b.path(mitreFile), Tasks: b.path(taskDatabase),
+		Release: b.releases.stored, Backup: b.cfg.Backup, Internal: b.cfg.Database, Log: b.log, Metrics: b.metrics, Descriptors: b.budget,
+	})
+	socket, err := server.Listen()
+	if err != nil {
+		return err
+	}
+	db.queries, db.tasks = server, server.Tasks()
+	db.onClose(socket.Close)
+	db.keep(config.AgentDBService, socket)
+	db.run("agent database socket", func(ctx context.Context) error { return server.Serve(ctx, socket) })
+	web := wdbhttp.NewServer(db.store, wdbhttp.Options{
+		Path: b.path(wdbhttp.Socket), UID: b.uid, GID: b.gid, Release: b.releases.stored, Log: b.log, Health: b.health, Descriptors: b.budget,
+	})
+	db.keepChanging(config.AgentDBService, web.Sockets)
+	db.run("agent database HTTP socket", web.Run)
+	return nil
+}
+
+// maintain adds the tasks that keep the embedded database backed up and up to date.
+func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]agent.ID)) {
+	db.run("agent database backups", db.store.RunBackups)
+	db.run("agent database upgrades", db.store.RunUpgrades)
+	table := storeadapter.Table{Store: db.store}
+	db.reconciler = reconcile.New(reconcile.Config{
+		Home: b.home, IsMaster: b.isMaster.Load, NodeName: b.cfg.Cluster.NodeName, Release: b.releases.presented,
+		Agents: table, Groups: table, Self: table, Watch: db.watcher.Watch, Replaced: db.store.Replaced(),
+		Databases: db.inventory, KeysArrived: roles.keysArrived,
+		Removed:  func(ctx context.Context, id agent.ID) error { return rows.RemoveInventory(ctx, db.inventory, id) },
+		Expected: func() map[agent.ID]bool { return roles.expectedAgents(b.isWorker()) },
+		Log:      b.log, Metrics: b.metrics, Health: b.health,
+	})
+	db.run("agents and groups follow files", db.reconciler.Run)
+	db.run("agents by state", census.New(census.Config{
+		Source: table, Silence: b.cfg.Agents.DisconnectionTime, Disconnected: disconnected,
+		IsWorker: b.isWorker, Node: b.cfg.Cluster.NodeName, Log: b.log, Metrics: b.metrics, Health: b.health,
+	}).Run)
+}
+
+// takeOver makes the embedded database the master's. If client.keys has come from the ledger,
+// it first updates the rows of agents and groups, because the memberships need them.
+func (db *database) takeOver(ctx context.Context, lease ledger.Lease, keysReplicated bool) error {
+	if keysReplicated {
+		db.store.Follow() // drops the lease if this node also had the previous term
+		if err := db.reconciler.Sync(ctx); err != nil {
+			return fmt.Errorf("update the agent database: %w", err)
+		}
+	}
+	if err := db.store.Lead(ctx, lease); err != nil {
+		return fmt.Errorf("take over the agents' groups: %w", err)
+	}
+	return nil
+}

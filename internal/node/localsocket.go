@@ -1,0 +1,81 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/api/functions/managerapi"
+	"testudo/internal/installation/home"
+	"testudo/internal/platform/unixsock"
+)
+
+// localSocket answers local programs, such as "testudo ctl" and Wazuh's API.
+type localSocket struct {
+	service
+	follow func(*role) // replaces the socket's commands with those of a new role
+}
+
+// newLocalSocket opens the socket for local programs.
+func newLocalSocket(b *base, election *election, functions *apiFunctions, roles *roleSwitch) (*localSocket, error) {
+	s, set := &localSocket{service: service{stage: stageLocalSocket}}, b.cfg.Testudo.Local
+	commands := func(r *role) localsock.Commands {
+		c := roles.localCommands(r)
+		c.Status, c.Masters = b.metrics.MarshalJSON, election.controller.Handle
+		return c
+	}
+	server := localsock.NewServer(localsock.Options{
+		Path: b.path(home.LocalSocket), UID: b.uid, GID: b.gid,
+		Connections: set.Connections, Requests: set.Requests, MessageBytes: int64(set.MessageBytes),
+		MessageTime: set.MessageTime, Idle: set.IdleTime, ReplyTime: b.cfg.Intervals.Communication.TimeoutRequest,
+		Log: b.options.Log, Metrics: b.metrics, Descriptors: b.budget,
+	}, commands(roles.latest()))
+	socket, err := server.Listen()
+	if err != nil {
+		return s, fmt.Errorf("serve local programs: %w", err)
+	}
+	s.follow = func(r *role) { server.SetCommands(commands(r)) }
+	s.onClose(socket.Close)
+	s.keepMinor(home.Daemon, socket)
+	s.run("local socket", func(ctx context.Context) error { return server.Serve(ctx, socket) })
+	s.show(snapshotOf("local_socket", server.Stats)) // docs/internals/local-socket.md#connections
+	s.serveAsExecd(b, functions.manager)
+	return s, nil
+}
+
+// serveAsExecd serves the socket at which Wazuh's API asks wazuh-execd, if the home has that
+// API and the node stands in for the daemon.
+func (s *localSocket) serveAsExecd(b *base, manager *managerapi.API) {
+	socket, err := manager.ListenAsExecutor(b.uid, b.gid)
+	if err != nil && !errors.Is(err, unixsock.ErrInUse) {
+		b.log.Warn("Can't serve the socket of wazuh-execd; the installed API can't show logs or check configurations", "error", err)
+	}
+	if socket == nil {
+		return
+	}
+	s.onClose(socket.Close)
+	s.keepMinor(home.ExecDaemon, socket)
+	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Descriptors: b.budget, Metrics: b.metrics}, b.log)
+	s.run("socket of wazuh-execd", func(ctx context.Context) error { return server.Serve(ctx, socket, manager.AnswerAsExecutor) })
+}
+
+// localCommands returns the commands of the local socket while r is the latest role. The
+// role decides which commands exist. A request goes to the role that serves when it runs.
+func (s *roleSwitch) localCommands(r *role) localsock.Commands {
+	c := localsock.Commands{
+		Config: r.clusterSection,
+		Nodes:  s.query(func(c *localsock.Commands) query { return c.Nodes }),
+		Health: s.query(func(c *localsock.Commands) query { return c.Health }),
+		Why:    s.query(func(c *localsock.Commands) query { return c.Why }),
+		Forget: s.query(func(c *localsock.Commands) query { return c.Forget }),
+		Hash:   s.hash, DAPI: s.handle,
+		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, Reload: r.commands.Reload,
+	}
+	if r.master != nil {
+		c.Forward = s.forward
+	} else {
+		c.Sync = s.askMaster
+	}
+	return c
+}

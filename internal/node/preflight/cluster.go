@@ -1,0 +1,66 @@
+package preflight
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/release"
+	"testudo/internal/node/haproxy"
+)
+
+// isEligible reports whether a node with this configuration takes part in an election.
+func isEligible(cfg *config.Config) bool {
+	_, listed := cfg.OwnMasterEntry()
+	return listed || hasElectionState(cfg)
+}
+
+func hasElectionState(cfg *config.Config) bool {
+	return replica.HasState(filepath.Join(cfg.Home, home.MastersDir))
+}
+
+// masters checks that a master-eligible node can take part in the election.
+func (c *check) masters() {
+	if !isEligible(c.cfg) {
+		return
+	}
+	if err := c.cfg.CheckEligible(); err != nil {
+		c.add(config.SeverityError, config.MastersSetting, layout.Settings, err.Error())
+	}
+	_, err := masterport.ReadKey(filepath.Join(c.cfg.Home, home.MastersKeyPath))
+	switch {
+	case err == nil, errors.Is(err, fs.ErrPermission) && c.isHandedOver(home.MastersKeyPath):
+	case errors.Is(err, fs.ErrNotExist) && c.cfg.Cluster.Role == config.Master && !hasElectionState(c.cfg): // a founder creates it
+	default:
+		c.add(config.SeverityError, config.MastersSetting, home.MastersKeyPath, err.Error())
+	}
+}
+
+// version warns of a version that doesn't fit.
+func (c *check) version() {
+	choice, _ := release.Choose(c.cfg.Home, c.cfg.Testudo.Version) // package config has checked the setting
+	choice.Worker = c.cfg.WorkerName()
+	for _, m := range choice.Misfits() {
+		c.add(config.SeverityWarning, "version", layout.Settings, m.Text+"; "+m.Remedy)
+	}
+}
+
+// haproxy checks <haproxy_helper> on a node that can be the master. The node starts
+// without the helper, so all problems are warnings.
+func (c *check) haproxy() {
+	settings := c.cfg.Cluster.HAProxy
+	if !settings.Enabled() || c.cfg.Cluster.Role != config.Master && !isEligible(c.cfg) {
+		return
+	}
+	if err := haproxy.Check(c.cfg.Home, settings); err != nil {
+		c.add(config.SeverityWarning, config.HAProxySetting, "", "HAProxy won't be managed: "+err.Error())
+	}
+	if settings.AgentPort == 0 {
+		c.add(config.SeverityWarning, config.HAProxySetting, "", haproxy.NoAgentPort)
+	}
+}

@@ -1,0 +1,41 @@
+package preflight
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+)
+
+func TestIsHandedOver_NotWithHardLinks(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs a file that belongs to root")
+	}
+	c := &check{cfg: config.Default(t.TempDir()), dropsRoot: true}
+	key := filepath.Join(c.cfg.Home, "key")
+	if err := os.WriteFile(key, nil, 0o600); err != nil || !c.isHandedOver("key") {
+		t.Fatal("a plain file isn't handed over:", err)
+	}
+	if err := os.Link(key, key+".link"); err != nil || c.isHandedOver("key") {
+		t.Error("a file with two links is handed over:", err)
+	}
+}
+
+func TestCheck_WithTheRightsOfTheAccount(t *testing.T) {
+	dir := t.TempDir()
+	os.Chmod(dir, 0o500)
+	var err error
+	try := func() { err = newCheck(config.Default(dir)).mayWrite(filepath.Join(dir, "cluster.log"), false) }
+	if os.Geteuid() != 0 {
+		try()
+	} else if runtime.GOOS != "linux" || home.RunAs(65534, 65534, try) != nil {
+		t.Skip("can't take the rights of another account")
+	}
+	if !errors.Is(err, os.ErrPermission) {
+		t.Error(err)
+	}
+}

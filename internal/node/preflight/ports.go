@@ -1,0 +1,172 @@
+package preflight
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"testudo/internal/agents/link/syslogport"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/failover"
+)
+
+// wantedPort is a port that a node opens at start-up.
+type wantedPort struct {
+	setting  string
+	protocol string // "tcp" or "udp"
+	family   string // "4" or "6" for one family, "" for IPv4 and IPv6
+	address  string
+	service  string // setting that leaves this port to another daemon if set to "external"; may be empty
+}
+
+const (
+	metricsSetting = "metrics.address"
+	apiSetting     = "api.port"
+)
+
+// LowPortHint follows the name of a port that the node may not open.
+const LowPortHint = " needs root or CAP_NET_BIND_SERVICE; start the node as root or through its systemd unit, or choose a port above 1023"
+
+// optionalPorts maps the setting of each port that a node can start without to its name.
+var optionalPorts = map[string]string{metricsSetting: "metrics", apiSetting: "the API"}
+
+// wantedPorts returns the ports of a node in the order in which it opens them.
+func wantedPorts(cfg *config.Config) (ports []wantedPort) {
+	add := func(setting, service, protocol string, ipv6 bool, address string) {
+		p := wantedPort{setting: setting, protocol: protocol, address: address, service: service}
+		if !ipv6 {
+			p.family = "4"
+		}
+		ports = append(ports, p)
+	}
+	addRemote := func(setting string, line *config.RemoteLine) {
+		if line.TCP {
+			add(setting, "services.listener", "tcp", line.IPv6, line.Address())
+		}
+		if line.UDP {
+			add(setting, "services.listener", "udp", line.IPv6, line.Address())
+		}
+	}
+	if cfg.Cluster.Role != config.Worker || isEligible(cfg) {
+		add("cluster.port", "", "tcp", true, failover.ListenAddress(cfg))
+	}
+	if host := cfg.Testudo.Enrolment.Address; cfg.Enrols() && cfg.Auth.RemoteEnrollment {
+		add("auth.port", "services.enrolment", "tcp", cfg.Auth.IPv6 || host != "", net.JoinHostPort(host, strconv.Itoa(cfg.Auth.Port)))
+	}
+	if cfg.Listens() && cfg.Remote.Secure != nil {
+		addRemote("remote.secure", cfg.Remote.Secure)
+	}
+	if cfg.Listens() && len(cfg.Remote.Allowed) > 0 {
+		for i := range cfg.Remote.Syslog {
+			addRemote("remote.syslog", &cfg.Remote.Syslog[i])
+		}
+	}
+	if cfg.ServesAPI() {
+		for _, port := range cfg.API.Ports() {
+			ports = append(ports, wantedPort{apiSetting, "tcp", strings.TrimPrefix(port.Network, "tcp"), port.Address, config.APIService.Setting()})
+		}
+	}
+	if address := cfg.Testudo.Metrics.Address; address != "" {
+		add(metricsSetting, "", "tcp", true, address)
+	}
+	return ports
+}
+
+// addressSettings maps the name of a port setting to the name of the matching
+// listen-address setting. Settings that hold both aren't listed.
+var addressSettings = map[string]string{"cluster.port": "cluster.bind_addr", "auth.port": "enrolment.address", apiSetting: "api.host"}
+
+// ports tries to open each port that the node needs. It doesn't report a port that is
+// in use by the node itself.
+func (c *check) ports(ctx context.Context) {
+	ports := wantedPorts(c.cfg)
+	for i, p := range ports {
+		severity, name := config.SeverityError, p.address+" ("+p.protocol+")"
+		if part, ok := optionalPorts[p.setting]; ok {
+			severity, name = config.SeverityWarning, "the node starts without "+part+": "+name
+		}
+		if other := slices.IndexFunc(ports[:i], p.overlaps); other >= 0 {
+			c.add(severity, p.setting, "", name+" is also the port of "+ports[other].setting+"; change one of the two")
+			continue
+		}
+		switch err := p.try(ctx); {
+		case err == nil:
+		case errors.Is(err, syscall.EADDRINUSE):
+			if _, port := p.split(); !c.running || !holdsPort(c.pid, p.protocol, port) {
+				c.add(severity, p.setting, "", name+" is in use by another program; stop that program or choose another port"+externalHint(p.service))
+			}
+		case errors.Is(err, syscall.EACCES):
+			if !c.running || c.pid == os.Getpid() { // don't report it for a node in another process, which may have the capability
+				c.add(severity, p.setting, "", name+LowPortHint)
+			}
+		default:
+			c.add(severity, cmp.Or(addressSettings[p.setting], p.setting), "", name+" can't be opened; set an address of this machine: "+err.Error())
+		}
+	}
+}
+
+// syslogCertificates checks the files of the syslog ports with TLS. It skips a default
+// certificate and key that the node takes over when it starts.
+func (c *check) syslogCertificates() {
+	for i := range c.cfg.Remote.Syslog {
+		section := &c.cfg.Remote.Syslog[i]
+		_, err := syslogport.SectionTLS(c.cfg, section)
+		if errors.Is(err, os.ErrPermission) && section.TLS == (config.RemoteTLS{Enabled: true}) && c.readsPairAsRoot() {
+			continue
+		}
+		if err != nil && c.cfg.Listens() {
+			c.add(config.SeverityError, "remote.syslog", "", "syslog over TLS at "+section.Address()+": "+err.Error())
+		}
+	}
+}
+
+// externalHint returns advice to append to a message: set the given service to
+// "external". It returns "" if service is empty.
+func externalHint(service string) string {
+	if service == "" {
+		return ""
+	}
+	return "; if it is a daemon of the installation, set " + service + " to external in " + layout.Settings
+}
+
+func (p wantedPort) split() (host string, port int) {
+	host, number, _ := net.SplitHostPort(p.address) // package config has validated the address
+	port, _ = strconv.Atoi(number)
+	return host, port
+}
+
+// overlaps reports whether p and other conflict, so that only one of them can be
+// opened.
+func (p wantedPort) overlaps(other wantedPort) bool {
+	covers := func(a, b wantedPort) bool {
+		hostA, _ := a.split()
+		hostB, _ := b.split()
+		isAll := hostA == "" || net.ParseIP(hostA).IsUnspecified()
+		return hostA == hostB || isAll && (a.family == "" || net.ParseIP(hostB).To4() != nil)
+	}
+	_, port := p.split()
+	_, otherPort := other.split()
+	return p.protocol == other.protocol && port == otherPort && port != 0 && (covers(p, other) || covers(other, p))
+}
+
+func (p wantedPort) try(ctx context.Context) (err error) {
+	var lc net.ListenConfig
+	var open io.Closer
+	if p.protocol == "udp" {
+		open, err = lc.ListenPacket(ctx, p.protocol+p.family, p.address)
+	} else {
+		open, err = lc.Listen(ctx, p.protocol+p.family, p.address)
+	}
+	if err != nil {
+		return err
+	}
+	return open.Close()
+}

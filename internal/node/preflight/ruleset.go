@@ -1,0 +1,95 @@
+package preflight
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"testudo/internal/agents/enrol/keyadmin"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/service"
+	"testudo/internal/analysis/unused"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+)
+
+// isClusterOnly reports whether the installation has neither a <remote> section nor
+// decoders, as is the case if it was set up by a Testudo version without event
+// analysis. Such a node becomes ready without a ruleset.
+func (c *check) isClusterOnly() bool {
+	decoders, _ := os.ReadDir(filepath.Join(c.cfg.Home, layout.ShippedDecodersDir))
+	return len(decoders) == 0 && c.cfg.Remote.Secure == nil && len(c.cfg.Remote.Syslog) == 0
+}
+
+// ruleset checks that the ruleset loads, and warns of the settings that have no effect with it.
+func (c *check) ruleset() {
+	if !c.cfg.Runs(config.AnalysisService) {
+		return
+	}
+	rules, problems, err := ruleset.Load(c.cfg.Home, service.RulesetSettings(&c.cfg.Analysis))
+	for _, p := range problems {
+		severity := config.SeverityError
+		if p.Warning || p.File == "" && c.isClusterOnly() {
+			severity = config.SeverityWarning
+		}
+		file := cmp.Or(p.File, config.ConfPath) // a problem without a file belongs to <ruleset> in ossec.conf
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(c.cfg.Home, file)
+		}
+		c.problems = append(c.problems, config.Problem{Severity: severity, File: file, Line: p.Line, Path: "ruleset", Text: p.Text})
+	}
+	if err != nil && len(problems) == 0 {
+		c.add(config.SeverityError, "ruleset", "", err.Error())
+	}
+	if err == nil {
+		c.problems = append(c.problems, Unused(rules, c.cfg, c.cfg)...)
+	}
+}
+
+// Unused returns the settings that have no effect with a ruleset. A node takes its
+// destinations from the configuration that it started with, and the rest from the latest.
+func Unused(rules *ruleset.Ruleset, started, latest *config.Config) []config.Problem {
+	return slices.Concat(unused.Files(latest, service.RulesetSettings(&latest.Analysis), rules.Rules),
+		unused.Responses(latest, rules.Rules), responseTargets(latest), absentScripts(started), unused.Destinations(started, rules.Rules))
+}
+
+// responseTargets warns about active responses whose agent or local program doesn't exist.
+func responseTargets(cfg *config.Config) (problems []config.Problem) {
+	for i := range cfg.Analysis.Responses {
+		r := &cfg.Analysis.Responses[i]
+		warn := func(format string, args ...any) {
+			text := fmt.Sprintf("the response %.64q can't run, because ", r.Command) + fmt.Sprintf(format, args...)
+			problems = append(problems, config.Problem{Severity: config.SeverityWarning, File: cfg.ConfFile, Line: r.Line, Path: "active-response", Text: text})
+		}
+		switch r.Locations[0] {
+		case "server":
+			command, _ := cfg.Analysis.Command(r.Command)
+			program := filepath.Join(layout.ResponseProgramsDir, command.Executable)
+			if _, err := os.Stat(filepath.Join(cfg.Home, program)); os.IsNotExist(err) {
+				warn("there is no program %.200q; install it", program)
+			}
+		case "defined-agent":
+			found := false
+			if _, err := keyadmin.Each(cfg.Home, func(k agent.Key) { found = found || int(k.ID) == r.Agent() }); err == nil && !found {
+				warn("there is no agent %03d; correct <agent_id>", r.Agent())
+			}
+		}
+	}
+	return problems
+}
+
+// absentScripts warns about <agentless> sections whose script doesn't exist.
+func absentScripts(cfg *config.Config) (problems []config.Problem) {
+	for i := range cfg.Agentless.Checks {
+		script := filepath.Join("agentless", cfg.Agentless.Checks[i].Script)
+		if _, err := os.Stat(filepath.Join(cfg.Home, script)); os.IsNotExist(err) {
+			file, line := cfg.Source(fmt.Sprint("agentless.", i+1))
+			text := fmt.Sprintf("this <agentless> can't run, because there is no script %.200q; install it", script)
+			problems = append(problems, config.Problem{Severity: config.SeverityWarning, File: file, Line: line, Path: "agentless", Text: text})
+		}
+	}
+	return problems
+}

@@ -1,0 +1,42 @@
+package report
+
+import (
+	"context"
+	"fmt"
+
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/services"
+)
+
+// External is the status of a service that another program provides, as /status
+// shows it.
+type External struct {
+	Service string `json:"service"` // always "external"
+	Running bool   `json:"running"` // the program answers at its socket
+
+	text, setting, socket string
+}
+
+// ExternalOf returns the function that probes the socket of an external service in the home
+// dir. text is the description shown to the operator.
+func ExternalOf(dir string, s config.Service, text string) func() External {
+	_, socket := s.Socket()
+	return func() External {
+		ctx, cancel := context.WithTimeout(context.Background(), services.ProbeTime)
+		defer cancel()
+		return External{config.External, services.IsServed(ctx, dir, s), text, s.Setting(), socket}
+	}
+}
+
+// Explain implements why.Explainer.
+func (s External) Explain() why.Finding {
+	if s.Running {
+		return note("%s (%s: external).", s.text, s.setting)
+	}
+	return why.Finding{
+		Severity: why.Warning, Text: fmt.Sprintf("%s (%s: external), and no process answers at %s.", s.text, s.setting, s.socket),
+		Remedy: fmt.Sprintf("Start that program, or set %s to embedded in %s.", s.setting, layout.Settings),
+	}
+}

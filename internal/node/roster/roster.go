@@ -1,0 +1,114 @@
+// Package roster remembers the nodes of a cluster across restarts, so that a master can report
+// the workers that don't come back, until an operator has it forget them.
+package roster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"path"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/logging"
+)
+
+// Roster is the list of nodes in one node's database of file states.
+type Roster struct {
+	Self   string // this node's name
+	Dir    string // the path of Home
+	Home   confine.Dir
+	States *filestate.Store
+	Log    *slog.Logger
+}
+
+// ExpectWorkers tells master which workers were known before this node started. The
+// master reports them as absent until they connect.
+func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master) {
+	stored, err := r.Nodes(ctx)
+	if err != nil {
+		r.Log.Warn("Can't read the list of known workers; workers that don't reconnect won't be reported.", "error", err)
+	}
+	var workers []member.Departure
+	for _, s := range stored {
+		if s.Role == string(config.Worker) && s.Node != r.Self {
+			lastSeen := slices.MaxFunc([]time.Time{s.ConnectedSince, s.LastCheck, s.LastSync}, time.Time.Compare)
+			workers = append(workers, member.Departure{Name: s.Node, Version: s.Version, Address: s.Address, Connected: s.ConnectedSince, Ended: lastSeen})
+			s.InStepSince = time.Time{} // an absent worker isn't in step; the time is still set if the master was killed
+			r.States.SetNode(s)
+		}
+	}
+	master.Expect(workers)
+}
+
+// ForgetOthers deletes a worker's stored file states of all other nodes. They are
+// left over from a time when this node was the master or had another name, and nothing
+// would ever update them.
+func (r Roster) ForgetOthers(ctx context.Context) {
+	_ = r.States.Flush(ctx)   // for those of a role that has just ended
+	stored, _ := r.Nodes(ctx) // ignore both errors: the next start tries again
+	for _, s := range stored {
+		if s.Node != r.Self {
+			r.States.Forget(s.Node)
+		}
+	}
+}
+
+// Nodes returns the nodes recorded in the file state database.
+func (r Roster) Nodes(ctx context.Context) ([]filestate.NodeState, error) {
+	nodes, err := filestate.Nodes(ctx, filepath.Join(r.Dir, layout.ClusterDB))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return nodes, err
+}
+
+// Forget removes all records of a disconnected node: from the master's memory, from
+// the file state database and from the directory queue/cluster.
+func (r Roster) Forget(ctx context.Context, master *member.Master, files *integrity.Master, name string) (why.Outcome, error) {
+	stored, err := r.Nodes(ctx)
+	if err != nil {
+		return "", err
+	}
+	_, departed := master.Departed(name)
+	_, refused := master.Refused(name)
+	known := departed || refused || slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Node == name })
+	err = master.Forget(name, func() error {
+		if !known {
+			return errUnknownNode
+		}
+		if member.CheckName(name) == nil { // a rejected node's name may be any text, and so unsafe as a path
+			if err := r.Home.RemoveAll(path.Join(layout.ClusterDir, name)); err != nil {
+				return err
+			}
+		}
+		files.Forget(name)
+		r.States.Forget(name)
+		return nil
+	})
+	if err == nil {
+		err = r.States.Flush(ctx)
+	}
+	switch {
+	case errors.Is(err, member.ErrConnected):
+		return why.StillConnected, nil
+	case errors.Is(err, errUnknownNode):
+		return why.NoSuchNode, nil
+	case err != nil:
+		return "", fmt.Errorf("forget node: %w", err)
+	}
+	r.Log.Info("Forgot node " + logging.Quote(name) + " at an operator's request.")
+	return why.Forgotten, nil
+}
+
+var errUnknownNode = errors.New("unknown node")

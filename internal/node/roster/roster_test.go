@@ -1,0 +1,45 @@
+package roster
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/layout"
+)
+
+// When a killed master restarts, it lists its former workers as absent and not
+// synchronised.
+func TestExpectWorkers(t *testing.T) {
+	r := Roster{Self: "promoted", Dir: t.TempDir()}
+	path := filepath.Join(r.Dir, layout.ClusterDB)
+	err := os.MkdirAll(filepath.Dir(path), 0o700)
+	if err == nil {
+		r.States, err = filestate.Open(t.Context(), path, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.States.Close()
+	checked := time.Unix(2000, 0)
+	for name, role := range map[string]string{"former": "master", "promoted": "worker", "w1": "worker"} {
+		r.States.SetNode(filestate.NodeState{Node: name, Role: role, ConnectedSince: time.Unix(1000, 0), LastCheck: checked, InStepSince: checked})
+	}
+	if err := r.States.Flush(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	master := member.NewMaster(member.MasterConfig{})
+	r.ExpectWorkers(t.Context(), master)
+	if absent := master.Absent(); len(absent) != 1 || absent[0].Name != "w1" || !absent[0].Ended.Equal(checked) {
+		t.Errorf("absent: %+v", absent)
+	}
+	if err := r.States.Flush(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if stored, err := r.Nodes(t.Context()); err != nil || !stored[2].InStepSince.IsZero() {
+		t.Errorf("stored: %+v, %v", stored, err)
+	}
+}

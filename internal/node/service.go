@@ -1,0 +1,145 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/upkeep"
+	"testudo/internal/platform/status"
+)
+
+// service is what one builder adds to a node. The zero value does nothing, and is the right
+// result for a service that is external or off. agentless.go has a short builder to copy.
+//
+// A builder whose result other services use returns a struct that embeds service. A builder
+// that can fail never returns nil, so that the node closes what it has opened so far. If the
+// service's package has metrics that NewRegistry doesn't list, the builder declares them
+// with b.metrics.Declare.
+type service struct {
+	tasks    []task // start in order, stop in reverse
+	sockets  []func() []upkeep.Socket
+	status   []snapshot
+	provides []config.Service
+	closers  []func() error // called in reverse order
+	stage    stage          // when the closers are called
+}
+
+func (s *service) asService() *service { return s }
+
+// task is work that runs as long as the node. If it returns early, the node stops.
+type task struct {
+	name string
+	run  func(context.Context) error
+}
+
+// run adds a task.
+func (s *service) run(name string, run func(context.Context) error) {
+	s.tasks = append(s.tasks, task{name, run})
+}
+
+// provide adds the task that does the work of one of Wazuh's daemons. The node writes that
+// daemon's pid file, so Wazuh's control script doesn't start it and the API shows it as running.
+func (s *service) provide(what config.Service, run func(context.Context) error) {
+	s.provides = append(s.provides, what)
+	s.run(what.Setting(), run)
+}
+
+// onClose adds a function that releases a resource. It is called whether or not the tasks
+// have run.
+func (s *service) onClose(release func() error) { s.closers = append(s.closers, release) }
+
+// always adapts a function that can't fail to onClose.
+func always(release func()) func() error {
+	return func() error {
+		release()
+		return nil
+	}
+}
+
+// quietly adapts a Close whose error doesn't matter to onClose.
+func quietly(c io.Closer) func() error { return always(func() { _ = c.Close() }) }
+
+func (s *service) close() (err error) {
+	for _, release := range slices.Backward(s.closers) {
+		err = errors.Join(err, release())
+	}
+	return err
+}
+
+// stage is a step of Node.Close. The services of one stage close in reverse order of building.
+type stage string
+
+const (
+	stageRole        stage = "role"
+	stageElection    stage = "election"
+	stageHTTP        stage = "HTTP API"
+	stageListener    stage = "listener"
+	stageOthers      stage = "" // the default
+	stageAnalysis    stage = "analysis"
+	stageExecd       stage = "execd"
+	stageLocalSocket stage = "local socket"
+	stageEnrolment   stage = "enrolment"
+	stageDatabase    stage = "agent database"
+	stageFiles       stage = "files"
+	stagePIDFiles    stage = "pid files"
+)
+
+// closingOrder has the stages of Node.Close, each with the log line for its errors.
+var closingOrder = []struct {
+	stage   stage
+	failure string
+}{
+	{stageRole, ""},
+	{stageElection, ""},
+	{stageHTTP, "Closing the logs of the API failed"},
+	{stageListener, "Closing the sockets of the listener failed"},
+	{stageOthers, ""},
+	{stageAnalysis, "Closing the analysis failed"},
+	{stageExecd, "Closing the socket for active responses failed"},
+	{stageLocalSocket, "Closing the local socket failed"},
+	{stageEnrolment, "Closing enrolment failed"},
+	{stageDatabase, "Closing the agent database failed"},
+	{stageFiles, ""},
+	// Last, because a script may wait for the pid files to disappear before it starts a new node.
+	{stagePIDFiles, "Removing the pid files failed"},
+}
+
+// snapshot is one key of /status; see status.Publish.
+type snapshot struct {
+	key     string
+	publish func(*status.Registry)
+}
+
+// snapshotOf returns the snapshot that read fills. If key is empty, the fields of T are keys
+// of /status themselves.
+func snapshotOf[T any](key string, read func() T) snapshot {
+	return snapshot{key, func(r *status.Registry) { status.Publish(r, key, read) }}
+}
+
+// show adds a snapshot to /status.
+func (s *service) show(snapshot snapshot) { s.status = append(s.status, snapshot) }
+
+// otherKeys stands in statusOrder for all keys that aren't listed, in the order of building.
+const otherKeys = "*"
+
+// statusOrder is the order of the keys in /status.
+var statusOrder = []string{
+	"", "connected_to_master_since", "requests", "masters", "local_socket", "enrolment", "http", "listener", "analysis",
+	"agent_data", "notifications", "responses", "execd", "agent_upgrades", otherKeys, "descriptors", "conditions",
+}
+
+// publishStatus registers the snapshots of all services in statusOrder.
+func publishStatus(r *status.Registry, all []*service) {
+	for _, key := range statusOrder {
+		for _, s := range all {
+			for _, snapshot := range s.status {
+				if snapshot.key == key || key == otherKeys && !slices.Contains(statusOrder, snapshot.key) {
+					snapshot.publish(r)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,40 @@
+package node
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"testudo/internal/platform/status"
+	"testudo/internal/testkit/peertest"
+)
+
+// A service that neither statusOrder nor closingOrder names has a place in both. Its error
+// doesn't keep the other services from closing.
+func TestService_DefaultPlaces(t *testing.T) {
+	log := peertest.NewLines()
+	n := &Node{base: &base{log: log.Logger(), metrics: status.NewRegistry("x")}}
+	var closed []string
+	add := func(key string, stage stage, err error) {
+		s := &service{stage: stage}
+		s.show(snapshotOf(key, func() int { return 1 }))
+		s.onClose(func() error {
+			closed = append(closed, key)
+			return err
+		})
+		n.add(s)
+	}
+	add("conditions", stageFiles, nil)
+	add("first", stageOthers, nil)
+	add("second", stageOthers, errors.New("stuck"))
+	add("listener", stageListener, nil)
+
+	publishStatus(n.metrics, n.services)
+	if got, err := n.metrics.MarshalJSON(); err != nil || string(got) != `{"listener":1,"first":1,"second":1,"conditions":1}` {
+		t.Errorf("/status is %s, %v", got, err)
+	}
+	n.Close()
+	if got := strings.Join(closed, " "); got != "listener second first conditions" || log.Count("stuck") != 1 {
+		t.Errorf("closed %s; the log says %s", got, log)
+	}
+}

@@ -1,0 +1,85 @@
+package services
+
+import (
+	"slices"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/upkeep"
+)
+
+// Daemons returns the Wazuh daemons that the node replaces whether or not they have work to
+// do, starting with home.Daemon. The API shows them as running.
+func (p Plan) Daemons() []string {
+	daemons := []string{home.Daemon}
+	add := func(s config.Service, replaced bool) {
+		if replaced {
+			daemons = append(daemons, s.Daemon())
+		}
+	}
+	for _, s := range config.MainServices() {
+		add(s, p.Embeds(s))
+	}
+	add(config.MonitorService, p.Embeds(config.AnalysisService) && p.Embeds(config.AgentDBService))
+	add(config.ExecService, p.Embeds(config.ExecService))
+	add(config.APIService, p.Embeds(config.APIService))
+	return daemons
+}
+
+// StandIns returns the daemons that Wazuh's API expects to be running but that aren't
+// installed. The node writes pid files for them, so that the API works. It must not do that
+// for an installed daemon, because Wazuh's control script would then not start that daemon.
+func (p Plan) StandIns() []string { return p.standIns }
+
+func (p Plan) findStandIns() (daemons []string) {
+	if !p.Embeds(config.AgentDBService) {
+		return nil
+	}
+	add := func(s config.Service, expected bool) {
+		if expected && !p.cfg.IsInstalled(s) {
+			daemons = append(daemons, s.Daemon())
+		}
+	}
+	add(config.UpgradeService, true)
+	add(config.ExecService, !p.Embeds(config.ExecService))
+	add(config.ListenerService, !p.ReceivesEvents())
+	return daemons
+}
+
+// PIDFiles returns the daemons for which the node writes pid files, starting with home.Daemon.
+// provided lists the services that have work to do. A pid file keeps Wazuh's control script
+// from starting the daemon, so wazuh-monitord gets none if the daily work is left to it.
+func (p Plan) PIDFiles(provided []config.Service) []string {
+	daemons := slices.DeleteFunc(p.Daemons(), func(daemon string) bool {
+		return daemon == config.MonitorService.Daemon() && !p.Embeds(config.MonitorService)
+	})
+	add := func(daemon string) {
+		if !slices.Contains(daemons, daemon) {
+			daemons = append(daemons, daemon)
+		}
+	}
+	for _, s := range provided {
+		add(s.Daemon())
+	}
+	for _, daemon := range p.StandIns() {
+		add(daemon)
+	}
+	return daemons
+}
+
+// givesWay reports whether the node leaves a service to its daemon when that one starts. The
+// API needn't, because only one process can have its port.
+func (p Plan) givesWay(s config.Service) bool {
+	return p.cfg.Testudo.Services.Choice[s] == config.Auto && p.cfg.Runs(s) && s != config.APIService
+}
+
+// MarkYielding sets Yields in each socket that the node leaves to its installed daemon when
+// that one takes it, and returns the list.
+func (p Plan) MarkYielding(sockets []upkeep.Socket) []upkeep.Socket {
+	for i := range sockets {
+		if s, ok := config.ServiceOf(sockets[i].Daemon); ok && p.givesWay(s) && p.cfg.IsInstalled(s) {
+			sockets[i].Service, sockets[i].Yields = s.Setting(), true
+		}
+	}
+	return sockets
+}

@@ -1,0 +1,121 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/upkeep"
+	"testudo/internal/platform/status"
+)
+
+const (
+	// ProbeTime is the timeout for connecting to the sockets of external services.
+	ProbeTime = time.Second
+	// watchInterval is the time between two looks at the pid files of Wazuh's daemons.
+	watchInterval = time.Second
+)
+
+// Unattended returns the work that the plan leaves to daemons which aren't running.
+func (p Plan) Unattended(ctx context.Context, processes config.Processes) []config.Problem {
+	return p.unattended(ctx, processes, nil)
+}
+
+// unattended is like Unattended, but assumes that the daemons of some services are running.
+func (p Plan) unattended(ctx context.Context, processes config.Processes, assumed []config.Service) []config.Problem {
+	ctx, cancel := context.WithTimeout(ctx, ProbeTime)
+	defer cancel()
+	return p.cfg.Unattended(func(daemon string) bool {
+		s, ok := config.ServiceOf(daemon) // a program without a pid file may serve its socket
+		return processes.IsRunning(daemon) || ok && (slices.Contains(assumed, s) || IsServed(ctx, p.cfg.Home, s))
+	})
+}
+
+// Watch looks at Wazuh's daemons while a node runs. It warns of work that is done twice or
+// not at all, and ends the node when a daemon starts to which the node gives way.
+type Watch struct {
+	plan     Plan
+	provided []config.Service
+	log      *slog.Logger
+	health   *status.Board
+
+	twice   map[string]bool  // the daemons that run although the node does their work
+	undone  []config.Problem // the last result of unattended
+	checked bool             // unattended has been called
+}
+
+// NewWatch returns the Watch of a node that does the work of the provided services.
+func NewWatch(plan Plan, provided []config.Service, log *slog.Logger, health *status.Board) *Watch {
+	return &Watch{plan: plan, provided: provided, log: log, health: health, twice: map[string]bool{}}
+}
+
+// Run calls Look every second, until that fails or ctx ends.
+func (w *Watch) Run(ctx context.Context) error {
+	ticker := time.NewTicker(watchInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+			if err := w.Look(ctx); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// Look checks the daemons once. Its only error is an *upkeep.TakenError.
+func (w *Watch) Look(ctx context.Context) error {
+	processes := config.FindProcesses(w.plan.cfg.Home)
+	for _, s := range w.provided {
+		daemon := s.Daemon()
+		running := processes.IsRunning(daemon)
+		switch {
+		case running && w.plan.givesWay(s):
+			return &upkeep.TakenError{Daemon: daemon, Service: s.Setting()}
+		case running && !w.twice[daemon]:
+			detail := fmt.Sprintf("This node does the work of %s, but that daemon is running, so the work may be done twice.", daemon)
+			remedy := fmt.Sprintf("Stop the daemon, or set %s to external in %s and restart the node.", s.Setting(), layout.Settings)
+			w.health.Raise("twice-"+daemon, status.Warning, detail, remedy)
+			w.log.Warn(detail + " " + remedy)
+		case !running:
+			w.health.Clear("twice-" + daemon)
+		}
+		w.twice[daemon] = running
+	}
+	if !processes.Unsettled {
+		w.warnOfUndone(ctx, processes)
+	}
+	return nil
+}
+
+// warnOfUndone reports the work that nobody does. It checks the main services only at the
+// start, because later their clients report their absence.
+func (w *Watch) warnOfUndone(ctx context.Context, processes config.Processes) {
+	if !w.checked {
+		w.undone, w.checked = config.LogNew(w.log, nil, w.plan.Unattended(ctx, processes)), true
+	}
+	problems := w.plan.unattended(ctx, processes, config.MainServices())
+	if ctx.Err() != nil {
+		return // the node is stopping, so no socket has answered
+	}
+	w.undone = config.LogNew(w.log, w.undone, problems)
+	var settings []string
+	for _, p := range problems {
+		if p.Severity == config.SeverityWarning && !slices.Contains(settings, p.Path) {
+			settings = append(settings, p.Path)
+		}
+	}
+	if settings == nil {
+		w.health.Clear("work-undone")
+	} else {
+		w.health.Raise("work-undone", status.Warning, "Work is left to daemons of Wazuh that aren't running: "+strings.Join(settings, ", ")+".",
+			"'testudo node -t' names the daemons and says what to do.")
+	}
+}

@@ -1,0 +1,75 @@
+package node
+
+import (
+	"sync"
+	"time"
+
+	analyser "testudo/internal/analysis/service"
+	"testudo/internal/cluster/exchange/sightings"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/config"
+)
+
+// sightingQueue passes this node's events to the master, for frequency rules that count over
+// the cluster. It outlives roles, so that a change of role loses no events.
+type sightingQueue struct {
+	queue    *sightings.Worker
+	isWorker func() bool
+	analyser func() *analyser.Service
+	sharing  sync.RWMutex // keeps an event from entering queue after a new master has drained it
+}
+
+// newSightingQueue returns nil unless the node takes part in cluster-wide correlation.
+func newSightingQueue(b *base, analyser func() *analyser.Service) *sightingQueue {
+	if !b.cfg.Testudo.Correlation.Cluster || !b.plan.Embeds(config.AnalysisService) {
+		return nil
+	}
+	return &sightingQueue{queue: sightings.NewWorker(b.health, b.log), isWorker: b.isWorker, analyser: analyser}
+}
+
+// share passes one of this node's events to the master, which may be this node.
+func (q *sightingQueue) share(record []byte) {
+	q.sharing.RLock()
+	defer q.sharing.RUnlock()
+	if q.isWorker() {
+		q.queue.Send(record)
+		return
+	}
+	_ = q.analyser().CountSightings([][]byte{record}, 0) // can't fail while events are analysed
+}
+
+// masterEnd returns the exchange that receives the workers' events, or none if q is nil. It
+// also counts the events that this node couldn't send while it was a worker.
+func (q *sightingQueue) masterEnd() []member.Exchange {
+	if q == nil {
+		return nil
+	}
+	q.sharing.Lock()
+	unsent := q.queue.Drain()
+	q.sharing.Unlock()
+	if len(unsent) > 0 {
+		_ = q.analyser().CountSightings(unsent, 0) // fails only while the node stops
+	}
+	return []member.Exchange{sightings.NewMaster(func(records [][]byte, skew time.Duration) error {
+		return q.analyser().CountSightings(records, skew)
+	})}
+}
+
+// workerEnd returns the exchange that sends this worker's events to the master, or none if
+// q is nil.
+func (q *sightingQueue) workerEnd() []member.Exchange {
+	if q == nil {
+		return nil
+	}
+	return []member.Exchange{q.queue}
+}
+
+// counts returns how many events this worker has sent and dropped. It returns nil on the
+// master, and if q is nil.
+func (q *sightingQueue) counts() map[string]uint64 {
+	if q == nil || !q.isWorker() {
+		return nil
+	}
+	sent, dropped := q.queue.Counts()
+	return map[string]uint64{"sent": sent, "dropped": dropped}
+}

@@ -1,0 +1,61 @@
+package node
+
+import (
+	"context"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/upkeep"
+	"testudo/internal/platform/unixsock"
+)
+
+// keep has the upkeep restore sockets that are deleted or taken. If another process takes
+// one, the node may leave the whole service to that process.
+func (s *service) keep(of config.Service, sockets ...unixsock.Named) {
+	s.keepChanging(of, func() []unixsock.Named { return sockets })
+}
+
+// keepChanging is keep for a list of sockets that changes while the node runs.
+func (s *service) keepChanging(of config.Service, list func() []unixsock.Named) {
+	s.sockets = append(s.sockets, func() (all []upkeep.Socket) {
+		for _, socket := range list() {
+			all = append(all, upkeep.Socket{Named: socket, Daemon: of.Daemon(), Service: of.Setting()})
+		}
+		return all
+	})
+}
+
+// keepMinor is keep for a socket whose loss doesn't make the node give up a service, whatever
+// services.socket_taken says. daemon is the Wazuh daemon that normally serves it.
+func (s *service) keepMinor(daemon string, socket unixsock.Named) {
+	s.sockets = append(s.sockets, func() []upkeep.Socket { return []upkeep.Socket{{Named: socket, Daemon: daemon}} })
+}
+
+// serveRequests opens the socket at path, which is relative to the home, and adds the task
+// that answers one request on each connection. maxReply is in bytes; 0 selects the default.
+// The caller passes the result to keep or keepMinor.
+func (s *service) serveRequests(b *base, path string, maxReply int, answer func(context.Context, []byte) []byte) (unixsock.Named, error) {
+	socket, err := unixsock.Listen(b.path(path), 0o660, b.uid, b.gid)
+	if err != nil {
+		return nil, err
+	}
+	s.onClose(quietly(socket))
+	server := unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{Reply: maxReply, Descriptors: b.budget, Metrics: b.metrics}, b.log)
+	s.run("socket "+path, func(ctx context.Context) error {
+		return server.Serve(ctx, socket, func(ctx context.Context, conn *unixsock.Conn, request []byte) []byte {
+			conn.Hangup()
+			return answer(ctx, request)
+		})
+	})
+	return socket, nil
+}
+
+// serveSettings serves the socket at which the API asks a service for its active
+// configuration. If that fails, the service runs without the socket.
+func (s *service) serveSettings(b *base, of config.Service, path string, answer func(request string) []byte) {
+	socket, err := s.serveRequests(b, path, 0, func(_ context.Context, request []byte) []byte { return answer(string(request)) })
+	if err != nil {
+		b.log.Warn("Can't serve a socket; the API can't show the active configuration of "+of.Daemon()+".", "error", err)
+		return
+	}
+	s.keepMinor(of.Daemon(), socket)
+}

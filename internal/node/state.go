@@ -1,0 +1,52 @@
+package node
+
+import (
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/api/page/survey"
+	"testudo/internal/installation/certificate"
+	"testudo/internal/installation/home"
+)
+
+// This file holds the questions about a running node that involve several services.
+
+// ready reports whether the node can serve agents: it has the cluster's files, the agent
+// database matches them, agents can connect, and their events are analysed. A node without a
+// working ruleset isn't ready, so that a load balancer sends the agents to other nodes.
+func (n *Node) ready() bool {
+	// Files first: the database depends on the groups in etc/shared.
+	return n.runner.hasFiles() && n.db.ready() && n.listen.ready() && (n.analysis.ready() || !n.plan.ReceivesEvents())
+}
+
+// isStarting reports whether the node's own service that replaces the given Wazuh daemon
+// isn't ready yet, for example because the ruleset is broken.
+func (n *Node) isStarting(daemon string) bool {
+	return daemon == home.ListenerDaemon && !n.listen.ready() || daemon == home.AnalysisDaemon && !n.analysis.ready() ||
+		daemon == home.APIDaemon && !n.http.serving()
+}
+
+// receivedEvents returns how many events the embedded analysis has received.
+func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
+
+// vitals returns this node's part of the operators' page.
+func (n *Node) vitals() survey.Vitals {
+	v := survey.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}
+	if port := n.listen.portStatus(); port != nil {
+		v.Agents = port.Agents
+	}
+	if n.enrol.port != nil {
+		if info, err := certificate.ReadInfo(n.cfg.Home, n.cfg.Auth.Certificate); err == nil {
+			v.Certificate = info.NotAfter
+		}
+	}
+	if n.analysis.analyser != nil {
+		state := n.analysis.analyser.Ruleset()
+		v.Ruleset = &survey.Ruleset{Rules: state.Rules, Loaded: state.Loaded}
+		if p := state.Fault; p != nil {
+			v.Ruleset.Fault = &survey.Fault{Line: p.Line, Reason: p.Text}
+			if p.File != "" {
+				v.Ruleset.Fault.Path = ruleset.HomePath(n.cfg.Home, p.File)
+			}
+		}
+	}
+	return v
+}

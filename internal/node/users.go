@@ -1,0 +1,51 @@
+package node
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"time"
+
+	"testudo/internal/api/access/auth"
+	"testudo/internal/api/access/password"
+	"testudo/internal/api/access/userdb"
+	"testudo/internal/installation/config"
+)
+
+// newTokens builds the service that authenticates the API's callers. Every node has one:
+// a master serves its workers, and any node may be told to replace its key.
+func newTokens(b *base, audit *auditLog, roles *roleSwitch) *auth.Service {
+	access := b.cfg.API.Access
+	return auth.New(auth.Config{
+		Home: b.home, Calls: roles,
+		MaxAttempts: access.LoginAttempts, BlockTime: time.Duration(access.BlockTime) * time.Second,
+		Audit: audit.trail, Log: b.log, Metrics: b.metrics, Health: b.health,
+	})
+}
+
+// NewHasher returns the password hasher for a master's home. It writes Wazuh's form of
+// hash while Wazuh's own API may read the database.
+func NewHasher(cfg *config.Config) *password.Hasher { return newHasher(cfg, password.Default) }
+
+func newHasher(cfg *config.Config, cost password.Cost) *password.Hasher {
+	return password.New(password.Config{Cost: cost, Parallel: cfg.API.LoginPool, Shared: func() bool {
+		_, err := os.Stat(filepath.Join(cfg.Home, "bin/wazuh-apid"))
+		return err == nil
+	}})
+}
+
+// UsersConfig returns the configuration of the user database in a master's home. uid and
+// gid are the owner of new files; -1 keeps the process's user.
+func UsersConfig(cfg *config.Config, hasher *password.Hasher, uid, gid int) userdb.Config {
+	return userdb.Config{
+		Home: cfg.Home, UID: uid, GID: gid, Release: cfg.HomeRelease(),
+		NewPassword: func(ctx context.Context, user string) (first, hash string, err error) {
+			first = password.Random()
+			if cfg.Testudo.Users.DefaultPasswords {
+				first = user
+			}
+			hash, err = hasher.Hash(ctx, first)
+			return first, hash, err
+		},
+	}
+}
