@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -95,7 +96,7 @@ func checkReleased(t *testing.T, n *Node) {
 	name := n.cfg.Cluster.NodeName
 	store := n.db.store
 	var names []string
-	if err := store.EachAgent(t.Context(), func(_ agent.ID, name string) { names = append(names, name) }); err != nil {
+	if err := store.EachAgent(t.Context(), func(_ agent.ID, name string, _ agentdb.KeyHash) { names = append(names, name) }); err != nil {
 		t.Fatal(err)
 	}
 	for i := 1; i <= 6; i++ {

@@ -96,7 +96,7 @@ func (r *reporter) next() (id int, command string, after dbRow) {
 	now := time.Now().Unix()
 	if len(r.fresh) > 0 {
 		id, r.fresh = r.fresh[0], r.fresh[1:]
-		key := fmt.Sprintf("key-%d-%d", id, r.writes)
+		key := agentKey(id)
 		after = dbRow{Key: &key, Added: int64(1_700_000_000 + r.writes)}
 		return id, fmt.Sprintf(`global insert-agent {"id":%d,"name":%q,"date_add":%d,"ip":"any","internal_key":%q}`,
 			id, agentName(id), after.Added, key), after
@@ -183,13 +183,15 @@ func dialDatabase(ctx context.Context, home string) (*wdb.Conn, error) {
 
 func agentName(id int) string { return fmt.Sprintf("host-%d", id) }
 
+func agentKey(id int) string { return fmt.Sprintf("%064x", id) }
+
 // writeKeys writes a client.keys with the agents 1 to last. A node deletes the rows of
 // agents that have no key.
 func writeKeys(t *testing.T, n *fleet.Node, last int) {
 	t.Helper()
 	var b strings.Builder
 	for id := 1; id <= last; id++ {
-		fmt.Fprintf(&b, "%03d %s any %064x\n", id, agentName(id), id)
+		fmt.Fprintf(&b, "%03d %s any %s\n", id, agentName(id), agentKey(id))
 	}
 	put(t, n, "etc/client.keys", b.String())
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/files/manifest"
@@ -123,7 +124,7 @@ func (m *master) listFiles(ctx context.Context, content map[string]string) error
 // into which it enrolled.
 func (m *master) listAgents(ctx context.Context, content map[string]string) error {
 	var ids []agent.ID
-	err := m.agents.EachAgent(ctx, func(id agent.ID, name string) {
+	err := m.agents.EachAgent(ctx, func(id agent.ID, name string, _ agentdb.KeyHash) {
 		if id != agent.Manager {
 			ids, content[fmt.Sprint("name of ", id)] = append(ids, id), name
 		}

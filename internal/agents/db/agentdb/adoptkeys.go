@@ -2,7 +2,6 @@ package agentdb
 
 import (
 	"context"
-	"hash/maphash"
 	"log/slog"
 	"slices"
 
@@ -23,7 +22,7 @@ const (
 // registration compares an agent's row with its line in the ledger.
 type registration struct {
 	id      agent.ID
-	keyHash uint64 // of the row's internal_key
+	keyHash KeyHash // of the row's internal_key
 	dateAdd int64
 
 	serial uint64     // of the agent's first line; 0 if it has none
@@ -31,8 +30,8 @@ type registration struct {
 	newKey *agent.Key // the line's key, if the row has another
 }
 
-// adoptRegistrations corrects the keys and enrolment times in the agents' rows. A worker
-// keeps a row when its agent gets another key, and doesn't know the enrolment times.
+// adoptRegistrations corrects the keys and enrolment times in the agents' rows. A worker's
+// keys may lag behind the ledger, and it doesn't know the enrolment times.
 //
 // A node that has joined late has all times wrong. So that the cluster needn't wait, the
 // writer corrects all but the first batch afterwards.
@@ -42,9 +41,8 @@ func (t *tx) adoptRegistrations(lease ledger.Lease) error {
 		return err
 	}
 	for _, r := range all {
-		if key := r.newKey; key != nil {
-			err := t.exec("UPDATE agent SET internal_key = ?2, register_ip = ?3 WHERE id = ?1", int64(r.id), key.Secret.Reveal(), key.Address)
-			if err != nil {
+		if r.newKey != nil {
+			if err := t.setKey(*r.newKey); err != nil {
 				return err
 			}
 		}
@@ -97,7 +95,7 @@ func (t *tx) correctDates(batch []registration) error {
 // readRegistrations returns the registrations of all agents that have a row, sorted by id.
 func (t *tx) readRegistrations(lease ledger.Lease) (all []registration, err error) {
 	err = sqlitedb.Select(t.c, "SELECT id, internal_key, date_add FROM agent WHERE id > 0 ORDER BY id", func(st *sqlitedb.Stmt) error {
-		all = append(all, registration{id: agent.ID(st.ColumnInt64(0)), keyHash: maphash.String(t.s.seed, st.ColumnText(1)), dateAdd: st.ColumnInt64(2)})
+		all = append(all, registration{id: agent.ID(st.ColumnInt64(0)), keyHash: HashKey(st.ColumnText(1)), dateAdd: st.ColumnInt64(2)})
 		return nil
 	})
 	if err != nil {
@@ -116,7 +114,7 @@ func (t *tx) readRegistrations(lease ledger.Lease) (all []registration, err erro
 		}
 		r := &all[at]
 		r.serial, r.added, r.newKey = line.Serial, line.Added, nil
-		if maphash.String(t.s.seed, key.Secret.Reveal()) != r.keyHash {
+		if HashKey(key.Secret.Reveal()) != r.keyHash {
 			r.newKey = new(key)
 		}
 	}

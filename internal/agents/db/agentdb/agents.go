@@ -69,7 +69,7 @@ func (t *tx) insertAgent(a NewAgent) error {
 	}
 	t.add(record{
 		id: a.ID, name: a.Name, hasIP: a.IP != nil, ip: orEmpty(a.IP), node: unknownNode, group: orEmpty(a.Group),
-		status: agent.NeverConnected, keepalive: nullTime, addedAt: a.DateAdd,
+		status: agent.NeverConnected, keepalive: nullTime, addedAt: a.DateAdd, key: HashKey(orEmpty(a.InternalKey)),
 	})
 	t.invalidateGroupsHash()
 	return t.assignCommitted(a.ID)

@@ -168,20 +168,21 @@ func (a *Agent) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// EachAgent calls f with the id and name of every agent, including agent 0, by
+// EachAgent calls f with the id, name and key of every agent, including agent 0, by
 // ascending id. It answers from memory. Agents that are added or removed during the
 // call may or may not be included.
-func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string)) error {
+func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string, key KeyHash)) error {
 	type named struct {
 		id   agent.ID
 		name string
+		key  KeyHash
 	}
 	all := make([]named, 0, s.Size())
-	if err := s.roster.scan(ctx, -1, func(r *record) { all = append(all, named{r.id, r.name}) }); err != nil {
+	if err := s.roster.scan(ctx, -1, func(r *record) { all = append(all, named{r.id, r.name, r.key}) }); err != nil {
 		return err
 	}
 	for _, a := range all {
-		f(a.id, a.name)
+		f(a.id, a.name, a.key)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func TestEachAgent_AscendingAcrossBatches(t *testing.T) {
 	insert(t, s, n)
 	var seen []agent.ID
 	names := map[agent.ID]string{}
-	err := s.EachAgent(t.Context(), func(id agent.ID, name string) {
+	err := s.EachAgent(t.Context(), func(id agent.ID, name string, _ KeyHash) {
 		seen, names[id] = append(seen, id), name
 	})
 	if err != nil || len(seen) != n+1 {
@@ -35,7 +35,7 @@ func TestEachAgent_AscendingAcrossBatches(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := s.EachAgent(ctx, func(agent.ID, string) {}); !errors.Is(err, context.Canceled) {
+	if err := s.EachAgent(ctx, func(agent.ID, string, KeyHash) {}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v with a cancelled context", err)
 	}
 }

@@ -99,7 +99,7 @@ func (t *tx) enrolProvisional(a NewAgent) error {
 		return err
 	}
 	r := t.edit(a.ID)
-	r.name, r.addedAt = a.Name, a.DateAdd
+	r.name, r.addedAt, r.key = a.Name, a.DateAdd, HashKey(orEmpty(a.InternalKey))
 	r.clearFingerprints()
 	if a.IP != nil {
 		r.hasIP, r.ip = true, *a.IP

@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
 )
@@ -19,6 +20,7 @@ func TestRefill_AfterTruncation(t *testing.T) {
 		}
 		check.Must(t, s.DeleteAgent(t.Context(), 1))
 		addAgent(t, s, 3, "late")
+		check.Must(t, s.SetKey(t.Context(), agent.Key{ID: 3, Address: "any", Secret: agent.NewSecret("abc")}))
 		check.Must(t, s.InsertGroup(t.Context(), "web"))
 		check.Must(t, s.SetGroups(t.Context(), GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 3, Groups: []string{"web"}}}}))
 		check.Must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq))

@@ -49,6 +49,8 @@ type record struct {
 	version string
 	group   string // comma-separated group names
 
+	key KeyHash // of internal_key
+
 	keepalive      int64 // seconds since 1970, or nullTime
 	addedAt        int64 // seconds since 1970
 	disconnectedAt int64 // seconds since 1970, or nullTime; 0 while connected
@@ -70,7 +72,7 @@ type record struct {
 
 // roster is the in-memory cache that holds a record for every agent. Only the writer
 // goroutine changes it, so that goroutine may read it without the lock. 100,000 records
-// take 17 MB without their strings, and scanning them all takes a few milliseconds at
+// take 18 MB without their strings, and scanning them all takes a few milliseconds at
 // most (BenchmarkLists).
 type roster struct {
 	mu      sync.RWMutex

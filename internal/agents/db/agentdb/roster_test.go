@@ -100,10 +100,14 @@ func TestRoster_MatchesTable(t *testing.T) {
 		var confirms []func() error
 		rt.Repeat(map[string]func(*rapid.T){
 			"insert": func(t *rapid.T) {
-				_ = s.InsertAgent(ctx, NewAgent{ID: id.Draw(t, "id"), Name: "n", IP: small.Draw(t, "ip"), Group: small.Draw(t, "group")})
+				_ = s.InsertAgent(ctx, NewAgent{ID: id.Draw(t, "id"), Name: "n", IP: small.Draw(t, "ip"), Group: small.Draw(t, "group"),
+					InternalKey: small.Draw(t, "key")})
 			},
 			"delete": func(t *rapid.T) { _ = s.DeleteAgent(ctx, id.Draw(t, "id")) },
 			"rename": func(t *rapid.T) { _ = s.RenameAgent(ctx, id.Draw(t, "id"), "other") },
+			"key": func(t *rapid.T) {
+				_ = s.SetKey(ctx, agent.Key{ID: id.Draw(t, "id"), Secret: agent.NewSecret(orEmpty(small.Draw(t, "key")))})
+			},
 			"keepalive": func(t *rapid.T) {
 				_ = s.UpdateKeepalive(ctx, id.Draw(t, "id"), status.Draw(t, "status"), sync.Draw(t, "sync"))
 			},

@@ -10,7 +10,7 @@ import (
 )
 
 const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_keepalive, date_add, disconnection_time," +
-	" connection_status, sync_status, group_sync_status, status_code FROM agent"
+	" connection_status, sync_status, group_sync_status, status_code, internal_key FROM agent"
 
 // loadRoster reloads all in-memory agent records from the agent table. With
 // keepFingerprints, each record keeps its fingerprint, the hash that lets us skip data
@@ -81,6 +81,7 @@ func readRecord(st *sqlitedb.Stmt) record {
 		status:         agent.Status(st.ColumnText(9)),
 		groupsPending:  st.ColumnText(11) == syncReq,
 		code:           nullCode,
+		key:            HashKey(st.ColumnText(13)),
 	}
 	mark, _ := parseMark(st.ColumnText(10))
 	c.setMark(mark)

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
@@ -27,16 +28,16 @@ type identity struct {
 	name string
 }
 
-// fingerprint is an order-independent checksum of agents' ids and names.
+// fingerprint is an order-independent checksum of agents' ids, names and keys.
 type fingerprint struct {
 	valid bool
 	count int
 	sum   uint64
 }
 
-func (r *Reconciler) addToFingerprint(s *fingerprint, id agent.ID, name string) {
+func (r *Reconciler) addToFingerprint(s *fingerprint, id agent.ID, name string, key agentdb.KeyHash) {
 	s.count++
-	s.sum += maphash.Comparable(r.seed, identity{id, name})
+	s.sum += maphash.Comparable(r.seed, agentRow{id: id, name: name, key: key})
 }
 
 // mismatches tracks agents that are in client.keys but not in the database, or the
@@ -95,9 +96,9 @@ func (r *Reconciler) reconcileAgents(ctx context.Context, result *Result) error 
 
 // readRows returns the agents in the database, without agent 0, sorted by id.
 func (r *Reconciler) readRows(ctx context.Context) (list agentRows, err error) {
-	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string) {
+	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string, key agentdb.KeyHash) {
 		if id != agent.Manager {
-			list = append(list, agentRow{id: id, name: name})
+			list = append(list, agentRow{id: id, name: name, key: key})
 		}
 	})
 	if err != nil {
@@ -127,9 +128,9 @@ func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 		return false, nil //nolint:nilerr // readKeys will report the error
 	}
 	var rows fingerprint
-	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string) {
+	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string, key agentdb.KeyHash) {
 		if id != agent.Manager {
-			r.addToFingerprint(&rows, id, name)
+			r.addToFingerprint(&rows, id, name, key)
 		}
 	})
 	if err != nil {
@@ -138,7 +139,7 @@ func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
 	return rows.count == r.lastMatch.count && rows.sum == r.lastMatch.sum, nil
 }
 
-// apply inserts, renames and deletes rows to match client.keys.
+// apply inserts, updates and deletes rows to match client.keys.
 func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, known agentRows, result *Result) error {
 	missing := slices.Sorted(maps.Keys(diff.missing)) // sorted, so that neighbouring rows are written together
 	var extra []agent.ID
@@ -163,11 +164,15 @@ func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, known agentRows, 
 	named, nameErr := each(ctx, slices.Sorted(maps.Keys(diff.renamed)), func(id agent.ID) error {
 		return r.cfg.Agents.RenameAgent(ctx, id, diff.renamed[id])
 	})
+	keyed, keyErr := each(ctx, slices.Sorted(maps.Keys(diff.newKeys)), func(id agent.ID) error {
+		return r.cfg.Agents.SetKey(ctx, diff.newKeys[id])
+	})
 	removed, removeErr := r.removeAll(ctx, diff, known, gone)
 	result.AgentsAdded, result.AgentsRenamed, result.AgentsRemoved = len(added), len(named), len(removed)
+	result.KeysUpdated = len(keyed)
 	forget(r.missing, added)
 	forget(r.extra, removed)
-	return errors.Join(wrap("insert agents", addErr), wrap("rename agents", nameErr), wrap("delete agents", removeErr))
+	return errors.Join(wrap("insert agents", addErr), wrap("rename agents", nameErr), wrap("update keys", keyErr), wrap("delete agents", removeErr))
 }
 
 func forget(a mismatches, ids []agent.ID) {

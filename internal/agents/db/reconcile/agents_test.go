@@ -42,6 +42,28 @@ func TestWorker_FollowsClientKeys(t *testing.T) {
 	}
 }
 
+// A reader can see a part of a line that is being appended to client.keys. The row ends up
+// with the whole key.
+func TestAgents_RowFollowsKey(t *testing.T) {
+	w := newFixture(t, false)
+	for _, step := range []struct {
+		name, line, key string
+		want            Result
+	}{
+		{"half appended", "001 web any aa", "aa", Result{AgentsAdded: 1}},
+		{"appended", "001 web any aaaa\n", "aaaa", Result{KeysUpdated: 1}},
+		{"cut off", "001 web any aaa", "aaaa", Result{}},
+		{"another key", "001 web any bbbb\n", "bbbb", Result{KeysUpdated: 1}},
+		{"another name and key", "001 db any cccc\n", "cccc", Result{AgentsRenamed: 1, KeysUpdated: 1}},
+		{"a second line for the id", "001 db any cccc\n1 db any dddd\n", "cccc", Result{}},
+	} {
+		w.put(layout.Keys, step.line)
+		if got, key := w.round(), w.db.keys[1].Secret.Reveal(); got != step.want || key != step.key {
+			t.Errorf("%s: got %+v and key %s, want %+v and %s", step.name, got, key, step.want, step.key)
+		}
+	}
+}
+
 // An agent that the worker has just enrolled keeps its row if an older client.keys
 // arrives from the master.
 func TestWorker_ExpectedAgentsStay(t *testing.T) {

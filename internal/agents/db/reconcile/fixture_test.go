@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/status"
 )
@@ -53,11 +54,11 @@ func (s *fakeDatabase) do(f func() error) error {
 	return f()
 }
 
-func (s *fakeDatabase) EachAgent(_ context.Context, f func(agent.ID, string)) error {
+func (s *fakeDatabase) EachAgent(_ context.Context, f func(agent.ID, string, agentdb.KeyHash)) error {
 	return s.do(func() error {
 		s.fullReads++
 		for id, name := range s.names {
-			f(id, name)
+			f(id, name, agentdb.HashKey(s.keys[id].Secret.Reveal()))
 		}
 		return nil
 	})
@@ -81,6 +82,13 @@ func (s *fakeDatabase) AddAgent(_ context.Context, key agent.Key, added int64) e
 func (s *fakeDatabase) RenameAgent(_ context.Context, id agent.ID, name string) error {
 	return s.do(func() error {
 		s.names[id] = name
+		return nil
+	})
+}
+
+func (s *fakeDatabase) SetKey(_ context.Context, key agent.Key) error {
+	return s.do(func() error {
+		s.keys[key.ID] = key
 		return nil
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
@@ -43,6 +44,7 @@ type agentRow struct {
 	id     agent.ID
 	hasKey bool // the agent is in client.keys
 	name   string
+	key    agentdb.KeyHash
 }
 
 // agentRows is a list of agents sorted by id. A slice needs a fraction of a map's
@@ -61,6 +63,7 @@ func (l agentRows) find(id agent.ID) *agentRow {
 type keyDiff struct {
 	missing  map[agent.ID]agent.Key // keys without a row
 	renamed  map[agent.ID]string    // new names of agents whose name differs in the database
+	newKeys  map[agent.ID]agent.Key // keys that differ from the key in the row
 	all      fingerprint            // checksum of the agents in the file, except removed ones and agent 0
 	damage   damage
 	badLines []agent.LineError
@@ -70,7 +73,7 @@ type keyDiff struct {
 // for those that are in the file. A missing file counts as having no keys.
 // The file counts as broken if it has more than badBefore malformed lines.
 func (r *Reconciler) readKeys(known agentRows, badBefore int) (diff *keyDiff, info fs.FileInfo, err error) {
-	diff = &keyDiff{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, damage: absent}
+	diff = &keyDiff{missing: map[agent.ID]agent.Key{}, renamed: map[agent.ID]string{}, newKeys: map[agent.ID]agent.Key{}, damage: absent}
 	f, info, err := home.OpenKeys(r.cfg.Home)
 	if errors.Is(err, fs.ErrNotExist) {
 		return diff, nil, nil
@@ -80,11 +83,19 @@ func (r *Reconciler) readKeys(known agentRows, badBefore int) (diff *keyDiff, in
 	}
 	defer f.Close()
 	var last lastByte
+	var lastID agent.ID
 	diff.badLines, err = agent.ReadKeys(io.TeeReader(f, &last), agent.KeyLimits{Bad: maxBadLines}, func(k agent.Key) {
+		lastID = k.ID
 		if !k.Removed && k.ID != agent.Manager && diff.add(known, k) {
-			r.addToFingerprint(&diff.all, k.ID, k.Name)
+			r.addToFingerprint(&diff.all, k.ID, k.Name, agentdb.HashKey(k.Secret.Reveal()))
 		}
 	})
+	// A line that is still being appended can end inside its key. It may create a row, which
+	// a later comparison corrects, but it must not replace a complete key.
+	unterminated := last.b != '\n' && last.b != '\r'
+	if unterminated {
+		delete(diff.newKeys, lastID)
+	}
 	switch {
 	case errors.Is(err, agent.ErrKeysUnreadable):
 		diff.damage = unreadable
@@ -92,7 +103,7 @@ func (r *Reconciler) readKeys(known agentRows, badBefore int) (diff *keyDiff, in
 		return nil, nil, fmt.Errorf("read %s: %w", layout.Keys, err)
 	case diff.all.count == 0:
 		diff.damage = empty
-	case len(diff.badLines) > min(badBefore, maxBadLines-1) || last.b != '\n' && last.b != '\r':
+	case len(diff.badLines) > min(badBefore, maxBadLines-1) || unterminated:
 		diff.damage = broken
 	default:
 		diff.damage = intact
@@ -115,6 +126,9 @@ func (r *keyDiff) add(known agentRows, k agent.Key) bool {
 		at.hasKey = true
 		if at.name != k.Name {
 			r.renamed[k.ID] = k.Name
+		}
+		if at.key != agentdb.HashKey(k.Secret.Reveal()) {
+			r.newKeys[k.ID] = k
 		}
 	}
 	return true

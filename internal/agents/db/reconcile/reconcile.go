@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
@@ -19,13 +20,15 @@ import (
 // Agents gives access to the agent table.
 type Agents interface {
 	// EachAgent calls f for every agent, including agent 0.
-	EachAgent(ctx context.Context, f func(id agent.ID, name string)) error
+	EachAgent(ctx context.Context, f func(id agent.ID, name string, key agentdb.KeyHash)) error
 	// AddAgent inserts the row of a new agent without groups. added is the enrolment
 	// time in Unix seconds, or 0 if unknown. AddAgent is called concurrently. The
 	// enrolment service may insert the same agent a moment later, and that must still
 	// succeed.
 	AddAgent(ctx context.Context, key agent.Key, added int64) error
 	RenameAgent(ctx context.Context, id agent.ID, name string) error
+	// SetKey stores the key and the address of an existing agent.
+	SetKey(ctx context.Context, key agent.Key) error
 	DeleteAgent(ctx context.Context, id agent.ID) error
 }
 
@@ -209,6 +212,7 @@ func (r *Reconciler) logResult(result Result) {
 	if result != (Result{}) {
 		r.log.Info("Updated the agent database from client.keys and the group directories.", slog.Int("agents_added", result.AgentsAdded),
 			slog.Int("agents_removed", result.AgentsRemoved), slog.Int("agents_renamed", result.AgentsRenamed),
+			slog.Int("keys_updated", result.KeysUpdated),
 			slog.Int("groups_added", result.GroupsAdded), slog.Int("groups_removed", result.GroupsRemoved))
 	}
 }
@@ -228,6 +232,7 @@ func (r *Reconciler) logRound(ctx context.Context, hinted bool, result Result, e
 // Result counts the changes that one Round made to the database.
 type Result struct {
 	AgentsAdded, AgentsRemoved, AgentsRenamed int
+	KeysUpdated                               int
 	GroupsAdded, GroupsRemoved                int
 }
 

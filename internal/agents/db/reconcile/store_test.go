@@ -17,19 +17,6 @@ import (
 // database adapts an agentdb.Store to the interfaces of a Reconciler.
 type database struct{ *agentdb.Store }
 
-func (d database) EachAgent(ctx context.Context, f func(agent.ID, string)) error {
-	for after := agent.Manager; ; {
-		list, _, err := d.Agents(ctx, agentdb.Filter{After: after, Limit: 10_000})
-		if err != nil || len(list) == 0 {
-			return err
-		}
-		for i := range list {
-			f(list[i].ID, list[i].Name)
-		}
-		after = list[len(list)-1].ID
-	}
-}
-
 func (d database) AddAgent(ctx context.Context, k agent.Key, added int64) error {
 	secret := k.Secret.Reveal()
 	return d.InsertAgent(ctx, agentdb.NewAgent{ID: k.ID, Name: k.Name, DateAdd: added, RegisterIP: &k.Address, InternalKey: &secret})
@@ -113,6 +100,16 @@ func TestReconciler_OverARealDatabase(t *testing.T) {
 	}
 	if result, err := r.Round(ctx); err != nil || result != (reconcile.Result{}) {
 		t.Errorf("nothing to do: %+v, %v", result, err)
+	}
+	if err := store.SetKey(ctx, agent.Key{ID: 7, Address: "10.0.0.7", Secret: agent.NewSecret("ke")}); err != nil {
+		t.Fatal(err)
+	}
+	if result, err := r.Round(ctx); err != nil || result != (reconcile.Result{KeysUpdated: 1}) {
+		t.Errorf("a row with a wrong key: %+v, %v", result, err)
+	}
+	page, err = store.AgentInfo(ctx, 7)
+	if err != nil || !strings.Contains(string(page.JSON), `"register_ip":"any","internal_key":"key7"`) {
+		t.Errorf("agent 7 after the correction: %s, %v", page.JSON, err)
 	}
 	writeKeys(t, home, agents-1000)
 	if err := os.Remove(filepath.Join(home, "etc/shared/web")); err != nil {

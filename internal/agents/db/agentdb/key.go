@@ -1,0 +1,33 @@
+package agentdb
+
+import (
+	"context"
+	"hash/maphash"
+
+	"testudo/internal/installation/agent"
+)
+
+// KeyHash stands for an agent's key where keys are only compared. It is valid within one
+// process.
+type KeyHash uint64
+
+var keySeed = maphash.MakeSeed()
+
+// HashKey returns the hash of a key's text. A row without a key has the hash of "".
+func HashKey(text string) KeyHash { return KeyHash(maphash.String(keySeed, text)) }
+
+// SetKey stores an agent's key and registration address. An unknown id is not an error.
+func (s *Store) SetKey(ctx context.Context, key agent.Key) error {
+	return s.write(ctx, true, func(t *tx) error { return t.setKey(key) })
+}
+
+func (t *tx) setKey(key agent.Key) error {
+	err := t.exec("UPDATE agent SET internal_key = ?2, register_ip = ?3 WHERE id = ?1", int64(key.ID), key.Secret.Reveal(), key.Address)
+	if err != nil {
+		return err
+	}
+	if r := t.edit(key.ID); r != nil {
+		r.key = HashKey(key.Secret.Reveal())
+	}
+	return nil
+}
