@@ -3,11 +3,13 @@
 package sdnotify
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"time"
+
+	"testudo/internal/platform/unixsock"
 )
 
 // ErrAddress is returned when NOTIFY_SOCKET names no Unix socket.
@@ -22,7 +24,7 @@ func Ready() error { return send("READY=1") }
 // Stopping reports that the service has begun to stop.
 func Stopping() error { return send("STOPPING=1") }
 
-func send(state string) (err error) {
+func send(state string) error {
 	address := os.Getenv("NOTIFY_SOCKET")
 	if address == "" {
 		return nil
@@ -30,15 +32,7 @@ func send(state string) (err error) {
 	if address[0] != '/' && address[0] != '@' {
 		return fmt.Errorf("notify service manager: %w", ErrAddress)
 	}
-	conn, err := net.DialTimeout("unixgram", address, timeout) //nolint:gosec // the service manager says where it listens
-	if err != nil {
-		return fmt.Errorf("notify service manager: %w", err)
-	}
-	defer func() { err = errors.Join(err, conn.Close()) }()
-	if err := conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
-		return fmt.Errorf("notify service manager: %w", err)
-	}
-	if _, err := conn.Write([]byte(state)); err != nil {
+	if err := unixsock.SendDatagram(context.Background(), address, []byte(state), timeout); err != nil {
 		return fmt.Errorf("notify service manager: %w", err)
 	}
 	return nil

@@ -3,12 +3,12 @@ package localcmd
 import (
 	"context"
 	"log/slog"
-	"net"
 	"path/filepath"
 	"time"
 
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/unixsock"
 )
 
 // KeySocket is the socket on which an external enrolment daemon accepts key lookups.
@@ -16,7 +16,7 @@ const KeySocket = "queue/sockets/krequest"
 
 // KeyRequests asks an external enrolment daemon to look up the keys of unknown agents.
 type KeyRequests struct {
-	path    string
+	socket  unixsock.OneWayClient
 	log     *slog.Logger
 	queries chan string
 	failing logging.Recurring
@@ -30,7 +30,10 @@ func NewKeyRequests(home string, log *slog.Logger) *KeyRequests {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &KeyRequests{path: filepath.Join(home, KeySocket), log: log.With(logging.Task("Key requests")), queries: make(chan string, maxQueries)}
+	return &KeyRequests{
+		socket: unixsock.OneWayClient{Path: filepath.Join(home, KeySocket)},
+		log:    log.With(logging.Task("Key requests")), queries: make(chan string, maxQueries),
+	}
 }
 
 // Ask queues a query such as "id:007" or "ip:192.0.2.1". It doesn't block.
@@ -42,6 +45,7 @@ func (k *KeyRequests) Ask(query string) {
 }
 
 const (
+	sendTime   = time.Second
 	firstPause = time.Second
 	maxPause   = 30 * time.Second
 )
@@ -49,12 +53,7 @@ const (
 // Run sends queries until ctx ends. While the socket is unavailable, it retries the
 // current query with backoff and discards the queued ones.
 func (k *KeyRequests) Run(ctx context.Context) error {
-	var conn net.Conn
-	defer func() {
-		if conn != nil {
-			_ = conn.Close()
-		}
-	}()
+	defer k.socket.Close()
 	for {
 		var query string
 		select {
@@ -63,11 +62,12 @@ func (k *KeyRequests) Run(ctx context.Context) error {
 		case query = <-k.queries:
 		}
 		for pause := firstPause; ; pause = min(2*pause, maxPause) {
-			err := k.send(&conn, query)
+			err := k.socket.Send(context.WithoutCancel(ctx), []byte(query), sendTime)
 			if err == nil {
 				k.failing.Recovered(k.log, "Key requests can be sent again")
 				break
 			}
+			_ = k.socket.Close() // the daemon may have restarted
 			k.failing.Fail(k.log, slog.LevelWarn, "Could not communicate with key request queue. Is the module running?", slog.Any("err", err))
 			if !lifecycle.Sleep(ctx, pause) {
 				return nil
@@ -86,20 +86,4 @@ func (k *KeyRequests) drop() {
 			return
 		}
 	}
-}
-
-// send writes a query to *conn, connecting first if necessary.
-func (k *KeyRequests) send(conn *net.Conn, query string) (err error) {
-	if *conn == nil {
-		if *conn, err = net.Dial("unixgram", k.path); err != nil {
-			*conn = nil
-			return err
-		}
-	}
-	_ = (*conn).SetWriteDeadline(time.Now().Add(time.Second))
-	if _, err = (*conn).Write([]byte(query)); err != nil {
-		_ = (*conn).Close()
-		*conn = nil
-	}
-	return err
 }

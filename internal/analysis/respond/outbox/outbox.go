@@ -3,10 +3,10 @@
 package outbox
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -36,15 +36,13 @@ type Outbox struct {
 
 // target is one receiving socket.
 type target struct {
-	path     string
-	isStream bool // takes one length-prefixed message per connection, instead of datagrams
 	timeout  time.Duration
 	failures logging.Recurring
 
-	mu    sync.Mutex
-	conn  net.Conn // nil until the first message, and after a failure
-	stuck bool
-	frame []byte
+	mu     sync.Mutex
+	socket unixsock.OneWayClient // a stream takes one length-prefixed message per connection
+	stuck  bool
+	frame  []byte
 }
 
 // New returns an Outbox for the sockets of a home. It connects on demand.
@@ -54,7 +52,8 @@ func New(home string, log *slog.Logger) *Outbox {
 		module.AgentQueue: false, module.ExecQueue: false, module.DumpQueue: false, module.LocalDumpQueue: false,
 		module.SyscheckSocket: true, module.ModulesSocket: true, module.UpgradeSocket: true,
 	} {
-		o.targets[socket] = &target{path: filepath.Join(home, string(socket)), isStream: isStream, timeout: sendTime}
+		path := filepath.Join(home, string(socket))
+		o.targets[socket] = &target{socket: unixsock.OneWayClient{Path: path, Stream: isStream}, timeout: sendTime}
 	}
 	return o
 }
@@ -84,7 +83,7 @@ func (o *Outbox) Lost() map[string]uint64 {
 func (o *Outbox) Close() {
 	for _, t := range o.targets {
 		t.mu.Lock()
-		t.disconnect()
+		_ = t.socket.Close()
 		t.mu.Unlock()
 	}
 }
@@ -92,13 +91,13 @@ func (o *Outbox) Close() {
 func (t *target) send(message string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.isStream {
-		defer t.disconnect()
+	if t.socket.Stream {
+		defer t.socket.Close()
 		t.frame = append(unixsock.LengthPrefix().Append(t.frame[:0], len(message)), message...)
 	} else {
 		t.frame = append(append(t.frame[:0], message...), 0)
 	}
-	wasConnected := t.conn != nil
+	wasConnected := t.socket.IsConnected()
 	err := t.write()
 	if err != nil && wasConnected && !t.stuck { // the receiver may have restarted
 		err = t.write()
@@ -107,33 +106,18 @@ func (t *target) send(message string) error {
 }
 
 // write connects if necessary, and sends t.frame.
-func (t *target) write() (err error) {
+func (t *target) write() error {
 	timeout := t.timeout
 	if t.stuck {
 		timeout = stuckTime
 	}
-	if t.conn == nil {
-		network := "unixgram"
-		if t.isStream {
-			network = "unix"
-		}
-		if t.conn, err = net.DialTimeout(network, t.path, t.timeout); err != nil {
-			return err
-		}
+	if err := t.socket.Connect(); err != nil {
+		return err
 	}
-	if err = t.conn.SetWriteDeadline(time.Now().Add(timeout)); err == nil {
-		_, err = t.conn.Write(t.frame)
-	}
+	err := t.socket.Send(context.Background(), t.frame, timeout)
 	t.stuck = errors.Is(err, os.ErrDeadlineExceeded)
 	if err != nil && !t.stuck {
-		t.disconnect()
+		_ = t.socket.Close()
 	}
 	return err
-}
-
-func (t *target) disconnect() {
-	if t.conn != nil {
-		_ = t.conn.Close()
-		t.conn = nil
-	}
 }

@@ -18,7 +18,7 @@ func newOutbox(t *testing.T) *Outbox {
 	o := New(shortdir.New(t), slog.New(slog.DiscardHandler))
 	t.Cleanup(o.Close)
 	for _, target := range o.targets {
-		if err := os.MkdirAll(filepath.Dir(target.path), 0o750); err != nil {
+		if err := os.MkdirAll(filepath.Dir(target.socket.Path), 0o750); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -27,7 +27,7 @@ func newOutbox(t *testing.T) *Outbox {
 
 func listen(t *testing.T, o *Outbox, socket module.Socket) *net.UnixConn {
 	t.Helper()
-	path := o.targets[socket].path
+	path := o.targets[socket].socket.Path
 	_ = os.Remove(path) // left by an earlier receiver
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
@@ -66,7 +66,7 @@ func TestSend_ReceiverStartsLateAndRestarts(t *testing.T) {
 
 func TestSend_Stream(t *testing.T) {
 	o := newOutbox(t)
-	l, err := net.Listen("unix", o.targets[module.UpgradeSocket].path)
+	l, err := net.Listen("unix", o.targets[module.UpgradeSocket].socket.Path)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package agentapi
 import (
 	"context"
 	"errors"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,47 +14,43 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/unixsock"
 )
 
 // agentQueue sends messages to the agents that are connected to this node.
 type agentQueue struct {
-	conn   net.Conn
-	stop   func() bool
-	broken error // once set, every send fails with this error
+	socket   unixsock.OneWayClient
+	deadline time.Time
+	broken   error // once set, every send fails with this error
 }
 
-// dialQueue connects to agentQueuePath. It fails with error 1010 if no process listens
-// there. All messages share one deadline, so a stalled daemon delays a request by at
-// most ChangeConfig.SendTimeout.
-func (x *Changes) dialQueue(ctx context.Context) (*agentQueue, error) {
-	path := filepath.Join(x.cfg.Dir, layout.AgentResponseSocket)
-	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"})
-	if err != nil {
+// dialQueue connects to layout.AgentResponseSocket. It fails with error 1010 if no
+// process listens there. All messages share one deadline, so a stalled daemon delays a
+// request by at most ChangeConfig.SendTimeout.
+func (x *Changes) dialQueue() (*agentQueue, error) {
+	l := &agentQueue{
+		socket:   unixsock.OneWayClient{Path: filepath.Join(x.cfg.Dir, layout.AgentResponseSocket)},
+		deadline: time.Now().Add(x.cfg.SendTimeout),
+	}
+	if err := l.socket.Connect(); err != nil {
 		return nil, fault.Wrap(fault.QueueUnreachable, layout.AgentResponseSocket, err)
 	}
-	if err := conn.SetWriteDeadline(time.Now().Add(x.cfg.SendTimeout)); err != nil {
-		return nil, fault.Wrap(fault.QueueUnreachable, layout.AgentResponseSocket, errors.Join(err, conn.Close()))
-	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetWriteDeadline(time.Unix(1, 0)) })
-	return &agentQueue{conn: conn, stop: stop}, nil
+	return l, nil
 }
 
 // Close closes the connection.
-func (l *agentQueue) Close() error {
-	l.stop()
-	return l.conn.Close()
-}
+func (l *agentQueue) Close() error { return l.socket.Close() }
 
 // send writes one message. After any failure other than an oversized message, later
 // calls fail immediately.
-func (l *agentQueue) send(text string) error {
+func (l *agentQueue) send(ctx context.Context, text string) error {
 	if l.broken != nil {
 		return l.broken
 	}
 	if len(text) > envelope.MaxMessage { // the queue would take it, and the daemon drop it
 		return fault.New(fault.QueueMessage, "message too long for an agent")
 	}
-	_, err := l.conn.Write([]byte(text))
+	err := l.socket.Send(ctx, []byte(text), time.Until(l.deadline))
 	switch {
 	case err == nil:
 		return nil
@@ -75,7 +70,7 @@ func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents [
 	if len(agents) == 0 {
 		return nil
 	}
-	l, err := x.dialQueue(ctx)
+	l, err := x.dialQueue()
 	if err != nil {
 		return err
 	}
@@ -84,7 +79,7 @@ func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents [
 	for _, a := range agents {
 		message, err := text(a)
 		if err == nil {
-			err = l.send(message)
+			err = l.send(ctx, message)
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

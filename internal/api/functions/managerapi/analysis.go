@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"net"
 	"path"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/unixsock"
 )
 
 // This file has the functions that pass events to the analysis
@@ -136,15 +136,13 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 	note := func(reason string) {
 		a.dropped.Note(slog.LevelWarn, reason, "API user "+c.User, "An event from POST /events didn't reach the analysis; the answer says so.")
 	}
-	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: a.path(layout.EventSocket), Net: "unixgram"})
-	if err != nil {
+	socket := unixsock.OneWayClient{Path: a.path(layout.EventSocket)}
+	if err := socket.Connect(); err != nil {
 		note("API event not sent")
 		return nil, fault.Wrap(fault.QueueUnreachable, layout.EventSocket, err)
 	}
-	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, a.cfg.SocketTimeout)
-	defer cancel()
-	defer context.AfterFunc(ctx, func() { _ = conn.SetWriteDeadline(time.Unix(1, 0)) })()
+	defer socket.Close()
+	deadline := time.Now().Add(a.cfg.SocketTimeout)
 
 	r := &result.Affected{ // the misspellings are Wazuh's
 		AllMsg: "All events were forwarded to analisysd", SomeMsg: "Some events were forwarded to analisysd",
@@ -156,7 +154,7 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 		if len(eventHeader)+len(event) > maxEventBytes {
 			r.Fail(tooLarge, fault.TextID(event))
 			note("API event too long")
-		} else if _, err := conn.Write([]byte(eventHeader + event)); err != nil {
+		} else if err := socket.Send(ctx, []byte(eventHeader+event), time.Until(deadline)); err != nil {
 			r.Fail(unsent, fault.TextID(event))
 			note("API event not sent")
 		} else if err := r.Add(event); err != nil {

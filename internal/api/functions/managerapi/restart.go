@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/unixsock"
 )
 
 // lockFile is locked while a restart request is sent. Wazuh's own programs take the
@@ -54,7 +55,7 @@ func (a *API) askRestart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	switch err := a.send(ctx, layout.ExecSocket, text); {
+	switch err := unixsock.SendDatagram(ctx, a.path(layout.ExecSocket), text, a.cfg.SocketTimeout); {
 	case err == nil:
 		return nil
 	case cancelCause(ctx) != nil:

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
-	"net"
 	"path"
 	"syscall"
 
@@ -104,23 +103,6 @@ func splitTextReply(answer []byte) (word string, rest []byte, err error) {
 		return "", nil, errBadReply
 	}
 	return string(head), rest, nil
-}
-
-// send writes one datagram to a daemon's queue socket. It returns system errors without
-// converting them to API errors.
-func (a *API) send(ctx context.Context, socket string, datagram []byte) error {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "unixgram", a.path(socket))
-	if err != nil {
-		return err
-	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	defer stop()
-	if err := conn.SetWriteDeadline(a.cfg.Now().Add(a.cfg.SocketTimeout)); err != nil {
-		return errors.Join(err, conn.Close())
-	}
-	_, err = conn.Write(datagram)
-	return errors.Join(err, conn.Close())
 }
 
 // isMissing reports whether err means that the socket file does not exist.
