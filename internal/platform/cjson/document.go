@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math"
 	"strconv"
+	"strings"
 
 	"testudo/internal/platform/fold"
 	"testudo/internal/platform/jsontext"
@@ -37,11 +38,34 @@ func (d *Document) Parse(text string) (root Value, ok bool) {
 	return Value{d, 0}, true
 }
 
+// AtEnd reports whether only white space follows the value that Parse has read.
+func (d *Document) AtEnd() bool { return d.parser.Peek() == 0 }
+
+// HasBadEscape reports whether Parse has met a \u without four hexadecimal digits. Like
+// cJSON, it reads that as a NUL character, which ends the string.
+func (d *Document) HasBadEscape() bool { return d.parser.badEscape }
+
+// bytesPerValue is the assumed average length of a value in a dense text.
+const bytesPerValue = 7
+
+// grow makes room for the values of the text, estimated from its punctuation. It caps
+// the estimate, so that a text full of commas doesn't cause a large allocation.
+func (d *Document) grow() {
+	text := d.parser.text
+	// Every value except the root follows one of these characters.
+	most := 1 + strings.Count(text, ",") + strings.Count(text, "[") + strings.Count(text, "{")
+	room := min(most, max(2*len(d.nodes), 16+len(text)/bytesPerValue))
+	d.nodes = append(make([]node, 0, room), d.nodes...)
+}
+
 // read appends the nodes of the next value.
 func (d *Document) read(name string) (ok bool) {
 	p, at := &d.parser, len(d.nodes)
 	n := node{name: name, kind: p.Peek()}
-	d.nodes = append(d.nodes, node{})
+	if at == cap(d.nodes) {
+		d.grow()
+	}
+	d.nodes = d.nodes[:at+1]
 	switch n.kind {
 	case '{':
 		ok = p.List('}', d.readMember)
@@ -96,6 +120,12 @@ func (v Value) IsString() bool { return v.node().kind == '"' }
 // IsNumber reports whether v is a number.
 func (v Value) IsNumber() bool { return v.node().kind == '0' }
 
+// IsBool reports whether v is true or false.
+func (v Value) IsBool() bool { return v.IsTrue() || v.node().kind == 'f' }
+
+// IsTrue reports whether v is true.
+func (v Value) IsTrue() bool { return v.node().kind == 't' }
+
 // IsNull reports whether v is null.
 func (v Value) IsNull() bool { return v.node().kind == 'n' }
 
@@ -131,7 +161,7 @@ func (v Value) Float() float64 {
 // Int returns a number without its fraction, clamped to 32 bits. As in cJSON, it
 // returns 1 for true and 0 for all other values.
 func (v Value) Int() int {
-	if v.node().kind == 't' {
+	if v.IsTrue() {
 		return 1
 	}
 	return int(max(math.MinInt32, min(v.Float(), math.MaxInt32)))

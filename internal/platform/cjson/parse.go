@@ -28,6 +28,7 @@ type Parser struct {
 	plain []byte // buffer for unescaping strings
 
 	cutString bool
+	badEscape bool
 }
 
 // byteOrderMark is skipped at the start of the input.
@@ -36,7 +37,7 @@ const byteOrderMark = "\xef\xbb\xbf"
 // Reset prepares p for new input, reusing its buffers.
 func (p *Parser) Reset(text string) {
 	p.text, p.pos, p.depth, p.Printed = text, 0, 0, p.Printed[:0]
-	p.cutString = false
+	p.cutString, p.badEscape = false, false
 	if strings.HasPrefix(text, byteOrderMark) {
 		p.pos = len(byteOrderMark)
 	}
@@ -212,6 +213,7 @@ func (p *Parser) quoted() (string, bool) {
 			// If the four characters after \u aren't all hexadecimal digits, cJSON
 			// reads the escape as a NUL character.
 			p.plain, raw = append(p.plain, 0), raw[length:]
+			p.badEscape = true
 		case raw[0] == '"' || raw == `\`:
 			raw = raw[1:] // leftover of an escape whose backslash an invalid \u consumed: skip it
 		default:

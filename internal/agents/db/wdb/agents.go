@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/cjson"
 )
 
 type store = agentdb.Store
@@ -29,7 +30,7 @@ func (s *Server) byAgentID(query func(*store, context.Context, agent.ID) (agentd
 // They set the "bad" flag if a required member is missing or has the wrong type, so the
 // caller checks only once, at the end.
 type members struct {
-	value
+	cjson.Value
 	args string
 	bad  bool
 }
@@ -39,25 +40,25 @@ func object(args string) (*members, reply) {
 	if err != nil {
 		return nil, badJSON(args)
 	}
-	return &members{value: v, args: args}, nil
+	return &members{Value: v, args: args}, nil
 }
 
 // id returns the required numeric member "id".
 func (m *members) id() agent.ID { return agent.ID(m.number("id")) }
 
 func (m *members) number(name string) int64 {
-	n, ok := m.get(name).int()
-	m.bad = m.bad || !ok
-	return int64(n)
+	v := m.Get(name)
+	m.bad = m.bad || !v.IsNumber()
+	return int64(v.Int())
 }
 
 func (m *members) string(name string) string {
-	text, ok := m.get(name).text()
-	m.bad = m.bad || !ok
-	return text
+	v := m.Get(name)
+	m.bad = m.bad || !v.IsString()
+	return v.Text()
 }
 
-func (m *members) optional(name string) *string { return m.get(name).optional() }
+func (m *members) optional(name string) *string { return optionalText(m.Get(name)) }
 
 // update answers a command that takes a JSON object and returns no rows. The function
 // do reads the object's members and returns the action to perform. The action runs only
@@ -135,7 +136,7 @@ func (s *Server) updateStatusCode(ctx context.Context, args string) reply {
 	return s.update(args, func(m *members) func() error {
 		id, code, sync := m.id(), m.number("status_code"), m.string("sync_status")
 		version := m.optional("version")
-		if version == nil && m.get("version").d != nil {
+		if version == nil && m.Get("version").Exists() {
 			m.bad = true // unlike other optional members, version must be a string if present
 		}
 		return func() error { return s.store.UpdateStatusCode(ctx, id, code, sync, version) }

@@ -112,13 +112,13 @@ func readFilter(args string) (agentdb.Filter, reply) {
 		return agentdb.Filter{}, bad
 	}
 	text := func(name string) string {
-		if m.get(name).d == nil {
+		if !m.Get(name).Exists() {
 			return ""
 		}
 		return m.string(name)
 	}
 	count := func(name string) int64 {
-		if m.get(name).d == nil {
+		if !m.Get(name).Exists() {
 			return 0
 		}
 		n := m.number(name)
@@ -129,7 +129,7 @@ func readFilter(args string) (agentdb.Filter, reply) {
 		Status: agent.Status(text("status")), Node: text("node"), Version: text("version"),
 		Group: text("group"), Name: text("name"), After: agent.ID(count("after")), Limit: int(count("limit")),
 	}
-	if m.bad || !m.is(kindObject) {
+	if m.bad || !m.IsObject() {
 		return agentdb.Filter{}, badData(args)
 	}
 	return f, nil

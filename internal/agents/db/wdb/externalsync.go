@@ -143,14 +143,12 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 // page to other nodes (docs/internals/agent-sync.md#with-an-external-database).
 func countAgents(page []byte) (n int, empty bool, err error) {
 	v, err := decode(string(page))
-	if err != nil || !v.is(kindList) {
+	if err != nil || !v.IsArray() {
 		return 0, false, fault.New(fault.DatabaseRead, "the reply is not a list")
 	}
-	for element := range v.each {
-		if data := element.get("data"); data.is(kindList) {
-			for range data.each {
-				n++
-			}
+	for element := range v.All() {
+		if data := element.Get("data"); data.IsArray() {
+			n += data.Len()
 			continue
 		}
 		n++
@@ -211,11 +209,11 @@ func lastAgent(page []byte) (agent.ID, bool) {
 	if err != nil {
 		return 0, false
 	}
-	id, found := int32(0), false
-	for element := range v.each {
-		for one := range element.get("data").each {
-			if n, is := one.get("id").int(); is {
-				id, found = n, true
+	id, found := 0, false
+	for element := range v.All() {
+		for one := range element.Get("data").All() {
+			if n := one.Get("id"); n.IsNumber() {
+				id, found = n.Int(), true
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/cjson"
 )
 
 // hashLength is the number of hexadecimal digits in the hash of all agents' groups.
@@ -80,9 +81,8 @@ func (s *Server) setGroups(ctx context.Context, args string) reply {
 	if err != nil {
 		return badJSON(args)
 	}
-	mode, is := v.get("mode").text()
-	data := v.get("data")
-	if !is || !data.is(kindList) {
+	mode, data := v.Get("mode").Text(), v.Get("data")
+	if !v.Get("mode").IsString() || !data.IsArray() {
 		return fail("Invalid JSON data, missing required fields")
 	}
 	switch mode {
@@ -91,7 +91,7 @@ func (s *Server) setGroups(ctx context.Context, args string) reply {
 		return fail("Invalid mode '" + mode + "' in set_agent_groups command")
 	}
 	change := agentdb.GroupChange{Mode: mode, Sync: "synced", Data: readGroups(data)}
-	if sync := v.get("sync_status").optional(); sync != nil {
+	if sync := optionalText(v.Get("sync_status")); sync != nil {
 		change.Sync = *sync
 	}
 	return s.okOrFail(s.store.SetGroups(ctx, change), "An error occurred during the set of the groups")
@@ -99,19 +99,18 @@ func (s *Server) setGroups(ctx context.Context, args string) reply {
 
 // readGroups parses the "data" list of set-agent-groups. A malformed element is marked
 // Bad: it makes the reply an error, but the other elements are still applied.
-func readGroups(data value) []agentdb.AgentGroups {
+func readGroups(data cjson.Value) []agentdb.AgentGroups {
 	var all []agentdb.AgentGroups
-	for element := range data.each {
-		id, numeric := element.get("id").int()
-		list := element.get("groups")
-		one := agentdb.AgentGroups{ID: agent.ID(id), Bad: !numeric || !list.is(kindList)}
+	for element := range data.All() {
+		id, list := element.Get("id"), element.Get("groups")
+		one := agentdb.AgentGroups{Bad: !id.IsNumber() || !list.IsArray()}
+		if id.IsNumber() {
+			one.ID = agent.ID(id.Int())
+		}
 		if !one.Bad {
-			for member := range list.each {
-				name, is := member.text()
-				if !is {
-					name = "" // no group has this name, so it fails like an unknown one
-				}
-				one.Groups = append(one.Groups, name)
+			for member := range list.All() {
+				// A member that isn't a string gives "", and fails like an unknown group.
+				one.Groups = append(one.Groups, member.Text())
 			}
 		}
 		all = append(all, one)
@@ -127,21 +126,18 @@ func (s *Server) syncGroups(ctx context.Context, args string) reply {
 		return badJSON(args)
 	}
 	q := agentdb.GroupsQuery{Names: s.o.Release.Get().HasNamesWithGroups()}
-	good := true
-	condition := v.get("condition")
-	if condition.d != nil {
-		q.Condition, good = condition.text()
-	}
+	condition := v.Get("condition")
+	q.Condition = condition.Text()
+	good := !condition.Exists() || condition.IsString()
 	count := func(name string) int64 {
-		m := v.get(name)
-		n, is := m.int()
-		good = good && (m.d == nil || is && n >= 0)
-		return int64(n)
+		m := v.Get(name)
+		good = good && (!m.Exists() || m.IsNumber() && m.Int() >= 0)
+		return int64(m.Int())
 	}
 	flag := func(name string) bool {
-		m := v.get(name)
-		good = good && (m.d == nil || m.is(kindTrue) || m.is(kindFalse))
-		return m.is(kindTrue)
+		m := v.Get(name)
+		good = good && (!m.Exists() || m.IsBool())
+		return m.IsTrue()
 	}
 	q.LastID = agentID(count("last_id"))
 	q.SetSynced, q.GlobalHash = flag("set_synced"), flag("get_global_hash")
@@ -149,7 +145,7 @@ func (s *Server) syncGroups(ctx context.Context, args string) reply {
 	if !good {
 		return fail("Invalid JSON data, invalid alternative fields data")
 	}
-	if known := q.Condition == "sync_status" || q.Condition == "all"; condition.d != nil && !known {
+	if known := q.Condition == "sync_status" || q.Condition == "all"; condition.Exists() && !known {
 		return fail("Could not obtain a response from wdb_global_sync_agent_groups_get")
 	}
 	return s.rows(s.store.SyncGroups(ctx, q))

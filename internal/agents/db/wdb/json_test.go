@@ -2,8 +2,11 @@ package wdb
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
+
+	"testudo/internal/platform/cjson"
 )
 
 func TestDecode_AcceptsAndRefuses(t *testing.T) {
@@ -25,7 +28,7 @@ func TestDecode_AcceptsAndRefuses(t *testing.T) {
 }
 
 func TestDecode_Numbers(t *testing.T) {
-	for text, want := range map[string]int32{
+	for text, want := range map[string]int{
 		"4.7": 4, "-4.7": -4, "1e3": 1000, "01": 1, "2147483648": 2147483647, "-1e99": -2147483648,
 		"1e400": 2147483647, "253402300799": 2147483647, "-0": 0, strings.Repeat("1", 80): 2147483647,
 	} {
@@ -34,7 +37,7 @@ func TestDecode_Numbers(t *testing.T) {
 			t.Errorf("decode(%s): %v", text, err)
 			continue
 		}
-		if got, ok := v.int(); !ok || got != want {
+		if got := v.Int(); !v.IsNumber() || got != want {
 			t.Errorf("%s is %d, want %d", text, got, want)
 		}
 	}
@@ -50,7 +53,7 @@ func TestDecode_Strings(t *testing.T) {
 			t.Errorf("decode(%q): %v", text, err)
 			continue
 		}
-		if got, ok := v.text(); !ok || got != want {
+		if got := v.Text(); !v.IsString() || got != want {
 			t.Errorf("%q is %q, want %q", text, got, want)
 		}
 	}
@@ -61,23 +64,20 @@ func TestDecode_Members(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if id, ok := v.get("id").int(); !ok || id != 1 {
-		t.Errorf("the first of two names counts, got %d", id)
+	if id := v.Get("id"); !id.IsNumber() || id.Int() != 1 {
+		t.Errorf("the first of two names counts, got %d", id.Int())
 	}
-	if name, ok := v.get("NAME").text(); !ok || name != "n" {
+	if name := v.Get("NAME").Text(); name != "n" {
 		t.Errorf("got %q", name)
 	}
-	if v.get("y").d != nil || !v.get("last").is(kindTrue) || !v.get("list").is(kindList) {
+	if v.Get("y").Exists() || !v.Get("last").IsTrue() || !v.Get("list").IsArray() {
 		t.Error("members are not where they should be")
 	}
-	var kinds []kind
-	for m := range v.get("list").each {
-		kinds = append(kinds, m.node().kind)
+	list := slices.Collect(v.Get("list").All())
+	if len(list) != 3 || !list[0].IsNumber() || !list[1].IsString() || !list[2].IsObject() {
+		t.Errorf("got %s", v.Get("list").Append(nil))
 	}
-	if len(kinds) != 3 || kinds[0] != kindNumber || kinds[1] != kindString || kinds[2] != kindObject {
-		t.Errorf("got %v", kinds)
-	}
-	for range v.get("absent").each {
+	for range v.Get("absent").All() {
 		t.Error("an absent value has members")
 	}
 }
@@ -110,54 +110,26 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func compare(t *testing.T, v value, want any) {
+func compare(t *testing.T, v cjson.Value, want any) {
 	t.Helper()
 	switch want := want.(type) {
 	case float64:
-		if v.node().number != want {
-			t.Errorf("number %v, want %v", v.node().number, want)
+		if v.Float() != want {
+			t.Errorf("number %v, want %v", v.Float(), want)
 		}
 	case bool:
-		if v.is(kindTrue) != want {
-			t.Errorf("got kind %v, want %v", v.node().kind, want)
+		if v.IsTrue() != want {
+			t.Errorf("got %s, want %v", v.Append(nil), want)
 		}
 	case []any:
 		i := 0
-		for m := range v.each {
+		for m := range v.All() {
 			compare(t, m, want[i])
 			i++
 		}
-		if i != len(want) || !v.is(kindList) {
+		if i != len(want) || !v.IsArray() {
 			t.Errorf("list of %d, want %d", i, len(want))
 		}
-	}
-}
-
-// The memory allocated for a document depends on how many values it has. A text full of
-// commas or brackets must not cause a large allocation.
-func TestDecode_CapacityFollowsValues(t *testing.T) {
-	const length, first = requestBytes, 17 + requestBytes/bytesPerNode
-	for name, c := range map[string]struct {
-		text string
-		most int // largest acceptable capacity, in values
-	}{
-		"commas":             {"[" + strings.Repeat(",", length), first},
-		"commas in a string": {`["` + strings.Repeat(",", length) + `"]`, first},
-		"brackets":           {strings.Repeat("[", length), first},
-		"few":                {`[1,2]`, 3},
-		"few of many signs":  {`[1,"` + strings.Repeat("[", 700) + `"]`, 16 + 100 + 1},
-		"as many as fit":     {"[" + strings.Repeat("1,", length/2) + "1]", length/2 + 2},
-	} {
-		p := newParser(c.text)
-		p.value(0) // some of the texts are invalid, which doesn't matter here
-		if got := cap(p.nodes); got > c.most {
-			t.Errorf("%s: room for %d values, want at most %d", name, got, c.most)
-		}
-	}
-	many := "[" + strings.Repeat("1,", length/2) + "1]"
-	allocated := testing.AllocsPerRun(5, func() { _, _ = decode(many) })
-	if allocated > 5 {
-		t.Errorf("%v allocations for many values", allocated)
 	}
 }
 

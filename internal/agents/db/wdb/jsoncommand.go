@@ -38,26 +38,26 @@ func (s *Server) runCommand(text string) (code int, data string) {
 	if err != nil {
 		return commandInvalid, ""
 	}
-	command, is := request.get("command").text()
+	command := request.Get("command")
 	switch {
-	case !is:
+	case !command.IsString():
 		return commandEmpty, ""
-	case command == "getstats":
+	case command.Text() == "getstats":
 		return commandOK, s.statistics()
-	case command != "getconfig":
+	case command.Text() != "getconfig":
 		return commandUnknown, ""
 	}
-	parameters := request.get("parameters")
-	if !parameters.is(kindObject) {
+	parameters := request.Get("parameters")
+	if !parameters.IsObject() {
 		return commandNoParameters, ""
 	}
-	section, is := parameters.get("section").text()
+	section := parameters.Get("section")
 	switch {
-	case !is:
+	case !section.IsString():
 		return commandNoSection, ""
-	case section == "wdb":
+	case section.Text() == "wdb":
 		return commandOK, s.backupConfig()
-	case section == "internal":
+	case section.Text() == "internal":
 		return commandOK, s.internalConfig()
 	}
 	return commandUnknownSection, ""

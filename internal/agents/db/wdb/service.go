@@ -101,8 +101,8 @@ func (s *Server) restore(ctx context.Context, args string) reply {
 		if err != nil {
 			return badJSON(args)
 		}
-		name, _ = v.get("snapshot").text()
-		saveFirst = v.get("save_pre_restore_state").is(kindTrue)
+		name = v.Get("snapshot").Text()
+		saveFirst = v.Get("save_pre_restore_state").IsTrue()
 	}
 	err := s.store.Restore(ctx, name, saveFirst)
 	if errors.Is(err, agentdb.ErrNoBackup) && name == "" {

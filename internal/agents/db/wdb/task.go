@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -29,17 +30,17 @@ func (s *Server) taskVerbs() []verb {
 }
 
 // taskArgs is the JSON argument of a verb whose required members have been checked.
-type taskArgs struct{ value }
+type taskArgs struct{ cjson.Value }
 
+// number returns a numeric member, or 0 if it is missing or has another type.
 func (a taskArgs) number(name string) int32 {
-	n, _ := a.get(name).int()
-	return n
+	if v := a.Get(name); v.IsNumber() {
+		return int32(v.Int())
+	}
+	return 0
 }
 
-func (a taskArgs) string(name string) string {
-	s, _ := a.get(name).text()
-	return s
-}
+func (a taskArgs) string(name string) string { return a.Get(name).Text() }
 
 // taskHandler executes a verb. It adds the members of its reply to out, unless it fails.
 type taskHandler func(ctx context.Context, args taskArgs, out *jsontext.Object) error
@@ -53,11 +54,11 @@ func (s *Server) taskVerb(name, title string, handle taskHandler, required ...st
 			return near("Invalid command parameters", text)
 		}
 		for _, member := range required {
-			want := kindNumber
+			hasType := cjson.Value.IsNumber
 			if member == "node" || member == "module" || member == "status" {
-				want = kindString
+				hasType = cjson.Value.IsString
 			}
-			if !args.get(member).is(want) {
+			if !hasType(args.Get(member)) {
 				return fail("Error " + title + ": 'parsing " + member + " error'")
 			}
 		}
@@ -109,7 +110,7 @@ func (s *Server) taskStatus(ctx context.Context, a taskArgs, out *jsontext.Objec
 func (s *Server) setTaskStatus(ctx context.Context, a taskArgs, _ *jsontext.Object) error {
 	return s.tasks.SetStatus(ctx, taskdb.Task{
 		Agent: a.number("agent"), Node: a.string("node"), Status: a.string("status"),
-		Error: a.get("error_msg").optional(), Updated: time.Now().Unix(),
+		Error: optionalText(a.Get("error_msg")), Updated: time.Now().Unix(),
 	})
 }
 
