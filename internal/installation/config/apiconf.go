@@ -1,12 +1,15 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
 	"net"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"testudo/internal/installation/release"
 )
 
 // Paths of the HTTP API's settings and TLS files, relative to the installation
@@ -191,4 +194,38 @@ func (l *APIConfLog) MaxBytes() int64 {
 		return number << 20
 	}
 	return number << 10
+}
+
+// Shown returns the settings as the API of a release shows them, ready for encoding/json.
+func (c *APIConf) Shown(r release.Release) any {
+	type upload struct {
+		APIConfUpload
+		Indexer      APIConfAllow `json:"indexer"`
+		Integrations any          `json:"integrations"`
+	}
+	if !r.HasIndexer() {
+		return c
+	}
+	shown := struct {
+		Host any `json:"host"`
+		APIConf
+		Cache     any    `json:"cache,omitempty"`
+		LoginPool int    `json:"authentication_pool_size,omitempty"`
+		Upload    upload `json:"upload_configuration"`
+	}{Host: c.Host, APIConf: *c, Upload: upload{
+		c.Upload, c.Upload.Indexer, map[string]any{"virustotal": map[string]any{"public_key": c.Upload.VirusTotal}},
+	}}
+	if r.HasAPIHostList() {
+		shown.Host = c.hosts()
+	}
+	if r.HasAPICache() {
+		shown.Cache = c.Cache
+	}
+	if r.HasLoginPool() {
+		shown.LoginPool = cmp.Or(c.LoginPool, 2)
+	}
+	if r.HasAutoTLS() && c.HTTPS.Protocol == defaultAPIConf().HTTPS.Protocol { // a value from the file is in lower case
+		shown.HTTPS.Protocol = "auto"
+	}
+	return shown
 }

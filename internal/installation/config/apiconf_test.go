@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/release"
 )
 
 func TestReadAPIConf(t *testing.T) {
@@ -139,4 +140,40 @@ func homeWithAPI(t *testing.T, text string) string {
 		t.Fatal(err)
 	}
 	return home
+}
+
+func TestAPIConf_Ports(t *testing.T) {
+	for _, test := range []struct{ control, text, want string }{
+		{"", "", "[{tcp4 0.0.0.0:55000}]"},
+		{control414, "", "[{tcp :55000}]"},
+		{control414, "host: 127.0.0.1", "[{tcp4 127.0.0.1:55000}]"},
+		{"", "host: ['::', 127.0.0.1, 127.0.0.1]", "[{tcp6 [::]:55000} {tcp4 127.0.0.1:55000}]"},
+		{"", "host: []", "must list 1 to 16 addresses"},
+		{"", "host: [" + strings.Repeat("a,", maxAPIHosts) + "a]", "must list 1 to 16 addresses"},
+		{"", "host: [a, 'b c']", "not an IP address"},
+	} {
+		c, _ := Load(LoadOptions{Home: writeHome(t, map[string]string{"bin/wazuh-control": test.control, APIConfPath: test.text})})
+		if got := fmt.Sprint(c.API.Ports(), c.APIError); !strings.Contains(got, test.want) {
+			t.Errorf("%q: got %s, want %s", test.text, got, test.want)
+		}
+	}
+}
+
+func TestAPIConf_Shown(t *testing.T) {
+	c, err := ReadAPIConf(homeWithAPI(t, "host: [a, b]\nauthentication_pool_size: 5\nupload_configuration: {indexer: {allow: no}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	newestOnly := []string{`"host":["a","b"]`, `"authentication_pool_size":5`, `"ssl_protocol":"auto"`, `"indexer":{"allow":false}`, `"minimum_quota":240`}
+	for _, of := range []release.Release{release.Baseline, release.Newest} {
+		text, err := json.Marshal(c.Shown(of))
+		if err != nil || strings.Contains(string(text), `"cache"`) != (of == release.Baseline) {
+			t.Errorf("%v: %s, %v", of, text, err)
+		}
+		for _, member := range newestOnly {
+			if strings.Contains(string(text), member) != (of == release.Newest) {
+				t.Errorf("%v, %s: %s", of, member, text)
+			}
+		}
+	}
 }

@@ -227,3 +227,25 @@ func (c *Config) unusedSettings() (problems []Problem) {
 	}
 	return problems
 }
+
+// unusedOnlineServices warns of the options for the update check, the vulnerability feed
+// and the indexer that have no effect because this node does a daemon's work. Wazuh added
+// them after 4.7.5 (docs/releases.md#take-over-a-home-and-give-it-back).
+func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections map[string][]*ossecxml.Element) {
+	if d.config.Runs(APIService) && childText(global, "update_check") == "yes" {
+		d.warnf(global.Child("update_check").Line, "global.update_check", "<update_check> has no effect: the node's API never asks for new releases; set it to no")
+	}
+	if url := global.Child("cti-url"); url != nil && d.config.Runs(APIService) && d.config.Runs(UpgradeService) {
+		d.warnf(url.Line, "global.cti-url", "<cti-url> has no effect without wazuh-apid and wazuh-modulesd; remove it")
+	}
+	if !d.config.Runs(ListenerService) {
+		return
+	}
+	for _, name := range []string{"vulnerability-detection", "indexer"} {
+		if all := sections[name]; len(all) > 0 && childText(all[len(all)-1], "enabled") == "yes" {
+			d.warnf(all[len(all)-1].Line, name, "<%s> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
+				"set <enabled> to no, or %s to external", name, ListenerService.Setting())
+			d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == name }) // one warning is enough
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -90,5 +91,32 @@ func TestExplain_EveryLine(t *testing.T) {
 				t.Errorf("no setting comes from %s: %s", source, line)
 			}
 		}
+	}
+}
+
+func TestLoad_WarnsOfUnusedOnlineServices(t *testing.T) {
+	files := map[string]string{
+		"bin/wazuh-control": control414, APIConfPath: "", layout.LocalInternalOptions: "remoted.control_msg_queue_size=9\n",
+		ConfPath: confWithSections(`<global><update_check>yes</update_check><cti-url>x</cti-url></global><anti_tampering><disabled>yes</disabled></anti_tampering>
+<indexer><enabled>yes</enabled></indexer><vulnerability-detection><enabled>yes</enabled></vulnerability-detection>
+<agent-upgrade><chunk_size>60000</chunk_size></agent-upgrade>`),
+	}
+	warned := func(o LoadOptions) (paths []string) {
+		o.Home = writeHome(t, files)
+		_, problems := Load(o)
+		for _, p := range problems {
+			if p.Severity != SeverityWarning || !strings.Contains(p.Text, "has no effect") {
+				t.Error(p)
+			}
+			paths = append(paths, p.Path)
+		}
+		return paths
+	}
+	want := []string{"global.update_check", "global.cti-url", "vulnerability-detection", "indexer", "remoted.control_msg_queue_size"}
+	if got := warned(LoadOptions{}); !slices.Equal(got, want) {
+		t.Errorf("a node that does all the work warns of %q, want %q", got, want)
+	}
+	if got := warned(LoadOptions{AsClusterd: true, External: []Service{ListenerService, AnalysisService}}); got != nil {
+		t.Errorf("a node beside Wazuh's daemons warns of %q", got)
 	}
 }

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -102,5 +103,17 @@ func TestNotifications_LeftToInstalledDaemons(t *testing.T) {
 	})})
 	if diff := cmp.Diff(defaultNotifications(), c.Notifications); diff != "" || len(problems) > 0 {
 		t.Errorf("%v (-want +got):\n%s", problems, diff)
+	}
+}
+
+func TestLoad_ForwardTo(t *testing.T) {
+	c, problems := loadConf(t, confWithSections(`<global><forward_to>a, b,lost,bad</forward_to></global>
+<socket><name>other</name></socket><socket><name>bad</name><location>x</location><mode>sctp</mode></socket>
+<socket><name>a</name><location>/var/run/a.sock</location></socket><socket><name>b</name><location>../b</location><mode>TCP</mode></socket>`))
+	if got, want := c.Notifications.Sockets, []SocketOutput{{"a", "var/run/a.sock", false}, {"b", "b", true}}; !slices.Equal(got, want) {
+		t.Errorf("sockets %v, want %v", got, want)
+	}
+	if len(c.Notifications.Unusable) != 2 || !strings.Contains(problems, `no <socket> has the name "lost"`) || !strings.Contains(problems, "must be udp or tcp") {
+		t.Errorf("problems:\n%s", problems)
 	}
 }

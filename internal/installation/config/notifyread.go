@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -53,7 +54,10 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 		text: childText(global, "alerts_log") != "no" && childText(global, "custom_alert_output") == "",
 	}
 	d.demands(global, sections)
-	d.laterSections(global, sections, files)
+	if d.config.Runs(AnalysisService) {
+		d.socketOutputs(global, sections["socket"], files)
+	}
+	d.unusedOnlineServices(global, sections)
 	if d.config.Runs(MailService) {
 		d.mail(global, sections["email_alerts"], files)
 	}
@@ -273,4 +277,39 @@ func (d *daemonReader) syslogOutput(section *ossecxml.Element, files alertFiles)
 	if list := &d.config.Notifications.Syslog; r.accept(len(*list)) {
 		*list = append(*list, out)
 	}
+}
+
+// socketOutputs reads the <socket> sections that <forward_to> names. The other ones belong
+// to wazuh-logcollector.
+func (d *daemonReader) socketOutputs(global *ossecxml.Element, sockets []*ossecxml.Element, files alertFiles) {
+	names := splitNames(childText(global, "forward_to"))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		at := slices.IndexFunc(sockets, func(e *ossecxml.Element) bool { return childText(e, "name") == name })
+		if at < 0 {
+			r := destinationReader{daemonReader: d, section: &ossecxml.Element{Name: "global", Children: global.Children}, consequence: "it gets no alerts"}
+			r.reject("forward_to", "no <socket> has the name %.64q", name)
+			continue
+		}
+		r := d.destination(sockets[at], []string{"location", "mode", "name", "prefix"})
+		location, mode := r.text("location"), strings.ToLower(r.text("mode"))
+		if location == "" {
+			r.reject("location", "is missing")
+		}
+		if mode != "" && mode != "udp" && mode != "tcp" {
+			r.reject("mode", "must be udp or tcp, not %.32q", mode)
+		}
+		if !files.json {
+			r.reject("", needsJSON)
+		}
+		if list := &d.config.Notifications.Sockets; r.accept(len(*list)) {
+			// wazuh-analysisd has the home as its root directory.
+			*list = append(*list, SocketOutput{Name: name, Path: filepath.Join("/", location)[1:], Stream: mode == "tcp"})
+		}
+	}
+}
+
+// splitNames splits a list whose items are separated by commas or white space.
+func splitNames(text string) []string {
+	return strings.FieldsFunc(text, func(c rune) bool { return strings.ContainsRune(", \t\r\n", c) })
 }

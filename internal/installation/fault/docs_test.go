@@ -16,7 +16,7 @@ var update = flag.Bool("update", false, "rewrite the table in docs/errors.md")
 func errorTable() string {
 	all := slices.AppendSeq(slices.Collect(maps.Keys(codes)), maps.Keys(apiCodes))
 	all = slices.AppendSeq(all, maps.Keys(securityCodes))
-	all = slices.AppendSeq(all, maps.Keys(laterCodes))
+	all = slices.AppendSeq(all, maps.Keys(proxyCodes))
 	slices.Sort(all)
 	escape := strings.NewReplacer("<", `\<`, "|", `\|`)
 	var b strings.Builder

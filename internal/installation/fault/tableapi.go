@@ -4,6 +4,7 @@ package fault
 var apiCodes = map[Code]definition{
 	PoolUnusable:      {ClassInternal, "The process for API requests cannot be used", ""},
 	PoolBroken:        {ClassInternal, "The process for API requests died", ""},
+	MasterOnly:        {ClassNotFound, "API Endpoint only available on master node", "Send the request to the master's API."},
 	FileUnreadable:    {ClassInternal, "Error reading file", "Check the file's owner and mode."},
 	FileAbsent:        {ClassBadRequest, "File or directory does not exist, or may not be read", "Check the file's name, owner and mode."},
 	QueueUnreachable:  {ClassInternal, "Unable to connect to queue", "Check that the daemon that reads this queue is running."},
@@ -31,6 +32,8 @@ var apiCodes = map[Code]definition{
 	ProtectedSection:  {ClassBadRequest, "A protected section of the configuration may not change", "Leave the section as it is, or allow the change under upload_configuration in api.yaml."},
 	ConfigNotOf:       {ClassBadRequest, "The configuration does not belong to the component", ""},
 	HigherVersions:    {ClassBadRequest, "The configuration must not allow agents of higher versions", "Turn the option off, or allow it under upload_configuration in api.yaml."},
+	PublicVirusTotal:  {ClassBadRequest, "Public Virus Total API Key detected", "Use a premium key, or allow public ones under upload_configuration in that node's api.yaml."},
+	VirusTotalCheck:   {ClassBadRequest, "Virus Total API request error", "Allow public keys under upload_configuration in that node's api.yaml, or let the node reach VirusTotal."},
 	BadStatus:         {ClassBadRequest, "Invalid rule status", "Use enabled, disabled or all."},
 	BadLevel:          {ClassBadRequest, "Invalid rule level", "Give a level or a range, such as 5 or 5-10."},
 	BadRequirement:    {ClassBadRequest, "Requirement not valid", "Name a requirement such as pci_dss or gdpr."},
@@ -39,6 +42,7 @@ var apiCodes = map[Code]definition{
 	RuleFolderUnknown: {ClassBadRequest, "The directory is not a configured rule directory", "Use a directory that <rule_dir> names in etc/ossec.conf."},
 	RuleFolderDefault: {ClassBadRequest, "The bundled rules cannot be changed", "Put your own rules into etc/rules."},
 	RuleFolderAbsent:  {ClassBadRequest, "The rule directory does not exist", "Create the directory on the master."},
+	RuleFileName:      {ClassBadRequest, "The file name leads out of the directory of rules", "Give a name without a directory."},
 	StatsParameters:   {ClassBadRequest, "Invalid parameters for statistics", "Give a valid date."},
 	StatsAbsent:       {ClassBadRequest, "Stats file does not exist", "For totals, choose a day on which the node has analysed events. For a daemon's counters, check that the daemon runs and writes its .state file."},
 	StatsDamaged:      {ClassInternal, "Stats file is damaged", ""},
@@ -62,6 +66,7 @@ var apiCodes = map[Code]definition{
 	DecoderFolderUnknown: {ClassBadRequest, "The directory is not a configured decoder directory", "Use a directory that <decoder_dir> names in etc/ossec.conf."},
 	DecoderFolderDefault: {ClassBadRequest, "The bundled decoders cannot be changed", "Put your own decoders into etc/decoders."},
 	DecoderFolderAbsent:  {ClassBadRequest, "The decoder directory does not exist", "Create the directory on the master."},
+	DecoderFileName:      {ClassBadRequest, "The file name leads out of the directory of decoders", "Give a name without a directory."},
 
 	BadFindingStatus:  {ClassBadRequest, "Invalid status. Valid statuses are: all, solved and outstanding", ""},
 	CommandMissing:    {ClassBadRequest, "A command is needed", ""},
@@ -110,9 +115,11 @@ var apiCodes = map[Code]definition{
 	ValidationFound: {ClassBadRequest, "Error validating configuration", "Correct the errors named."},
 	NotUTF8:         {ClassBadRequest, "The content is not UTF-8", "Convert the content to UTF-8."},
 	EmptyUpload:     {ClassBadRequest, "The content is empty", "Send a file with content."},
+	ReloadFailed:    {ClassBadRequest, "Failed to reload ruleset", "Correct the errors named. Until then, the node uses its previous ruleset."},
 
 	DatabaseQuery:   {ClassBadRequest, "The query to the agent database is not valid", ""},
 	DatabaseNotJSON: {ClassBadRequest, "The answer of the agent database is not JSON", ""},
+	UpdateService:   {ClassInternal, "Error in CTI service request", ""},
 
 	EmptyUpdate: {ClassBadRequest, "There is nothing to change in the request", ""},
 	ContentType: {ClassNotAcceptable, "Content type not supported", ""},
@@ -141,7 +148,7 @@ func define(c Code) (d definition, ok bool) {
 	if d, ok = securityCodes[c]; ok {
 		return d, true
 	}
-	if d, ok = laterCodes[c]; ok {
+	if d, ok = proxyCodes[c]; ok {
 		return d, true
 	}
 	if c < Upgrade || c > lastUpgrade {

@@ -3,6 +3,7 @@ package enrolment
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
@@ -287,4 +288,29 @@ func FuzzParseLine(f *testing.F) {
 			t.Fatalf("%+v is read back as %+v, %v", r, reparsed, err)
 		}
 	})
+}
+
+func TestParseLine_FollowsTheRelease(t *testing.T) {
+	const higher = "Agent version must be lower or equal to manager version"
+	for _, test := range []struct {
+		own                    release.Release
+		line, messages, tooNew string
+	}{
+		{release.Baseline, "OSSEC A:'.hidden'", "", ""},
+		{release.Newest, "OSSEC A:'.hidden'", `["ERROR: Invalid agent name: .hidden. Unable to add agent"]`, ""},
+		{release.Baseline, "OSSEC A:'web' V:'v4.14.7'", `["ERROR: ` + higher + `" "ERROR: Unable to add agent"]`, "web v4.14.7"},
+		{release.Newest, "OSSEC A:'web' V:'v4.14.9'", "", ""},
+		{release.Release{Major: 4, Minor: 5, Patch: 4}, "OSSEC A:'web' V:'v4.14.7'", "", ""},
+	} {
+		var messages, tooNew string
+		_, err := ParseLine([]byte(test.line), netip.IPv6Loopback(), LineOptions{
+			Release: release.NewCurrent(test.own), TooNew: func(name, version string) { tooNew = name + " " + version },
+		})
+		if r, refused := errors.AsType[*Refusal](err); refused {
+			messages = fmt.Sprintf("%q", r.Messages(test.own))
+		}
+		if messages != test.messages || tooNew != test.tooNew {
+			t.Errorf("%+v: got %s and %q", test, messages, tooNew)
+		}
+	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
+	"testudo/internal/installation/release"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
@@ -119,5 +120,32 @@ func TestStore_UpgradesOldDatabase(t *testing.T) {
 	read(t, openStore(t, s.cfg))
 	if _, err := os.Stat(s.path(oldFile)); err == nil {
 		t.Error("the database was upgraded twice")
+	}
+}
+
+func storeOf(t *testing.T, r release.Release) *Store {
+	cfg := newStore(t).cfg
+	cfg.Release, cfg.Presented = release.NewCurrent(r), release.NewCurrent(r)
+	return openStore(t, cfg)
+}
+
+func allowsUninstall(s *Snapshot) bool {
+	return bytes.Contains(s.Policies[agentsPolicy].JSON, []byte(`"agent:uninstall"`))
+}
+
+func TestDefaults_ByRelease(t *testing.T) {
+	for of, want := range map[release.Release]struct {
+		policies  int
+		uninstall bool
+	}{release.Baseline: {37, false}, {Major: 4, Minor: 9}: {35, false}, release.Newest: {35, true}} {
+		s := read(t, storeOf(t, of))
+		own := s.Roles[administrator].Policies
+		if len(s.Policies) != want.policies || allowsUninstall(s) != want.uninstall ||
+			own[len(own)-1] != want.policies || s.Policies[want.policies].Name != "events_ingest_resourceless" {
+			t.Errorf("%v: %d policies, uninstall %t, the administrator has %v", of, len(s.Policies), allowsUninstall(s), own)
+		}
+		if got := slices.Contains(s.Roles[2].Policies, 35); got != (of == release.Baseline) {
+			t.Errorf("%v: readonly has %v", of, s.Roles[2].Policies)
+		}
 	}
 }

@@ -97,7 +97,7 @@ func New(cfg Config) *API {
 
 // Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
-	return slices.Concat(a.managerFunctions(), a.statsFunctions(), a.analysisFunctions(), a.laterFunctions())
+	return slices.Concat(a.managerFunctions(), a.statsFunctions(), a.analysisFunctions(), a.updateFunctions())
 }
 
 func (a *API) managerFunctions() []dapi.Function {
@@ -118,8 +118,9 @@ func (a *API) managerFunctions() []dapi.Function {
 	}
 }
 
-// laterFunctions returns the functions that Wazuh added after 4.7.5.
-func (a *API) laterFunctions() []dapi.Function {
+// updateFunctions returns the functions that reload the ruleset and report new releases.
+// Wazuh added them after 4.7.5.
+func (a *API) updateFunctions() []dapi.Function {
 	return []dapi.Function{
 		dapi.Typed(dapi.Function{Module: "wazuh.analysis", Name: "reload_ruleset", Type: dapi.DistributedMaster, Async: true, Needs: needs("restart")}, a.reload),
 		dapi.Typed(dapi.Function{Module: moduleManager, Name: "get_update_information", Type: dapi.LocalMaster}, a.updateInformation),

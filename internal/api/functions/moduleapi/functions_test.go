@@ -242,3 +242,13 @@ func BenchmarkFiles(b *testing.B) {
 		})
 	}
 }
+
+func TestRead_MessagesFollowTheRelease(t *testing.T) {
+	f := newFixture(t)
+	for r, want := range map[release.Release]string{release.Baseline: " sca ", release.Newest: " SCA "} {
+		f.cfg.Release = release.NewCurrent(r)
+		if got := f.ask("sca.get_sca_list").Result.(*result.Affected).AllMsg; !strings.Contains(got, want) {
+			t.Errorf("%v: %s", r, got)
+		}
+	}
+}

@@ -1,14 +1,12 @@
 package moduleapi
 
 import (
-	"strings"
 	"testing"
 
-	"testudo/internal/api/call/result"
 	"testudo/internal/installation/release"
 )
 
-func TestRead_LaterTables(t *testing.T) {
+func TestRead_UsersGroupsExtensionsAndServices(t *testing.T) {
 	f := newFixture(t)
 	const get = `syscollector.get_item_agent "element_type": `
 	f.expect([]struct{ call, want string }{{get + `"users", "agent_list": null`, `of 0 | 2007 [001 002]`}})
@@ -39,14 +37,4 @@ func TestRead_LaterTables(t *testing.T) {
 		{get + `"services"`, `{scan:{id:0}, service:{id:ssh, state:active, starts_on_mount:0, inetd_compatibility:0}, file.path:/lib/ssh.service, checksum:e, agent_id:001} of 1`},
 	})
 	f.expect(readCases) // the upgrade has kept all rows
-}
-
-func TestRead_MessagesFollowTheRelease(t *testing.T) {
-	f := newFixture(t)
-	for r, want := range map[release.Release]string{release.Baseline: " sca ", release.Newest: " SCA "} {
-		f.cfg.Release = release.NewCurrent(r)
-		if got := f.ask("sca.get_sca_list").Result.(*result.Affected).AllMsg; !strings.Contains(got, want) {
-			t.Errorf("%v: %s", r, got)
-		}
-	}
 }

@@ -62,7 +62,7 @@ func (a *realAgent) call(at *node, function string, args map[string]any) string 
 
 // An agent of 4.14 applies a changed agent.conf by a reload, without a start-up message. The
 // master still learns its new sums and labels, and the agent gets each file once.
-func TestLaterAgent_Reload(t *testing.T) {
+func TestReleases_NewestAgentReload(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newAgentCluster(t, p)
 		c.presentRelease()
@@ -98,7 +98,7 @@ func TestLaterAgent_Reload(t *testing.T) {
 }
 
 // A node that presents 4.7.5 refuses an agent of 4.14 and names the remedy, which works.
-func TestLaterAgent_Refused(t *testing.T) {
+func TestReleases_NewestAgentRefused(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newAgentCluster(t, p)
 		m := c.master
@@ -127,8 +127,8 @@ func TestLaterAgent_Refused(t *testing.T) {
 	}, plan{master: ours}.of("4.14"))
 }
 
-// laterSystems returns descriptions of systems as agents up to 4.14 send them.
-func laterSystems() []string {
+// systemDescriptions returns descriptions of systems as agents up to 4.14 send them.
+func systemDescriptions() []string {
 	return []string{
 		"Microsoft Windows 11 Pro [Ver: 10.0.26100.4652]",
 		"Microsoft Windows 11 Enterprise [Ver: 10.0.26100.4652] |DESKTOP-7 |x86_64",
@@ -147,14 +147,14 @@ func laterSystems() []string {
 }
 
 // Testudo and wazuh-remoted store the same columns for the same keep-alives.
-func TestLaterAgent_Systems(t *testing.T) {
+func TestReleases_NewestAgentSystems(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		stored := map[impl][]row{}
 		for _, p.master = range []impl{ours, theirs} {
 			c := newAgentCluster(t, p)
 			c.presentRelease()
 			c.serveAgents()
-			stored[p.master] = c.master.storedSystems(laterSystems())
+			stored[p.master] = c.master.storedSystems(systemDescriptions())
 		}
 		if diff := cmp.Diff(stored[theirs], stored[ours]); diff != "" {
 			t.Errorf("(-Wazuh +Testudo):\n%s", diff)

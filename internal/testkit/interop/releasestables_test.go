@@ -219,7 +219,7 @@ var newestScript = []string{
 	`sca insert {"id":0,"policy_id":"p","check":{"id":0,"title":"T","result":"failed"}}`, "sca query 0",
 }
 
-func TestLaterTables(t *testing.T) {
+func TestReleases_Tables(t *testing.T) {
 	for _, r := range []release.Release{release.Baseline, {Major: 4, Minor: 9}, {Major: 4, Minor: 11}, {Major: 4, Minor: 13}, release.Newest} {
 		minor := fmt.Sprintf("%d.%d", r.Major, r.Minor)
 		t.Run(minor, func(t *testing.T) {
@@ -247,7 +247,7 @@ func TestLaterTables(t *testing.T) {
 
 // Both programs upgrade the files that either has made for 4.7.5, and Wazuh works with the
 // results.
-func TestLaterTables_Upgrades(t *testing.T) {
+func TestReleases_TableUpgrades(t *testing.T) {
 	for _, r := range []release.Release{{Major: 4, Minor: 11}, {Major: 4, Minor: 13}, release.Newest} {
 		minor := fmt.Sprintf("%d.%d", r.Major, r.Minor)
 		t.Run(minor, func(t *testing.T) {

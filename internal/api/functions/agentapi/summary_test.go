@@ -12,7 +12,7 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-func TestFunctionsOfLaterReleases(t *testing.T) {
+func TestSummariesAndMergedFile_InTheNewestRelease(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.setGroups(12, "default", "g1", "g2", "g3", "g4")
 	w.put("etc/shared/web/merged.mg", "#web\n!6 a.txt\n!1 b\n\n!0 empty file\n!9 cut\nabc")

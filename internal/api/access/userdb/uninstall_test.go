@@ -1,40 +1,11 @@
 package userdb
 
 import (
-	"bytes"
-	"slices"
 	"testing"
 
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/ledgertest"
 )
-
-func storeOf(t *testing.T, r release.Release) *Store {
-	cfg := newStore(t).cfg
-	cfg.Release, cfg.Presented = release.NewCurrent(r), release.NewCurrent(r)
-	return openStore(t, cfg)
-}
-
-func allowsUninstall(s *Snapshot) bool {
-	return bytes.Contains(s.Policies[agentsPolicy].JSON, []byte(`"agent:uninstall"`))
-}
-
-func TestDefaults_ByRelease(t *testing.T) {
-	for of, want := range map[release.Release]struct {
-		policies  int
-		uninstall bool
-	}{release.Baseline: {37, false}, {Major: 4, Minor: 9}: {35, false}, release.Newest: {35, true}} {
-		s := read(t, storeOf(t, of))
-		own := s.Roles[administrator].Policies
-		if len(s.Policies) != want.policies || allowsUninstall(s) != want.uninstall ||
-			own[len(own)-1] != want.policies || s.Policies[want.policies].Name != "events_ingest_resourceless" {
-			t.Errorf("%v: %d policies, uninstall %t, the administrator has %v", of, len(s.Policies), allowsUninstall(s), own)
-		}
-		if got := slices.Contains(s.Roles[2].Policies, 35); got != (of == release.Baseline) {
-			t.Errorf("%v: readonly has %v", of, s.Roles[2].Policies)
-		}
-	}
-}
 
 func TestRead_AddsUninstallWhenTheReleaseRises(t *testing.T) {
 	l := new(ledgertest.Ledger)

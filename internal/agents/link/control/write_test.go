@@ -11,29 +11,6 @@ import (
 	"testudo/internal/installation/release"
 )
 
-func TestStartup_FollowsTheRelease(t *testing.T) {
-	h, line, _ := newHandler(&fakeStore{})
-	var refused []string
-	h.c.Release, h.c.TooNew = new(release.Current), func(_, version string) { refused = append(refused, version) }
-	startup := []byte(startupMark + `{"version":"v4.14.7"}`)
-	h.Control(peer(1), startup)
-	h.c.Release.Set(release.Newest)
-	h.Control(peer(1), startup)
-	if replies := line.take(); len(refused) != 1 || refused[0] != "v4.14.7" || replies[1] != string(ackMessage) {
-		t.Errorf("refused %q, replied %q", refused, replies)
-	}
-}
-
-// Managers before 4.6 never ask for an agent's version, so their clusters may have newer agents.
-func TestStartup_EarlyReleaseAdmitsNewerAgents(t *testing.T) {
-	h, line, _ := newHandler(&fakeStore{})
-	h.c.Release = release.NewCurrent(release.Oldest)
-	h.Control(peer(1), []byte(startupMark+`{"version":"v4.14.7"}`))
-	if replies := line.take(); len(replies) != 1 || replies[0] != string(ackMessage) {
-		t.Errorf("replied %q", replies)
-	}
-}
-
 // An agent of 4.13 or later sends a keep-alive every 20 s, and may wait as long for its
 // first. Each one must count at once, although the database delays writing them to the row.
 func TestKeepalive_Every20Seconds(t *testing.T) {
@@ -79,7 +56,7 @@ func TestData_ServicePack(t *testing.T) {
 }
 
 // The counters of the queue add up, also when writes fail and are repeated.
-func TestQueue(t *testing.T) {
+func TestQueue_CountersAddUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeStore{}
 		h, _, _ := newHandler(m)

@@ -1,13 +1,10 @@
 package config
 
 import (
-	"cmp"
 	"net"
 	"slices"
 	"strconv"
 	"strings"
-
-	"testudo/internal/installation/release"
 )
 
 // maxAPIHosts bounds the list "host" in api.yaml.
@@ -68,38 +65,4 @@ func (d *decoder) host(single *field, n *node) {
 		d.field(single, n.list[0])
 		api.Hosts = hosts
 	}
-}
-
-// Shown returns the settings as the API of a release shows them, ready for encoding/json.
-func (c *APIConf) Shown(r release.Release) any {
-	type upload struct {
-		APIConfUpload
-		Indexer      APIConfAllow `json:"indexer"`
-		Integrations any          `json:"integrations"`
-	}
-	if !r.HasIndexer() {
-		return c
-	}
-	shown := struct {
-		Host any `json:"host"`
-		APIConf
-		Cache     any    `json:"cache,omitempty"`
-		LoginPool int    `json:"authentication_pool_size,omitempty"`
-		Upload    upload `json:"upload_configuration"`
-	}{Host: c.Host, APIConf: *c, Upload: upload{
-		c.Upload, c.Upload.Indexer, map[string]any{"virustotal": map[string]any{"public_key": c.Upload.VirusTotal}},
-	}}
-	if r.HasAPIHostList() {
-		shown.Host = c.hosts()
-	}
-	if r.HasAPICache() {
-		shown.Cache = c.Cache
-	}
-	if r.HasLoginPool() {
-		shown.LoginPool = cmp.Or(c.LoginPool, 2)
-	}
-	if r.HasAutoTLS() && c.HTTPS.Protocol == defaultAPIConf().HTTPS.Protocol { // a value from the file is in lower case
-		shown.HTTPS.Protocol = "auto"
-	}
-	return shown
 }

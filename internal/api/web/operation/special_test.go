@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
 	"testudo/internal/installation/release"
 )
 
@@ -37,21 +35,5 @@ func TestUninstall_NeedsTheMaster(t *testing.T) {
 	stale.Stale = true
 	if a := newFakeCluster().ask(t, stale, "GET /agents/uninstall", ""); a.Status == http.StatusOK {
 		t.Errorf("a token that may be revoked allows it: %s", a.Bytes())
-	}
-}
-
-func TestOverview_InParts(t *testing.T) {
-	c := newFakeCluster()
-	c.outcomes["get_full_overview"] = result.Outcome{Err: fault.New(fault.NotInRelease, nil)}
-	c.outcomes["get_distinct_agents"] = affected(`{"count": 2}`)
-	c.outcomes["get_agents_summary_status"] = plain(`{"data": {"connection": {}}}`)
-	const want = `{"data": {"nodes": [{"count": 2}], "groups": [], "agent_os": [{"count": 2}], "agent_status": {"connection": {}}, ` +
-		`"agent_version": [{"count": 2}], "last_registered_agent": []}, "error": 0}`
-	if got := string(c.ask(t, admin, "GET /overview/agents", "").Bytes()); got != want {
-		t.Errorf("got %s", got)
-	}
-	c.outcomes["get_agents"] = result.Outcome{Err: fault.New(fault.NotConnected, nil)}
-	if a := c.ask(t, admin, "GET /overview/agents", ""); a.Code != int(fault.NotConnected) {
-		t.Errorf("after a part has failed: %s", a.Bytes())
 	}
 }

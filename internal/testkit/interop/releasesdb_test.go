@@ -111,9 +111,9 @@ func (n *node) shape() []string {
 	return append(all, n.exec("global sql SELECT value FROM metadata WHERE key = 'db_version'"))
 }
 
-// laterScript returns the requests whose replies differ between releases. With marks, it
+// releaseScript returns the requests whose replies differ between releases. With marks, it
 // sends every sync_status after every other one, in each verb that Wazuh's daemons use.
-func laterScript(marks bool) []string {
+func releaseScript(marks bool) []string {
 	script := []string{
 		"global get-all-agents x", "global get-all-agents last_id", "global get-all-agents last_id 2",
 		`global sync-agent-groups-get {"condition":"all","get_global_hash":true}`,
@@ -160,7 +160,7 @@ func (n *node) counters() (paths []string) {
 	return paths
 }
 
-func TestLaterDatabase_SameAnswers(t *testing.T) {
+func TestReleases_DatabaseSameAnswers(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
 		wazuh, own := c.master, c.add(theirs, master, "m", "other")
@@ -180,7 +180,7 @@ func TestLaterDatabase_SameAnswers(t *testing.T) {
 		}
 		wazuh.fill()
 		own.fill()
-		script := laterScript(p.releases[0] == "4.13" || p.releases[0] == "4.14")
+		script := releaseScript(p.releases[0] == "4.13" || p.releases[0] == "4.14")
 		if p.releases[0] != "4.7" {
 			script = append(script, "global get-all-agents context")
 		}
@@ -221,7 +221,7 @@ func (n *node) pendingByMark() string {
 }
 
 // Marks that either database has set are still pending for the other.
-func TestLaterDatabase_TakenOverAndGivenBack(t *testing.T) {
+func TestReleases_DatabaseTakenOverAndGivenBack(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		n := newCluster(t, p).workers[0]
 		n.useDatabase(theirs)
@@ -269,7 +269,7 @@ func (n *node) checkWritable(shape []string) {
 
 // One implementation makes a file in the first release, another opens it in the second and
 // upgrades it if that release needs it, and wazuh-db of the second release uses the result.
-func TestLaterDatabase_MadeAndUpgraded(t *testing.T) {
+func TestReleases_DatabaseMadeAndUpgraded(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		for _, by := range [][2]impl{{ours, ours}, {theirs, ours}, {ours, theirs}} {
 			c := newCluster(t, p)
@@ -299,6 +299,6 @@ func TestLaterDatabase_MadeAndUpgraded(t *testing.T) {
 
 // Testudo nodes send groups to each other without names, which a worker's wazuh-db needs
 // since 4.13.
-func TestLaterDatabase_UnderTestudoNodes(t *testing.T) {
+func TestReleases_DatabaseUnderTestudoNodes(t *testing.T) {
 	each(t, func(t *testing.T, p plan) { testAgents(t, p, 60) }, oursOverTheirs.of("4.9"), oursOverTheirs.of("4.11"), oursOverTheirs.of("4.14"))
 }

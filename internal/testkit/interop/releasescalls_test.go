@@ -17,9 +17,9 @@ const (
 	reloaded          = `{"error":0,"message":"ok","data":["a warning"]}` // the reply of each node's analysis
 )
 
-// laterCluster starts a cluster of real releases with two agents at each worker. It returns
+// clusterOfReleases starts a cluster of real releases with two agents at each worker. It returns
 // the requests that each node's analysis gets.
-func laterCluster(t *testing.T, p plan) (c *cluster, k *agentSet, analysis map[*node]<-chan string) {
+func clusterOfReleases(t *testing.T, p plan) (c *cluster, k *agentSet, analysis map[*node]<-chan string) {
 	c = apiCluster(t, p)
 	k, analysis = newAgentSet(c, 2*len(p.workers)), map[*node]<-chan string{}
 	c.master.write(shared+"agent-template.conf", "<agent_config>\n</agent_config>\n")
@@ -115,11 +115,11 @@ func (a httpAPI) checkSecrets(admin string, nodes ...*node) {
 	a.shows(reader, "GET /agents/uninstall", http.StatusForbidden)
 }
 
-// TestLaterCalls_OurMaster asks workers of several releases through the master's API, and
+// TestReleases_CallsAtOurMaster asks workers of several releases through the master's API, and
 // the master through the API of the newest worker.
-func TestLaterCalls_OurMaster(t *testing.T) {
+func TestReleases_CallsAtOurMaster(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
-		c, k, analysis := laterCluster(t, p)
+		c, k, analysis := clusterOfReleases(t, p)
 		oldest, newest := c.workers[0], c.workers[2]
 		for _, w := range c.workers {
 			w.listenToAgents()
@@ -153,11 +153,11 @@ func TestLaterCalls_OurMaster(t *testing.T) {
 	}, plan{master: ours, workers: []impl{theirs, theirs, theirs}}.of("4.14", "4.7", "4.9", "4.14"))
 }
 
-// TestLaterCalls_OurWorker asks a later master through a Testudo worker's API, and the worker
+// TestReleases_CallsAtOurWorker asks a later master through a Testudo worker's API, and the worker
 // through the master's.
-func TestLaterCalls_OurWorker(t *testing.T) {
+func TestReleases_CallsAtOurWorker(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
-		c, _, analysis := laterCluster(t, p)
+		c, _, analysis := clusterOfReleases(t, p)
 		w, reloads := c.workers[0], p.releases[0] == "4.14"
 		w.listenToAgents()
 		theirAPI, api := c.master.api(), w.api() // Wazuh's API creates the database of users
