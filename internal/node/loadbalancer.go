@@ -20,7 +20,7 @@ func (s *roleRunner) masterHAProxy(r *role) {
 	}
 	r.master.haproxy = haproxy.New(haproxy.Config{
 		Settings: settings, Home: s.cfg.Home, Self: s.cfg.Cluster.NodeName, Cluster: s.balanced(r),
-		Grace: s.cfg.Intervals.Worker.ConnectionRetry + 2*time.Second, Log: log, Health: r.board, Metrics: s.metrics,
+		Grace: s.cfg.Intervals.Worker.ConnectionRetry + 2*time.Second, Log: log, Health: r.health, Metrics: s.metrics,
 	})
 	r.group.Add("HAProxy", r.master.haproxy.Run)
 }

@@ -28,7 +28,7 @@ import (
 	"testudo/internal/node/haproxy"
 )
 
-// masterRole holds the parts that only a master has. See workerRole for their other ends.
+// masterRole holds the parts that only a master has. workerRole holds their counterparts.
 type masterRole struct {
 	spool     *bundle.Spool
 	files     *integrity.Master
@@ -98,7 +98,7 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 		Limits: s.manifestLimits(), Watch: set.Integrity.Watch,
 		HoldShrink: set.Integrity.HoldShrink, ShrinkRatio: set.Integrity.ShrinkRatio, Decision: s.files.states.TakeShrinkDecision, Held: s.files.states.SetHeld,
 		KeysRemoved: func() bool { return m.keys != nil && m.keys.Emptied() },
-		Home:        s.home, States: s.files.states, Health: r.board, Metrics: s.metrics, Log: s.log,
+		Home:        s.home, States: s.files.states, Health: r.health, Metrics: s.metrics, Log: s.log,
 	}
 	if spec.lease != nil {
 		c.Ledger, c.Epoch = spec.lease, spec.epoch
@@ -113,7 +113,7 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 			Home: s.home, Source: storeadapter.Table{Store: s.db.store}, Reload: cfg.Shared.Reload,
 			Watch: s.db.watcher.Watch, Quiet: s.db.watcher.Quiet,
 			CheckConf: s.agentConfCheck(), Released: func(path string) ([]byte, bool) { return m.files.Released(path) },
-			Owner: groups.Owner{UID: s.uid, GID: s.gid}, Log: s.log, Metrics: s.metrics, Health: r.board,
+			Owner: groups.Owner{UID: s.uid, GID: s.gid}, Log: s.log, Metrics: s.metrics, Health: r.health,
 		}
 		if spec.lease != nil {
 			merge.Excluded = cfg.Items.Excluded
@@ -185,7 +185,7 @@ func (s *roleRunner) masterUsers(ctx context.Context, r *role, lease ledger.Leas
 	m := r.master
 	m.hasher = newHasher(s.cfg, s.options.PasswordCost)
 	c := UsersConfig(s.cfg, m.hasher, s.uid, s.gid)
-	c.Ledger, c.Log, c.Health = lease, s.log, r.board
+	c.Ledger, c.Log, c.Health = lease, s.log, r.health
 	c.Release, c.Presented = s.homeRelease(), s.releases.presented
 	m.users = userdb.New(c)
 	if lease != nil {
@@ -219,7 +219,7 @@ func (s *roleRunner) masterAgents(r *role) []member.Exchange {
 		}
 		m.registrar = registrar.NewMaster(registrar.MasterConfig{
 			Keys: m.keys, Agents: s.db.rows, Home: s.home, HostName: host, Settings: authSettings(s.cfg), Release: s.releases.presented,
-			InCluster: !s.cfg.Cluster.Disabled, Confirmations: s.confirmations, Log: s.log, Metrics: s.metrics, Health: r.board,
+			InCluster: !s.cfg.Cluster.Disabled, Confirmations: s.confirmations, Log: s.log, Metrics: s.metrics, Health: r.health,
 		})
 		r.registrar = m.registrar
 		r.group.Add("enrolment", m.registrar.Run)
@@ -232,8 +232,8 @@ func (s *roleRunner) masterAgents(r *role) []member.Exchange {
 	return []member.Exchange{m.reports, m.groups}
 }
 
-// settleRetries is how many times the workers may try to connect before a new master
-// assumes that all of them have.
+// settleRetries is how many of the workers' retry intervals a new master waits before it
+// assumes that all workers have connected.
 const settleRetries = 3
 
 // masterCluster builds the part that admits workers and runs the exchanges with each.

@@ -101,7 +101,7 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 	m := r.master
 	return why.NewMaster(why.MasterConfig{
 		Name: s.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
-		Health: r.board, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
+		Health: r.health, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
 		Components: s.metrics, Registry: func() why.Registry { return m.member },
 		Forget: func(ctx context.Context, name string) (why.Outcome, error) {
 			return s.files.roster.Forget(ctx, m.member, m.files, name)
@@ -147,9 +147,9 @@ func nodeNames(master string, workers []member.Member) []string {
 	return list
 }
 
-// alertNodes returns the nodes whose alerts make up the cluster's. The master-eligible nodes
-// are among them even if they have never been this master's workers, like the master that it
-// has replaced. Otherwise a search would leave out their alerts without saying so.
+// alertNodes returns the nodes that a search for alerts must cover. It includes master-eligible
+// nodes that have never been this master's workers, such as the previous master.
+// Otherwise a search would leave out their alerts without saying so.
 func (s *roleRunner) alertNodes(m *masterRole) []alertapi.Node {
 	var expected []string
 	for _, d := range m.absent() {

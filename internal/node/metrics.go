@@ -47,7 +47,7 @@ var (
 
 // NewRegistry returns the metrics registry for one Node. It declares the metrics of all
 // components up front, so that they are exported from the start, on masters and workers
-// alike. The builder of a further service can declare its own; see service.
+// alike. A service that isn't listed here declares its metrics in its builder.
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
 	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,

@@ -8,15 +8,15 @@ import (
 	"testudo/internal/installation/release"
 )
 
-// releases holds the releases that the node's parts follow. Both can change while it runs,
-// but stored only rises.
+// releases holds the releases of Wazuh that the node behaves like. Both can change while it
+// runs, but stored never falls.
 type releases struct {
-	presented *release.Current // to other nodes, agents and clients
+	presented *release.Current // the release that other nodes, agents and clients see
 	stored    *release.Current // decides the formats of the home's databases and sockets
-	chooser   *release.Chooser // changes them
+	chooser   *release.Chooser // changes both
 }
 
-// chooseReleases fills b.releases.
+// chooseReleases sets b.releases from the setting "version" and the state of the home.
 func (b *base) chooseReleases() error {
 	c, err := release.NewChooser(release.ChooserConfig{
 		Home: b.cfg.Home, Setting: b.cfg.Testudo.Version, Worker: b.cfg.WorkerName(), UID: b.uid, GID: b.gid, Log: b.log,
@@ -62,7 +62,8 @@ func (s *roleRunner) masterVersion(ctx context.Context, lease ledger.Lease) erro
 	return nil
 }
 
-// commitVersion returns nil for a master without a ledger.
+// commitVersion returns the function that writes the cluster's version to the ledger, or nil
+// for a master without a ledger.
 func commitVersion(lease ledger.Lease) func(context.Context, release.Release) error {
 	if lease == nil {
 		return nil

@@ -43,10 +43,10 @@ type role struct {
 	master *masterRole // nil on a worker
 	worker *workerRole // nil on the master
 
-	group *lifecycle.Group
-	board *status.Board // a scope of the node's board
+	group  *lifecycle.Group
+	health *status.Board // a scope of the node's board
 
-	// Both roles have these parts, each in its own way.
+	// Each role has its own implementation of these parts.
 	hasFiles  func() bool  // reports whether the home has the cluster's files
 	registrar keyRegistrar // nil if enrolment is external
 	requests  requests
@@ -69,7 +69,7 @@ type requests interface {
 	Close()
 }
 
-// keyRegistrar is what [registrar.Master] and [registrar.Worker] have in common.
+// keyRegistrar has the methods that [registrar.Master] and [registrar.Worker] have in common.
 type keyRegistrar interface {
 	Register(ctx context.Context, r enrolment.Request, from string) (*registrar.Registration, error)
 	Answer(ctx context.Context, message []byte) []byte
@@ -123,7 +123,8 @@ type roleParts struct {
 	showCommands func(*role)                                      // gives the local socket the commands of a new role
 }
 
-// newRoleRunner builds the node's first role, so that its errors come at the start.
+// newRoleRunner builds the node's first role, so that an error in it keeps the node from
+// starting.
 func newRoleRunner(ctx context.Context, b *base, roles *roleSwitch, parts roleParts) (*roleRunner, error) {
 	s := &roleRunner{service: service{stage: stageRole}, base: b, roleParts: parts, roles: roles, confirmations: registrar.NewConfirmations()}
 	first, err := s.buildRole(ctx, s.election.first)
@@ -160,7 +161,7 @@ func (s *roleRunner) runChosenRoles(ctx context.Context, first *role) error {
 // error it must build another role or stop the node. ctx limits only the building.
 func (s *roleRunner) buildRole(ctx context.Context, spec roleSpec) (_ *role, err error) {
 	s.setMaster(spec.master)
-	r := &role{name: s.roleName(), group: lifecycle.New(s.log), board: s.health.Scope()}
+	r := &role{name: s.roleName(), group: lifecycle.New(s.log), health: s.health.Scope()}
 	r.life, r.end = context.WithCancel(context.Background())
 	if spec.master {
 		err = s.buildMaster(ctx, r, spec)
@@ -210,7 +211,7 @@ func (s *roleRunner) closeRole(r *role) {
 		if r.master != nil {
 			s.closeMaster(r.master)
 		}
-		r.board.ClearOwn()
+		r.health.ClearOwn()
 	})
 }
 

@@ -192,7 +192,7 @@ func TestRoles_CleanUp(t *testing.T) {
 	n := s.runChanging(homeOf(t, "a", config.Master, s.port), peertest.NewLines())
 	awaitReady(t, n.Node)
 	old := n.roles.latest()
-	old.board.Raise("of-the-role", status.Critical, "", "")
+	old.health.Raise("of-the-role", status.Critical, "", "")
 	n.health.Raise("of-the-node", status.Warning, "", "")
 	n.stopRole()
 	if left := fmt.Sprint(n.health.All()); strings.Contains(left, "of-the-role") || !strings.Contains(left, "of-the-node") {

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// This file holds the calls that are made of the current role on behalf of agents.
+// This file holds the calls that services make to the current role on behalf of agents.
 
 // enrolWait is how long an enrolment waits for a role, such as this node's own takeover. A
 // worker tries about as long to reach its master.
@@ -86,7 +86,7 @@ type firstGroups struct {
 	mayAsk bool // a worker asks its master; otherwise it fails with errors.ErrUnsupported
 }
 
-// Assign implements control.Groups and remote.Groups.
+// Assign implements control.Groups and localcmd.Groups.
 func (g firstGroups) Assign(ctx context.Context, id agent.ID, sum string) (string, error) {
 	return withRole(ctx, g.roles, func(ctx context.Context, r *role) (string, error) {
 		switch {

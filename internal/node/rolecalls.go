@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// This file holds the calls that listeners and services make of the current role. A call
+// This file holds the calls that listeners and services make to the current role. A call
 // that only the other role can answer was routed before a change, and fails with
 // errRoleChanged.
 
@@ -71,7 +71,7 @@ func (s *roleSwitch) answer(ctx context.Context, send sendAnswer, f func(context
 // query is a command of the local socket that both roles have.
 type query = func(ctx context.Context, payload []byte) ([]byte, error)
 
-// query returns a command that runs the one that pick selects from the current role's.
+// query returns a command that runs a command of the current role. pick selects which.
 func (s *roleSwitch) query(pick func(*localsock.Commands) query) query {
 	return func(ctx context.Context, payload []byte) ([]byte, error) {
 		return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) { return pick(&r.commands)(ctx, payload) })

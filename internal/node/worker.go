@@ -22,7 +22,7 @@ import (
 	"testudo/internal/node/filecheck"
 )
 
-// workerRole holds the parts that only a worker has. See masterRole for their other ends.
+// workerRole holds the parts that only a worker has. masterRole holds their counterparts.
 type workerRole struct {
 	files      *integrity.Worker
 	keys       *keystore.Local // nil if enrolment is external
@@ -55,7 +55,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	return nil
 }
 
-// stepDown removes what the node has kept as the master, in this run or an earlier one.
+// stepDown removes the state that the node has kept as the master, in this run or an earlier one.
 func (s *roleRunner) stepDown(ctx context.Context) {
 	s.db.follow()
 	s.files.roster.ForgetOthers(ctx)
@@ -79,7 +79,7 @@ func (s *roleRunner) workerFiles(r *role) {
 		},
 		Limits: s.manifestLimits(), Checker: filecheck.New(cfg, false), Standby: s.election.standbyOf, BackupAgents: s.db.backup,
 		Applied: func(d manifest.Difference) { s.reloadIfRuleset(w, d) },
-		Home:    s.home, States: s.files.states, Health: r.board, Metrics: s.metrics, Log: s.log,
+		Home:    s.home, States: s.files.states, Health: r.health, Metrics: s.metrics, Log: s.log,
 	}
 	if s.plan.Embeds(config.EnrolmentService) {
 		c.Ahead = integrity.Ahead{Path: layout.Keys, Is: func() bool { return w.keys.Ahead() }}

@@ -49,7 +49,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 func (s *roleRunner) workerWhy(r *role) *why.Worker {
 	w := r.worker
 	c := why.WorkerConfig{
-		Name: s.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.board, Started: time.Now(),
+		Name: s.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.health, Started: time.Now(),
 		Components: s.metrics, NodeHealth: r.clusterHealth,
 	}
 	if s.plan.Embeds(config.EnrolmentService) && s.cfg.Auth.RemoteEnrollment {

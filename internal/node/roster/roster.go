@@ -55,7 +55,7 @@ func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master) {
 // left over from a time when this node was the master or had another name, and nothing
 // would ever update them.
 func (r Roster) ForgetOthers(ctx context.Context) {
-	_ = r.States.Flush(ctx)   // for those of a role that has just ended
+	_ = r.States.Flush(ctx)   // write the states that the previous role has left in memory
 	stored, _ := r.Nodes(ctx) // ignore both errors: the next start tries again
 	for _, s := range stored {
 		if s.Node != r.Self {
