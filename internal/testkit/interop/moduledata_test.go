@@ -138,11 +138,11 @@ func essence(t *testing.T, answer string) any {
 func installModuleData(c *cluster) {
 	t := c.t
 	t.Helper()
-	agentData := sqlfile.Agent(t, append(sqlfile.Read(t, "../../api/moduleapi/testdata/agent.sql"),
+	agentData := sqlfile.Agent(t, append(sqlfile.Read(t, "../../api/functions/moduleapi/testdata/agent.sql"),
 		`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 700)
 		INSERT INTO fim_entry (full_path, file, type, date, mtime, sha256) SELECT i, '/bulk/' || i, 'file', 1, 1695000000 + i, hex(zeroblob(200)) FROM n`)...)
 	path := filepath.Join(t.TempDir(), "mitre.db")
-	sqlfile.Exec(t, path, sqlfile.Read(t, "../../api/mitreapi/testdata/mitre.sql")...)
+	sqlfile.Exec(t, path, sqlfile.Read(t, "../../api/functions/mitreapi/testdata/mitre.sql")...)
 	mitre, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
