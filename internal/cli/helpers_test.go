@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/need"
 )
 
 func TestQuoteArg(t *testing.T) {
@@ -39,9 +40,7 @@ func TestOneLine(t *testing.T) {
 // handOver changes the owner of the node's own files, but not of unrelated files or the
 // targets of links.
 func TestHandOver(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("needs root: the owner of files")
-	}
+	need.Root.Require(t)
 	dir := t.TempDir()
 	elsewhere := filepath.Join(t.TempDir(), "shadow")
 	write := func(name string) string {

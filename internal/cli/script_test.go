@@ -28,6 +28,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -56,8 +57,8 @@ func TestCommandLine(t *testing.T) {
 			if name != "account" {
 				return false, fmt.Errorf("unknown condition %s", name)
 			}
-			_, _, ok := home.Identity()
-			return ok && os.Geteuid() == 0, nil
+			_, err := need.Account.Find()
+			return err == nil, nil
 		},
 		Setup: func(e *testscript.Env) error {
 			// $PUBLIC is a directory that every user can access.

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -42,7 +43,7 @@ const noteCommand = `<command><name>note</name><executable>note</executable><tim
 func (s site) responseHome(name string, role config.Role) *config.Config {
 	c := s.home(name, role)
 	if err := execd.CheckRootOnly(c.Home); err != nil && os.Geteuid() == 0 {
-		s.Skipf("root runs no programs from this temporary directory: %v", err)
+		need.Root.Skip(s, err.Error())
 	}
 	for name, text := range responseFiles {
 		path := filepath.Join(c.Home, name)

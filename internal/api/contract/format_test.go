@@ -95,7 +95,7 @@ func TestFormat_Refuses(t *testing.T) {
 func TestFormat_PackageMustLieBelowHome(t *testing.T) {
 	dir := t.TempDir()
 	if !isText(dir, pathPunctuation) {
-		t.Skip("the temporary directory has characters that the format refuses")
+		t.Skip("not applicable: the temporary directory has characters that the format refuses")
 	}
 	home := filepath.Join(dir, "home")
 	if err := os.Mkdir(home, 0o700); err != nil {

@@ -11,6 +11,8 @@ import (
 	"testudo/internal/testkit/recording"
 
 	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/testkit/need"
 )
 
 // Read unpacks each bundle in the recorded traffic between Wazuh nodes to the same
@@ -86,10 +88,7 @@ func TestPython_ReadsOurPackages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow; skipped with -short")
 	}
-	python, err := exec.LookPath("python3")
-	if err != nil {
-		t.Skip("no python3 here")
-	}
+	python := need.Python.Require(t)
 	var files []file
 	for name, content := range adversarial() {
 		files = append(files, file{"etc/lists/" + name, string(content)})

@@ -144,7 +144,7 @@ func TestPacker_PlainCompressionHasSeparators(t *testing.T) {
 	_, _ = w.Write(content)
 	_ = w.Close()
 	if !bytes.Contains(out.Bytes(), []byte(fileSeparator)) {
-		t.Skip("this compressor does not store what does not shrink")
+		t.Skip("not applicable: this compressor does not store what does not shrink")
 	}
 }
 

@@ -16,6 +16,8 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func openSpool(t testing.TB, maxBytes int64) (*Spool, string) {
@@ -278,10 +280,8 @@ func TestSpool_BoundedEntries(t *testing.T) {
 
 // If the disk is full, the spool deletes its cached files and tries again.
 func TestSpool_FullDisk(t *testing.T) {
-	full, err := os.OpenFile("/dev/full", os.O_RDWR, 0)
-	if err != nil {
-		t.Skip("no device that is always full:", err)
-	}
+	full, err := os.OpenFile(need.DevFull.Require(t), os.O_RDWR, 0)
+	check.Must(t, err)
 	s, dir := openSpool(t, 1<<20)
 	kept := get(t, s, []byte("before"))
 	first := s.gens[0]

@@ -13,14 +13,13 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func TestApply_AcrossFileSystems(t *testing.T) {
 	p := newPair(t)
-	other, err := os.MkdirTemp("/dev/shm", "filetree")
-	if err != nil {
-		t.Skip("no second file system: /dev/shm")
-	}
+	other, err := os.MkdirTemp(need.SecondFileSystem.Require(t), "filetree")
+	check.Must(t, err)
 	t.Cleanup(func() { os.RemoveAll(other) })
 	p.worker.remove("queue")
 	p.worker.link(other, "queue")
@@ -42,10 +41,8 @@ func TestApply_AcrossFileSystems(t *testing.T) {
 
 func TestApply_AcrossFileSystemsCancelled(t *testing.T) {
 	h := newHome(t).write("etc/rules/a", "old")
-	other, err := os.MkdirTemp("/dev/shm", "filetree")
-	if err != nil {
-		t.Skip("no second file system: /dev/shm")
-	}
+	other, err := os.MkdirTemp(need.SecondFileSystem.Require(t), "filetree")
+	check.Must(t, err)
 	t.Cleanup(func() { os.RemoveAll(other) })
 	h.remove("queue")
 	h.link(other, "queue")
@@ -92,9 +89,8 @@ func TestApply_FullDisk(t *testing.T) {
 	p := newPair(t)
 	p.master.write("etc/rules/a", strings.Repeat("a", 300<<10), "etc/rules/b", strings.Repeat("b", 300<<10), "etc/rules/c", "small")
 	p.worker.write("etc/rules/c", "old")
-	if err := syscall.Mount("testudo", p.worker.path("etc/rules"), "tmpfs", 0, "size=512k"); err != nil {
-		t.Skip("no small file system: mount: " + err.Error())
-	}
+	need.Mount.Require(t)
+	check.Must(t, syscall.Mount("testudo", p.worker.path("etc/rules"), "tmpfs", 0, "size=512k"))
 	t.Cleanup(func() { check.Must(p.worker.t, syscall.Unmount(p.worker.path("etc/rules"), 0)) })
 	p.worker.write("etc/rules/c", "old")
 	p.to.setWindow(0)

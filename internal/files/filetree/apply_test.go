@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // pair holds the installation directories of a master and a worker, and their Trees.
@@ -113,9 +114,7 @@ func TestApply_ModesIgnoreUmask(t *testing.T) {
 }
 
 func TestApply_Owner(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("files can only be given away by root")
-	}
+	need.Root.Require(t)
 	p := newPair(t)
 	p.master.write("etc/rules/dir/a", "1")
 	p.to = p.worker.open(func(o *Options) { o.UID, o.GID = 12345, 54321 })

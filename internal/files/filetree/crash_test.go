@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // crashChild names an environment variable that holds the path of an installation
@@ -95,10 +96,8 @@ func TestApply_KilledAtAnyInstant(t *testing.T) {
 		t.Run(fmt.Sprintf("across file systems %v", across), func(t *testing.T) {
 			h := newHome(t)
 			if across {
-				other, err := os.MkdirTemp("/dev/shm", "filetree")
-				if err != nil {
-					t.Skip("no second file system: /dev/shm")
-				}
+				other, err := os.MkdirTemp(need.SecondFileSystem.Require(t), "filetree")
+				check.Must(t, err)
 				t.Cleanup(func() { os.RemoveAll(other) })
 				h.remove("queue")
 				h.link(other, "queue")

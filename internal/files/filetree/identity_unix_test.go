@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"testudo/internal/testkit/need"
 )
 
 // The ctime that Identity returns changes even if a rewrite keeps the file's size and
@@ -30,7 +32,7 @@ func TestIdentity_RestoredMtime(t *testing.T) {
 	}
 	inode, before := write("one")
 	if before == 0 {
-		t.Skip("no ctime on this system")
+		need.Linux.Skip(t, "the system doesn't tell when a file was changed")
 	}
 	for again, after := write("two"); ; again, after = write("two") {
 		if again != inode {

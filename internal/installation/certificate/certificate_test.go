@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/testkit/need"
 )
 
 var nobody = Place{UID: -1, GID: -1}
@@ -164,10 +165,7 @@ func TestReadPair_Refusals(t *testing.T) {
 // Key and certificate may share one file, with EC parameters first, as openssl writes
 // it.
 func TestReadPair_OneFile(t *testing.T) {
-	openssl, err := exec.LookPath("openssl")
-	if err != nil {
-		t.Skip("openssl is not here")
-	}
+	openssl := need.OpenSSL.Require(t)
 	_, dir := home(t)
 	key, err := exec.Command(openssl, "ecparam", "-name", "prime256v1", "-genkey").Output()
 	if err != nil {
@@ -192,10 +190,7 @@ func TestReadPair_OneFile(t *testing.T) {
 // OpenSSL computes the same fingerprint for our certificate as we do, and can verify
 // the certificate using itself as the CA.
 func TestMake_OpenSSL(t *testing.T) {
-	openssl, err := exec.LookPath("openssl")
-	if err != nil {
-		t.Skip("openssl is not here")
-	}
+	openssl := need.OpenSSL.Require(t)
 	root, dir := home(t)
 	fingerprint, err := Make(root, nobody, "manager.example")
 	if err != nil {

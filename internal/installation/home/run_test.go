@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -49,7 +50,7 @@ func helper(t *testing.T, what string, arguments ...string) (cmd *exec.Cmd, line
 func TestHelper(t *testing.T) {
 	switch os.Getenv("HOME_TEST_HELPER") {
 	case "":
-		t.Skip("only runs as another process of these tests")
+		t.Skip("not applicable: only runs as another process of these tests")
 	case "lock":
 		if _, err := Lock(os.Args[len(os.Args)-1]); err != nil {
 			fmt.Println(err)
@@ -349,9 +350,7 @@ func TestClearPIDs_Old(t *testing.T) {
 }
 
 func TestClearPIDs_OriginalRuns(t *testing.T) {
-	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
-		t.Skip("no /proc here")
-	}
+	need.Proc.Require(t)
 	dir := t.TempDir()
 	if _, err := Prepare(dir); err != nil {
 		t.Fatal(err)

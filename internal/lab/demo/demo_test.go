@@ -19,6 +19,7 @@ import (
 	"testudo/internal/cli"
 	"testudo/internal/lab/demo"
 	"testudo/internal/platform/screen"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -207,9 +208,7 @@ func TestDemo_KeepsRunning(t *testing.T) {
 // runCurl runs the command that the demo suggests for the API.
 func runCurl(t *testing.T, command string) {
 	t.Run("the curl line", func(t *testing.T) {
-		if _, err := exec.LookPath("curl"); err != nil {
-			t.Skip("curl isn't installed")
-		}
+		need.Curl.Require(t)
 		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
 		shell.Env = append(os.Environ(), "no_proxy=*")
 		if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), `"name": "node3"`) {

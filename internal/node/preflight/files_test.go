@@ -9,12 +9,11 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/need"
 )
 
 func TestIsHandedOver_NotWithHardLinks(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("needs a file that belongs to root")
-	}
+	need.Root.Require(t)
 	c := &check{cfg: config.Default(t.TempDir()), dropsRoot: true}
 	key := filepath.Join(c.cfg.Home, "key")
 	if err := os.WriteFile(key, nil, 0o600); err != nil || !c.isHandedOver("key") {
@@ -33,7 +32,7 @@ func TestCheck_WithTheRightsOfTheAccount(t *testing.T) {
 	if os.Geteuid() != 0 {
 		try()
 	} else if runtime.GOOS != "linux" || home.RunAs(65534, 65534, try) != nil {
-		t.Skip("can't take the rights of another account")
+		need.Root.Skip(t, "can't take the rights of another account")
 	}
 	if !errors.Is(err, os.ErrPermission) {
 		t.Error(err)

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -175,10 +176,8 @@ func TestClient_Why(t *testing.T) {
 // The client distinguishes a node that is silent, a node that closes the connection,
 // and a node that passes on another node's timeout.
 func TestClient_NodeWithoutAnswer(t *testing.T) {
-	ln, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
-	if err != nil {
-		t.Skip(err)
-	}
+	ln, err := net.Listen("unix", filepath.Join(shortdir.New(t), "s"))
+	check.Must(t, err)
 	defer ln.Close() // nothing calls Accept; the kernel queues the connections
 	c := &Client{path: ln.Addr().String(), options: localsock.ClientOptions{ReplyTime: 20 * time.Millisecond}}
 	if _, err := c.Nodes(t.Context(), nil); !errors.Is(err, ErrSilent) || !fault.Has(err, fault.RequestTimeout) || err.Error() != "Error 3020 - Timeout sending request: get_nodes" {

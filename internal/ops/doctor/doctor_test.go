@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -318,9 +319,7 @@ func TestExamine_BrokenHomes(t *testing.T) {
 
 // A file or directory that the current user can't access is reported.
 func TestExamine_UnreadableFile(t *testing.T) {
-	if os.Geteuid() == 0 {
-		t.Skip("root reads everything")
-	}
+	need.NotRoot.Require(t)
 	b := newHome(t, nil)
 	b.chmod("etc/client.keys", 0)
 	b.chmod("etc/rules", 0o550)
@@ -332,9 +331,7 @@ func TestExamine_UnreadableFile(t *testing.T) {
 
 // Run as root, doctor checks permissions for the account that will run the node.
 func TestExamine_DirectoryOfRoot(t *testing.T) {
-	if _, _, exists := home.Identity(); !exists || os.Geteuid() != 0 {
-		t.Skip("needs root, and the account " + home.Account)
-	}
+	need.Account.Require(t)
 	b := newHome(t, nil)
 	if err := os.Chown(b.path("queue/db"), 0, 0); err != nil {
 		t.Fatal(err)
@@ -345,10 +342,8 @@ func TestExamine_DirectoryOfRoot(t *testing.T) {
 // A stale socket keeps the node from starting if root owns it, but not if the node's
 // account does.
 func TestExamine_SocketOfRoot(t *testing.T) {
-	uid, gid, exists := home.Identity()
-	if !exists || os.Geteuid() != 0 {
-		t.Skip("needs root, and the account " + home.Account)
-	}
+	need.Account.Require(t)
+	uid, gid, _ := home.Identity()
 	b := newHome(t, nil)
 	names := []string{"queue/cluster/c-internal.sock", "queue/db/wdb"}
 	for _, name := range names {
@@ -375,9 +370,7 @@ func TestExamine_SocketOfRoot(t *testing.T) {
 // A user without access to the node's directory gets one finding that says so, instead
 // of an error from every check.
 func TestExamine_UserWithoutAccess(t *testing.T) {
-	if os.Geteuid() == 0 {
-		t.Skip("root looks everywhere")
-	}
+	need.NotRoot.Require(t)
 	b := newHome(t, nil)
 	b.chmod("etc", 0)
 	t.Cleanup(func() { b.chmod("etc", 0o770) })

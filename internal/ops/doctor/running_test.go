@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/check"
 )
 
 // fakeNode returns the commands of a fake node with the given configuration and reports.
@@ -93,15 +94,13 @@ func TestExamine_StuckNode(t *testing.T) {
 	const patience = 20 * time.Millisecond
 	r := examine(t.Context(), b.dir, patience)
 	wantFinding(t, r, "process", Error, "has not answered in 20ms", "logs/cluster.log")
-	for _, check := range []string{"sockets", "ports", "node"} {
-		if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Check == check }) {
-			t.Errorf("%s says something in\n%s", check, formatFindings(r))
+	for _, name := range []string{"sockets", "ports", "node"} {
+		if slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Check == name }) {
+			t.Errorf("%s says something in\n%s", name, formatFindings(r))
 		}
 	}
 	sleeper := exec.Command("sleep", "60")
-	if err := sleeper.Start(); err != nil {
-		t.Skip(err)
-	}
+	check.Must(t, sleeper.Start())
 	defer func() { _ = sleeper.Process.Kill(); _ = sleeper.Wait() }()
 	pid := sleeper.Process.Pid
 	b.write(fmt.Sprintf("var/run/wazuh-clusterd-%d.pid", pid), strconv.Itoa(pid))

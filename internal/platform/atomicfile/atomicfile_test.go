@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"testing/iotest"
+
+	"testudo/internal/testkit/need"
 )
 
 var keep = Options{Mode: 0o640, UID: Keep, GID: Keep}
@@ -100,9 +102,7 @@ func owner(t *testing.T, name string) (uid, gid uint32) {
 }
 
 func TestWrite_Owner(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can give files away")
-	}
+	need.Root.Require(t)
 	root, dir := openRoot(t)
 	steps := []struct {
 		uid, gid         int

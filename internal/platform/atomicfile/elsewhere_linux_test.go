@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 const rule = "etc/rules/rule"
@@ -42,17 +43,13 @@ func TestWrite_FollowsLinks(t *testing.T) {
 }
 
 func TestWrite_RootDistrustsPlantedLinks(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("needs root")
-	}
+	need.Root.Require(t)
 	home, volume := homeAndVolume(t)
 	at := home.Name() + "/etc/rules/"
 	check.Must(t, home.WriteFile("program", nil, 0o700), os.Symlink(volume+"/planted", at+"chained"))
 	for link, target := range map[string]string{at + "out": volume + "/file", at + "in": "../../program", at + "new": volume + "/new", volume + "/planted": "file"} {
 		check.Must(t, os.Symlink(target, link))
-		if err := os.Lchown(link, 4711, 4711); err != nil {
-			t.Skip("needs another account")
-		}
+		check.Must(t, os.Lchown(link, 4711, 4711))
 	}
 	for _, name := range []string{"out", "in", "new", "chained"} {
 		for _, err := range []error{Write(home, "etc/rules/"+name, nil, keep), home.WriteFile("etc/rules/"+name, nil, 0o600)} {
@@ -73,7 +70,7 @@ func TestWrite_Mounts(t *testing.T) {
 			UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
 		}
 		if out, err := child.CombinedOutput(); child.ProcessState == nil {
-			t.Skip("needs a user namespace")
+			need.UserNamespace.Skip(t, "needs a user namespace")
 		} else if err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
@@ -82,7 +79,7 @@ func TestWrite_Mounts(t *testing.T) {
 	home, volume := homeAndVolume(t)
 	bind := func(from, to string, flags uintptr) {
 		if err := errors.Join(syscall.Mount(from, to, "", syscall.MS_BIND, ""), syscall.Mount("", to, "", syscall.MS_BIND|syscall.MS_REMOUNT|flags, "")); err != nil {
-			t.Skip("needs the right to mount")
+			need.UserNamespace.Skip(t, "needs the right to mount")
 		}
 		t.Cleanup(func() { _ = syscall.Unmount(to, syscall.MNT_DETACH) })
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/need"
 )
 
 func names(ids []uint16) (list []string) {
@@ -58,10 +60,7 @@ func TestParse(t *testing.T) {
 // Parse selects the same suites as the openssl command, among the suites that both
 // implement.
 func TestParse_AsOpenSSL(t *testing.T) {
-	openssl, err := exec.LookPath("openssl")
-	if err != nil {
-		t.Skip("openssl is not here")
-	}
+	openssl := need.OpenSSL.Require(t)
 	both := opensslNames(t, openssl, "ALL:COMPLEMENTOFALL:@SECLEVEL=0")
 	for _, list := range []string{
 		"HIGH:!ADH:!EXP:!MD5:!RC4:!3DES:!CAMELLIA:@STRENGTH", "HIGH", "ALL", "DEFAULT", "HIGH:!kRSA", "HIGH:!RSA", "ECDHE", "ECDH", "ECDSA", "aRSA", "kRSA+AES",

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // moved returns a Dir that contains a/b/c/file and a/file. Each of the given paths is
@@ -74,9 +75,8 @@ func TestDir_DanglingLinkIsNotErrNotExist(t *testing.T) {
 func TestDir_RootDistrustsLinksOfOthers(t *testing.T) {
 	d := moved(t, "a/b")
 	const account = 4711
-	if err := d.Lchown("a/b", account, -1); err != nil || os.Geteuid() != 0 {
-		t.Skip("needs root")
-	}
+	need.Root.Require(t)
+	check.Must(t, d.Lchown("a/b", account, -1))
 	if _, err := d.Stat("a/b/c"); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("link to a directory of root: %v", err)
 	}

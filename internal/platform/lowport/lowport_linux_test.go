@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"testudo/internal/testkit/need"
 )
 
 const childVariable = "TESTUDO_LOWPORT_CHILD"
@@ -18,10 +20,10 @@ const childVariable = "TESTUDO_LOWPORT_CHILD"
 // capability, and a program that the process starts none.
 func TestSetuid(t *testing.T) {
 	if _, held, err := capabilities(); err != nil || os.Geteuid() != 0 || held[0].Permitted&bindService == 0 {
-		t.Skip("needs root with CAP_NET_BIND_SERVICE")
+		need.Root.Skip(t, "needs root with CAP_NET_BIND_SERVICE")
 	}
 	if _, _, errno := syscall.AllThreadsSyscall(unix.SYS_GETPID, 0, 0, 0); errno != 0 {
-		t.Skip("needs a build without cgo")
+		t.Skip("not applicable: a build with cgo, such as that of -race")
 	}
 	if os.Getenv(childVariable) == "" {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestSetuid$")
@@ -32,7 +34,7 @@ func TestSetuid(t *testing.T) {
 		return
 	}
 	if err := Setuid(65534); errors.Is(err, syscall.EINVAL) {
-		t.Skip("this user namespace has only root")
+		need.Root.Skip(t, "this user namespace has only root")
 	} else if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"testudo/internal/testkit/need"
 )
 
 func TestOpen_SaysWhatIsWrongWithTheFile(t *testing.T) {
@@ -206,9 +208,7 @@ func TestReadOnly_WithoutWritePermission(t *testing.T) {
 		}
 		return
 	}
-	if os.Getuid() != 0 {
-		t.Skip("needs root to become another user")
-	}
+	need.Root.Require(t)
 	dir, err := os.MkdirTemp("/tmp", "sqlitedb")
 	if err != nil {
 		t.Fatal(err)

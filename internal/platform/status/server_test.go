@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 )
 
@@ -123,9 +124,7 @@ func TestServer_Refusals(t *testing.T) {
 func TestServer_RunOverASocket(t *testing.T) {
 	s := new(Server)
 	l, err := s.Listen(t.Context(), "127.0.0.1:0")
-	if err != nil {
-		t.Skip("no loopback network here")
-	}
+	check.Must(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- s.Serve(ctx, l) }()

@@ -11,15 +11,14 @@ import (
 	"syscall"
 	"testing"
 
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
 // If a stale socket owned by root keeps another user from listening, the error names
 // the file, its owner and the remedy.
 func TestListen_SocketOfAnotherAccount(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("needs root: the owner of a socket")
-	}
+	need.Root.Require(t)
 	dir := shortdir.New(t)
 	path := filepath.Join(dir, "s")
 	dead, err := net.ListenUnix("unix", &net.UnixAddr{Name: path})

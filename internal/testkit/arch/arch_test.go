@@ -43,6 +43,7 @@ func TestRules(t *testing.T) {
 		"paths":     m.checkPaths(),
 		"sizes":     m.checkSizes(),
 		"habits":    m.checkHabits(),
+		"skips":     m.checkSkips(),
 	} {
 		t.Run(rule, func(t *testing.T) {
 			for _, problem := range problems {

@@ -1,11 +1,9 @@
 package browser
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,6 +20,7 @@ import (
 
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -41,10 +40,7 @@ type tab struct {
 // openTab starts Chromium. It skips the test if Chromium is missing or can't run on this
 // machine, for example because a container forbids its sandbox.
 func openTab(t *testing.T) *tab {
-	chromium, err := exec.LookPath(cmp.Or(os.Getenv("TESTUDO_CHROMIUM"), "chromium"))
-	if err != nil {
-		t.Skip("needs Chromium: install the package chromium, or set TESTUDO_CHROMIUM")
-	}
+	chromium := need.Chromium.Require(t)
 	dir, err := os.MkdirTemp(shortdir.Parent(), "t") // Chromium puts a socket there
 	check.Must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // fails if a child of Chromium is still writing
@@ -73,7 +69,7 @@ func openTab(t *testing.T) *tab {
 		_, err = chromedp.Run(ctx, chromedp.Navigate("data:text/html,started"))
 	}
 	if err != nil {
-		t.Skipf("needs a Chromium that starts on this machine: %.500v", err)
+		need.Chromium.Skip(t, fmt.Sprintf("Chromium doesn't start: %.500v", err))
 	}
 	return b
 }

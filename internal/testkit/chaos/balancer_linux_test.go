@@ -16,6 +16,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/testkit/need"
 )
 
 // balancer is a round-robin TCP load balancer that skips backends that refuse the
@@ -105,7 +106,7 @@ func enableArchives(n *fleet.Node) error {
 func TestLine_ThroughLoadBalancer(t *testing.T) {
 	t.Parallel()
 	balance := balance
-	if _, _, err := findNginx(); err != nil {
+	if _, err := need.Nginx.Find(); err != nil {
 		t.Logf("%v; the test has a balancer of its own", err)
 		balance = func(t *testing.T, nodes []string) string { return newBalancer(t, nodes).listener.Addr().String() }
 	}

@@ -14,15 +14,15 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
 // mountTmpfs mounts a tmpfs of the given size in KiB on dir, or skips the test.
 func mountTmpfs(t *testing.T, dir string, kib int) {
 	t.Helper()
-	if err := unix.Mount("none", dir, "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
-		t.Skipf("no small file system can be mounted here (mount: %v)", err)
-	}
+	need.Mount.Require(t)
+	check.Must(t, unix.Mount("none", dir, "tmpfs", 0, fmt.Sprintf("size=%dk", kib)))
 	t.Cleanup(func() {
 		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
 			t.Error(err)

@@ -16,60 +16,15 @@ import (
 
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/keyhistory"
+	"testudo/internal/testkit/need"
 )
-
-// findNginx returns the path of an nginx with the stream module, and the configuration
-// line that loads the module if it isn't built in.
-func findNginx() (program, load string, err error) {
-	for _, name := range []string{"nginx", "/usr/sbin/nginx"} {
-		if path, err := exec.LookPath(name); err == nil {
-			program = path
-			break
-		}
-	}
-	if program == "" {
-		return "", "", errors.New("no nginx here")
-	}
-	built, err := exec.Command(program, "-V").CombinedOutput() //nolint:noctx // returns immediately
-	if err != nil {
-		return "", "", fmt.Errorf("no nginx here: %w", err)
-	}
-	prefix, modules := "/", "/usr/lib/nginx/modules"
-	for option := range strings.FieldsSeq(string(built)) {
-		if option == "--with-stream" {
-			return program, "", nil
-		}
-		if dir, ok := strings.CutPrefix(option, "--modules-path="); ok {
-			modules = dir
-		}
-		if dir, ok := strings.CutPrefix(option, "--prefix="); ok {
-			prefix = dir
-		}
-	}
-	if !filepath.IsAbs(modules) {
-		modules = filepath.Join(prefix, modules)
-	}
-	module := filepath.Join(modules, "ngx_stream_module.so")
-	if _, err := os.Stat(module); err != nil {
-		return "", "", fmt.Errorf("this nginx has no stream module: %w", err)
-	}
-	return program, "load_module " + module + ";\n", nil
-}
-
-// needNginx is like findNginx, but skips the test if there is no suitable nginx.
-func needNginx(t *testing.T) (program, load string) {
-	t.Helper()
-	program, load, err := findNginx()
-	if err != nil {
-		t.Skip(err)
-	}
-	return program, load
-}
 
 // balance runs nginx as a TCP load balancer in front of nodes and returns its address.
 func balance(t *testing.T, nodes []string) string {
 	t.Helper()
-	program, load := needNginx(t)
+	program := need.Nginx.Require(t)
+	load, err := need.NginxPreamble(program)
+	check.Must(t, err)
 	dir := t.TempDir()
 	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // returns immediately
 	if err != nil {
@@ -136,7 +91,7 @@ stream {
 // Agents enrol through nginx at three nodes, and one worker is killed half-way. Every
 // issued key reaches all nodes, and agents that got no answer succeed when they retry.
 func TestEnrolment_ThroughNginx(t *testing.T) {
-	needNginx(t)
+	need.Nginx.Require(t)
 	t.Parallel()
 	agents := 1000
 	if testing.Short() {

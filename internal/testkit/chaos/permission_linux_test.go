@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,15 +13,14 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // asAccount returns the path of a script that runs testudo as the wazuh account.
 func asAccount(t *testing.T) string {
 	t.Helper()
-	setpriv, err := exec.LookPath("setpriv")
-	if _, _, ok := home.Identity(); err != nil || !ok || os.Geteuid() != 0 {
-		t.Skip("no other user to run as: needs root, setpriv and the user " + home.Account)
-	}
+	need.Account.Require(t)
+	setpriv := need.Setpriv.Require(t)
 	dir := t.TempDir()
 	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil {
 		t.Fatal(err)

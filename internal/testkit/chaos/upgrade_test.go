@@ -17,15 +17,13 @@ import (
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // A cluster of the previous release is upgraded node by node while agents enrol and send
 // events. It then becomes highly available without a stop, and loses its master.
 func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
-	previous := os.Getenv("TESTUDO_PREVIOUS_BINARY")
-	if previous == "" {
-		t.Skip("TESTUDO_PREVIOUS_BINARY doesn't name the binary of a release without the election")
-	}
+	previous := need.PreviousBinary.Require(t)
 	current, err := os.Executable()
 	check.Must(t, err)
 	f := startCluster(t, fleet.Options{Workers: 2, Program: previous, Prepare: renameMaster})

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/memnet"
 )
 
@@ -356,9 +357,7 @@ func TestConn_OverTCP(t *testing.T) {
 	control := New()
 	defer control.Close()
 	inner, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Skip("no loopback network here")
-	}
+	check.Must(t, err)
 	l := control.Listener(inner)
 	defer l.Close()
 	peer, err := net.Dial("tcp", l.Addr().String())

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // TestEnrolmentParser sends random valid and almost valid requests to wazuh-authd, and
@@ -36,7 +37,7 @@ func TestReleases_EnrolmentParser(t *testing.T) {
 func testEnrolmentParser(t *testing.T, p plan) {
 	c := newCluster(t, p)
 	if !c.offers("authd") {
-		t.Skip("the reference has no enrolment service")
+		need.Reference.Skip(t, "the reference has no enrolment service")
 	}
 	c.start()
 	groups := []string{"default", "web", "a", "b", "a@b", "x.y"}

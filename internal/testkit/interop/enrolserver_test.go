@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"testudo/internal/testkit/need"
 )
 
 // authSection is the <auth> configuration for a Wazuh installation. It is close to
@@ -75,6 +77,6 @@ func (n *node) startAuthd() {
 func (c *cluster) needEnrolment() {
 	c.t.Helper()
 	if !c.offers("authd") || !c.offers("agent-auth") {
-		c.t.Skip("the reference has no authd and no agent-auth")
+		need.Reference.Skip(c.t, "the reference has no authd and no agent-auth")
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/need"
 )
 
 // nodeRequests returns API requests that each node answers with information about
@@ -109,7 +111,7 @@ func TestRequests_Executor(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
 		if !c.offers("glue") {
-			t.Skip("the reference has no program for executor.program")
+			need.Reference.Skip(t, "the reference has no program for executor.program")
 		}
 		k := newAgentSet(c, 2)
 		w := c.workers[0]

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
+
+	"testudo/internal/testkit/need"
 )
 
 // httpAnswer is the answer to one request.
@@ -21,7 +23,7 @@ type httpAnswer struct {
 // that cluster must give the same answers. In a second cluster, a Testudo master and the
 // wazuh-apid of its worker must give the same statuses and error numbers as the reference.
 func TestHTTP(t *testing.T) {
-	needReference(t)
+	need.Reference.Require(t)
 	t.Parallel()
 	first, second := httpCluster(t, theirs), httpCluster(t, ours)
 	reference, our := first.workers[1].api(), first.workers[0].api()

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/need"
 )
 
 // inInstallations returns a plan in which all nodes run in Wazuh installations, which
@@ -26,7 +28,7 @@ func testClusterControl(t *testing.T, p plan) {
 	c := newCluster(t, p)
 	k := newAgentSet(c, 7)
 	if !c.offers("control") {
-		t.Skip("the reference has no cluster_control")
+		need.Reference.Skip(t, "the reference has no cluster_control")
 	}
 	c.start()
 	k.enrol()

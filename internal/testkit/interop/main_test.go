@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/cli"
+	"testudo/internal/testkit/need"
 )
 
 // When the test binary is started under one of these names, it runs Testudo instead of
@@ -38,33 +39,14 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// reference is the environment variable that names the directory of Wazuh's programs.
-const reference = "TESTUDO_REFERENCE_HOME"
-
-// releases is the environment variable that names a directory with one reference for each
-// release, in VERSION/home.
-const releases = "TESTUDO_REFERENCE_RELEASES"
-
 // needRelease returns the reference directory of a release such as "4.14", with any patch
 // number, or skips the test if there is none.
 func needRelease(t *testing.T, minor string) string {
 	t.Helper()
-	if os.Getenv(releases) == "" {
-		t.Skip("no real node here: " + releases + " is not set")
-	}
-	found, _ := filepath.Glob(filepath.Join(os.Getenv(releases), minor+".*", "home"))
+	releases := need.Releases.Require(t)
+	found, _ := filepath.Glob(filepath.Join(releases, minor+".*", "home"))
 	if len(found) == 0 {
-		t.Skipf("no real node of %s in %s", minor, releases)
+		need.Releases.Skip(t, releases+" lacks "+minor)
 	}
 	return found[0]
-}
-
-// needReference returns the reference directory, or skips the test if it isn't set.
-func needReference(t *testing.T) string {
-	t.Helper()
-	dir := os.Getenv(reference)
-	if dir == "" {
-		t.Skip("no real node here: " + reference + " is not set")
-	}
-	return dir
 }

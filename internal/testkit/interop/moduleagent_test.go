@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // moduleSettings is the ossec.conf of an agent with all modules that inspect its host.
@@ -70,7 +71,7 @@ func newManager(t *testing.T, master impl, workers ...impl) *cluster {
 	t.Helper()
 	c := newCluster(t, plan{master: master, workers: workers, listens: true})
 	if !c.offers("modules") || !c.offers("listener") {
-		t.Skip(`the reference has no "modules" or no "listener"`)
+		need.Reference.Skip(t, `the reference has no "modules" or no "listener"`)
 	}
 	c.master.publish(keysFile, moduleAgentKeys())
 	if master == theirs {

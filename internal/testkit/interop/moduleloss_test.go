@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // slowSyncFiles is enough files for a first synchronisation of several seconds.
@@ -27,7 +28,7 @@ type lossTest struct {
 
 func startLossTest(t *testing.T, files int, workers ...impl) *lossTest {
 	t.Helper()
-	needReference(t)
+	need.Reference.Require(t)
 	t.Parallel()
 	l := &lossTest{cluster: newManager(t, ours, workers...)}
 	l.host = l.newHost(files)

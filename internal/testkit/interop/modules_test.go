@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // inventoryRules raises an alert for the process of [host.startProcess].
@@ -44,7 +45,7 @@ func (n *node) useRulesetOf(from *node) {
 // daemons and the other to a Testudo node. Both managers store the same rows and raise
 // the same alerts.
 func TestModules(t *testing.T) {
-	needReference(t)
+	need.Reference.Require(t)
 	t.Parallel()
 	wazuh, testudo := newManager(t, theirs), newManager(t, ours)
 	testudo.master.useRulesetOf(wazuh.master)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // realAgent is a running Wazuh agent.
@@ -198,10 +199,10 @@ func TestReleases_RealAgent(t *testing.T) {
 func testRealAgent(t *testing.T, p plan) {
 	c := newCluster(t, p)
 	if !c.offers("agent") {
-		t.Skip("the reference has no agent")
+		need.Reference.Skip(t, "the reference has no agent")
 	}
 	if (p.master == theirs || slices.Contains(p.workers, theirs)) && (!c.offers("authd") || !c.offers("listener")) {
-		t.Skip("the reference has no authd or no listener")
+		need.Reference.Skip(t, "the reference has no authd or no listener")
 	}
 	c.explain(agentWarnings()...)
 	c.presentRelease()

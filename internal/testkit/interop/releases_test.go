@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // of returns the plan with other releases: see plan.releases.
@@ -24,7 +25,7 @@ func (p plan) of(releases ...string) plan {
 func (p plan) reference(t *testing.T, index int) string {
 	t.Helper()
 	if p.releases == nil {
-		return needReference(t)
+		return need.Reference.Require(t)
 	}
 	return needRelease(t, p.releases[min(index, len(p.releases)-1)])
 }

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // presentRelease makes a Testudo master present the release of the plan, which a cluster
@@ -38,7 +39,7 @@ func newAgentCluster(t *testing.T, p plan) *cluster {
 	c := newCluster(t, p)
 	c.needEnrolment()
 	if !c.offers("agent") || !c.offers("remoted") {
-		t.Skip("the reference has no agent or no remoted")
+		need.Reference.Skip(t, "the reference has no agent or no remoted")
 	}
 	c.explain(agentWarnings()...)
 	return c

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // responseSettings makes a manager answer a failed login with the program "note" on the
@@ -42,7 +43,7 @@ printf '%s\n' "$request" >> logs/notes
 // An alert makes the wazuh-execd of a Wazuh agent run a program, and run it again after
 // the timeout to undo its effect. The program gets the same requests under both managers.
 func TestActiveResponse(t *testing.T) {
-	needReference(t)
+	need.Reference.Require(t)
 	t.Parallel()
 	wazuh, testudo := newManager(t, theirs), newManager(t, ours)
 	testudo.master.useRulesetOf(wazuh.master)

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 const (
@@ -35,7 +36,7 @@ func apiCluster(t *testing.T, p plan) *cluster {
 	p.servesAPI = true
 	c := newCluster(t, p)
 	if !c.offers("apid") {
-		t.Skip("the reference has no wazuh-apid")
+		need.Reference.Skip(t, "the reference has no wazuh-apid")
 	}
 	if m := c.master; m.impl == ours {
 		m.write("etc/testudo.yaml", "metrics:\n  address: \"\"\nusers:\n  default_passwords: true\n")
@@ -271,7 +272,7 @@ func TestTokens_BesideOurMaster(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
 		if !c.offers("apid") {
-			t.Skip("the reference has no wazuh-apid")
+			need.Reference.Skip(t, "the reference has no wazuh-apid")
 		}
 		c.dbMode, c.servesAPI = "", true
 		c.workers = append(c.workers, c.addWorker(ours, "w1"))

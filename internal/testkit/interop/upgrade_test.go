@@ -10,12 +10,13 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // A Wazuh agent takes a package from a worker in chunks of the largest size. It confirms the
 // package's sum, and then refuses to install it, because the package has no signature.
 func TestUpgrade(t *testing.T) {
-	needReference(t)
+	need.Reference.Require(t)
 	t.Parallel()
 	c := newManager(t, ours, ours)
 	c.explain(explanation{"our worker", `WARNING: .*Can't upgrade an agent`, "the package has no signature"})

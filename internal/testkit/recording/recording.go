@@ -1,6 +1,7 @@
 // Package recording reads test data that is kept outside the repository: recorded
-// traffic of Wazuh nodes and files from real installations. If a file is missing, the
-// test is skipped with a message that names it.
+// traffic of Wazuh nodes and files from real installations. TESTUDO_RECORDINGS names the
+// data directory; the default is ../shared, seen from the repository's root. If a file is
+// missing, the test fails if the variable is set, and is skipped otherwise.
 package recording
 
 import (
@@ -9,34 +10,36 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"testudo/internal/testkit/need"
 )
 
-// folder returns the data directory, which is named "shared" and lies next to the
-// repository's root directory.
+// folder returns the data directory.
 func folder(t testing.TB) string {
 	t.Helper()
-	dir, err := os.Getwd()
+	dir, err := need.Recordings.Find()
 	if err != nil {
-		t.Fatal(err)
+		missing(t, err.Error())
 	}
-	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return filepath.Join(filepath.Dir(dir), "shared")
-		}
-		if dir == filepath.Dir(dir) {
-			t.Fatal("no go.mod above the working directory")
-		}
-		dir = filepath.Dir(dir)
+	return dir
+}
+
+// missing ends a test whose data isn't there.
+func missing(t testing.TB, problem string) {
+	t.Helper()
+	if os.Getenv(need.RecordingsVariable) != "" {
+		t.Fatalf("%s, although %s is set", problem, need.RecordingsVariable)
 	}
+	need.Recordings.Skip(t, problem)
 }
 
 // Path returns the path of a file or directory. name is relative to the data directory,
-// such as "golden/dapi/agents.jsonl".
+// such as "golden/dapi/groups.jsonl".
 func Path(t testing.TB, name string) string {
 	t.Helper()
 	path := filepath.Join(folder(t), name)
 	if _, err := os.Stat(path); err != nil {
-		t.Skip("not here: shared/" + name)
+		missing(t, "no "+path)
 	}
 	return path
 }
@@ -58,7 +61,7 @@ func Glob(t testing.TB, pattern string) (names []string) {
 		names = append(names, name)
 	}
 	if len(names) == 0 {
-		t.Skip("not here: shared/" + pattern)
+		missing(t, "no "+filepath.Join(root, pattern))
 	}
 	return names
 }
@@ -79,7 +82,7 @@ func Lines[T any](t testing.TB, name string) (values []T) {
 	for line := range bytes.Lines(Read(t, name)) {
 		var v T
 		if err := json.Unmarshal(line, &v); err != nil {
-			t.Fatalf("shared/%s, line %d: %v", name, len(values)+1, err)
+			t.Fatalf("%s, line %d: %v", name, len(values)+1, err)
 		}
 		values = append(values, v)
 	}

@@ -7,10 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -57,9 +58,7 @@ func TestClaim_ServedOnTheSocket(t *testing.T) {
 }
 
 func TestClaim_OpenElsewhere(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux shows what other processes have open")
-	}
+	need.Linux.Require(t)
 	path := filepath.Join(t.TempDir(), "global.db")
 	f, err := os.Create(path)
 	if err != nil {
@@ -72,9 +71,7 @@ func TestClaim_OpenElsewhere(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	other := exec.CommandContext(ctx, "sleep", "60")
 	other.Stdin = f
-	if err := other.Start(); err != nil {
-		t.Skip("cannot start sleep:", err)
-	}
+	check.Must(t, other.Start())
 	defer func() { cancel(); _ = other.Wait() }()
 	if _, err := claim(t.Context(), path); !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "process") {
 		t.Errorf("%v, want ErrInUse with the process", err)

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/need"
 )
 
 func TestWorker_FollowsClientKeys(t *testing.T) {
@@ -180,7 +181,7 @@ func TestAgents_ChangeWithRestoredMtime(t *testing.T) {
 	}
 	before := write("001 one any k\n")
 	if before == 0 {
-		t.Skip("the system does not tell when a file was changed")
+		need.Linux.Skip(t, "the system doesn't tell when a file was changed")
 	}
 	w.round()
 	w.wantAgents("at first", "001=one")

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -60,10 +61,7 @@ func readExamples(t testing.TB) []exampleRequest {
 // path of its socket.
 func reference(t *testing.T) string {
 	t.Helper()
-	at := os.Getenv("TESTUDO_REFERENCE_HOME")
-	if at == "" {
-		t.Skip("TESTUDO_REFERENCE_HOME is not set: no 4.7.5 to compare with")
-	}
+	at := need.Reference.Require(t)
 	parent := shortdir.New(t)
 	if err := os.Chmod(parent, 0o755); err != nil {
 		t.Fatal(err)

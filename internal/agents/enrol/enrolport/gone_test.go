@@ -11,12 +11,11 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/testkit/need"
 )
 
 func TestServer_NoticesThatAClientHasGone(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux reports the TCP state")
-	}
+	need.Linux.Require(t)
 	p := open(t)
 	inside := make(chan struct{})
 	p.registrar.setDecide(func(_ context.Context, r enrolment.Request) error {
@@ -37,9 +36,7 @@ func TestServer_NoticesThatAClientHasGone(t *testing.T) {
 }
 
 func TestServer_AHalfClosedClientHasNotGone(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux reports the TCP state")
-	}
+	need.Linux.Require(t)
 	p := open(t)
 	probed := make(chan struct{})
 	p.registrar.setDecide(func(_ context.Context, r enrolment.Request) error {

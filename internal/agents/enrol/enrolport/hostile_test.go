@@ -19,6 +19,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/platform/logging"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // dial opens a TCP connection and sends nothing.
@@ -220,9 +221,7 @@ func TestServer_ResetBeforeKeyIsLost(t *testing.T) {
 // If an agent closes before its key is sent, its kernel rejects the answer. The key
 // must not count as delivered.
 func TestServer_AgentThatClosedIsNotDelivered(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux reports unacknowledged bytes")
-	}
+	need.Linux.Require(t)
 	p := open(t)
 	inside, release := p.registrar.hold(t)
 	c := p.dialTLS(t)

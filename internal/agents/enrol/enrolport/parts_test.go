@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 var netAddr = netip.MustParseAddrPort("192.0.2.7:4711")
@@ -149,10 +150,7 @@ func passwordRoot(t *testing.T) *os.Root {
 
 // The OpenSSL client can enrol with the server's default cipher list.
 func TestServer_OpenSSL(t *testing.T) {
-	openssl, err := exec.LookPath("openssl")
-	if err != nil {
-		t.Skip("openssl is not here")
-	}
+	openssl := need.OpenSSL.Require(t)
 	p := open(t)
 	for _, version := range []string{"-tls1_2", "-tls1_3"} {
 		cmd := exec.CommandContext(t.Context(), openssl, "s_client", "-connect", p.address(), version, "-quiet",

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/recording"
 )
 
@@ -198,11 +199,7 @@ func TestServer_Versions(t *testing.T) {
 }
 
 func TestServer_IPv6(t *testing.T) {
-	if ln, err := net.Listen("tcp6", "[::1]:0"); err != nil {
-		t.Skip("no IPv6 here")
-	} else {
-		ln.Close()
-	}
+	need.IPv6.Require(t)
 	p := open(t, func(c *Config) { c.Addresses, c.IPv6 = nil, true })
 	_, port, _ := net.SplitHostPort(p.address())
 	for host, want := range map[string]string{

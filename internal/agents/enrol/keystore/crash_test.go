@@ -14,6 +14,8 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // A crash may cut an append at any byte. Complete lines are kept, and the partial line,
@@ -54,9 +56,8 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 // mountSmallDisk mounts a small tmpfs on dir/etc. It skips the test if it can't.
 func mountSmallDisk(t *testing.T, dir string, kib int) {
 	t.Helper()
-	if err := unix.Mount("none", filepath.Join(dir, "etc"), "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
-		t.Skipf("no small file system can be mounted here (mount: %v)", err)
-	}
+	need.Mount.Require(t)
+	check.Must(t, unix.Mount("none", filepath.Join(dir, "etc"), "tmpfs", 0, fmt.Sprintf("size=%dk", kib)))
 	t.Cleanup(func() {
 		if err := unix.Unmount(filepath.Join(dir, "etc"), unix.MNT_DETACH); err != nil {
 			t.Error(err)

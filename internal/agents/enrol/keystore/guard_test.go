@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/need"
 )
 
 // The Guard that Lock returns keeps other writers away from client.keys. Guard.Open
@@ -79,9 +80,7 @@ func TestLock_BesideAStore(t *testing.T) {
 // Lock files that root creates get the owner of the etc directory, so that a node
 // running as that user can open them later.
 func TestLock_OwnerOfNewFiles(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can give files away")
-	}
+	need.Root.Require(t)
 	root, dir := newHome(t)
 	if err := os.Chown(filepath.Join(dir, "etc"), 1234, 2345); err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/need"
 )
 
 // An addition waits while another program holds the lock on client.keys. If the store
@@ -67,9 +68,7 @@ func TestAdd_WaitsForTheLock(t *testing.T) {
 }
 
 func TestStore_OwnerOfNewFiles(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can give files away")
-	}
+	need.Root.Require(t)
 	root, dir := newHome(t)
 	s, stop := start(t, root, Options{UID: 1234, GID: 2345})
 	e := mustAdd(t, s, newcomer("a", "any"))

@@ -13,7 +13,6 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/proxy"
+	"testudo/internal/testkit/need"
 )
 
 // logLines receives the lines of a log.
@@ -127,9 +127,7 @@ func TestLosses_Overload(t *testing.T) {
 }
 
 func TestLosses_KernelDrops(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("only Linux counts drops")
-	}
+	need.Linux.Require(t)
 	lines, log := newLog()
 	p, err := New(Config{Address: "127.0.0.1:0", UDP: true, Allowed: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, Log: log})
 	if err != nil {

@@ -226,7 +226,7 @@ func (r *recorded) parseRule(t *testing.T, members, all object) {
 		default:
 			if strings.Contains(strings.ToLower(r.event.Full), "{"+m.name+":") {
 				if i < len(members)-1 {
-					t.Skip("the rule has compliance data of the same name, so the original wrote the member twice")
+					t.Skip("not applicable: the rule has compliance data of the same name, so the original wrote the member twice")
 				}
 				continue // this member comes from the log of a rootcheck event
 			}
@@ -331,11 +331,11 @@ func TestLive_Recorded(t *testing.T) {
 	for _, want := range events {
 		t.Run(want.Name, func(t *testing.T) {
 			if len(want.ArchivesJSON) != 1 || len(want.AlertsJSON) > 1 || want.ArchivesLog == "" {
-				t.Skip("a built-in decoder made no event or several, or the recording is cut")
+				t.Skip("not applicable: a built-in decoder made no event or several, or the recording is cut")
 			}
 			archive := decode[object](t, want.ArchivesJSON[0])
 			if archive.get("syscheck") != nil {
-				t.Skip("a FIM event: package replay compares those")
+				t.Skip("not applicable: a FIM event: package replay compares those")
 			}
 			const stamp = "2026 Dec 18 21:38:02 "
 			full := decode[string](t, archive.get("full_log"))

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 const allFiles = AlertsLog | AlertsJSON | ArchivesLog | ArchivesJSON | FirewallLog
@@ -297,10 +299,8 @@ func TestAppend_ReadableSoon(t *testing.T) {
 // called.
 func fill(t *testing.T, j *Journal, folder string) (free func()) {
 	t.Helper()
-	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
-	if err != nil {
-		t.Skip("no /dev/full here")
-	}
+	full, err := os.OpenFile(need.DevFull.Require(t), os.O_WRONLY, 0)
+	check.Must(t, err)
 	j.io.Lock()
 	defer j.io.Unlock()
 	files := map[*file]*os.File{}

@@ -170,14 +170,14 @@ func TestAnswer_RecordedRulesets(t *testing.T) {
 	for _, name := range recording.Glob(t, "golden/analysis/custom/*.json") {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".json"), func(t *testing.T) {
 			if filepath.Base(name) == "same-dyn-plus.json" {
-				t.Skip("the recording shows a bug that Wazuh mended in 4.12")
+				t.Skip("not applicable: the recording shows a bug that Wazuh mended in 4.12")
 			}
 			var c custom
 			if err := json.Unmarshal(recording.Read(t, name), &c); err != nil {
 				t.Fatal(err)
 			}
 			if last := c.Answers[len(c.Answers)-1]; last.T > 5 {
-				t.Skip("the recording takes time; the engine's tests replay it with its clock")
+				t.Skip("not applicable: the recording takes time; the engine's tests replay it with its clock")
 			}
 			for list, text := range c.Lists {
 				c.Files["etc/lists/"+list] = text

@@ -9,16 +9,13 @@ import (
 	"time"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // useJournal makes the real journalctl read a journal in the rig's home, and returns a
 // function that adds entries to it.
 func useJournal(t *testing.T, r *rig) (add func(entries ...string)) {
-	const writer = "/lib/systemd/systemd-journal-remote"
-	program, err := exec.LookPath(journalProgram)
-	if _, missing := os.Stat(writer); err != nil || missing != nil {
-		t.Skip("needs journalctl and " + writer)
-	}
+	program := need.Journal.Require(t)
 	r.write("journal/x", "")
 	r.write("bin/journalctl", fmt.Sprintf("#!/bin/sh\nexec %s --directory='%s' \"$@\"\n", program, r.path("journal")))
 	check.Must(r, os.Chmod(r.path("bin/journalctl"), 0o700))
@@ -33,7 +30,7 @@ func useJournal(t *testing.T, r *rig) (add func(entries ...string)) {
 			n++
 			fmt.Fprintf(&export, "__REALTIME_TIMESTAMP=%d\n__MONOTONIC_TIMESTAMP=%d\n_BOOT_ID=%032x\n_HOSTNAME=web1\n%s\n\n", 1709296774e6+n, n, 1, fields)
 		}
-		cmd := exec.CommandContext(t.Context(), writer, "--output="+r.path("journal/a.journal"), "-")
+		cmd := exec.CommandContext(t.Context(), need.JournalWriter, "--output="+r.path("journal/a.journal"), "-")
 		cmd.Stdin = strings.NewReader(export.String())
 		if output, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, output)

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -249,9 +250,7 @@ func TestObstacle_NamesTheGroup(t *testing.T) {
 }
 
 func TestUnreadable_LosesNothingAndRepeatsNothing(t *testing.T) {
-	if os.Geteuid() == 0 {
-		t.Skip("root can read every file")
-	}
+	need.NotRoot.Require(t)
 	r := newRig(t, fileSection("syslog", "a.log"), fileSection("syslog", "closed/*.log"))
 	r.write("a.log", "old\n")
 	r.write("closed/b.log", "old\n")

@@ -2,7 +2,6 @@ package integration
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/need"
 )
 
 const (
@@ -82,9 +82,7 @@ framework/python/bin/python3 "$PYTHON_SCRIPT" "$@"`
 )
 
 func TestProgram_GetsSecretsWithoutShowingThem(t *testing.T) {
-	if _, err := os.Stat("/proc/self/cmdline"); err != nil {
-		t.Skip("needs /proc")
-	}
+	need.Proc.Require(t)
 	const secrets = key + "|" + hook
 	for _, test := range []struct {
 		name, program, secrets string
@@ -97,8 +95,8 @@ func TestProgram_GetsSecretsWithoutShowingThem(t *testing.T) {
 		{"in the environment", shellScript, config.SecretsInEnvironment, "|", "0\n1\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if _, err := exec.LookPath("python3"); err != nil && strings.HasPrefix(test.name, "python") {
-				t.Skip("needs python3")
+			if strings.HasPrefix(test.name, "python") {
+				need.Python.Require(t)
 			}
 			c := config.Integration{Name: "custom-x", APIKey: key, HookURL: hook, Format: "json", Options: `{"a": 1}`, Secrets: test.secrets}
 			got, err := send(t, c, map[string]string{"custom-x": test.program, "custom-x.py": pythonScript, "neighbour.py": ""})
@@ -123,9 +121,7 @@ func TestProgram_GetsLimitsInLaterReleases(t *testing.T) {
 
 // Some copies of the launcher lack the quotes around $@, and their scripts count on that.
 func TestProgram_LauncherWithoutQuotes(t *testing.T) {
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("needs python3")
-	}
+	need.Python.Require(t)
 	got, err := send(t, config.Integration{Name: "custom-x", HookURL: hook, Format: "json"}, map[string]string{
 		"custom-x":    strings.Replace(launcher, `"$@"`, "$@", 1),
 		"custom-x.py": `import sys; open("out", "w").write(sys.argv[2])`,

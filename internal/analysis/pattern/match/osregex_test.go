@@ -143,7 +143,7 @@ func TestOSRegex_DeadEnds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, err := compileOSRegex(somePattern().Draw(t, "pattern"))
 		if err != nil {
-			t.Skip(err)
+			t.Skipf("not applicable: %v", err)
 		}
 		a := &r.alternatives[0]
 		for range 20 {

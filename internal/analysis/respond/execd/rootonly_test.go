@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 const nobody = 65534
@@ -16,7 +17,7 @@ func rootFixture(t *testing.T) *fixture {
 	t.Helper()
 	f := newFixture(t)
 	if err := CheckRootOnly(f.Home); err != nil {
-		t.Skipf("needs a temporary directory that only root can change: %v", err)
+		need.Root.Skip(t, err.Error())
 	}
 	f.AsRoot = true
 	return f

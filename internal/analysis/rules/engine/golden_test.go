@@ -183,7 +183,7 @@ func TestProcess_CustomRulesets(t *testing.T) {
 	for _, name := range recording.Glob(t, "golden/analysis/custom/*.json") {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".json"), func(t *testing.T) {
 			if filepath.Base(name) == "same-dyn-plus.json" {
-				t.Skip("the recording shows a bug that Wazuh mended in 4.12")
+				t.Skip("not applicable: the recording shows a bug that Wazuh mended in 4.12")
 			}
 			c := readCustom(t, name)
 			w := session(t, load(t, c.Files, testSettings(slices.Sorted(maps.Keys(c.Lists))...)))

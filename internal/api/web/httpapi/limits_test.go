@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 const upload = "PUT /manager/configuration"
@@ -173,9 +174,7 @@ func TestIdleConnectionIsClosed(t *testing.T) {
 func TestManyClients(t *testing.T) {
 	const clients = 1100
 	f := start(t, plainHTTP+"access: {max_request_per_minute: 0}", nil)
-	if descriptors.Limit() < 4*clients {
-		t.Skip("the limit of open files is too low")
-	}
+	need.ManyFiles.Require(t)
 	conns := make([]net.Conn, clients)
 	for i := range conns {
 		conns[i] = f.dial(head("GET /agents", asAnn))

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func TestCreateKey(t *testing.T) {
@@ -41,9 +44,8 @@ func TestCreateKey(t *testing.T) {
 func TestCreateKeyTakesTheGroupOfItsDirectory(t *testing.T) {
 	const group = 4242
 	dir := t.TempDir()
-	if err := os.Chown(dir, -1, group); err != nil {
-		t.Skip("needs the permission to change a group")
-	}
+	need.Root.Require(t)
+	check.Must(t, os.Chown(dir, -1, group))
 	path := filepath.Join(dir, "masters.key")
 	if _, err := CreateKey(path); err != nil {
 		t.Fatal(err)

@@ -7,15 +7,17 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // Listening at 0.0.0.0 also accepts IPv6. The test runs in its own network namespace,
 // so that the port is not exposed.
 func TestListen_Everywhere(t *testing.T) {
+	need.NetworkNamespace.Require(t)
 	runtime.LockOSThread() // never unlocked: the thread ends with the test
-	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		t.Skip("no network of its own: " + err.Error())
-	}
+	check.Must(t, unix.Unshare(unix.CLONE_NEWNET))
 	startLoopback(t)
 	ln, err := Listen(t.Context(), "0.0.0.0:0")
 	if err != nil {
@@ -51,7 +53,5 @@ func startLoopback(t *testing.T) {
 		t.Fatal(err)
 	}
 	request.SetUint16(unix.IFF_UP)
-	if err := unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, request); err != nil {
-		t.Skip("no loopback: " + err.Error())
-	}
+	check.Must(t, unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, request))
 }

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -31,10 +32,11 @@ func onSockets(t *testing.T, host string, change func(*MasterConfig)) (*Master, 
 		change(&cfg)
 	}
 	m := NewMaster(cfg)
-	listener, err := Listen(t.Context(), net.JoinHostPort(host, "0"))
-	if err != nil {
-		t.Skipf("no network here: %v", err)
+	if strings.Contains(host, ":") {
+		need.IPv6.Require(t)
 	}
+	listener, err := Listen(t.Context(), net.JoinHostPort(host, "0"))
+	check.Must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	served := make(chan error, 1)
 	go func() { served <- m.Serve(ctx, listener) }()
@@ -134,9 +136,7 @@ func TestNetwork_Package(t *testing.T) {
 	cfg.Session.Key, cfg.Session.Home = peertest.NewKey(t, peertest.Key), root
 	m := NewMaster(cfg, receive)
 	listener, err := Listen(t.Context(), "127.0.0.1:0")
-	if err != nil {
-		t.Skipf("no network here: %v", err)
-	}
+	check.Must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	served := make(chan error, 1)
 	go func() { served <- m.Serve(ctx, listener) }()

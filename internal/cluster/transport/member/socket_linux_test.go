@@ -10,15 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/testkit/check"
 )
 
 // accepted returns both ends of a connection made through Listen.
 func accepted(t *testing.T) (near, far *net.TCPConn) {
 	t.Helper()
 	listener, err := Listen(t.Context(), "127.0.0.1:0")
-	if err != nil {
-		t.Skipf("no network here: %v", err)
-	}
+	check.Must(t, err)
 	defer listener.Close()
 	d := net.Dialer{KeepAliveConfig: keepAlive, Control: controlSocket}
 	client, err := d.Dial("tcp", listener.Addr().String())

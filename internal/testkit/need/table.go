@@ -1,0 +1,111 @@
+package need
+
+import (
+	"cmp"
+	"os"
+	"runtime"
+)
+
+// Data and programs from outside the repository, which a variable names.
+var (
+	// Recordings is the directory that package recording reads.
+	Recordings = row(Need{
+		tests:  "replays of recorded traffic, and tests with Wazuh's ruleset",
+		remedy: "name the recordings' directory in " + RecordingsVariable,
+		find:   findRecordings,
+		gaps:   holds("%s", "golden", "spec", "data/ruleset"),
+	})
+	// Reference is the directory with the programs that wrap Wazuh 4.7.5.
+	Reference = row(Need{
+		tests:  "interoperability with Wazuh 4.7.5",
+		remedy: "see docs/internals/interop.md",
+		find:   variable("TESTUDO_REFERENCE_HOME"),
+		gaps:   holds("%s", "control", "ask", "call", "glue", "apid", "authd", "agent-auth", "listener", "remoted", "agent", "modules"),
+	})
+	// Releases is a directory with one such reference for each release, in VERSION/home.
+	Releases = row(Need{
+		tests:  "interoperability with other releases",
+		remedy: "see docs/internals/interop.md",
+		find:   variable("TESTUDO_REFERENCE_RELEASES"),
+		gaps:   holds("%s.*/home", "4.4", "4.5", "4.6", "4.7", "4.8", "4.9", "4.10", "4.11", "4.12", "4.13", "4.14"),
+	})
+	// PreviousBinary is the program of an earlier Testudo.
+	PreviousBinary = row(Need{
+		tests:  "the rolling upgrade",
+		remedy: "it must name the binary of a release without the election",
+		find:   variable("TESTUDO_PREVIOUS_BINARY"),
+	})
+)
+
+// Installed programs. Find returns the path of the first program of a row.
+var (
+	Chromium = row(Need{
+		tests:  "the page in a browser",
+		remedy: "install chromium, or name it in TESTUDO_CHROMIUM",
+		find:   func() (string, error) { return programs(cmp.Or(os.Getenv("TESTUDO_CHROMIUM"), "chromium"))() },
+		gaps:   chromiumStarts,
+	})
+	Nginx = row(Need{
+		tests:  "agents behind nginx",
+		remedy: "install nginx with its stream module",
+		find:   findNginx,
+	})
+	Journal = row(Need{
+		tests:  "reading systemd's journal",
+		remedy: "install systemd and systemd-journal-remote",
+		find:   programs("journalctl", JournalWriter),
+	})
+	OpenSSL = row(Need{tests: "comparisons with OpenSSL", remedy: "install openssl", find: programs("openssl")})
+	Python  = row(Need{tests: "integration scripts, and packages read by Python", remedy: "install python3", find: programs("python3")})
+	Curl    = row(Need{tests: "the demo's curl line", remedy: "install curl", find: programs("curl")})
+	Setpriv = row(Need{tests: "nodes started by another account", remedy: "install util-linux", find: programs("setpriv")})
+
+	// The scripts of package cli test for these with [exec:NAME].
+	_ = row(Need{tests: "scripts of the command line", remedy: "install tar, flock and bash", find: programs("tar", "flock", "bash")})
+)
+
+// JournalWriter is the program of [Journal] that writes journal files.
+const JournalWriter = "/lib/systemd/systemd-journal-remote"
+
+// Accounts and rights.
+var (
+	// Root is met if the process is root and may give files to other accounts.
+	Root = row(Need{
+		tests:  "owners of files, and giving up root",
+		remedy: "run the tests as root, with the default TMPDIR",
+		find:   noPath(isRoot),
+		gaps:   rootGaps,
+	})
+	NotRoot = row(Need{
+		tests:  "unreadable files",
+		remedy: "run the tests as another account too",
+		find:   noPath(func() error { return unless(os.Geteuid() != 0, "root can read every file") }),
+	})
+	// Account is met if Root is, and the user and the group wazuh exist.
+	Account = row(Need{
+		tests:  "homes of the account wazuh",
+		remedy: "run useradd --system --user-group wazuh, and the tests as root",
+		find:   noPath(hasAccount),
+	})
+	// Mount is the right to mount a tmpfs.
+	Mount            = row(Need{tests: "full disks", remedy: "run the tests with CAP_SYS_ADMIN", find: noPath(mayMount)})
+	NetworkNamespace = row(Need{tests: "listening at every address", remedy: "run the tests with CAP_SYS_ADMIN", find: noPath(mayUnshareNetwork)})
+	// UserNamespace is the right to create a user namespace and to mount in it.
+	UserNamespace = row(Need{tests: "files that are mount points", remedy: "allow user namespaces", find: noPath(mayUnshareUser)})
+)
+
+// Properties of the system.
+var (
+	Linux = row(Need{
+		tests:  "TCP states, lost datagrams and times of change",
+		remedy: "run the tests on Linux",
+		find:   noPath(func() error { return unless(runtime.GOOS == "linux", "the system is "+runtime.GOOS) }),
+	})
+	Proc    = row(Need{tests: "examining other processes", remedy: "mount /proc", find: opens("/proc/self/cmdline")})
+	DevFull = row(Need{tests: "writes that fail", remedy: "run the tests on Linux", find: opens("/dev/full")})
+	// SecondFileSystem is a writable directory, usually on another file system than TMPDIR.
+	SecondFileSystem = row(Need{tests: "moves between file systems", remedy: "mount a tmpfs there", find: writable("/dev/shm")})
+	IPv6             = row(Need{tests: "IPv6", remedy: "enable IPv6 on the loopback interface", find: noPath(hasIPv6)})
+	// ManyFiles is met if the process may open 4,400 files.
+	ManyFiles = row(Need{tests: "a thousand clients of the API", remedy: "raise ulimit -Hn", find: noPath(mayOpenManyFiles)})
+)
