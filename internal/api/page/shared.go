@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// sharedFor is how long open pages share a result. It is shorter than the script's
+// SharedFor is how long open pages share a result. It is shorter than the script's
 // interval, so that a single page gets new data each time. Only tests change it.
-var sharedFor = 3 * time.Second
+var SharedFor = 3 * time.Second
 
 const (
 	// maxShared bounds the results in one cache. Further results are loaded, but not kept.
@@ -23,7 +23,7 @@ const (
 // result depends on the user's permissions, they must be part of the key; see
 // permissionsKey. The zero value is ready to use.
 type shared[V any] struct {
-	keep time.Duration // how long a result is shared; 0 means sharedFor
+	keep time.Duration // how long a result is shared; 0 means SharedFor
 
 	mu      sync.Mutex
 	results map[string]*sharedResult[V]
@@ -64,7 +64,7 @@ func (s *shared[V]) get(ctx context.Context, key string, load func(context.Conte
 func (s *shared[V]) finish(r *sharedResult[V]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r.expires = time.Now().Add(cmp.Or(s.keep, sharedFor))
+	r.expires = time.Now().Add(cmp.Or(s.keep, SharedFor))
 }
 
 // permissionsKey returns a text that is the same for users with the same permissions.

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
+	"testudo/internal/testkit/sample"
 )
 
 // allFunctions returns the functions of a node by their keys. They have no dependencies,
@@ -53,9 +54,9 @@ func TestEveryOperation_FitsItsFunctions(t *testing.T) {
 	known, c := allFunctions(), newFakeCluster()
 	for _, op := range contract.All() {
 		for _, full := range []bool{false, true} {
-			s := sampleOf(op, testHome, full)
-			if a := c.ask(t, admin, s.line(), s.body); a.Status != http.StatusOK {
-				t.Errorf("%s: %s", s.line(), a.Bytes())
+			s := sample.Of(op, testHome, full)
+			if a := c.ask(t, admin, s.Line(), s.Body); a.Status != http.StatusOK {
+				t.Errorf("%s: %s", s.Line(), a.Bytes())
 			}
 			if len(c.requests) != len(op.Calls) && op.Credentials != contract.Basic {
 				t.Errorf("%s makes %d calls, want %d", op, len(c.requests), len(op.Calls))
@@ -74,8 +75,8 @@ func TestEveryOperation_FitsItsFunctions(t *testing.T) {
 
 func TestEveryOperation_UsesItsParameters(t *testing.T) {
 	c := newFakeCluster()
-	sent := func(s sample) (all []byte) {
-		c.ask(t, admin, s.line(), s.body)
+	sent := func(s sample.Request) (all []byte) {
+		c.ask(t, admin, s.Line(), s.Body)
 		for _, r := range c.requests {
 			all = append(all, r.JSON()...)
 		}
@@ -85,14 +86,14 @@ func TestEveryOperation_UsesItsParameters(t *testing.T) {
 		if len(op.Calls) == 0 || op.Credentials == contract.Basic {
 			continue
 		}
-		full := sent(sampleOf(op, testHome, true))
+		full := sent(sample.Of(op, testHome, true))
 		for i := range op.Params {
 			p := &op.Params[i]
 			if p.In == contract.InPath || p.Name == "pretty" || p.Name == "wait_for_sync" || p.Name == "force_query" {
 				continue
 			}
-			s := sampleOf(op, testHome, true)
-			if s.query.Del(p.Name); bytes.Equal(sent(s), full) {
+			s := sample.Of(op, testHome, true)
+			if s.Query.Del(p.Name); bytes.Equal(sent(s), full) {
 				t.Errorf("%s ignores %s", op, p.Name)
 			}
 		}
@@ -105,8 +106,8 @@ func TestEveryOperation_SendsTheUsersPermissions(t *testing.T) {
 	nobody, c := userWith(t), newFakeCluster()
 	c.outcomes["update_security_config"] = denied
 	for _, op := range contract.All() {
-		s := sampleOf(op, testHome, false)
-		c.ask(t, nobody, s.line(), s.body)
+		s := sample.Of(op, testHome, false)
+		c.ask(t, nobody, s.Line(), s.Body)
 		for _, r := range c.requests {
 			if r.User != nobody.User || !bytes.Equal(r.Permissions.JSON(), nobody.Permissions.JSON()) {
 				t.Errorf("%s calls %s as %q with %s", op, r.Function.Name, r.User, r.Permissions.JSON())

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
+	"testudo/internal/testkit/sample"
 )
 
 // refusalOf returns the title and the detail of an error answer.
@@ -136,14 +137,14 @@ func FuzzRun(f *testing.F) {
 	ops := contract.All()
 	for i, op := range ops {
 		if op.Body != nil || i%10 == 0 {
-			s := sampleOf(op, testHome, true)
-			f.Add(uint8(i), s.query.Encode(), s.body)
+			s := sample.Of(op, testHome, true)
+			f.Add(uint8(i), s.Query.Encode(), s.Body)
 		}
 	}
 	c := newFakeCluster()
 	f.Fuzz(func(t *testing.T, n uint8, rawQuery, body string) {
-		s := sampleOf(ops[int(n)%len(ops)], testHome, false)
-		a := c.ask(t, admin, s.method+" "+s.path+"?"+rawQuery, body)
+		s := sample.Of(ops[int(n)%len(ops)], testHome, false)
+		a := c.ask(t, admin, s.Method+" "+s.Path+"?"+rawQuery, body)
 		if a.Status >= http.StatusInternalServerError || strings.Contains(a.ContentType, "json") && !json.Valid(a.Bytes()) {
 			t.Fatalf("status %d: %s", a.Status, a.Bytes())
 		}

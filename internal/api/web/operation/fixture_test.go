@@ -1,13 +1,9 @@
 package operation
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/netip"
-	"net/url"
-	"slices"
 	"strings"
 	"testing"
 
@@ -105,66 +101,4 @@ func affected(items ...string) result.Outcome {
 
 func plain(body string) result.Outcome {
 	return result.Outcome{Result: &result.Plain{Body: json.RawMessage(body)}}
-}
-
-// sample is a valid request for an operation.
-type sample struct {
-	method, path string
-	query        url.Values
-	body         string
-}
-
-func (s sample) target() string { return s.path + "?" + s.query.Encode() }
-func (s sample) line() string   { return s.method + " " + s.target() }
-
-// sampleOf returns a request with all parameters and members, or with only the required ones.
-func sampleOf(op *contract.Operation, home string, full bool) sample {
-	s := sample{method: op.Method, path: op.Path, query: url.Values{}}
-	for i := range op.Params {
-		p := &op.Params[i]
-		text := strings.ReplaceAll(plainText(sampleValue(p.Name, &p.Schema, full)), "HOME", home)
-		if p.In == contract.InPath {
-			s.path = strings.Replace(s.path, "{"+p.Name+"}", text, 1)
-		} else if full || p.Required {
-			s.query.Set(p.Name, text)
-		}
-	}
-	if op.Body != nil {
-		s.body = string(sampleValue("", &op.Body.Schema, full || op.Body.MinProperties > 0))
-	}
-	return s
-}
-
-// sampleTexts holds a valid text for each parameter or format that needs a special one.
-var sampleTexts = map[string]string{
-	"q": "id=1", "sort": "-id", "node_id": "master-node", "nodes_list": "master-node", "group_id": "default", "groups_list": "default",
-	"numbers": "000", "numbers_or_all": "000", "timeframe": "5d", "date": "2024-02-29", "range": "1-5", "hash": strings.Repeat("a", 32),
-	"wazuh_key": strings.Repeat("k", 64), "wazuh_version": "4.7.5", "wpk_path": "HOME/var/a.wpk", "get_dirnames_path": "etc/rules",
-	"xml_filename": "a.xml", "xml_filename_path": "a.xml",
-}
-
-func sampleValue(name string, s *contract.Schema, full bool) json.RawMessage {
-	switch {
-	case name == "agent_id" && s.Type == "":
-		return quote("000")
-	case (name == "component" || name == "configuration") && slices.Contains(s.Enum, "auth"):
-		return quote("auth")
-	case s.Enum != nil:
-		return quote(s.Enum[len(s.Enum)-1])
-	case s.Type == contract.Boolean:
-		return json.RawMessage("true")
-	case s.Type == contract.Integer || s.Type == contract.Number:
-		return fmt.Append(nil, max(s.Minimum.Value, 7))
-	case s.Type == contract.Array:
-		return fmt.Appendf(nil, "[%s]", sampleValue(name, s.Items, full))
-	case s.Type == contract.String:
-		return quote(cmp.Or(sampleTexts[name], sampleTexts[string(s.Format)], "name"))
-	}
-	var members result.Object
-	for i := range s.Members {
-		if m := &s.Members[i]; full || m.Required {
-			set(&members, m.Name, sampleValue(m.Name, &m.Schema, full))
-		}
-	}
-	return members.JSON()
 }

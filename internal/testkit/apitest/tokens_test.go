@@ -1,4 +1,4 @@
-package auth_test
+package apitest_test
 
 import (
 	"net/http"
@@ -14,8 +14,8 @@ const (
 	secret = "Sesame-1"
 )
 
-// TestCluster follows tokens through real nodes, over HTTPS.
-func TestCluster(t *testing.T) {
+// TestTokens_OnRealNodes follows tokens through real nodes, over HTTPS.
+func TestTokens_OnRealNodes(t *testing.T) {
 	c := apitest.Start(t, apitest.Options{Prepare: func(n *apitest.Node) {
 		n.Replace(apitest.APISettings, "max_login_attempts: 10000", "max_login_attempts: 1")
 	}})

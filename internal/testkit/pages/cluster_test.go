@@ -1,9 +1,10 @@
-package page_test
+package pages
 
 import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"testudo/internal/api/page"
 	"testudo/internal/testkit/apitest"
@@ -12,7 +13,9 @@ import (
 // TestPage_OnARealCluster follows a cluster from a broken rule to the loss of its master,
 // through the page of a worker.
 func TestPage_OnARealCluster(t *testing.T) {
-	page.ShareBriefly(t)
+	before := page.SharedFor
+	page.SharedFor = time.Millisecond
+	t.Cleanup(func() { page.SharedFor = before })
 	c := apitest.Start(t, apitest.Options{})
 	master, worker, other := c.Master(), c.Nodes[1], c.Nodes[2]
 	v := newVisitor(t, worker.URL, worker.Client().HTTP)

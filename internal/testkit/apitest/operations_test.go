@@ -1,4 +1,4 @@
-package operation_test
+package apitest_test
 
 import (
 	"bytes"
@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"testudo/internal/api/contract"
-	"testudo/internal/api/web/operation"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/sample"
 	"testudo/internal/testkit/sqlfile"
 )
 
@@ -44,7 +44,7 @@ func send(c *apitest.Client, op *contract.Operation, target, body string) (a api
 	return a, o
 }
 
-func TestOnRealNodes(t *testing.T) {
+func TestOperations_OnRealNodes(t *testing.T) {
 	cluster := apitest.Start(t, apitest.Options{Prepare: func(n *apitest.Node) {
 		n.Write("queue/db/000.db", string(sqlfile.Agent(t)))
 	}})
@@ -63,7 +63,7 @@ func TestOnRealNodes(t *testing.T) {
 				{"select", "sort", "fields", "q"},
 				{"select", "sort", "fields", "q", "agents_list", "groups_list", "nodes_list", "filename", "user_ids", "role_ids", "policy_ids", "rule_ids"},
 			} {
-				target, body := operation.SampleRequest(op, worker.Home, without...)
+				target, body := sampleRequest(op, worker.Home, without...)
 				a, o := send(nobody, op, target, body)
 				isEmpty := a.Status == http.StatusOK && o.Data.Total != nil && *o.Data.Total == 0
 				if !isEmpty && o.Error != int(fault.PermissionDenied) {
@@ -85,7 +85,7 @@ func TestOnRealNodes(t *testing.T) {
 			if op.Method != http.MethodGet || op.Credentials == contract.Basic {
 				continue
 			}
-			target, body := operation.SampleRequest(op, worker.Home, "select", "sort", "fields", "q", "summary")
+			target, body := sampleRequest(op, worker.Home, "select", "sort", "fields", "q", "summary")
 			a, _ := send(admin, op, target, body)
 			notStored := bytes.Contains(a.Body, []byte("doesn't store this information")) // the nodes have the schema of 4.7.5
 			if unexpected.Match(a.Body) && !notStored || a.Status != http.StatusOK && bytes.Contains(a.Body, []byte(cluster.Master().Home)) {
@@ -93,4 +93,16 @@ func TestOnRealNodes(t *testing.T) {
 			}
 		}
 	})
+}
+
+// sampleRequest returns the target and the body of a valid request for an operation, with
+// all its parameters except the named ones.
+func sampleRequest(op *contract.Operation, home string, without ...string) (target, body string) {
+	r := sample.Of(op, home, true)
+	for _, name := range without {
+		if p := op.Param(name); p != nil && !p.Required {
+			r.Query.Del(name)
+		}
+	}
+	return r.Target(), r.Body
 }
