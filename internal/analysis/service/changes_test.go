@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/long"
 )
 
 // version returns version n of a decoder, a list and a rule file. The three work only
@@ -36,7 +37,7 @@ func version(n int) map[string]string {
 // change is broken. Each event must be analysed exactly once, by a single version, and
 // frequency counts must carry over.
 func TestService_ThousandChanges(t *testing.T) {
-	changes := 1000
+	changes := long.Pick(100, 1000)
 	if testing.Short() {
 		changes = 100
 	}

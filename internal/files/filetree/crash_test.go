@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -104,7 +105,7 @@ func TestApply_KilledAtAnyInstant(t *testing.T) {
 				check.Must(h.t, os.MkdirAll(h.path("queue/db"), 0o770))
 			}
 			versions := map[string]bool{}
-			for range 15 {
+			for i := 0; i < long.Pick(3, 15) || len(versions) < 2 && i < 100; i++ {
 				killDuringApply(t, h)
 				checkWhole(t, h, versions)
 				h.remove("queue/cluster/w1")

@@ -17,12 +17,15 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 func TestMain(m *testing.M) {
 	if home := os.Getenv(crashChild); home != "" {
 		os.Exit(applyForEver(home))
 	}
+	long.SampleProperties(20)
+	long.Parallel(8)
 	goleak.VerifyTestMain(m)
 }
 

@@ -66,6 +66,7 @@ func watching(h home, tree *Tree) (notified, quiet func() bool) {
 }
 
 func TestWatch_ReportsTargetsOfLinks(t *testing.T) {
+	t.Parallel()
 	h, disk := newHome(t), newHome(t).write("keys", "1", "rule", "2")
 	h.link(disk.path("keys"), "etc/client.keys")
 	notified, quiet := watching(h, h.open())
@@ -80,6 +81,7 @@ func TestWatch_ReportsTargetsOfLinks(t *testing.T) {
 }
 
 func TestWatch_ReportsChanges(t *testing.T) {
+	t.Parallel()
 	h := newHome(t).write("etc/shared/g/a", "1", "etc/rules/dir/b", "2", "etc/client.keys", "3", "etc/rules/dir2/c/d", "4")
 	notified, quiet := watching(h, h.open())
 	disk := t.TempDir()
@@ -135,6 +137,7 @@ func TestWatch_ReportsChanges(t *testing.T) {
 }
 
 func TestWatch_IsSilentAboutOtherFiles(t *testing.T) {
+	t.Parallel()
 	h := newHome(t).write("etc/rules/a", "1")
 	tree := h.open()
 	notified, quiet := watching(h, tree)
@@ -155,6 +158,7 @@ func TestWatch_IsSilentAboutOtherFiles(t *testing.T) {
 }
 
 func TestWatch_DirectoriesThatComeLater(t *testing.T) {
+	t.Parallel()
 	h := newHome(t).remove("etc/lists").remove("var")
 	notified, quiet := watching(h, h.open())
 	for _, path := range []string{"etc/lists/a", "var/multigroups/g/merged.mg"} {
@@ -335,6 +339,7 @@ func TestApply_EndsQuietAtOnce(t *testing.T) {
 // happens when a group is removed. In that case fsnotify sends an error while holding
 // the lock that is needed to add a watch.
 func TestWatch_SurvivesRenamedAndDeletedDirectories(t *testing.T) {
+	t.Parallel()
 	h := newHome(t)
 	notified, quiet := watching(h, h.open())
 	for range 5 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/testkit/long"
 )
 
 // seeds returns the range in TESTUDO_SEEDS, or a small one.
@@ -22,7 +23,7 @@ func seeds(t *testing.T) (first, last uint64) {
 	case text == "" && testing.Short():
 		return 1, 1
 	case text == "":
-		return 1, 4
+		return 1, long.Pick[uint64](1, 4)
 	}
 	if _, err := fmt.Sscanf(text, "%d-%d", &first, &last); err != nil || last < first {
 		t.Fatalf("TESTUDO_SEEDS is %q; want FIRST-LAST, such as 1-1000", text)

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/testkit/long"
 )
 
 // simAgent is a simulated agent that enrols, and may be removed and enrol again.
@@ -207,7 +208,7 @@ func runHistory(t *testing.T, seed uint64) (Counts, []Finding) {
 // answers, broken connections, database failures, restarts and crashes.
 // TESTUDO_HISTORIES sets the number of histories.
 func TestRegistrars(t *testing.T) {
-	histories := 100
+	histories := long.Pick(20, 100)
 	if testing.Short() {
 		histories = 20
 	}

@@ -3,7 +3,12 @@
 // import this one.
 package long
 
-import "os"
+import (
+	"flag"
+	"os"
+	"runtime"
+	"strconv"
+)
 
 // Enabled reports whether tests run whole.
 func Enabled() bool { return os.Getenv("TESTUDO_LONG") == "1" }
@@ -24,4 +29,23 @@ func Sample[S ~[]E, E any](cases S, n int) (sample S) {
 		sample = append(sample, cases[i])
 	}
 	return sample
+}
+
+// SampleProperties makes each property test of the package (pgregory.net/rapid) try n
+// inputs, unless tests run whole. Call it in TestMain; -rapid.checks overrides it.
+func SampleProperties(n int) {
+	if !Enabled() {
+		setDefault("rapid.checks", n)
+	}
+}
+
+// Parallel lets n parallel tests run at once on any machine. It is for packages whose
+// tests mostly wait. Call it in TestMain; -parallel overrides it.
+func Parallel(n int) { setDefault("test.parallel", max(n, runtime.GOMAXPROCS(0))) }
+
+// setDefault sets a flag before the command line is parsed.
+func setDefault(name string, value int) {
+	if err := flag.Set(name, strconv.Itoa(value)); err != nil {
+		panic(err)
+	}
 }

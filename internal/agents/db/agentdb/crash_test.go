@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/long"
 )
 
 // crashPathEnv names the environment variable that passes the database's path to
@@ -78,7 +79,7 @@ func TestCrash(t *testing.T) {
 		writeForever(t, path)
 		return
 	}
-	bursts := 200
+	bursts := long.Pick(10, 200)
 	if testing.Short() {
 		bursts = 10
 	}

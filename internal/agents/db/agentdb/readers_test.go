@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 var keepalivePattern = regexp.MustCompile(`"last_keepalive":(\d+)`)
@@ -20,7 +21,7 @@ var keepalivePattern = regexp.MustCompile(`"last_keepalive":(\d+)`)
 // concurrently.
 func TestReaders_SeeAcknowledgedWrites(t *testing.T) {
 	const agents, first = 6, 1700000000
-	rounds := 60
+	rounds := long.Pick(20, 60)
 	if testing.Short() {
 		rounds = 20
 	}

@@ -17,9 +17,11 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/long"
 )
 
 func TestMain(m *testing.M) {
+	long.SampleProperties(8)
 	flag.Parse()
 	if testing.Short() {
 		if err := flag.Set("rapid.checks", "20"); err != nil {

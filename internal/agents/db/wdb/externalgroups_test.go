@@ -13,6 +13,7 @@ import (
 )
 
 func TestExternal_SetGroups(t *testing.T) {
+	t.Parallel()
 	checkSetGroups(t, external(t, newWorld(t, Options{SQLWrites: true}).socket))
 }
 

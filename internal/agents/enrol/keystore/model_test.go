@@ -17,9 +17,13 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/long"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.SampleProperties(20)
+	goleak.VerifyTestMain(m)
+}
 
 // liveLines reads client.keys without the store and returns the lines of agents that
 // aren't removed.

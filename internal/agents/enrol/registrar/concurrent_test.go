@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/testkit/long"
 )
 
 // history records the answers that the clients received.
@@ -51,7 +52,7 @@ func TestConcurrent(t *testing.T) {
 				worker := w.worker(true)
 				defer startWorker(worker)()
 				var clients, weather sync.WaitGroup
-				each := 30
+				each := long.Pick(8, 30)
 				if testing.Short() {
 					each = 8
 				}

@@ -32,7 +32,9 @@ func (n *node) waitLog(parts ...string) {
 
 func TestProxy_RealAddressCounts(t *testing.T) {
 	n := start(t, boundKey, trusting("127.0.0.0/8"))
-	_, _ = io.WriteString(n.dial("tcp", boundKey).conn, proxyHeader[:20]) // must delay nobody
+	stalled := n.dial("tcp", boundKey).conn
+	defer stalled.Close()                            // or the listener would wait for it when it stops
+	_, _ = io.WriteString(stalled, proxyHeader[:20]) // must delay nobody
 	direct := n.dial("tcp", boundKey)
 	direct.send("1:a:x")
 	direct.expectClosed()

@@ -20,9 +20,13 @@ import (
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.Parallel(16)
+	goleak.VerifyTestMain(m)
+}
 
 // testTimeout is how long a test waits for an expected result.
 const testTimeout = 20 * time.Second

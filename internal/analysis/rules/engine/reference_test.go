@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"testudo/internal/testkit/long"
 )
 
 // loginRule is the rule whose events the frequency rules of these tests count.
@@ -104,9 +106,9 @@ func compareWithReference(t *testing.T, rules []plainRule, events int, next func
 // Frequency rules must fire on a busy node too. At this test's 100,000 events a second,
 // about 50,000 unrelated events arrive between two events of one attack.
 func TestCount_BusyNodeFindsEveryCorrelation(t *testing.T) {
-	perSecond := 100_000
+	perSecond := long.Pick(10_000, 100_000)
 	if testing.Short() {
-		perSecond /= 10
+		perSecond = 10_000
 	}
 	rules := []plainRule{
 		{id: 11, level: 12, frequency: 12, timeframe: 120, global: true},

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -97,12 +98,12 @@ func sameGroups(t *testing.T, master, worker *agentdb.Store, n int) {
 // With real databases, agent-groups and agent-info sync bring master and worker into
 // agreement, even after groups were changed directly on the worker.
 func TestDatabases_AgreeInBothDirections(t *testing.T) {
-	const n = 300
+	n := long.Pick(120, 300)
 	for _, plain := range []bool{true, false} {
 		t.Run(name(plain), func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				master, worker := newDatabase(t, n, true), newDatabase(t, n, false)
-				for id := agent.ID(1); id <= n; id++ {
+				for id := agent.ID(1); int(id) <= n; id++ {
 					assign(t, master, "syncreq", id, [][]string{{"default"}, {"default", "web"}, {"db"}}[id%3]...)
 					if err := worker.UpdateData(t.Context(), report(id, "w1")); err != nil {
 						t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
 	"testudo/internal/testkit/faultnet"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/pairtest"
 )
@@ -370,7 +371,7 @@ func (m *model) end() {
 // After any sequence of faults, all databases converge and no confirmed change is lost.
 // TESTUDO_SEEDS sets the number of random histories.
 func TestModel_AllDatabasesAgree(t *testing.T) {
-	seeds := 1000
+	seeds := long.Pick(15, 1000)
 	if n, err := strconv.Atoi(os.Getenv("TESTUDO_SEEDS")); err == nil {
 		seeds = n
 	} else if testing.Short() {

@@ -21,12 +21,14 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/testkit/long"
 )
 
 func TestMain(m *testing.M) {
 	if path := os.Getenv(writerEnv); path != "" {
 		writeUntilKilled(path)
 	}
+	long.SampleProperties(15)
 	goleak.VerifyTestMain(m)
 }
 

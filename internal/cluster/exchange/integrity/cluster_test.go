@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/testkit/clustertest"
 	"testudo/internal/testkit/faultnet"
+	"testudo/internal/testkit/long"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -49,7 +50,7 @@ func oneIfShort[T any](cases map[string]T, name string) map[string]T {
 }
 
 func TestCluster_WorkerGetsAllFiles(t *testing.T) {
-	files := 300
+	files := long.Pick(70, 300)
 	if testing.Short() {
 		files = 70
 	}
