@@ -209,11 +209,14 @@ func (r *Reconciler) next(ctx context.Context, full time.Time) time.Time {
 
 // logResult logs the changes that a comparison has made, if any.
 func (r *Reconciler) logResult(result Result) {
+	var keys slog.Attr // left out if it is empty
+	if result.KeysUpdated > 0 {
+		keys = slog.Int("keys_updated", result.KeysUpdated)
+	}
 	if result != (Result{}) {
 		r.log.Info("Updated the agent database from client.keys and the group directories.", slog.Int("agents_added", result.AgentsAdded),
 			slog.Int("agents_removed", result.AgentsRemoved), slog.Int("agents_renamed", result.AgentsRenamed),
-			slog.Int("keys_updated", result.KeysUpdated),
-			slog.Int("groups_added", result.GroupsAdded), slog.Int("groups_removed", result.GroupsRemoved))
+			slog.Int("groups_added", result.GroupsAdded), slog.Int("groups_removed", result.GroupsRemoved), keys)
 	}
 }
 
