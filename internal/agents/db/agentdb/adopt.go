@@ -93,8 +93,8 @@ func (s *Store) commitNewGroups(ctx context.Context, lease ledger.Lease, names [
 
 func (s *Store) groupDir(name string) string { return s.homePath(path.Join(layout.SharedDir, name)) }
 
-// adoptGroups makes the groups and all agents' memberships equal to the ledger's. It
-// returns the groups that have members.
+// adoptGroups makes the groups and all agents' memberships match the ledger. It returns the
+// groups that have members.
 func (t *tx) adoptGroups(lease ledger.Lease) (used map[string]bool, err error) {
 	var all []assignment
 	for r := range t.s.roster.after(beforeAll) {

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// addedSlack is by how many seconds a row's date_add may differ from the enrolment
-	// time. A standby notes when the key arrives, which is normally a moment later.
+	// addedSlack is the allowed difference, in seconds, between a row's date_add and the
+	// enrolment time. A standby notes when the key arrives, which is normally a moment
+	// later.
 	addedSlack = 60
 	// dateBatch is the number of enrolment times that one transaction corrects.
 	dateBatch = 1000
@@ -33,8 +34,8 @@ type registration struct {
 // adoptRegistrations corrects the keys and enrolment times in the agents' rows. A worker's
 // keys may lag behind the ledger, and it doesn't know the enrolment times.
 //
-// A node that has joined late has all times wrong. So that the cluster needn't wait, the
-// writer corrects all but the first batch afterwards.
+// A node that has joined late has the wrong time in every row. Only the first batch is
+// corrected now; the writer corrects the rest later, so that the cluster needn't wait.
 func (t *tx) adoptRegistrations(lease ledger.Lease) error {
 	all, err := t.readRegistrations(lease)
 	if err != nil {

@@ -106,8 +106,8 @@ func (s *Store) DeleteAgent(ctx context.Context, id agent.ID) error {
 }
 
 // DeleteRemovedAgent is like DeleteAgent, for an agent whose key the key store has just
-// removed. It leaves the ledger alone: that commit has deleted the agent's groups, and
-// the id may have a new agent's groups by now.
+// removed. It leaves the ledger alone: that commit has deleted the agent's groups, and a
+// new agent may have reused the id by now.
 func (s *Store) DeleteRemovedAgent(ctx context.Context, id agent.ID) error {
 	return s.write(ctx, true, func(t *tx) error { return t.deleteAgent(id) })
 }

@@ -211,7 +211,7 @@ const (
 // files of an interrupted backup or restore.
 func (s *Store) RunBackups(ctx context.Context) error {
 	o := s.backupOptions()
-	s.removeTempDirs(o) // an upgrade makes a backup even if they are off
+	s.removeTempDirs(o) // an upgrade makes a backup even if scheduled backups are off
 	if o.Off {
 		<-ctx.Done()
 		return nil

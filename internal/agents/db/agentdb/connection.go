@@ -206,7 +206,7 @@ func (s *Store) ReportAll(ctx context.Context, node string) error {
 			r.status != agent.NeverConnected && (r.status != agent.Disconnected || r.code != codeReset)
 	}
 	return s.updateMatching(ctx, mine, func(t *tx, id agent.ID) error {
-		if r, _ := t.get(id); r.partial.isPartial() { // the file may have this mark, which setSyncreq can't replace
+		if r, _ := t.get(id); r.partial.isPartial() { // the stored row may have this mark, and setSyncreq can't replace it
 			return t.setKeepalive(id, nullTime, true)
 		}
 		t.setSyncreq(id, true)

@@ -15,7 +15,8 @@
 // workers; the column group_sync_status is "syncreq" until then.
 //
 // An elected master commits changes of groups and memberships to the ledger before it
-// stores them (replicate.go), and begins its term by adopting the ledger's (adopt.go).
+// stores them (replicate.go), and begins its term by loading the groups from the ledger
+// (adopt.go).
 //
 // Two frequent changes are written to an agent's row with a delay, in a "flush":
 // keep-alives, which go to a journal table first (journal.go), and some changes of

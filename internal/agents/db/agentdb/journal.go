@@ -131,7 +131,7 @@ func (j *journal) allBehind() (ids []agent.ID) {
 	return ids
 }
 
-// setKeepalive is setKeepaliveMark with the mark "syncreq" or "synced".
+// setKeepalive calls setKeepaliveMark with the sync_status "syncreq" or "synced".
 func (t *tx) setKeepalive(id agent.ID, keepalive int64, syncreq bool) error {
 	return t.setKeepaliveMark(id, keepalive, markIf(syncreq))
 }

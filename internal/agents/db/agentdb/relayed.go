@@ -44,7 +44,7 @@ type nodeClocks struct {
 // period lasts at least usualDelay.
 type nodeClock struct {
 	current, previous int64
-	since             int32 // start of the current period, as a steady.Seconds reading
+	since             int32 // start of the current period, as a monotime.Seconds reading
 }
 
 // observe records that a keep-alive from node was lead seconds ahead of our clock.

@@ -79,8 +79,8 @@ func TestLead_TheNextMasterHasEveryChange(t *testing.T) {
 		t.Errorf("the ledger has the groups of %d agents", n)
 	}
 
-	// The standby has old memberships, hasn't got the directory "db", and has "new" although
-	// the first master never inserted it.
+	// The standby has old memberships, lacks the directory "db", and has the group "new"
+	// although the first master never inserted it.
 	next := eligibleNode(t, "default", "web", "old", "new")
 	check.Must(t, join(ctx, next, 2, "old"))
 	check.Must(t, join(ctx, next, 3, "web"))

@@ -12,13 +12,12 @@ type term struct {
 	lease ledger.Lease // nil once the term is over
 }
 
-// Lead makes the store a master's. lease is nil for a master that isn't elected. Run
-// must be running, unless lease is nil and the store is a master's already.
+// Lead switches the store to the master role. lease is nil for a master that isn't elected.
+// Run must be running, unless lease is nil and the store already has that role.
 //
-// With a lease, Lead makes the groups and memberships equal to the ledger's, or imports
-// them if the ledger has none yet. From then on, every change of groups is committed to
-// the ledger first. Call Lead after the directories in etc/shared and the agents' rows
-// are up to date.
+// With a lease, Lead makes the groups and memberships match the ledger, or imports them if
+// the ledger has none yet. From then on, every change of groups is committed to the ledger
+// first. Call Lead after the directories in etc/shared and the agents' rows are up to date.
 func (s *Store) Lead(ctx context.Context, lease ledger.Lease) error {
 	if lease == nil && s.master.Load() && s.term.Load() == nil {
 		return nil
@@ -41,9 +40,9 @@ func (s *Store) Lead(ctx context.Context, lease ledger.Lease) error {
 	})
 }
 
-// Follow makes the store a worker's. It doesn't wait for the writer. After a term as an
-// elected master, SetGroups fails with ledger.ErrDeposed until the next Lead, so that a
-// late request of that term isn't acknowledged without a commit.
+// Follow switches the store to the worker role. It doesn't wait for the writer. After a
+// term as an elected master, SetGroups fails with ledger.ErrDeposed until the next Lead, so
+// that a late request of that term isn't acknowledged without a commit.
 func (s *Store) Follow() {
 	s.master.Store(false)
 	if s.term.Load() != nil {
@@ -51,8 +50,8 @@ func (s *Store) Follow() {
 	}
 }
 
-// lease returns the lease of the current term, or nil. over is true if the store has had
-// a lease, and has neither another one nor become a plain master.
+// lease returns the lease of the current term, or nil. over is true if the last term has
+// ended and Lead hasn't been called since.
 func (s *Store) lease() (lease ledger.Lease, over bool) {
 	if t := s.term.Load(); t != nil {
 		return t.lease, t.lease == nil

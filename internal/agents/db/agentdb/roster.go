@@ -34,9 +34,9 @@ type record struct {
 	syncreq       bool     // the agent's data must be sent to the master (sync_status)
 	groupsPending bool     // its groups must be sent to the workers (group_sync_status)
 	syncDirty     bool     // syncreq has changed, but isn't written to the row yet; see flush.go
-	partial       syncMark // the mark that syncreq stands for, if it isn't markRow; see record.mark
+	partial       syncMark // partial sync_status value that refines syncreq, if any; see record.mark
 	code          int32    // status_code, or nullCode
-	heardAt       int32    // when keepalive last changed, as a value of steady.Seconds
+	heardAt       int32    // when keepalive last changed, as a value of monotime.Seconds
 
 	// groupsSeq is a version number of the agent's groups. It changes with every group
 	// change that must be sent to the workers.

@@ -45,7 +45,7 @@ func (t *tx) setUpdate(u *agentreport.Update) error {
 	if isNewer {
 		keepalive, node = u.Seen, cmp.Or(u.Node, node)
 	} else if u.IsKeepalive && u.Node == node && keepalive < t.time {
-		keepalive++ // it came after the node's last report, and DisconnectSilent only notices a change
+		keepalive++ // the update followed the node's last report; DisconnectSilent needs the value to change
 	}
 	if node != ours.node || version != ours.version {
 		err := t.exec("UPDATE agent SET node_name = nullif(?1, ''), version = nullif(?2, '') WHERE id = ?3", node, version, int64(u.ID))

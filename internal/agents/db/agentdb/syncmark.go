@@ -6,8 +6,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// syncMark is a value of sync_status: how much of an agent's row the master lacks
-// (docs/internals/agentdb-schema.md#pending-marks). Each mark includes the lower ones.
+// syncMark is a value of sync_status. It says how much of an agent's row must be sent to
+// the master (docs/internals/agentdb-schema.md#pending-marks). Each mark includes the lower
+// ones.
 type syncMark uint8
 
 const (
@@ -19,19 +20,20 @@ const (
 
 var markTexts = [...]string{synced, "syncreq_keepalive", "syncreq_status", syncReq}
 
-// String returns the mark as the column holds it.
+// String returns the mark as it is stored in sync_status.
 func (m syncMark) String() string { return markTexts[m] }
 
 // isPartial reports whether the mark asks for less than the whole row.
 func (m syncMark) isPartial() bool { return m == markKeepalive || m == markStatus }
 
-// parseMark returns markSynced and false for a text that no schema allows.
+// parseMark parses a value of sync_status. It returns markSynced and false if the value is
+// invalid in every schema.
 func parseMark(text string) (m syncMark, valid bool) {
 	i := slices.Index(markTexts[:], text)
 	return syncMark(max(i, 0)), i >= 0
 }
 
-// markIf returns markRow or markSynced.
+// markIf returns markRow if its argument is true, and markSynced otherwise.
 func markIf(pending bool) syncMark {
 	if pending {
 		return markRow

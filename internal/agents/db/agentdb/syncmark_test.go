@@ -81,7 +81,8 @@ func TestSyncMarks_PartialOnesArePending(t *testing.T) {
 	check.Must(t, s.UpdateKeepalive(ctx, 2, "active", "syncreq_keepalive")) // the row still has the confirmed, higher mark
 	wantRows(t, s, marks, `[{"m":"synced syncreq_keepalive synced"}]`)
 
-	// A new master knows nothing, so whoever reads the file next must send whole rows.
+	// A new master has none of the rows, so the next process that opens the file must send
+	// them in full.
 	check.Must(t, s.ReportAll(ctx, "w1"))
 	check.Must(t, s.Close())
 	wantRows(t, startAt(t, s.o), marks, `[{"m":"syncreq syncreq syncreq"}]`)

@@ -15,7 +15,7 @@ import (
 // PendingInfo.
 func (s *Store) PendingObject(ctx context.Context) (object []byte, confirm func(context.Context) error, err error) {
 	var pending, whole []pendingAgent
-	var entries [markRow + 1][]byte // for each mark, its agents, each after a comma
+	var entries [markRow + 1][]byte // one list of agents per mark; a comma precedes each agent
 	for r := range s.roster.after(0) {
 		if !r.syncreq {
 			continue
@@ -81,7 +81,7 @@ func appendPartial(dst []byte, r *record) []byte {
 	return append(dst, '}')
 }
 
-// appendObjectRows appends the complete rows of agents, each after a comma.
+// appendObjectRows appends the complete rows of agents, each preceded by a comma.
 func appendObjectRows(dst []byte, c *sqlitedb.Conn, agents []pendingAgent) ([]byte, error) {
 	var names []string
 	for _, a := range agents {

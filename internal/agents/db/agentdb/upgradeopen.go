@@ -44,14 +44,14 @@ func (s *Store) RunUpgrades(ctx context.Context) error {
 	}
 }
 
-// runner calls a function at a time when nothing else writes to the database.
+// runner calls a function while nothing else writes to the database.
 type runner func(context.Context, func(context.Context) error) error
 
 // runAtOnce is the runner of a store whose writer hasn't started.
 func runAtOnce(ctx context.Context, fn func(context.Context) error) error { return fn(ctx) }
 
-// upgradeOpenFile makes one attempt to give the open file the wanted schema, and reports
-// the outcome.
+// upgradeOpenFile makes one attempt to upgrade the open file to the wanted schema, and
+// reports the outcome.
 func (s *Store) upgradeOpenFile(ctx context.Context, exclusively runner) {
 	from, to := s.Schema(), s.wantedSchema()
 	if from < to {

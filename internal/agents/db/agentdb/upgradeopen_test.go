@@ -104,7 +104,7 @@ func TestUpgradeOpenFile_KeepsTheJournal(t *testing.T) {
 }
 
 // An elected master upgrades while agents enrol and report, and while others read and make
-// backups. Its successor has either schema.
+// backups. Its successor may have either schema.
 func TestUpgradeOpenFile_BusyElectedMaster(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx, stored := t.Context(), release.NewCurrent(release.Baseline)

@@ -1,12 +1,12 @@
-// Package agentrecord defines how the ledger stores agents' keys and groups. Both the key
-// store and the agent database use these records, because an enrolment commits a key and
-// its groups together.
+// Package agentrecord defines the records in which the masters replicate agents' keys and
+// groups through the ledger. Both the key store and the agent database use these records,
+// because an enrolment commits a key and its groups together.
 //
-//	table    key                value
-//	keys     a serial number    "ADDED\nLINE": enrolment time in Unix seconds or 0, and a line of client.keys
-//	keys     "highest"          the highest agent id ever assigned
-//	groups   a group's name     empty
-//	members  an agent's id      its groups by priority, separated by commas
+// table    key                value
+// keys     a serial number    "ADDED\nLINE": enrolment time in Unix seconds or 0, and a line of client.keys
+// keys     "highest"          the highest agent id ever assigned
+// groups   a group's name     empty
+// members  an agent's id      its groups by priority, separated by commas
 //
 // The value of a key that may not have reached its agent has a third line, "undelivered".
 // Numbers are decimal, without leading zeros. An agent without groups has no record in

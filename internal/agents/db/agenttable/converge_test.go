@@ -56,7 +56,7 @@ type fakeAgent struct {
 	db     testDB
 	random *rand.Rand
 	sums   map[string]string // the agent's rows: checksums by key
-	keys   []string          // of sums at the start of the round, sorted
+	keys   []string          // keys of sums at the start of the round, sorted
 	lossy  bool              // whether some messages get lost
 	saved  int               // number of rows sent
 
@@ -81,7 +81,7 @@ func (a *fakeAgent) save(key, sum, alt string) {
 	a.send("save2 " + strings.NewReplacer("KEY", key, "SUM", sum, "ALT", alt).Replace(a.state))
 }
 
-// Len, Key and Checksum implement agentline.Rows.
+// Len, Key and Checksum implement fakeagent.Rows.
 func (a *fakeAgent) Len() int              { return len(a.keys) }
 func (a *fakeAgent) Key(i int) string      { return a.keys[i] }
 func (a *fakeAgent) Checksum(i int) string { return a.sums[a.keys[i]] }
@@ -135,9 +135,9 @@ func (a *fakeAgent) damage() {
 		case kind == 2:
 			a.save(a.randomKey(), a.randomSum(), "stale")
 			a.impostor = strings.Contains(a.state, "ALT")
-		case table == "fim_entry": // as an agent before 3.11 leaves them
+		case table == "fim_entry": // rows as an agent before 3.11 leaves them
 			a.db.rows("UPDATE fim_entry SET checksum = NULL" + where)
-		case kind == 3: // as an agent before 4.2 leaves them
+		case kind == 3: // rows as an agent before 4.2 leaves them
 			a.db.rows("UPDATE OR REPLACE " + table + " SET checksum = 'legacy', scan_id = 77" + where)
 		default:
 			a.db.rows("UPDATE " + table + " SET " + a.key + " = NULL" + where)

@@ -1,5 +1,5 @@
-// Package agenttable defines the tables of one agent's database and executes the
-// commands that use them: file integrity, rootcheck, configuration assessment, CIS-CAT,
+// Package agenttable defines the tables of one agent's database and executes the commands
+// that use them. They cover file integrity, rootcheck, configuration assessment, CIS-CAT,
 // the inventory, vulnerabilities and the synchronisation with the agent
 // (docs/internals/agent-tables.md). It writes each [Version] from 13 to 16 as Wazuh does.
 //

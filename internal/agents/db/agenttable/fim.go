@@ -136,7 +136,7 @@ func saveEntry(s *session, entry string) bool {
 	case !strings.HasPrefix(kind.text, "registry_"):
 		return false
 	case !version.isNumber():
-		return true // the entries of such agents have no usable key
+		return true // an entry without a format version has no usable key
 	case version.float() == 2:
 		key = registryPath(kind.text, path.text, arch, valueName)
 	case version.float() == 3:

@@ -112,7 +112,7 @@ func parseSum(sum string) (columns [12]value, ok bool) {
 	columns[uname].text = strings.ReplaceAll(columns[uname].text, `\`, "")
 	for _, i := range []int{mtime, inode} {
 		columns[i] = integer(0)
-		if len(parts) > sha256 { // Wazuh stores them only then
+		if len(parts) > sha256 { // Wazuh stores these fields only if the sum includes a SHA-256
 			columns[i] = integer(leadingInt(parts[i]))
 		}
 	}

@@ -19,7 +19,7 @@ type component struct {
 	deleteRange   string
 	deleteBetween string // like deleteRange, but keeps ?1 and ?2 themselves
 	deleteUnknown string // the rows in the range that have no checksum
-	deleteOutside string // the rows that don't belong to an agent whose keys span the range
+	deleteOutside string // the rows outside the range, when the range covers all of the agent's keys
 	deleteAll     string
 }
 

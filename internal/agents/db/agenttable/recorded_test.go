@@ -47,7 +47,7 @@ type recordedEvent struct {
 	Requests [][2]string `json:"wdb"` // request and reply
 }
 
-// omitted holds commands that stand for events which the recording leaves out, by the
+// omitted holds the commands of events that are missing from the recording, keyed by the
 // name of the next recorded event that depends on them. All are for agent 001.
 var omitted = map[string][]string{
 	"sync-global-fail": {`fim_file save2 {"path":"/b","timestamp":1,"attributes":{"type":"file","checksum":"b"}}`},

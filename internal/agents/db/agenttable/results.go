@@ -81,8 +81,8 @@ func (r *Results) Apply(c CheckCommand) bool {
 	return c.action != checkDelete
 }
 
-// CheckCommand is what a command has to do with the results of checks. The zero value
-// stands for a command that neither asks for one result nor changes any.
+// CheckCommand describes how a command reads or changes the results of checks. The zero
+// value means that it neither queries a single result nor changes any.
 type CheckCommand struct {
 	action checkAction
 	id     int64

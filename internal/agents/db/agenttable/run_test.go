@@ -58,7 +58,7 @@ func TestRun_RemovesVulnerabilitiesInPages(t *testing.T) {
 	})
 }
 
-// A list that is too long is refused as a whole, and its packages stay new.
+// A list that is too long is refused as a whole, and its packages aren't marked as triaged.
 func TestRun_PackageListIsBounded(t *testing.T) {
 	inTransaction(t, newFile(t), func(db testDB) {
 		db.run("package del 0")

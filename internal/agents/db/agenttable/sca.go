@@ -120,7 +120,7 @@ func insertCheck(s *session, message string) string {
 	return "ok"
 }
 
-// clamp32 returns an id as the analysis writes it in the other commands about a check.
+// clamp32 clamps a check's id to 32 bits, as the analysis does in its other commands.
 func clamp32(id member) int64 { return max(math.MinInt32, min(id.integer(), math.MaxInt32)) }
 
 // scaWrite is a command whose arguments, separated by bars, are the parameters of one
@@ -129,7 +129,8 @@ type scaWrite struct {
 	// types has one letter for each argument: t for text, i for an integer, and o for
 	// an integer that is -1 if missing.
 	types string
-	// longName is the number of bars whose absence is reported with scaLongName.
+	// longName is the number of leading separators for which a syntax error uses
+	// scaLongName.
 	longName  int
 	statement string
 }

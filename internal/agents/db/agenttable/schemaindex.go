@@ -6,8 +6,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Reindex gives a database of a writable version, which Wazuh may have created or
-// upgraded, our indexes and triggers. It changes nothing if the database has them already.
+// Reindex installs our indexes and triggers in a database of a writable version, which
+// Wazuh may have created or upgraded. It changes nothing if the database has them already.
 // Call it in a transaction. Wazuh works with both sets of indexes.
 //
 // Wazuh has seven indexes on fim_entry, which make a write three times as expensive as
@@ -44,7 +44,7 @@ func NeedsReindex(c *sqlitedb.Conn, v Version) (needed bool, err error) {
 	return slices.ContainsFunc(syncIndexes, func(i index) bool { return i.since <= v && !slices.Contains(present, i.name) }), err
 }
 
-// index is an index that exists from a version on.
+// index is an SQL index and the first version that has it.
 type index struct {
 	since            Version
 	name, definition string

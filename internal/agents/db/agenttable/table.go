@@ -95,7 +95,7 @@ var (
 	addresses = newTable(Oldest, "sys_netaddr", "netaddress", "item_id",
 		columns(plainText, "iface*"), columns(familyNumber, "proto*"), columns(plainText, "address* netmask broadcast item_id"))
 
-	// triagedPackages takes the place of packages in versions with findings.
+	// triagedPackages replaces the table packages in versions that store vulnerabilities.
 	triagedPackages = packages.withInserts(", triaged", ", 0")
 )
 

@@ -17,7 +17,7 @@ const (
 	Oldest Version = 13
 	Newest Version = 16
 
-	// withoutFindings has no tables of vulnerabilities, and no columns triaged.
+	// withoutFindings drops the vulnerability tables and the "triaged" columns.
 	withoutFindings Version = 14
 	// withIndexedInventory has the tables of its predecessor; see requestResend.
 	withIndexedInventory Version = 15
@@ -58,7 +58,7 @@ func Upgrade(c *sqlitedb.Conn, from, to Version) error {
 	return Reindex(c, to)
 }
 
-// upgrades holds for each version the statements that convert its predecessor.
+// upgrades holds, for each version, the statements that upgrade from the previous one.
 var upgrades = map[Version]func() []string{
 	withoutFindings:      dropFindings,
 	withIndexedInventory: requestResend,

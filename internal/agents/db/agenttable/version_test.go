@@ -89,7 +89,7 @@ func TestRun_LaterValues(t *testing.T) {
 	})
 }
 
-// Wazuh's upgrades rebuild and add tables in a file that has our indexes on the others.
+// Wazuh's upgrades rebuild and add some tables, while the other tables keep our indexes.
 func TestNeedsReindex_AfterForeignUpgrade(t *testing.T) {
 	inTransaction(t, newFileOf(t, Newest), func(db testDB) {
 		for _, name := range []string{"programs_sync", "services_sync"} {

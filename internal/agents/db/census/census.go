@@ -139,7 +139,7 @@ func (c *Census) noteRole() (tookOver bool) {
 
 // leftOver returns the number of other nodes' agents that a worker's database shows as
 // connected. Their states date from its time as the master, and time out although the
-// agents are well.
+// agents are still connected.
 func (c *Census) leftOver(counts Counts) (n int) {
 	for node, states := range counts.ByNode {
 		if c.isWorker && node != c.cfg.Node && node != unknownNode {

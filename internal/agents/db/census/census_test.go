@@ -184,8 +184,8 @@ func TestRun_ManyFallSilent(t *testing.T) {
 	})
 }
 
-// A former master is elected again just before its states of the other nodes' agents time
-// out. It waits for the reports of those nodes.
+// A former master is re-elected just before the other nodes' agents time out in its
+// database. It must wait for those nodes' reports.
 func TestRun_PausesAfterATakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isWorker atomic.Bool

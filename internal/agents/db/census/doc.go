@@ -1,6 +1,5 @@
-// Package census tracks the status of agents (docs/agents.md#states). It marks agents
-// that have been silent for too long as disconnected, and publishes the number of
-// agents by status and node.
+// Package census marks silent agents as disconnected, and counts agents by status and node
+// (docs/agents.md#states).
 //
 // Every node that runs its own agent database runs a census on it. A worker doesn't
 // send its results to the master. The master decides from its own database, in which

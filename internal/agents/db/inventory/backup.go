@@ -15,9 +15,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Backups leave one part in reserveShare of their file system free, or maxReserve bytes if
-// that is less. When the release rises, the node copies every agent's file; without a
-// reserve, these copies could leave no space for alerts and for the databases themselves.
+// Backups leave 1/reserveShare of their file system free, or maxReserve bytes if that is
+// less. When the release is raised, the node copies every agent's file; without a reserve,
+// these copies could leave no space for alerts and for the databases themselves.
 const (
 	reserveShare = 20
 	maxReserve   = 1 << 30

@@ -40,7 +40,7 @@ func BenchmarkPost(b *testing.B) {
 	}
 }
 
-// BenchmarkQuery does what the result of a policy check does: it asks for the last
+// BenchmarkQuery imitates the handling of a policy check's result: it asks for the last
 // result, and then stores the new one.
 func BenchmarkQuery(b *testing.B) {
 	benchmarkAgents(b, "checks", func(s *Store, id agent.ID, n int) error {

@@ -81,7 +81,7 @@ func TestQuery_SeesEarlierPosts(t *testing.T) {
 	}
 }
 
-// Agents send much more than the queue holds, and more agents than files may be open.
+// The agents send much more than the queue holds, and outnumber the files that may be open.
 func TestPost_FloodKeepsOrderAndBounds(t *testing.T) {
 	const agents, senders, rows, queueBytes, maxOpen = 24, 4, 150, 128 << 10, 5
 	s := openStore(t, Options{QueueBytes: queueBytes, MaxOpen: maxOpen})
@@ -192,7 +192,8 @@ func TestSQL_YieldsToEvents(t *testing.T) {
 			for s.Status().Opened == 0 {
 				runtime.Gosched()
 			}
-			// Other agents aren't affected, and neither are a few posts.
+			// The statement isn't interrupted by another agent's posts, or by a few of this
+			// agent's.
 			postHotfixes(t, s, 1, 0, 3)
 			postHotfixes(t, s, 2, 0, rows)
 			check.Must(t, s.Commit(t.Context(), 2))

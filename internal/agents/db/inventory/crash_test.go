@@ -19,8 +19,8 @@ const crashDirEnv = "INVENTORY_CRASH_DIR"
 
 const crashAgents = 6
 
-// storedHotfixes returns the number of an agent's hotfixes, and checks that none is
-// missing in between.
+// storedHotfixes returns the number of an agent's hotfixes, and checks that the series has
+// no gaps.
 func storedHotfixes(t *testing.T, s *Store, id agent.ID) int {
 	t.Helper()
 	var rows []struct{ Ordered, Other int }

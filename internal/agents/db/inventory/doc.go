@@ -1,7 +1,7 @@
-// Package inventory manages the per-agent databases queue/db/NNN.db, which hold an
-// agent's inventory, its monitored files and its policy results (docs/databases.md).
-// Agent 000 is the manager itself. The package agenttable executes the commands; this
-// package decides when they run and when they are committed.
+// Package inventory manages the per-agent databases of inventory, monitored files and
+// policy results (docs/databases.md). Each is a file queue/db/NNN.db. Agent 000 is the
+// manager itself. The package agenttable executes the commands; this package decides when
+// they run and when they are committed.
 //
 // Opening a file and committing cost a hundred times more than storing a row, so many
 // commands share one transaction. [Store.Post] only queues a command, and

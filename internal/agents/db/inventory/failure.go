@@ -89,7 +89,7 @@ func (s *Store) clearConditionLocked() {
 	s.o.Health.Clear(condUnwritable)
 }
 
-// discard gives up the uncommitted commands of a locked file that can't be written.
+// discard drops the uncommitted commands of a locked file that can't be written.
 func (s *Store) discard(f *file, cause error) {
 	n := s.drop(f)
 	s.dropped.Note(slog.LevelError, "database unwritable", "agent "+f.id.String(), "Discarding data of an agent because its database can't be written.",

@@ -71,7 +71,7 @@ func (s *Store) reserve(ctx context.Context, f *file) error {
 		case c.oldestIdle != nil:
 			s.evictLocked(c.oldestIdle)
 		case c.anyActive != nil:
-			// Not the least recently used one: if agents take turns, that file is
+			// Don't evict the least recently used file: if agents take turns, that file is
 			// always the next to be needed.
 			s.evictLocked(c.anyActive)
 		default:

@@ -47,7 +47,8 @@ func (s *Store) RemoveOrphan(ctx context.Context, id agent.ID) (removed bool, er
 		return false, err
 	}
 	defer s.unlock(f)
-	// In this order, an agent that has just been registered keeps its first commands.
+	// Check in this order, so that an agent that has just been registered keeps its first
+	// commands.
 	return s.Exists(id) && !s.registered(id) && s.remove(f) == Removed, nil
 }
 

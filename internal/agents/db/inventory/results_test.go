@@ -69,7 +69,8 @@ func randomCommand(r *rand.Rand) string {
 	return pick("sca delete_check "+policy, "sca delete_check_distinct "+policy+"|"+scan, "sca delete_policy "+policy, "sca query", hotfix(id))
 }
 
-// The reference is a database without a cache. Removing an agent stands for reusing its id.
+// The reference is a database without a cache. Removing an agent simulates the reuse of its
+// id.
 func TestQuery_CacheChangesNoReply(t *testing.T) {
 	for _, maxResults := range []int{0, 4} {
 		r, ctx := rand.New(rand.NewPCG(1, uint64(maxResults))), t.Context()

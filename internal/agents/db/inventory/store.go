@@ -56,8 +56,8 @@ type Options struct {
 	QueueBytes int
 	// MaxResults limits the cached results of policy checks; 0 means about four million.
 	MaxResults int
-	// FileBytes is the size from which commands can't make a file grow; 0 means no limit.
-	// The transaction that reaches the limit may exceed it.
+	// FileBytes is the file size at which commands that would grow the file are refused; 0
+	// means no limit. The transaction that reaches the limit may exceed it.
 	FileBytes int64
 
 	// Registered reports whether an agent exists; nil means that all do. It must be fast

@@ -105,7 +105,7 @@ func convert(ctx context.Context, db *sqlitedb.DB, fn func(*sqlitedb.Conn) error
 	return tx.Commit()
 }
 
-// reindex gives a database that Wazuh created our indexes. The database also works
+// reindex installs our indexes in a database that Wazuh created. The database also works
 // without them, so a failure is only logged.
 func (s *Store) reindex(ctx context.Context, db *sqlitedb.DB, version agenttable.Version) {
 	if err := convert(ctx, db, func(c *sqlitedb.Conn) error { return agenttable.Reindex(c, version) }); err != nil {
@@ -211,8 +211,8 @@ func (s *Store) closeIfUnusable(ctx context.Context, f *file, cause error) bool 
 		check = f.db.Read(ctx, f.checkVersion)
 	}
 	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(check)
-	// The warning in makeCurrent tells the operator to delete a file that is only read,
-	// so sqlitedb doesn't restore it.
+	// sqlitedb doesn't restore a deleted read-only file, because the warning in makeCurrent
+	// tells the operator to delete such files.
 	deleted := f.db != nil && f.isReadOnly() && !s.onDisk(f.id)
 	if !damaged && !deleted && !errors.Is(check, errOverwritten) {
 		return false

@@ -140,7 +140,7 @@ func TestStore_FileVanishes(t *testing.T) {
 	}
 }
 
-// A current file with Wazuh's indexes gets ours and keeps its rows.
+// An up-to-date file with Wazuh's indexes gets our indexes and keeps its rows.
 func TestOpen_ReplacesIndexes(t *testing.T) {
 	s := openStore(t, Options{Writable: true})
 	check.Must(t, addHotfix(t, s, 1, "KB1"))

@@ -29,8 +29,8 @@ func (s *Store) delayLocked() time.Duration {
 	return min(max(time.Duration(len(s.pending))*delayPerFile, minDelay), maxDelay)
 }
 
-// agentBytes returns how much one agent may queue, which keeps it from taking the room
-// of the others.
+// agentBytes returns how much one agent may queue, so that it can't fill the queue on its
+// own.
 func (s *Store) agentBytes() int { return max(s.o.QueueBytes/12, 1) }
 
 // batchBytes returns the size at which an agent's commands are written without delay.
@@ -104,8 +104,8 @@ func (s *Store) chooseLocked(now time.Time) *file {
 	return oldest
 }
 
-// writeInBackground writes and unlocks f. If that fails and discard is set, it gives up
-// the file's commands.
+// writeInBackground writes and unlocks f. If that fails and discard is set, it drops the
+// file's commands.
 func (s *Store) writeInBackground(f *file, discard bool) {
 	if err := s.write(f); err != nil && discard {
 		s.discard(f, err)

@@ -1,7 +1,7 @@
-// Package reconcile keeps the agent database in step with the node's files
-// (docs/agents.md#the-database-follows-the-files). The agent table has a row for each
-// agent in etc/client.keys and for no other, the group table lists the directories in
-// etc/shared, and the row of agent 0 describes this node.
+// Package reconcile keeps the agent database in step with client.keys and the group
+// directories (docs/agents.md#the-database-follows-the-files). The agent table has a row
+// for each agent in etc/client.keys and for no other, the group table lists the directories
+// in etc/shared, and the row of agent 0 describes this node.
 //
 // It periodically compares the database with the files and fixes the differences.
 // Change notifications only make it compare sooner.

@@ -71,7 +71,8 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 	}
 }
 
-// Sync follows files that were written from replicated state, whatever they lack.
+// Sync follows files that were written from replicated state, however many agents they
+// lack.
 func TestSync_RemovesWithoutDelay(t *testing.T) {
 	for _, tc := range []struct {
 		name, keys string

@@ -53,7 +53,7 @@ func TestOrphans(t *testing.T) {
 				files.ids = append(files.ids, id+1)
 			}
 			w.cfg.Databases, w.cfg.KeysArrived = files, func() bool { return !test.waiting }
-			for range 2 { // the second comparison is used to the malformed line
+			for range 2 { // the second comparison already knows the malformed line
 				if !test.missing {
 					w.put("etc/client.keys", test.keys)
 				}

@@ -113,7 +113,7 @@ type Reconciler struct {
 	extra      mismatches  // agents in the database but not in client.keys
 	groupDirs  stability   // how long the group directories have been unchanged
 	groupsDone bool        // the last comparison of groups succeeded
-	trusted    bool        // the running comparison is one of Sync
+	trusted    bool        // the running comparison was started by Sync
 
 	newcomers newcomers
 
@@ -262,9 +262,10 @@ func (r *Reconciler) Ready() bool {
 // error joins the failures.
 func (r *Reconciler) Round(ctx context.Context) (Result, error) { return r.round(ctx, false) }
 
-// Sync is like Round, for files that were just written from replicated state. What they
-// lack was removed on purpose, so Sync deletes agents and groups without delay, however
-// many. Only an unusable client.keys, or a missing default group, still delays that.
+// Sync is like Round, for files that were just written from replicated state. Anything
+// missing from them was removed on purpose, so Sync deletes any number of agents and groups
+// without delay. Only an unusable client.keys, or a missing default group, still delays
+// that.
 func (r *Reconciler) Sync(ctx context.Context) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

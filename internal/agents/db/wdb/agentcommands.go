@@ -97,8 +97,8 @@ func (s *Server) execTableCommand(ctx context.Context, c tableCommand) reply {
 	return reply(answer)
 }
 
-// sendLeading sends all messages of a reply but the last, which it returns. It returns
-// nil if the client doesn't take them.
+// sendLeading sends all messages of a reply but the last, which it returns. It returns nil
+// if the client doesn't read them.
 func sendLeading(conn *unixsock.Conn, messages string) reply {
 	for {
 		message, rest := agenttable.CutMessage(messages)

@@ -45,13 +45,13 @@ type namedGroups struct {
 // database has for them. A worker's wazuh-db needs the names since 4.13, and earlier ones
 // ignore them (docs/internals/agent-sync.md#with-an-external-database).
 //
-// An unknown agent goes without a name, whatever the master has sent: with one, wazuh-db
-// would insert a row without the agent's key and address. After a refusal, overrideNamed
-// still stores the rest.
+// An unknown agent is sent without a name, even if the master supplied one. Given a name,
+// wazuh-db would insert a row without the agent's key and address. After a refusal,
+// overrideNamed still stores the rest.
 func (e *External) overrideNamed(ctx context.Context, data []byte) error {
 	var all []namedGroups
 	if json.Unmarshal(data, &all) != nil || len(all) == 0 {
-		return e.override(ctx, data) // the database says what is wrong
+		return e.override(ctx, data) // let the database report the error
 	}
 	ids := make([]agent.ID, 0, len(all))
 	for _, a := range all {

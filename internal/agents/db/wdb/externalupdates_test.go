@@ -74,7 +74,7 @@ func TestExternal_PartialRowsAreReadAgain(t *testing.T) {
 	}
 }
 
-// A master refuses a removed agent's labels, and with them the chunk, for ever.
+// A master refuses a removed agent's labels, so it would never accept their chunk.
 func TestExternal_UnconfirmedRowsOfRemovedAgentsAreDropped(t *testing.T) {
 	replies := []string{
 		`due [{"id":1,"name":"a"}]`, `ok [{"id":2,"name":"b"},{"id":3,"name":"c"}]`,

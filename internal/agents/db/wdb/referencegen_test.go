@@ -127,7 +127,7 @@ func (g generator) fimEntry() string {
 		`arch:"[x<32,64>]"`, `value_name:"<v,a:b,c\\d>"`)
 }
 
-// sharedCommand returns a command that agents of every version cause.
+// sharedCommand returns a command that is sent for agents of every version.
 func (g generator) sharedCommand() string {
 	vulnerability := g.object("", `cve:"CVE-<1,2,3>"`, `reference:"`+g.key()+`"`, `name:"<$>"`, `version:"1"`, `architecture:"a"`,
 		`type:"<OS,PACKAGE,PACKAGE,x>"`, `status:"<VALID,PENDING>"`, "check_pkg_existence:<true,false>", `severity:"<High,Low,x>"`,
@@ -152,7 +152,7 @@ func (g generator) sharedCommand() string {
 	))
 }
 
-// currentCommand returns a command that a current agent causes, other than a check.
+// currentCommand returns a command that is sent for a current agent, other than a check.
 func (g generator) currentCommand() string {
 	table, row := g.inventoryRow()
 	switch g.IntN(8) {
@@ -168,7 +168,7 @@ func (g generator) currentCommand() string {
 	return g.sharedCommand()
 }
 
-// oldCommand returns a command that an agent before Wazuh 3.11 causes.
+// oldCommand returns a command that is sent for an agent before Wazuh 3.11.
 func (g generator) oldCommand() string {
 	const scan, text, number = "<1,1,2,NULL>|<t,NULL>", "|<$>", "|<0,1,7,99,-1,NULL,x,2.5>"
 	n := strings.Repeat

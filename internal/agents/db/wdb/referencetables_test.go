@@ -56,8 +56,8 @@ func (p *twins) compareTables(prefix string) {
 	}
 }
 
-// check returns a command of the synchronisation, half of the time with the checksum
-// that the rows have.
+// check returns a synchronisation command. Half of the time it has the rows' correct
+// checksum.
 func (p *twins) check(g generator, prefix string) string {
 	c := strings.Split(g.pick("syscheck;fim_entry where type = 'file' and;file", "fim_file;fim_entry where type = 'file' and;file",
 		"fim_registry;fim_entry where type <> 'file' and;full_path", "fim_registry_key;fim_entry where type = 'registry_key' and;full_path",
@@ -88,7 +88,7 @@ func (p *twins) check(g generator, prefix string) string {
 			fmt.Sprintf(`checksum:"%x"`, sha1.Sum([]byte(sums))))
 }
 
-// Random commands on an agent's tables get Wazuh's replies and leave Wazuh's rows.
+// Random commands on an agent's tables produce the same replies and rows as in Wazuh.
 func TestReference_SameTables(t *testing.T) {
 	const commands = 5000 // for each of two agents
 	p, g := newTwins(t), generator{rand.New(rand.NewPCG(1, 13))}
@@ -116,7 +116,7 @@ func TestReference_SameTables(t *testing.T) {
 	}
 }
 
-// isComparable reports whether Wazuh's answer to a damaged command is meant to be ours.
+// isComparable reports whether our answer to a damaged command should equal Wazuh's.
 func isComparable(command string) bool {
 	return !strings.HasPrefix(command, "sql") && !strings.HasPrefix(command, "sca update_scan_info p") &&
 		!strings.Contains(command, "integrity_clearx")

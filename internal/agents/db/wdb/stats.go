@@ -66,9 +66,9 @@ func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) 
 // release lists. The verbs of a group must follow each other, those of "db" first.
 func (a *actor) appendBreakdown(dst []byte, r release.Release, timed bool, figure func(*verbStats) int64) []byte {
 	dst = append(dst, `{"db":{`...)
-	open := []string{"db"} // the objects that the next member would be in
+	open := []string{"db"} // the currently open JSON objects
 	if timed && a.opens {
-		dst = appendFigure(dst, "open", 0) // Wazuh's time for opening files; ours is part of each verb's
+		dst = appendFigure(dst, "open", 0) // Wazuh's time for opening files; we include it in each verb's time
 	}
 	for i, v := range a.verbs {
 		if !r.ListsInStatistics(v.name) {

@@ -57,8 +57,8 @@ func (s *Server) allGroups(ctx context.Context, _ *request) ([]byte, error) {
 	}{groups})
 }
 
-// restartInfo returns the versions of the active agents, or of those among "ids", or with
-// "negate" of the others.
+// restartInfo returns the versions of the active agents. The argument "ids" selects agents;
+// with "negate", it excludes them instead.
 func (s *Server) restartInfo(ctx context.Context, r *request) ([]byte, error) {
 	var filter struct {
 		IDs    []int64 `json:"ids"`

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// request is what an endpoint gets.
+// request holds the input of an endpoint.
 type request struct {
 	*http.Request
 	body []byte

@@ -1,6 +1,6 @@
-// Package wdbhttp serves the agent database on queue/sockets/wdb-http.sock, the HTTP socket
-// through which the cluster daemon and the API of Wazuh 4.13 and later use it
-// (docs/internals/agentdb-http.md).
+// Package wdbhttp serves the agent database over HTTP on the Unix socket
+// queue/sockets/wdb-http.sock. The cluster daemon and the API of Wazuh 4.13 and later use
+// this socket (docs/internals/agentdb-http.md).
 package wdbhttp
 
 import (
@@ -40,7 +40,7 @@ const (
 type Options struct {
 	Path     string
 	UID, GID int              // owner of the socket; negative to leave it unchanged
-	Release  *release.Current // the socket exists once this release has it
+	Release  *release.Current // the socket is created only for a release that has it
 
 	Connections int           // default 64
 	BodyBytes   int64         // default 256 MiB, the largest upload of a Wazuh worker

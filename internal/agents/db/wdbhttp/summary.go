@@ -12,7 +12,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// topValues is how many values a summary of all agents has in each of its members.
+// topValues is how many of the most frequent values each list in a summary of all agents
+// has.
 const topValues = 5
 
 // summary counts agents by status, group and platform. The body lists the agents; an empty
@@ -47,9 +48,9 @@ func (s *Server) summary(ctx context.Context, r *request) ([]byte, error) {
 	return jsontext.Marshal(&answer)
 }
 
-// count counts the named agents for each value that a query returns beside their id. If
-// named is nil, it counts all agents and keeps the most frequent values; among equals,
-// the first ones.
+// count runs a query that returns agent ids with a value, and counts the named agents per
+// value. If named is nil, it counts all agents and keeps only the most frequent values;
+// ties go to the first.
 func (s *Server) count(ctx context.Context, query string, named map[int64]bool) (map[string]int, error) {
 	counts := map[string]int{}
 	var values []string
