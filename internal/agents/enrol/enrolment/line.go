@@ -15,7 +15,7 @@ type LineOptions struct {
 	WantPassword bool
 	Password     agent.Secret
 	UseSourceIP  bool             // default to the peer's address instead of "any"
-	Release      *release.Current // the manager's
+	Release      *release.Current // the manager's release
 	AllowHigher  bool             // agents may be newer than the manager
 	// TooNew, if set, is called for each agent that is refused for its version.
 	TooNew func(name, version string)
@@ -141,9 +141,9 @@ func (l *lineReader) address(peer netip.Addr, ofPeer bool) (string, error) {
 	return a.Asked, nil
 }
 
-// IsTooNew reports whether a manager of release own refuses an agent's version, such as
-// "v4.8.0", unless allow_higher_versions is set. Only the first two numbers count; a missing
-// or malformed number is 0.
+// IsTooNew reports whether a manager of the given release refuses an agent's version, such
+// as "v4.8.0", unless allow_higher_versions is set. Only the first two numbers count; a
+// missing or malformed number is 0.
 func IsTooNew(version string, own release.Release) bool {
 	major, minor := versionNumbers(version)
 	return own.ChecksAgentVersions() && !own.Since(major, minor, 0)

@@ -48,8 +48,8 @@ const (
 	CodeTooMany     = 9013 // never returned by Testudo
 	CodeGroups      = 9014
 	CodeWorker      = 9015
-	// CodeMasterChanged says that the master lost its office, and that the request may or
-	// may not have been carried out. Wazuh doesn't have this code.
+	// CodeMasterChanged says that the master was deposed, and that the request may or may
+	// not have been carried out. Wazuh doesn't have this code.
 	CodeMasterChanged = 9090
 	// CodeSuperseded says that the request conflicts with an unconfirmed key that may have
 	// been issued to a later request. Wazuh doesn't have this code.
@@ -92,13 +92,13 @@ func (r *Refusal) Error() string {
 	return fmt.Sprintf("enrolment refused: %q", r.Text)
 }
 
-// Line returns the reason as an agent gets it. See Messages.
+// Line returns the reason in the form that is sent to an agent. See Messages.
 func (r *Refusal) Line() []byte {
 	text := ErrorPrefix + r.Text
 	return []byte(text[:min(len(text), maxReply)])
 }
 
-// Messages returns the messages that a node of release own sends to a refused agent.
+// Messages returns the messages that a node of the given release sends to a refused agent.
 func (r *Refusal) Messages(own release.Release) [][]byte {
 	if own.JoinsRefusals() {
 		return [][]byte{append(r.Line(), ". "+unable...)}

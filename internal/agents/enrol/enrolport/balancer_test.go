@@ -28,7 +28,7 @@ func TestServer_BehindLoadBalancer(t *testing.T) {
 		}
 		return records(t, c)[0]
 	}
-	p.dial(t) // silent, and must delay nobody
+	p.dial(t) // stays silent; must not delay other clients
 	for _, c := range [][2]string{
 		{"192.0.2.5", accepted("web-01", "192.0.2.5")}, {"192.0.2.5", "refused"}, {"192.0.2.6", accepted("web-01", "192.0.2.6")},
 	} {
@@ -38,7 +38,8 @@ func TestServer_BehindLoadBalancer(t *testing.T) {
 	}
 }
 
-// With few descriptors, a crowd of agents takes turns, and silent connections give way.
+// With few descriptors, many agents still enrol in turn, and silent connections are
+// evicted.
 func TestServer_FewDescriptors(t *testing.T) {
 	budget := descriptors.New(8, nil, slog.New(slog.DiscardHandler))
 	p := open(t, func(c *Config) { c.Descriptors = budget })
@@ -47,7 +48,7 @@ func TestServer_FewDescriptors(t *testing.T) {
 	var agents sync.WaitGroup
 	for range 8 {
 		agents.Go(func() {
-			for range 10 { // like a real agent, in case this machine stalls
+			for range 10 { // retry like a real agent, in case this machine stalls
 				c := p.dialTLS(t)
 				_, _ = io.WriteString(c, "OSSEC A:'web-01'\n")
 				answer, _ := io.ReadAll(c)

@@ -42,7 +42,7 @@ var errReported = errors.New("the connection was refused")
 // conn is an accepted connection.
 type conn struct {
 	net  *net.TCPConn
-	peer netip.AddrPort // the client, also behind a load balancer
+	peer netip.AddrPort // the client's address, even behind a load balancer
 
 	heard atomic.Bool // the client has sent something
 
@@ -319,7 +319,7 @@ func (s *Server) noRequest(c *conn, err error) {
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		s.stats.silent.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "silent")
-		if c.heard.Load() { // not a check of the port
+		if c.heard.Load() { // not just a port probe
 			s.report.note(slog.LevelInfo, "incomplete", c.peer, "A connection to the enrolment port ended without a request; an agent will try again.")
 		}
 	default: // includes agents that reject our certificate after a TLS 1.3 handshake

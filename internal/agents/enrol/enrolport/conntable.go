@@ -19,7 +19,8 @@ type connTable struct {
 }
 
 // If descriptors are short, a crowd of real agents can fill the table. A new connection
-// then waits until another one ends, or has been idle for idleGrace, or silent for a shorter time.
+// then waits until another one ends or has been idle for idleGrace. A connection that has
+// sent nothing is evicted sooner.
 const (
 	idleGrace = time.Second
 	roomPoll  = 2 * time.Millisecond

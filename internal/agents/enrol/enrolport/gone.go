@@ -7,8 +7,8 @@ const recordData = 0x17
 // peerGone reports whether the peer has certainly disconnected. It must not be called
 // during or after the writing of the answer.
 //
-// A peer that has closed the connection looks like a peer that has half-closed it and
-// still waits, until it receives data: then only the first resets the connection. So
+// A peer that has closed the connection looks like a peer that has half-closed it and still
+// waits, until it receives data: then only the fully closed peer resets the connection. So
 // peerGone sends such a peer the first byte of the answer in advance. This call or a later
 // one sees the reset.
 func (b *peekedConn) peerGone() bool {

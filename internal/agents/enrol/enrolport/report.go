@@ -43,7 +43,7 @@ func (r *reporter) note(level slog.Level, reason string, peer netip.AddrPort, li
 	r.dropped.Note(level, "enrolment "+reason, address, line, append(attrs, slog.String("address", address))...)
 }
 
-// trouble reports a request that has led to no usable key.
+// trouble reports a request that didn't result in a usable key.
 func (r *reporter) trouble(level slog.Level, reason string, peer netip.AddrPort, line string, attrs ...slog.Attr) {
 	r.dropped.NoteEach(level, "enrolment "+reason, peer.Addr().String(), line, attrs...)
 }

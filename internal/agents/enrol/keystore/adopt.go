@@ -61,8 +61,8 @@ func (s *Store) open(alone bool) error {
 	return ledger.Import(context.Background(), s.o.Ledger, ledger.Keys, records)
 }
 
-// adopt makes the store and its files equal to the ledger. The lines that client.keys
-// has already keep their order, so a standby's up-to-date file isn't rewritten.
+// adopt makes the store and its files match the ledger. Lines that are already in
+// client.keys keep their order, so a standby's up-to-date file isn't rewritten.
 func (s *Store) adopt() error {
 	text, err := s.file.read()
 	if err != nil {
@@ -81,12 +81,13 @@ func (s *Store) adopt() error {
 		}
 	}
 	m, err := readMark(s.root)
-	if err != nil { // the ledger makes up for a damaged state file
+	if err != nil { // the ledger's data replaces a damaged state file
 		if err := s.root.Remove(markPath); err != nil {
 			return err
 		}
 	}
-	// This node has seen higher ids than the ledger if that was restored from a backup.
+	// This node may have seen higher ids than the ledger if the ledger was restored from a
+	// backup.
 	s.highest = min(max(agentrecord.Highest(s.o.Ledger), s.t.highest, m.Highest), maxID)
 	if err := s.writeMark(s.highest); err != nil {
 		return err
@@ -172,7 +173,7 @@ func (l *line) record() agentrecord.Line {
 	return agentrecord.Line{Serial: l.serial, Added: l.added, Text: agent.NewSecret(l.text), Undelivered: l.undelivered}
 }
 
-// takeRecord copies what the ledger stores besides the text from committed to l.
+// takeRecord copies the ledger's fields, except the text, from committed to l.
 func (l *line) takeRecord(committed *line) {
 	l.serial, l.added, l.undelivered = committed.serial, committed.added, committed.undelivered
 }

@@ -34,7 +34,7 @@ var ErrRejected = errors.New("the edit of client.keys isn't replicated")
 // It returns false if it rejects the edit as an accident, and then sets s.rejected.
 //
 // The groups of agents that lost their keys stay in the ledger until their database rows
-// are deleted, so that a half-saved file costs no agent its groups.
+// are deleted, so that no agent loses its groups because of a half-saved file.
 func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err error) {
 	if s.rejected = s.checkAccident(t, s.t); errors.Is(s.rejected, ErrRejected) {
 		return false, nil
@@ -148,8 +148,8 @@ func (s *Store) undoEdit() error {
 	return nil
 }
 
-// saveUndone saves a version of client.keys in undoneDir and returns the copy's path. It
-// deletes all but the newest maxUndone copies.
+// saveUndone saves a version of client.keys in layout.UndoneDir and returns the copy's
+// path. It deletes all but the newest maxUndone copies.
 func (o *Options) saveUndone(root confine.Dir, text string) (name string, err error) {
 	const unique = 4 // random characters that separate the copies of one second
 	name = path.Join(layout.UndoneDir, undonePrefix+o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])

@@ -99,7 +99,7 @@ func TestLedger_AnEnrolmentRestoresAnEmptiedFile(t *testing.T) {
 	check.Must(t, m.Refresh(t.Context()))
 }
 
-// busyLease calls during, once, in the middle of a commit.
+// busyLease calls the function "during" once, in the middle of a commit.
 type busyLease struct {
 	ledger.Lease
 	during func()

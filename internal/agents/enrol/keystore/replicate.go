@@ -34,8 +34,8 @@ func (s *Store) Confirm(ctx context.Context) error {
 	return err
 }
 
-// answerReplicated executes a batch and completes its operations. A failure replaces the
-// refusals too, because they may rest on old data.
+// answerReplicated executes a batch and completes its operations. If the commit fails,
+// refused operations get that error too, because their refusals may be based on stale data.
 func (s *Store) answerReplicated(ctx context.Context, batch []*op) {
 	err := s.commitReplicated(ctx, batch)
 	if errors.Is(err, context.Canceled) {
@@ -230,8 +230,8 @@ func (p *plan) hasOtherSpelling(id string) bool {
 	return false
 }
 
-// storedGroups returns the groups that the agent database makes of a requested list: none
-// if a name is invalid, and a repeated name only in its last place.
+// storedGroups normalises a requested list as the agent database does. It returns no groups
+// if a name is invalid, and keeps only the last occurrence of a repeated name.
 func storedGroups(asked []string) (names []string) {
 	for i, name := range asked {
 		if agent.CheckGroupName(name) != nil {

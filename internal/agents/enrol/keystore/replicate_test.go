@@ -207,7 +207,8 @@ func TestLedger_GroupsGoWithTheKey(t *testing.T) {
 	mustAdd(t, m.Store, successor)
 	write(t, m.dir, layout.Keys, strings.Replace(m.text(t), "004 d any dd\n", "", 1))
 	check.Must(t, m.Refresh(t.Context()))
-	// 003 is still in use, and the database decides when a key deleted by hand is gone.
+	// 003 is still in use. The groups of a key that was deleted by hand stay until the
+	// database deletes its row.
 	for id, want := range map[agent.ID]string{1: "", 2: "new", 3: "old", 4: "old"} {
 		if got := agentrecord.Groups(m.lease, id); got != want {
 			t.Errorf("agent %v has the groups %q, want %q", id, got, want)

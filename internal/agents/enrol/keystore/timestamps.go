@@ -18,7 +18,7 @@ const (
 	maxTimestamp = 1024 // maximum line length in bytes; longer lines are ignored
 )
 
-// readTimestamps sets the enrolment times of t's lines from timestampsPath. It skips
+// readTimestamps sets the enrolment times of t's lines from the timestamps file. It skips
 // malformed lines. If an agent has several lines, the last one wins.
 func readTimestamps(root confine.Dir, t *table) error {
 	f, err := root.Open(layout.AgentTimestamps)
@@ -79,7 +79,7 @@ func timestamp(b []byte, l *line) []byte {
 	return append(b, '\n')
 }
 
-// appendTimestamps appends the enrolment times of new lines to timestampsPath. It
+// appendTimestamps appends the enrolment times of new lines to the timestamps file. It
 // returns a function that removes them again.
 func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(), err error) {
 	defer func() {
@@ -134,8 +134,8 @@ func cutFile(root confine.Dir, name string, to, from int64) error {
 	return f.Truncate(to)
 }
 
-// rewriteTimestamps replaces timestampsPath with the times of all entries. If the
-// directory is writable only by root, it overwrites the file in place.
+// rewriteTimestamps replaces the content of the timestamps file with the times of all
+// entries. If the directory is writable only by root, it overwrites the file in place.
 func (o *Options) rewriteTimestamps(root confine.Dir, t *table) error {
 	_, err := o.replace(root, layout.AgentTimestamps, &lineReader{lines: t.lines, format: timestamp}, false)
 	if errors.Is(err, fs.ErrPermission) {

@@ -32,7 +32,7 @@ type candidate struct {
 	from       string
 
 	// origin.ID is "" if the sender gives none. For a worker's request, origin.Received is
-	// too late by the time that the message has travelled.
+	// late by the message's transit time.
 	origin   enrolment.Origin
 	replaces []string // see enrolment.Arguments.Replaces
 }

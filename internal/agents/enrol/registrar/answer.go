@@ -177,8 +177,8 @@ func (m *Master) confirm(ctx context.Context, list string) enrolment.Answer {
 	return enrolment.Answer{Text: textConfirmed}
 }
 
-// recordDelivered ends the holds of the given agents. If it returns nil, later masters
-// know of that too.
+// recordDelivered ends the holds of the given agents. If it returns nil, the change has
+// been replicated to later masters.
 func (m *Master) recordDelivered(ctx context.Context, ids []string) error {
 	for _, id := range ids {
 		m.holds.end(id)

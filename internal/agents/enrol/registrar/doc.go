@@ -1,7 +1,7 @@
-// Package registrar decides which agents get a key
-// (docs/internals/enrolment-messages.md, docs/enrolment.md). A Master decides from its
-// keys and its agent database; a Worker asks its master. The package also has the
-// server and a client of the local enrolment socket
+// Package registrar decides whether an enrolling agent gets a key
+// (docs/internals/enrolment-messages.md, docs/enrolment.md). A Master decides from its keys
+// and its agent database; a Worker asks its master. The package also has the server and a
+// client of the local enrolment socket
 // (docs/internals/enrolment-messages.md#the-enrolment-socket).
 //
 // A registration is "held" from the moment its key is stored until delivery to the

@@ -27,7 +27,7 @@ const (
 type hold struct {
 	entry     keystore.Entry
 	since     time.Time
-	requested time.Time     // the key's request reached its node no later than this
+	requested time.Time     // upper bound on when the key's request reached its node
 	ended     chan struct{} // closed when the registration stops being tracked
 
 	waiters int // requests waiting for this registration to be confirmed; guarded by holdSet.mu

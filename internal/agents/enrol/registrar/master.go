@@ -47,7 +47,7 @@ type MasterConfig struct {
 	Home          confine.Dir        // the installation directory, which contains etc/shared
 	HostName      string             // only an agent on this machine may use this name
 	Settings      enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
-	Release       *release.Current   // that the node presents
+	Release       *release.Current   // the release that the node presents
 	InCluster     bool               // clustering is enabled in the configuration
 	MaxQueued     int                // maximum number of changes queued for the database; default 10,000
 	Confirmations *Confirmations     // shared with the node's other roles; may be nil

@@ -168,7 +168,7 @@ func TestAbandoned_AMasterReplacesNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		held := mustRegister(t, w.Register, arriving(t))
 		r := arriving(t)
-		r.Origin.Gone = func() bool { return time.Since(r.Origin.Received) > time.Second } // while it waits for the hold
+		r.Origin.Gone = func() bool { return time.Since(r.Origin.Received) > time.Second } // the client leaves while its request waits for the hold
 		_, err := w.Register(t.Context(), r, "")
 		if _, kept := w.keys.ByID(held.Entry.ID); !kept || err == nil {
 			t.Errorf("error %v, held key kept = %v", err, kept)
@@ -177,7 +177,7 @@ func TestAbandoned_AMasterReplacesNothing(t *testing.T) {
 }
 
 // A key is delivered just when the master is deposed. The delivering node's next role
-// confirms it, and the master after the next one knows that too.
+// confirms it, and the confirmation survives the next change of master.
 func TestConfirmations_OutliveMastersAndRoles(t *testing.T) {
 	for _, tt := range []struct{ before, after string }{{"worker", "worker"}, {"worker", "master"}, {"master", "worker"}, {"master", "master"}} {
 		t.Run(tt.before+" then "+tt.after, func(t *testing.T) {

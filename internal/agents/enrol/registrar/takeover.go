@@ -29,7 +29,7 @@ func (m *Master) discardSaved() {
 
 // holdUndelivered treats the registrations that earlier masters couldn't confirm as
 // unconfirmed, so that their agents can enrol again at once. Their enrolment times come
-// from other clocks, so all that is certain is that their requests preceded the takeover.
+// from other clocks, so we know only that their requests preceded the takeover.
 func (m *Master) holdUndelivered(tookOver time.Time) {
 	settled := time.Now().Add(-settleTime)
 	for _, e := range m.cfg.Keys.Undelivered() {
@@ -53,8 +53,8 @@ func (m *Master) sinceTakeover(e keystore.Entry, state enrolment.Existing) enrol
 }
 
 // awaitsReport reports whether an unconfirmed registration of an earlier term must not be
-// replaced yet. An old one has probably lost only its confirmation, and is in use at a
-// worker that hasn't reported so far.
+// replaced yet. If it is old, probably only its confirmation was lost, and its agent is
+// connected to a worker that hasn't reported yet.
 func (m *Master) awaitsReport(e keystore.Entry) bool {
 	at, tookOver := m.cfg.Keys.TookOver()
 	return tookOver && time.Since(at) < reportTime && at.Sub(e.Added) > 2*crashWindow && m.cfg.Keys.Inherited(e.ID)

@@ -91,7 +91,7 @@ func TestElected_ProtectsAgentsOfUnknownState(t *testing.T) {
 		name, agent string
 		state       enrolment.Existing
 		force       enrolment.Force
-		after       time.Duration // since the takeover
+		after       time.Duration // time since the takeover
 		replaced    bool
 	}{
 		{"never seen here", "old", never, enrolment.DefaultForce(), 59 * time.Minute, false},

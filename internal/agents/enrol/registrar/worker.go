@@ -173,8 +173,8 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 	message := r.Addition()
 	message.Arguments.Held = w.cfg.MasterHolds()
 	if message.Arguments.Held {
-		// With any other master we wait for the answer. An agent couldn't replace a key that
-		// such a master had added too late.
+		// Set a timeout only if the master holds registrations. Any other master might add
+		// the key after the timeout, and the agent couldn't replace it.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadlineCause(ctx, r.Origin.Deadline(), errNoMaster)
 		defer cancel()
