@@ -95,7 +95,7 @@ type Config struct {
 
 	Node    string           // this node's name; "undefined" without a cluster
 	Host    string           // host name
-	Release *release.Current // the manager's
+	Release *release.Current // the manager's release
 	// IsWorker reports whether changed rows must be marked for synchronisation to the
 	// master. nil means never.
 	IsWorker func() bool

@@ -38,7 +38,7 @@ type trackedAgent struct {
 	mu          sync.Mutex
 	peer        listener.Peer // sender and connection of the agent's latest message
 	waiting     []change      // unwritten changes, in order; at most one of each kind
-	taken       uint64        // number of changes that a writer has at the moment
+	taken       uint64        // number of changes that a writer is storing now
 	busy        bool          // the agent's changes are queued (Handler.queue or Handler.deferred) or being written
 	lastHash    uint64        // hash of the latest message if it was a keep-alive, otherwise 0
 	lastMessage time.Time     // time of its latest message

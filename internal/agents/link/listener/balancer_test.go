@@ -34,7 +34,7 @@ func TestProxy_RealAddressCounts(t *testing.T) {
 	n := start(t, boundKey, trusting("127.0.0.0/8"))
 	stalled := n.dial("tcp", boundKey).conn
 	defer stalled.Close()                            // or the listener would wait for it when it stops
-	_, _ = io.WriteString(stalled, proxyHeader[:20]) // must delay nobody
+	_, _ = io.WriteString(stalled, proxyHeader[:20]) // an incomplete header must not delay other agents
 	direct := n.dial("tcp", boundKey)
 	direct.send("1:a:x")
 	direct.expectClosed()
@@ -66,7 +66,7 @@ func TestDescriptors_SilentConnectionsGiveWay(t *testing.T) {
 	board := status.NewBoard()
 	n := start(t, threeKeys, func(n *node, c *Config) {
 		trusting("192.0.2.1/32")(n, c)
-		c.Descriptors = descriptors.New(4, board, c.Log) // two for agents
+		c.Descriptors = descriptors.New(4, board, c.Log) // leaves two descriptors for agents
 	})
 	silent := []*client{n.dial("tcp", threeKeys), n.dial("tcp", threeKeys)}
 	first := n.dial("tcp", line(threeKeys, 1))

@@ -50,7 +50,7 @@ type conn struct {
 	tcp    *net.TCPConn
 	raw    syscall.RawConn
 	number uint64
-	remote netip.AddrPort // the agent's, also behind a load balancer; final once heard is set
+	remote netip.AddrPort // the agent's address, even behind a load balancer; final once heard is set
 
 	// The fields in this group belong to the reading goroutine.
 	sender       sender

@@ -15,8 +15,8 @@ import (
 var eventBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // formatEvent inserts the agent's id, name and address into an event: "1:LOCATION:TEXT"
-// becomes "1:[007] (web-01) any->LOCATION:TEXT". It returns nil for a malformed event,
-// and for the empty sign of life that old agents send from the location "keepalive".
+// becomes "1:[007] (web-01) any->LOCATION:TEXT". It returns nil for a malformed event, and
+// for the empty heartbeat that old agents send from the location "keepalive".
 func (l *Listener) formatEvent(s *sender, from netip.AddrPort, text []byte) *[]byte {
 	l.count.events.Add(1)
 	text, lost, _ := bytes.Cut(text, []byte{0})
@@ -182,7 +182,7 @@ func (l *Listener) submit(event []byte) bool {
 	return true
 }
 
-// senderOf names the agent of an event from formatEvent.
+// senderOf returns the agent that sent an event built by formatEvent.
 func senderOf(event []byte) string {
 	id, _, _ := bytes.Cut(event[len("1:["):], []byte("]"))
 	return "agent " + string(id)

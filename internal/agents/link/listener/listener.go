@@ -1,6 +1,6 @@
-// Package listener serves the port that agents connect to, 1514 over TCP and UDP. It
-// authenticates agents against client.keys, passes their events to the analysis engine
-// and their control messages to a Handler, and sends messages to agents.
+// Package listener serves the port that agents connect to: 1514, over TCP and UDP. It
+// authenticates agents against client.keys, passes their events to the analysis engine and
+// their control messages to a Handler, and sends messages to agents.
 //
 // Each connection has one goroutine, which holds no buffer while idle. Each agent's
 // events stay in order. If the analysis engine can't keep up, a connection first

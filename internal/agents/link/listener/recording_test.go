@@ -90,7 +90,7 @@ func checkLog(t *testing.T, log string, want []string) {
 			t.Errorf("the log lacks %q:\n%s", text, log)
 		}
 	}
-	if len(want) == 0 && log != "" && !strings.Contains(log, `reason="zero byte"`) { // Wazuh cuts in silence
+	if len(want) == 0 && log != "" && !strings.Contains(log, `reason="zero byte"`) { // Wazuh truncates without logging
 		t.Errorf("the log has\n%s", log)
 	}
 }

@@ -103,7 +103,7 @@ func (d *udpServer) submit() {
 		}
 		for !d.l.submit(event) {
 			if d.l.life.Err() != nil {
-				d.l.noteStopped(event, 1) // the others in the queue follow, each with its sender
+				d.l.noteStopped(event, 1) // the remaining queued events are then reported one by one, with their senders
 				break
 			}
 		}

@@ -1,5 +1,5 @@
-// Package push sends merged.mg, the archive of a group's shared files, to agents whose
-// copy is outdated.
+// Package push sends the archive of a group's shared files (merged.mg) to agents whose copy
+// is outdated.
 //
 // Package groups builds these files on a master, and the cluster copies them to
 // workers. This package caches their MD5 sums and updates them when the files change.

@@ -71,8 +71,9 @@ func (f *framer) run(deliver func(message []byte)) {
 	}
 }
 
-// detect returns the framing of the first message. A NUL is the trailer if a message or
-// nothing follows it, and no message has begun after a line feed before it.
+// detect returns the framing of the first message. A NUL counts as the trailer if it is
+// followed by another message or by nothing, unless an earlier line feed is followed by a
+// message.
 func (f *framer) detect() framing {
 	if f.beginsWithCount() {
 		return byCount
@@ -91,9 +92,10 @@ var (
 	countStart = regexp.MustCompile(`^(\d+ |\d*$)`)
 )
 
-// beginsWithCount tells a count from a number at the start of a line. "<PRI>" follows a
-// count. rsyslog's templates for files leave that out; then a time stamp must follow, and
-// the count must lead past no line feed, to the next count or to the end of the data.
+// beginsWithCount distinguishes an octet count from a line that merely starts with a
+// number. Normally "<PRI>" follows a count. rsyslog's templates for files omit it. In that
+// case a time stamp must follow, and the counted bytes must contain no line feed and end at
+// the next count or at the end of the data.
 func (f *framer) beginsWithCount() bool {
 	count, width := f.count()
 	if width == 0 || !f.has(width+1) {
@@ -108,7 +110,7 @@ func (f *framer) beginsWithCount() bool {
 	return len(f.data) >= end && trailerIndex(f.data[:end-1]) < 0 && stampStart.Match(f.data[width:end]) && countStart.Match(f.data[end:])
 }
 
-// has reads until there are n bytes, and reports whether there are.
+// has reads until n bytes are buffered, and reports whether it got them.
 func (f *framer) has(n int) bool {
 	for len(f.data) < n && f.fill() {
 	}

@@ -172,7 +172,7 @@ func TestProxy(t *testing.T) {
 			var lines logLines
 			lines, c.Log = newLog()
 			c.Allowed = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}
-			c.Proxy = &proxy.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix("127.0.0.9/32")}, Log: c.Log} // which is denied
+			c.Proxy = &proxy.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix("127.0.0.9/32")}, Log: c.Log} // this address is denied
 			events := make(sink, 10)
 			p, _ := start(t, c, events)
 			conn, text := dial(t, p, "127.0.0.9"), header("192.0.2.1")+"<1>a\n"
@@ -193,14 +193,14 @@ func TestProxy(t *testing.T) {
 	}
 }
 
-// A load balancer that is neither listed nor allowed is named too.
+// A load balancer that is neither trusted nor allowed is also named in the log.
 func TestProxy_FromRefusedPeer(t *testing.T) {
 	lines, log := newLog()
 	p, err := New(Config{Address: "127.0.0.1:0", Allowed: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}, Proxy: &proxy.Gate{Log: log}, Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, dial(t, p, "127.0.0.1"), "PROXY TCP4 192.0.2.1 192.0.2.9 4000 514\r\n") // before the port accepts, so it is in time
+	write(t, dial(t, p, "127.0.0.1"), "PROXY TCP4 192.0.2.1 192.0.2.9 4000 514\r\n") // sent before the port accepts, so it arrives in time
 	p.tasks.Go(p.accept)
 	defer p.tasks.Wait()
 	defer p.Close()
@@ -208,7 +208,7 @@ func TestProxy_FromRefusedPeer(t *testing.T) {
 }
 
 type device struct {
-	file string // of the certificate
+	file string // the certificate's file name
 	pair tls.Certificate
 }
 

@@ -1,6 +1,5 @@
-// Package syslogport receives syslog messages from devices without an agent, over UDP,
-// TCP or TLS, and only from allowed addresses (<remote> with
-// <connection>syslog</connection>).
+// Package syslogport receives syslog messages over UDP, TCP or TLS from devices without an
+// agent. It accepts only allowed addresses (<remote> with <connection>syslog</connection>).
 package syslogport
 
 import (
@@ -94,7 +93,7 @@ type Port struct {
 
 	messages atomic.Uint64
 	lost     [losses]atomic.Uint64
-	lines    [losses]logging.Refusals // one for each reason, so that a flood of one hides no other
+	lines    [losses]logging.Refusals // one per reason, so that a flood of one reason doesn't hide the others
 }
 
 // New binds the port. It returns ErrNobodyAllowed if c.Allowed is empty.

@@ -18,11 +18,11 @@ const (
 	TooLong    Loss = iota // cut after 64 KiB
 	QueueFull              // UDP messages arrived faster than the analysis engine accepted them
 	Rejected               // the analysis engine returned an error, or the node stopped
-	Dropped                // by the kernel, because we read too slowly
+	Dropped                // dropped by the kernel, because we read too slowly
 	Unfinished             // the connection broke within a message
 	BadCount               // the connection lost its framing and was closed
 
-	NotAllowed // the first of the refusals, which count datagrams and connections
+	NotAllowed // this and later reasons are refusals, which count datagrams and connections
 	TooMany
 	Handshake
 	WantsTLS
@@ -52,7 +52,8 @@ func (l Loss) String() string { return reasons[l].label }
 // IsRefusal reports whether l counts refused datagrams and connections, not messages.
 func (l Loss) IsRefusal() bool { return l >= NotAllowed }
 
-// lose counts a loss, and logs it unless it has recently logged the same for that sender.
+// lose counts a loss, and logs it unless the same reason was recently logged for that
+// sender.
 func (p *Port) lose(why Loss, from netip.Addr, details ...slog.Attr) {
 	p.lost[why].Add(1)
 	p.lines[why].Log(p.log, slog.LevelWarn, fmt.Sprintf(reasons[why].line, from), details...)
@@ -77,7 +78,7 @@ func (p *Port) Statistics() Statistics {
 	return s
 }
 
-// Totals returns the number of lost or cut messages, and that of refusals.
+// Totals returns the number of lost or cut messages, and the number of refusals.
 func (s *Statistics) Totals() (lost, refused uint64) {
 	for why, count := range s.Lost {
 		if Loss(why).IsRefusal() {
@@ -103,8 +104,8 @@ func (s *Statistics) describeLosses() string {
 // healthInterval is how often the kernel's drops are logged and the condition is updated.
 const healthInterval = time.Second
 
-// updateHealth logs new drops of the kernel, and raises or clears the health condition for
-// lost messages.
+// updateHealth logs datagrams that the kernel has newly dropped, and raises or clears the
+// health condition for lost messages.
 func (p *Port) updateHealth(now time.Time) {
 	s := p.Statistics()
 	if drops := s.Lost[Dropped]; p.lost[Dropped].Swap(drops) < drops {

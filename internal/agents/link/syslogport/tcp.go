@@ -78,8 +78,8 @@ func (p *Port) accept() {
 	}
 }
 
-// refuse closes the connection of a peer that isn't allowed. That may be a load balancer
-// that isn't listed, so the gate first gets a moment to name its PROXY header in the log.
+// refuse closes the connection of a peer that isn't allowed. The peer may be an unlisted
+// load balancer, so refuse first waits briefly for a PROXY header, which the gate logs.
 func (p *Port) refuse(conn *connection) {
 	if !p.peeking.TryLock() {
 		_ = conn.Close()
@@ -89,7 +89,7 @@ func (p *Port) refuse(conn *connection) {
 		defer p.peeking.Unlock()
 		defer conn.Close()
 		_ = conn.SetReadDeadline(time.Now().Add(peekTime))
-		_, _ = p.c.Proxy.Client(conn.tcp) // it logs
+		_, _ = p.c.Proxy.Client(conn.tcp) // called only for its log line
 	})
 }
 

@@ -1,5 +1,5 @@
-// Package versionrefusal tells the operator that a node refuses agents of a later release than its
-// own, and how to admit them (docs/releases.md#agents-of-later-releases).
+// Package versionrefusal tells the operator when agents are refused for being newer than
+// the node, and how to admit them (docs/releases.md#agents-of-later-releases).
 package versionrefusal
 
 import (
@@ -19,23 +19,23 @@ import (
 
 const (
 	condition = "agents-too-new"
-	// quietTime is how long the condition stays after the last refusal. A refused agent
-	// tries again much sooner.
+	// quietTime is how long the health condition stays raised after the last refusal. A
+	// refused agent tries again much sooner.
 	quietTime     = 10 * time.Minute
 	checkInterval = time.Minute
 )
 
-// Refusals logs refused agents, and raises a condition while they keep coming. It is safe
-// for concurrent use.
+// Refusals logs refused agents, and raises a health condition while the refusals continue.
+// It is safe for concurrent use.
 type Refusals struct {
-	Release *release.Current // that the node presents
+	Release *release.Current // the release that the node presents
 	Health  *status.Board
 	Log     *slog.Logger
 
 	lines logging.Recurring
 
 	mu   sync.Mutex
-	last time.Time       // of the latest refusal; zero without the condition
+	last time.Time       // time of the latest refusal; zero if the condition isn't raised
 	own  release.Release // the node's release at that time
 }
 
@@ -52,7 +52,7 @@ func (r *Refusals) Note(name, version string) {
 }
 
 // remedy returns the ways to admit agents of a version. It never suggests that version
-// itself: anyone can claim one, and a rise can't be undone.
+// itself: a client can claim any version, and raising the node's release can't be undone.
 func remedy(version string) string {
 	const allow = "Set <agents><allow_higher_versions> to yes in <remote> and <auth> of " + config.ConfPath + ", and restart the node."
 	r, err := release.Parse(strings.TrimPrefix(version, "v"))

@@ -122,8 +122,8 @@ func (w *fixture) start() {
 	w.t.Cleanup(w.stop)
 }
 
-// ask sends one request to CommandSocket. ok is false if the connection closes without
-// a reply.
+// ask sends one request to layout.ListenerSocket. ok is false if the connection closes
+// without a reply.
 func (w *fixture) ask(text string) (answer string, ok bool) {
 	w.t.Helper()
 	client, err := unixsock.Dial(w.t.Context(), filepath.Join(w.home, layout.ListenerSocket), unixsock.LengthPrefix(), unixsock.DefaultLimits())

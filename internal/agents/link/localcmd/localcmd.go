@@ -63,7 +63,7 @@ type Config struct {
 	Counts   *traffic.Counts
 	Orphaned func() uint64 // counts control messages dropped because their connection had ended
 	Queue    func() traffic.ControlQueue
-	Release  *release.Current // decides the members of statistics and settings
+	Release  *release.Current // decides which fields the statistics and settings have
 
 	// Settings are returned by the "getconfig" command. They also say how often the
 	// state file is written.
@@ -145,7 +145,7 @@ const (
 	maxMessage = 64 << 10
 	// maxAnswer is the size limit of a reply.
 	maxAnswer = 64 << 10
-	// maxClients limits the connections to CommandSocket, including those that are
+	// maxClients limits the connections to layout.ListenerSocket, including those that are
 	// waiting for an agent's answer.
 	maxClients = 4096
 	// readTime is how long a client may take to send its request.
