@@ -18,7 +18,7 @@ func TestWriteCommands(t *testing.T) {
 	for _, test := range []struct {
 		name, before string
 		calls        []string
-		want         string // after the restart commands
+		want         string // expected lines after the restart commands
 	}{
 		{"no file", "", []string{drop}, drop},
 		{"up to date", restartCommands + drop, []string{drop}, drop},

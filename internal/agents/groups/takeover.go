@@ -10,9 +10,9 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// RemoveRemnants deletes the directories that deleted groups have left on a worker, which
-// would become groups again when it is elected. Synchronisation leaves such a directory if
-// it holds an excluded file, such as an editor's backup.
+// RemoveRemnants deletes the leftover directories of deleted groups on a worker. They would
+// become groups again if the worker were elected master. Synchronisation leaves such a
+// directory if it holds an excluded file, such as an editor's backup.
 //
 // A directory is a remnant if exists is false for its name and excluded is true for the
 // names of all its files.

@@ -158,9 +158,9 @@ func (w *walker) directory(dir string) error {
 	return nil
 }
 
-// file adds one file to the tree. A link is included only if it points to a regular
-// file. Agents must not lose their agent.conf because its disk isn't mounted, so that is
-// an error.
+// file adds one file to the tree. A link is included only if it points to a regular file. A
+// dangling agent.conf link is an error, so that agents don't lose their configuration when
+// a disk isn't mounted.
 func (w *walker) file(name string, link bool) error {
 	var info fs.FileInfo
 	var err error
