@@ -1,6 +1,6 @@
-// Package monitor sends an event to the analysis engine when the manager starts, when
-// an agent disconnects and when an agent is removed. If configured, it also removes
-// agents that have been disconnected for a long time.
+// Package monitor sends events to the analysis when the manager starts or an agent
+// disconnects or is removed. If configured, it also removes agents that have been
+// disconnected for a long time.
 //
 // Package census detects the agents that have timed out. Only a master or a standalone
 // node sends events about them, because a worker can't know whether an agent has moved

@@ -207,7 +207,8 @@ func TestMonitor_RemovesOldAgents(t *testing.T) {
 	})
 }
 
-// An agent left a standby long ago, and may have been at the master until that failed.
+// An agent left a standby long ago, but may have been connected to the master until the
+// master failed.
 func TestMonitor_CountsFromTheTakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isWorker atomic.Bool
