@@ -14,8 +14,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// workDir holds downloaded packages. It exists only while the node has jobs, so at a
-// start it shows that the last run was interrupted.
+// workDir holds downloaded packages. It exists only while the node has jobs, so finding it
+// at startup means that the last run was interrupted.
 const workDir = "queue/tasks/testudo-upgrades"
 
 // retryTime is the pause between attempts to reach the master's task manager.

@@ -1,5 +1,6 @@
-// Package upgrade installs packages on agents, like the modules agent-upgrade and
-// task-manager of wazuh-modulesd (docs/agent-upgrades.md).
+// Package upgrade upgrades agents remotely by sending them installation packages. It
+// replaces the modules agent-upgrade and task-manager of wazuh-modulesd
+// (docs/agent-upgrades.md).
 //
 // An Upgrader runs on every node and serves the agents that report to it. The master's
 // TaskManager records the upgrades of all nodes. Both use Wazuh's messages.
@@ -47,7 +48,7 @@ type parameters struct {
 
 	Status    string  `json:"status,omitempty"`
 	ErrorText *string `json:"error_msg,omitempty"`
-	ExitCode  int     `json:"error,omitempty"` // of the installer, in an agent's report
+	ExitCode  int     `json:"error,omitempty"` // the installer's exit code, in an agent's report
 }
 
 // reply is the answer to a request. Error is 0 unless the whole request has failed.
@@ -74,7 +75,8 @@ type entry struct {
 
 const success = "Success"
 
-// exitDependency is the exit code of an installer that lacks a package on the agent.
+// exitDependency is the exit code with which an installer reports a missing dependency on
+// the agent.
 const exitDependency = 1
 
 // failure is one of Wazuh's numbered errors of upgrades and tasks.

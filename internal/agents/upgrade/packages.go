@@ -57,7 +57,7 @@ func (u *Upgrader) openPackage(ctx context.Context, j *job) (file *os.File, name
 }
 
 // packageType returns the type of the job's package on Linux, or "" if it is unknown. The
-// request overrides the type of the agent's distribution only by force.
+// request overrides the type of the agent's distribution only if it is forced.
 func (u *Upgrader) packageType(j *job) string {
 	native := packageTypes[j.agent.Platform]
 	if native == "" || j.Force {
@@ -131,7 +131,7 @@ func (u *Upgrader) fetch(ctx context.Context, dir, name, version string) (string
 	case err != nil:
 		return "", fmt.Errorf("%w: %w", errNoPackage, err)
 	case hex.EncodeToString(hash.Sum(nil)) != sum:
-		_ = u.c.Home.Remove(local + ".part") // otherwise it goes with workDir
+		_ = u.c.Home.Remove(local + ".part") // if this fails, the file is removed with workDir
 		return "", errChecksum
 	}
 	return local, u.c.Home.Rename(local+".part", local)

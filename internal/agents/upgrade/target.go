@@ -60,7 +60,7 @@ func (u *Upgrader) lookUp(ctx context.Context, id agent.ID) (target, *failure) {
 	return rows[0], nil
 }
 
-// olderThan reports whether a version text is below since.
+// olderThan reports whether a version string is older than the version in since.
 func olderThan(version string, since dotted.Number) bool {
 	n, _ := dotted.Version(version)
 	return n.Compare(since) < 0
@@ -69,8 +69,7 @@ func olderThan(version string, since dotted.Number) bool {
 // plainWord matches the texts that may become part of a URL or a file name.
 var plainWord = regexp.MustCompile(`^(\w[\w.-]{0,63})?$`)
 
-// check returns the reason why a node of release own installs no package on the agent, or
-// nil.
+// check returns the reason why a node of the given release can't upgrade the agent, or nil.
 func (t *target) check(own release.Release) *failure {
 	rolling := t.Platform == "arch" || t.Platform == "opensuse-tumbleweed"
 	described := t.Major != "" && t.Arch != "" && (t.Platform != "ubuntu" || t.Minor != "")

@@ -22,7 +22,7 @@ type TaskManager struct {
 	failures logging.Recurring
 }
 
-// resultStatus words the status of a task as the command upgrade_result does.
+// resultStatus formats the status of a task as the command upgrade_result does.
 var resultStatus = map[string]string{
 	taskdb.Pending:    "In queue",
 	taskdb.InProgress: "Updating",

@@ -82,8 +82,8 @@ func (t *transfer) expect(ctx context.Context, want, name, plain string, members
 	return err
 }
 
-// command sends a command and returns the text of the agent's answer. An old agent gets
-// the arguments in plain, any other those in members and the name of the file.
+// command sends a command and returns the text of the agent's answer. An old agent gets the
+// arguments from plain. A newer one gets a JSON object with members and the file's name.
 func (t *transfer) command(ctx context.Context, name, plain string, members map[string]any) (string, error) {
 	if t.plain {
 		return t.plainCommand(ctx, name+" "+plain)

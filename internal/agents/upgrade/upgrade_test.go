@@ -152,8 +152,8 @@ func TestUpgrade_RestartCancelsPendingTasks(t *testing.T) {
 	}
 }
 
-// A pending task has no job if wazuh-modulesd has left it, or if a power failure has lost
-// workDir.
+// A pending task has no job if it is left over from wazuh-modulesd, or if workDir was lost
+// in a power failure.
 func TestUpgrade_AbandonedTaskDoesNotBlockTheAgent(t *testing.T) {
 	w := newWorld(t, ubuntu(7, "4.2.0"))
 	if _, err := w.tasks.DB.Add(t.Context(), taskdb.Task{Agent: 7, Node: "w1", Command: commandUpgrade}); err != nil {

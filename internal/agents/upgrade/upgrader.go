@@ -27,7 +27,7 @@ import (
 type Config struct {
 	Home     confine.Dir
 	Node     string
-	Release  *release.Current // of the node; the default version of upgrades
+	Release  *release.Current // the node's release, to which agents are upgraded by default
 	Settings config.Upgrades
 	Agents   interface {
 		AgentInfo(ctx context.Context, id agent.ID) (agentdb.Page, error)
@@ -69,7 +69,7 @@ func New(c Config) *Upgrader {
 	return &Upgrader{c: c, wake: make(chan struct{}, 1), taken: map[agent.ID]bool{}, abandoned: err == nil}
 }
 
-// Answer returns the reply to a message at Socket.
+// Answer returns the reply to a message received on the upgrade socket.
 func (u *Upgrader) Answer(ctx context.Context, message []byte) []byte {
 	var r request
 	if err := json.Unmarshal(message, &r); err != nil {
@@ -160,7 +160,8 @@ func (u *Upgrader) start(ctx context.Context, r *request) ([]entry, error) {
 	return append(entries, created...), nil
 }
 
-// plan returns a job for each agent that can be upgraded, and an entry for each other.
+// plan returns a job for each agent that can be upgraded, and an error entry for each of
+// the others.
 func (u *Upgrader) plan(ctx context.Context, r *request) (jobs map[agent.ID]*job, refusals []entry) {
 	jobs = map[agent.ID]*job{}
 	p := r.Parameters
