@@ -1,6 +1,6 @@
-// Package alert renders events and their verdicts for alerts.json, archives.json,
-// alerts.log, archives.log and firewall.log, byte for byte as a Wazuh 4.7.5 manager
-// does.
+// Package alert formats alerts and archived events as JSON and text. It renders the records
+// of alerts.json, archives.json, alerts.log, archives.log and firewall.log, byte for byte
+// as a Wazuh 4.7.5 manager does.
 //
 // A Renderer only appends to buffers. An alert's id includes its position in the file,
 // which only the file's writer knows. The rendering methods therefore leave the

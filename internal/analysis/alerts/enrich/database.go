@@ -1,6 +1,5 @@
-// Package enrich reads the data that alerts add to an event: the labels of agents and the
-// names of MITRE techniques. It asks the agent database, which is either this node's own
-// or a wazuh-db daemon.
+// Package enrich looks up the agent labels and MITRE technique names that alerts show. It
+// asks the agent database, which is either this node's own or a wazuh-db daemon.
 package enrich
 
 import (

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/analysis/alerts/alert"
 )
 
-// LabelOptions configure a LabelCache.
+// LabelOptions configures a LabelCache.
 type LabelOptions struct {
 	Own        []alert.Label // <labels> in ossec.conf, which apply to agent 000
 	MaxAge     time.Duration // analysisd.label_cache_maxage

@@ -77,7 +77,7 @@ func TestLoadTechniques(t *testing.T) {
 		`INSERT INTO technique VALUES('x', 'Two Tactics', NULL, 0), ('old', 'Old', NULL, 1), ('gone', 'Gone', 'x', 0)`,
 		`INSERT INTO phase VALUES('b', 'x'), ('a', 'x')`,
 	}
-	for i := range 250 { // enough rows for Load to need several queries
+	for i := range 250 { // enough rows for LoadTechniques to need several queries
 		rows = append(rows,
 			fmt.Sprintf(`INSERT INTO technique VALUES('t%d', 'Number %d', NULL, 0)`, i, i),
 			fmt.Sprintf(`INSERT INTO reference VALUES('t%d', 'mitre-attack', 'T2%03d', 'u')`, i, i),

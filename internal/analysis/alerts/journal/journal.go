@@ -24,7 +24,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// Options configure a Journal.
+// Options configures a Journal.
 type Options struct {
 	Dir string // the installation's logs directory
 

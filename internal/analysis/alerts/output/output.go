@@ -111,7 +111,7 @@ func (o *Output) Run(ctx context.Context) error {
 }
 
 // quietDelay is how long after midnight the files are rotated if no event of the new day
-// has done it. Until then the daily work can't sign and compress them.
+// has triggered the rotation. Until then package daily can't sign and compress them.
 const quietDelay = time.Minute
 
 // rotationTime returns the arrival time of the latest event, or the current time if that

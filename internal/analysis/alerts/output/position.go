@@ -13,7 +13,8 @@ func (w *Worker) Position() int64 {
 	return w.batch.Position
 }
 
-// Render returns the object that alerts.json has for an alert at the given position.
+// Render returns the JSON object that is written to alerts.json for an alert at the given
+// position.
 func (w *Worker) Render(e *event.Event, v *event.Verdict, position int64) []byte {
 	var labels *alert.Labels
 	if w.out.o.Labels != nil {

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// Options configure the statistics.
+// Options configures the statistics.
 type Options struct {
 	Dir string // the installation's stats directory
 
