@@ -1,5 +1,5 @@
-// Package explain puts into words why an event got its decoder and its rule, and
-// why another rule didn't fire. The facts come from engine.Worker.Explain.
+// Package explain explains why an event matched its decoder and its rule, and why another
+// rule didn't fire. The facts come from engine.Worker.Explain.
 package explain
 
 import (

@@ -1,6 +1,5 @@
-// Package ruletest reads the test files that people keep beside their rules, runs
-// them through the engine, and finds the rules that have no test. The format is in
-// docs/writing-rules.md.
+// Package ruletest runs the test files that are kept beside rules, and finds the rules that
+// have no test. The format is in docs/writing-rules.md.
 package ruletest
 
 import (

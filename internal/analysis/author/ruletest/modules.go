@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// source is a kind of message: its first byte, and the location that agents give it.
+// source is a kind of message: its first byte, and the location with which agents send it.
 type source struct {
 	kind     byte
 	location string
@@ -18,7 +18,7 @@ type source struct {
 // logLines is the source of a case's logs unless the key "module" names another.
 var logLines = source{'1', "/var/log/test"}
 
-// sources has the values of the key "module".
+// sources holds the allowed values of the key "module".
 var sources = map[string]source{
 	none: logLines, "syscheck": {'8', "syscheck"}, "syscollector": {'d', "syscollector"}, "sca": {'p', "sca"}, "rootcheck": {'9', "rootcheck"},
 	"ciscat": {'e', "wodle_cis-cat"}, "eventchannel": {'f', "EventChannel"}, "hostinfo": {'3', "/var/log/nmap"},

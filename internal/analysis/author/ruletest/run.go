@@ -115,7 +115,7 @@ func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Resu
 	return r, nil
 }
 
-// outcome is what became of one log.
+// outcome is the result of analysing one log.
 type outcome struct {
 	event   *event.Event
 	verdict event.Verdict

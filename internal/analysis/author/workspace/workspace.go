@@ -1,6 +1,5 @@
-// Package workspace collects the files that a rule author works on: the installed
-// ruleset, draft files that add to or replace parts of it, and the test files next to
-// both.
+// Package workspace collects the files that a rule author works on: the installed ruleset,
+// drafts and test files. A draft adds to the ruleset or replaces a part of it.
 package workspace
 
 import (
