@@ -111,7 +111,7 @@ func (w *worker) isCopy(ctx context.Context, name string) (bool, error) {
 		return false, err
 	}
 	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
-		return false, nil // damaged, and not just cut short: keep it
+		return false, nil // the file is corrupt, not just truncated: keep it
 	}
 	file, _, err := openfile.Regular(os.OpenFile, w.path(name))
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package daily does the daily work on old logs, as wazuh-monitord does. It writes
-// checksums of the finished files of alerts, archives and the firewall log, compresses
-// them, rotates logs/ossec.log, and mails reports (docs/alerts.md#old-files).
+// Package daily signs, compresses and rotates old logs and mails daily reports, as
+// wazuh-monitord does (docs/alerts.md#old-files). It signs and compresses the finished
+// files of alerts, archives and the firewall log, and rotates logs/ossec.log.
 //
 // Each round lists the files and does whatever is missing, so it catches up after downtime
 // and completes work that a crash interrupted.
@@ -25,13 +25,13 @@ var Metrics = new(status.MetricSet)
 var filesTotal = Metrics.Counter("old_log_files_total",
 	"Old log files that the daily work has dealt with, by action: signed, compressed, rotated or deleted.", status.By("action"))
 
-// Options configure Run.
+// Options configures Run.
 type Options struct {
 	Home      string
 	Settings  config.DailyOptions
 	Retention config.RetentionSettings
 	// Unused names the links that the analysis is known not to write, such as
-	// "archives.json". The file behind any other link counts as open.
+	// "archives.json". The target of any other link counts as still being written.
 	Unused []string
 
 	Reports []config.Report
@@ -98,8 +98,8 @@ func Run(ctx context.Context, o Options) error {
 // write to it.
 var errStillOpen = errors.New("a past day's file is still open")
 
-// repeat runs rounds of j until one has succeeded for the current day, and again whenever
-// the day changes.
+// repeat runs j until a round succeeds for the current day, and starts again whenever the
+// day changes.
 func (w *worker) repeat(ctx context.Context, j *job) {
 	var (
 		done    time.Time

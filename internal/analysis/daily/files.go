@@ -77,8 +77,8 @@ func (w *worker) expire(ctx context.Context, days []*day, firstKept time.Time) (
 	return days, failed.first
 }
 
-// removeDay deletes a day's files. The checksum goes first, so that a crash doesn't leave
-// one that fails to verify.
+// removeDay deletes a day's files. It deletes the checksum first, so that a crash doesn't
+// leave one that fails to verify.
 func (w *worker) removeDay(d *day) error {
 	if err := w.remove(d.sumName(d.date)); err != nil {
 		return err
@@ -120,8 +120,8 @@ const (
 // pacer limits the work on files to about a quarter of one processor.
 type pacer struct{ rested time.Time }
 
-// reader returns a reader of r that rests now and then, and fails when ctx ends. The nil
-// pacer never rests.
+// reader wraps r in a reader that pauses regularly, and fails when ctx ends. A nil pacer
+// never pauses.
 func (p *pacer) reader(ctx context.Context, r io.Reader) io.Reader {
 	return readerFunc(func(buffer []byte) (int, error) {
 		if p != nil {

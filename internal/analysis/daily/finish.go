@@ -53,9 +53,10 @@ func (w *worker) keepDays(s series) int {
 	}[s.dir]
 }
 
-// firstKept returns the oldest date that a retention of keep days spares. With checksums,
-// every day on which the node runs has a file, so it counts the given days instead of
-// trusting the date. A clock that jumps far ahead then costs one day, not all of them.
+// firstKept returns the oldest date to keep under a retention of keep days. If checksums
+// are enabled, each day on which the node runs has a file, so firstKept counts those days
+// instead of trusting the date. If the clock jumps far ahead, only one day is then deleted,
+// not all of them.
 func (w *worker) firstKept(days []*day, today time.Time, keep int) time.Time {
 	if w.Settings.Sign {
 		return days[max(len(days)-keep, 0)].date

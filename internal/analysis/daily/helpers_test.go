@@ -87,7 +87,7 @@ func wantFiles(t *testing.T, w *worker, want files) {
 	}
 }
 
-// runRound runs one round on a fake clock, on which its rests take no time.
+// runRound runs one round on a fake clock, so that its pauses take no time.
 func runRound(t *testing.T, round func(context.Context, time.Time) error, date time.Time) (err error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { err = round(t.Context(), date) })

@@ -101,7 +101,7 @@ func (w *worker) saveSent(sent *sentDays) error {
 	return w.write(sentFile, bytes.NewReader(text))
 }
 
-// sendReport sends w.Reports[i] for one day to the recipients that lack it.
+// sendReport sends w.Reports[i] for one day to the recipients that haven't received it yet.
 func (w *worker) sendReport(ctx context.Context, i int, d *day, sent *sentDays) error {
 	c, date := &w.Reports[i], d.date.Format(time.DateOnly)
 	to := slices.DeleteFunc(slices.Clone(c.To), func(address string) bool {

@@ -141,7 +141,7 @@ func (w *worker) makeRoom(s series, date time.Time) (name string, err error) {
 func (w *worker) createLog(name string) error {
 	file, err := os.OpenFile(w.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, logMode)
 	if errors.Is(err, fs.ErrExist) {
-		return nil // a daemon was quicker
+		return nil // another daemon has already created it
 	} else if err != nil {
 		return err
 	}

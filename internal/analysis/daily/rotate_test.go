@@ -20,7 +20,7 @@ func TestRotateLogs(t *testing.T) {
 	large := recent + strings.Repeat("z", 1<<20)
 	for name, test := range map[string]struct {
 		set          func(*Options)
-		changed      time.Time // of ossec.log; the default is today
+		changed      time.Time // modification time of ossec.log; the default is today
 		before, want files
 	}{
 		"no log":       {before: files{}, want: files{}},

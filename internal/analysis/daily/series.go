@@ -125,7 +125,7 @@ func (s series) add(byDate map[time.Time]*day, month time.Time, name string) {
 	dayOfMonth, _ := strconv.Atoi(match[2])
 	number, _ := strconv.Atoi(match[3]) // the first file of a day has no number
 	date, suffix := month.AddDate(0, 0, dayOfMonth-1), match[5]
-	if name != s.name(date, number)+suffix || suffix == ".sum" && number > 0 { // such as 31 February
+	if name != s.name(date, number)+suffix || suffix == ".sum" && number > 0 { // an invalid name, such as one for 31 February
 		return
 	}
 	d := byDate[date]
@@ -170,7 +170,7 @@ func (s series) months(home string) (months []time.Time, err error) {
 	return months, nil
 }
 
-// readDir lists a directory. Anything else counts as an empty directory.
+// readDir lists a directory. A path that isn't a directory counts as an empty directory.
 func readDir(home, dir string) ([]fs.DirEntry, error) {
 	entries, err := os.ReadDir(filepath.Join(home, dir))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {

@@ -2,8 +2,8 @@ package daily
 
 import (
 	"context"
-	"crypto/md5"  //nolint:gosec // Wazuh's format has it beside SHA-256
-	"crypto/sha1" //nolint:gosec // the same
+	"crypto/md5"  //nolint:gosec // Wazuh's format includes MD5 as well as SHA-256
+	"crypto/sha1" //nolint:gosec // Wazuh's format includes SHA-1 as well
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -99,7 +99,7 @@ func parseSection(text string) (s section) {
 	return s
 }
 
-// matches reports whether each checksum that s has equals the one in actual.
+// matches reports whether each checksum present in s equals its counterpart in actual.
 func (s section) matches(actual sums) bool {
 	for i, sum := range s.sums {
 		if sum != "" && sum != actual[i] {
