@@ -2,7 +2,8 @@ package event
 
 import "strings"
 
-// Cut is a set of ways in which an event has lost a part on its way to the rules.
+// Cut is a bit set of the reasons why part of an event was lost before it reached the
+// rules.
 type Cut uint8
 
 // The members of a Cut.
@@ -15,7 +16,7 @@ const (
 	CutBadJSON                  // the JSON was invalid, and so yielded no fields
 )
 
-// beforeZero returns text up to its first zero byte, and records if that loses anything.
+// beforeZero returns text up to its first zero byte, and records any loss.
 func (e *Event) beforeZero(text string) string {
 	end := strings.IndexByte(text, 0)
 	if end < 0 {
@@ -27,7 +28,7 @@ func (e *Event) beforeZero(text string) string {
 	return text[:end]
 }
 
-// Shorten returns at most limit bytes of a value, and records if that loses anything.
+// Shorten returns at most limit bytes of a value, and records any loss.
 func (e *Event) Shorten(value string, limit int, why Cut) string {
 	if len(value) <= limit {
 		return value

@@ -1,6 +1,6 @@
-// Package event defines the types that all stages of the analysis share: an event with
-// its fields, the decoder that matched it, the rule that fired, and the verdict from
-// which alerts are written.
+// Package event parses incoming messages into events, and defines the types that all stages
+// of the analysis share. These are the event with its fields, the decoder that matched it,
+// the rule that fired, and the verdict from which alerts are written.
 package event
 
 import (

@@ -12,11 +12,11 @@ type Header struct {
 	HasProgram bool // see Event.HasProgram
 	hasHost    bool // Host is present, possibly empty
 
-	// IsCertain is set if the line can hardly be anything but syslog. It isn't for
-	// "2026-03-03 08:15:02 install sudo:amd64", which only looks like it.
+	// IsCertain is set if the line is almost certainly syslog. It isn't set for "2026-03-03
+	// 08:15:02 install sudo:amd64", which only looks like it.
 	IsCertain bool
 
-	messageID, structuredData string // of RFC 5424, as they arrived; "" if nil
+	messageID, structuredData string // RFC 5424 fields, as received; "" for NILVALUE
 }
 
 // ParseHeader parses the event's text as RFC 5424, as RFC 3164 with any common time stamp,
@@ -50,8 +50,9 @@ func (e *Event) ParseHeader(h *Header) bool {
 	return h.Log != e.Log || h.Stamp != e.Stamp
 }
 
-// offsetsFit reports whether Parse has found the whole header, as it does for most lines:
-// a program, a time stamp that is neither too long nor cut, and a host that isn't a year.
+// offsetsFit reports whether Parse has found the whole header, as it does for most lines. A
+// whole header has a program, a time stamp that is neither too long nor cut, and a host
+// that isn't a year.
 func (e *Event) offsetsFit() bool {
 	if !e.HasProgram || strings.IndexByte(e.Stamp[min(len(e.Stamp), timeEnd):], ' ') >= 0 {
 		return false
@@ -104,7 +105,7 @@ func isHost(word string) bool {
 		return word != ""
 	}
 	if !strings.Contains(word, "::") && strings.Count(word, ":") != 7 {
-		return false // without the cost of ParseAddr's error
+		return false // avoids the cost of ParseAddr's error
 	}
 	_, err := netip.ParseAddr(strings.Trim(word, "[]"))
 	return err == nil

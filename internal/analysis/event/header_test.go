@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// reparse returns the event of a message with the header of ParseHeader, and that header.
+// reparse parses a message and applies the header from ParseHeader. It returns the event
+// and that header.
 func reparse(t *testing.T, message string) (e Event, h Header) {
 	t.Helper()
 	if err := e.Parse(message, time.Time{}, "node"); err != nil {

@@ -9,7 +9,7 @@ const (
 	noStamp     stampKind = iota
 	commonStamp           // programs write it into their own logs, too
 	syslogStamp
-	fullStamp // of `journalctl -o short-full` and `-o with-unit`
+	fullStamp // printed by `journalctl -o short-full` and `-o with-unit`
 )
 
 // timeEnd is the length of the longest date and time with spaces that Parse knows.
@@ -131,7 +131,7 @@ func (s *scanner) dayAndTime() bool {
 // of zones could be hosts, unless a year follows.
 var stampWords = []string{" UTC ", " GMT ", " +#### ", " -#### ", " +##:## ", " -##:## ", " @@T 20## ", " @@@T 20## ", " 20## "}
 
-// timeAndWords is like zonedTime, but also takes stampWords.
+// timeAndWords is like zonedTime, but also accepts stampWords.
 func (s *scanner) timeAndWords() bool {
 	if !s.zonedTime() {
 		return false
@@ -155,7 +155,7 @@ func (s *scanner) time() bool {
 	return true
 }
 
-// zonedTime is like time, but also takes "Z", "+01", "+0100" or "+01:00".
+// zonedTime is like time, but also accepts "Z", "+01", "+0100" or "+01:00".
 func (s *scanner) zonedTime() bool {
 	if !s.time() {
 		return false
