@@ -1,6 +1,5 @@
-// Package agentless checks devices that have no agent, as wazuh-agentlessd does. It runs
-// the scripts in the home's directory agentless, and turns their output into events
-// (docs/agentless.md).
+// Package agentless monitors devices that have no agent, as wazuh-agentlessd does. It runs
+// the scripts in HOME/agentless, and turns their output into events (docs/agentless.md).
 package agentless
 
 import (
@@ -24,11 +23,11 @@ var Metrics = new(status.MetricSet)
 var checksTotal = Metrics.Counter("agentless_checks_total",
 	"Checks of devices without an agent, by result: ok or failed.", status.By("result"))
 
-// Options configure Run.
+// Options configures Run.
 type Options struct {
 	Home      confine.Dir
 	Checks    []config.AgentlessCheck
-	TimeLimit time.Duration // for one run of a script
+	TimeLimit time.Duration // time limit for one run of a script
 	// Submit passes an event of the form "QUEUE:LOCATION:TEXT" to the analysis. It blocks
 	// while the analysis is behind.
 	Submit func(ctx context.Context, event []byte) error

@@ -80,8 +80,9 @@ func (j *job) noteCut(reason, line string) {
 	j.dropped.Note(slog.LevelWarn, reason, j.host.Name, line, slog.String("script", j.check.Script))
 }
 
-// lines returns the lines of output, each up to its first carriage return or zero byte, and
-// whether an event has lost text that way. It breaks long lines, unless they are events.
+// lines splits output into lines, and cuts each at its first carriage return or zero byte.
+// It also reports whether that has removed text from an event. It breaks long lines, unless
+// they are events.
 func lines(output []byte) iter.Seq2[string, bool] {
 	const ends = "\r\n\x00"
 	return func(yield func(string, bool) bool) {

@@ -33,7 +33,7 @@ func obstacleAt(path string, err error) obstacle {
 	if !errors.Is(err, fs.ErrPermission) {
 		return o
 	}
-	// The last part of the path that can be seen is the one that denies access.
+	// The deepest visible directory in the path is the one that denies access.
 	info, err := os.Stat(path)
 	for ; err != nil && path != filepath.Dir(path); info, err = os.Stat(path) {
 		path = filepath.Dir(path)
@@ -61,8 +61,8 @@ func obstacleAt(path string, err error) obstacle {
 // journalDirs are the directories in which journald stores the journal.
 var journalDirs = []string{"/run/log/journal", "/var/log/journal"}
 
-// journalObstacles returns why the caller can't read the system's journal. journalctl itself
-// shows an account without the right its own entries, and succeeds.
+// journalObstacles returns why the caller can't read the system's journal. journalctl
+// doesn't report this: it shows an unprivileged account only its own entries, and succeeds.
 func journalObstacles() []obstacle {
 	if _, err := exec.LookPath(journalProgram); err != nil {
 		return []obstacle{{detail: "Can't read the journal, because the program journalctl isn't installed.",
@@ -90,7 +90,7 @@ func (l *listing) tryFiles() {
 	}
 }
 
-// summary returns the first obstacle, with the number of the others.
+// summary returns the first obstacle, with a count of the others.
 func summary(obstacles []obstacle) (o obstacle) {
 	if len(obstacles) > 0 {
 		o = obstacles[0]
@@ -101,7 +101,7 @@ func summary(obstacles []obstacle) (o obstacle) {
 	return o
 }
 
-// reporter keeps a condition and the log current.
+// reporter reports obstacles in a health condition and in the log.
 type reporter struct{ last obstacle }
 
 func (r *reporter) update(c *Collector, condition string, obstacles []obstacle) {
@@ -117,7 +117,8 @@ func (r *reporter) update(c *Collector, condition string, obstacles []obstacle) 
 	r.last = summary(obstacles)
 }
 
-// Check returns what would keep the caller from reading a section's log, with the remedies.
+// Check returns the problems that would keep the caller from reading a section's log, with
+// their remedies.
 func Check(f *config.LocalFile, home string) (problems []string) {
 	s, err := newSection(f, home)
 	if err != nil {
@@ -136,8 +137,8 @@ func Check(f *config.LocalFile, home string) (problems []string) {
 	return problems
 }
 
-// look returns the obstacles to reading a section's log. If there is no such log, it says that
-// in absence.
+// look returns the obstacles to reading a section's log. If there is no such log, the
+// result absence says so.
 func (s *section) look() (obstacles []obstacle, absence string) {
 	switch now := time.Now(); {
 	case s.IsFile():

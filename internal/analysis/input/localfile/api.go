@@ -32,7 +32,7 @@ func (c *Collector) configSection(name string) *jsontext.Object {
 			list[i] = describe(s.LocalFile)
 		}
 		answer.Add(name, list)
-	case "socket": // a node has no other target than its analysis
+	case "socket": // a node's only target is its own analysis
 	case "internal":
 		// Clients expect all of these. An option without a counterpart here is 0.
 		answer.Add(name, members{"logcollector": members{

@@ -16,7 +16,8 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// commandTime is how long a command may run if its frequency is shorter.
+// commandTime is the minimum timeout of a command. It applies if the command's frequency is
+// shorter.
 const commandTime = 10 * time.Minute
 
 // repeat runs the section's command now, and then at its frequency.
@@ -54,7 +55,7 @@ func (s *section) runCommand(ctx context.Context, to *sender, out *outlet) {
 	if len(all.text) > 0 {
 		to.send(s, out, header+string(all.text))
 	}
-	// An exit status alone is no failure: grep has one when it finds nothing.
+	// A non-zero exit status alone isn't a failure: grep returns one when it finds nothing.
 	if exit, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || !exit.Exited() || complaint != "") || complaint != "" && !hasOutput {
 		to.c.note(out, badCommand, slog.Any("error", cmp.Or(limited.Err(), err)), slog.String("stderr", complaint))
 	}

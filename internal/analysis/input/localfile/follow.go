@@ -18,11 +18,11 @@ const (
 	maxFiles = 10_000 // files that are followed
 
 	pollTime      = 250 * time.Millisecond
-	saveTime      = time.Second // least time between two saves of the positions
-	readsPerRound = 16          // then the other files get their turn
+	saveTime      = time.Second // minimum time between two saves of the positions
+	readsPerRound = 16          // reads of one file before the other files get their turn
 
-	// How long a file that is no longer at its path is followed after its last change. A
-	// program writes to it until it reopens its log.
+	// How long a rotated file is followed after its last change. A program writes to it
+	// until it reopens its log.
 	rotatedTime = 24 * time.Hour
 	deletedTime = time.Minute
 )
@@ -113,7 +113,7 @@ func (f *follower) poll(t *tail, mustWait bool) (more bool) {
 	case errors.Is(err, errTruncated):
 		f.truncated(t)
 		return !t.isDone
-	case errors.Is(err, fs.ErrNotExist): // it was moved this moment; the next round looks for it
+	case errors.Is(err, fs.ErrNotExist): // it has just been moved; the next round looks for it
 	case err != nil:
 		f.obstacles = append(f.obstacles, obstacleAt(t.Name, err))
 		return false
@@ -186,7 +186,7 @@ func (f *follower) reopen(t *tail) error {
 
 func (f *follower) close(t *tail) {
 	if t.file != nil {
-		_ = t.file.Close() // it was only read
+		_ = t.file.Close() // the file is read-only, so the error doesn't matter
 		t.file, f.open = nil, slices.DeleteFunc(f.open, func(other *tail) bool { return other == t })
 	}
 }
@@ -206,7 +206,7 @@ func (f *follower) dropDone() {
 	}
 }
 
-// release removes a path from the statistics unless a tail has it.
+// release removes a path from the statistics unless a tail still uses it.
 func (f *follower) release(path string) {
 	if !slices.ContainsFunc(f.Files, func(t *tail) bool { return t.Path == path }) {
 		f.c.mu.Lock()

@@ -20,7 +20,8 @@ const (
 	reduced = "1:logcollector:ossec: File size reduced (inode remained): 'a.log'."
 )
 
-// following returns a rig that has read the line "one" of a.log, and has saved that.
+// following returns a rig that has read the line "one" of a.log, and has saved its
+// position.
 func following(t *testing.T, location string) *rig {
 	r := newRig(t, fileSection("syslog", location))
 	r.write("a.log", "old\n")

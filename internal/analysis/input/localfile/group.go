@@ -12,7 +12,7 @@ type group struct {
 	text  []byte
 	lines int
 	start int64  // offset of its first line in the file
-	id    string // of an event of auditd
+	id    string // id of an auditd event
 }
 
 // auditTime is how long an event of auditd waits for more records.
@@ -50,7 +50,8 @@ func (t *tail) add(s *sender, line string, offset int64) {
 
 var lineEnds = map[string]string{"no-replace": "\n", "none": "", "wspace": " ", "tab": "\t"}
 
-// addByPattern is add for <multiline_regex>. The pattern sees the line with its line end.
+// addByPattern implements add for <multiline_regex>. The pattern sees the line with its
+// line end.
 func (t *tail) addByPattern(s *sender, line string, offset int64) {
 	g, options, pattern := &t.group, &t.section.Multiline, t.section.multiline
 	if options.Match == "start" && g.lines > 0 && pattern.Match(line) {

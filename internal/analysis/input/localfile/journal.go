@@ -26,7 +26,7 @@ const (
 // cursor is the content of cursorFile.
 type cursor struct {
 	Version int    `json:"version"`
-	Cursor  string `json:"cursor"` // of the last entry that was read; "" before the first
+	Cursor  string `json:"cursor"` // cursor of the last entry read; "" before the first
 	Since   int64  `json:"since"`  // where to start without a cursor, in Unix microseconds
 }
 
@@ -91,7 +91,7 @@ func (j *journal) run(ctx context.Context, s *sender) {
 	}
 }
 
-// follow sends entries until journalctl ends, and returns why it has.
+// follow sends entries until journalctl ends, and returns the reason.
 func (j *journal) follow(ctx context.Context, s *sender) error {
 	// Some releases of journalctl follow only the current boot, so catch up first.
 	if err := j.read(ctx, s); err != nil {
@@ -106,7 +106,8 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 	from := j.at.Load()
 	args = append(args, "--output=json", "--all", "--no-tail", "--no-pager")
 	if from.Cursor != "" {
-		// With --after-cursor, journalctl skips an entry even if that of the cursor is gone.
+		// With --after-cursor, journalctl skips one entry even if the cursor's own entry is
+		// gone.
 		args = append(args, "--cursor="+from.Cursor)
 	} else if from.Since > 0 {
 		args = append(args, fmt.Sprintf("--since=@%d.%06d", from.Since/1e6, from.Since%1e6))

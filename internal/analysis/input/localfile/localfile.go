@@ -1,5 +1,5 @@
-// Package localfile reads the logs of the node's own machine, as wazuh-logcollector does:
-// files, the journal and the output of commands (docs/local-logs.md).
+// Package localfile collects logs on the node's own machine from files, the systemd journal
+// and commands. It replaces wazuh-logcollector (docs/local-logs.md).
 //
 // One goroutine follows all files (follow.go), one the journal, and one runs each command.
 // A position is saved only after the analysis has finished the lines before it. So a crash
@@ -37,8 +37,8 @@ type Options struct {
 	Files *config.LocalFiles
 	// Submit passes a message to the analysis, and blocks while that is behind.
 	Submit func(ctx context.Context, message []byte) error
-	// Flush returns when the death of this process can no longer lose a submitted message.
-	// It is nil if that holds as soon as Submit has returned.
+	// Flush waits until all submitted messages would survive a crash of this process. It is
+	// nil if Submit already guarantees that.
 	Flush    func(ctx context.Context) error
 	MaxOpen  int // files to keep open, at least 1; the others are opened when they change
 	UID, GID int // owner of the saved positions; -1 keeps the process's user

@@ -27,7 +27,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// rig is a home with a collector, whose rounds the test runs itself unless it calls run.
+// rig is a test fixture: a home with a collector. The test runs the collector's rounds
+// itself unless it calls run.
 type rig struct {
 	testing.TB
 	dir     string // the home; DIR in sections and events stands for it
@@ -95,7 +96,8 @@ func (r *rig) kill() {
 // stop saves the positions.
 func (r *rig) stop() { r.c.files.checkpoint(); r.kill() }
 
-// read runs rounds until nothing is left, with the clock ahead by later, and returns the events.
+// read runs rounds until nothing is left and returns the events. The clock is ahead by the
+// duration "later".
 func (r *rig) read(later time.Duration) (events []string) {
 	for r.c.files.round(time.Now().Add(later)) {
 	}

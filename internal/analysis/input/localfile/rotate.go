@@ -155,13 +155,13 @@ func (f *follower) readDir(name string) []dirEntry {
 			return 0
 		})}
 	}
-	if now.Sub(info.ModTime()) > clockTick { // or else the next change might get the same time
+	if now.Sub(info.ModTime()) > clockTick { // otherwise the next change might get the same timestamp
 		f.dirs[name] = directory{info.ModTime(), entries}
 	}
 	return entries
 }
 
-// has reports whether a file has the bytes that a tail has read last.
+// has reports whether a file contains the bytes that a tail read last.
 func (f *follower) has(candidate found, t *tail) bool {
 	if isCompressed(candidate.name) && candidate.info.ModTime().Before(t.Modified.Truncate(time.Second)) {
 		return false // an older generation; don't unpack it
@@ -228,8 +228,8 @@ func (f *follower) adoptMissed(t *tail, rotatedTo string) {
 	}
 }
 
-// isCopy reports whether a new file is the copy that rotates a followed one. That file's
-// tail moves to the copy after the truncation.
+// isCopy reports whether a new file is the copy made while a followed file is rotated by
+// copy and truncate. That file's tail moves to the copy after the truncation.
 func (f *follower) isCopy(file found) bool {
 	for _, t := range f.Files {
 		if t.isDone || t.at.Offset == 0 || !isRotated(file.name, t.Name) {
@@ -247,15 +247,15 @@ func (f *follower) isCopy(file found) bool {
 func headOf(name string) []byte {
 	file, _, err := openfile.Regular(os.OpenFile, name)
 	if err != nil {
-		return []byte(name) // unlike any other file
+		return []byte(name) // a value that matches no other file
 	}
 	defer file.Close()
 	head, _ := io.ReadAll(io.LimitReader(file, sumBytes))
 	return head
 }
 
-// unpack returns file itself, unless gzip has compressed it. Then it closes the file and
-// returns its content in a temporary file without a name.
+// unpack decompresses a gzip file into an unnamed temporary file, which it returns, and
+// closes the original. It returns any other file unchanged.
 func (f *follower) unpack(file *os.File) (plain *os.File, isPacked bool, err error) {
 	if filepath.Ext(file.Name()) != ".gz" {
 		return file, false, nil

@@ -171,8 +171,8 @@ func (f *follower) noteHidden(s *section, obstacles []obstacle) {
 	f.Hidden[s.Location], f.isDirty = hidden, f.isDirty || !isKnown || len(hidden) != len(before)
 }
 
-// adopt starts to follow a file that a section names. It returns nil for a copy, and if
-// there are too many.
+// adopt starts to follow a file that a section names. It returns nil for a copy, and if too
+// many files are followed.
 func (f *follower) adopt(s *section, file found) *tail {
 	hidden, isKnown := f.Hidden[s.Location]
 	wasThere := !isKnown || slices.ContainsFunc(hidden, func(path string) bool { return strings.HasPrefix(file.name, path) })
@@ -201,7 +201,7 @@ func (f *follower) skipToEnd(t *tail, size int64) {
 }
 
 // add appends a tail at the start of a file, whose events have path as their location. It
-// returns nil if there are too many.
+// returns nil if too many files are followed.
 func (f *follower) add(s *section, path string, file found) *tail {
 	if len(f.Files) >= maxFiles {
 		detail := fmt.Sprintf("Can't read %q, because the node follows %d files already.", file.name, maxFiles)

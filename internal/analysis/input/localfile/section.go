@@ -68,7 +68,7 @@ func mayMatch(p *match.Pattern, text string) bool {
 type outlet struct {
 	location string
 	title    string // replaces location in the log, if set
-	prefix   string // what its messages begin with
+	prefix   string // prefix of its messages
 
 	events, bytes, drops atomic.Int64
 	earlier              counts // the totals when the current interval began; guarded by Collector.mu
@@ -92,7 +92,7 @@ func (c *Collector) outlet(location string) *outlet {
 	return c.outlets[location]
 }
 
-// maxMessage is the size of the longest message that wazuh-analysisd takes.
+// maxMessage is the size of the longest message that wazuh-analysisd accepts.
 const maxMessage = 65535
 
 // sender passes the events of one goroutine to the analysis.

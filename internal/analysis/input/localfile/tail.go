@@ -44,21 +44,21 @@ func positionAfter(data []byte, offset int64) position {
 // hasSum reports whether the checksum can identify a file.
 func (p position) hasSum() bool { return p.Offset > 0 && !p.Unchecked }
 
-// isIn reports whether a file has the bytes that were before p.
+// isIn reports whether a file contains the bytes that p's checksum covers.
 func (p position) isIn(file io.ReaderAt) bool {
 	data := make([]byte, min(p.Offset, sumBytes))
 	n, _ := file.ReadAt(data, p.Offset-int64(len(data)))
 	return n == len(data) && (p.Unchecked || crc32.ChecksumIEEE(data) == p.Sum)
 }
 
-// tail follows one file, whatever its name becomes. The exported fields are saved.
+// tail follows one file, even across renames. The exported fields are saved.
 type tail struct {
-	Location string    `json:"location"` // of its section
+	Location string    `json:"location"` // the <location> of its section
 	Path     string    `json:"path"`     // the location of its events
 	Name     string    `json:"name"`     // where the file was last found, without links
 	ID       fileID    `json:"id"`
 	Rotated  bool      `json:"rotated,omitempty"` // the file is no longer at Path
-	Modified time.Time `json:"modified"`          // of the file, at the last read
+	Modified time.Time `json:"modified"`          // the file's modification time at the last read
 	Seen     time.Time `json:"seen"`              // when the file was last known not to have been rotated
 	Saved    position  `json:"position"`          // all events before it have been submitted
 
@@ -66,10 +66,10 @@ type tail struct {
 	out     *outlet
 	file    *os.File // nil while it is closed
 	form    *form    // nil until it has been detected
-	at      position // of the next line; ahead of Saved while lines wait in group
+	at      position // start of the next line; ahead of Saved while lines wait in group
 	group   group
 	partial string    // the last line, while it has no line end
-	size    int64     // of the file when it was last read to its end; -1 if it must be read
+	size    int64     // file size when it was last read to its end; -1 if it must be read
 	active  time.Time // when the file last changed, by the node's clock
 	readAt  time.Time // when the file was last read
 	copy    found     // logrotate's copy of the file, if a wildcard has matched it; see isCopy
@@ -185,7 +185,7 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 }
 
 // split passes on the lines of text, which starts at t.at, and returns the number of bytes
-// that they took. isFull says that text has readBytes bytes.
+// consumed. isFull says that text has readBytes bytes.
 func (t *tail) split(s *sender, text string, isFull bool) (used int) {
 	for t.partial = ""; used < len(text) && s.err == nil; {
 		rest := text[used:]

@@ -61,7 +61,7 @@ func TestFormats(t *testing.T) {
 			for i := range got {
 				got[i] = strings.TrimPrefix(got[i], "1:a.log:")
 			}
-			if test.flaw == tooLong { // the length of the directory's name counts
+			if test.flaw == tooLong { // the directory's name counts towards the length
 				test.want[0] = cut[:len(cut)-len(r.dir)-1]
 			}
 			if !slices.Equal(got, test.want) {
@@ -142,7 +142,7 @@ func FuzzRead(f *testing.F) {
 				t.Fatalf("event %q", event)
 			}
 		}
-		// The start of a file can look like another encoding than all of it.
+		// The start of a file can suggest a different encoding than the whole file.
 		first, all := detectForm(strings.NewReader(text[:cut])), detectForm(strings.NewReader(text))
 		if parts := events(text[:cut], text[cut:]); first.newline == all.newline && first.endsAtCR == all.endsAtCR && !slices.Equal(parts, whole) {
 			t.Fatalf("in two parts %q, at once %q", parts, whole)
