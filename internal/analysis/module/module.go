@@ -1,6 +1,7 @@
-// Package module defines what the decoders of module messages have in common. An
-// agent's modules send these messages instead of log lines: changed files, inventory,
-// results of policies and more (docs/modules.md). Each subpackage decodes one kind.
+// Package module defines the interfaces and helpers shared by the decoders of messages from
+// agents' modules. Modules send these messages instead of log lines: changed files,
+// inventory, results of policies and more (docs/modules.md). Each subpackage decodes one
+// kind.
 package module
 
 import (
@@ -15,10 +16,10 @@ import (
 // and gets all messages of its agents in order. So a decoder can reuse buffers and keep
 // state about agents without locking.
 type Decoder interface {
-	// Decode stores the message in the agent's database, and sets the event's decoder
-	// and fields. It may also replace the event's texts. toRules reports whether the
-	// event goes on to the rules. err describes a malformed message or a failed request,
-	// and can be set whatever toRules is.
+	// Decode stores the message in the agent's database, and sets the event's decoder and
+	// fields. It may also replace the event's texts. toRules reports whether the event goes
+	// on to the rules. err describes a malformed message or a failed request, and is
+	// independent of toRules.
 	Decode(ctx context.Context, e *event.Event) (toRules bool, err error)
 }
 

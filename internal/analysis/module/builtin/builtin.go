@@ -1,5 +1,5 @@
-// Package builtin assembles the decoders of all module messages, which no decoder file
-// defines, and picks one by the first byte of a message (docs/modules.md).
+// Package builtin dispatches each message from an agent's module to its built-in decoder,
+// chosen by the message's first byte (docs/modules.md).
 package builtin
 
 import (

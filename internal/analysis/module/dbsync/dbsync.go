@@ -1,5 +1,5 @@
-// Package dbsync is the manager's side of the synchronisation that keeps an agent's
-// tables of files and inventory equal to the agent's own (docs/modules.md).
+// Package dbsync keeps the manager's copy of an agent's file and inventory tables in sync
+// with the agent (docs/modules.md).
 //
 // The agent sends the checksum of a range of rows. If the database holds something
 // else, the manager says so, and the agent splits the range or sends its rows.
@@ -20,9 +20,9 @@ import (
 // maxMessage is the size in bytes of the largest database request or reply to an agent.
 const maxMessage = 65535
 
-// components lists the tables that an agent may synchronise, each with the socket of
-// the module that keeps the table on this node ("" if none does). A component becomes
-// the verb of a database request, so no other name may pass.
+// components lists the tables that an agent may synchronise, each with the socket of the
+// module that keeps the table on this node ("" if none does). A component becomes the verb
+// of a database request, so no other name may be accepted.
 var components = map[string]module.Socket{
 	"syscheck":                      module.SyscheckSocket,
 	"fim_file":                      module.SyscheckSocket,
@@ -137,7 +137,7 @@ func verbOf(kind string) string {
 	return ""
 }
 
-// check has the database compare the checksum of a range, and tells the agent if it
+// check asks the database to compare the checksum of a range, and tells the agent if it
 // differs.
 func (d *Decoder) check(ctx context.Context, m message, request string) error {
 	answer, err := d.env.Database.Query(ctx, request)

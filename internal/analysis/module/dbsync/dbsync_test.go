@@ -141,7 +141,7 @@ func TestDecode_DatabaseFails(t *testing.T) {
 	}
 }
 
-// The agent gets no reply, which would make it send its rows, and nothing is logged.
+// The agent gets no reply, because a reply would make it send its rows. Nothing is logged.
 func TestDecode_DatabaseLacksTheTable(t *testing.T) {
 	n := &fakeNode{answer: "err Invalid Syscollector query syntax, near 'syscollector_users'"}
 	err := n.decode(t, "[001] (web) any->syscollector", `{"component":"syscollector_users","type":"integrity_check_global","data":{"id":1}}`)

@@ -1,6 +1,7 @@
-// Package fim decodes the messages of file integrity monitoring (FIM): changes to files,
-// registry keys and registry values, and the start and end of scans (docs/modules.md).
-// It keeps the agent's table of files up to date and prepares the events for the rules.
+// Package fim decodes agents' file integrity monitoring (FIM) messages. They report changes
+// to files, registry keys and registry values, and the start and end of scans
+// (docs/modules.md). It keeps the agent's table of files up to date and prepares the events
+// for the rules.
 //
 // Agents send JSON since version 3.11. Older agents send a file's attributes, joined by
 // colons, and leave it to the manager to find out what has changed (legacy.go).
@@ -40,9 +41,9 @@ type Decoder struct {
 	scanEnds map[string]int64 // by agent id: when an old agent's last scan ended; 0 if none has
 
 	document cjson.Document
-	fields   event.FIM       // of the current event
+	fields   event.FIM       // fields of the current event
 	buffer   []byte          // scratch space for one text at a time
-	texts    strings.Builder // see keep
+	texts    strings.Builder // backing store for the method keep
 }
 
 // New returns a Decoder.

@@ -83,7 +83,7 @@ func (d *Decoder) decodeChange(ctx context.Context, e *event.Event, data cjson.V
 	return true, d.post(ctx, d.buffer)
 }
 
-// change holds the members of a message's data that don't simply become a field.
+// change holds the members of a message's data that don't map directly to a field.
 type change struct {
 	version                                     int
 	attributes, oldAttributes, audit, hardLinks cjson.Value

@@ -36,7 +36,7 @@ func (d *Decoder) decodeScanMark(ctx context.Context, e *event.Event) error {
 	}
 	end := e.Received.Unix()
 	if _, ok := d.scanEnds[e.AgentID]; !ok {
-		end += 2 // as in Wazuh: reports that trail the mark still belong to the first scan
+		end += 2 // as in Wazuh: reports that arrive just after the mark still belong to the first scan
 	}
 	d.cacheScanEnd(e.AgentID, end)
 	if e.Log == "fim-db-end-first-scan" {
@@ -45,8 +45,8 @@ func (d *Decoder) decodeScanMark(ctx context.Context, e *event.Event) error {
 	return update("end_scan")
 }
 
-// reportsNewFiles reports whether an old agent's new file makes an event. It doesn't
-// until the agent's first scan has ended, because that scan finds only new files.
+// reportsNewFiles reports whether an old agent's new file raises an event. It doesn't until
+// the agent's first scan has ended, because that scan finds only new files.
 func (d *Decoder) reportsNewFiles(ctx context.Context, e *event.Event) (bool, error) {
 	end, ok := d.scanEnds[e.AgentID]
 	if !ok {

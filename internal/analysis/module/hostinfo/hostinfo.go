@@ -39,7 +39,7 @@ type Decoder struct {
 	mu       sync.Mutex
 	ports    map[string]string // by address; nil until the file has been read
 	size     int               // bytes of the current lines
-	fileSize int64             // of the file as last written; if it differs, the file is rewritten
+	fileSize int64             // file size after the last write; if it differs, the file is rewritten
 }
 
 // New returns a Decoder. If home is "", it keeps the hosts in memory only. A uid or gid

@@ -12,12 +12,13 @@ const header = "p:[001] (web) any->sca:"
 
 func newDecoder(env module.Env) module.Decoder { return New(env) }
 
-// checkMessage returns the message of check 7 with more members.
+// checkMessage returns the message of check 7 with the given extra members.
 func checkMessage(more string) string {
 	return `{"type":"check","id":11,"policy":"Pol","policy_id":"p1","check":{"id":7,"title":"T"` + more + `}}`
 }
 
-// checkFields returns the fields of check 7, with more names that start with "sca.check.".
+// checkFields returns the fields of check 7, plus extra ones whose names start with
+// "sca.check.".
 func checkFields(more ...string) []string {
 	fields := []string{"sca.type=check", "sca.scan_id=11", "sca.policy=Pol", "sca.check.id=7", "sca.check.title=T"}
 	for _, field := range more {

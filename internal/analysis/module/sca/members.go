@@ -17,7 +17,7 @@ type members struct {
 
 func notFound(name string) error { return fmt.Errorf("malformed JSON: field '%s' not found", name) }
 
-// reject records that a member isn't what it must be.
+// reject records that a member is missing or invalid.
 func (m *members) reject(name, want string) {
 	m.err = cmp.Or(m.err, fmt.Errorf("malformed JSON: field '%s' must be %s", name, want))
 }
@@ -49,7 +49,8 @@ func (m *members) optionalText(object cjson.Value, name string) cjson.Value {
 	return value
 }
 
-// id returns a required number. Agents since Wazuh 4.14.1 accept policies with the check 0.
+// id returns a required number. Agents since Wazuh 4.14.1 accept policies with a check
+// whose id is 0.
 func (m *members) id(object cjson.Value, name string) int {
 	id := m.value(object, name)
 	if id.Int() == 0 && !id.IsNumber() {

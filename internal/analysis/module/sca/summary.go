@@ -20,8 +20,8 @@ type summary struct {
 
 	scanID, start, end int
 	counts             [len(counts)]int
-	hash               string // of all results
-	fileHash           string // of the policy's file
+	hash               string // hash of all results
+	fileHash           string // hash of the policy's file
 
 	first      bool // the first scan since the agent started
 	forceAlert bool
@@ -91,7 +91,7 @@ func (d *Decoder) scanHash(ctx context.Context, agentID, policyID string) (hash 
 	return hash, found, err
 }
 
-// saveScan stores a scan. known tells whether the policy has an earlier one.
+// saveScan stores a scan. known is true if an earlier scan of the policy is stored.
 func (d *Decoder) saveScan(ctx context.Context, agentID string, s *summary, known bool) error {
 	request := &d.request
 	if known {

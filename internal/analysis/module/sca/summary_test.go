@@ -9,7 +9,7 @@ import (
 	"testudo/internal/testkit/moduletest"
 )
 
-// summaryMessage returns a summary of policy p1 with more members.
+// summaryMessage returns a summary of policy p1 with the given extra members.
 func summaryMessage(more string) string {
 	return `{"type":"summary","scan_id":11,"name":"Pol","policy_id":"p1","file":"p.yml","passed":1,"failed":2,"invalid":0,` +
 		`"total_checks":3,"score":33.5,"start_time":100,"end_time":101,"hash":"h1","hash_file":"f1"` + more + `}`

@@ -1,5 +1,5 @@
-// Package upgrade passes an agent's report about its upgrade to the module that upgrades
-// agents (docs/modules.md#upgrades).
+// Package upgrade passes an agent's report about its upgrade to the upgrade service
+// (docs/modules.md#upgrades).
 package upgrade
 
 import (
@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/fold"
 )
 
-// reportCommand is the only command that agents send. The module's socket also takes the
+// reportCommand is the only command that agents send. The module's socket also accepts the
 // API's commands, such as one that installs any file of this node on an agent.
 const reportCommand = "upgrade_update_status"
 

@@ -59,7 +59,7 @@ var categories = []struct {
 
 var changes = []string{"Success removed", "Success added", "Failure removed", "Failure added"}
 
-// addNames adds the members that name the numbers of the event: its severity, and the
+// addNames adds readable names for the event's numeric codes: its severity, and the
 // category and changes of an audit policy.
 func (w *win) addNames() {
 	if w.level.ok && w.keywords.ok {

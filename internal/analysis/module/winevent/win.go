@@ -95,7 +95,7 @@ func (w *win) readData(e *rulexml.Element) {
 			w.addNamed(lowerFirst(a.Value), text)
 			return
 		}
-		if len(w.eventData) < maxEventData { // Wazuh takes the value of every attribute before Name as a name too
+		if len(w.eventData) < maxEventData { // Wazuh also treats the value of each attribute before Name as a name
 			w.eventData.add(lowerFirst(a.Value), text)
 		}
 	}

@@ -1,5 +1,5 @@
-// Package winevent decodes events of the Windows event channel: it converts their XML
-// to the JSON object "win", whose members become the fields that rules use
+// Package winevent decodes events of the Windows event channel. It converts their XML to
+// the JSON object "win", whose members become the fields that rules use
 // (docs/modules.md#windows-events).
 package winevent
 
