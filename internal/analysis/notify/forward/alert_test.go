@@ -72,8 +72,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// BenchmarkParse compares the cost of an alert that a destination rules out by its rule
-// with that of one that is parsed.
+// BenchmarkParse compares the cost of skipping an alert by its rule with the cost of
+// parsing it.
 func BenchmarkParse(b *testing.B) {
 	for source, record := range map[Source]string{JSON: jsonAlert, Text: textAlert} {
 		b.Run(string(source)+"/head", func(b *testing.B) {
@@ -90,7 +90,7 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-// The replies are those of Wazuh 4.7.5 to the same settings.
+// The replies equal those of Wazuh 4.7.5 for the same settings.
 func TestAnswerConfig(t *testing.T) {
 	filter := config.AlertFilter{Level: 12, RuleIDs: []int{1, 2}, Location: "^NoWhere|Ab$"}
 	n := &config.Notifications{

@@ -31,7 +31,8 @@ func NewFilter(c config.AlertFilter) (f Filter, err error) {
 	return f, nil
 }
 
-// MatchRule reports whether alerts of a rule can match. It fits Destination.WantsRule.
+// MatchRule reports whether alerts of a rule can match. It can be used as
+// Destination.WantsRule.
 func (f Filter) MatchRule(id, level int, _ bool) bool {
 	return level >= f.level && (f.ruleIDs == nil || slices.Contains(f.ruleIDs, id))
 }

@@ -79,9 +79,9 @@ type Options struct {
 type Forwarders []*Forwarder
 
 // New prepares the delivery to each destination. A destination without a saved position
-// starts behind the alerts that exist now. New deletes the positions of all other
-// destinations, so that one which is configured again later gets no old alerts. An error
-// only concerns that deletion; the Forwarders are usable.
+// starts after the existing alerts. New deletes the positions of all other destinations, so
+// that one which is configured again later gets no old alerts. An error only concerns that
+// deletion; the Forwarders are usable.
 func New(o Options, destinations []Destination) (Forwarders, error) {
 	all := make(Forwarders, 0, len(destinations))
 	byName, bySettings := map[string]int{}, map[[2]string]int{}

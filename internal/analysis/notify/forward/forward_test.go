@@ -96,7 +96,7 @@ func (s *testHome) write(text string) {
 	check.Must(s.t, errors.Join(err, file.Close()))
 }
 
-// alert writes an alert that the destination wants for each description.
+// alert writes one alert for each description. The destination's filter accepts them all.
 func (s *testHome) alert(descriptions ...string) {
 	var text strings.Builder
 	for _, description := range descriptions {
@@ -128,7 +128,8 @@ func (s *testHome) send(_ context.Context, alerts []*Alert) error {
 	return nil
 }
 
-// start stops any earlier forwarders and starts new ones. It completes each destination.
+// start stops any earlier forwarders and starts new ones. It sets each destination's name,
+// source and filters.
 func (s *testHome) start(destinations ...Destination) {
 	s.stop()
 	for i := range destinations {

@@ -41,7 +41,7 @@ type Forwarder struct {
 	held     bool // alerts have waited for the hourly limit, so they are sent in groups
 
 	stateFile string
-	state     state // its position is behind all alerts that were sent or given up
+	state     state // its position is after all alerts that were sent or dropped
 	saved     state // what stateFile holds
 	savedAt   time.Time
 	hasSent   bool // there was a delivery since the last save
@@ -176,7 +176,7 @@ func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 }
 
 // deliver sends alerts, with retries, or gives up on them. It reports false if ctx ended
-// before that. Send gets the context sending.
+// before that. Send is called with the context in the argument "sending".
 func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool {
 	defer f.setOldest(time.Time{})
 	retries := f.d.Retries

@@ -29,8 +29,8 @@ const (
 type position struct {
 	File   string `json:"file"`   // relative to logs/alerts, without ".gz"; "" is before all files
 	Offset int64  `json:"offset"` // in the uncompressed file
-	// Head is the CRC-32 of the file's first headBytes, or of those before Offset if they
-	// are fewer. It reveals that a file was replaced by another of the same name.
+	// Head is the CRC-32 of the file's first headBytes, or of the bytes before Offset if
+	// there are fewer. It reveals that a file was replaced by another of the same name.
 	Head uint32 `json:"head"`
 }
 
@@ -40,7 +40,7 @@ type reader struct {
 	source Source
 	lost   func(file string, err error) // reports that the rest of a file can't be read
 
-	at     position    // behind the last record that next returned
+	at     position    // just after the last record that next returned
 	file   *os.File    // nil if at.File isn't open
 	info   os.FileInfo // identity of file
 	stream io.Reader   // file, or a decompressor that reads it
@@ -49,7 +49,7 @@ type reader struct {
 	used   int
 }
 
-// seekEnd moves behind all alerts that exist.
+// seekEnd moves past all existing alerts.
 func (r *reader) seekEnd(ctx context.Context) error {
 	r.close()
 	names, _ := listFiles(r.dir, r.source) // next reports unreadable directories
@@ -138,7 +138,7 @@ func (r *reader) markDamaged(err error) error {
 	return err
 }
 
-// advance moves the position behind text.
+// advance moves the position past text.
 func (r *reader) advance(text []byte) {
 	r.at.Offset += int64(len(text))
 	if missing := headBytes - len(r.start); missing > 0 {
@@ -149,7 +149,7 @@ func (r *reader) advance(text []byte) {
 
 func (r *reader) close() {
 	if r.file != nil {
-		_ = r.file.Close() // it was only read
+		_ = r.file.Close() // the file is read-only, so the error doesn't matter
 	}
 	r.file = nil
 }
@@ -168,7 +168,7 @@ func (r *reader) next(ctx context.Context) ([]byte, error) {
 		names, unreadable := listFiles(r.dir, r.source)
 		current := findCurrent(r.dir, r.source, names)
 		if err == nil && r.file != nil {
-			// The analysis may have written more before it turned to another file.
+			// The analysis may have written more before it switched to another file.
 			if record, err = r.nextInFile(ctx); record != nil {
 				return record, nil
 			}

@@ -23,7 +23,7 @@ const (
 	saveAfterRead = 30 * time.Second // a crash only makes the destination read these records again
 )
 
-// state is the content of a destination's file in StateDir.
+// state is the content of a destination's file in layout.NotifyPositions.
 type state struct {
 	Destination string `json:"destination"` // only for messages
 	position
@@ -94,7 +94,7 @@ func (f *Forwarder) save() {
 	f.saved, f.hasSent = f.state, false
 }
 
-// MakeStateDir creates StateDir if it is missing.
+// MakeStateDir creates the directory layout.NotifyPositions if it is missing.
 func MakeStateDir(home confine.Dir, uid, gid int) error {
 	if _, err := home.Stat(layout.NotifyPositions); !isMissing(err) {
 		return err
@@ -105,8 +105,8 @@ func MakeStateDir(home confine.Dir, uid, gid int) error {
 	return home.Chown(layout.NotifyPositions, uid, gid)
 }
 
-// tidyStateDir deals with the files in StateDir that belong to no destination. If a
-// destination of the same name has no position, its settings have changed, and it
+// tidyStateDir cleans up the files in layout.NotifyPositions that belong to no destination.
+// If a destination of the same name has no position, its settings have changed, and it
 // inherits the file. All other files are deleted.
 func (all Forwarders) tidyStateDir(o Options) error {
 	entries, err := fs.ReadDir(o.Home.FS(), layout.NotifyPositions)
@@ -131,7 +131,7 @@ func (all Forwarders) tidyStateDir(o Options) error {
 	return err
 }
 
-// canInherit reports whether f has no saved position, and file holds that of a
+// canInherit reports whether f has no saved position, and file holds the position of a
 // destination with the same name and source.
 func (f *Forwarder) canInherit(file string) bool {
 	_, err := f.o.Home.Stat(f.stateFile)

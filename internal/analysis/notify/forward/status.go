@@ -8,10 +8,10 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Status describes one destination. The counters start with the node.
+// Status describes one destination. The counters are reset when the node starts.
 type Status struct {
 	Name       string  `json:"name"`
-	Delivered  uint64  `json:"delivered"`       // alerts that the destination took
+	Delivered  uint64  `json:"delivered"`       // alerts that the destination accepted
 	Failed     uint64  `json:"failed"`          // alerts that it refused
 	Skipped    uint64  `json:"skipped"`         // alerts that became too old
 	Unreadable uint64  `json:"unreadable"`      // damaged records, and files that vanished unread

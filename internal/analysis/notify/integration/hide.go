@@ -80,9 +80,9 @@ func hidingCommand(path, home string) ([]string, error) {
 // whose process would then show them.
 var pythonLaunch = regexp.MustCompile(`(?im)^[^#\n]*python.*\$[@*].*`)
 
-// isWazuhLauncher reports whether a shell script is a copy of the one that Wazuh puts
-// before each of its integrations. That script only runs NAME.py with the bundled
-// Python, so it can be skipped.
+// isWazuhLauncher reports whether a shell script is a copy of the one with which Wazuh
+// launches each of its integrations. That script only runs NAME.py with the bundled Python,
+// so it can be skipped.
 func isWazuhLauncher(path, script string) bool {
 	_, err := os.Stat(path + ".py")
 	return err == nil && strings.Contains(script, bundledPython) && strings.Contains(script, "PYTHON_SCRIPT") && !strings.Contains(script, "export ")

@@ -1,6 +1,5 @@
-// Package integration passes alerts to the programs in the directory integrations, as
-// Wazuh's wazuh-integratord does, or posts them to a webhook
-// (docs/notifications.md#integrations).
+// Package integration passes alerts to programs in HOME/integrations or posts them to
+// webhooks, as wazuh-integratord does (docs/notifications.md#integrations).
 package integration
 
 import (
@@ -25,10 +24,10 @@ import (
 // Options describes the node on which integrations run.
 type Options struct {
 	Home     confine.Dir
-	UID, GID int         // owner of a new forward.StateDir; -1 keeps the process's user
+	UID, GID int         // owner of the directory of positions; -1 keeps the process's user
 	Debug    func() bool // reports whether programs should get the argument "debug"
 
-	Release *release.Current // of the programs; nil means 4.7.5
+	Release *release.Current // decides the programs' arguments; nil means 4.7.5
 }
 
 // integration is one <integration> section.
@@ -64,8 +63,8 @@ func Destination(c *config.Integration, o Options) (forward.Destination, error) 
 	}, nil
 }
 
-// Check returns an error if an integration can't deliver alerts as the installation in
-// home is now, for instance because its program is missing. It sends nothing.
+// Check returns an error if an integration can't currently deliver alerts from the
+// installation in home, for instance because its program is missing. It sends nothing.
 func Check(c *config.Integration, home string) error {
 	_, err := (&integration{Integration: c, home: home}).findProgram()
 	return err
@@ -84,7 +83,7 @@ func (i *integration) send(ctx context.Context, alerts []*forward.Alert) error {
 	}
 }
 
-// needProgram lists the integrations whose services don't take an alert as it is.
+// needProgram lists the integrations whose services don't accept a raw alert.
 var needProgram = []string{"maltiverse", "pagerduty", "virustotal"}
 
 // findProgram returns the command line that starts the program, without the arguments
@@ -109,7 +108,7 @@ func (i *integration) findProgram() ([]string, error) {
 	return hidingCommand(path, i.home)
 }
 
-// minSecret is the length from which a string in <options> counts as a secret.
+// minSecret is the minimum length at which a string in <options> counts as a secret.
 const minSecret = 8
 
 // secretsOf returns the texts that errors must not show. Programs often print only a

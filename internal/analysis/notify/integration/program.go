@@ -52,7 +52,7 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 	return p.Run(ctx)
 }
 
-// lastArguments returns the arguments behind the hook URL.
+// lastArguments returns the arguments that follow the hook URL.
 func (i *integration) lastArguments(options string) []string {
 	args := []string{"", options}
 	if i.o.Release.Get().PassesIntegrationLimits() {
@@ -65,8 +65,8 @@ func (i *integration) lastArguments(options string) []string {
 	return append(args, "> /dev/null 2>&1") // Wazuh passes this text as an argument
 }
 
-// assignments returns an alert as assignments to shell variables, which older programs
-// read with the shell's command ".". No value can end its quotes.
+// assignments returns an alert as assignments to shell variables, which older programs read
+// with the shell's command ".". No value can escape from its quotes.
 func assignments(a *forward.Alert, maxLog int) string {
 	root := a.Tree()
 	log := []byte(root.Get("full_log").Text())

@@ -31,7 +31,8 @@ func newClient() *http.Client {
 	}
 }
 
-// checkWebhook checks the settings that a program would be free to interpret.
+// checkWebhook validates the settings that a webhook needs. A program would interpret them
+// itself.
 func (i *integration) checkWebhook() error {
 	if u, err := url.Parse(i.HookURL.Reveal()); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return errors.New("<hook_url> must be a URL that begins with https:// or http://")

@@ -21,8 +21,8 @@ const (
 // oneLine replaces line ends with spaces.
 var oneLine = strings.NewReplacer("\r", " ", "\n", " ").Replace
 
-// writeNotification writes the part of a mail that describes one alert. If the log
-// contains a marker, all its lines are quoted, so that they don't pass for another alert.
+// writeNotification writes the part of a mail that describes one alert. If the log contains
+// a marker, all its lines are quoted, so that they can't be mistaken for another alert.
 func writeNotification(b *strings.Builder, a *forward.Alert, fromText bool) {
 	fmt.Fprintf(b, "\r\n"+startMarker+"\r\n%s\r\n\r\nReceived From: %s\r\nRule: %d fired (level %d) -> \"%s\"\r\n",
 		a.Stamp, oneLine(a.Origin), a.RuleID, a.Level, oneLine(a.Description))

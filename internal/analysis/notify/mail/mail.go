@@ -48,7 +48,7 @@ func Destinations(c *config.Mail, dir string) ([]forward.Destination, error) {
 	}
 	destinations := make([]forward.Destination, len(order))
 	for i, r := range order {
-		// An address gets an alert only in the most urgent of the full formats.
+		// An address gets an alert only once, in the most urgent full format that matches.
 		var moreUrgent []forward.Filter
 		for format := r.format + 1; format <= config.MailNoGroup; format++ {
 			moreUrgent = append(moreUrgent, filters[recipient{r.address, format}]...)
@@ -101,8 +101,8 @@ func deliver(ctx context.Context, c *config.Mail, dir, to, message string) error
 
 // sendmail writes a message to the standard input of a command.
 func sendmail(ctx context.Context, command, dir, message string) error {
-	// Without the flag -i, sendmail takes a line with a single dot for the end. Replace
-	// twice, because consecutive matches overlap.
+	// Without the flag -i, sendmail treats a line with a single dot as the end of the mail.
+	// Replace twice, because consecutive matches overlap.
 	for range 2 {
 		message = strings.ReplaceAll(message, "\n.\r\n", "\n .\r\n")
 	}

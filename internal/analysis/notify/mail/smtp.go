@@ -46,8 +46,8 @@ func sendSMTP(ctx context.Context, c *config.Mail, to, message string) error {
 	if isReply && t.isSent && reply.Code >= 500 {
 		return forward.Rejected(err)
 	}
-	// A refused sender or recipient would fail for all alerts alike, so they are kept until
-	// the operator has repaired the settings.
+	// A refused sender or recipient would fail for all alerts alike, so the alerts are kept
+	// until the operator has repaired the settings.
 	return forward.Unavailable(err, 0)
 }
 
@@ -56,7 +56,7 @@ type transaction struct {
 	settings    *config.Mail
 	to, message string
 	encrypt     bool
-	isSent      bool // the server has got the whole message
+	isSent      bool // the server has received the whole message
 }
 
 func (t *transaction) run(ctx context.Context) error {
@@ -104,7 +104,7 @@ func (t *transaction) send(client *smtp.Client) error {
 	if err := data.Close(); err != nil {
 		return fmt.Errorf("(1767): End of DATA not accepted by server: %w", err)
 	}
-	// The server has taken the message, so the reply to QUIT doesn't matter.
+	// The server has accepted the message, so the reply to QUIT doesn't matter.
 	_ = client.Text.PrintfLine("QUIT")
 	return nil
 }
