@@ -1,6 +1,6 @@
-// Package match implements the pattern languages of decoders and rules: OS_Match,
-// OS_Regex, PCRE2, the older word search used by if_group, and address lists. It also
-// has a Scanner that searches for thousands of literals in one pass.
+// Package match implements the pattern languages of decoders and rules. These are OS_Match,
+// OS_Regex, PCRE2, the older word search used by if_group, and address lists. It also has a
+// Scanner that searches for thousands of literals in one pass.
 //
 // A Pattern gives exactly the same results as Wazuh, quirks included. It matches bytes,
 // not code points.

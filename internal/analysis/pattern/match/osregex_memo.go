@@ -1,26 +1,26 @@
 package match
 
-// Limits on the characters that an OS_Regex search reads again. Nested backtracking could
+// Limits on how many characters an OS_Regex search may reread. Nested backtracking could
 // otherwise take n^5 steps on a text of n characters.
 const (
-	freeReread = 20_000     // before the search starts to remember dead ends
-	maxReread  = 20_000_000 // before it gives up
+	freeReread = 20_000     // above this, the search starts to remember dead ends
+	maxReread  = 20_000_000 // above this, the search gives up
 )
 
 // deadEnds lets a search skip a repetition (* or +) at a position from which it has failed
-// before. Until the next failure, the course of a search depends only on the step, the
-// position and the number of backtrack points.
+// before. Until its next failure, the search's path depends only on the step, the position
+// and the number of backtrack points.
 type deadEnds struct {
 	visits   map[level][]int32        // by position: 1 + index in failures, or 0
 	failures []failure                // shared by all visits that ended in the same failure
-	pending  [maxBacktracks + 1]int32 // by number of backtrack points: the failure to come, as in visits
+	pending  [maxBacktracks + 1]int32 // indexed by number of backtrack points: the next failure, encoded as in visits
 	known    failure                  // the result of the last successful call of has
 }
 
 // level is a step of the pattern together with the number of backtrack points.
 type level struct{ step, backs int }
 
-// failure is the part of a search's state that outlasts a failure.
+// failure is the part of a search's state that is kept after a failure.
 type failure struct {
 	repeating bool
 	restarts  bool // the attempt has a position to restart from

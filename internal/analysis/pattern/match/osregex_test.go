@@ -118,7 +118,8 @@ func TestFind_GroupThatEndsBeforeItBegins(t *testing.T) {
 	}
 }
 
-// Filler text doesn't hide a match, although each of its repeated parts starts a new attempt.
+// Padding in the text doesn't hide a match, although each repetition in it starts a new
+// attempt.
 func TestOSRegex_BehindFiller(t *testing.T) {
 	for _, test := range []struct{ pattern, filler, end, group string }{
 		{`\S+,\S+,(\S+),(\S+),(LOGIN),\d+,(\S+),`, "b,", " ,LOGIN, b,b,b,b,LOGIN,7,bob,", "bob"},

@@ -5,15 +5,16 @@ import (
 	"slices"
 )
 
-// A state is a pair of instruction and text position. Its result is whether, and where,
-// it leads to the end of the innermost look-around or atomic group, or else of the
-// pattern. A memoising search stores the results of the states in which several paths
-// meet, so that it explores each of them once.
+// A state is a pair of instruction and text position. Its result says whether matching from
+// it succeeds, and where the match ends. Success means reaching the end of the innermost
+// look-around or atomic group, or else the end of the pattern. A memoising search stores
+// the results of the states in which several paths meet, so that it explores each of them
+// once.
 //
 // Only a back-reference makes a result depend on the path that led to the state. Such a
 // result isn't stored.
 
-// memo holds what a search has found out about the states.
+// memo holds the results of the states that a search has explored.
 type memo struct {
 	rows     []row // by instruction
 	outcomes []outcome
@@ -48,8 +49,8 @@ func markJoins(program []instruction) {
 	}
 }
 
-// firstReferenced returns the first instruction behind which a group with a
-// back-reference can be set. It returns len(program) if there is no back-reference.
+// firstReferenced returns the first instruction after which a group that a back-reference
+// uses can be set. It returns len(program) if there is no back-reference.
 func firstReferenced(program []instruction) int32 {
 	referenced := make(map[int32]bool)
 	for _, in := range program {
@@ -81,9 +82,9 @@ func (m *matcher) startMemoising() {
 	m.outcomes, m.bytes, m.memoising = m.outcomes[:0], 0, true
 }
 
-// index returns the index of a state in row.failed. Behind a greedy repetition the order
-// is reversed, so that the next position to try always has the next index. The function is
-// its own inverse.
+// index returns the index of a state in row.failed. After a greedy repetition the order is
+// reversed, so that the next position to try always has the next index. The function is its
+// own inverse.
 func (m *matcher) index(pc int32, pos int) int {
 	if before := &m.regexp.program[max(pc-1, 0)]; before.op == opRun && before.greed == greedy {
 		return len(m.text) - pos
@@ -113,7 +114,7 @@ func (m *matcher) recall(in *instruction, pc int32, pos int) (end int, ok bool) 
 		return -1, false
 	}
 	if in.loop >= 0 && int(m.slots[in.loop]) == pos {
-		return -1, true // an iteration that is empty so far has fewer ways to go on than others
+		return -1, true // a loop iteration that is still empty has fewer continuations than others
 	}
 	succeeded := m.rows[pc].succeeded
 	if len(succeeded) == 0 || succeeded[pos] == 0 {
@@ -164,7 +165,7 @@ func (m *matcher) noteSuccess(base, end int) {
 	m.bytes += (used - first) * 12
 }
 
-// stretchEnd returns the first position at or after pos that the opRun at pc can't take.
+// stretchEnd returns the first position at or after pos that the opRun at pc can't consume.
 func (m *matcher) stretchEnd(in *instruction, pc int32, pos int) int {
 	s := &m.rows[pc].members
 	if len(s.words) == 0 {
@@ -179,8 +180,8 @@ func (m *matcher) stretchEnd(in *instruction, pc int32, pos int) int {
 	return s.nextMissing(pos)
 }
 
-// takeUntried ends the opRun at pc at the first position on the way from pos to last from
-// which the rest of the pattern isn't known to fail. kind gives the direction.
+// takeUntried ends the opRun at pc at the first position between pos and last that isn't
+// known to fail for the rest of the pattern. kind gives the direction of the search.
 func (m *matcher) takeUntried(kind frameKind, pc int32, pos, last int) (int, bool) {
 	failed, follow := m.failed(pc+1), m.regexp.program[pc].follow
 	for i, limit := m.index(pc+1, pos), m.index(pc+1, last); i <= limit; failed.add(i) {

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// fillerCases lists patterns with a text in which filler stands in place of each "…", and
-// the last group of the match as libpcre2 finds it.
+// fillerCases lists patterns, each with a text and the last group of the match as libpcre2
+// finds it. Each "…" in the text is replaced with padding.
 var fillerCases = []struct{ pattern, filler, text, group string }{
 	{`(?i)(\w+)\.exe(?! /quiet)`, "A", "… dump.exe", "dump"},
 	{`(?:\w|\.)+@(?!corp\.example)(\w+)`, "a.", "… to bob@elsewhere", "elsewhere"},

@@ -1,6 +1,6 @@
-// Package pcre implements Perl-compatible regular expressions as Wazuh uses them
-// through the PCRE2 library: input is bytes, only ASCII letters have case, and the
-// leftmost match wins.
+// Package pcre implements Perl-compatible regular expressions as Wazuh uses them through
+// the PCRE2 library. Input is bytes, only ASCII letters have case, and the leftmost match
+// wins.
 //
 // Back-references, look-around, atomic groups and possessive repetition are supported.
 // Recursion, subroutine calls, conditionals and verbs other than a leading (*UTF) are
@@ -222,7 +222,7 @@ func (r *Regexp) release(m *matcher) {
 }
 
 // search tries each possible start position in turn, beginning at start. It returns the
-// position behind the match, which is one more than the result of End.
+// position after the match, which is one more than the result of End.
 func (m *matcher) search(start int) (end int, ok bool) {
 	r := m.regexp
 	for start >= 0 {

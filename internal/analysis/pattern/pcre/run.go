@@ -141,7 +141,7 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 	switch in.op {
 	case opBackreference:
 		m.references++
-		m.steps += len(m.regexp.program) / 16 // the way here may be taken again and again
+		m.steps += len(m.regexp.program) / 16 // count extra steps: the path to here may be repeated many times
 		from, to := m.slots[in.slot], m.slots[in.slot+1]
 		return pc + 1, pos + int(to-from), to >= 0 && m.repeats(m.text[pos:], m.text[from:to], in.fold)
 	case opBack:
