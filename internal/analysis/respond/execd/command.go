@@ -35,7 +35,7 @@ const (
 // command is a request to run a program.
 type command struct {
 	name    string        // as the sender gave it
-	program string        // path below programDir
+	program string        // path below layout.ResponseProgramsDir
 	timeout time.Duration // time until the response is undone; 0 for never
 
 	before, after string // the program's input, around the value of "command"
@@ -107,8 +107,8 @@ func (s *Service) lookUp(name string) (program string, timeout time.Duration, er
 	return "", 0, errors.Join(err, lines.Err())
 }
 
-// checkProgram returns an error unless program names a file in programDir that the
-// service may run.
+// checkProgram returns an error unless program names a file in layout.ResponseProgramsDir
+// that the service may run.
 func (s *Service) checkProgram(program string) error {
 	if !filepath.IsLocal(program) || program != path.Clean(program) {
 		return fmt.Errorf("%.64q is not a file in %s", program, layout.ResponseProgramsDir)

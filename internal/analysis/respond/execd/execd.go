@@ -2,8 +2,8 @@
 // (docs/active-response.md#commands-on-the-node).
 //
 // Each program has one goroutine, which runs it for one command at a time. So a program
-// never runs beside itself, and undoing a response can't overtake the response.
-// Different programs run in parallel.
+// never runs twice at once, and undoing a response can't overtake the response. Different
+// programs run in parallel.
 package execd
 
 import (
@@ -51,7 +51,7 @@ type Config struct {
 // Stats describes the work since the start.
 type Stats struct {
 	Done     uint64 `json:"done"`     // responses whose program succeeded
-	Repeated uint64 `json:"repeated"` // responses that were in force already, and were only prolonged
+	Repeated uint64 `json:"repeated"` // responses that were already in force and were only extended
 	Undone   uint64 `json:"undone"`   // responses that were undone after their timeout or at a stop
 	Failed   uint64 `json:"failed"`   // commands that were refused or dropped, or whose program failed
 	InForce  int64  `json:"in_force"` // responses that are waiting to be undone

@@ -258,7 +258,8 @@ func TestRun_HidesTheEnvironment(t *testing.T) {
 	}
 }
 
-// A hanging program holds up only its own commands, of which a limited number wait.
+// A hanging program delays only its own commands, and only a limited number of them are
+// queued.
 func TestRun_HangingProgram(t *testing.T) {
 	f := newFixture(t)
 	stop := f.start()

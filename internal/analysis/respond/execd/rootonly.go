@@ -16,9 +16,9 @@ const maxLinks = 40
 // the file at an absolute path. It checks each directory and link on the way.
 func CheckRootOnly(name string) error {
 	at, rest := "/", strings.Split(name, "/")
-	shared := "" // the directory at which we are, if it is sticky and others can write to it
+	shared := "" // the current directory, if it is sticky and others can write to it
 	for links := 0; len(rest) > 0; {
-		next := filepath.Join(at, rest[0]) // at has no links, so ".." is resolved correctly
+		next := filepath.Join(at, rest[0]) // the path in "at" has no links, so ".." is resolved correctly
 		rest = rest[1:]
 		info, err := os.Lstat(next)
 		if err != nil {

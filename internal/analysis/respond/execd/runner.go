@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// maxPendingBytes limits the messages of one program's responses in force.
+	// maxPendingBytes limits the total size of the undo messages kept for one program.
 	maxPendingBytes = 32 << 20
 	// maxOffenders is the number of offenders that are remembered for one program.
 	maxOffenders = 100_000
@@ -69,8 +69,8 @@ func (r *runner) fail(text string, err error) {
 	r.failures.Fail(r.s.c.Log, slog.LevelError, text, slog.String("program", r.program), slog.Any("err", err))
 }
 
-// run runs commands and undoes them when they are due, until serving ends. It then undoes
-// all responses. The end of running kills the program.
+// run runs commands and undoes them when they are due, until the context "serving" ends. It
+// then undoes all responses. The program is killed when the context "running" ends.
 func (r *runner) run(serving, running context.Context) {
 	for serving.Err() == nil {
 		var due <-chan time.Time
@@ -188,7 +188,7 @@ func (r *runner) remember(key string, p *pending) {
 }
 
 // undo runs the program to undo a response. If the program can't start or is killed, undo
-// tries again later. If it exits with an error, it has had its chance.
+// tries again later. If it exits with an error, undo doesn't retry.
 func (r *runner) undo(ctx context.Context, key string, p *pending) {
 	err := r.s.execute(ctx, r.program, p.message, nil)
 	switch exit, ok := errors.AsType[*exec.ExitError](err); {

@@ -27,7 +27,7 @@ const maxRecord = 8 * maxDatagram
 
 // record says how to undo a response. Its file has one line for each field.
 type record struct {
-	Program string // path below programDir
+	Program string // path below layout.ResponseProgramsDir
 	Message string // the program's input, with its newline
 }
 

@@ -1,4 +1,4 @@
-// Package outbox sends the messages of the analysis to local sockets: replies for
+// Package outbox sends messages from the analysis to local sockets. These are replies for
 // agents, active responses, and messages for the node's own modules.
 package outbox
 

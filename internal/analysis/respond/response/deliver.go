@@ -16,7 +16,7 @@ import (
 const (
 	// maxQueued is the capacity of each of the queues for Run.
 	maxQueued = 256
-	// relayers is the number of commands that can be on their way to other nodes.
+	// relayers is the number of commands that can be relayed to other nodes at once.
 	relayers = 4
 	// pageSize is the number of agents in one reply of the database, which is limited to
 	// 64 KiB.

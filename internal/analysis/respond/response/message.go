@@ -58,7 +58,7 @@ func newMessage(d *definition, node string, a *Alert, rendered string) *message 
 	return &message{definition: d, alert: rendered, json: string(text) + `],"alert":` + rendered + "}}", line: commandLine(d, a)}
 }
 
-// shellCharacters hides the characters that the programs of agents 4.2.0 to 4.2.4 would
+// shellCharacters masks the characters that the programs of agents 4.2.0 to 4.2.4 would
 // pass to a shell.
 var shellCharacters = strings.NewReplacer("!", `\\x21`, "$", `\\x24`, "'", `\\x27`, "`", `\\x60`)
 

@@ -57,7 +57,7 @@ type Alert struct {
 // Stats counts commands since the start.
 type Stats struct {
 	Sent        uint64 `json:"sent"`         // passed to a local socket or to another node; one for each receiver
-	WhiteListed uint64 `json:"white_listed"` // not sent, because the white list has the source
+	WhiteListed uint64 `json:"white_listed"` // not sent, because the source is on the white list
 	Refused     uint64 `json:"refused"`      // not sent, because the user or source has suspicious characters
 	Failed      uint64 `json:"failed"`       // not sent for another reason, which is logged
 }

@@ -95,7 +95,7 @@ func (t *table) allow(entry string) error {
 	return nil
 }
 
-// isWhiteListed reports whether the white list has an address or host name. The loopback
+// isWhiteListed reports whether an address or host name is on the white list. The loopback
 // addresses and their names are always on it.
 func (t *table) isWhiteListed(source string) bool {
 	if ip, ok := parseAddress(source); ok {
