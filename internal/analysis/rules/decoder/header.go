@@ -15,7 +15,7 @@ const SyslogPrefix = "syslog."
 // maxNames is the size of a worker's cache of names for structured data.
 const maxNames = 1024
 
-// DecodeLine is like Decode, but first settles where the line's syslog header ends, and
+// DecodeLine is like Decode, but first decides where the line's syslog header ends, and
 // adds its structured data as fields. It leaves the literals of the log in found.
 func (w *Worker) DecodeLine(e *event.Event, scanner *match.Scanner, found *match.Set) {
 	scanner.Scan(e.Log, found)
@@ -30,14 +30,16 @@ func (w *Worker) DecodeLine(e *event.Event, scanner *match.Scanner, found *match
 }
 
 // prefers reports whether h should replace the header that Wazuh's fixed offsets gave the
-// event. Decoders exist for both, so they decide (docs/syslog.md#existing-decoders). found
-// holds the literals of e.Log before the call, and those of the preferred log after it.
+// event. Decoders have been written for both forms, so the choice depends on which decoders
+// match (docs/syslog.md#existing-decoders). found holds the literals of e.Log before the
+// call, and those of the preferred log after it.
 func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner, found *match.Set) bool {
 	if h.Log == e.Log && h.Program == e.Program {
 		return true // only the time stamp and the host differ
 	}
 	before, _ := w.find(e, e.HasProgram, e.Program, e.Log, found)
-	// A shipped decoder may lose the line: it may have matched text that an attacker chose.
+	// The new header may take the line away from a shipped decoder, which may have matched
+	// text that an attacker chose.
 	if before != nil && (!h.IsCertain || !strings.HasPrefix(before.file, "ruleset/")) {
 		return false
 	}

@@ -105,7 +105,8 @@ func (p *pattern) possible(found *match.Set) bool {
 	return false
 }
 
-// noteMiss notes in e if a search with a pattern of n, which returned end, has given up.
+// noteMiss records in e that a search with one of n's patterns gave up, if its result end
+// says so.
 func (n *node) noteMiss(e *event.Event, end int) {
 	if end == match.GaveUp {
 		e.NoteGaveUp("decoder " + n.name)

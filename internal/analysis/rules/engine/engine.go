@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Options configure an Engine. The zero value suits a test session.
+// Options configures an Engine. The zero value suits a test session.
 type Options struct {
 	// Home is the directory below which the engine keeps queue/fts/fts-queue and
 	// queue/diff. Without it both stay in memory, and nothing touches the disk.

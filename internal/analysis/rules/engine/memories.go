@@ -22,7 +22,7 @@ const (
 	NodeLateness = 10 * time.Minute
 )
 
-// memories holds the event stores (memory.Memory) in which frequency rules keep recent
+// memories holds the event stores (frequency.Memory) in which frequency rules keep recent
 // events. Each [Worker] has its own store, and all share another for rules with
 // global_frequency and for the events of agent 000.
 type memories struct {

@@ -20,7 +20,7 @@ func processMessage(t *testing.T, w *Worker, message string) (*event.Event, even
 	return e, w.Process(e)
 }
 
-// Decoders that were written for unparsed or wrongly cut headers keep their lines.
+// Decoders that were written for unparsed or wrongly split headers still match their lines.
 func TestProcess_ChoosesHeader(t *testing.T) {
 	w := session(t, load(t, map[string]string{
 		"ruleset/decoders/a.xml": `<decoder name="sshd"><program_name>^sshd</program_name></decoder>
@@ -73,7 +73,7 @@ func TestProcess_StructuredData(t *testing.T) {
 	}
 }
 
-// Syslog devices count together, whichever worker gets their events.
+// Frequency rules count the events of syslog devices together, whichever worker gets them.
 func TestProcess_DevicesShareState(t *testing.T) {
 	e, err := New(load(t, map[string]string{
 		"ruleset/decoders/a.xml": testDecoders + `<decoder name="d"><prematch>^id </prematch><accumulate/><regex type="pcre2">^id (\d+) ?(\S*)</regex><order>id,srcip</order></decoder>`,

@@ -93,9 +93,8 @@ func (w *Worker) accumulate(e *event.Event) {
 	a.Complete(e)
 }
 
-// Evaluate applies the rules to an event that is decoded already. It scans the log only
-// if an index needs its literals, because the rules for modules' messages mostly test
-// fields.
+// Evaluate applies the rules to an event that is already decoded. It scans the log only if
+// an index needs its literals, because the rules for modules' messages mostly test fields.
 func (w *Worker) Evaluate(e *event.Event) event.Verdict {
 	w.scanned = false
 	return w.evaluate(e)

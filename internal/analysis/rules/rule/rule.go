@@ -44,7 +44,7 @@ type Tree struct {
 	Rules    []*Rule  // every rule once, in the order of loading
 	Nodes    int      // total number of nodes
 	Subjects []string // names of the dynamic fields that rules refer to, in lower case
-	Lists    []string // the text of each <list> in the files, also of rules that are left out
+	Lists    []string // the text of each <list> in the files, including those of skipped rules
 }
 
 // Counts is the condition of a frequency rule: which earlier events it counts, and how

@@ -1,5 +1,5 @@
-// Package rulexml parses the XML dialect of decoder and rule files, which differs from
-// standard XML:
+// Package rulexml parses the non-standard XML dialect of decoder and rule files. Its rules
+// are these:
 //
 //   - A file has any number of root elements. Text outside them is ignored.
 //   - There are no entities: "&lt;" is four characters. `\<` is a literal '<', and both
