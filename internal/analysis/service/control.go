@@ -25,7 +25,7 @@ const (
 	controlTooMany
 )
 
-//nolint:misspell // the texts of the original
+//nolint:misspell // Wazuh's texts
 var controlTexts = [...]string{
 	"ok", "due", "Invalid JSON input", "Empty command", "Unrecognized command", "Empty parameters", "Empty section",
 	"Unrecognized or not configured section", "Invalid agents parameter", "Error getting agents from DB", "Empty last id", "Too many agents",

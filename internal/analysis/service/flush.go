@@ -13,7 +13,7 @@ func (s *Service) Flush(ctx context.Context) error {
 	return s.output.Journal().Flush(ctx)
 }
 
-// flush returns when the worker has analysed the messages that it has got so far.
+// flush returns when the worker has analysed the messages that it has received so far.
 func (in *inbox) flush(ctx context.Context) error {
 	flushed := make(chan struct{})
 	in.mu.Lock()

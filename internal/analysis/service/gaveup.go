@@ -10,7 +10,8 @@ import (
 )
 
 // gaveUpRule is the rule of the alert about a search that reached its limit. It is built
-// in, so that it works with every ruleset. Neither Wazuh's nor Testudo's uses its id.
+// in, so that it works with every ruleset. Neither Wazuh's ruleset nor Testudo's uses its
+// id.
 var gaveUpRule = &event.Rule{
 	ID: 12, Level: 10, Groups: "testudo,search_limit,", AlwaysLog: true, NoCounter: true,
 	Description: "A pattern gave up on an event, which may hide an attack.",

@@ -30,7 +30,7 @@ type loader struct {
 	log     *slog.Logger
 	quiet   time.Duration // how long files must stay unchanged; settleTime, except in tests
 	changed chan struct{} // signalled by Config.Watch
-	asked   chan *reload  // hands the next reload to those who ask for one
+	asked   chan *reload  // passes the next reload to the callers that request one
 	reload  *reload
 
 	settings  ruleset.Settings
@@ -44,7 +44,7 @@ type loader struct {
 	broken       string          // the logged reason why the files can't be loaded; "" if they can
 	warned       map[string]bool // warnings about the ruleset in use; nil until the files have loaded once
 	findings     []string        // warnings about the files as they were last loaded, or their errors if they are broken
-	dialect      ruleset.Dialect // the one that was last logged
+	dialect      ruleset.Dialect // the dialect that was last logged
 	unsaved      *ruleset.Source // source of the ruleset in use; nil once it has been saved to disk
 	saveFailures logging.Recurring
 	state        atomic.Pointer[RulesetState]

@@ -10,7 +10,8 @@ import (
 // the reply doesn't arrive in one read.
 const maxFindings = 50
 
-// reload is one attempt to load the ruleset. All who ask before it ends share it.
+// reload is one attempt to load the ruleset. All requests that arrive before it ends share
+// its result.
 type reload struct {
 	done     chan struct{} // closed when the other fields are set
 	failed   bool
@@ -19,7 +20,7 @@ type reload struct {
 
 func newReload() *reload { return &reload{done: make(chan struct{})} }
 
-// finishReload reports the outcome of the last load to those who wait for it.
+// finishReload reports the outcome of the last load to the waiting requests.
 func (l *loader) finishReload() {
 	l.reload.failed, l.reload.findings = l.broken != "", l.findings
 	close(l.reload.done)

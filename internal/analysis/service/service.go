@@ -1,6 +1,6 @@
-// Package service runs the analysis. It receives messages from the queue socket and
-// from the agent listener, passes them through the engine, and writes alerts and
-// archives.
+// Package service runs the analysis pipeline, from incoming messages to alerts. It receives
+// messages from the queue socket and from the agent listener, passes them through the
+// engine, and writes alerts and archives.
 //
 // There is one worker per processor. All messages of an agent go to the same worker, in
 // order. If the workers fall behind, senders block; no event is dropped.

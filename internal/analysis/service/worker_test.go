@@ -227,7 +227,8 @@ func TestSenderOf(t *testing.T) {
 	}
 }
 
-// Devices use several workers, keep their order, and count together.
+// Events of syslog devices are spread over several workers, stay in order, and are counted
+// together.
 func TestService_SpreadsDevices(t *testing.T) {
 	home := newHome(t)
 	const rule = `<group name="g,"><rule id="102" level="9" frequency="10" timeframe="3600"><if_matched_sid>100</if_matched_sid><description>Many</description></rule></group>`
