@@ -1,6 +1,6 @@
-// Package unused finds the settings that have no effect with a loaded ruleset: responses and
-// destinations that no rule can reach, and entries of <ruleset> that select nothing
-// (docs/configuration.md#settings-without-effect).
+// Package unused finds the settings that have no effect with the loaded ruleset. These are
+// responses and destinations that no rule can reach, and entries of <ruleset> that select
+// nothing (docs/configuration.md#settings-without-effect).
 package unused
 
 import (
@@ -29,7 +29,7 @@ type selector struct {
 
 // blocked returns why none of the rules that s selects passes all gates, or "" if one does.
 func (s selector) blocked(rules []*rule.Rule, gates []gate) string {
-	var example *rule.Rule // the rule that gets furthest
+	var example *rule.Rule // the rule that passes the most gates
 	furthest, count := -1, 0
 	for _, r := range rules {
 		if !s.selects(r) {
@@ -76,7 +76,7 @@ func inGroups(language match.Language, pattern string, groups func(r *rule.Rule)
 	return selectors
 }
 
-// textGroups and jsonGroups return a rule's groups as alerts.log and alerts.json have them.
+// textGroups and jsonGroups return a rule's groups as alerts.log and alerts.json show them.
 func textGroups(r *rule.Rule) []string { return []string{r.Groups} }
 func jsonGroups(r *rule.Rule) []string { return alert.Groups(&r.Rule) }
 
@@ -96,7 +96,7 @@ type finder struct {
 	problems []config.Problem
 }
 
-// warn adds a problem at the line that config.Config.Source has for source.
+// warn adds a problem at the line that config.Config.Source records for source.
 func (f *finder) warn(source, format string, args ...any) {
 	file, line := f.cfg.Source(source)
 	if line == 0 {

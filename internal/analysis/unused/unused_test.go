@@ -88,7 +88,7 @@ func TestReach(t *testing.T) {
 		{mail("<rule_id>13</rule_id><group>login</group>"), "rule 13 isn't in the section's <group>"},
 		{hook("<group>login,stats,search_limit</group>"), ""},
 		{hook("<group>log</group>"), `no rule in the group "log"`},
-		{hook("<group>pci_dss_10.2</group>"), "no rule in the group"}, // alerts.json has it in another member
+		{hook("<group>pci_dss_10.2</group>"), "no rule in the group"}, // alerts.json lists this group in a separate member
 		{hook("<rule_id>17</rule_id>"), "rule 17 is below <log_alert_level>, 3"},
 		{hook("<rule_id>15</rule_id>"), "no_log"},
 		{hook("<rule_id>18</rule_id><level>6</level>"), "below the section's <level>"},
