@@ -63,7 +63,7 @@ func openElectedKeys(e *env, dir string, role config.Role) (*keyadmin.Keys, erro
 		return nil, fmt.Errorf("%w, and the node in %s isn't the master at the moment; run this on the master, which 'testudo ctl masters' names",
 			keyadmin.ErrWorker, dir)
 	}
-	keys, err := keyadmin.OpenServed(e.ctx, dir)
+	keys, err := keyadmin.OpenSocket(e.ctx, dir)
 	if errors.Is(err, keyadmin.ErrNoService) {
 		return nil, fmt.Errorf("%w; an elected master changes keys only through it, so enable <auth> in %s", err, config.ConfPath)
 	}

@@ -254,7 +254,7 @@ func (c *groupsRemoveCmd) Run(e *env) error {
 	if errors.Is(err, groups.ErrNotFound) {
 		return fmt.Errorf("%w%s", err, suggestAmong(groupNames(dir), c.Name))
 	}
-	if errors.Is(err, groups.ErrLeft) { // the group is removed; only some of its files remain
+	if errors.Is(err, groups.ErrFilesLeft) { // the group is removed; only some of its files remain
 		fmt.Fprintln(e.err, err)
 		err = nil
 	}

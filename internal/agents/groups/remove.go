@@ -14,9 +14,9 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// ErrLeft is returned if a group was removed but some of its files couldn't be deleted.
+// ErrFilesLeft is returned if a group was removed but some of its files couldn't be deleted.
 // CleanRemoved deletes them later.
-var ErrLeft = errors.New("the group was removed, but its renamed directory couldn't be deleted")
+var ErrFilesLeft = errors.New("the group was removed, but its renamed directory couldn't be deleted")
 
 const (
 	// removedPrefix, plus a random suffix, is the name of a group's directory while it
@@ -33,7 +33,7 @@ var removedDirs = [...]string{path.Dir(layout.SharedDir), layout.SharedDir}
 
 // Remove deletes the directory of a group and its contents, without following links. It
 // renames the directory first, so the group disappears atomically, even across a crash.
-// It fails with ErrName, ErrDefault, ErrNotFound or ErrLeft. The group's agents are
+// It fails with ErrName, ErrDefault, ErrNotFound or ErrFilesLeft. The group's agents are
 // updated when its database row is deleted (docs/internals/agentdb-socket.md#groups).
 func Remove(home confine.Dir, name string) error {
 	return remover{home, home.Rename, home.RemoveAll}.remove(name)
@@ -74,7 +74,7 @@ func (r remover) remove(name string) (err error) {
 		return err
 	}
 	if err := r.removeAll(aside); err != nil {
-		return fmt.Errorf("%w: %w", ErrLeft, err)
+		return fmt.Errorf("%w: %w", ErrFilesLeft, err)
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func TestRemove_Interrupted(t *testing.T) {
 				return w.root.Rename(from, to)
 			}
 			err := r.remove("web")
-			if !errors.Is(err, ErrLeft) || !errors.Is(err, cut) {
+			if !errors.Is(err, ErrFilesLeft) || !errors.Is(err, cut) {
 				t.Errorf("got %v", err)
 			}
 			names, err := List(w.root)

@@ -35,7 +35,7 @@ type Event struct {
 
 	Decoder *Decoder // nil if no decoder matched
 	Static  Fields
-	Dynamic []Named // all other decoded fields, in the order they were decoded
+	Dynamic []DynamicField // all other decoded fields, in the order they were decoded
 
 	FirstSeen bool // set by a built-in decoder: the event is new, for rules with <if_fts>
 
@@ -55,8 +55,8 @@ func (e *Event) NoteGaveUp(name string) {
 	}
 }
 
-// Named is a dynamic field: a decoded field whose name the decoder chooses.
-type Named struct {
+// DynamicField is a decoded field whose name the decoder chooses.
+type DynamicField struct {
 	Name, Value string
 }
 

@@ -111,7 +111,7 @@ func (f *FIM) Has(field FIMField) bool { return f.present&(1<<field) != 0 }
 func (f *FIM) AddTo(e *Event) {
 	for field := range fimFieldCount {
 		if f.Has(field) {
-			e.Dynamic = append(e.Dynamic, Named{fimNames[field], f.values[field]})
+			e.Dynamic = append(e.Dynamic, DynamicField{fimNames[field], f.values[field]})
 		}
 	}
 }

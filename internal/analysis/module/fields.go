@@ -22,7 +22,7 @@ func CheckPlace(e *event.Event, place string) error {
 
 // AddField adds a dynamic field to an event.
 func AddField(e *event.Event, name, value string) {
-	e.Dynamic = append(e.Dynamic, event.Named{Name: name, Value: value})
+	e.Dynamic = append(e.Dynamic, event.DynamicField{Name: name, Value: value})
 }
 
 // ListField turns a comma-separated list into the value of a field that alerts show as

@@ -59,7 +59,7 @@ func openKeys(root confine.Dir) (*keyFile, error) {
 // removed. The master would treat an empty client.keys as an accident and not
 // distribute it.
 func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
-	if err := guard.Given(k.highest); err != nil {
+	if err := guard.RecordHighest(k.highest); err != nil {
 		return err
 	}
 	var b bytes.Buffer

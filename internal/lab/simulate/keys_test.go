@@ -81,7 +81,7 @@ func guardOf(t *testing.T, root *os.Root) *keystore.Guard {
 func TestKeys_PurgedIDsAreNotReused(t *testing.T) {
 	root := emptyHome(t)
 	guard := guardOf(t, root)
-	if err := errors.Join(root.WriteFile(layout.Keys, []byte("001 a any aa\n"), 0o640), guard.Given(50)); err != nil {
+	if err := errors.Join(root.WriteFile(layout.Keys, []byte("001 a any aa\n"), 0o640), guard.RecordHighest(50)); err != nil {
 		t.Fatal(err)
 	}
 	s := &Simulation{root: root, o: Options{Count: 3}, nodes: []node{{home: root.Name(), master: true}}}

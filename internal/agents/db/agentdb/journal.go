@@ -363,11 +363,11 @@ func readJournal(c *sqlitedb.Conn) (last map[agent.ID]journalEntry, malformed in
 	return last, malformed, err
 }
 
-// LeftInJournal returns the keep-alives in the journal table, for callers that read the
+// JournalKeepalives returns the keep-alives in the journal table, for callers that read the
 // file without a Store. A running or crashed process may not have copied them to the
 // agents' rows yet. The caller must ignore a returned keep-alive if last_keepalive in
 // the agent's row is later or NULL.
-func LeftInJournal(c *sqlitedb.Conn) (map[agent.ID]int64, error) {
+func JournalKeepalives(c *sqlitedb.Conn) (map[agent.ID]int64, error) {
 	tables := 0
 	err := sqlitedb.Select(c, "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 't_keepalive'", func(*sqlitedb.Stmt) error {
 		tables++

@@ -141,7 +141,7 @@ func (b *fileBackend) list(ctx context.Context, f Filter, each func(Agent) error
 		if err != nil {
 			return err
 		}
-		later, err := agentdb.LeftInJournal(c) // keep-alives that a killed node had not yet written to the rows
+		later, err := agentdb.JournalKeepalives(c) // keep-alives that a killed node had not yet written to the rows
 		if err != nil {
 			return err
 		}

@@ -18,10 +18,10 @@ type Origin string
 
 // The data sources of a Reader.
 const (
-	Served Origin = "node"    // a Testudo node, through its extension commands
-	Asked  Origin = "service" // another database server, through SQL
-	File   Origin = "file"    // the database file, if no server is running
-	Memory Origin = "memory"  // the list passed to FromList
+	ViaNode Origin = "node"    // a Testudo node, through its extension commands
+	ViaSQL  Origin = "service" // another database server, through SQL
+	File    Origin = "file"    // the database file, if no server is running
+	Memory  Origin = "memory"  // the list passed to FromList
 )
 
 // backend implements Reader for one Origin.
@@ -38,7 +38,7 @@ type Reader struct {
 	local backend   // the database file or an in-memory list; nil if conn is set
 
 	mu     sync.Mutex
-	origin Origin // for a socket: Served, or Asked after falling back to plain SQL
+	origin Origin // for a socket: ViaNode, or ViaSQL after falling back to plain SQL
 }
 
 // Open returns a Reader for the database in the installation directory home. It uses
@@ -47,7 +47,7 @@ type Reader struct {
 func Open(ctx context.Context, home string) (*Reader, error) {
 	conn, err := wdb.ConnectHome(ctx, home)
 	if err == nil {
-		return &Reader{conn: conn, origin: Served}, nil
+		return &Reader{conn: conn, origin: ViaNode}, nil
 	}
 	if !errors.Is(err, wdb.ErrNoServer) {
 		return nil, err
@@ -65,11 +65,11 @@ func OpenSocket(ctx context.Context, path string) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Reader{conn: conn, origin: Served}, nil
+	return &Reader{conn: conn, origin: ViaNode}, nil
 }
 
-// Origin returns the data source. A Reader on a socket first reports [Served]. That
-// changes to [Asked] if a query shows that the server lacks Testudo's extension
+// Origin returns the data source. A Reader on a socket first reports [ViaNode]. That
+// changes to [ViaSQL] if a query shows that the server lacks Testudo's extension
 // commands.
 func (r *Reader) Origin() Origin {
 	r.mu.Lock()
@@ -117,13 +117,13 @@ func (r *Reader) withBackend(query func(backend) error) error {
 	if r.local != nil {
 		return query(r.local)
 	}
-	if r.Origin() == Served {
+	if r.Origin() == ViaNode {
 		err := query(extensionBackend{r.conn})
 		if !isUnknownCommand(err) {
 			return err
 		}
 		r.mu.Lock()
-		r.origin = Asked
+		r.origin = ViaSQL
 		r.mu.Unlock()
 	}
 	return query(sqlBackend{r.conn})

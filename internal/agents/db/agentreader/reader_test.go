@@ -153,7 +153,7 @@ func TestReader_ServiceAndFile(t *testing.T) {
 			want := agentreader.File
 			if served {
 				serveSQLOnly(t, dir)
-				want = agentreader.Asked
+				want = agentreader.ViaSQL
 			}
 			for name, c := range map[string]struct {
 				filter agentreader.Filter
@@ -236,7 +236,7 @@ func TestReader_ExtensionCommands(t *testing.T) {
 		}
 	})
 	ids, total, origin := list(t, dir, agentreader.Filter{Group: "web"})
-	if diff := cmp.Diff([]string{"001", "002", "003"}, ids); diff != "" || total != 3 || origin != agentreader.Served {
+	if diff := cmp.Diff([]string{"001", "002", "003"}, ids); diff != "" || total != 3 || origin != agentreader.ViaNode {
 		t.Errorf("total %d from %s\n%s", total, origin, diff)
 	}
 	mu.Lock()

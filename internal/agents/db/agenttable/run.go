@@ -32,8 +32,8 @@ func Run(c *sqlitedb.Conn, version Version, command string, now time.Time) (repl
 	return reply, nil
 }
 
-// Knows reports whether Run handles commands that start with the word verb.
-func Knows(verb string) bool { return lookup(verb) != nil }
+// HasVerb reports whether Run handles commands that start with the word verb.
+func HasVerb(verb string) bool { return lookup(verb) != nil }
 
 // verb is the first word of a command.
 type verb struct {

@@ -27,7 +27,7 @@ func (s *Server) parseTableCommand(request string) (c tableCommand, ok bool) {
 	rest, isAgent := strings.CutPrefix(request, "agent ")
 	word, text, _ := cut(rest)
 	verb, _, _ := cut(text)
-	if !isAgent || s.inv == nil || !agenttable.Knows(verb) {
+	if !isAgent || s.inv == nil || !agenttable.HasVerb(verb) {
 		return c, false
 	}
 	id, valid := strictID(word)

@@ -91,7 +91,7 @@ func TestServer_SendsListsRowByRow(t *testing.T) {
 
 func TestServer_EveryAgentVerbHasAHandler(t *testing.T) {
 	for _, v := range new(Server).agentVerbs() {
-		if own := v.do != nil || v.doAgent != nil; own == agenttable.Knows(v.name) {
+		if own := v.do != nil || v.doAgent != nil; own == agenttable.HasVerb(v.name) {
 			t.Errorf("%s needs exactly one handler", v.name)
 		}
 	}

@@ -29,7 +29,7 @@ func (s *Server) handleAgent(ctx context.Context, rest string) reply {
 	if s.inv == nil {
 		return noDatabase(agentID(id))
 	}
-	if verb, _, _ := cut(rest); agenttable.Knows(verb) {
+	if verb, _, _ := cut(rest); agenttable.HasVerb(verb) {
 		return s.execTableCommand(ctx, tableCommand{agentID(id), verb, rest})
 	}
 	return s.agents.answer(ctx, agentID(id), rest)

@@ -21,9 +21,9 @@ var ErrAddress = errors.New("an agent's address is \"any\", an address, or a net
 // textual forms (docs/internals/enrolment-messages.md#ids-keys-and-addresses). For
 // "any", all three are AnyAddress.
 type Address struct {
-	Asked  string // form used in replies: IPv6 expanded, IPv4 as the agent wrote it
-	Stored string // form written to client.keys
-	Bare   string // form without prefix length, used in the database and to find duplicates
+	Requested string // form used in replies: IPv6 expanded, IPv4 as the agent wrote it
+	Stored    string // form written to client.keys
+	Bare      string // form without prefix length, used in the database and to find duplicates
 }
 
 // ParseAddress parses an address from a request or from client.keys. It drops a leading
@@ -52,7 +52,7 @@ func ParseAddress(text string) (Address, error) {
 }
 
 func address4(text string, ip netip.Addr, mask string, isNet bool) (Address, error) {
-	a := Address{Asked: text, Stored: ip.String(), Bare: ip.String()}
+	a := Address{Requested: text, Stored: ip.String(), Bare: ip.String()}
 	if !isNet {
 		return a, nil
 	}
@@ -102,9 +102,9 @@ func address6(ip netip.Addr, mask string, isNet bool) (Address, error) {
 	if length == 0 {
 		return a, nil // Wazuh drops a prefix length of 0
 	}
-	a.Asked += "/" + strconv.Itoa(int(length))
+	a.Requested += "/" + strconv.Itoa(int(length))
 	if int(length) < ip.BitLen() {
-		a.Stored = a.Asked
+		a.Stored = a.Requested
 	}
 	return a, nil
 }

@@ -32,7 +32,7 @@ func TestParseAddress(t *testing.T) {
 		{"2001:db8::1/08", Address{one + "/8", one + "/8", one}},
 		{"2001:db8::1/128", Address{one + "/128", one, one}},
 		{"2001:db8::1/0", Address{one, one, one}},
-		{"::", Address{Asked: "0000:0000:0000:0000:0000:0000:0000:0000", Stored: "0000:0000:0000:0000:0000:0000:0000:0000", Bare: "0000:0000:0000:0000:0000:0000:0000:0000"}},
+		{"::", Address{Requested: "0000:0000:0000:0000:0000:0000:0000:0000", Stored: "0000:0000:0000:0000:0000:0000:0000:0000", Bare: "0000:0000:0000:0000:0000:0000:0000:0000"}},
 		{"0::/64", Address{"0000:0000:0000:0000:0000:0000:0000:0000/64", "0000:0000:0000:0000:0000:0000:0000:0000/64", "0000:0000:0000:0000:0000:0000:0000:0000"}},
 		{"::ffff:a00:7", Address{"0000:0000:0000:0000:0000:FFFF:0A00:0007", "0000:0000:0000:0000:0000:FFFF:0A00:0007", "0000:0000:0000:0000:0000:FFFF:0A00:0007"}},
 	}
@@ -78,7 +78,7 @@ func FuzzParseAddress(f *testing.F) {
 			}
 			return
 		}
-		for _, form := range []string{a.Asked, a.Stored, a.Bare} {
+		for _, form := range []string{a.Requested, a.Stored, a.Bare} {
 			if len(form) > maxAddress || !storable(form) || strings.ContainsAny(form, "!'") {
 				t.Fatalf("%q becomes %q", text, form)
 			}

@@ -19,7 +19,7 @@ type Answer struct {
 	Refusal *Refusal // nil on success
 	ID      string   // "" if the answer holds Text instead of an agent
 	Name    string
-	IP      string // the agent's address, formatted like Address.Asked
+	IP      string // the agent's address, formatted like Address.Requested
 	Key     agent.Secret
 	Text    string
 	Held    *HeldKey // may accompany a Refusal with CodeSuperseded

@@ -138,7 +138,7 @@ func (l *lineReader) address(peer netip.Addr, ofPeer bool) (string, error) {
 	if err != nil {
 		return "", refusal("Invalid IP: ", text)
 	}
-	return a.Asked, nil
+	return a.Requested, nil
 }
 
 // IsTooNew reports whether a manager of the given release refuses an agent's version, such

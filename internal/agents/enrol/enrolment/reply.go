@@ -19,7 +19,7 @@ const maxIDDigits = 8
 
 // Accepted returns the reply that gives an agent its key
 // (docs/internals/enrolment-messages.md#the-reply), without a newline. Pass the address
-// as it is written in the field [Address.Asked].
+// as it is written in the field [Address.Requested].
 func Accepted(id, name, address string, key agent.Secret) []byte {
 	return fmt.Appendf(nil, "%s%s %s %s %s'", AcceptedPrefix, id, name, address, key.Reveal())
 }

@@ -26,7 +26,7 @@ type Request struct {
 	Name    string
 	Version string   // the agent's version as it was sent; "" if absent
 	Groups  []string // nil if no groups are requested
-	Address string   // "", AddressOfPeer or an address; after ParseLine, in the form of Address.Asked
+	Address string   // "", AddressOfPeer or an address; after ParseLine, in the form of Address.Requested
 	KeyHash string   // KeyHash of the agent's current key; "" if it has none
 	Origin  Origin   // set by the node that receives the request; not part of the line
 }

@@ -119,7 +119,7 @@ func (k *fileKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
 		}
 	}
 	addition := keystore.Addition{
-		Entry: keystore.Entry{ID: a.ID, Name: a.Name, Address: address.Stored, Secret: a.Key}, Asked: address.Asked,
+		Entry: keystore.Entry{ID: a.ID, Name: a.Name, Address: address.Stored, Secret: a.Key}, Requested: address.Requested,
 	}
 	for {
 		entry, err := k.store.Add(ctx, addition)

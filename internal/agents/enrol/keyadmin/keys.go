@@ -31,8 +31,8 @@ type Origin string
 
 // The ways to change keys.
 const (
-	Served Origin = "service" // through the socket of a Testudo node or wazuh-authd
-	File   Origin = "file"    // directly in client.keys
+	ViaSocket Origin = "service" // through the socket of a Testudo node or wazuh-authd
+	File      Origin = "file"    // directly in client.keys
 )
 
 // Addition describes an agent to register.
@@ -63,7 +63,7 @@ type Keys struct {
 // Open prepares to change the keys in a master's installation directory. It uses the
 // enrolment socket if a process serves it, and edits client.keys otherwise. For a
 // worker's directory it returns ErrWorker. It takes the role from ossec.conf, so use
-// OpenServed if the master is elected.
+// OpenSocket if the master is elected.
 func Open(ctx context.Context, dir string) (*Keys, error) {
 	cfg, problems := config.Load(config.LoadOptions{Home: dir})
 	switch {
@@ -72,7 +72,7 @@ func Open(ctx context.Context, dir string) (*Keys, error) {
 	case !cfg.Cluster.Disabled && cfg.Cluster.Role != config.Master:
 		return nil, ErrWorker
 	}
-	if keys, err := OpenServed(ctx, dir); !errors.Is(err, ErrNoService) {
+	if keys, err := OpenSocket(ctx, dir); !errors.Is(err, ErrNoService) {
 		return keys, err
 	}
 	f, err := openFile(ctx, dir, cfg)
@@ -82,14 +82,14 @@ func Open(ctx context.Context, dir string) (*Keys, error) {
 	return &Keys{dir, File, f}, nil
 }
 
-// OpenServed is like Open, but never edits client.keys: it returns ErrNoService instead.
+// OpenSocket is like Open, but never edits client.keys: it returns ErrNoService instead.
 // It doesn't check the node's role.
-func OpenServed(ctx context.Context, dir string) (*Keys, error) {
+func OpenSocket(ctx context.Context, dir string) (*Keys, error) {
 	s := socketKeys{dir}
 	if err := s.ping(ctx); err != nil {
 		return nil, err
 	}
-	return &Keys{dir, Served, s}, nil
+	return &Keys{dir, ViaSocket, s}, nil
 }
 
 // Home returns the directory that was passed to Open.

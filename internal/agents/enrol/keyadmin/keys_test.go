@@ -98,7 +98,7 @@ func TestSocket_RequestFormat(t *testing.T) {
 		return `{"error":0,"data":"Agent deleted successfully."}`
 	}}
 	r.serve(t, dir)
-	keys := open(t, dir, keyadmin.Served)
+	keys := open(t, dir, keyadmin.ViaSocket)
 	k, err := keys.Add(t.Context(), keyadmin.Addition{Name: "web-01", Address: "10.0.0.0/255.0.0.0", Groups: []string{"a", "b"}, Replace: true})
 	if err != nil || k.Text != "007" || k.ID != 7 || k.Secret.Reveal() != key64 || k.Address != "10.0.0.0/255.0.0.0" {
 		t.Errorf("got %v, %v", k, err)
@@ -139,7 +139,7 @@ func TestSocket_Refusals(t *testing.T) {
 	text := ""
 	r := &fakeRegistrar{answer: func(string) string { return text }}
 	r.serve(t, dir)
-	keys := open(t, dir, keyadmin.Served)
+	keys := open(t, dir, keyadmin.ViaSocket)
 	text = `{"error":9008,"message":"Duplicate name"}`
 	if _, err := keys.Add(t.Context(), keyadmin.Addition{Name: "web-01"}); err == nil || err.Error() != `refused: "Duplicate name" (9008): another agent has this name, or it is the name of this host` {
 		t.Errorf("got %v", err)

@@ -139,7 +139,7 @@ func TestAdd_Conflicts(t *testing.T) {
 		{"003", "gone", "10.0.0.9", "", nil, ""},
 	} {
 		a := newcomer(tc.name, tc.address)
-		a.ID, a.Asked = tc.id, tc.asked
+		a.ID, a.Requested = tc.id, tc.asked
 		_, err := s.Add(t.Context(), a)
 		if !errors.Is(err, tc.want) {
 			t.Errorf("%+v: %v", tc, err)

@@ -28,10 +28,10 @@ func (e Entry) Same(o Entry) bool {
 type Addition struct {
 	Entry // an empty ID means the next free id; a zero Added means now
 
-	// Asked is the address as the agent requested it, and is used to check for
+	// Requested is the address as the agent requested it, and is used to check for
 	// duplicates. It defaults to Address. The two differ for an address such as
 	// "10.0.0.7/32", which is stored without its prefix length.
-	Asked string
+	Requested string
 
 	// Replace lists entries to remove together with this addition. An entry that has
 	// been removed or changed since the caller read it is ignored.
@@ -83,8 +83,8 @@ func (e *ConflictError) Unwrap() error { return e.Err }
 // anyAddress is the address of an agent that may connect from anywhere.
 const anyAddress = "any"
 
-// Bare returns an address from client.keys without its prefix length.
-func Bare(address string) string {
+// BareAddress returns an address from client.keys without its prefix length.
+func BareAddress(address string) string {
 	bare, _, _ := strings.Cut(address, "/")
 	return bare
 }

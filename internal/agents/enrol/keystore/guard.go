@@ -67,9 +67,9 @@ func (g *Guard) Highest() (agent.ID, error) {
 	return agent.ID(m.Highest), err
 }
 
-// Given records that all ids up to highest have been used. Call it before changing
+// RecordHighest records that all ids up to highest have been used. Call it before changing
 // client.keys.
-func (g *Guard) Given(highest agent.ID) error {
+func (g *Guard) RecordHighest(highest agent.ID) error {
 	m, err := readMark(g.root)
 	if err != nil || int(highest) <= m.Highest {
 		return err

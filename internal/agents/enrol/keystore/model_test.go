@@ -68,7 +68,7 @@ func (w *model) conflicts(a Addition) bool {
 		if slices.ContainsFunc(a.Replace, e.Same) {
 			continue
 		}
-		if e.ID == a.ID || e.Name == a.Name || a.Address != "any" && Bare(e.Address) == a.Address {
+		if e.ID == a.ID || e.Name == a.Name || a.Address != "any" && BareAddress(e.Address) == a.Address {
 			return true
 		}
 	}

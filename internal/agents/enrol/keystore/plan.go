@@ -116,7 +116,7 @@ func (p *plan) add(a *Addition, purge bool) (e Entry, err error) {
 
 // conflict returns a *ConflictError if the addition's id, address or name is taken.
 func (p *plan) conflict(a *Addition) error {
-	asked := a.Asked
+	asked := a.Requested
 	if asked == "" {
 		asked = a.Address
 	}

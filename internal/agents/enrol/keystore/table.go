@@ -96,7 +96,7 @@ func (l *line) bareAddress() string {
 		return ""
 	}
 	if a := l.address(); a != anyAddress {
-		return Bare(a)
+		return BareAddress(a)
 	}
 	return ""
 }

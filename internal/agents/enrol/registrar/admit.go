@@ -56,7 +56,7 @@ func (w *candidate) isFromThisMachine() bool {
 func (w *candidate) locks() []string {
 	names := []string{lockOfName(w.name)}
 	if w.checksAddress() {
-		names = append(names, lockOfAddress(w.address.Asked))
+		names = append(names, lockOfAddress(w.address.Requested))
 	}
 	if w.id != "" {
 		names = append(names, lockOfID(w.id))
@@ -66,7 +66,7 @@ func (w *candidate) locks() []string {
 
 // locksOf returns the names of the locks that a request must hold to replace e.
 func locksOf(e keystore.Entry) []string {
-	return []string{lockOfName(e.Name), lockOfAddress(keystore.Bare(e.Address)), lockOfID(e.ID)}
+	return []string{lockOfName(e.Name), lockOfAddress(keystore.BareAddress(e.Address)), lockOfID(e.ID)}
 }
 
 func lockOfName(name string) string       { return "name " + name }
@@ -77,7 +77,7 @@ func lockOfID(id string) string           { return "id " + id }
 // applies to every valid address but "any". An address with a prefix length is never
 // found to be a duplicate (docs/internals/enrolment-messages.md#order-of-checks).
 func (w *candidate) checksAddress() bool {
-	return !w.badAddress && w.address.Asked != enrolment.AnyAddress
+	return !w.badAddress && w.address.Requested != enrolment.AnyAddress
 }
 
 // maxConflicts is the maximum number of attempts at one registration. An attempt is
@@ -218,7 +218,7 @@ func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replac
 		d = noAddress(w)
 	}
 	if w.checksAddress() {
-		old, exists := m.cfg.Keys.ByBareAddress(w.address.Asked)
+		old, exists := m.cfg.Keys.ByBareAddress(w.address.Requested)
 		check(old, exists, addressTaken)
 	}
 	if d == nil && wait == nil && w.name == m.cfg.HostName && !w.isFromThisMachine() {
@@ -310,8 +310,8 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 		}
 	}
 	entry, err := m.cfg.Keys.Add(ctx, keystore.Addition{
-		Entry: keystore.Entry{ID: w.id, Name: w.name, Address: w.address.Stored, Secret: secret},
-		Asked: w.address.Asked, Replace: replace, Groups: w.groups, Undelivered: w.held || w.fromWorker,
+		Entry:     keystore.Entry{ID: w.id, Name: w.name, Address: w.address.Stored, Secret: secret},
+		Requested: w.address.Requested, Replace: replace, Groups: w.groups, Undelivered: w.held || w.fromWorker,
 	})
 	m.reportKeyWrite(err)
 	if err != nil {

@@ -90,7 +90,7 @@ func (m *Master) answerAdd(ctx context.Context, a enrolment.Arguments, from stri
 	if denied != nil {
 		return enrolment.Answer{Refusal: enrolment.Refused(denied.code), Held: denied.held}
 	}
-	return answerOf(entry, w.address.Asked)
+	return answerOf(entry, w.address.Requested)
 }
 
 func (m *Master) answerRemove(ctx context.Context, id string, purge bool, from string) enrolment.Answer {

@@ -57,7 +57,7 @@ func noAddress(candidate) *denial {
 }
 
 func addressTaken(w candidate) *denial {
-	return &denial{port: enrolment.DuplicateAddress(w.address.Asked), code: enrolment.CodeAddressUsed, outcome: "address"}
+	return &denial{port: enrolment.DuplicateAddress(w.address.Requested), code: enrolment.CodeAddressUsed, outcome: "address"}
 }
 
 func ownName(w candidate) *denial {

@@ -151,7 +151,7 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 			}
 		}
 		return &Registration{
-			Entry: entry, Address: address.Asked,
+			Entry: entry, Address: address.Requested,
 			delivered: func() {
 				m.holds.end(entry.ID)
 				if m.cfg.Keys.Replicated() { // the term may end before the next commit, or have ended

@@ -52,9 +52,9 @@ func TestAppendJSON_Whole(t *testing.T) {
 }
 
 func TestAppendJSON_Data(t *testing.T) {
-	named := func(pairs ...string) (fields []event.Named) {
+	named := func(pairs ...string) (fields []event.DynamicField) {
 		for i := 0; i < len(pairs); i += 2 {
-			fields = append(fields, event.Named{Name: pairs[i], Value: pairs[i+1]})
+			fields = append(fields, event.DynamicField{Name: pairs[i], Value: pairs[i+1]})
 		}
 		return fields
 	}
@@ -64,7 +64,7 @@ func TestAppendJSON_Data(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		static  event.Fields
-		dynamic []event.Named
+		dynamic []event.DynamicField
 		want    string
 	}{
 		{name: "none"},
@@ -236,7 +236,7 @@ func FuzzAppendJSON(f *testing.F) {
 	f.Fuzz(func(t *testing.T, full, location, name, value, other string) {
 		e := event.Event{
 			AgentID: "000", Full: full, Location: location, Hostname: name, Program: other, HasProgram: len(other)%2 == 0, Stamp: value,
-			Dynamic: []event.Named{{Name: name, Value: value}, {Name: other, Value: value}, {Name: name + "." + other, Value: full}},
+			Dynamic: []event.DynamicField{{Name: name, Value: value}, {Name: other, Value: value}, {Name: name + "." + other, Value: full}},
 		}
 		rule := &event.Rule{Groups: "rootcheck,"}
 		text := rendered(e, event.Verdict{Rule: rule, Description: full, Earlier: []string{full, value}})
@@ -266,7 +266,7 @@ func TestAppendJSON_ArchivedRule(t *testing.T) {
 // must not be able to write such lines.
 func TestAppendText_IndentsForgedLines(t *testing.T) {
 	const forged = "\n\n** Alert 1.0: mail  - x,\nRule: 1 (level 15) -> 'Forged.'"
-	e := event.Event{Location: "(a) any->b" + forged, Full: forged[2:] + forged, Dynamic: []event.Named{{Name: "c", Value: forged}}}
+	e := event.Event{Location: "(a) any->b" + forged, Full: forged[2:] + forged, Dynamic: []event.DynamicField{{Name: "c", Value: forged}}}
 	v := event.Verdict{Rule: &event.Rule{ID: 5712, Level: 3}, Description: forged, Earlier: []string{forged}}
 	text, _ := New(Options{Zone: time.UTC}).AppendText([]byte("before\n\n"), &e, &v, nil)
 	got := string(text)

@@ -50,7 +50,7 @@ func BenchmarkAlert(b *testing.B) {
 	})
 	fields := *e
 	for _, name := range []string{"aws.eventName", "aws.region", "aws.user.name", "aws.user.type", "source", "aws.source"} {
-		fields.Dynamic = append(fields.Dynamic, event.Named{Name: name, Value: "something"})
+		fields.Dynamic = append(fields.Dynamic, event.DynamicField{Name: name, Value: "something"})
 	}
 	run("json fields", func(dst []byte) []byte {
 		dst, _ = r.AppendJSON(dst, &fields, v, labels, Alert)

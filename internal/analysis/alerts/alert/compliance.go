@@ -23,7 +23,7 @@ var ruleMembers = []string{"level", "description", "id", "mitre", "cve", "info",
 // an SCA check adds to the rule's requirements, and a rootcheck finding replaces them.
 // Wazuh writes the key twice in that case, and JSON readers take the last one or fail.
 func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck bool) []byte {
-	var few [16]event.Named
+	var few [16]event.DynamicField
 	standards := appendStandards(few[:0], e.Dynamic)
 	if isRootcheck {
 		standards = appendBenchmarks(standards, e.Full)
@@ -56,7 +56,7 @@ func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck b
 // appendStandards appends the compliance fields of an SCA check, without their prefix.
 // Like Wazuh, it takes the first of two equal names, and skips names with a dot, which
 // are nested objects in the alert's data.
-func appendStandards(standards, fields []event.Named) []event.Named {
+func appendStandards(standards, fields []event.DynamicField) []event.DynamicField {
 	for _, field := range fields {
 		if name, ok := strings.CutPrefix(field.Name, complianceField); ok && !strings.Contains(name, ".") {
 			standards = appendStandard(standards, name, field.Value)
@@ -67,17 +67,17 @@ func appendStandards(standards, fields []event.Named) []event.Named {
 
 // appendStandard appends a standard with its comma-separated requirements, unless it has
 // none, is there already or has a reserved name.
-func appendStandard(standards []event.Named, name, requirements string) []event.Named {
+func appendStandard(standards []event.DynamicField, name, requirements string) []event.DynamicField {
 	isReserved := slices.ContainsFunc(ruleMembers, func(member string) bool { return fold.Equal(name, member) })
 	if requirements == "" || isReserved || indexFold(standards, name) >= 0 {
 		return standards
 	}
-	return append(standards, event.Named{Name: name, Value: requirements})
+	return append(standards, event.DynamicField{Name: name, Value: requirements})
 }
 
 // indexFold returns the index of the field with this name, ignoring case, or -1.
-func indexFold(fields []event.Named, name string) int {
-	return slices.IndexFunc(fields, func(f event.Named) bool { return fold.EqualFold(f.Name, name) })
+func indexFold(fields []event.DynamicField, name string) int {
+	return slices.IndexFunc(fields, func(f event.DynamicField) bool { return fold.EqualFold(f.Name, name) })
 }
 
 // appendRequirements appends the items of a comma-separated list to the unclosed JSON
@@ -101,7 +101,7 @@ const maxBenchmarks = 1023
 
 // appendBenchmarks appends the standards that a rootcheck log has in braces, such as
 // "{CIS: 4.1 Debian, 4.2}".
-func appendBenchmarks(standards []event.Named, full string) []event.Named {
+func appendBenchmarks(standards []event.DynamicField, full string) []event.DynamicField {
 	full = full[:min(len(full), maxBenchmarks)]
 	for {
 		_, rest, ok := strings.Cut(full, "{")

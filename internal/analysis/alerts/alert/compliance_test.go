@@ -23,9 +23,9 @@ func TestAppendGroups_Compliance(t *testing.T) {
 		{"member of the rule", [][2]string{{"level", "0"}, {"ID", "1"}, {"mail", "true"}}, unchanged},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			fields := make([]event.Named, len(test.standards))
+			fields := make([]event.DynamicField, len(test.standards))
 			for i, standard := range test.standards {
-				fields[i] = event.Named{Name: complianceField + standard[0], Value: standard[1]}
+				fields[i] = event.DynamicField{Name: complianceField + standard[0], Value: standard[1]}
 			}
 			if got := string(appendGroups(nil, groups, &event.Event{Dynamic: fields}, false)); got != test.want {
 				t.Errorf("got  %s\nwant %s", got, test.want)

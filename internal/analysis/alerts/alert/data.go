@@ -52,7 +52,7 @@ type node struct {
 //
 // Fields with an empty value are omitted, unless static is nil, as it is for agent
 // labels.
-func appendNested(dst []byte, fields []event.Named, static *event.Fields) []byte {
+func appendNested(dst []byte, fields []event.DynamicField, static *event.Fields) []byte {
 	var few [48]node
 	t := append(tree(few[:0]), node{})
 	var last objectRef
@@ -73,7 +73,7 @@ type objectRef struct {
 // insert adds a field. The parameter last is the object that received the previous
 // field. The search starts there, because consecutive fields usually belong to the same
 // object.
-func (t tree) insert(field event.Named, static *event.Fields, last *objectRef) tree {
+func (t tree) insert(field event.DynamicField, static *event.Fields, last *objectRef) tree {
 	rest, inLast := strings.CutPrefix(field.Name, last.prefix)
 	object := int32(0)
 	if inLast {

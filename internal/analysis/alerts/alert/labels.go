@@ -24,7 +24,7 @@ type Labels struct {
 func NewLabels(labels []Label, showHidden bool) *Labels {
 	l := &Labels{}
 	var (
-		shown  []event.Named
+		shown  []event.DynamicField
 		member bool
 	)
 	for _, label := range labels {
@@ -38,7 +38,7 @@ func NewLabels(labels []Label, showHidden bool) *Labels {
 		if label.Hidden && !showHidden {
 			continue
 		}
-		shown = append(shown, event.Named{Name: label.Key, Value: label.Value})
+		shown = append(shown, event.DynamicField{Name: label.Key, Value: label.Value})
 		l.text = append(l.text, label.Key...)
 		l.text = append(l.text, ": "...)
 		l.text = append(l.text, label.Value...)

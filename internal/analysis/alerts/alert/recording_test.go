@@ -167,7 +167,7 @@ func parseLabels(t *testing.T, agent object) *Labels {
 }
 
 // appendFlat flattens a JSON member into fields with dotted names and appends them.
-func appendFlat(t *testing.T, fields []event.Named, name string, value json.RawMessage) []event.Named {
+func appendFlat(t *testing.T, fields []event.DynamicField, name string, value json.RawMessage) []event.DynamicField {
 	t.Helper()
 	switch {
 	case value == nil:
@@ -176,9 +176,9 @@ func appendFlat(t *testing.T, fields []event.Named, name string, value json.RawM
 			fields = appendFlat(t, fields, strings.TrimPrefix(name+"."+m.name, "."), m.value)
 		}
 	case value[0] == '"':
-		fields = append(fields, event.Named{Name: name, Value: decode[string](t, value)})
+		fields = append(fields, event.DynamicField{Name: name, Value: decode[string](t, value)})
 	default:
-		fields = append(fields, event.Named{Name: name, Value: string(value)})
+		fields = append(fields, event.DynamicField{Name: name, Value: string(value)})
 	}
 	return fields
 }
@@ -366,7 +366,7 @@ func TestLive_Recorded(t *testing.T) {
 			if archive.get("agentless") != nil { // the JSON of agentless events omits agent 000's labels
 				r.labels = NewLabels([]Label{{Key: "site", Value: "hq"}}, false)
 			}
-			if slices.ContainsFunc(r.event.Dynamic, func(f event.Named) bool { return f.Value[0] == '[' }) {
+			if slices.ContainsFunc(r.event.Dynamic, func(f event.DynamicField) bool { return f.Value[0] == '[' }) {
 				return // can't compare alerts.log: it shows arrays with spacing that the JSON lacks
 			}
 			r.event.Full = full

@@ -64,7 +64,7 @@ func indentLines(text []byte, from int, marker string) []byte {
 }
 
 // appendFieldLines appends a line for each field that isn't empty.
-func appendFieldLines(dst []byte, fields []event.Named) []byte {
+func appendFieldLines(dst []byte, fields []event.DynamicField) []byte {
 	for _, field := range fields {
 		if field.Value != "" {
 			dst = append(append(append(dst, field.Name...), ": "...), field.Value...)

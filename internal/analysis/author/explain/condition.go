@@ -80,7 +80,7 @@ func (t *inquiry) failure(c *rule.Condition) (*Condition, string) {
 // must ...".
 func fieldTest(c *rule.Condition) (test, pattern, demand string) {
 	switch c.Test {
-	case rule.Fits:
+	case rule.Matches:
 		test, pattern = c.Pattern.Language().String(), c.Pattern.String()
 		return test, pattern, fmt.Sprintf("match %s (%s)", quote(pattern), test)
 	case rule.Equals:

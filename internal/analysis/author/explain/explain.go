@@ -109,7 +109,7 @@ func (x *Explainer) find(id int) *rule.Rule {
 func (t *inquiry) alert(v *event.Verdict) (alert bool, reason string) {
 	r := v.Rule
 	switch {
-	case t.DropFirewall && engine.NodeDrops(t.event):
+	case t.DropFirewall && engine.IsIncompleteFirewall(t.event):
 		return false, "a node drops firewall events that lack one of action, srcip, dstip, srcport, dstport and protocol (analysisd.log_fw)"
 	case r == nil:
 		return false, "no rule fired"

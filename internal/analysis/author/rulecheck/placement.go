@@ -50,7 +50,7 @@ func (t *tree) checkCost(e *entry) {
 	}
 	isSearch := func(outline string) bool { return prefix(outline) == "" && strings.Contains(outline, gap) }
 	k := e.claims[0]
-	if k.Test == rule.Fits && k.Subject == rule.Log && k.Literals == nil && !k.shape.anyText &&
+	if k.Test == rule.Matches && k.Subject == rule.Log && k.Literals == nil && !k.shape.anyText &&
 		!strings.HasPrefix(k.Pattern.String(), "^") && k.Pattern.Language() != match.OSMatch && slices.ContainsFunc(k.shape.outlines, isSearch) {
 		t.report(costlyPattern, e.source.place("regex", "match"), "Rule %d searches every log that no earlier rule takes: it has no parent, and its pattern has no fixed text.", e.ID).
 			advise("Add <if_sid>, <decoded_as> or a fixed word that these logs have.")

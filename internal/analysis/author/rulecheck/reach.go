@@ -109,7 +109,7 @@ func (t *tree) claimObstacle(own claim, here path) func() {
 	switch own.Test {
 	case rule.DecodedAs:
 		return t.decoderObstacle(e, own.Text, here.category)
-	case rule.Fits, rule.Equals, rule.InNetworks, rule.InList:
+	case rule.Matches, rule.Equals, rule.InNetworks, rule.InList:
 		return t.fieldObstacle(e, own.Subject, here)
 	}
 	return nil

@@ -55,7 +55,7 @@ func newTree(c *checker, loaded *rule.Tree) *tree {
 		for i := range r.Conditions {
 			k := claim{Condition: &r.Conditions[i], of: e}
 			switch k.Test {
-			case rule.Fits:
+			case rule.Matches:
 				k.shape = c.shape(patternKey{k.Pattern.Language(), k.Pattern.String()})
 			case rule.Equals:
 				k.shape = exactly(k.Text)

@@ -34,10 +34,10 @@ func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err
 	answer, err := d.db.Query(ctx, e.Shorten(request, maxRequest, event.CutValue))
 	e.Decoder, e.FirstSeen = &d.info, answer == "ok 2" || err != nil
 	if title, ok := titleOf(e.Log); ok {
-		e.Dynamic = append(e.Dynamic, event.Named{Name: "title", Value: title})
+		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: "title", Value: title})
 	}
 	if file, ok := fileOf(e.Log); ok {
-		e.Dynamic = append(e.Dynamic, event.Named{Name: "file", Value: file})
+		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: "file", Value: file})
 	}
 	switch {
 	case err != nil:

@@ -52,7 +52,7 @@ func TestDecode(t *testing.T) {
 func TestDecode_UnreadableXML(t *testing.T) {
 	for _, xml := range []string{"<System>", strings.Repeat("<a>", 5000)} {
 		e, err := decode(t, xml)
-		if want := []event.Named{{Name: "win.system.message", Value: "\"a\tb\""}}; err == nil || !slices.Equal(e.Dynamic, want) {
+		if want := []event.DynamicField{{Name: "win.system.message", Value: "\"a\tb\""}}; err == nil || !slices.Equal(e.Dynamic, want) {
 			t.Errorf("%.20s: got %q, %v", xml, e.Dynamic, err)
 		}
 	}

@@ -39,7 +39,7 @@ func (n *Networks) add(text string) bool {
 		n.ipv6 = append(n.ipv6, netip.PrefixFrom(netip.IPv6Unspecified(), 0))
 		return true
 	}
-	text = WithoutMapping(text)
+	text = StripIPv4Mapping(text)
 	address, length, hasLength := strings.Cut(text, "/")
 	ip, err := netip.ParseAddr(address)
 	if err != nil || ip.Zone() != "" {
@@ -61,8 +61,8 @@ func (n *Networks) add(text string) bool {
 	return err == nil
 }
 
-// WithoutMapping strips the prefix "::ffff:" from an IPv4-mapped address or network.
-func WithoutMapping(text string) string {
+// StripIPv4Mapping strips the prefix "::ffff:" from an IPv4-mapped address or network.
+func StripIPv4Mapping(text string) string {
 	const mapped = "::ffff:"
 	if len(text) > len(mapped) && strings.EqualFold(text[:len(mapped)], mapped) && strings.Contains(text, ".") {
 		return text[len(mapped):]

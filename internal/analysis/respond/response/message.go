@@ -100,7 +100,7 @@ func commandLine(d *definition, a *Alert) string {
 		source = value
 	}
 	if e.Decoder != nil && strings.HasPrefix(e.Decoder.Name, "syscheck_") {
-		if i := slices.IndexFunc(e.Dynamic, func(f event.Named) bool { return f.Name == "file" }); i >= 0 {
+		if i := slices.IndexFunc(e.Dynamic, func(f event.DynamicField) bool { return f.Name == "file" }); i >= 0 {
 			file = shellEscape(e.Dynamic[i].Value)
 		}
 	}

@@ -166,7 +166,7 @@ func TestRespond_LocationsAndVersions(t *testing.T) {
 func TestRespond_FileForAnOldAgent(t *testing.T) {
 	n, a := nodeWith("Wazuh v3.13.0"), alertOf("001", "")
 	a.Event.Decoder = &event.Decoder{Name: "syscheck_new_entry"}
-	a.Event.Dynamic = []event.Named{{Name: "file", Value: `/tmp/$(a)\;b`}}
+	a.Event.Dynamic = []event.DynamicField{{Name: "file", Value: `/tmp/$(a)\;b`}}
 	a.Event.Static.Set(event.SrcIP, "::ffff:192.0.2.1")
 	a.Event.Static.Set(event.DstUser, "root")
 	n.responder(at(local)).Respond(t.Context(), a)

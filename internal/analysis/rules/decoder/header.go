@@ -64,10 +64,10 @@ func (w *Worker) addParameters(e *event.Event, h *event.Header) {
 			return
 		}
 		name = w.fieldName(id, name)
-		if i := slices.IndexFunc(e.Dynamic[first:], func(f event.Named) bool { return f.Name == name }); i >= 0 {
+		if i := slices.IndexFunc(e.Dynamic[first:], func(f event.DynamicField) bool { return f.Name == name }); i >= 0 {
 			e.Dynamic[first+i].Value += "," + value
 		} else {
-			e.Dynamic = append(e.Dynamic, event.Named{Name: name, Value: value})
+			e.Dynamic = append(e.Dynamic, event.DynamicField{Name: name, Value: value})
 		}
 	})
 }

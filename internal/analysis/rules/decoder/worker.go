@@ -230,7 +230,7 @@ func (d *decoding) input(o offset) string {
 // addDynamic adds a dynamic field. Fields beyond decoder_order_size are dropped.
 func (d *decoding) addDynamic(name, value string) {
 	if e := d.event; len(e.Dynamic) < d.decoders.maxFields {
-		e.Dynamic = append(e.Dynamic, event.Named{Name: name, Value: value})
+		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: name, Value: value})
 	} else {
 		e.Cut |= event.CutFields
 	}

@@ -103,7 +103,7 @@ func TestSighting_RoundTrip(t *testing.T) {
 	want := sighting{Rule: 10, HasRule: true, Counts: []attempt{{11, false}, {12, true}}, Event: &event.Event{
 		Kind: '1', AgentID: "007", Location: "(web) any->/log", Received: time.UnixMilli(1e12), Full: "full \xff", Log: "log",
 		Stamp: "stamp", Hostname: "web", Program: "app", HasProgram: true, Reparsed: true, Sender: "fw",
-		Decoder: &event.Decoder{Name: "a", Parent: "b", Type: "syslog"}, Dynamic: []event.Named{{Name: "job", Value: "x"}},
+		Decoder: &event.Decoder{Name: "a", Parent: "b", Type: "syslog"}, Dynamic: []event.DynamicField{{Name: "job", Value: "x"}},
 	}}
 	want.Event.Static.Set(event.SrcIP, "192.0.2.7")
 	want.Event.Static.Set(event.DstUser, "")

@@ -46,7 +46,7 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 		return false
 	}
 	switch c.Test {
-	case rule.Fits:
+	case rule.Matches:
 		return w.fits(r, c, text) != c.Negate
 	case rule.Equals:
 		return (text == c.Text) != c.Negate

@@ -105,5 +105,5 @@ func (w *Worker) Unmet(r *rule.Rule) (unmet []*rule.Condition) {
 	return unmet
 }
 
-// NodeDrops reports whether Options.DropFirewall would drop a decoded event.
-func NodeDrops(e *event.Event) bool { return e.IsFirewall() && !e.HasFirewallFields() }
+// IsIncompleteFirewall reports whether Options.DropFirewall would drop a decoded event.
+func IsIncompleteFirewall(e *event.Event) bool { return e.IsFirewall() && !e.HasFirewallFields() }

@@ -80,7 +80,7 @@ func possibleKeys(r *rule.Rule) (choices [][]key) {
 		switch c := &r.Conditions[i]; c.Test {
 		case rule.DecodedAs:
 			choices = append(choices, []key{{kind: hasDecoder, text: c.Text}})
-		case rule.Fits, rule.Equals, rule.InNetworks, rule.InList:
+		case rule.Matches, rule.Equals, rule.InNetworks, rule.InList:
 			choices = append(choices, keysOf(c))
 		case rule.Diff, rule.FirstSeen:
 			return choices // has side effects, so it must run even if a later condition fails
@@ -124,7 +124,7 @@ func exactValues(c *rule.Condition) []string {
 	if c.Test == rule.Equals {
 		return []string{fold.ToLower(strings.TrimSuffix(c.Text, "\n"))}
 	}
-	if c.Test != rule.Fits {
+	if c.Test != rule.Matches {
 		return nil
 	}
 	var values []string

@@ -84,7 +84,7 @@ func parseSighting(record []byte) (sighting, error) {
 		}
 	}
 	for range r.length() {
-		e.Dynamic = append(e.Dynamic, event.Named{Name: r.text(), Value: r.text()})
+		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: r.text(), Value: r.text()})
 	}
 	if len(r.rest) > 0 && r.flag() { // the records of older nodes end before the flag
 		e.Reparsed, e.Sender = true, r.text()

@@ -73,7 +73,7 @@ func (w *Worker) Process(e *event.Event) event.Verdict {
 	w.decoders.DecodeLine(e, w.rules.scanner, &w.found)
 	w.scanned = true
 	w.accumulate(e)
-	if w.engine.options.DropFirewall && NodeDrops(e) {
+	if w.engine.options.DropFirewall && IsIncompleteFirewall(e) {
 		return event.Verdict{Dropped: true}
 	}
 	return w.evaluate(e)

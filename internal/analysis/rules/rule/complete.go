@@ -48,7 +48,7 @@ func (f *file) patternConditions(d *draft) error {
 			continue
 		}
 		element := textElements[i]
-		c := Condition{Test: Fits, Subject: element.subject, Negate: t.negate}
+		c := Condition{Test: Matches, Subject: element.subject, Negate: t.negate}
 		if t.plain {
 			c.Test, c.Text = Equals, *t.text
 		} else {
@@ -127,7 +127,7 @@ func (c *Condition) cost() int {
 	switch {
 	case c.Test == DecodedAs || c.Test == LongerThan:
 		return 0
-	case c.Test != Fits:
+	case c.Test != Matches:
 		return 1
 	case c.Pattern.Language() == match.OSMatch && c.Subject != Log:
 		return 1

@@ -13,7 +13,7 @@ type Test uint8
 // Diff or a later kind changes the engine's state.
 const (
 	DecodedAs  Test = iota // the name of the event's decoder equals Text
-	Fits                   // Subject matches Pattern
+	Matches                // Subject matches Pattern
 	Equals                 // Subject equals Text, case-sensitively
 	InNetworks             // Subject is an address in Networks
 	Compiled               // the function Check returns true for the event

@@ -106,7 +106,7 @@ func (o *object) addPatterns(d *draft) {
 func (o *object) addFields(d *draft) {
 	var fields []any
 	for _, c := range d.conditions {
-		if c.Test == Fits && len(fields) < len(d.fieldNames) { // <field> conditions are stored first, in the order of d.fieldNames
+		if c.Test == Matches && len(fields) < len(d.fieldNames) { // <field> conditions are stored first, in the order of d.fieldNames
 			field := new(jsontext.Object)
 			field.Add("name", d.fieldNames[len(fields)])
 			field.Add("pattern", c.Pattern.String())
@@ -137,7 +137,7 @@ func (o *object) addAddresses(name string, a addresses) {
 // shownAddress formats an address as in Wazuh's getconfig reply, where IPv6 addresses
 // aren't abbreviated.
 func shownAddress(text string) string {
-	text = match.WithoutMapping(strings.TrimPrefix(text, "!"))
+	text = match.StripIPv4Mapping(strings.TrimPrefix(text, "!"))
 	address, length, _ := strings.Cut(text, "/")
 	ip, err := netip.ParseAddr(address)
 	if err != nil || ip.Is4() {

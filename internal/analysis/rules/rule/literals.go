@@ -22,7 +22,7 @@ func (l *Loader) chooseLiterals(rules []*Rule) {
 	}
 	for _, r := range rules {
 		for i := range r.Conditions {
-			if c := &r.Conditions[i]; c.Test == Fits {
+			if c := &r.Conditions[i]; c.Test == Matches {
 				l.setLiterals(c, users.leastShared(c.Pattern))
 			}
 		}

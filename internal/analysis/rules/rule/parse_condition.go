@@ -89,7 +89,7 @@ func (f *file) field(d *draft, e *rulexml.Element) error {
 	if err != nil {
 		return f.Refuse(syntaxError(name, d.id))
 	}
-	c := Condition{Test: Fits, Subject: f.subjects.dynamic(name), Pattern: pattern, Negate: negate}
+	c := Condition{Test: Matches, Subject: f.subjects.dynamic(name), Pattern: pattern, Negate: negate}
 	d.conditions = append(d.conditions, c)
 	d.fieldNames = append(d.fieldNames, name)
 	return nil

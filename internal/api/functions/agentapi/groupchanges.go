@@ -103,7 +103,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 			return nil, context.Cause(ctx)
 		}
 		err := groups.Remove(x.cfg.Home, name)
-		if errors.Is(err, groups.ErrLeft) { // the group is deleted despite the leftover files
+		if errors.Is(err, groups.ErrFilesLeft) { // the group is deleted despite the leftover files
 			x.cfg.Log.Warn("Can't delete all files of a removed group; the next start tries again.", slog.String("group", name), slog.Any("error", err))
 			err = nil
 		}
