@@ -12,8 +12,9 @@ import (
 
 const (
 	// directTime is how long the worker looks for a direct connection before it accepts a
-	// relay. Standbys name a dead master until they elect, and a new one before it is
-	// ready, so a worker that took a relay at once would connect twice at each failover.
+	// relay. Standbys report the dead master until the election ends, and then the new one
+	// before it is ready. So a worker that took a relay at once would connect twice at each
+	// failover.
 	directTime = 2 * time.Second
 
 	// A worker without a master probes each node every quickPause. After quickTime, an
@@ -51,7 +52,7 @@ func (w *Worker) Find(ctx context.Context, configured string) (member.Route, err
 	}
 }
 
-// errChanged ends a search or a watch, so that it begins again with the new list or session.
+// errChanged ends a search or a watch, so that it restarts with the new list or session.
 var errChanged = errors.New("the list or the session has changed")
 
 // search probes the nodes until one is the master, for at most directTime.
@@ -84,14 +85,14 @@ func (w *Worker) search(ctx context.Context, all targets, changed <-chan struct{
 	}
 }
 
-// mayElect reports whether a node takes part in elections, or may still say so.
+// mayElect reports whether a node takes part in elections, or hasn't answered a probe yet.
 func mayElect(t target) bool {
 	return t.Role != masterport.Plain && t.Role != masterport.Foreign && !t.unreachable()
 }
 
 // fallBack chooses a route if no node says that it is the master: a relay, or else a master
-// without failover. If no node answers at all, it tries the silent ones, because a
-// connection gets more time than a probe.
+// without failover. If no node answers at all, it tries those whose probes timed out,
+// because a connection gets more time than a probe.
 func (w *Worker) fallBack(all targets) (member.Route, error) {
 	if relay, found := all.best(masterport.Standby); found {
 		return relay.route(), nil

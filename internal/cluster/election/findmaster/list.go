@@ -73,7 +73,7 @@ func parseMessage(data []byte) (message, error) {
 	return m, nil
 }
 
-// isText reports whether s is fit for a log line.
+// isText reports whether s is safe to put in a log line.
 func isText(s string) bool {
 	return s != "" && len(s) <= maxText && !strings.ContainsFunc(s, unicode.IsControl)
 }

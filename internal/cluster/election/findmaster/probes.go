@@ -33,7 +33,7 @@ func (t target) unreachable() bool {
 	return t.err != nil && !errors.Is(t.err, context.DeadlineExceeded)
 }
 
-// route returns the way to the master by this node.
+// route returns the route to the master through this node.
 func (t target) route() member.Route {
 	route := member.Route{Address: t.Address, Term: t.Term}
 	if t.Role == masterport.Standby {
@@ -85,7 +85,7 @@ func (all targets) filter(keep func(target) bool) targets {
 	return slices.DeleteFunc(slices.Clone(all), func(t target) bool { return !keep(t) })
 }
 
-// String says why none of the nodes leads to a master.
+// String explains why no master can be reached through any of the nodes.
 func (all targets) String() string {
 	if len(all) == 0 {
 		return "no other master-eligible node is known"
@@ -108,8 +108,8 @@ func (all targets) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// probeAll probes each node again and again, with a pause in between, until stop is
-// called. A node that doesn't answer delays no other.
+// probeAll probes each node repeatedly, with a pause in between, until stop is called. A
+// node that doesn't answer delays no other.
 func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration) (_ <-chan target, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	results := make(chan target)

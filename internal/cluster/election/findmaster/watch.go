@@ -90,8 +90,8 @@ type view struct {
 	session *session.Session // nil before the hello is accepted, and between attempts
 	all     targets
 
-	failing    time.Time // since when the probes of the route's node fail; zero if the latest didn't
-	doubtSince time.Time // since when a relay looks better than the route
+	failing    time.Time // when the probes of the route's node began to fail; zero after a success
+	doubtSince time.Time // when a relay began to look better than the route
 }
 
 // noteOwn records a probe of the node that the route leads to.
@@ -116,12 +116,12 @@ func (v *view) lost() bool {
 	return v.session == nil || time.Since(v.session.LastHeard()) >= 2*probeTimeout
 }
 
-// choose returns a better node than that of the route, and why. The reason is nil if the
-// worker should stay.
+// choose returns a better node than the route's, and the reason to switch. The reason is
+// nil if the worker should stay.
 func (v *view) choose() (target, error) {
 	own := v.all.index(v.route.Address)
 	if v.route.Term == 0 && own >= 0 && v.all[own].Role == "" && v.all[own].err == nil {
-		return target{}, nil // until the route is probed, any master may be the one that it leads to
+		return target{}, nil // before the first probe, any master found may be the one that the route leads to
 	}
 	lost := v.lost()
 	master, found := v.all.best(masterport.Master)

@@ -21,7 +21,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// ListPath is the path in a home of a worker's saved list.
+// ListPath is the path of a worker's saved list, relative to the home.
 const ListPath = "queue/db/testudo-masters.json"
 
 // Invitation asks a worker to become a master-eligible node.
@@ -59,12 +59,12 @@ type Worker struct {
 	list    []Master
 	session *session.Session // nil between sessions
 	fixed   bool             // the session's master has no failover
-	changed wakeup.Broadcast // of the three fields above
+	changed wakeup.Broadcast // signals a change of the three fields above
 
 	// Only Find and Watch use the following fields, and they never run at the same time.
 	configured  string        // the master's address in the node's configuration
-	better      *member.Route // what Watch has found for the next Find
-	searchBegan time.Time     // since when Find has found nothing
+	better      *member.Route // a better route, found by Watch for the next Find
+	searchBegan time.Time     // when Find began its fruitless search
 	turn        int           // rotates the attempts among nodes that might be the master
 }
 
@@ -174,7 +174,8 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}
 }
 
-// answerInvitation returns why the worker refuses, or nothing if it accepts.
+// answerInvitation returns the worker's reason for refusing, or an empty answer if it
+// accepts.
 func (w *Worker) answerInvitation(ctx context.Context, m message) []byte {
 	if w.cfg.Invited == nil {
 		return []byte("it accepts no invitations")

@@ -45,7 +45,8 @@ func newTLSConfig(key Key, cluster, name string) (*tls.Config, error) {
 		},
 		SessionTicketsDisabled: true,
 		// A relay passes on one record at a time, and a 4.7.5 worker fails if a frame's
-		// header arrives alone. With records of full size, none ends after a header.
+		// header arrives alone. With full-size records, no record ends right after a
+		// header.
 		DynamicRecordSizingDisabled: true,
 	}, nil
 }

@@ -6,13 +6,13 @@ import (
 	"sync"
 )
 
-// listener is a net.Listener for connections that the port has sorted. It has no backlog:
-// a connection stays with the port until Accept takes it.
+// listener is a net.Listener for the connections that the port passes on. It has no
+// backlog: a connection stays with the port until Accept takes it.
 type listener struct {
 	addr   net.Addr
 	offers chan offer
 	closed chan struct{}
-	shut   func() // closes closed; may be called again
+	shut   func() // closes the channel above; safe to call twice
 
 	onAccept func() // if set, runs at each call of Accept
 	onClose  func() // if set, runs at each call of Close

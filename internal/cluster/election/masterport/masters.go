@@ -81,8 +81,8 @@ func (p *Port) serveMaster(v *visitor, raw net.Conn) {
 	}
 }
 
-// handshake runs the server's end of TLS. It agrees to any protocol, so that a stranger
-// doesn't learn which ones this node serves.
+// handshake runs the server's end of TLS. It agrees to any protocol, so that an
+// unauthenticated peer doesn't learn which ones this node serves.
 func (p *Port) handshake(ctx context.Context, raw net.Conn) (_ *secureConn, protocol string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
 	defer cancel()

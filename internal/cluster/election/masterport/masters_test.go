@@ -29,7 +29,7 @@ func TestEachProtocolHasItsListener(t *testing.T) {
 		a, b := w.start("a"), w.start("b")
 		for protocol, l := range map[string]net.Listener{"raft": a.Listen("raft"), "contents": a.Listen("contents")} {
 			client, server := w.pair(b, l, protocol)
-			time.Sleep(time.Hour) // no timeout of the port outlives Accept
+			time.Sleep(time.Hour) // the port's timeouts must not apply after Accept
 			_, err := io.WriteString(client, protocol)
 			check.Must(w, errors.Join(err, client.Close()))
 			if got, err := io.ReadAll(server); err != nil || string(got) != protocol {

@@ -1,4 +1,4 @@
-// Package masterport serves the cluster port of a master-eligible node or a witness
+// Package masterport shares a node's cluster port between other masters, workers and probes
 // (docs/internals/masters-port.md).
 //
 // The first bytes of a connection tell who is calling. Other masters speak TLS, and reach
@@ -173,7 +173,7 @@ func (p *Port) serve(v *visitor) {
 	}
 }
 
-// isTLS reports whether head begins a ClientHello. The first bytes alone don't tell,
+// isTLS reports whether head begins a ClientHello. The first bytes alone are ambiguous,
 // because a worker's frame begins with a random counter. But where a ClientHello has its
 // version, the frame has its command.
 func isTLS(head []byte) bool {

@@ -15,7 +15,7 @@ import (
 // relayProtocol is the ALPN name of a connection that carries one worker's connection.
 const relayProtocol = "testudo-relay/1"
 
-// relayAccepted is the byte with which the master takes a relayed connection.
+// relayAccepted is the byte that the master sends to accept a relayed connection.
 const relayAccepted = 1
 
 // relay connects a worker to the master of r, and copies in both directions until either
@@ -50,7 +50,8 @@ func (p *Port) relay(ctx context.Context, r *route, v *visitor, worker net.Conn)
 	return nil
 }
 
-// dialRelay returns a connection that the master has taken as one from origin.
+// dialRelay opens a relayed connection for the worker at origin, and waits until the master
+// accepts it.
 func (p *Port) dialRelay(ctx context.Context, address, origin string) (net.Conn, error) {
 	conn, err := p.Dial(ctx, address, relayProtocol)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// visitor is a connection for which the port is responsible.
+// visitor is a connection that the port has accepted and not yet passed on.
 type visitor struct {
 	conn      net.Conn
 	host      string
@@ -46,8 +46,8 @@ func (v *visitor) leave() {
 	v.cancel()
 }
 
-// strangers holds the connections that may be evicted. It evicts from the host that has
-// the most, so that a flood from one host doesn't reach the connections of others.
+// strangers holds the unauthenticated connections, which may be evicted. It evicts from the
+// host that has the most, so that a flood from one host doesn't affect other hosts.
 type strangers struct {
 	mu     sync.Mutex
 	count  int

@@ -23,7 +23,7 @@ const (
 
 const (
 	backupVersion = 1
-	// stageBytes is the size at which a restore starts another entry.
+	// stageBytes is the size at which a restore starts a new log entry.
 	stageBytes = 1 << 20
 )
 
@@ -34,8 +34,9 @@ type backupHeader struct {
 	Tables  string  `json:"tables"` // their digest
 }
 
-// Backup writes the tables and the contents that they name. The result holds secrets. At
-// the master it has every acknowledged change; at another node, all that the node has.
+// Backup writes the tables and the contents that they refer to. The backup holds secrets. A
+// backup of the master has every acknowledged change; that of another node has the changes
+// which that node has received.
 func (r *Replica) Backup(ctx context.Context, w io.Writer) error {
 	id, in := r.current()
 	if in == nil || len(in.servers()) == 0 {
@@ -161,9 +162,9 @@ func (r *Replica) storeContents(ctx context.Context, archive *tar.Reader) error 
 	return ctx.Err()
 }
 
-// Restore replaces the ledger with a backup, wholly or not at all. The members stay as they
-// are. On the master it ends the term, so that the owners of the tables adopt them again.
-// On a node without a copy of the ledger it founds a cluster, unless a master answers.
+// Restore replaces the ledger with a backup, atomically. The members stay as they are. On
+// the master it ends the term, so that the owners of the tables adopt them again. On a node
+// without a copy of the ledger it founds a cluster, unless a master answers.
 func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	id, in := r.current()
 	lease := in.leading().currentLease()
@@ -192,7 +193,7 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 		if id.Lineage.supersedes(header.Lineage) {
 			header.Lineage = id.Lineage
 		}
-		s := peers.survivors(header.Lineage) // they must give way, also if the backup is old
+		s := peers.survivors(header.Lineage) // their lineage must yield, even to an old backup
 		delete(t.records, tableRemoved)
 		t.change(newEpoch())
 		r.reason = reason
@@ -211,7 +212,7 @@ func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
 		return err
 	}
 	if err := s.stage(ctx, t); err != nil {
-		_ = l.commit(kindDiscard) // the next term does it otherwise
+		_ = l.commit(kindDiscard) // if this fails, the next term discards them
 		return err
 	}
 	if s.ctx.Err() != nil {
@@ -219,7 +220,7 @@ func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
 	}
 	s.end(errors.New(reason))
 	defer l.callElection(reason)
-	// Changes that were decided from the old tables must not follow the switch.
+	// Changes that were based on the old tables must not be committed after the switch.
 	if err := l.waitFor(l.ctx, checkInterval, l.isIdle); err != nil {
 		return ledger.ErrDeposed
 	}

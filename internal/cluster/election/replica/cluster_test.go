@@ -116,7 +116,7 @@ func (c *cluster) link(from, to string) *faultnet.Control {
 	return c.links[key]
 }
 
-// isolate drops all packets to and from a node, or lets new connections through again.
+// isolate drops all packets to and from a node, or ends that isolation for new connections.
 func (c *cluster) isolate(name string, on bool) {
 	for other := range c.nodes {
 		if other != name {
@@ -194,7 +194,7 @@ func (c *cluster) start(name string, adjust ...func(*Config)) *node {
 	return n
 }
 
-// kill stops a node without a word to the others.
+// kill stops a node without notifying the others.
 func (c *cluster) kill(name string) {
 	if _, in := c.nodes[name].current(); in != nil {
 		in.stop(ErrClosed)
@@ -212,7 +212,7 @@ func (n *node) lease() *Lease {
 	return in.leading().currentLease()
 }
 
-// master waits until one of the named nodes, or of all, has a lease.
+// master waits until one of the named nodes has a lease. Without names, any node counts.
 func (c *cluster) master(among ...string) (n *node, lease *Lease) {
 	c.t.Helper()
 	if len(among) == 0 {

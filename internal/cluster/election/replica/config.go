@@ -1,5 +1,5 @@
-// Package replica elects the master among the master-eligible nodes and replicates the
-// ledger to them, with github.com/hashicorp/raft. docs/internals/masters.md describes the
+// Package replica uses Raft to elect the master and to replicate the cluster's state, the
+// ledger. It builds on github.com/hashicorp/raft. docs/internals/masters.md describes the
 // protocol and the files.
 //
 // Four types have nested lifetimes. A Replica lasts as long as the node is eligible. An
@@ -43,8 +43,8 @@ type Config struct {
 	// Seeds are the addresses at which a node without state asks to join. They may
 	// include Address.
 	Seeds []string
-	// MayFound lets a node without state found the cluster, once a majority of Seeds,
-	// itself included, has answered that it has no state either.
+	// MayFound lets a node without state create a new cluster. A majority of Seeds,
+	// including this node, must first answer that they have no state either.
 	MayFound bool
 
 	Net Network

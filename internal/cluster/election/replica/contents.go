@@ -15,7 +15,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// collectInterval separates the deletions of contents that no record names.
+// collectInterval is the time between two deletions of unreferenced contents.
 const collectInterval = 5 * time.Minute
 
 type digest = manifest.Digest
@@ -58,7 +58,7 @@ func (l *leadership) spreadAndLock(ctx context.Context, digests []digest) error 
 		if err := l.acquire(ctx, l.voters); err != nil {
 			return err
 		}
-		// During a long transfer, a node may have collected the first contents again.
+		// During a long transfer, a node may have garbage-collected the first contents.
 		if slices.Equal(voters, votersOf(l.in.servers())) && time.Since(start) < collectInterval/2 {
 			return nil
 		}
@@ -122,7 +122,8 @@ func (r *Replica) fetchFrom(ctx context.Context, sources []server, digests []dig
 	return failures
 }
 
-// sources returns the other members, with the leader and those that answer it first.
+// sources returns the other members, beginning with the leader and the members in contact
+// with it.
 func (in *instance) sources() []server {
 	leader, _ := in.leader()
 	term := in.leadingTerm()
@@ -139,7 +140,7 @@ func (in *instance) sources() []server {
 	return append(likely, rest...)
 }
 
-// keepContents fetches the contents that applied records name, and deletes the others.
+// keepContents fetches the contents that applied records refer to, and deletes the others.
 func (in *instance) keepContents() {
 	var fetching, collecting logging.Recurring
 	ticker := time.NewTicker(collectInterval)
@@ -163,7 +164,8 @@ func (in *instance) keepContents() {
 			fetching.Recovered(in.cfg.Log, "This node has all replicated files again")
 			continue
 		}
-		// The first failures are normal: a replay names files that were replaced long ago.
+		// The first failures are normal: a replay refers to files that were replaced long
+		// ago.
 		failures++
 		retry = time.After(min(time.Duration(failures)*retryDelay, 5*time.Second))
 		if failures > 5 && in.ctx.Err() == nil {
@@ -193,8 +195,8 @@ func (in *instance) fetchWanted() error {
 }
 
 func (in *instance) collect() error {
-	// Entries that aren't applied yet may name contents too. Without a leader, that can be
-	// most of the log.
+	// Entries that aren't applied yet may refer to contents too. Without a leader, that can
+	// be most of the log.
 	applied, _ := in.machine.progress()
 	if _, ok := in.leader(); !ok || applied+trailingEntries < in.raft.LastIndex() {
 		return nil

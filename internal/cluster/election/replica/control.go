@@ -14,7 +14,7 @@ import (
 // The operations of ProtocolControl. All but the first three are for the leader.
 const (
 	opReport   = "report"
-	opExport   = "export"  // stores the tables as a content
+	opExport   = "export"  // stores the tables in the content store
 	opRemoved  = "removed" // tells Node that it was removed
 	opJoin     = "join"
 	opAllow    = "allow"
@@ -119,7 +119,8 @@ func (r *Replica) execute(ctx context.Context, request *controlRequest) error {
 	return fmt.Errorf("the master doesn't know the operation %q; upgrade it", request.Op)
 }
 
-// transfer hands over at an operator's request, and waits for the successor's lease.
+// transfer hands the master's role over at an operator's request, and waits until the
+// successor has the lease.
 func (l *leadership) transfer(ctx context.Context, name string) error {
 	switch s, known := findServer(l.in.servers(), withName(name)); {
 	case name != "" && !known:
@@ -152,7 +153,8 @@ func (l *leadership) transfer(ctx context.Context, name string) error {
 	return errors.New("the hand-over has begun, but no master was elected in time")
 }
 
-// command has the leader execute an operation. It waits for an election under way.
+// command asks the leader to execute an operation. If an election is under way, it waits
+// for the result.
 func (r *Replica) command(ctx context.Context, op, name string) error {
 	request := controlRequest{Cluster: r.cfg.Cluster, Op: op, Name: name}
 	obstacle, lastAnswer := ErrNoMaster, time.Now()
@@ -219,7 +221,7 @@ func (r *Replica) Transfer(ctx context.Context, name string) error {
 }
 
 // WaitMember waits until a node has joined and caught up. If ctx ends first, the error says
-// what was in the way.
+// what the node was still waiting for.
 func (r *Replica) WaitMember(ctx context.Context, name string) error {
 	return r.command(ctx, opMember, name)
 }

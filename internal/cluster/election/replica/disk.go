@@ -16,7 +16,7 @@ import (
 
 const (
 	// firstIndex is the index of the snapshot with which a lineage begins. Raft would send
-	// entry 1 without asking for its predecessor, so that index stays unused.
+	// entry 1 without checking its predecessor, so that index stays unused.
 	firstIndex = 2
 	// entryOverhead is what an entry costs on disk and in a replay, in bytes besides its data.
 	entryOverhead = 256
@@ -68,7 +68,8 @@ func createDisk(cfg Config, id identity, t *tables, term uint64) (err error) {
 // the node may have forgotten anything.
 func openDisk(cfg Config, id identity) (*disk, error) {
 	dir := cfg.raftDir(id)
-	// The log may be empty after a snapshot, so the store can't tell that it had a vote.
+	// The log may be empty after a snapshot, so the store alone can't detect a missing vote
+	// file.
 	for _, name := range []string{logstore.LogFile, logstore.VoteFile} {
 		path := filepath.Join(dir, name)
 		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
@@ -142,8 +143,8 @@ func probeDisk(cfg Config) error {
 	return os.Remove(filepath.Join(cfg.Dir, probeFile))
 }
 
-// guardedLog is the log as raft sees it. Raft's memory and its disk differ after a failed
-// write, so any failure stops the instance; the next one reads the disk again.
+// guardedLog is the log as raft sees it. After a failed write, raft's memory and the disk
+// disagree. So any failure stops the instance, and the next instance reloads from disk.
 type guardedLog struct {
 	*logstore.Store
 	snapshots *snapshots

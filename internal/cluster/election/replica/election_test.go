@@ -36,7 +36,8 @@ func TestElection_KeepsAcknowledgedChanges(t *testing.T) {
 			c.start(old.name)
 			c.converge(three, keys...)
 		}
-		// Timeouts are random, and split votes can repeat, so only the median is certain.
+		// Timeouts are random, and split votes can repeat, so only the median is
+		// predictable.
 		slices.Sort(took)
 		if median := took[len(took)/2]; median > 5*defaultTimeout {
 			t.Errorf("elections took %v", took)
@@ -92,7 +93,7 @@ func TestCommit_SurvivesASilentConnection(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
 		c.kill("c")
-		// The next request to b gets a connection that leads nowhere; heartbeats get others.
+		// The next request to b gets a dead connection; heartbeats use other connections.
 		c.eventually("a heartbeat has just been answered", time.Second, func() bool {
 			m, _ := a.Status().Member("b")
 			return time.Since(m.LastContact) < heartbeatInterval/2

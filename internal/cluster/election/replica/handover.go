@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// handOverTimeout limits a hand-over that must not hold up the node.
+	// handOverTimeout limits a hand-over, so that it can't hold up the node.
 	handOverTimeout = 2 * time.Second
-	// checkInterval separates the checks of a local condition during a hand-over.
+	// checkInterval is how often a local condition is polled during a hand-over.
 	checkInterval = 2 * time.Millisecond
 )
 
@@ -148,7 +148,7 @@ func (l *leadership) invite(target server, reason string) error {
 	return ctx.Err()
 }
 
-// callElection ends the leadership by standing for the next term.
+// callElection ends the leadership by making this node a candidate for the next term.
 func (l *leadership) callElection(reason string) {
 	if l.ctx.Err() != nil {
 		return
@@ -169,8 +169,8 @@ func (l *leadership) resign(reason string) {
 // master whose own stores fail doesn't hand over to such a node.
 func (r *Replica) SetStoresFailing(failing bool) { r.ailing.Store(failing) }
 
-// Yield hands the master's role over, because its stores fail. It returns an error if the
-// node keeps the role, as it does if the stores of all other nodes fail too.
+// Yield hands the master's role over, because this node's stores are failing. It returns an
+// error if the node keeps the role, as it does if the stores of all other nodes fail too.
 func (r *Replica) Yield(ctx context.Context, cause error) error {
 	_, in := r.current()
 	l := in.leading()
@@ -182,7 +182,7 @@ func (r *Replica) Yield(ctx context.Context, cause error) error {
 	err := l.handOver(ctx, "", "the stores of "+in.id.Name+" failed: "+cause.Error())
 	otherVoter := func(s server) bool { return s.Voter && s.ID != in.id.serverID() && !isWitness(s.ID) }
 	if err != nil && (errors.Is(cause, syscall.EMFILE) || errors.Is(cause, syscall.ENFILE)) && slices.ContainsFunc(in.servers(), otherVoter) {
-		in.stop(cause) // without descriptors it can't ask anyone; its silence starts an election
+		in.stop(cause) // out of descriptors, it can't reach a successor; stopping forces an election
 		return nil
 	}
 	return err

@@ -57,8 +57,8 @@ func (l lineage) next() lineage {
 	return lineage{Origin: l.Origin, Number: l.Number + 1, Token: randomText()}
 }
 
-// supersedes reports whether nodes of the other lineage must give way to l. Clusters that
-// were founded separately never do.
+// supersedes reports whether nodes of the other lineage must give way to l. Separately
+// founded clusters never supersede each other.
 func (l lineage) supersedes(other lineage) bool {
 	return l.Origin == other.Origin && (l.Number > other.Number || l.Number == other.Number && l.Token > other.Token)
 }
@@ -136,7 +136,7 @@ func withName(name string) func(server) bool {
 	return func(s server) bool { return s.name() == name }
 }
 
-// isOnlyVoter reports whether the node with this ID is the majority by itself.
+// isOnlyVoter reports whether the node with this ID is the only voter.
 func isOnlyVoter(servers []server, id raft.ServerID) bool {
 	self, _ := findServer(servers, withID(id))
 	return self.Voter && len(votersOf(servers)) == 1
@@ -157,8 +157,8 @@ func (id identity) successor(l lineage) identity {
 	return next
 }
 
-// HasState reports whether the node with this directory is a member, or was until an
-// operator removed it.
+// HasState reports whether the state in dir belongs to a member, or to a former member that
+// an operator has removed.
 func HasState(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, identityFile))
 	return !errors.Is(err, fs.ErrNotExist)
@@ -191,7 +191,7 @@ func readIdentity(cfg Config) (identity, error) {
 	return id, nil
 }
 
-// beforeWrite calls the hook of the tests.
+// beforeWrite calls the test hook Config.Disk, if it is set.
 func (cfg Config) beforeWrite(op string) error {
 	if cfg.Disk == nil {
 		return nil

@@ -28,11 +28,12 @@ const (
 	// stallTimeouts is how many times Config.Timeout one write may take before the disk
 	// counts as hung.
 	stallTimeouts = 4
-	// retryDelay separates attempts that are expected to succeed soon.
+	// retryDelay is the pause between attempts that are expected to succeed soon.
 	retryDelay = 100 * time.Millisecond
 
-	// A snapshot replaces the log when that has grown by compactBytes, or by the size of
-	// the last snapshot if that is more. The newest entries stay, for a lagging follower.
+	// A snapshot replaces the log once the log has grown by compactBytes or by the size of
+	// the last snapshot, whichever is larger. The newest entries stay, for a lagging
+	// follower.
 	compactBytes    = 8 << 20
 	trailingEntries = 1024
 	trailingBytes   = 2 << 20
@@ -108,7 +109,7 @@ func (in *instance) raftConfig() *raft.Config {
 	c.BatchApplyCh = true
 	c.ShutdownOnRemove = false
 	c.NoLegacyTelemetry = true
-	c.SnapshotInterval, c.SnapshotThreshold = time.Hour, 1<<62 // compact decides
+	c.SnapshotInterval, c.SnapshotThreshold = time.Hour, 1<<62 // compact decides when to take a snapshot
 	c.Logger = hclog.NewNullLogger()
 	if in.cfg.Log.Enabled(in.ctx, logging.LevelDebug2) {
 		c.Logger = hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Info, DisableTime: true, Output: debugWriter{in.cfg.Log}})

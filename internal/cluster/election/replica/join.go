@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// pollInterval separates the rounds in which a leader, or a node without one, asks the
-	// others for their state.
+	// pollInterval is how often a leader, or a node without a leader, asks the other nodes
+	// for their state.
 	pollInterval = time.Second
 	// strangersEvery is how many rounds pass before a leader also asks the non-members.
 	strangersEvery = 3
@@ -40,7 +40,7 @@ func (r *Replica) contacts(all bool) []string {
 	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == r.cfg.Address })
 }
 
-// answers holds what the nodes at some addresses have reported, or why they haven't.
+// answers holds each polled node's report, or the error that prevented it.
 type answers struct {
 	reports map[string]report
 	errs    map[string]error
@@ -120,8 +120,8 @@ func (r *Replica) poll(ctx context.Context) {
 	}
 }
 
-// react does what the answers call for. It returns what keeps this node from following a
-// leader, if an operator can help.
+// react acts on the answers of a poll. If a problem keeps this node from following a leader
+// and an operator can fix it, react returns a description of it.
 func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers) string {
 	for _, peer := range a.reports {
 		if id.Lineage.exists() && peer.Lineage.supersedes(id.Lineage) {
@@ -133,7 +133,7 @@ func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers)
 	}
 	if address := leaderAddress(id, a); address != "" {
 		if address == r.cfg.Address {
-			return "" // the others have yet to notice that this node has restarted
+			return "" // the other nodes haven't noticed yet that this node has restarted
 		}
 		return textOf(r.join(ctx, id, address))
 	}
@@ -163,7 +163,7 @@ func textOf(err error) string {
 func (a answers) describeErrors() string {
 	addresses := map[string][]string{}
 	for address, err := range a.errs {
-		for errors.Unwrap(err) != nil { // without port numbers that differ each time
+		for errors.Unwrap(err) != nil { // strip the port numbers, which differ each time
 			err = errors.Unwrap(err)
 		}
 		addresses[err.Error()] = append(addresses[err.Error()], address)
@@ -180,7 +180,8 @@ func (a answers) describeErrors() string {
 	return " (" + strings.Join(texts, "; ") + ")"
 }
 
-// foundIfFirst founds the cluster if a majority of the seeds has no state, and none has any.
+// foundIfFirst founds the cluster if a majority of the seeds has answered and none of them
+// has any state.
 func (r *Replica) foundIfFirst(ctx context.Context, a answers) error {
 	stateless, listed := map[string]bool{r.cfg.Name: true}, 1+len(a.errs)
 	for _, peer := range a.reports {

@@ -30,13 +30,13 @@ type leadership struct {
 	end   context.CancelCauseFunc
 	began time.Time
 	wake  chan struct{}
-	// turn is held during a change of members, a hand-over or a restore.
+	// turn is the lock that serialises changes of members, hand-overs and restores.
 	turn semaphore
-	// voters is held while the voters change, and while an entry that names contents is
-	// committed. So each such entry is on a majority of the voters before or after a change.
+	// voters is held while the voters change, and while an entry that refers to contents is
+	// committed. So those contents are always on a majority of the voters.
 	voters semaphore
 
-	begun atomic.Bool // the tables show all earlier terms
+	begun atomic.Bool // the entries of all earlier terms are applied
 	ready atomic.Bool // Lease.Ready was called
 	lease atomic.Pointer[Lease]
 
@@ -102,7 +102,7 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// commit commits an entry of this package's own.
+// commit commits an internal entry of this package.
 func (l *leadership) commit(kind entryKind, changes ...ledger.Change) error {
 	applied, err := l.propose(l.ctx, kind, changes)
 	if err != nil {
@@ -201,7 +201,7 @@ func (l *leadership) reason() string {
 }
 
 // passOn hands the leadership over if this node shouldn't be the master. It returns true if
-// the node is to take the lease.
+// this node should take the lease.
 func (l *leadership) passOn(reason string) bool {
 	if l.in.id.Witness {
 		for l.handOver(l.ctx, "", reason) != nil && lifecycle.Sleep(l.ctx, retryDelay) {

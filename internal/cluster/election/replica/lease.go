@@ -74,8 +74,8 @@ type termEnded struct{ error }
 
 func (e termEnded) Unwrap() []error { return []error{e.error, ledger.ErrDeposed} }
 
-// Ready reports that the caller has adopted all tables. No node can join before the first
-// master has called it.
+// Ready tells the Replica that the caller has adopted all tables. No node can join before
+// the first master has called it.
 func (s *Lease) Ready() {
 	s.l.ready.Store(true)
 	wakeup.Notify(s.l.wake)

@@ -17,7 +17,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// machine is raft's state machine: the tables, and what waits for them to change.
+// machine is raft's state machine. It holds the tables and notifies those who wait for
+// changes.
 type machine struct {
 	onEntry  func(term, sequence uint64) // called after an entry has taken effect
 	onError  func(error)                 // called for an entry that can't be read
@@ -165,7 +166,7 @@ func (m *machine) history() []Change {
 	return m.changes
 }
 
-// named returns the contents that records name, and stops wanting all others.
+// named returns the contents that records refer to, and drops all others from m.wanted.
 func (m *machine) named() map[manifest.Digest]bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -48,7 +48,8 @@ func (l *leadership) changeMembers(submit func(*raft.Raft)) error {
 }
 
 // changeVoters is changeMembers for a change after which the contents may no longer be on a
-// majority. It first copies them to a majority of holders, which include this node.
+// majority. It first copies them to a majority of the given holders, one of which is this
+// node.
 func (l *leadership) changeVoters(ctx context.Context, holders []server, submit func(*raft.Raft)) error {
 	if err := l.acquire(ctx, l.voters); err != nil {
 		return err
@@ -65,7 +66,7 @@ func (l *leadership) changeVoters(ctx context.Context, holders []server, submit 
 	return l.changeMembers(submit)
 }
 
-// makeVoter gives a member all contents, and then its vote.
+// makeVoter copies all contents to a member, and then makes it a voter.
 func (l *leadership) makeVoter(ctx context.Context, s server) error {
 	err := l.changeVoters(ctx, []server{{ID: l.in.id.serverID()}, s}, func(r *raft.Raft) {
 		r.AddVoter(s.ID, raft.ServerAddress(s.Address), 0, writeTimeout)
@@ -78,7 +79,7 @@ func (l *leadership) makeVoter(ctx context.Context, s server) error {
 
 func (l *leadership) drop(ctx context.Context, s server) error {
 	holders := slices.DeleteFunc(votersOf(l.in.servers()), withID(s.ID))
-	if !s.Voter || len(holders) < fewestVoters { // of two voters, one is in every majority
+	if !s.Voter || len(holders) < fewestVoters { // with two voters, each is part of every majority
 		holders = []server{{ID: l.in.id.serverID()}}
 	}
 	return l.changeVoters(ctx, holders, func(r *raft.Raft) { r.RemoveServer(s.ID, 0, writeTimeout) })
@@ -108,7 +109,8 @@ func (l *leadership) admit(ctx context.Context, node report) (err error) {
 	case old.ID == node.ID && old.Address == node.Address:
 		return nil
 	case old.ID != node.ID && l.in.machine.has(tableRemoved, name):
-		// The node deletes its log, so it must be out of the configuration for certain.
+		// The node will delete its log, so its removal from the configuration must be
+		// committed first.
 		return cmp.Or(l.commit(kindChange), errRemoved)
 	case !l.in.machine.has(tableCluster, keyReady):
 		return errNotReady
@@ -153,7 +155,7 @@ func (l *leadership) checkAddresses(ctx context.Context, node report, old server
 	return nil
 }
 
-// adjustMembers completes interrupted removals, and gives and takes votes.
+// adjustMembers completes interrupted removals, and promotes or demotes voters.
 func (l *leadership) adjustMembers(ctx context.Context) {
 	servers := l.in.servers()
 	var caughtUp []server
@@ -242,7 +244,7 @@ func (l *leadership) expel(ctx context.Context, s server) error {
 	defer l.turn.release()
 	s, known := findServer(l.in.servers(), withID(s.ID))
 	if !known {
-		return ledger.ErrDeposed // the members have changed meanwhile, so the caller repeats
+		return ledger.ErrDeposed // the members have changed meanwhile, so the caller retries
 	}
 	// A new leader has yet to hear from the others.
 	waiting, cancel := context.WithTimeout(ctx, l.in.cfg.Timeout)
@@ -258,7 +260,8 @@ func (l *leadership) expel(ctx context.Context, s server) error {
 	return l.drop(ctx, s)
 }
 
-// checkMember succeeds once a node has caught up, and has its vote if it is to have one.
+// checkMember succeeds once a node has caught up, and, if it should vote, has become a
+// voter.
 func (l *leadership) checkMember(ctx context.Context, name string) error {
 	if name == l.in.id.Name {
 		return nil

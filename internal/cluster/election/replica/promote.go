@@ -43,8 +43,8 @@ func (r *Replica) askWithoutMaster(ctx context.Context) (answers, error) {
 	return a, ctx.Err()
 }
 
-// survivors considers the nodes that descend from the same founding as base, or from any
-// one founding if base doesn't exist.
+// survivors describes the nodes of the same cluster as base, that is, with the same origin.
+// If base doesn't exist, it picks one cluster among the answers.
 func (a answers) survivors(base lineage) survivors {
 	s := survivors{lineage: base}
 	for _, peer := range a.reports {
@@ -71,10 +71,11 @@ func (p report) hasNewerLog(than report) bool {
 	return cmp.Or(cmp.Compare(p.LastTerm, than.LastTerm), cmp.Compare(p.LastIndex, than.LastIndex)) > 0
 }
 
-// Promote makes this node the only member of a new lineage. That begins with all entries of
-// the newest log among the nodes that answer, witnesses included. Promote is for a cluster
-// that has lost its majority, and refuses while a master is known. If no node has a log and
-// this one has never joined, the ledger begins empty, and the first master imports its files.
+// Promote makes this node the only member of a new lineage. The lineage begins with all
+// entries of the newest log among the nodes that answer, witnesses included. Promote is for
+// a cluster that has lost its majority, and refuses while a master is known. If no node has
+// a log and this one has never joined, the ledger begins empty, and the first master
+// imports its files.
 //
 // The other nodes give way when they meet this one. Until then they may still elect a
 // master, whose changes are lost.
@@ -103,7 +104,7 @@ func (r *Replica) Promote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The first master replaces a content that no node has with the file in its home.
+	// If no node has a content, the first master replaces it with its own copy of the file.
 	if err := r.fetchFrom(ctx, s.others, digests(t.all())); err != nil && !errors.Is(err, content.ErrMissing) {
 		return fmt.Errorf("copy replicated files from %w; try again, or stop that node to do without them", err)
 	}
@@ -153,8 +154,8 @@ func (in *instance) loggedTables() (*tables, error) {
 	return t, err
 }
 
-// exportTables stores the result of loggedTables as a content, because it may not fit into
-// a message.
+// exportTables stores the result of loggedTables in the content store, because it may not
+// fit into a message.
 func (r *Replica) exportTables() (digest, error) {
 	_, in := r.current()
 	t, err := in.loggedTables()

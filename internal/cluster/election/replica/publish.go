@@ -107,7 +107,7 @@ func (r *Replica) raiseConditions(now *shown) {
 	s, board := now.status, r.cfg.Health
 	active := !s.Removed && !r.disbanded.Load() && !isClosed(r.stopped)
 	orphaned := active && s.Master == "" && time.Since(now.lost) >= patience
-	if orphaned && (s.Problem == "" || !s.IsLeftOut()) { // or else the others may well have a master
+	if orphaned && (s.Problem == "" || !s.IsLeftOut()) { // a left-out node can't tell whether the others have a master
 		const detail = "No master is elected: agents connect and events become alerts, but nobody can enrol or change anything"
 		const remedy = "Start the other master-eligible nodes; if a majority is lost for good, see 'testudo ctl masters promote --help'"
 		board.Raise(ConditionNoMaster, status.Warning, detail+".", remedy+".")

@@ -44,7 +44,7 @@ func (n *node) snapshotFor(index, term uint64, size int) raftRequest {
 
 func compactEarly(cfg *Config) { cfg.CompactBytes = 1 }
 
-// A leader that reads an entry while it is compacted must not get another in its place.
+// If a leader reads an entry during its compaction, it must not get a different entry.
 func TestLog_HasNoEntryAfterItsCompaction(t *testing.T) {
 	simulate(t, one, func(t *testing.T, c *cluster) {
 		a := c.start("a", compactEarly)

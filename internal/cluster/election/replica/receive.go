@@ -77,9 +77,9 @@ func flatten(response raft.RPCResponse) raftResponse {
 	return raftResponse{Success: true}
 }
 
-// answerHeartbeat reports whether a heartbeat from the known leader can be answered without
-// waiting for raft, which may be busy with the disk. Such an answer only keeps the leader in
-// office; it commits nothing. Raft gets a copy, to restart its timer.
+// answerHeartbeat reports whether this node can answer a heartbeat from the known leader
+// without waiting for raft, which may be busy with the disk. Such an answer only keeps the
+// leader in office; it commits nothing. Raft gets a copy, to restart its timer.
 func (in *instance) answerHeartbeat(a *raft.AppendEntriesRequest) bool {
 	_, leader := in.raft.LeaderWithID()
 	if !isHeartbeat(a) || a.Term != in.raft.CurrentTerm() || string(leader) != string(a.ID) || in.isStalled() {
@@ -94,7 +94,8 @@ func (in *instance) answerHeartbeat(a *raft.AppendEntriesRequest) bool {
 
 // fitAppend rewrites a request into an equivalent one that raft handles correctly.
 func (in *instance) fitAppend(a *raft.AppendEntriesRequest) {
-	// Raft would also apply this node's entries beyond the request, which nobody has compared.
+	// Otherwise raft would also apply this node's entries beyond the request, which haven't
+	// been compared with the leader's.
 	last := a.PrevLogEntry + uint64(len(a.Entries))
 	a.LeaderCommitIndex = min(a.LeaderCommitIndex, last)
 

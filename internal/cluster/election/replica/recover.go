@@ -139,7 +139,7 @@ func (r *Replica) Disband() error {
 		r.id = id.successor(lineage{})
 		r.mu.Unlock()
 		r.refresh()
-		entries, err := os.ReadDir(r.cfg.Dir) // the node's account may not remove the directory itself
+		entries, err := os.ReadDir(r.cfg.Dir) // the node's account may lack permission to remove the directory itself
 		for _, entry := range entries {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(r.cfg.Dir, entry.Name())))
 		}

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// restartDelay separates the attempts to use a failed disk again.
+	// restartDelay is the pause between attempts to use a failed disk again.
 	restartDelay = time.Second
 	// unfitTime is how long a node avoids becoming the master after it has resigned or its
 	// disk has failed.
@@ -347,8 +347,8 @@ func (r *Replica) replace(next identity, t *tables, term uint64) error {
 	return nil
 }
 
-// halt closes the node's log. Unless the identity changes, supervise opens it again, and
-// meets any failure of the stopped instance again too.
+// halt closes the node's log. Unless the identity changes, supervise reopens it. If the
+// stopped instance had failed, the same failure then shows again.
 func (r *Replica) halt() error {
 	_ = r.stopInstance()
 	return r.closeOpened()

@@ -81,7 +81,8 @@ func (r *Replica) Status() Status {
 	return r.status(a)
 }
 
-// Survey is Status, completed by asking all members. It takes up to two seconds.
+// Survey is like Status, but also asks all members for their state. It takes up to two
+// seconds.
 func (r *Replica) Survey(ctx context.Context) Status {
 	return r.status(r.gather(ctx, r.contacts(false)))
 }

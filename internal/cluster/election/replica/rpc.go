@@ -61,7 +61,7 @@ func (s *stream) Read(p []byte) (int, error) {
 // close ignores the error, because all data that matters was acknowledged or is sent again.
 func (s *stream) close() { _ = s.conn.Close() }
 
-// client sends requests of one protocol, and keeps its connections for the next.
+// client sends requests of one protocol, and keeps its connections for reuse.
 type client struct {
 	net      Network
 	protocol string

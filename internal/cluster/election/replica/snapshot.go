@@ -195,7 +195,8 @@ func (k *snapshotSink) publish() error {
 	s := k.store
 	s.publishing.Lock()
 	defer s.publishing.Unlock()
-	// A second copy from the master would make raft delete the entries after it.
+	// If the master sends the same snapshot twice, accepting it again would make raft
+	// delete the entries after it.
 	if k.meta.Index <= s.latest().Index {
 		return errors.New("another snapshot has arrived meanwhile")
 	}

@@ -39,11 +39,11 @@ type Status struct {
 	Members  []Member `json:"members"` // sorted by name
 
 	Problem string `json:"problem,omitempty"` // why this node can't join or be elected
-	Removed bool   `json:"removed,omitempty"` // it stays a plain worker until Replica.Rejoin
+	Removed bool   `json:"removed,omitempty"` // the node stays a plain worker until Replica.Rejoin
 }
 
-// IsLeftOut reports whether the node's own state is why it knows of no master: it hasn't
-// joined, or a problem keeps it from following a master that answers.
+// IsLeftOut reports whether the node lacks a master because of its own state: it hasn't
+// joined, or a problem keeps it from following a master that is reachable.
 func (s Status) IsLeftOut() bool {
 	leads := func(m Member) bool { return m.State == StateMaster }
 	return s.Master == "" && (s.State == StateJoining || s.Problem != "" && slices.ContainsFunc(s.Members, leads))
@@ -72,7 +72,7 @@ type Member struct {
 	Term        uint64    `json:"term,omitempty"`
 	LastTerm    uint64    `json:"last_term,omitempty"`   // the term of its newest log entry
 	LastIndex   uint64    `json:"last_index,omitempty"`  // the index of its newest log entry
-	Lag         uint64    `json:"lag"`                   // entries that it is behind the newest known log
+	Lag         uint64    `json:"lag"`                   // number of entries that it is behind the newest known log
 	LastContact time.Time `json:"last_contact,omitzero"` // its last contact with a master
 	Problem     string    `json:"problem,omitempty"`
 }

@@ -71,7 +71,8 @@ func (t *tables) change(c ledger.Change) {
 }
 
 // apply applies an entry that was logged at index in term. It ignores an entry that was
-// decided in another term, and returns false: its master had lost and regained the lease.
+// proposed in another term, and returns false. That happens if the master lost and regained
+// the lease in between.
 func (t *tables) apply(e entry, index, term uint64) bool {
 	t.index = index
 	if e.term != term || e.lineage != t.lineage {
@@ -172,7 +173,7 @@ func digests(changes iter.Seq[ledger.Change]) []manifest.Digest {
 	return slices.Collect(maps.Keys(set))
 }
 
-// dropIncomplete empties each table that names a content which this node lacks, so that
+// dropIncomplete empties each table that refers to a content that this node lacks, so that
 // a backup is complete. The master that restores it imports such a table from its files.
 func (t *tables) dropIncomplete(has func(manifest.Digest) bool) {
 	t.discardStaged()

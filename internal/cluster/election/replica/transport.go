@@ -15,13 +15,13 @@ import (
 const (
 	// maxBatch limits the bytes of the entries in one request, unless it has only one.
 	maxBatch = 4 << 20
-	// heartbeatInterval separates the heartbeats to one follower. Raft would send twice as
-	// many, and they are most of what an idle cluster costs.
+	// heartbeatInterval is the time between two heartbeats to one follower. Raft would send
+	// twice as many, and they are most of what an idle cluster costs.
 	heartbeatInterval = 120 * time.Millisecond
 	// callTimeout limits a heartbeat, a vote or a question about a node's state.
 	callTimeout = 2 * time.Second
-	// writeTimeout limits a request that makes the peer write, plus the time for its bytes
-	// at slowestLink bytes a second.
+	// writeTimeout limits a request that makes the peer write to disk. The time to send its
+	// bytes at slowestLink bytes a second is added.
 	writeTimeout = 30 * time.Second
 	slowestLink  = 64 << 10
 )
@@ -182,8 +182,8 @@ func (t *transport) sendEntries(id raft.ServerID, address raft.ServerAddress, ar
 }
 
 // awaitContact waits until a follower answers a heartbeat after since. If requests to a
-// dead follower failed instead, raft would pause for up to 10 s when it returns. The result
-// is false if the term or the membership ends first.
+// dead follower failed instead, raft would pause for up to 10 s when it returns.
+// awaitContact returns false if the term or the membership ends first.
 func (t *transport) awaitContact(id raft.ServerID, address raft.ServerAddress, term uint64, since time.Time) bool {
 	for !t.follower(id, term).contact.After(since) {
 		if !lifecycle.Sleep(t.in.ctx, retryDelay/2) {

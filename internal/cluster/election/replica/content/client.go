@@ -10,7 +10,7 @@ import (
 // Send copies the files that the store at the other end of conn lacks, and returns once it
 // has all of them on disk. It returns ErrMissing if neither store has one of them.
 //
-// Send and Fetch need conn for themselves. They close it if they fail or ctx ends. After
+// Send and Fetch need exclusive use of conn. They close it if they fail or ctx ends. After
 // success it can serve another call within a minute.
 func (s *Store) Send(ctx context.Context, conn net.Conn, digests []Digest) error {
 	return inBatches(ctx, conn, digests, func(l *link, batch []Digest) error {

@@ -2,7 +2,7 @@
 // It holds the files that are too large for the replicated log.
 //
 // A file is named after its digest in hexadecimal. Until it is synced, the name ends in
-// ".new", so that a file that a crash has torn is never taken for a whole one.
+// ".new", so that a file left incomplete by a crash is never mistaken for a complete one.
 package content
 
 import (
@@ -29,8 +29,9 @@ const (
 )
 
 const (
-	// graceRounds is how many calls of Collect spare a file after its last use. A time
-	// would also pass while the process is frozen, or can't tell which files it needs.
+	// graceRounds is how many calls of Collect spare a file after its last use. A grace
+	// period in seconds would also run out while the process is frozen, or while it can't
+	// tell which files it needs.
 	graceRounds = 2
 	// DefaultMaxSize is the default of Options.MaxSize.
 	DefaultMaxSize = 16 << 30

@@ -14,8 +14,9 @@ import (
 // A connection carries any number of requests, one at a time. A request is one byte for
 // its kind, the number of digests in two bytes, and the digests. Numbers are big-endian.
 //
-// A file is its size in eight bytes and its content, or only the size absent. A result is
-// the length of an error text in two bytes, and the text; it is empty for success.
+// A file is its size in eight bytes and its content; a missing file is only the special
+// size "absent". A result is the length of an error text in two bytes, and the text; it is
+// empty for success.
 const (
 	// askMissing is answered by a result and, after success, one byte for each digest: 1
 	// if the file is on disk, 0 if not.
@@ -195,7 +196,7 @@ func (s *Store) readFile(l *link, digest Digest) (result, err error) {
 	}
 	body := &bodyReader{r: l.r, left: int64(size)}
 	result = s.Put(digest, body)
-	// Skip what Put has left, so that the sender gets to read the result.
+	// Skip the bytes that Put didn't read, so that the sender can go on to read the result.
 	_, err = io.Copy(io.Discard, body)
 	return result, err
 }

@@ -103,7 +103,7 @@ func openLog(path string, noSync bool) (db *bbolt.DB, held span, err error) {
 	return db, held, nil
 }
 
-// checkEntries verifies that a search in b finds each entry of held intact.
+// checkEntries verifies that every entry in the span held can be found in b and is intact.
 func checkEntries(b *bbolt.Bucket, held span) error {
 	var entry raft.Log
 	for index := held.first; held.has(index); index++ {
@@ -126,7 +126,7 @@ func guard(f func() error) (err error) {
 	return f()
 }
 
-// transact calls f in a transaction of run, which is View or Update of the database.
+// transact calls f in a transaction. run is the database's View or Update method.
 func transact(run func(func(*bbolt.Tx) error) error, f func(*bbolt.Bucket, span) error) error {
 	return guard(func() error {
 		return run(func(tx *bbolt.Tx) error {

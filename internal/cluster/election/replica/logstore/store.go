@@ -1,5 +1,5 @@
-// Package logstore keeps the log and the vote of a master-eligible node on disk, for
-// package raft. It detects damage to either, and reports a disk that fails or hangs.
+// Package logstore keeps a node's Raft log and vote on disk. It detects damage to either,
+// and reports a disk that fails or hangs.
 //
 // The log is a bbolt file with a checksum for each entry. The vote is a small file of
 // fixed size, so that a node with a full disk can still vote.
