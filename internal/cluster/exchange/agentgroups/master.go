@@ -28,8 +28,8 @@ type MasterConfig struct {
 	Early time.Duration
 	// Patience is how long a worker may take to store one message; 0 means 2 minutes.
 	Patience time.Duration
-	// TookOver says that another node was the master before. It isn't known what that
-	// node has sent, so every worker gets all groups when it first connects.
+	// TookOver says that another node was the master before. This node doesn't know what
+	// that one sent, so every worker gets all groups when it first connects.
 	TookOver bool
 
 	Log *slog.Logger

@@ -16,7 +16,7 @@ import (
 // chunk to its database in one request of at most 64 KiB, and one agent can take 33 KiB.
 const namedChunkBytes = 28 << 10
 
-// encoded is a list of chunks as the long string that a worker gets.
+// encoded is a list of chunks, encoded as the upload that a worker gets.
 type encoded struct {
 	text   []byte
 	chunks int

@@ -48,7 +48,7 @@ type heldState struct {
 	row       *agentreport.Row
 	update    *agentreport.Update
 	isApplied bool      // the update is stored, and must be repeated only after the row
-	since     time.Time // arrival of the row, or without one of the update
+	since     time.Time // when the row arrived, or the update if there is no row
 }
 
 func (h *heldState) size() int {
@@ -96,7 +96,7 @@ func (b *backlog) storeNew(ctx context.Context, log *slog.Logger, states []heldS
 	return b.storeLocked(ctx, log, states)
 }
 
-// retry stores the backlog, unless the task of another worker does that or just did.
+// retry stores the backlog, unless another worker's task is storing it or has just done so.
 func (b *backlog) retry(ctx context.Context, log *slog.Logger) {
 	if !b.mu.TryLock() {
 		return

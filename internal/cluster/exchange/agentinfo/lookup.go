@@ -17,13 +17,13 @@ import (
 const (
 	lookupClient = "agent-info" // names the requests in the master's log
 	lookupTime   = 20 * time.Second
-	maxKnown     = 1 << 20 // a full masterLink.known is emptied
+	maxKnown     = 1 << 20 // masterLink.known is emptied at this size
 )
 
-// unknownAtMaster returns the agents of lists whose rows a Wazuh master might drop without
-// saying so, because its database doesn't have them
-// (docs/internals/agent-sync.md#when-a-row-counts-as-stored). It asks that database about
-// each agent until the answer is yes. A Testudo master names such agents in its result.
+// unknownAtMaster returns the agents in lists that a Wazuh master's database doesn't have.
+// Such a master may drop their rows silently
+// (docs/internals/agent-sync.md#when-a-row-counts-as-stored). An agent is looked up each
+// time, until the database has it. A Testudo master names such agents in its result.
 func (c *masterLink) unknownAtMaster(ctx context.Context, log *slog.Logger, lists [][]byte) ([]agent.ID, error) {
 	if c.s.PeerIsTestudo() || c.w.cfg.Ask == nil {
 		return nil, nil

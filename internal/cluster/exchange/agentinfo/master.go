@@ -187,7 +187,7 @@ func (c *workerLink) store(ctx context.Context, log *slog.Logger, list [][]byte)
 	var missing []agent.ID
 	r, err := c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
 		if c.s.PeerHas(session.FeatureAgents) {
-			rows, _ := agentreport.Split(chunk) // SetSyncInfo judges a malformed chunk
+			rows, _ := agentreport.Split(chunk) // SetSyncInfo reports a malformed chunk
 			some, err := c.m.sink.Missing(ctx, agentreport.IDs(rows))
 			if err != nil {
 				return err

@@ -37,10 +37,10 @@ func (c *workerLink) storeObject(ctx context.Context, log *slog.Logger, text []b
 	return r, err
 }
 
-// stamp converts the times in object to our clock, and gives each update its node and
-// time. The worker reads its database after each permission, so an update is newer than
-// the last permission but one. That earliest possible time never makes a late update
-// look newer than another node's report.
+// stamp converts the times in object to our clock, and gives each update its node and time.
+// The worker reads its database after each permission, so an update is newer than the
+// second-last permission. stamp uses that earliest possible time, so that a late update
+// never looks newer than another node's report.
 func (c *workerLink) stamp(object agentreport.Object) {
 	lead, now := c.lead(), time.Now()
 	c.mu.Lock()

@@ -270,7 +270,7 @@ func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunk
 		if err := c.confirmExcept(ctx, log, confirm, missing); err != nil {
 			return total, fmt.Errorf("mark agents as sent: %w", err)
 		}
-		if left && 2*len(missing) >= c.w.cfg.Agents*c.w.ahead { // they would fill the next batch too
+		if left && 2*len(missing) >= c.w.cfg.Agents*c.w.ahead { // the missing agents would fill the next batch too
 			c.w.ahead = min(c.w.ahead*2, maxAhead)
 			return total, nil
 		}
@@ -279,8 +279,8 @@ func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunk
 	return total, nil
 }
 
-// confirmExcept calls confirm, but keeps the agents pending that the master's database
-// doesn't have.
+// confirmExcept calls confirm, but agents that the master's database doesn't have stay
+// pending.
 func (c *masterLink) confirmExcept(ctx context.Context, log *slog.Logger, confirm func(context.Context) error, missing []agent.ID) error {
 	if len(missing) > 0 {
 		log.Debug("The master may not have all agents yet; their states will be sent again.", "agents", len(missing), "first", missing[0].String())

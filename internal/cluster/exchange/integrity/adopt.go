@@ -15,13 +15,14 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// adoptStage is the prefix of the directory in which Adopt collects files. No node has
-// such a name.
+// adoptStage is the prefix of the directory in which Adopt collects files. It can't collide
+// with a node's name.
 const adoptStage = "queue/cluster/.adopt-"
 
-// Adopt begins a term. The first master of a ledger imports its files. Any later master
-// makes its files equal to the ledger's, except client.keys, and first saves local edits
-// in backup/undone. Call Adopt once, before Run. Without a ledger it does nothing.
+// Adopt reconciles this node's files with the ledger at the start of a term. The first
+// master of a ledger imports its files. Any later master makes its files equal to the
+// ledger's, except client.keys, and first saves local edits in backup/undone. Call Adopt
+// once, before Run. Without a ledger it does nothing.
 func (m *Master) Adopt(ctx context.Context) error {
 	c := m.local.committer
 	if c == nil {
@@ -93,9 +94,9 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 	return nil
 }
 
-// replaceLost commits this node's own version, from own, of each file whose content no
-// master has. That can happen only to the first master of an epoch, which could
-// otherwise never begin its term.
+// replaceLost finds the files whose content no master has, and commits this node's own
+// versions, listed in own, in their place. That can happen only to the first master of an
+// epoch, which could otherwise never begin its term.
 func (c *committer) replaceLost(ctx context.Context, files *committedFiles, own *manifest.Manifest) (*committedFiles, error) {
 	lost, replacements := edits{}, edits{}
 	var older []string
@@ -149,7 +150,7 @@ func (c *committer) install(ctx context.Context, files *committedFiles, own *man
 	}
 	received := c.received.get()
 	if received == nil || loadHistory(l.cfg.Home) != c.history() {
-		received = manifest.Empty() // nothing is known to be a mere old version, so save all
+		received = manifest.Empty() // without a valid baseline, any file may be a local edit
 	}
 	undoer{home: l.cfg.Home, tree: l.tree, log: l.log}.save(findEdits(received, own, d), l.cfg.Node)
 	applied, err := stage.Apply(ctx, d)
@@ -172,9 +173,9 @@ func stageCommitted(ctx context.Context, stage *filetree.Stage, files *committed
 	return err
 }
 
-// inherit makes the committed files the last accepted state, so that the gate finds
-// neither a loss nor a broken file in what an earlier master has released. It forgets
-// client.keys, which the key store is about to rewrite from the ledger.
+// inherit makes the committed files the last accepted state, so that the gate doesn't hold
+// back files that an earlier master has already released. It forgets client.keys, which the
+// key store is about to rewrite from the ledger.
 func (g *gate) inherit(files *committedFiles) {
 	g.guard.accepted, g.guard.keysLost = files.manifest, false
 	selected := func(string) bool { return false }

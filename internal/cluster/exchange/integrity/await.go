@@ -57,9 +57,9 @@ func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
 	}
 }
 
-// lacks returns why the worker doesn't have paths as they are in g or a later
-// generation, or "" if it has them. Other files may differ: client.keys can change all
-// the time.
+// lacks returns "" if the worker has the versions of paths from g or a later generation,
+// and otherwise the reason why it doesn't. Other files may differ: client.keys can change
+// all the time.
 func (c *masterSession) lacks(g *generation, paths []string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -80,7 +80,7 @@ func (c *masterSession) lacks(g *generation, paths []string) string {
 	return ""
 }
 
-// scanned is the outcome of a scan that Await or Commit has asked for.
+// scanned is the result of a scan that Await or Commit requested.
 type scanned struct {
 	scan    *filetree.Scan
 	offered *generation // what the workers are offered after it
@@ -111,8 +111,8 @@ func (l *localTree) rescan(ctx context.Context) scanned {
 	}
 }
 
-// checkOffered returns an error unless the workers are offered paths as the scan found
-// them.
+// checkOffered returns an error unless the workers are offered the versions of paths that
+// the scan found.
 func (l *localTree) checkOffered(last scanned, paths []string) error {
 	if last.err != nil {
 		return last.err

@@ -19,9 +19,9 @@ import (
 // baselineFile stores a baseline, in the format of files_metadata.json.
 const baselineFile = "queue/db/testudo-committed.json"
 
-// baseline lists the committed versions that a master-eligible node's files last had. A
-// file that differs from the master's but equals the baseline merely lags; any other
-// was edited on this node. The baseline outlasts roles and restarts.
+// baseline lists the last committed version that each file of a master-eligible node had. A
+// file that differs from the master's but equals the baseline is merely out of date; any
+// other difference is a local edit. The baseline survives restarts and changes of role.
 type baseline struct {
 	home    confine.Dir
 	log     *slog.Logger
@@ -33,7 +33,7 @@ type baseline struct {
 	source *manifest.Manifest // the last argument of set
 }
 
-// isEditable reports whether a file is one that people edit, and the node doesn't write.
+// isEditable reports whether a file is edited by people, not written by the node.
 func isEditable(file string) bool {
 	return file != layout.Keys && path.Base(file) != mergedName && path.Ext(file) != ".cdb"
 }

@@ -70,9 +70,9 @@ func (g *generation) isUnsettled(paths []string) bool {
 	return false
 }
 
-// committer stands between the gate and the workers of an elected master. It commits
-// each generation to the ledger and only then publishes it. Commits run in a goroutine
-// of their own, so that client.keys reaches the workers during a long transfer.
+// committer sits between the gate and the workers of an elected master. It commits each
+// generation to the ledger and only then publishes it. Commits run in a goroutine of their
+// own, so that client.keys reaches the workers during a long transfer.
 type committer struct {
 	local    *localTree
 	lease    ledger.Lease
@@ -89,7 +89,7 @@ type committer struct {
 	files     *committedFiles
 	unsettled map[string]string // the files that the last commit had to leave out
 	scan      *filetree.Scan    // the latest scan
-	passed    *generation       // what the gate made of that scan; nil before the first
+	passed    *generation       // that scan after the gate's checks; nil before the first
 	waiting   []chan<- scanned  // answered when passed, or a later generation, is committed
 }
 
@@ -100,8 +100,8 @@ func newCommitter(l *localTree) *committer {
 	}
 }
 
-// offer takes a generation that has passed the gate. It publishes client.keys at once,
-// and has run commit the other files.
+// offer takes a generation that has passed the gate. It publishes client.keys at once, and
+// leaves the other files for the run goroutine to commit.
 func (c *committer) offer(ctx context.Context, scan *filetree.Scan, g *generation) {
 	c.confirmKeys(ctx, g)
 	c.mu.Lock()
@@ -112,7 +112,7 @@ func (c *committer) offer(ctx context.Context, scan *filetree.Scan, g *generatio
 	}
 }
 
-// confirmKeys has the key store commit the version of client.keys in g, in case it was
+// confirmKeys asks the key store to commit the version of client.keys in g, in case it was
 // edited by hand. If that fails, it withholds the version.
 func (c *committer) confirmKeys(ctx context.Context, g *generation) {
 	l := c.local
@@ -168,8 +168,8 @@ func (c *committer) answerWhenCommitted(askers []chan<- scanned) {
 	wakeup.Notify(c.asked)
 }
 
-// run commits generations until ctx ends. Those that pass the gate during a commit
-// become one commit.
+// run commits generations until ctx ends. Generations that pass the gate during a commit
+// are combined into the next one.
 func (c *committer) run(ctx context.Context) error {
 	defer c.local.cfg.Health.Clear(condUncommitted)
 	work := c.work
@@ -197,9 +197,9 @@ func (c *committer) run(ctx context.Context) error {
 	}
 }
 
-// commitLatest commits the latest generation, and returns who has waited for it. If a file
-// has changed since the scan, the other files alone would be half an edit. It then scans
-// again, for up to maxSettleDelay.
+// commitLatest commits the latest generation, and returns the callers that waited for it.
+// If a file has changed since the scan, committing only the others could publish half an
+// edit. So it scans again, for up to maxSettleDelay.
 func (c *committer) commitLatest(ctx context.Context) (askers []chan<- scanned, outcome scanned) {
 	for deadline := time.Now().Add(maxSettleDelay); ; {
 		c.mu.Lock()
@@ -217,8 +217,8 @@ func (c *committer) commitLatest(ctx context.Context) (askers []chan<- scanned, 
 	}
 }
 
-// isPartial reports whether p leaves out a file. A file that the last commit has waited
-// for in vain doesn't count, so that it can't delay every commit.
+// isPartial reports whether p leaves out a file. It ignores files that the last commit had
+// to leave out too, so that one busy file can't delay every commit.
 func (c *committer) isPartial(p *proposal) bool {
 	for path := range p.unsettled {
 		if _, before := c.unsettled[path]; !before {
@@ -240,7 +240,7 @@ func (c *committer) awaitScan(ctx context.Context) bool {
 		return false
 	}
 	select {
-	case <-c.asked: // may be older than the scan, which costs another round
+	case <-c.asked: // a stale signal only costs an extra round
 	case <-failed:
 	case <-ctx.Done():
 		return false
@@ -248,7 +248,8 @@ func (c *committer) awaitScan(ctx context.Context) bool {
 	return true
 }
 
-// commit commits p, the changes of g, and returns the generation that workers get then.
+// commit commits p, the changes of g, and returns the generation that is now offered to
+// workers.
 func (c *committer) commit(ctx context.Context, g *generation, p *proposal) (*generation, error) {
 	files := c.files // only this goroutine changes the field
 	if len(p.changes) > 0 {
@@ -261,7 +262,7 @@ func (c *committer) commit(ctx context.Context, g *generation, p *proposal) (*ge
 	c.files, c.unsettled = files, p.unsettled
 	published, _ := c.publishLocked()
 	c.mu.Unlock()
-	// The askers want to know about g, but a later generation may have been published.
+	// The waiting callers asked about g, but a later generation may have been published.
 	outcome := generation{number: published.number, manifest: files.manifest, withheld: maps.Clone(g.withheld)}
 	maps.Copy(outcome.withheld, p.unsettled)
 	if keys, ok := g.manifest.Lookup(layout.Keys); ok {

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// copies stores the last good version of each file in copiesDir. While the master
+// copies stores the last good version of each file in layout.ReleasedDir. While the master
 // withholds a broken file or a deletion from the workers, new workers get the stored
 // version instead. The copies aren't fsynced; their digests are verified when they are
 // read.
@@ -29,8 +29,8 @@ type copies struct {
 
 	mu    sync.Mutex
 	files map[string]released
-	// A new master doesn't copy the files that an earlier one has released. Those that
-	// inherited lists are read from the ledger instead.
+	// A new master doesn't copy the files that an earlier one has released. inherited lists
+	// those files, which are read from the ledger instead.
 	inherited map[string]bool
 	ledger    *committedFiles
 }
@@ -81,8 +81,8 @@ func (c *copies) inherit(files *committedFiles, selected func(path string) bool)
 	}
 }
 
-// saveInherited writes the inherited versions of held-back files to copiesDir, where the
-// operator looks for them.
+// saveInherited writes the inherited versions of held-back files to layout.ReleasedDir,
+// where the operator looks for them.
 func (c *copies) saveInherited(held map[string]string) {
 	for file := range held {
 		c.mu.Lock()

@@ -1,5 +1,5 @@
-// Package integrity keeps the synchronised files of all nodes equal to the master's.
-// Each worker regularly compares its files with the master's and receives the
+// Package integrity synchronises files, such as rules and agent keys, from the master to
+// the workers. Each worker regularly compares its files with the master's and receives the
 // difference (docs/integrity.md).
 //
 // master.go and worker.go implement the two ends of the exchange. local.go scans the

@@ -145,7 +145,7 @@ func TestGate_OnlyFileOfADirectory(t *testing.T) {
 		master.Write(ruleA, "later")
 		settles(t, worker, map[string]string{ruleA: "later", ruleB: "renamed and edited"})
 
-		master.Stop() // simulate a spell as a worker, which calls ForgetReleased
+		master.Stop() // simulate a period as a worker, which calls ForgetReleased
 		home, err := os.OpenRoot(master.Home)
 		if err != nil {
 			t.Fatal(err)

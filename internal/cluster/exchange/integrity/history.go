@@ -14,9 +14,9 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// A history is a text that names a ledger and its epoch. An elected master tells it to
-// its workers. A master with the same history as a worker's previous one has all
-// acknowledged changes, so whatever it deletes was deleted on purpose.
+// A history is a string that identifies a ledger and its epoch. An elected master sends it
+// to its workers. If a worker's new master has the same history as the previous one, it has
+// all acknowledged changes, so its deletions are deliberate.
 const (
 	// historyFile holds the history of the master from which this node has its files. It
 	// doesn't exist if that master wasn't elected.
@@ -32,7 +32,7 @@ func (c *committer) history() string {
 
 // loadHistory returns the saved history, or "" if there is none.
 func loadHistory(home confine.Dir) string {
-	text, _ := home.ReadFile(historyFile) // without it, the node only saves more than it must
+	text, _ := home.ReadFile(historyFile) // if it can't be read, the node just backs up more files than necessary
 	return string(text)
 }
 
@@ -51,8 +51,8 @@ func saveHistory(home confine.Dir, history string, log *slog.Logger) {
 	}
 }
 
-// tellHistory tells a Testudo worker the history of an elected master, once. It returns
-// when the worker knows it.
+// tellHistory sends an elected master's history to a Testudo worker, once per session. It
+// returns when the worker has received it.
 func (c *masterSession) tellHistory(ctx context.Context) {
 	if c.m.history == "" || !c.s.PeerHas(session.FeaturePush) {
 		return
@@ -76,7 +76,7 @@ func (c *workerSession) changed(_ context.Context, _ *session.Session, payload [
 	return session.OK("Thanks"), nil
 }
 
-// masterHistory returns the master's history, or "" if it has told none.
+// masterHistory returns the master's history, or "" if the master has sent none.
 func (c *workerSession) masterHistory() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -93,7 +93,7 @@ func (c *workerSession) mayHaveLostData() bool {
 	return history == "" || history != loadHistory(c.w.cfg.Home)
 }
 
-// catchUp records that the worker's files are from this session's master.
+// catchUp records that the worker's files now come from this session's master.
 func (c *workerSession) catchUp() {
 	c.caughtUp.Store(true)
 	history := c.masterHistory()

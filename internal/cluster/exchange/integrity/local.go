@@ -111,7 +111,8 @@ func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 	}
 }
 
-// moreAskers returns first and all other waiting requests, so that one scan serves them.
+// moreAskers returns the request first and all other waiting scan requests, so that one
+// scan serves them all.
 func (l *localTree) moreAskers(first chan<- scanned) []chan<- scanned {
 	askers := []chan<- scanned{first}
 	for {
@@ -201,8 +202,8 @@ func (l *localTree) report(scan *filetree.Scan) {
 	l.cfg.Health.Raise(condUnreadable, status.Warning, text, "make the file readable for the node's user, or take it out of the synchronised directories")
 }
 
-// accept publishes next, unless it equals the current generation. It returns the
-// generation that is current then.
+// accept publishes next, unless it equals the current generation. It returns the generation
+// that is current afterwards.
 func (l *localTree) accept(next *generation) *generation {
 	l.mu.Lock()
 	defer l.mu.Unlock()

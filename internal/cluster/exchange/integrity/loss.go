@@ -20,8 +20,8 @@ const (
 
 var emptyDigest = manifest.DigestOf(nil)
 
-// losses lists the deletions that look accidental. The key is a directory (with a
-// trailing slash) or keysFile, and the value is a description for the operator.
+// losses lists the deletions that look accidental. The key is a directory (with a trailing
+// slash) or layout.Keys, and the value is a description for the operator.
 type losses map[string]string
 
 // of returns the description of the accidental deletion that affects a file, or "" if

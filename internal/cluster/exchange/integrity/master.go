@@ -48,11 +48,11 @@ type MasterConfig struct {
 
 	Checker Checker // finds broken files to hold back; may be nil
 
-	// Ledger, unless it is nil, receives each generation before the workers do. Call
-	// Master.Adopt before Master.Run then.
+	// Ledger, if not nil, receives each generation before the workers do. With a Ledger,
+	// call Master.Adopt before Master.Run.
 	Ledger ledger.Lease
-	// Epoch is 0 until the ledger may have lost acknowledged changes, and must change each
-	// time it may have. Workers then save what this master removes.
+	// Epoch starts at 0, and must change whenever the ledger may have lost acknowledged
+	// changes. Workers then back up the files that this master removes.
 	Epoch uint64
 	// KeysChanged commits hand edits of client.keys. With a Ledger, it is called before
 	// workers get another version of that file. It may be nil.

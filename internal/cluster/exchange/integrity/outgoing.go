@@ -115,7 +115,8 @@ func (p *outgoing) exclusion(e *manifest.Entry) string {
 }
 
 // inflatedSize returns how many bytes a file and its metadata count towards room.inflated:
-// as many as a package with only this file has, or 0 if there is no such limit.
+// the decompressed size of a package with only this file. It returns 0 if there is no such
+// limit.
 func (p *outgoing) inflatedSize(e *manifest.Entry) int64 {
 	if p.room.inflated == 0 {
 		return 0
@@ -286,7 +287,8 @@ func (p *packer) compressAll(ctx context.Context, b *batch) error {
 func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, error) {
 	return p.spool.Get(ctx, e.Digest, func() (io.ReadCloser, error) {
 		if p.committed != nil && e.Path != layout.Keys {
-			// If no master has the content, the disk may. The spool verifies the digest.
+			// If no master has the content, try the file on disk. The spool verifies the
+			// digest.
 			if f, err := p.committed.open(ctx, *e); err == nil {
 				return f, nil
 			}

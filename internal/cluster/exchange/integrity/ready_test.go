@@ -9,7 +9,7 @@ import (
 	"testudo/internal/testkit/faultnet"
 )
 
-// While agents keep enrolling, no check may ever find client.keys equal.
+// While agents keep enrolling, client.keys may differ at every check.
 func TestWorker_IsReadyOnceItHasGotNewerKeys(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Faults.Script(func(int) []faultnet.Fault { // keeps the next check from finishing

@@ -29,12 +29,12 @@ import (
 // Keys that start with a slash aren't files. Readers skip those that they don't know.
 const (
 	recordHeader = manifest.DigestSize + 8 + 8
-	// idKey is the key of a random text that tells this ledger from that of another
-	// cluster.
+	// idKey is the key of a random ID that distinguishes this ledger from another
+	// cluster's.
 	idKey = "/id"
 )
 
-// Contents travel in the log up to these sizes, and otherwise through ledger.Contents.
+// Contents up to these sizes are stored in the log; larger ones go to ledger.Contents.
 const (
 	maxInlineFile   = 32 << 10
 	maxInlineCommit = 1 << 20
@@ -66,8 +66,8 @@ func decodeRecord(r *ledger.Record) (e manifest.Entry, content []byte, err error
 	return e, content, nil
 }
 
-// committedFiles is the ledger's files at one time. It is immutable, so a package for a
-// worker stays whole while later generations are committed.
+// committedFiles is an immutable snapshot of the ledger's files, so a package for a worker
+// stays consistent while later generations are committed.
 type committedFiles struct {
 	manifest *manifest.Manifest
 	inline   map[string][]byte // the contents that the records hold, by path
@@ -124,7 +124,7 @@ func (f *committedFiles) after(p *proposal) *committedFiles {
 	return next
 }
 
-// changesTo returns what must be committed for the ledger to have the files of g. Files
+// changesTo returns the changes that make the ledger's files equal to those of g. Files
 // that g withholds keep their committed version.
 func (f *committedFiles) changesTo(g *generation) manifest.Difference {
 	d := g.spare(manifest.Compare(g.manifest, f.manifest))
@@ -140,7 +140,7 @@ type proposal struct {
 	inline    int64             // bytes of content in changes
 }
 
-// errUnsettled is returned for a file that isn't what the scan found.
+// errUnsettled is returned for a file that has changed since the scan.
 var errUnsettled = errors.New(reasonChanged)
 
 // propose reads the files that g changes, and stores the large ones in the ledger's

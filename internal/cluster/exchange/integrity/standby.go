@@ -31,7 +31,7 @@ func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff ma
 	received := w.received.get()
 	if received == nil { // this node has only just become a standby
 		if received = w.recorded.Load(); received == nil {
-			return nil // it has never been in step, so rescue saves its files
+			return nil // it has never been in sync, so rescue saves its files
 		}
 		w.received.set(received)
 	}
@@ -77,8 +77,8 @@ func (w *Worker) recordReceived(diff manifest.Difference, problems []filetree.Pr
 	}
 }
 
-// recordBaseline is called when own equals the master's files. A plain worker deletes the
-// baseline from its time as a standby, which would soon be out of date.
+// recordBaseline updates the baseline once own equals the master's files. A plain worker
+// deletes the baseline from its time as a standby, which would soon be out of date.
 func (w *Worker) recordBaseline(own *manifest.Manifest) {
 	if w.cfg.Standby == nil || w.cfg.Home == nil {
 		return

@@ -41,7 +41,7 @@ func (c *masterSession) updateNode(change func(*filestate.NodeState)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change(&c.node)
-	c.node.Version = c.s.Worker().Version // a Testudo worker may take another one
+	c.node.Version = c.s.Worker().Version // a Testudo worker may change its version during the session
 	c.m.cfg.States.SetNode(c.node)
 }
 

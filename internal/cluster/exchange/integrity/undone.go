@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// undonePrefix, followed by the time, is the directory that holds the edits undone by
-	// one update, each under its own path.
+	// undonePrefix plus a timestamp names the directory that holds the edits undone by one
+	// update. Each file keeps its relative path there.
 	undonePrefix = "backup/undone/files-"
-	// The oldest such directories are deleted beyond this number or total size. One holds
-	// up to maxArchived bytes.
+	// Beyond this number or total size, the oldest of these directories are deleted. Each
+	// holds up to maxArchived bytes.
 	maxUndone, maxUndoneBytes = 50, 4 * maxArchived
 	// maxUndoneLines is how many files of one update are logged by name.
 	maxUndoneLines = 20
@@ -72,8 +72,8 @@ func (u undoer) save(found localEdits, master string) {
 	}
 }
 
-// copy saves a file. The update that replaces the file doesn't sync the copy, so copy
-// does.
+// copy saves a file and syncs the copy to disk, because the update that replaces the file
+// won't sync it.
 func (u undoer) copy(e manifest.Entry, to string) error {
 	f, err := u.tree.OpenFile(e.Path)
 	if err != nil {

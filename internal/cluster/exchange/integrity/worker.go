@@ -110,7 +110,7 @@ type workerSession struct {
 	caughtUp      atomic.Bool     // on this connection, the files have matched the master's or a package was applied
 
 	mu         sync.Mutex
-	history    string             // as told by an elected master
+	history    string             // sent by an elected master
 	applying   int                // number of packages announced or being applied
 	asked      time.Time          // start of the latest check that sent metadata
 	waiting    bool               // the master hasn't answered "no differences" to the latest metadata yet

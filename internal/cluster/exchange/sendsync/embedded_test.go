@@ -137,7 +137,7 @@ func TestWorker_InlineAnswerWithoutClient(t *testing.T) {
 	}
 }
 
-// The answer to a request that has given up must not reach the client's next request.
+// A late answer to an abandoned request must not reach the client's next request.
 func TestEmbedded_LateAnswer(t *testing.T) {
 	ctx, giveUp := context.WithCancel(t.Context())
 	defer giveUp()

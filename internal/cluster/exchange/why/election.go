@@ -17,8 +17,8 @@ const (
 	DoesNotWork = "Doesn't work: enrolling agents; changing keys, groups, rules or users; signing in to the API."
 )
 
-// Election says who the master is, since when and why, as one master-eligible node sees
-// it. The commands, /readyz and the page all show these words.
+// Election says who the master is, since when and why, as one master-eligible node sees it.
+// The commands, /readyz and the web page all show these texts.
 type Election struct {
 	// Summary is one or two sentences. It leaves out Since, which each reader formats.
 	Summary string    `json:"summary"`
@@ -35,8 +35,8 @@ type Election struct {
 	Warnings []Finding `json:"warnings,omitempty"` // members that the master has trouble with
 }
 
-// Elector is implemented by the status snapshot (see [status.Publish]) that knows the
-// election. The result is nil on a node that takes no part in one.
+// Elector is implemented by the status snapshot (see [status.Publish]) that describes the
+// election. The result is nil on a node that takes no part in elections.
 type Elector interface {
 	Election() *Election
 }
@@ -92,8 +92,8 @@ func DescribeElection(s *replica.Status) *Election {
 	return e
 }
 
-// IsVacant reports whether the node is a working member and has no master. A node that is
-// left out of the election can't tell. e may be nil.
+// IsVacant reports whether the node is a working member and has no master. It returns false
+// if e is nil, or if the node is left out of the election and so can't tell.
 func (e *Election) IsVacant() bool { return e != nil && len(e.Effects) > 0 }
 
 func countVoters(members []replica.Member) (n int) {
@@ -123,7 +123,7 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 			kind = "The witness"
 		}
 		switch {
-		case m.Name == s.Name: // its own problems are conditions
+		case m.Name == s.Name: // this node reports its own problems as health conditions
 		case !m.Reachable:
 			f := Finding{
 				Severity: Warning, Node: m.Name, Since: optionalTime(m.LastContact),
@@ -164,8 +164,8 @@ func (e *Election) Findings() []Finding {
 	return findings
 }
 
-// IsPartOfElection reports whether an Election says all that a condition does, so that a
-// reader of both can skip the condition.
+// IsPartOfElection reports whether an Election already covers a health condition, so that a
+// caller that shows both can skip the condition.
 func IsPartOfElection(c status.Condition) bool {
 	return c.Name == replica.ConditionNoMaster || c.Name == replica.ConditionMemberDown
 }

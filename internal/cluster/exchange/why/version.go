@@ -10,7 +10,7 @@ import (
 	"testudo/internal/installation/release"
 )
 
-// VersionSnapshot says in /status where a node has its version from.
+// VersionSnapshot shows in /status where a node's version comes from.
 type VersionSnapshot struct {
 	Source     release.Source  `json:"version_source"`
 	Stored     release.Release `json:"stored_version"`
@@ -31,7 +31,7 @@ func Version(c *release.Chooser, master *member.Master) VersionSnapshot {
 	return s
 }
 
-// MisfitFinding returns the finding for a version that doesn't fit.
+// MisfitFinding returns the finding for a version mismatch.
 func MisfitFinding(m release.Misfit) Finding {
 	f := Finding{Severity: Warning, Version: true, Text: sentence(m.Text), Remedy: sentence(m.Remedy)}
 	if m.Harmless {
@@ -49,7 +49,7 @@ func (s VersionSnapshot) findings() (list []Finding) {
 		}
 		list = append(list, f)
 	}
-	// The finding about the connection describes a refusal.
+	// A refusal is already reported by the finding about the connection.
 	if c.Refused = false; c.RefusedName == c.Worker {
 		c.Worker = ""
 	}
