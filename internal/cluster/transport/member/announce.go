@@ -13,8 +13,9 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// cmdVersion carries the sender's version between a Testudo master and a worker that follows
-// it. The reply is the receiver's (docs/internals/extensions.md#the-clusters-version).
+// cmdVersion carries the sender's version between a Testudo master and a worker that
+// follows it. The reply carries the receiver's version
+// (docs/internals/extensions.md#the-clusters-version).
 const cmdVersion = "t_version"
 
 // resendTime is the pause after an announcement that the worker didn't confirm.
@@ -97,7 +98,8 @@ func (w *Worker) offerVersion(mux *session.Mux) {
 	})
 }
 
-// learn takes the master's release if the worker may, and returns the one that it presents.
+// learn adopts the master's release if the worker is allowed to, and returns the release
+// that the worker now presents.
 func (w *Worker) learn(s *session.Session, master release.Release) release.Release {
 	w.cfg.Chooser.Learn(master, release.FromMaster)
 	own := w.cfg.Chooser.Presented.Get()
@@ -105,8 +107,8 @@ func (w *Worker) learn(s *session.Session, master release.Release) release.Relea
 	return own
 }
 
-// adoptVersion takes the version of the master that has accepted the worker. Only a Testudo
-// master that names its version can have another one than the hello.
+// adoptVersion adopts the version of the master that has accepted the worker. It can differ
+// from the version in the hello only if a Testudo master has announced its own.
 func (w *Worker) adoptVersion(ctx context.Context, s *session.Session) error {
 	if w.cfg.Chooser == nil {
 		return nil

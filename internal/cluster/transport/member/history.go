@@ -33,7 +33,7 @@ type Departure struct {
 	Connected, Ended       time.Time
 	Reason                 string       // short text for operators
 	Fault                  *fault.Error // nil if the cause has no error number
-	BeforeStart            bool         // it left before this master started: Ended is its last contact, no Reason
+	BeforeStart            bool         // it left before this master started; Ended is its last contact, Reason is empty
 }
 
 // Refusal describes a hello that the master refused.
@@ -110,7 +110,7 @@ func (m *history) knewOlder(h session.Hello) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	before, err := release.Parse(m.departed[h.Name].Version)
-	r, _ := release.Parse(h.Version) // check has accepted it
+	r, _ := release.Parse(h.Version) // check has already validated the version
 	return err == nil && before.Compare(r) < 0
 }
 

@@ -38,7 +38,7 @@ type MasterConfig struct {
 	// Chooser, if set, takes the place of Release. Workers may then follow the master's
 	// version, and the master follows theirs unless its own is fixed.
 	Chooser *release.Chooser
-	Settle  time.Duration // how long after its start a master waits for workers before it rises; 0 means 30 s
+	Settle  time.Duration // how long a new master waits for workers before it raises its version; 0 means 30 s
 	// Commit, if set, must succeed before the master presents a new version.
 	Commit func(context.Context, release.Release) error
 
@@ -55,7 +55,7 @@ type Master struct {
 	admission admission
 	share     *descriptors.Share
 	strangers logging.Refusals
-	untested  sync.Once // of warnOfUntested
+	untested  sync.Once // makes warnOfUntested log only once
 	members   registry
 	history   history
 	rise      rise

@@ -30,7 +30,7 @@ type Member struct {
 }
 
 type member struct {
-	isUpgraded bool // the master knew it with an older release
+	isUpgraded bool // the worker had an older release at its last connection
 
 	name      string
 	hello     session.Hello

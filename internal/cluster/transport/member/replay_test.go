@@ -72,8 +72,8 @@ func readRecording(t *testing.T, base string) (frames []recorded) {
 	return frames
 }
 
-// replay plays one side of a recording to a node of ours and compares the
-// node's answers with the recorded ones.
+// replay plays one side of a recording to our node and compares the node's answers with the
+// recorded ones.
 type replay struct {
 	t          *testing.T
 	guest      *peertest.Peer

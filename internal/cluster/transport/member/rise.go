@@ -21,12 +21,13 @@ const (
 	riseEvery = time.Second
 	// introductionTime is how long a new worker may take to say that it follows the master.
 	introductionTime = 5 * time.Second
-	// probation is how long an unknown worker must stay before it raises the version, because
-	// the databases never go back. A home that is younger has nothing to lose.
+	// probation is how long an unknown worker must stay connected before it raises the
+	// master's version, because the databases can't be downgraded. It doesn't apply to an
+	// installation younger than that, which has no data to lose.
 	probation = 24 * time.Hour
 )
 
-// rise holds the state with which a master takes its version from the workers
+// rise holds the state that a master needs to derive its version from those of its workers
 // (docs/releases.md#choose-the-version).
 type rise struct {
 	raising  sync.Mutex // held from a decision until it is in effect
@@ -44,14 +45,14 @@ func (r *rise) addFollower(name string) {
 	r.followers[name] = true
 }
 
-// Peer is a worker whose version the master doesn't decide.
+// Peer is a worker that doesn't follow the master's version.
 type Peer struct {
 	Name    string          `json:"name"`
 	Version release.Release `json:"version"`
 	Absent  bool            `json:"absent,omitempty"`
 
 	unsure bool      // it has just connected, and may yet turn out to follow the master
-	counts time.Time // from when it raises the version, if it is connected
+	counts time.Time // when it starts to count towards a rise, if it is connected
 }
 
 // peers returns the known workers that don't follow the master's version, the oldest
@@ -69,7 +70,8 @@ func (m *Master) peers() (peers []Peer, followers []string) {
 			peers = append(peers, p)
 		}
 	}
-	// A worker that connects or leaves between the two lists must be in one of them.
+	// A worker that connects or leaves while the two lists are read must appear in one of
+	// them.
 	departed, connected := m.history.departures(), m.members.all()
 	maps.Copy(departed, m.history.departures())
 	for _, w := range connected {
@@ -98,11 +100,11 @@ func (m *Master) hasNewHome() bool {
 	return age >= 0 && age < probation
 }
 
-// Rise is a change of the master's version that its workers ask for.
+// Rise is an increase of the master's version that the workers' releases call for.
 type Rise struct {
 	To     release.Release `json:"to"`
 	Worker string          `json:"worker"`
-	At     time.Time       `json:"at,omitzero"` // zero if only the operator can make it
+	At     time.Time       `json:"at,omitzero"` // zero if the rise needs the operator
 }
 
 // Describe returns the pending change and the operator's options, each in lower case and
@@ -116,7 +118,7 @@ func (r Rise) Describe() (text, remedy string) {
 		"to rise at once or never, set version in the master's etc/testudo.yaml and restart it; or stop the worker"
 }
 
-// PendingRise returns the change that the workers ask for, or the zero value.
+// PendingRise returns the rise that the workers' releases call for, or the zero value.
 func (m *Master) PendingRise() Rise {
 	if !m.cfg.Chooser.IsAuto() {
 		return Rise{}
@@ -125,8 +127,8 @@ func (m *Master) PendingRise() Rise {
 	return m.nextRise(peers)
 }
 
-// nextRise returns the rise to the lowest release among peers, or the zero value. The
-// connected worker that counts first decides the time.
+// nextRise returns the rise to the lowest release among peers, or the zero value. Its time
+// is the earliest at which a connected worker starts to count.
 func (m *Master) nextRise(peers []Peer) (next Rise) {
 	if !m.cfg.Chooser.IsAuto() || len(peers) == 0 || peers[0].Version.Compare(m.cfg.Release.Get()) <= 0 {
 		return next
@@ -156,9 +158,9 @@ func (m *Master) HeldBackBy() []Peer {
 	return slices.DeleteFunc(peers, func(p Peer) bool { return p.unsure || p.Version.Compare(own) > 0 })
 }
 
-// followWorkers raises the master's version to the lowest of its workers, until ctx ends.
-// A master that has its version from elsewhere first waits for the workers of its
-// predecessor, which it may not know.
+// followWorkers raises the master's version to the lowest of its workers, until ctx ends. A
+// master that has inherited its version first waits for its predecessor's workers, which it
+// may not know yet.
 func (m *Master) followWorkers(ctx context.Context) {
 	settled := time.Now()
 	if !m.cfg.Chooser.Choice().IsInitial() {
@@ -188,10 +190,10 @@ func (m *Master) followWorkers(ctx context.Context) {
 	}
 }
 
-// takeFirstVersion gives a fresh master the release of its first worker: one that has a new
-// home and only its initial version, and knows no other worker.
+// takeFirstVersion gives a fresh master the release of its first worker. A master is fresh
+// if it has a new home, still has its initial version, and knows no other worker.
 func (m *Master) takeFirstVersion(ctx context.Context, h session.Hello) {
-	r, _ := release.Parse(h.Version) // check has accepted it
+	r, _ := release.Parse(h.Version) // check has already validated the version
 	if !m.cfg.Chooser.IsAuto() || r.Compare(m.cfg.Release.Get()) <= 0 || r.IsLaterSeries() || !m.hasNewHome() {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// Route is a way to the master.
+// Route says how a worker reaches the master: directly or through a relay.
 type Route struct {
 	Address string // HOST:PORT to connect to
 	Through string // the node at Address, if it relays to the master; otherwise empty
@@ -35,8 +35,8 @@ type Finder interface {
 	// is called again at once.
 	Find(ctx context.Context, configured string) (Route, error)
 
-	// Watch returns the reason to leave a route as soon as there is one, and nil when ctx
-	// ends. It calls learn when it finds out more about the route.
+	// Watch blocks until there is a reason to leave the route, and returns that reason. It
+	// returns nil when ctx ends. It calls learn when it finds out more about the route.
 	Watch(ctx context.Context, route Route, learn func(Route)) error
 }
 
@@ -82,8 +82,8 @@ func (w *Worker) findRoute(ctx context.Context) bool {
 	return true
 }
 
-// connectWatched is connect, but ends the attempt as soon as the Finder has a better route.
-// moved reports whether that happened.
+// connectWatched is like connect, but ends the attempt as soon as the Finder has a better
+// route. moved reports whether that happened.
 func (w *Worker) connectWatched(ctx context.Context) (welcome, moved bool) {
 	if w.cfg.Finder == nil {
 		return w.connect(ctx), false

@@ -18,13 +18,13 @@ type search struct {
 	next     release.Release   // for the next hello
 	untried  []release.Release // in this round
 	refusals int
-	quick    int  // so many refusals are followed by a short pause: those of the first round
+	quick    int  // how many refusals get only a short pause: those of the first round
 	hurry    bool // the next pause is short
 	ask      bool // the master may name its version after the next refusal
 }
 
-// hello returns the hello of the next attempt. A version that is only tried changes nothing
-// else about the node.
+// hello returns the hello of the next attempt. Trying a version doesn't change the node's
+// own.
 func (w *Worker) hello() session.Hello {
 	h := w.cfg.Hello
 	switch {
@@ -60,8 +60,9 @@ func (w *Worker) askVersion(ctx context.Context, s *session.Session) release.Rel
 	return nodes.Items[0].Version
 }
 
-// chooseNext picks the version for the attempt after error 3031. It returns false if the
-// refusal is an error for the operator, and true if the next attempt may well succeed.
+// chooseNext picks the version for the attempt after error 3031. It returns true if that
+// attempt is likely to succeed, and false if the refusal should be reported to the
+// operator.
 func (w *Worker) chooseNext(try *attempt) (hopeful bool) {
 	chooser, s, isNamed := w.cfg.Chooser, &w.search, try.master != release.Release{}
 	if !chooser.IsAuto() || isNamed && !try.master.IsSupported() {

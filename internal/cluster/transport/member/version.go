@@ -27,7 +27,7 @@ func (m *Master) refusalHint(h session.Hello, err error) slog.Attr {
 		h.Name, logging.Quote(shortened(h.Version)), release.SupportedRange))
 }
 
-// warnOfUntested logs the first worker whose release is newer than all that Testudo knows.
+// warnOfUntested logs the first worker whose release is newer than any that Testudo knows.
 func (m *Master) warnOfUntested(h session.Hello) {
 	if r, _ := release.Parse(h.Version); r.IsUntested() && r != m.cfg.Release.Get() {
 		m.untested.Do(func() {
@@ -37,8 +37,9 @@ func (m *Master) warnOfUntested(h session.Hello) {
 	}
 }
 
-// OlderWorkers returns the connected workers that refuse some agents that the master admits,
-// unless their settings allow them. The oldest release comes first.
+// OlderWorkers returns the connected workers whose older release makes them refuse some
+// agents that the master admits, unless their settings allow those agents. The oldest
+// release comes first.
 func (m *Master) OlderWorkers() []Peer {
 	if m.cfg.Chooser == nil {
 		return nil
@@ -52,8 +53,8 @@ func (m *Master) olderWorkers(peers []Peer) []Peer {
 	return slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool { return p.unsure || p.Absent || !p.Version.RefusesAgentsOf(own) })
 }
 
-// warnOfOlder logs each of OlderWorkers once for its connection. The worker itself refuses
-// the agents, so the master never sees them.
+// warnOfOlder logs a warning for each of OlderWorkers, once per connection. The worker
+// itself refuses the agents, so the master never sees them.
 func (m *Master) warnOfOlder(peers []Peer) {
 	older := m.olderWorkers(peers)
 	for _, p := range older {
@@ -65,8 +66,8 @@ func (m *Master) warnOfOlder(peers []Peer) {
 	m.rise.older = older
 }
 
-// DescribeOlder returns what OlderWorkers mean for agents and the operator's options, each in
-// lower case and without a full stop.
+// DescribeOlder returns two texts: how the OlderWorkers affect agents, and what the
+// operator can do. Both are in lower case and have no full stop.
 func DescribeOlder(workers string, own release.Release) (text, remedy string) {
 	return fmt.Sprintf("this master admits agents up to %d.%d, but by default a worker refuses agents that are newer than itself: %s", own.Major, own.Minor, workers),
 		"upgrade the worker, send newer agents to other nodes, or set <agents><allow_higher_versions> to yes in <remote> and <auth> of the worker's etc/ossec.conf"

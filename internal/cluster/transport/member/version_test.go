@@ -270,12 +270,12 @@ func TestMaster_CommitsItsVersionFirst(t *testing.T) {
 
 // strictMaster accepts only its own version, and keeps a refused connection open, like Wazuh's.
 type strictMaster struct {
-	tells bool // it answers get_nodes after a refusal
+	tells bool // whether it answers get_nodes after a refusal
 
 	mu      sync.Mutex
 	version string
 	open    *peertest.Peer
-	hellos  []string // their versions
+	hellos  []string // the versions in the hellos received
 }
 
 func newStrictMaster(t *testing.T, version string, tells bool) (*world, *strictMaster) {

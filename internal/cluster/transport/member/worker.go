@@ -149,8 +149,8 @@ func (a *attempt) isRefused(code fault.Code) bool {
 	return ok && remote.Fault.Code == code
 }
 
-// heldTime tells two reasons for an unanswered hello apart. A master that can't decrypt it
-// closes the connection at once. A standby first waits 3 s for a master.
+// heldTime distinguishes two reasons for an unanswered hello. A master that can't decrypt
+// it closes the connection at once. A standby first waits 3 s for a master.
 const heldTime = 2 * time.Second
 
 // connect makes one attempt and returns when its session has ended. It reports whether
@@ -308,7 +308,7 @@ const restartRetries = 3
 // unreachable logs a failed attempt to reach the master. While the master may still be
 // restarting, it logs at info level instead of as an error.
 func (w *Worker) unreachable(line string, detail slog.Attr) {
-	if w.Route().Term != 0 { // the next attempt follows at once, so the line would be wrong and frequent
+	if w.Route().Term != 0 { // the next attempt follows at once, so the log line would be misleading and frequent
 		w.trouble.Fail(w.cfg.Log, slog.LevelInfo, "Can't connect to the elected master; looking for it again.", detail)
 		return
 	}

@@ -63,8 +63,8 @@ func (s *Session) PeerHas(feature string) bool {
 	return c != nil && c.has(feature)
 }
 
-// PeerRelease returns the release that a Testudo master had at the introduction. ok is false
-// if the peer has named none.
+// PeerRelease returns the release that a Testudo master announced in the introduction. ok
+// is false if the peer has named none.
 func (s *Session) PeerRelease() (r release.Release, ok bool) {
 	c := s.peer.Load()
 	if c == nil {

@@ -31,7 +31,7 @@ type Delivery struct {
 	begun   uint64        // the session's upload count at the announcement; Follow skips those
 	settled chan struct{} // closed when upload and err are final
 
-	// guarded by deliveries.mu
+	// The following fields are guarded by deliveries.mu.
 	upload *Upload
 	err    error
 }

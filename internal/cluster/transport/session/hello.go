@@ -129,8 +129,8 @@ func IsHelloFields(err error) bool {
 	return errors.As(err, &f)
 }
 
-// UnreadableHello returns the wire.Reason for which AcceptHello refused a frame with
-// the command "hello". It returns "" for all other errors.
+// UnreadableHello returns the wire.Reason why AcceptHello refused a frame with the command
+// "hello". It returns "" for all other errors.
 func UnreadableHello(err error) string {
 	if refused, ok := errors.AsType[*wire.RefusedError](err); ok && refused.Command == cmdHello {
 		return refused.Reason

@@ -73,7 +73,7 @@ func TestRequest_ReplyCalledError(t *testing.T) {
 	}
 }
 
-// Such a node would close the connection, and so end all other requests too.
+// A later Wazuh release would close the connection, which would end all other requests too.
 func TestRequest_TooLargeForLaterRelease(t *testing.T) {
 	fx := newFixture(t, Config{})
 	fx.as.Version = "4.14.5"

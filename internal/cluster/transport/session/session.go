@@ -43,7 +43,7 @@ type Config struct {
 	Log            *slog.Logger
 	Metrics        *status.Registry
 
-	Release *release.Current // a master's, which it names in its capabilities; nil names none
+	Release *release.Current // the release that a master announces in its capabilities; may be nil
 }
 
 // Session is one connection to a peer. Create it with New, call Establish, and then
@@ -158,7 +158,7 @@ func (s *Session) ChangedVersion() string {
 	return ""
 }
 
-// SetWorkerVersion records that a Testudo worker has taken another version since its hello.
+// SetWorkerVersion records that a Testudo worker has changed its version since its hello.
 func (s *Session) SetWorkerVersion(r release.Release) { s.version.Store(new(r.String())) }
 
 // Release returns the release in the worker's hello. A Wazuh peer has this release in
