@@ -21,7 +21,7 @@ import (
 // ArchiveDir receives the rotated logs of the API, relative to the node's home directory.
 const ArchiveDir = "logs/api"
 
-// Lengths at which the texts of an entry are cut.
+// Maximum lengths of an entry's texts; longer ones are truncated.
 const (
 	maxName          = 256
 	maxObject        = 16 << 10
@@ -72,8 +72,8 @@ func Open(cfg Config) (*Log, error) {
 	return &Log{file: file, log: cfg.Log}, nil
 }
 
-// Record writes e to the file before it returns. Refusals that anybody can cause are only
-// counted when there are too many; Run writes their number once a minute.
+// Record writes e to the file before it returns. If unauthenticated callers cause too many
+// refusals, Record only counts them, and Run writes their number once a minute.
 func (l *Log) Record(e Entry) {
 	if l == nil {
 		return

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Limits for the refusals that anybody can cause, in each floodWindow.
+// Limits on the logged refusals of unauthenticated callers, per floodWindow.
 const (
 	floodWindow    = time.Minute
 	linesPerSource = 20
@@ -42,7 +42,7 @@ type flood struct {
 	unknown int // refusals from sources that didn't fit into counts
 }
 
-// admit counts e and reports whether it gets a line of its own.
+// admit counts e and reports whether it should be logged individually.
 func (f *flood) admit(e Entry) bool {
 	from := source{e.Address, e.Status, e.Code}
 	f.mu.Lock()

@@ -1,6 +1,6 @@
 // Package auth checks the passwords of API users, and issues and checks their tokens
-// (docs/tokens.md). Every node has a Service, which limits its callers and remembers
-// recent verdicts. The decisions are the master's.
+// (docs/tokens.md). Every node has a Service, which rate-limits its callers and caches
+// recent verdicts. The master makes all decisions.
 //
 // The files are:
 //   - login.go and limits.go for logins, and token.go for the check of each request;
@@ -72,21 +72,22 @@ type Config struct {
 	Health  *status.Board    // optional
 }
 
-// authority decides about passwords and tokens: the master itself, or a way to ask it.
+// authority checks passwords and tokens. It is either the master itself or a client that
+// asks the master.
 type authority interface {
 	// checkPassword returns a receipt for newToken, or ErrCredentials.
 	checkPassword(ctx context.Context, user, password string) (receipt string, err error)
 	// newToken returns a new token. If the password has changed since the receipt, it
 	// returns ErrCredentials or a revoked token.
 	newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error)
-	// checkToken returns what a token proves, or ErrToken.
+	// checkToken returns the verdict about a valid token, or ErrToken.
 	checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error)
 }
 
 // role is the part of a Service that SetUsers replaces.
 type role struct {
 	master  *master // nil on a worker
-	changes uint64  // sum of the versions that the users of earlier roles have reached
+	changes uint64  // sum of the final database versions of all earlier roles
 }
 
 // version returns a number that grows with each change of this node's users.
@@ -106,12 +107,12 @@ type Service struct {
 
 	limits    *loginLimits
 	logins    *gate
-	strangers *gate // for tokens that this node has no verdict on
+	strangers *gate // limits the checks of tokens that have no cached verdict
 	verdicts  *verdicts
 }
 
-// New returns the Service of a node. It must be one of the node's member.Exchanges, and
-// its Functions must be in the node's table.
+// New returns the Service of a node. Register it as one of the node's member.Exchanges, and
+// add its Functions to the node's table.
 func New(cfg Config) *Service {
 	cfg.Log = logging.Limited(cmp.Or(cfg.Log, slog.New(slog.DiscardHandler)))
 	s := &Service{
@@ -124,9 +125,9 @@ func New(cfg Config) *Service {
 	return s
 }
 
-// SetUsers makes the Service a master's, which decides with the given users, or a worker's
-// if users is nil. Call it before the new role has sessions, and not concurrently with
-// itself. Every token is checked again; the counts of failed logins stay.
+// SetUsers switches the Service to the master's role with the given users, or to the
+// worker's role if users is nil. Call it before the new role has sessions, and not
+// concurrently with itself. Every token is checked again; the counts of failed logins stay.
 func (s *Service) SetUsers(users *userdb.Store, hasher *password.Hasher) {
 	next := &role{changes: s.role.Load().version()}
 	if users != nil {
@@ -197,8 +198,8 @@ const (
 	gateWaiting = 4096
 )
 
-// gate lets a few callers at once through to the authority, and takes turns between their
-// addresses. One address gets at most half of the slots. The second half of the queue is
+// gate limits the concurrent calls to the authority, and serves the callers' addresses in
+// turn. One address gets at most half of the slots. The second half of the queue is
 // reserved for addresses with few callers, so that a few addresses can't fill it.
 type gate struct {
 	open  admit.Quota[netip.Addr]

@@ -41,8 +41,9 @@ type claims struct {
 	ContextHash string    `json:"hash_auth_context,omitempty"`
 
 	// LastRevocation is the latest revocation that applied to the user at the login, in
-	// microseconds since 1970; 0 if none. Any later one ends the token, whatever the clock
-	// has done in between. It is nil in tokens that Wazuh's API or a worker has signed.
+	// microseconds since 1970; 0 if none. Any later revocation invalidates the token, even
+	// if the clock has changed in between. It is nil in tokens that Wazuh's API or a worker
+	// has signed.
 	LastRevocation *int64 `json:"last_revocation,omitempty"`
 }
 
@@ -80,16 +81,18 @@ func (c claims) isEndedBy(revocation time.Time) bool {
 	return *c.LastRevocation < revocation.UnixMicro()
 }
 
-// parsedToken is a token of the right form. Its signature may be wrong.
+// parsedToken is a well-formed token. Its signature isn't verified yet.
 type parsedToken struct {
 	claims
 	signed    string // the part that the signature covers
 	signature []byte
 }
 
-// parseToken checks everything about a token that needs neither a key nor a clock.
+// parseToken checks a token's syntax and claims, as far as that needs neither a key nor a
+// clock.
 func parseToken(token string) (t parsedToken, ok bool) {
-	// Go's base64 decoder skips line breaks, which would give a token many spellings.
+	// Go's base64 decoder skips line breaks, so many different strings would decode to the
+	// same token.
 	if len(token) > maxTokenBytes || strings.Count(token, ".") != 2 || strings.ContainsAny(token, "\r\n") {
 		return t, false
 	}
@@ -143,7 +146,7 @@ func appendPythonJSON(dst []byte, s *jsontext.Scanner[[]byte]) []byte {
 	return append(dst, closing)
 }
 
-// pythonLiteral respells a number with a fraction or an exponent as Python does. Other
+// pythonLiteral reformats a number with a fraction or an exponent as Python does. Other
 // literals stay as they are.
 func pythonLiteral(text string) string {
 	f, err := strconv.ParseFloat(text, 64)

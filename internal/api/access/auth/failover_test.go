@@ -66,7 +66,8 @@ func TestFailover_KeepsTokensAndRevocations(t *testing.T) {
 	})
 }
 
-// Each bubble's clock starts at the same time, so the second master's is a minute behind.
+// Each bubble's clock starts at the same time, so the second master's clock is a minute
+// behind.
 func TestFailover_ToAClockThatIsBehind(t *testing.T) {
 	var l ledgertest.Ledger
 	var good, revoked, early string

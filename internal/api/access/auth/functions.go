@@ -109,7 +109,8 @@ func (m *master) serveLogOut(ctx context.Context, c *dapi.Call, _ noArgs) (messa
 	return message{"User " + c.User + " was successfully logged out"}, m.logOut(ctx, c.User)
 }
 
-// ignore returns nil if err is the refusal, which an answer expresses by itself.
+// ignore returns nil if err is the given refusal, because the function's answer already
+// reports it. Other errors are returned unchanged.
 func ignore(refusal, err error) error {
 	if errors.Is(err, refusal) {
 		return nil
@@ -138,9 +139,9 @@ func (m *master) serveToken(ctx context.Context, _ *dapi.Call, args tokenArgs) (
 	return tokenAnswer{&v}, nil
 }
 
-// serveUser checks a password for a 4.7.5 worker. That worker's tokens count in whole
-// seconds, so one from the second of a revocation would be dead from the start. The
-// answer therefore waits for the next second, and checks the password again.
+// serveUser checks a password for a 4.7.5 worker. That worker's tokens have timestamps in
+// whole seconds, so a token issued in the same second as a revocation would be invalid at
+// once. The answer therefore waits for the next second, and checks the password again.
 func (m *master) serveUser(ctx context.Context, _ *dapi.Call, args passwordArgs) (userAnswer, error) {
 	_, err := m.checkPassword(ctx, args.User, args.Password)
 	if err == nil && m.waitOutRevocation(ctx, args.User) {

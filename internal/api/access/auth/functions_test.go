@@ -13,7 +13,7 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// The test's clock stands at 946684801, and alice got her role a second before.
+// The test's clock is at 946684801, and alice got her role a second earlier.
 func TestFunctions_ForWazuhsWorkers(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.addUser("bob")

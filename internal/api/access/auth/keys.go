@@ -33,7 +33,7 @@ const (
 // keyCondition is raised while the key files are unusable.
 const keyCondition = "api-key-unusable"
 
-// keyFiles holds a node's signing key. The private key's file is the truth: Wazuh's own
+// keyFiles holds a node's signing key. The private key's file is authoritative: Wazuh's own
 // API may replace it at any time, and the public key's file is written only for that API.
 type keyFiles struct {
 	home    confine.Dir
@@ -89,8 +89,8 @@ func (k *keyFiles) create() error {
 	return k.load(text)
 }
 
-// load makes text the current key. It also repairs the public key's file, which a crash
-// may have left behind the private one.
+// load makes text the current key. It also repairs the public key's file, which may be out
+// of date after a crash.
 func (k *keyFiles) load(text []byte) error {
 	private, err := parsePrivateKey(text)
 	if err != nil {

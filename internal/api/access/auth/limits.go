@@ -38,7 +38,7 @@ func newCounters[K comparable](limit int) counters[K] {
 	return counters[K]{limit: limit, failed: newTable[K, failures](maxCounters), running: map[K]int{}}
 }
 
-// left returns the number of failures that key may still have.
+// left returns how many more failed logins key is allowed.
 func (c *counters[K]) left(key K, now time.Time) int {
 	if f, _ := c.failed.get(key); now.Before(f.until) {
 		return c.limit - f.count
@@ -46,7 +46,7 @@ func (c *counters[K]) left(key K, now time.Time) int {
 	return c.limit
 }
 
-// finish ends a running attempt, and reports whether it got key blocked.
+// finish ends a running attempt, and reports whether it caused key to be blocked.
 func (c *counters[K]) finish(key K, failed bool, period time.Duration) bool {
 	if c.running[key]--; c.running[key] == 0 {
 		delete(c.running, key)
@@ -77,7 +77,7 @@ type loginLimits struct {
 	mu        sync.Mutex
 	addresses counters[netip.Addr]
 	users     counters[digest]
-	familiar  table[login, struct{}] // where users have proved who they are
+	familiar  table[login, struct{}] // pairs of user and address that have authenticated before
 	finished  chan struct{}          // closed and replaced when an attempt ends
 }
 
@@ -136,7 +136,8 @@ func (l *loginLimits) tryBegin(who login) (attempt, <-chan struct{}, error) {
 	return a, nil, nil
 }
 
-// finish ends an attempt, and reports whether it got the address or the user blocked.
+// finish ends an attempt, and reports whether it caused the address or the user to be
+// blocked.
 func (l *loginLimits) finish(a attempt, failed bool) (address, user bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

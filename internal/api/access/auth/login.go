@@ -15,12 +15,12 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// maxCredentialBytes is more than the name or the password of any user has.
+// maxCredentialBytes exceeds the length of any valid user name or password.
 const maxCredentialBytes = 1024
 
-// CheckPassword returns an identity without permissions, for NewToken, if the password is
-// the user's, and otherwise ErrCredentials. It fails with error 6000 if the address or the
-// user is blocked. It counts failures, and audits the attempt.
+// CheckPassword verifies a user's password. It returns an identity without permissions, to
+// pass to NewToken, or ErrCredentials. It fails with error 6000 if the address or the user
+// is blocked. It counts failures, and audits the attempt.
 func (s *Service) CheckPassword(ctx context.Context, user, password string, from netip.Addr) (Identity, error) {
 	receipt, err := s.checkWithinLimits(ctx, user, password, clientOf(from))
 	s.recordLogin(user, from, publicError(err))
@@ -46,8 +46,8 @@ func (s *Service) checkWithinLimits(ctx context.Context, user, password string, 
 		return "", err
 	}
 
-	// A repeated right password is answered sooner than a wrong one. So a guess must
-	// count even if its sender hangs up, or if the master can't finish it in time.
+	// A cached correct password is answered faster than a wrong one. So a guess must count
+	// even if its sender hangs up, or if the master can't finish it in time.
 	receipt, err := s.askAboutPassword(context.WithoutCancel(ctx), user, password)
 	failed := errors.Is(err, ErrCredentials) || fault.Has(err, fault.APITimeout)
 	addressBlocked, userBlocked := s.limits.finish(try, failed)
@@ -77,7 +77,7 @@ func (s *Service) askAboutPassword(ctx context.Context, user, password string) (
 	return a.checkPassword(ctx, user, password)
 }
 
-// recordLogin counts an attempt, and audits it if it was decided.
+// recordLogin counts an attempt, and audits it if the authority gave an answer.
 func (s *Service) recordLogin(user string, from netip.Addr, err error) {
 	s.cfg.Metrics.Inc(loginsTotal, resultOf(err))
 	entry := audit.Entry{User: user, Address: from, Action: "login"}
@@ -119,7 +119,7 @@ func (s *Service) askForToken(ctx context.Context, who Identity, authContext jso
 	return token, publicError(err)
 }
 
-// Renew returns a new token for the user of a good one, or ErrToken. It needs the receipt
+// Renew returns a new token in exchange for a valid one, or ErrToken. It needs the receipt
 // of the user's login, so that a stolen token can't outlive its expiry. A 4.7.5 master
 // can't check receipts. A token from a run_as login can't be renewed.
 func (s *Service) Renew(ctx context.Context, token, receipt string, from netip.Addr) (string, error) {
@@ -139,8 +139,8 @@ func (s *Service) Renew(ctx context.Context, token, receipt string, from netip.A
 	} else if err != nil {
 		return "", err
 	}
-	// A revocation between the first verdict and the signing wouldn't end the new token, so
-	// check the old token again.
+	// A revocation between the first verdict and the signing wouldn't affect the new token,
+	// so check the old token again.
 	if _, _, err := s.askAboutToken(ctx, token, time.Now(), clientOf(from)); err != nil {
 		return "", publicError(err)
 	}

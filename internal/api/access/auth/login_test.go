@@ -265,7 +265,8 @@ func TestLimits_WhatCounts(t *testing.T) {
 		}
 		w.link.refusal = nil
 
-		// If an entry were free, a guesser could push his victim's count out of the table.
+		// If entries cost nothing, an attacker could push the victim's count out of the
+		// table.
 		w.link.calls.Store(0)
 		_ = w.try(w.worker, "alice", strings.Repeat("x", maxCredentialBytes+1), stranger(1))
 		if w.link.calls.Load() != 1 {

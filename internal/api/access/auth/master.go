@@ -23,8 +23,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// A right password is remembered for a short time, because scripts and dashboards log in
-// again and again, and its hash is slow on purpose.
+// A correct password is cached for a short time, because scripts and dashboards log in
+// repeatedly, and hashing is slow on purpose.
 const (
 	rememberTime  = time.Minute
 	maxRemembered = 1 << 12
@@ -38,7 +38,7 @@ type master struct {
 	log     *slog.Logger
 	badHash logging.Recurring
 	secret  []byte // key of the digests in remembered; exists only in memory
-	started uint64 // added to the database's version, which restarts from 0 with the node
+	started uint64 // added to the database's version, which resets to 0 when the node restarts
 
 	mu          sync.Mutex
 	remembered  table[digest, time.Time]       // until when a password counts as checked
@@ -86,7 +86,7 @@ func receiptOf(hash string) string {
 	return hex.EncodeToString(d[:])
 }
 
-// decoy returns the hash to verify if there is no user of that name: that of a real user,
+// decoy returns the hash to verify for an unknown user name. It is the hash of a real user,
 // always the same one. The refusal then takes as long as for a wrong password, whichever
 // kinds of hashes the database holds.
 func (m *master) decoy(db *userdb.Snapshot, name string) string {
@@ -231,7 +231,7 @@ func (m *master) checkToken(ctx context.Context, token string, client netip.Addr
 	return v, nil
 }
 
-// isRevoked reports whether the database has ended a token with the given claims.
+// isRevoked reports whether the database has revoked a token with the given claims.
 func isRevoked(db *userdb.Snapshot, c claims) bool {
 	u := db.User(c.User)
 	switch {
@@ -240,8 +240,9 @@ func isRevoked(db *userdb.Snapshot, c claims) bool {
 	case !u.RunAs && !slices.Equal(slices.Sorted(slices.Values(u.Roles)), slices.Sorted(slices.Values(c.Roles))):
 		return true
 	}
-	// A token from before its user belongs to a namesake, perhaps in a database that has
-	// been replaced. A time in the future means only that the clock was set back.
+	// A token that is older than its user belongs to an earlier user of the same name,
+	// perhaps in a database that has been replaced. A creation time in the future means
+	// only that the clock was set back.
 	created := u.Created()
 	return c.NotBefore < created.Unix() && !created.After(time.Now())
 }
@@ -266,7 +267,7 @@ func (m *master) permissionsOf(db *userdb.Snapshot, roles []int) (json.RawMessag
 	return text, nil
 }
 
-// logOut ends all tokens of a user.
+// logOut revokes all tokens of a user.
 func (m *master) logOut(ctx context.Context, name string) error {
 	_, err := m.users.Update(ctx, func(tx *userdb.Tx) error {
 		u := tx.Before.User(name)
@@ -278,8 +279,8 @@ func (m *master) logOut(ctx context.Context, name string) error {
 	return err
 }
 
-// logOutAll ends the tokens of all users. Unlike a new key, this also reaches the tokens of
-// a 4.7.5 worker that is disconnected at the moment.
+// logOutAll revokes the tokens of all users. Unlike a new key, this also reaches the tokens
+// of a 4.7.5 worker that is disconnected at the moment.
 func (m *master) logOutAll(ctx context.Context) error {
 	_, err := m.users.Update(ctx, func(tx *userdb.Tx) error {
 		for id := range tx.Before.Users {

@@ -20,11 +20,12 @@ const (
 )
 
 // Limits on wrong signatures. Verifying one takes milliseconds, so without them anybody
-// could keep the processors busy. An address may have forgeriesPerClient a second.
+// could keep the processors busy. An address may send forgeriesPerClient of them per
+// second.
 const (
 	forgeriesPerClient = 5
 	forgeriesInAll     = 50
-	forgeryBurst       = 20 // in seconds' worth of the rates above
+	forgeryBurst       = 20 // burst size, in seconds at the rates above
 )
 
 // signingKey signs and verifies tokens. It verifies each signature at most once, and
@@ -40,8 +41,9 @@ type signingKey struct {
 	good, bad table[digest, struct{}]
 }
 
-// newSigningKey returns a key that replaces previous, which may be nil. It takes the good
-// tokens of previous as bad ones, so that their owners don't count as forgers.
+// newSigningKey returns a key that replaces previous, which may be nil. It records the
+// valid tokens of previous as known to be invalid, so that their owners don't count as
+// forgers.
 func newSigningKey(private *ecdsa.PrivateKey, previous *signingKey) *signingKey {
 	k := &signingKey{
 		private:   private,

@@ -213,7 +213,7 @@ func TestKeyFiles(t *testing.T) {
 	})
 }
 
-// FuzzParseToken checks that a token is accepted only in its one spelling.
+// FuzzParseToken checks that a token is accepted only in its canonical encoding.
 func FuzzParseToken(f *testing.F) {
 	payload, err := json.Marshal(newClaims("alice", nil, nil, settings{900, "white"}, 1))
 	check.Must(f, err)

@@ -5,8 +5,8 @@ import (
 	"net/netip"
 )
 
-// table is a map of bounded size that drops the entries that haven't been used for the
-// longest time, half of its capacity at once. It isn't safe for concurrent use.
+// table is a bounded map. When it is full, it drops the least recently used half of its
+// entries. It isn't safe for concurrent use.
 type table[K comparable, V any] struct {
 	limit       int
 	recent, old map[K]V
@@ -45,8 +45,8 @@ type digest [sha256.Size]byte
 
 func digestOf(text string) digest { return sha256.Sum256([]byte(text)) }
 
-// clientOf returns the address by which a caller is limited. One IPv6 host usually
-// commands a whole /64.
+// clientOf returns the address by which a caller is limited. One IPv6 host usually controls
+// a whole /64.
 func clientOf(from netip.Addr) netip.Addr {
 	if from = from.Unmap(); !from.Is6() || from.IsLoopback() {
 		return from

@@ -24,7 +24,7 @@ const (
 	maxPermissions = 1 << 8
 )
 
-// verdict is the authority's answer about a good token.
+// verdict is the authority's answer about a valid token.
 type verdict struct {
 	User        string          `json:"user"`
 	RunAs       bool            `json:"run_as"`
@@ -35,7 +35,7 @@ type verdict struct {
 	Revision    uint64          `json:"revision"`     // changes with the master's database, and when the master restarts
 }
 
-// newVerdict returns the verdict about a good token with the given claims.
+// newVerdict returns the verdict about a valid token with the given claims.
 func newVerdict(c claims, permissions json.RawMessage) verdict {
 	return verdict{
 		User: c.User, RunAs: c.RunAs, ContextHash: c.ContextHash, Roles: c.Roles, Permissions: permissions,
@@ -53,18 +53,18 @@ type question struct {
 	who       Identity
 	revision  uint64
 	err       error
-	abandoned bool // the caller who asked has gone, so err means nothing to others
+	abandoned bool // the caller who asked has gone, so others must not use err
 }
 
-// answers reports whether q is recent enough for a caller who arrived at the given time,
-// when the node had seen the given number of changes.
+// answers reports whether q is recent enough to answer a caller. The arguments are the
+// caller's arrival time and the number of changes that the node had seen by then.
 func (q *question) answers(arrived time.Time, changes uint64) bool {
 	return q.changes >= changes && arrived.Sub(q.asked) < verdictTime
 }
 
 // verdicts holds what a node knows about tokens.
 type verdicts struct {
-	forgotten atomic.Uint64 // grows to outdate all verdicts
+	forgotten atomic.Uint64 // incremented to invalidate all verdicts
 
 	mu          sync.Mutex
 	good        table[digest, *question]
@@ -111,7 +111,7 @@ func (s *Service) CheckToken(ctx context.Context, token string, from netip.Addr)
 
 func (q *question) wait(ctx context.Context) error {
 	select {
-	case <-q.done: // the usual case needs no look at the context
+	case <-q.done: // the usual case, which needn't check the context
 		return nil
 	default:
 	}
@@ -225,9 +225,9 @@ func (v *verdicts) last(token digest) (q *question, revision uint64, ok bool) {
 	return q, v.revision, ok
 }
 
-// LastKnown returns the stale identity of an unexpired token that was good when the master
-// was last asked about it, unless this node has heard of a change to users or roles since.
-// It is for showing a node's state while CheckToken can't reach the master.
+// LastKnown returns the last confirmed identity of an unexpired token, marked as stale. It
+// returns none if this node has since heard of a change to users or roles. Use it to show a
+// node's state while CheckToken can't reach the master.
 func (s *Service) LastKnown(token string, from netip.Addr) (Identity, bool) {
 	q, revision, ok := s.verdicts.last(digestOf(token))
 	if !ok || q.revision != revision || q.changes != s.changes() || !time.Now().Before(q.who.Expires) {

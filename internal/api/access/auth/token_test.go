@@ -41,8 +41,8 @@ func TestCheckToken_GoodOnEveryNodeUntilItExpires(t *testing.T) {
 	})
 }
 
-// revocations returns the changes that end the tokens of bob. Each gets his id and that of
-// his role, and leaves him the same password.
+// revocations returns the changes that revoke bob's tokens. Each change gets the ids of bob
+// and his role, and keeps his password.
 func revocations() map[string]func(w *world, bob, role int) {
 	in := func(change func(w *world, tx *userdb.Tx, bob, role int) error) func(*world, int, int) {
 		return func(w *world, bob, role int) {

@@ -48,11 +48,12 @@ type wazuhMaster struct {
 	keys  *keyFiles
 }
 
-// loginSeconds bounds the seconds in which a login tries to get past a revocation.
+// loginSeconds is how many seconds a login may wait for a revocation's second to pass.
 const loginSeconds = 3
 
-// checkPassword returns the second from which the token will be valid as the receipt. The
-// master refuses a token from the second of a revocation, so it may take the next one.
+// checkPassword returns, as the receipt, the second from which the token will be valid. The
+// master refuses a token issued in the same second as a revocation, so this may be the next
+// second.
 func (m wazuhMaster) checkPassword(ctx context.Context, user, password string) (string, error) {
 	for range loginSeconds {
 		second := time.Now().Unix()
@@ -74,7 +75,7 @@ func (m wazuhMaster) checkPassword(ctx context.Context, user, password string) (
 	return "", fault.New(fault.Unspecified, "the master takes this user's new tokens for revoked; check that this node's clock isn't behind the master's")
 }
 
-// newToken takes an empty receipt for a renewal.
+// newToken treats an empty receipt as a renewal.
 func (m wazuhMaster) newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error) {
 	second := time.Now().Unix()
 	if receipt != "" {

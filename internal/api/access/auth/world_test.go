@@ -46,7 +46,7 @@ type world struct {
 	link   *link
 
 	master, worker *Service
-	mixed          *Service // a worker that takes the master for a 4.7.5 node
+	mixed          *Service // a worker that treats the master as a 4.7.5 node
 }
 
 // inWorld runs a test with a fake clock, in a world with the user alice.

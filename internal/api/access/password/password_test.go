@@ -101,7 +101,7 @@ func TestOutdated(t *testing.T) {
 	}
 }
 
-// blocked is a scheme whose hash takes until the channel is closed.
+// blocked is a scheme whose hash function blocks until the channel is closed.
 type blocked struct {
 	argon2id
 	until chan struct{}

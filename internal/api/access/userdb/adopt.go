@@ -17,9 +17,9 @@ import (
 // replacedSuffix marks the last version of a file that the ledger has replaced.
 const replacedSuffix = ".replaced"
 
-// Adopt begins a term: it makes the files equal to the ledger, or imports them if no master
-// has done so yet. It creates no database unless the ledger has users. Without a ledger it
-// does nothing.
+// Adopt runs at the start of a term. It makes the files equal to the ledger, or imports
+// them into the ledger if no master has done so yet. It creates no database unless the
+// ledger has users. Without a ledger it does nothing.
 func (s *Store) Adopt(ctx context.Context) error {
 	if !s.IsReplicated() {
 		return nil
@@ -99,7 +99,8 @@ func (s *Store) rewriteFiles(ctx context.Context) error {
 		return ctx.Err()
 	}
 	if err != nil || !maps.Equal(own.records(), committed) {
-		// During a term the file can only be missing, and its passwords are still right.
+		// During a term this happens only if the file is missing, and its passwords are
+		// still valid.
 		if err == nil && !s.leading && !own.hasOriginOf(content) {
 			if err := s.withdrawPasswords(); err != nil {
 				return err
@@ -125,7 +126,8 @@ func (s *Store) restoreMissing(ctx context.Context) error {
 	return nil
 }
 
-// hasOriginOf reports whether two databases began as one, and so with the same passwords.
+// hasOriginOf reports whether two databases descend from the same one, and so began with
+// the same passwords.
 func (s *Snapshot) hasOriginOf(other *Snapshot) bool {
 	a, b := s.Users[dashboardUser], other.Users[dashboardUser]
 	return a != nil && b != nil && a.created == b.created

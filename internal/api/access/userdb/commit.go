@@ -16,7 +16,7 @@ import (
 // watchInterval is how often Watch looks for changes by other programs.
 const watchInterval = 500 * time.Millisecond
 
-// smallFiles are the files that the ledger holds as they are.
+// smallFiles are the files that the ledger stores verbatim.
 var smallFiles = []string{SettingsFile, PrivateKeyFile, PublicKeyFile}
 
 func fileKey(name string) string { return filePrefix + path.Base(name) }

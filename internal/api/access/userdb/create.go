@@ -45,8 +45,8 @@ func CreateWithFile(ctx context.Context, cfg Config) (bool, error) {
 	return credentials != nil, err
 }
 
-// create creates the database unless it exists. It calls keep before the file appears, so
-// that no crash leaves a database with unknown passwords.
+// create creates the database unless it exists. It calls keep to save the passwords before
+// the file appears, so that a crash can't leave a database with unknown passwords.
 func (s *Store) create(ctx context.Context, keep func([]Credential) error) ([]Credential, error) {
 	if err := s.makeDir(); err != nil {
 		return nil, err

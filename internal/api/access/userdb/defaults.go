@@ -17,7 +17,7 @@ import (
 var DefaultUsers = [2]string{"wazuh", "wazuh-wui"}
 
 const (
-	dashboardUser = 2 // the only user for whom the reserved rules count
+	dashboardUser = 2 // the only user to whom the reserved rules apply
 	administrator = 1 // the role of the default users and the default rules
 )
 
@@ -129,8 +129,9 @@ func defaults(of release.Release, hashes [2]string) *Snapshot {
 	return s
 }
 
-// lacksUninstall reports whether agentsPolicy is that of a release without agent:uninstall,
-// and can get the action. It can't if another policy has that definition already.
+// lacksUninstall reports whether agentsPolicy lacks the action agent:uninstall, as in
+// earlier releases, and the action can be added. It can't be added if another policy
+// already has the resulting definition.
 func (s *Snapshot) lacksUninstall() bool {
 	if p := s.Policies[agentsPolicy]; p == nil || !slices.Equal(p.JSON, withoutUninstall) {
 		return false

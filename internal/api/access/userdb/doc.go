@@ -1,6 +1,6 @@
-// Package userdb stores the API's users, roles, policies and security rules in the
-// master's rbac.db, and its security settings in security.yaml (docs/users.md). It
-// treats password hashes as opaque text.
+// Package userdb stores the API's users, roles, policies and security settings in the
+// master's rbac.db and security.yaml (docs/users.md). It treats password hashes as opaque
+// text.
 //
 // Readers get an immutable [Snapshot] from [Store.Read]. Every write goes through
 // [Store.Update], which also revokes the tokens that the change affects.

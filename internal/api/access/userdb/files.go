@@ -64,8 +64,8 @@ func (s *Store) remove(name string) error {
 	return os.Remove(s.path(name))
 }
 
-// setAside keeps a file under its name with replacedSuffix. The caller then writes or
-// removes it.
+// setAside preserves a file under its name plus replacedSuffix. The caller then rewrites or
+// removes the original.
 func (s *Store) setAside(name string, mode fs.FileMode) error {
 	if !s.isElsewhere(name) {
 		return sqlitedb.Rename(s.path(name), s.path(name+replacedSuffix))

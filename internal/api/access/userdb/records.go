@@ -41,7 +41,7 @@ type entry struct {
 	Roles      []int  `json:"roles,omitempty"`
 	Policies   []int  `json:"policies,omitempty"`
 	Rules      []int  `json:"rules,omitempty"`
-	Definition string `json:"definition,omitempty"` // text, so that its spelling stays
+	Definition string `json:"definition,omitempty"` // kept as text, so that its formatting is preserved
 	Until      int64  `json:"until,omitempty"`      // microseconds since 1970
 }
 

@@ -76,10 +76,10 @@ func (s *Snapshot) loadRevocations(c *sqlitedb.Conn) error {
 	})
 }
 
-// RevokeUser ends the user's current tokens.
+// RevokeUser revokes the user's current tokens.
 func (tx *Tx) RevokeUser(id int) error { return tx.revoke(scopeUser, id) }
 
-// revoke ends the current tokens of the given users or roles.
+// revoke revokes the current tokens of the given users or roles.
 func (tx *Tx) revoke(scope string, ids ...int) error {
 	for _, id := range ids {
 		if err := tx.revokeUntil(subject{scope, id}, tx.now); err != nil {

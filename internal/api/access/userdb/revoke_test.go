@@ -116,8 +116,8 @@ func TestRevocations_OfDeletedObjectsExpire(t *testing.T) {
 	}
 }
 
-// A node that saw the old password after "testudo api password" has chosen the time of its
-// revocation would issue a token that survives the reset.
+// "testudo api password" picks the time of its revocation. A node that could still read the
+// old password after that time would issue a token that survives the reset.
 func TestUpdate_HidesOldContentFromOtherProcesses(t *testing.T) {
 	node := newStore(t)
 	read(t, node)

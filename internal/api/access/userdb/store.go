@@ -58,12 +58,13 @@ type Config struct {
 	// Release chooses the default policies of a new database. Nil means those of Wazuh 4.7.5.
 	Release *release.Current
 
-	// Presented is the version of a running master. Once that has agent:uninstall, Read adds
-	// the action to an existing database. Nil means never.
+	// Presented is the version of a running master. Once that version has agent:uninstall,
+	// Read adds the action to an existing database. If Presented is nil, Read never adds
+	// it.
 	Presented *release.Current
 
-	// Ledger, unless it is nil, gets every change before the files do. The Store is then
-	// for one term, and Adopt must succeed before any other use.
+	// Ledger, if not nil, gets every change before the files do. The Store then lasts for
+	// one term, and Adopt must succeed before any other use.
 	Ledger ledger.Lease
 
 	Log    *slog.Logger  // may be nil
@@ -81,7 +82,7 @@ type Store struct {
 	closed       bool
 	db           *sqlitedb.DB // nil until first use, and after a failure
 	file         fs.FileInfo  // the database file when it was opened or last written
-	dataVersion  int64        // SQLite's count of other connections' commits, as of current
+	dataVersion  int64        // SQLite's count of other connections' commits when current was loaded
 	current      *Snapshot    // nil if it must be loaded
 	version      atomic.Uint64
 	settings     Settings
@@ -180,7 +181,7 @@ func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot
 			return err
 		})
 		switch {
-		case refusal != nil: // says nothing about the database, and is returned below
+		case refusal != nil: // not a database failure; it is returned below
 			return s.commit(ctx)
 		case err != nil && loaded != nil:
 			return s.resign(err)
@@ -205,7 +206,7 @@ func (s *Store) prepareCommit(ctx context.Context, c *sqlitedb.Conn) (*Snapshot,
 		return nil, err
 	}
 	if s.IsReplicated() {
-		c.SetInterrupt(nil) // a caller that hangs up must not keep a committed change from the file
+		c.SetInterrupt(nil) // a caller that hangs up must not stop a committed change from reaching the file
 	}
 	if err := s.commitUpdate(ctx, loaded); err != nil {
 		return nil, err

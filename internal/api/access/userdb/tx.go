@@ -27,8 +27,8 @@ var (
 )
 
 // Tx is the transaction of one [Store.Update]. Each method revokes the tokens that its
-// change affects. Methods that add something fail with fault.SecurityLimit if there is
-// no room.
+// change affects. Methods that add something fail with fault.SecurityLimit if a limit is
+// reached.
 type Tx struct {
 	// Before is the content at the start of the transaction.
 	Before *Snapshot

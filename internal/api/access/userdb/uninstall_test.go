@@ -11,7 +11,7 @@ func TestRead_AddsUninstallWhenTheReleaseRises(t *testing.T) {
 	l := new(ledgertest.Ledger)
 	s, _ := elect(t, l, storeOf(t, release.Baseline))
 	before := update(t, s, addUser("alice"))
-	s.cfg.Presented.Set(release.Newest) // the home's installation stays behind
+	s.cfg.Presented.Set(release.Newest) // the installed release stays older
 	after := read(t, s)
 	if allowsUninstall(before) || !allowsUninstall(after) || len(after.Policies) != len(before.Policies) || after.User("alice") == nil {
 		t.Fatalf("%d policies, the first is %s", len(after.Policies), after.Policies[agentsPolicy].JSON)

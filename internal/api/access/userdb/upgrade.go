@@ -50,7 +50,7 @@ func (s *Store) upgrade(ctx context.Context) error {
 	return nil
 }
 
-// upgraded returns the current defaults, combined with the passwords and the own objects
+// upgraded returns the current defaults, combined with the passwords and the custom objects
 // of an old database.
 func (s *Store) upgraded(ctx context.Context, old *Snapshot) (*Snapshot, error) {
 	next := defaults(s.cfg.Release.Get(), [2]string{})
@@ -80,7 +80,7 @@ func (s *Store) upgraded(ctx context.Context, old *Snapshot) (*Snapshot, error) 
 						slog.String(r.Owner.Singular(), old.name(r.Owner, owner)), slog.String(r.Member.Singular(), old.name(r.Member, member)))
 					continue
 				}
-				// If two policies have become one, the later position decides.
+				// If two policies have been merged into one, the later position wins.
 				members := next.members(r, newOwner)
 				*members = append(slices.DeleteFunc(slices.Clone(*members), func(id int) bool { return id == newMember }), newMember)
 			}
@@ -89,7 +89,7 @@ func (s *Store) upgraded(ctx context.Context, old *Snapshot) (*Snapshot, error) 
 	return next, nil
 }
 
-// adopt copies an old database's own objects of one kind, without their links, to a
+// adopt copies an old database's custom objects of one kind, without their links, to a
 // Snapshot that has only the defaults. It returns the new id for each old id, or 0 for a
 // default that no longer exists.
 func (s *Snapshot) adopt(old *Snapshot, k Kind) map[int]int {
