@@ -118,8 +118,9 @@ func renameArgs(peer release.Release, function string, args result.Object) resul
 	return args
 }
 
-// refusedByPeer returns the answer that stands in for a peer that can't run r. The error
-// lists the request's agents, or else the node, so that merging turns it into a failed item.
+// refusedByPeer returns the answer to use in place of that of a peer that can't run r. The
+// error lists the request's agents, or else the node, so that merging turns it into a
+// failed item.
 func (l *link) refusedByPeer(r *Request, why *fault.Error) reply {
 	why.IDs = fault.TextIDs(l.peer())
 	if t, err := targetsOf(r.Args); err == nil && len(t.agents) > 0 && !t.allAgents {

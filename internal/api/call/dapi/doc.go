@@ -1,6 +1,6 @@
-// Package dapi implements Wazuh's distributed API. A program sends a request to any
-// node; the cluster runs the named function on the nodes that have the data and returns
-// one merged answer (docs/internals/dapi.md).
+// Package dapi implements the distributed API, which routes a function call to the right
+// nodes and merges their answers. It is compatible with Wazuh's: a program may send its
+// request to any node (docs/internals/dapi.md).
 //
 // Start with call.go, which follows a call from the request to the answer. It uses:
 //

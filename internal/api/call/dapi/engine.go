@@ -165,7 +165,7 @@ func (e *engine) origin(r *Request) result.Origin {
 // failed returns the outcome for an error on this node. It logs an error that has no
 // Wazuh error number, because the answer hides the text of such an error.
 func (e *engine) failed(r *Request, err error) result.Outcome {
-	if e.elected() && errors.Is(err, context.Canceled) { // the term has ended, or else nobody reads the answer
+	if e.elected() && errors.Is(err, context.Canceled) { // the term has ended, or nobody will read the answer
 		err = ledger.ErrDeposed
 	}
 	if _, numbered := fault.As(err); !numbered && !errors.Is(err, context.Canceled) && !errors.Is(err, errAskerGone) {

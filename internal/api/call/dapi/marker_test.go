@@ -9,7 +9,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// A Wazuh node would run such a member, whichever function or node it comes from.
+// A Wazuh node would run such a JSON member as code, whichever function or node it comes
+// from.
 func TestAnswers_CarryNoCode(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		withMarker := func(cfg *Config) {

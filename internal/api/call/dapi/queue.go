@@ -97,8 +97,8 @@ type answers struct {
 	limit int64
 }
 
-// smallAnswer divides the limit into the size of a small answer. By default, a page of
-// 500 agents is small.
+// smallAnswer is the ratio of the limit to the size of a small answer. With the default
+// limit, a page of 500 agents counts as small.
 const smallAnswer = 128
 
 // hold reserves size bytes of the memory limit for an answer to asker, until release is

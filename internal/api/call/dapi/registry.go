@@ -27,7 +27,7 @@ type Call struct {
 }
 
 // MaySeeClusterKey reports whether the user may change this node's configuration. Nobody
-// else may see the cluster's key, with which any function can be run.
+// else may see the cluster's key, because the key lets its holder run any function.
 func (c *Call) MaySeeClusterKey() bool {
 	return c.Permissions.Allows("cluster:update_config", "node:id:"+c.Node)
 }

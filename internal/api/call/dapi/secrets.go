@@ -66,7 +66,8 @@ func (e *engine) maskOwn(r *Request, res result.Result) {
 	}
 }
 
-// maskPeers masks the secrets in the peer's answer to r. Most releases mask fewer, or none.
+// maskPeers masks the secrets in the peer's answer to r. Most Wazuh releases mask fewer
+// secrets, or none.
 func (l *link) maskPeers(r *Request, answer session.Pieces) session.Pieces {
 	if answer == nil || !hidesSecrets(r, l.answeringNode(r)) {
 		return answer

@@ -35,17 +35,18 @@ func (c *Call) Wrote(path string) { c.written = append(c.written, path) }
 // elected reports whether this node is a master whose term can end.
 func (e *engine) elected() bool { return e.master && e.cfg.Settle != nil }
 
-// mustSettle reports whether the outcome of f has to wait for Config.Settle. An enrolment
-// that has succeeded is committed already, and is too frequent to pay for a scan.
+// mustSettle reports whether the outcome of f has to wait for Config.Settle. A successful
+// enrolment doesn't: it is committed already, and enrolments are too frequent to run a scan
+// for each.
 func (e *engine) mustSettle(f *Function, o result.Outcome) bool {
 	return e.elected() && f.Replicates() && (o.Err != nil || !f.needsAny(actionAddAgent))
 }
 
-// settle returns o once the state that it rests on is replicated, and otherwise an
-// error. written lists the paths that the function has changed.
+// settle returns o once the state that it depends on is replicated, and otherwise an error.
+// written lists the paths that the function has changed.
 func (e *engine) settle(ctx context.Context, j *job, o result.Outcome, written []string) result.Outcome {
 	err := e.cfg.Settle(ctx, written...)
-	if err == nil || len(written) == 0 && fault.Has(err, fault.NotReplicated) { // the files are somebody else's change
+	if err == nil || len(written) == 0 && fault.Has(err, fault.NotReplicated) { // the unreplicated files were changed by somebody else
 		return o
 	}
 	return e.failed(j.Request, causeOf(ctx, err))

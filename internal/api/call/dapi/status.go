@@ -139,8 +139,8 @@ func (e *engine) Status() Status {
 	return s
 }
 
-// ownModules starts the module of every function that only Testudo has. Nodes call these
-// several times a second, so they are logged at the debug level.
+// ownModules is the module prefix of the functions that only Testudo has. Nodes call these
+// functions several times a second, so they are logged at the debug level.
 const ownModules = "testudo."
 
 // recordReceived logs a request and starts its record.

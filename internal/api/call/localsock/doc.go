@@ -1,6 +1,5 @@
-// Package localsock implements the server and a client of
-// queue/cluster/c-internal.sock, the socket through which local programs talk to a node
-// (docs/internals/local-socket.md).
+// Package localsock serves and dials queue/cluster/c-internal.sock, through which local
+// programs talk to a node (docs/internals/local-socket.md).
 //
 // The socket carries the frames of the cluster protocol, unencrypted. A connection
 // usually serves one request, and there can be thousands per second. A connection is

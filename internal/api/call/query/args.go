@@ -71,8 +71,8 @@ type Request struct {
 // Request validates the arguments and converts them to a [Request]. If they don't
 // include a limit, it uses the given one, where 0 means unlimited.
 //
-// The errors are fault.BadOffset, BadLimit, LimitTooHigh, LimitZero and BadSortOrder.
-// An offset that overflows int64 lies behind all items.
+// The errors are fault.BadOffset, BadLimit, LimitTooHigh, LimitZero and BadSortOrder. An
+// offset that overflows int64 lies beyond the last item.
 func (a *Args) Request(limit int) (Request, error) {
 	r := Request{Limit: limit, Sort: a.Sort, Search: a.Search, Select: a.Select, Distinct: a.Distinct, Q: a.Q}
 	if len(r.Select) == 0 {

@@ -80,7 +80,8 @@ func TestItems_AsRecorded(t *testing.T) {
 	sets := map[string][]json.RawMessage{}
 	checked := 0
 	for i, line := range recording.Lines[json.RawMessage](t, "golden/api/query.jsonl") {
-		// Wazuh compares versions as text. Under another name, the field is text here too.
+		// Wazuh compares versions as text. Renaming the field makes us compare it as text
+		// too.
 		var l recordedList
 		decodeInto(t, bytes.ReplaceAll(line, []byte("version"), []byte("release")), &l)
 		if l.Dataset != "" {

@@ -14,7 +14,7 @@ import (
 // Rules restricts how items may be sorted and selected.
 type Rules struct {
 	Sort   []string // sortable fields; nil means those of the first item
-	Select []string // selectable fields; "a" also allows "a.b"; if nil, each item must have one of the selected
+	Select []string // selectable fields; "a" also allows "a.b"; if nil, each item needs a selected field
 	Always []string // fields added to every selection, unless Distinct is set
 
 	// Decoded, if set, is called to decode an item, so that the caller can cache the
@@ -67,7 +67,7 @@ func (r *Request) paginate(items []json.RawMessage) (page []json.RawMessage, tot
 }
 
 // sortable returns the members of an item, and those of the wanted fields that lie inside
-// them. It returns nil if the item is no object.
+// them. It returns nil if the item isn't an object.
 func sortable(item json.RawMessage, wanted []string) (names []string) {
 	object, _ := result.SplitObject(item) // empty for other values
 	for _, m := range object {

@@ -19,12 +19,13 @@ func folded(text string) string {
 // maxGlob is SQLite's limit on the bytes of a pattern, less four for wildcards and commas.
 const maxGlob = 50_000 - 4
 
-// caseless returns a GLOB pattern that matches lower(TEXT) if TEXT is text in any letter
-// case. SQLite itself knows only the cases of ASCII letters, and an external wazuh-db has
-// none of our functions, so the pattern lists the cases: [жЖ][уУ][кК]. With wildcards, "%"
-// and "_" mean the same as in LIKE.
+// caseless returns a GLOB pattern that matches lower(column) if the column equals text,
+// ignoring case. SQLite itself knows only the cases of ASCII letters, and an external
+// wazuh-db has none of our functions, so the pattern lists the cases: [жЖ][уУ][кК]. With
+// wildcards, "%" and "_" mean the same as in LIKE.
 //
-// It returns false if text has no such letter, which allows faster SQL, or is too long.
+// It returns false if text is too long, or if it has no cased letter beyond ASCII, so that
+// faster SQL will do.
 func caseless(text string, wildcards bool) (pattern string, ok bool) {
 	if fold.IsASCII(text) || strings.ContainsRune(text, 0) {
 		return "", false

@@ -144,10 +144,10 @@ func (p *parser) clause(depth int) (Node, error) {
 	return Node{}, fault.New(fault.BadOperator, op)
 }
 
-// value reads a clause's value, up to the next separator or the closing parenthesis of
-// the enclosing subquery, and reports whether it is valid. Balanced parentheses, and
-// commas inside square brackets, are part of the value. It needs an ordinary character
-// outside parentheses, and other signs may only follow such a character.
+// value reads a clause's value, up to the next separator or the closing parenthesis of the
+// enclosing subquery, and reports whether it is valid. Balanced parentheses, and commas
+// inside square brackets, are part of the value. A value needs at least one ordinary
+// character outside parentheses, and special characters may appear only after one.
 func (p *parser) value(c *Clause, depth int) bool {
 	round, square, started := 0, 0, false
 	end := len(p.rest)

@@ -197,7 +197,7 @@ func TestWhere_Search(t *testing.T) {
 		{Search{Value: "a_t"}, "1"},
 		{Search{Value: "cat%red"}, ""}, // a wildcard stays within one field
 		{Search{Value: "c_t", Negated: true}, "0 1 2 4"},
-		{Search{Value: "k", Negated: true}, "1 2 3"}, // a column that is no field isn't searched
+		{Search{Value: "k", Negated: true}, "1 2 3"}, // a column that isn't a field isn't searched
 		{Search{Value: "' or '1'='1"}, ""},
 	} {
 		w := animals.Where()

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// usablePart is the form of a resource, or of one half of a pair, that can be merged.
-// It is narrower than validResource, as in Wazuh.
+// usablePart matches the resources, and the halves of resource pairs, that Merge accepts.
+// It is stricter than validResource, as in Wazuh.
 var usablePart = regexp.MustCompile(`^(\*.*|[\w.]+:[\w.]+:[\w.*/-]+)\n?$`)
 
 // Merge combines policies into one user's permissions. Later policies take precedence

@@ -20,7 +20,7 @@ type Policy struct {
 	Effect    string   `json:"effect"` // only "allow" allows
 }
 
-// The forms that a new policy may use. Like Wazuh, they tolerate a final newline.
+// The patterns that a new policy must match. As in Wazuh, they tolerate a final newline.
 var (
 	validAction   = regexp.MustCompile(`^[a-zA-Z_-]+:[a-zA-Z_-]+\n?$`)
 	validResource = regexp.MustCompile(`^[a-zA-Z_*-]+:[\pL\pN_*-]+:[\pL\pN_*/.-]+\n?$`)

@@ -49,8 +49,8 @@ func referenceRemoves(resource, earlier string) bool {
 	return resource == earlier || isWildcard && (strings.HasPrefix(earlier, prefix) || strings.HasPrefix(earlier, "agent:group:"))
 }
 
-// referenceAllowed starts from nothing or from everything needed, and lets each entry add
-// or remove the resources that it covers.
+// referenceAllowed starts with no resources or with all needed ones, depending on the mode.
+// Each entry then adds or removes the resources that it covers.
 func referenceAllowed(s system, mode Mode, entries [][2]string, kind string, named []string) (allowed []string) {
 	needed := named
 	if named == nil {

@@ -17,8 +17,8 @@ import (
 const (
 	maxRuleBytes    = 64 << 10
 	maxContextBytes = 256 << 10
-	maxRuleDepth    = 32        // of both, in JSON objects and lists
-	maxRuleSteps    = 2_000_000 // comparisons, and the work of expressions, for one rule
+	maxRuleDepth    = 32        // nesting of JSON objects and lists, in a rule or a context
+	maxRuleSteps    = 2_000_000 // budget for evaluating one rule: comparisons and regex work
 )
 
 // Rule is a security rule: a condition on the authorization context of a run_as login
@@ -106,8 +106,8 @@ func (v *value) compile() {
 }
 
 // Matches reports whether the rule matches the context. A rule that can't be evaluated
-// doesn't match, even if the failure is below a NOT: it has met a list of mixed types,
-// applied an expression to something that isn't text, or used up its steps.
+// doesn't match, even if the failure is below a NOT. Evaluation fails on a list of mixed
+// types, on a regular expression applied to a non-string, and after maxRuleSteps steps.
 func (r *Rule) Matches(c *Context) bool {
 	e := evaluation{context: c.root, steps: maxRuleSteps}
 	return e.rule(r.root) && !e.failed

@@ -22,8 +22,8 @@ var secretName = regexp.MustCompile(`^(?:hook_url|options|arguments|secret_value
 
 var clusterKey = regexp.MustCompile(`^[0-9A-Za-z]{32}$`)
 
-// isSecret reports whether the value of an option is a credential. Only the value tells the
-// cluster's <key> from the path of a TLS key.
+// isSecret reports whether the value of an option is a credential. It needs the value to
+// distinguish the cluster's <key> from the path of a TLS key.
 func isSecret(name, value string) bool {
 	if name == "key" {
 		return value == Mask || clusterKey.MatchString(value)
@@ -31,8 +31,9 @@ func isSecret(name, value string) bool {
 	return name != "use_password" && secretName.MatchString(name)
 }
 
-// inline matches credentials inside other text, such as a URL, a command or a line of a log.
-// The one group is the credential. A pattern runs only on text that has one of its words.
+// inline matches credentials inside other text, such as a URL, a command or a line of a
+// log. The only capture group is the credential. A pattern runs only on text that contains
+// one of its keywords.
 var inline = []struct {
 	words   string
 	pattern *regexp.Regexp
@@ -89,7 +90,7 @@ func XML(text string) string {
 	return masked.String()
 }
 
-// Lines is like XML, but keeps each line at its number.
+// Lines is like XML, but returns the lines and preserves their numbers.
 func Lines(text string) []string {
 	var masked strings.Builder
 	for _, t := range split(strings.ReplaceAll(text, "\x00", "")) {
@@ -99,12 +100,13 @@ func Lines(text string) []string {
 	return slices.Collect(strings.Lines(masked.String()))
 }
 
-// minQuoted is the length from which Quoted looks for a credential. Shorter ones are likely
-// to be ordinary words too.
+// minQuoted is the minimum length of a credential that Quoted searches for. Shorter ones
+// are likely to be ordinary words too.
 const minQuoted = 8
 
-// Quoted returns a function that masks a message, such as an error or a line of a log. It
-// also finds the credentials of the configuration conf, and the others, by their value.
+// Quoted returns a function that masks a message, such as an error or a line of a log. The
+// function also masks any literal occurrence of the credentials in the configuration conf,
+// and of the secrets in others.
 func Quoted(conf string, others ...string) func(message string) string {
 	for _, t := range split(conf) {
 		if t.kind == secretToken {
@@ -158,7 +160,8 @@ func JSON(data []byte) []byte {
 	return masked
 }
 
-// secretDepth is how far a value can lie below its option: in a list of objects.
+// secretDepth is how deeply a secret value can be nested below its option, as in a list of
+// objects.
 const secretDepth = 3
 
 func maskMember(names []string, text string) string {

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// harmless lists the options that don't decide where the credentials beside them are sent.
+// harmless lists the options that don't affect where the credentials of the same entry are
+// sent.
 var harmless = strings.Fields(`
 	level rule_id group event_location alert_format max_log timeout retries frequency state alias
 	disabled enabled interval run_on_start day wday time only_future_events only_logs_after remove_from_bucket
@@ -21,7 +22,7 @@ const (
 	sectionDepth = 2 // a section lies in a root element
 )
 
-// element is an element or a comment, as far as a lenient reading can tell.
+// element is an XML element or a comment, as found by a lenient parser.
 type element struct {
 	name, tag string
 	parent    *element
@@ -61,8 +62,8 @@ func (t token) isMask() bool {
 // Restore replaces each Mask in an uploaded configuration by the credential that it hides in
 // the stored one. hide masks further secrets, as it did when the user read the text.
 //
-// A credential returns only into an entry with the same options, apart from harmless ones.
-// If there is no such entry, or several could be meant, the error names the line.
+// A credential is restored only into an entry with the same options, apart from harmless
+// ones. If there is no such entry, or several could be meant, the error names the line.
 func Restore(uploaded, stored string, hide func(string) string) (string, error) {
 	if !strings.Contains(uploaded, Mask) {
 		return uploaded, nil
@@ -194,15 +195,15 @@ func (e *element) entry(document *element) *element {
 	return e
 }
 
-// likeness identifies the entries that are alike in one of four ways: see likenesses.
+// likeness is a key that similar entries share; see likenesses.
 type likeness struct {
 	way    int
 	digest [sha256.Size]byte
 }
 
-// likenesses returns the keys of an entry, from the strictest. The first two cover all
-// options, and the last two only the destination. The first of each pair also tells a
-// commented entry from one in force.
+// likenesses returns the four keys of an entry, the strictest first. The first two cover
+// all options, and the last two only the destination. The first of each pair also
+// distinguishes a commented-out entry from an active one.
 func (e *element) likenesses() (keys [4]likeness) {
 	path := ""
 	for above := e; above != nil; above = above.parent {
@@ -242,7 +243,7 @@ func (e *element) describe(onlyDestination bool) string {
 	return string(digest.Sum(nil))
 }
 
-// alike lists the entries of one text by their keys.
+// alike groups the entries of one text by their likeness keys.
 type alike struct {
 	keys    map[*element][4]likeness
 	entries map[likeness][]*element
@@ -259,8 +260,8 @@ func index(entries []*element) alike {
 	return a
 }
 
-// originOf returns the stored entry that an uploaded one stands for, or nil. Entries that
-// differ only in their credentials keep their order.
+// originOf returns the stored entry that corresponds to an uploaded one, or nil. Entries
+// that differ only in their credentials keep their order.
 func originOf(e *element, sent, kept alike) *element {
 	for way, key := range sent.keys[e] {
 		same, candidates := sent.entries[key], kept.entries[key]

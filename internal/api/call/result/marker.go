@@ -65,7 +65,7 @@ func hasMember(text []byte, names []string) bool {
 }
 
 // mayMention returns false if text has neither one of the names nor an escape that could
-// hide one. It spares most results the slower search for members.
+// hide one. This lets most results skip the slower search for members.
 func mayMention(text []byte, names []string) bool {
 	if bytes.Contains(text, []byte(`\u00`)) {
 		return true
@@ -85,7 +85,7 @@ func mayMention(text []byte, names []string) bool {
 }
 
 // nextString returns the undecoded content of the first string in JSON text, and the text
-// behind it. Unlike a scanner, it doesn't stop at syntax that only Python accepts.
+// after it. Unlike a scanner, it doesn't stop at syntax that only Python accepts.
 func nextString(text []byte) (content, rest []byte, found bool) {
 	_, text, _ = bytes.Cut(text, []byte(`"`))
 	for i := 0; i < len(text); i++ {
