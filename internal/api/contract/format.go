@@ -21,7 +21,7 @@ type Format string
 // the functions that open them confine them.
 func (f Format) Check(value, home string) bool {
 	switch f {
-	case "", "password": // the security functions judge passwords
+	case "", "password": // the security functions validate passwords
 		return true
 	case "alphanumeric":
 		return isText(value, ",.+:-")
@@ -135,7 +135,7 @@ func isPackagePath(path, home string) bool {
 
 // resolveLinks resolves the symbolic links in the part of path that exists.
 func resolveLinks(path string) string {
-	const maxPath = 4096 // the kernel opens no longer path
+	const maxPath = 4096 // PATH_MAX: the kernel can't open a longer path
 	if resolved, err := filepath.EvalSymlinks(path); err == nil {
 		return resolved
 	}
