@@ -17,8 +17,8 @@ const (
 	AwaitName   = "await"
 )
 
-// maxAwait is how long the function waits. A Wazuh 4.7.5 worker checks its files every
-// nine seconds, and confirms a change only with the check after it has got it.
+// maxAwait is how long the function waits. A Wazuh 4.7.5 worker checks its files every nine
+// seconds, and confirms a change only at the check after the one that fetched it.
 const maxAwait = 30 * time.Second
 
 // Files is the master's view of the workers' files.

@@ -1,6 +1,6 @@
-// Package functions builds the table of all distributed API functions that a Testudo
-// node has (docs/internals/functions.md). It implements the functions about the cluster; other
-// packages contribute theirs as a Part.
+// Package functions builds the table of all functions that a node offers through the
+// distributed API (docs/internals/functions.md). It implements the functions about the
+// cluster; other packages contribute theirs as a Part.
 package functions
 
 import (

@@ -47,7 +47,7 @@ func (l *agentQueue) send(ctx context.Context, text string) error {
 	if l.broken != nil {
 		return l.broken
 	}
-	if len(text) > envelope.MaxMessage { // the queue would take it, and the daemon drop it
+	if len(text) > envelope.MaxMessage { // the socket would accept it, but the daemon would drop it
 		return fault.New(fault.QueueMessage, "message too long for an agent")
 	}
 	err := l.socket.Send(ctx, []byte(text), time.Until(l.deadline))

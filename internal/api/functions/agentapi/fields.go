@@ -16,9 +16,9 @@ func (a *API) agentTable() *query.Table {
 	}
 }
 
-// agentFields lists the fields in output order. The "os." fields must be adjacent,
-// because they form one nested object. Unlike in Wazuh, "internal_key" is no field:
-// searching or sorting would reveal an agent's key piece by piece.
+// agentFields lists the fields in output order. The "os." fields must be adjacent, because
+// they form one nested object. Unlike in Wazuh, "internal_key" isn't a field: searching or
+// sorting would reveal an agent's key piece by piece.
 var agentFields = []query.Field{
 	{Name: "os.arch", Column: "os_arch"},
 	{Name: "os.build", Column: "os_build", Version: &query.Version{Text: "os_build", Parts: 2}},

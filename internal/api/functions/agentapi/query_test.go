@@ -107,8 +107,9 @@ func compareVersionsAsText(t *testing.T) {
 	}
 }
 
-// The answers are the recorded ones, except that versions compare as numbers, that the keys
-// are no field, and where the recording marks a defect.
+// Our answers equal the recorded ones, with three exceptions: versions compare as numbers,
+// the agents' keys aren't a field, and the recording marks some of Wazuh's answers as
+// defects.
 func TestAgents_AsRecorded(t *testing.T) {
 	compareVersionsAsText(t)
 	const file = "golden/api/query.jsonl"

@@ -16,15 +16,15 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Limits on asking agents whether they run active responses. The time is for all agents
-// of a request together, so that silent ones don't hold a response up.
+// Limits on asking agents whether they run active responses. The timeout covers all agents
+// of a request together, so that silent agents don't delay an active response.
 const (
 	askAtOnce = 32
 	askTime   = 2 * time.Second
 )
 
-// keepResponding returns the agents, except those that say that active responses are
-// disabled, which it records in r as failed items. It modifies the given slice in place.
+// keepResponding returns the agents that haven't disabled active responses, and records the
+// others in r as failed items. It modifies the given slice in place.
 func (x *Changes) keepResponding(ctx context.Context, r *result.Affected, all []agentState) []agentState {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()

@@ -47,8 +47,8 @@ type uploadArgs struct {
 	Name   *string  `json:"file_name"`
 }
 
-// uploadGroupFile implements upload_group_file: it atomically replaces a group's
-// agent.conf and keeps the previous file in backupDir.
+// uploadGroupFile implements upload_group_file: it atomically replaces a group's agent.conf
+// and keeps the previous file in layout.GroupBackupDir.
 func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArgs) (result.Result, error) {
 	group, err := a.Groups.single("upload_group_file", "group_list")
 	if err != nil {

@@ -10,12 +10,12 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Visible returns a test for the agents that p may read and that are in group. An empty
-// group selects all agents, and the test is nil if every agent passes. The test knows the
-// agents and groups as they were during this call.
+// Visible returns a predicate that accepts the agents that p may read and that are in
+// group. An empty group selects all agents, and the predicate is nil if every agent passes.
+// It uses a snapshot of the agents and groups, taken during this call.
 //
-// The groups of a deleted agent are unknown. It passes only if p allows it by its ID or
-// by a wildcard, and denies no group afterwards.
+// The groups of a deleted agent are unknown. Such an agent passes only if p allows it by
+// its ID or by a wildcard, and no later entry of p denies a group.
 func (a *API) Visible(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error) {
 	if group == "" && p.AllowsAll(agentRead, agentID) {
 		return nil, nil

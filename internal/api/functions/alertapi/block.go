@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// Limits of what a block remembers besides its entries.
+// Limits on the caches that a block keeps besides its entries.
 const (
 	maxBlockSearches = 256
 	maxBlockRows     = 256

@@ -26,7 +26,8 @@ type cached[V any] struct {
 
 var errAbandoned = errors.New("the computation was abandoned")
 
-// get returns the value for key. It calls compute unless another caller does, or recently did.
+// get returns the value for key. It calls compute unless another caller is computing the
+// value or recently has.
 func (c *cache[V]) get(ctx context.Context, key string, compute func(context.Context) (V, error)) (V, error) {
 	for {
 		r, isNew := c.find(key)

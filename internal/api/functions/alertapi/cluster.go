@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// shareFor is how long a Cluster gives the same answer to the same question.
+	// shareFor is how long a Cluster reuses an answer for identical queries.
 	shareFor = 2 * time.Second
 
 	// nodeTimeout is how long a Cluster waits for a node's answer.
@@ -108,7 +108,8 @@ func (c *Cluster) search(ctx context.Context, who User, r request, before map[st
 	return merged
 }
 
-// Alert returns one alert of a node. The error is ErrNoAlert, or a sentence about the node.
+// Alert returns one alert of a node. The error is ErrNoAlert, or a message for users about
+// the node.
 func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position) (a *Alert, err error) {
 	if who.Permissions, err = narrow(who.Permissions); err != nil {
 		return nil, err
@@ -191,9 +192,9 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 	return decoded.Data, nil
 }
 
-// narrow keeps what p says about reading agents, and adds the permission that the master
-// requires for passing a request on to a node. Users don't need that one
-// themselves, because they may see their agents' alerts on whichever node they are.
+// narrow reduces p to the permissions for reading agents, and adds the permission that the
+// master requires to forward a request to a node. Users don't need that permission
+// themselves, because they may see their agents' alerts on any node.
 func narrow(p rbac.Permissions) (rbac.Permissions, error) {
 	all, err := result.SplitObject(p.JSON())
 	if err != nil {

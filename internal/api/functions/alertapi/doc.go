@@ -1,4 +1,4 @@
-// Package alertapi finds the alerts of a cluster for the operators' page
+// Package alertapi searches the alerts of all nodes for the operators' web page
 // (docs/page.md#alerts).
 //
 // Alerts stay in the files of the node that raised them. Every node has a Store, which

@@ -27,7 +27,8 @@ const (
 	maxCompressed   = 64 << 20
 	maxDecompressed = 256 << 20
 
-	// skipDiscount is how many times cheaper it is to decompress a byte than to index it.
+	// skipDiscount is the cost of indexing a byte, divided by the cost of only
+	// decompressing it.
 	skipDiscount = 4
 )
 
@@ -64,7 +65,8 @@ func (f fileID) name() string {
 var fileName = regexp.MustCompile(`^ossec-alerts-(\d\d)(?:-(\d{3,9}))?\.json(?:\.gz)?$`)
 
 // listFiles returns the files in dir that may hold alerts of a period, the newest first.
-// Files are named by the node's time zone, so it includes a day more at each end.
+// Files are named by the node's time zone, so listFiles adds a day at each end of the
+// period.
 func listFiles(dir string, since, until time.Time) ([]fileID, error) {
 	since, until = since.UTC().AddDate(0, 0, -1), until.UTC().AddDate(0, 0, 1)
 	var files []fileID
@@ -129,7 +131,8 @@ func openFile(dir string, id fileID) (*file, error) {
 func (f *file) close() { _ = f.os.Close() } // nothing was written
 
 // tooLarge reports whether the file is compressed and too large to be read. A size below
-// the compressed one shows that the trailer has overflowed; line finds the other overflows.
+// the compressed one shows that the trailer has overflowed; the line method detects the
+// remaining overflows.
 func (f *file) tooLarge() bool {
 	stored := f.info.Size()
 	return f.compressed && (stored > maxCompressed || f.size > maxDecompressed || f.size < stored-1024)

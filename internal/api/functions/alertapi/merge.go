@@ -25,7 +25,8 @@ type Result struct {
 // Complete reports whether every alert of the period was searched.
 func (r *Result) Complete() bool { return len(r.Cuts) == 0 && len(r.Gaps) == 0 }
 
-// Cut names a node that has too many alerts for one search. Result.Older continues there.
+// Cut names a node that has too many alerts for one search. A search with the cursor
+// Result.Older reaches the rest.
 type Cut struct {
 	Node  string
 	Since time.Time // older alerts weren't searched; zero if unknown
@@ -48,7 +49,8 @@ type part struct {
 }
 
 // merge combines the answers of the nodes. It keeps the order of each node's rows, even
-// where their times differ from it, so that a position is enough to continue.
+// where their timestamps are out of order, so that one position per node is enough to
+// continue.
 func merge(r *request, parts []part) *Result {
 	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.node.Name, b.node.Name) })
 	start, bars := r.firstBar()

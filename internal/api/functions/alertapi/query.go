@@ -39,7 +39,7 @@ type Field struct {
 	Value string `json:"value"`
 }
 
-// Condition requires that an alert has a field with exactly this value, or that it hasn't.
+// Condition requires that an alert has, or doesn't have, a field with exactly this value.
 type Condition struct {
 	Field
 	Not bool `json:"not,omitempty"`
@@ -103,7 +103,7 @@ type Row struct {
 	Level       int       `json:"level"`
 	Rule        int       `json:"rule"`
 	Description string    `json:"description"`
-	Hint        string    `json:"hint"`  // the most telling value, such as a path or an address
+	Hint        string    `json:"hint"`  // the most informative value, such as a path or an address
 	Agent       agent.ID  `json:"agent"` // 0 also for a device without an agent
 	AgentName   string    `json:"agent_name"`
 	Groups      []string  `json:"groups"` // the agent's groups at present

@@ -40,7 +40,8 @@ func hashName(name []byte) uint64 {
 	return maphash.Bytes(nameSeed, appendLower(buffer[:0], name, true))
 }
 
-// appendLower appends text in lower case. Letters beyond ASCII change only with allScripts.
+// appendLower appends text in lower case. It converts non-ASCII letters only if allScripts
+// is set.
 func appendLower(dst, text []byte, allScripts bool) []byte {
 	if allScripts && !fold.IsASCII(text) {
 		return append(dst, bytes.Map(fold.Rune, text)...)
@@ -91,8 +92,8 @@ func (e *entry) readRule(in *jsontext.Scanner[[]byte]) {
 	}
 }
 
-// readAgent reports whether the agent has a valid ID, without which nobody could be given
-// permission to read the alert.
+// readAgent reports whether the agent has a valid ID. Permissions depend on the ID, so
+// nobody may read an alert without one.
 func (e *entry) readAgent(in *jsontext.Scanner[[]byte]) (ok bool) {
 	for in.Enter('{'); in.More('}'); {
 		switch string(in.Key()) {
@@ -137,8 +138,8 @@ func walk(in *jsontext.Scanner[[]byte], path []byte, depth int, f func(path, val
 	}
 }
 
-// hints lists the fields from which a row's hint is made, the most telling one first.
-// A value that the description has already is passed over.
+// hints lists the fields from which a row's hint is taken, the most informative first. A
+// value that already appears in the description is skipped.
 var hints = []struct{ field, prefix string }{
 	{"syscheck.path", ""}, {"data.url", ""}, {"data.srcip", "from "}, {"data.dstuser", "user "}, {"full_log", ""},
 }

@@ -17,7 +17,7 @@ const maxProblems = 5
 type search struct {
 	*request
 	store   *Store
-	visible func(agent.ID) bool // nil if all agents are
+	visible func(agent.ID) bool // nil if all agents are visible
 	matcher *matcher            // nil if the index is enough
 	agent   agent.ID            // Filter.Agent if it is an ID, otherwise -1
 	name    uint64              // hash of Filter.Agent
@@ -157,7 +157,7 @@ func (s *search) searchBlock(f *file, start, end int64) error {
 	return nil
 }
 
-// disorder is by how much the times of neighbouring alerts in a file may be out of order.
+// disorder is how far the timestamps of neighbouring alerts in a file may be out of order.
 const disorder = time.Minute
 
 // isOfAgent reports whether e passes Filter.Agent. An agent chooses its own name, so a name

@@ -20,8 +20,8 @@ const idleTime = 2 * time.Minute
 
 // Agents tells whose alerts a user may see. It is implemented by agentapi.API.
 type Agents interface {
-	// Visible returns a test for agents that the user may read and that are in group. An
-	// empty group selects all. The result is nil if every agent passes.
+	// Visible returns a predicate that accepts the agents that the user may read and that
+	// are in group. An empty group selects all. The result is nil if every agent passes.
 	Visible(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error)
 	// GroupsOf returns the groups of the agents among ids that have any.
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
@@ -52,8 +52,9 @@ type Store struct {
 	// Reaching one can take a second, and an open page asks for it at every update.
 	decompressed cache[[]byte]
 
-	// slowTurn lets only one slow job wait for turn, so that many of them don't hold up the
-	// fast ones. Searching for a text or a field is slow, and so is decompressing.
+	// slowTurn lets only one slow job at a time wait for the lock turn, so that slow jobs
+	// don't starve fast ones. Searching for a text or a field is slow, and so is
+	// decompressing.
 	slowTurn mutex
 
 	turn     mutex // guards the fields below
@@ -87,7 +88,7 @@ func (m mutex) lock(ctx context.Context) error {
 
 func (m mutex) unlock() { <-m }
 
-// visibleTo is Agents.Visible, which takes a while with many agents, with a cache.
+// visibleTo caches Agents.Visible, which is slow with many agents.
 func (s *Store) visibleTo(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error) {
 	return s.visible.get(ctx, string(p.JSON())+group, func(ctx context.Context) (func(agent.ID) bool, error) {
 		return s.cfg.Agents.Visible(ctx, p, group)
@@ -141,7 +142,8 @@ func (s *Store) block(f *file, start int64) (*block, error) {
 // memory and a system call.
 func (b *block) weight() int { return max(len(b.entries), min(int(b.end-b.start)/1024, 256)) }
 
-// trim drops the least recently used blocks above the limit, and schedules dropping all.
+// trim drops the least recently used blocks above the limit, and restarts the idle timer
+// that drops all blocks.
 func (s *Store) trim() {
 	room := s.cfg.Limits.Alerts * 3 / 2
 	for _, b := range slices.SortedFunc(maps.Values(s.blocks), func(a, b *block) int { return cmp.Compare(b.lastUsed, a.lastUsed) }) {

@@ -225,7 +225,7 @@ func TestProblemsAreNamed(t *testing.T) {
 			n.write(old, "its trailer says 1 GiB\x00\x00\x00\x40")
 			check.Must(n.t, os.Rename(n.path(old), n.path(old)+".gz"))
 		}},
-		{"too large", func(n *testNode, old fileID) { // as above 4 GiB, the trailer states only a part of the size
+		{"too large", func(n *testNode, old fileID) { // as with a file above 4 GiB, the trailer holds only part of the size
 			var members []byte
 			for range 2 {
 				n.raise(old, testAlert{name: "old"})

@@ -113,7 +113,7 @@ func (n *testNode) raise(id fileID, alerts ...testAlert) {
 	n.write(id, text.String())
 }
 
-// compress does to a file what a node does after midnight.
+// compress compresses a file as a node does after midnight.
 func (n *testNode) compress(id fileID) {
 	n.t.Helper()
 	plain, err := os.ReadFile(n.path(id))

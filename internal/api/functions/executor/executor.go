@@ -1,6 +1,5 @@
-// Package executor passes distributed API functions that Testudo doesn't implement to
-// an external program, which runs them with the Wazuh framework of the installation
-// (docs/internals/executor.md).
+// Package executor runs API functions that Testudo lacks in an external program, using the
+// installed Wazuh framework (docs/internals/executor.md).
 //
 // A Pool keeps a few processes of that program. Each process handles one request at a
 // time over its standard input and output. It is killed if it misses the deadline or if

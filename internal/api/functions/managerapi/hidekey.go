@@ -20,7 +20,8 @@ const keyMask = redact.Mask
 var keyOption = regexp.MustCompile(`(?i)<key[^>]*>\s*([^<\s]{16,})`)
 
 // passwordOption finds a password of <haproxy_helper>. The groups are the start tag, the
-// password and the end tag. A password is masked by its place, because it can be any word.
+// password and the end tag. A password is found by its position and not by its value,
+// because it may be a common word.
 var passwordOption = regexp.MustCompile(`(?i)(<(?:haproxy|client_cert)_password[^>]*>)((?:[^<]|<+[^/\w<])+<*)(</(?:haproxy|client_cert)_password)`)
 
 // hidesKey reports whether the cluster key is masked in the answer to a call.
@@ -55,8 +56,9 @@ func (a *API) keyHider(text string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// restoreSecrets puts the stored credentials back in place of *** in a configuration that
-// a user has read, edited and uploaded. If it can't, it fails with fault.InvalidConfig.
+// restoreSecrets puts the stored credentials back in place of *** in a configuration that a
+// user has read, edited and uploaded. If it can't restore one, it fails with
+// fault.InvalidConfig.
 func (a *API) restoreSecrets(text, before []byte) ([]byte, error) {
 	restored, err := redact.Restore(string(text), string(before), a.keyHider(string(before)).Replace)
 	if err != nil {

@@ -44,7 +44,7 @@ func (a *API) CheckReload() error {
 	return fault.New(fault.ReloadFailed, "wazuh-analysisd can reload only since 4.13.0; restart it instead")
 }
 
-// ReloadRuleset has the analysis load its ruleset again, waits for that, and returns the
+// ReloadRuleset asks the analysis to reload its ruleset, waits for it, and returns the
 // warnings. The error is fault.ReloadFailed, or the cause of ctx.
 func (a *API) ReloadRuleset(ctx context.Context) (warnings []string, err error) {
 	if err := a.CheckReload(); err != nil {

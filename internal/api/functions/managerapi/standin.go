@@ -28,7 +28,8 @@ func (a *API) ListenAsExecutor(uid, gid int) (*unixsock.Listener, error) {
 	return listener, err
 }
 
-// LogFormats says which of ossec.log and ossec.json the API's requests for logs read.
+// LogFormats says which of ossec.log and ossec.json the API reads to answer requests for
+// logs.
 func (a *API) LogFormats() json.RawMessage {
 	if a.onlyJSONLog() {
 		return json.RawMessage(`{"plain":"no","json":"yes"}`)

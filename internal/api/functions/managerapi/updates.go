@@ -46,23 +46,23 @@ func (a *API) installationID(c *dapi.Call, create bool) *string {
 
 type updatesArgs struct {
 	ID    *string       `json:"installation_uid"`
-	Found result.Object `json:"update_information"` // what Wazuh's API has got from its vendor
+	Found result.Object `json:"update_information"` // the data that Wazuh's API has fetched from its update service
 }
 
-// updateInformation implements get_update_information. Testudo asks no vendor for updates,
-// so it answers as Wazuh does with <update_check> off, unless the caller brings the data.
+// updateInformation implements get_update_information. Testudo never checks for updates, so
+// it answers as Wazuh does with <update_check> off, unless the caller supplies the data.
 func (a *API) updateInformation(_ context.Context, c *dapi.Call, args updatesArgs) (result.Result, error) {
 	if len(args.Found) > 0 {
 		if string(args.Found.Get("status_code")) != "200" {
 			var reason string
-			_ = json.Unmarshal(args.Found.Get("message"), &reason) // the error needs no reason
+			_ = json.Unmarshal(args.Found.Get("message"), &reason) // the reason is optional
 			return nil, fault.New(fault.UpdateService, reason)
 		}
 		data := slices.DeleteFunc(args.Found, func(m result.Member) bool { return m.Name == "status_code" || m.Name == "message" })
 		return result.NewPlain(map[string]any{"data": data})
 	}
 	if args.ID == nil {
-		args.ID = a.installationID(c, false) // the function needs no permission, so it writes nothing
+		args.ID = a.installationID(c, false) // anybody may call this function, so it must not write
 	}
 	return result.NewPlain(map[string]any{"data": struct {
 		ID      *string  `json:"uuid"`

@@ -49,8 +49,9 @@ func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*oss
 	return a.checkVirusTotal(ctx, added, rules.VirusTotal.MinimumQuota)
 }
 
-// checkForDaemons refuses a text that Wazuh's daemons would parse differently. If that is
-// true of the file in force too, it applies the restrictions to their reading instead.
+// checkForDaemons refuses a text that Wazuh's daemons would parse differently from us. If
+// they parse the current file differently too, it instead checks the restrictions against
+// the text as they read it.
 func (a *API) checkForDaemons(rules *config.APIConfUpload, before, text []byte) error {
 	limits := ossecxml.Limits{Bytes: maxConfBytes}
 	ambiguity := ossecxml.CheckUnambiguous(bytes.NewReader(text), limits)
@@ -65,8 +66,9 @@ func (a *API) checkForDaemons(rules *config.APIConfUpload, before, text []byte) 
 	return a.checkChanges(rules, ossecjson.FromDaemon(old), ossecjson.FromDaemon(roots))
 }
 
-// checkChanges refuses the changes from old to roots that the restrictions forbid. Unless the
-// release compares uploads, a command may be removed and higher versions turned off.
+// checkChanges refuses the changes from old to roots that the restrictions forbid. In
+// releases that don't compare uploads with the current file, the user may always remove a
+// command or turn off higher agent versions.
 func (a *API) checkChanges(rules *config.APIConfUpload, old, roots []*ossecxml.Element) error {
 	old, strict := effective(old), a.cfg.Release.Get().ComparesUploads()
 	differs := func(path ...string) bool {
@@ -135,7 +137,7 @@ func elementsAt(path ...string) func(roots []*ossecxml.Element) []*ossecxml.Elem
 	}
 }
 
-// contents returns one text for each element, in which comments and indentation don't show.
+// contents returns one text for each element, without comments and indentation.
 func contents(elements []*ossecxml.Element) []string {
 	texts := make([]string, len(elements))
 	for i, e := range elements {
@@ -158,7 +160,7 @@ func hasForbiddenCommand(rules *config.APIConfUpload, section *ossecxml.Element)
 
 func isYes(option *ossecxml.Element) bool { return strings.TrimSpace(option.Text) == "yes" }
 
-// Limits of the questions to VirusTotal for one upload.
+// Limits on the requests to VirusTotal for one upload.
 const (
 	virusTotalTime  = 10 * time.Second
 	maxQuotaBytes   = 1 << 20

@@ -1,6 +1,5 @@
-// Package moduleapi implements the API functions for the data that agents' modules
-// report: file integrity, inventory, security policies, rootcheck and CIS-CAT
-// (docs/internals/module-functions.md).
+// Package moduleapi implements the API functions for agents' scan results: file integrity,
+// inventory, security policies, rootcheck and CIS-CAT (docs/internals/module-functions.md).
 //
 // The data is in the per-agent databases, queue/db/NNN.db. The functions reach them
 // with requests in the protocol of wazuh-db, so they work alike with an embedded and an
@@ -107,7 +106,8 @@ func function[A interface{ named() []string }](a *API, module, name, verb string
 		if err != nil {
 			return nil, err
 		}
-		// A request for all agents doesn't list those that are too new to be cleared.
+		// A request for all agents doesn't report the agents whose version is too new for
+		// clearing.
 		s.Finish(r, fault.AgentVersion, fault.NoAgentVersion)
 		return r, nil
 	})

@@ -85,8 +85,8 @@ func laterView(table, names string) *view {
 // errNoTable is the cause of the error that [view.checkTable] returns.
 var errNoTable = errors.New("the agent's database lacks the table")
 
-// checkTable fails with error 2007 if db lacks the view's table. An empty list would say
-// that the agent has no such items.
+// checkTable fails with error 2007 if db lacks the view's table. An empty list would
+// wrongly suggest that the agent has no such items.
 func (v *view) checkTable(ctx context.Context, db query.SQLQuerier) error {
 	if !v.optional {
 		return nil

@@ -126,8 +126,8 @@ func (l *listing) each(ctx context.Context, db query.SQLQuerier, f func(result.O
 	case total <= rowsAtOnce:
 		return total, query.EachRow(ctx, db, l.page(columns, len(l.fields)), row)
 	}
-	// The database sorts the whole list again for each reply, and a reply holds few
-	// rows but many keys. So sort only the keys, and then fetch their rows.
+	// The database sorts the whole list again for each reply. Only a few rows fit into a
+	// reply, but many keys do. So sort only the keys, and then fetch their rows.
 	keys, err := numbers(ctx, db, l.page(l.view.key, 1))
 	if err != nil {
 		return 0, err

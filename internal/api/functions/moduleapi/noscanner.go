@@ -10,9 +10,9 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// NoScanner has the functions of the vulnerability scanner, which Testudo lacks. Each
-// checks the user's permission and then fails with fault.NoScanner. An empty list would
-// say that the agent has no vulnerabilities.
+// NoScanner provides the API functions of the vulnerability scanner, which Testudo lacks.
+// Each checks the user's permission and then fails with fault.NoScanner. An empty list
+// would wrongly suggest that the agent has no vulnerabilities.
 type NoScanner struct {
 	Agents Agents
 	Off    bool // register no functions

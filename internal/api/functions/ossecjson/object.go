@@ -28,8 +28,8 @@ func (o *object) set(name string, value any) {
 // repeated holds the values of an option that occurs several times.
 type repeated []any
 
-// put sets a member. If the member exists, it becomes the list of all its values. A
-// text that only repeats the one value changes nothing.
+// put sets a member. If the member exists, it becomes a list of all its values, unless the
+// new text merely repeats its only value.
 func (o *object) put(name string, value any) {
 	earlier, there := o.values[name]
 	if text, isText := value.(string); there && (!isText || earlier != text) {

@@ -2,8 +2,8 @@ package rulesetapi
 
 import "testing"
 
-// The API accepts an uploaded file only if the analysis engine in use can parse it, and
-// it accepts every such file. It can also parse the file again to show it.
+// The API accepts an uploaded file exactly if the analysis engine in use can parse it. The
+// API can also parse the file again to show it.
 func TestCheckXML_MatchesEngine(t *testing.T) {
 	for content, want := range map[string][2]bool{ // want[0]: accepted with the embedded engine; want[1]: with an external one
 		"<group\n name=\"a\"\n></group>":             {true, true},

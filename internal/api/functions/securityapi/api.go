@@ -63,8 +63,8 @@ func (a *API) Functions() []dapi.Function {
 	})
 }
 
-// onMaster returns a function that needs the database. It checks a permission that has
-// no resource itself; run must check the others.
+// onMaster returns a function that needs the database. The function checks the permissions
+// that have no resource; run must check the others.
 func onMaster[A any](a *API, name string, needed []dapi.Permission, run func(context.Context, *dapi.Call, A) (result.Result, error)) dapi.Function {
 	f := dapi.Function{Module: module, Name: name, Type: dapi.LocalMaster, Needs: needed}
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args A) (result.Result, error) {
@@ -78,9 +78,9 @@ func onMaster[A any](a *API, name string, needed []dapi.Permission, run func(con
 	})
 }
 
-// changeOne runs a change of one object, whose id the function change returns, and
-// answers with the changed object. A refusal becomes a failed item for subject, with the
-// code that refusals has for it.
+// changeOne calls change, which modifies one object and returns its id, and answers with
+// the changed object. If the change is refused, subject becomes a failed item, with the
+// error code from refusals.
 func (a *API) changeOne(ctx context.Context, r *result.Affected, k *kind, subject result.ID, refusals codes,
 	change func(*userdb.Tx) (int, error)) (result.Result, error) {
 	var id int
@@ -100,7 +100,8 @@ func (a *API) changeOne(ctx context.Context, r *result.Affected, k *kind, subjec
 // codes gives the error number for each refusal of userdb.Tx.
 type codes map[error]fault.Code
 
-// of returns the error of a failed item, or nil if err is nil or fails the whole request.
+// of converts err to the error of a failed item. It returns nil if err is nil, or if err
+// should fail the whole request.
 func (c codes) of(err error) *fault.Error {
 	for refusal, code := range c {
 		if errors.Is(err, refusal) {

@@ -11,7 +11,7 @@ import (
 type kind struct {
 	userdb.Kind
 	one, many string     // nouns for messages
-	fields    []string   // of an item; a list can be sorted by the first two
+	fields    []string   // an item's fields; a list can be sorted by the first two
 	absent    fault.Code // for an id that doesn't exist
 	reserved  fault.Code // for an id that can't be deleted
 

@@ -78,7 +78,7 @@ func (a *API) linkFunctions() []dapi.Function {
 
 // link links members to their owner, starting at a position or at the end.
 func (a *API) link(ctx context.Context, c *dapi.Call, rel relation, named, members idList, position *int) (result.Result, error) {
-	if members == nil { // never link all objects by omission
+	if members == nil { // an omitted list must never mean all objects
 		return nil, &dapi.ArgumentError{Function: module, Reason: "expected the ids of the " + rel.member.many}
 	}
 	owner, err := permitOne(c, actionUpdate, rel.owner, named)

@@ -102,7 +102,7 @@ func (a *API) deleteFunctions() []dapi.Function {
 	}
 }
 
-// delete deletes objects in one transaction, and answers with them as they were.
+// delete deletes objects in one transaction, and returns the deleted objects.
 func (a *API) delete(ctx context.Context, c *dapi.Call, k *kind, named idList) (result.Result, error) {
 	r := &result.Affected{
 		AllMsg: "All specified " + k.many + " were deleted", SomeMsg: "Some " + k.many + " were not deleted", NoneMsg: "No " + k.one + " was deleted",

@@ -24,7 +24,8 @@ func (a *API) addOne(ctx context.Context, r *result.Affected, k *kind, n name, t
 	return a.changeOne(ctx, r, k, result.TextID(string(n)), codes{userdb.ErrExists: taken}, add)
 }
 
-// updateCodes returns the refusals of an update. taken is the code for a duplicate.
+// updateCodes returns the error codes for a refused update. taken is the code for a
+// duplicate.
 func updateCodes(k *kind, taken fault.Code) codes {
 	return codes{userdb.ErrNotFound: k.absent, userdb.ErrReserved: k.reserved, userdb.ErrExists: taken}
 }
