@@ -16,7 +16,7 @@ import (
 type agentPage struct {
 	agentItem
 	Alerts *alertList
-	Done   string // the action that has led here: "restarted" or "moved"
+	Done   string // the action that redirected here: "restarted" or "moved"
 
 	CanRestart bool
 	MoveTo     []string // the groups that the user may move the agent to
@@ -113,7 +113,7 @@ func (h *Handler) moveAgent(r *request) (content, error) {
 	return h.changeAgent(r, "/group/"+url.PathEscape(group)+"?force_single_group=true", "moved")
 }
 
-// changeAgent sends a PUT request to an address below the agent's, and returns to the
+// changeAgent sends a PUT request to an API path below the agent's, and redirects to the
 // agent's view.
 func (h *Handler) changeAgent(r *request, below, done string) (content, error) {
 	id, err := r.agentID()

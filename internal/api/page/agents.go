@@ -49,7 +49,7 @@ type agentItem struct {
 	OS                            struct{ Name, Version, Arch string }
 }
 
-// Path returns the address of the agent's view.
+// Path returns the URL of the agent's view.
 func (a agentItem) Path() string { return agentsPath + "/" + a.ID }
 
 // IsManager reports whether this is agent 000, which stands for the managers themselves.
@@ -91,8 +91,8 @@ var (
 	// sortFields maps the page's names of columns to the API's.
 	sortFields = map[string]string{"name": "name", "state": "status", "seen": "lastKeepAlive", "node": "node_name", "id": "id"}
 
-	// searchable matches the texts that can be part of an agent's name or address. They
-	// have no meaning in the API's query language.
+	// searchable matches the texts that can be part of an agent's name or address. Such
+	// texts contain no special characters of the API's query language.
 	searchable = regexp.MustCompile(`^[\pL\pN_ .:/@%-]+$`)
 )
 
@@ -104,7 +104,7 @@ type agentsPage struct {
 	Page   int
 
 	States, Configs, Groups, Nodes, Versions []option
-	Similar                                  []agentItem // agents with names like the text that found none
+	Similar                                  []agentItem // agents with similar names, if the search found none
 }
 
 func (h *Handler) agents(r *request) (content, error) {
@@ -265,7 +265,7 @@ func (p *agentsPage) Text() string { return strings.TrimSpace(p.Query.Get("q")) 
 
 func (p *agentsPage) order() string { return cmp.Or(p.Query.Get("sort"), "id") }
 
-// With returns the address of the first page with one parameter changed.
+// With returns the URL of the first page with one parameter changed.
 func (p *agentsPage) With(name, value string) string {
 	return address(agentsPath, p.Query, name, value)
 }
@@ -278,7 +278,7 @@ func (p *agentsPage) IsFiltered() bool {
 // Pages returns the number of pages.
 func (p *agentsPage) Pages() int { return (p.Total + agentsPerPage - 1) / agentsPerPage }
 
-// Turn returns the address of a neighbouring page, or "" if there is none.
+// Turn returns the URL of the previous or next page, or "" if there is none.
 func (p *agentsPage) Turn(by int) string {
 	if page := p.Page + by; page >= 1 && page <= p.Pages() {
 		return p.With("page", strconv.Itoa(page))
@@ -320,7 +320,8 @@ func (p *agentsPage) Column(field, name, class string) sortColumn {
 }
 
 // isSearchable reports whether text can go into a query for agents. The length is checked
-// apart, because a counted repetition would take many milliseconds to compile at every start.
+// separately, because a counted repetition in the pattern would take many milliseconds to
+// compile at every start.
 func isSearchable(text string) bool {
 	return utf8.RuneCountInString(text) <= 128 && searchable.MatchString(text)
 }

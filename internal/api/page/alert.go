@@ -22,7 +22,7 @@ type alertPage struct {
 	AgentPath        string
 	Source           string // the address that the event came from, if the decoder found one
 
-	// An update by the script has only the list, and leaves the fields below nil.
+	// A live update contains only the list, and leaves the fields below nil.
 	IsUpdate                    bool
 	Rule                        *ruleFacts // also nil if the rule is gone or the user may not read it
 	OfRule, FromSource, OfAgent *alertList
@@ -87,7 +87,7 @@ func (h *Handler) addRelated(r *request, page *alertPage) (err error) {
 	return err
 }
 
-// ruleFacts is a rule as its file has it at present.
+// ruleFacts is a rule as currently defined in its file.
 type ruleFacts struct {
 	File    string
 	Options []alertapi.Field

@@ -17,8 +17,8 @@ import (
 const (
 	alertsPath = prefix + "alerts"
 
-	// maxAlertsAddress bounds the address of a list, in bytes, because every link in the
-	// list repeats it. Proxies have a similar limit.
+	// maxAlertsAddress bounds the URL of a list, in bytes, because every link in the list
+	// repeats it. Proxies have a similar limit.
 	maxAlertsAddress = 8 << 10
 )
 
@@ -38,7 +38,7 @@ var periods = []period{
 // lastDay is the default period.
 var lastDay = periods[1]
 
-// alertFilter holds the filters in the address of a list of alerts.
+// alertFilter holds the filters in the URL of a list of alerts.
 type alertFilter struct {
 	alertapi.Filter
 	Period period
@@ -46,7 +46,7 @@ type alertFilter struct {
 	values url.Values // the parameters that aren't empty, without the cursor
 }
 
-// parseAlertFilter reads the filters from the query of an address.
+// parseAlertFilter reads the filters from the query of a URL.
 func parseAlertFilter(query url.Values) (*alertFilter, error) {
 	f := &alertFilter{Period: lastDay, cursor: query.Get("before"), values: filled(query, "q", "level", "rule", "agent", "group", "time", "only", "without")}
 	f.Text, f.Agent, f.Group = f.values.Get("q"), strings.TrimSpace(f.values.Get("agent")), f.values.Get("group")
@@ -95,8 +95,8 @@ func badFilter(text string) *problem {
 	return &problem{http.StatusBadRequest, "A filter isn’t valid.", text + " Go back and correct it."}
 }
 
-// address joins a path and a query, after setting one parameter or, if value is empty,
-// removing it.
+// address builds a URL from a path and a query, after setting one parameter or, if value is
+// empty, removing it.
 func address(path string, query url.Values, name, value string) string {
 	query = maps.Clone(query)
 	if delete(query, name); value != "" {
@@ -112,12 +112,12 @@ func (f *alertFilter) query(rows int) alertapi.Query {
 	return alertapi.Query{Filter: f.Filter, Span: f.Period.span, Step: f.Period.step, Rows: rows}
 }
 
-// With returns the address of the newest alerts with one filter changed.
+// With returns the URL of the newest alerts with one filter changed.
 func (f *alertFilter) With(name, value string) string {
 	return address(alertsPath, f.values, name, value)
 }
 
-// Here returns the address of the list that f describes.
+// Here returns the URL of the list that f describes.
 func (f *alertFilter) Here() string { return f.With("before", f.cursor) }
 
 // IsOlder reports whether f describes a later page than the first.
@@ -128,7 +128,7 @@ func (f *alertFilter) IsNarrow() bool {
 	return f.Text != "" || f.Rule != 0 || f.Agent != "" || f.Group != "" || len(f.Fields) > 0
 }
 
-// Adding returns the address of the list with one more condition. parameter is "only" or
+// Adding returns the URL of the list with one more condition. parameter is "only" or
 // "without". The result is empty if the field can't be a filter.
 func (f *alertFilter) Adding(parameter string, field alertapi.Field) string {
 	if len(f.Fields) == alertapi.MaxFields || len(field.Value) > alertapi.MaxText || strings.Contains(field.Name, "=") {
@@ -147,8 +147,8 @@ func (f *alertFilter) Adding(parameter string, field alertapi.Field) string {
 // fieldFilter is a condition on a field, as the form shows it.
 type fieldFilter struct {
 	alertapi.Condition
-	Parameter, Text string // its form in an address
-	Remove          string // address of the list without it
+	Parameter, Text string // its form in a URL
+	Remove          string // URL of the list without this condition
 }
 
 // FieldFilters returns the conditions on fields.

@@ -100,7 +100,7 @@ func (l *alertList) Lower() int { return l.AnyLevel.Total() - l.Counts.Total() }
 type barChart struct {
 	Width     int
 	All, High string // SVG paths
-	Label     string // the content in words
+	Label     string // a text description of the chart
 }
 
 // Chart draws all alerts upwards from a line, and the high ones downwards.
@@ -167,5 +167,5 @@ func (h *Handler) filteredAlerts(r *request) (*alertList, error) {
 	return list, nil
 }
 
-// agentPath returns the address of an agent's view.
+// agentPath returns the URL of an agent's view.
 func agentPath(id agent.ID) string { return agentsPath + "/" + id.String() }

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 )
 
-// maxGroupsInRow bounds the groups that a row names. An agent can have 128.
+// maxGroupsInRow bounds the groups that a row lists. An agent can have 128.
 const maxGroupsInRow = 5
 
 // alertTitle returns the text that names an alert.
@@ -40,15 +40,17 @@ func levelElement(level int) template.HTML {
 // sameAlert reports whether a and b are rows of the same alert.
 func sameAlert(a, b *alertapi.Row) bool { return a.Node == b.Node && a.Position == b.Position }
 
-// TableRows returns the <tr> elements of the template "alert-table". As a template, they
-// cost more than all the rest of an update (BenchmarkOpenPages in testkit/browser).
+// TableRows returns the <tr> elements of the template "alert-table". Rendering them with a
+// template costs more than all the rest of an update (BenchmarkOpenPages in
+// testkit/browser).
 //
-// An alert's texts come from logs that strangers can write. Every text must be escaped.
+// An alert's texts come from logs that attackers can influence. Every text must be escaped.
 func (l *alertList) TableRows() template.HTML {
 	escape := template.HTMLEscapeString
 	filters := escape(strings.TrimPrefix(l.Filter.Here(), alertsPath))
 
-	// filterLink returns a link to the list with one more filter. Most rows repeat another row's.
+	// filterLink returns a link to the list with one more filter. The URLs are cached,
+	// because many rows have the same links.
 	addresses := map[[2]string]string{}
 	filterLink := func(parameter, value, text string) string {
 		key := [2]string{parameter, value}

@@ -16,11 +16,12 @@ const sparkWidth, sparkHeight = 120, 24
 type spark struct {
 	Path  string
 	Left  int    // where Path begins
-	Label string // the chart in words
+	Label string // a text description of the chart
 }
 
-// newSpark draws a rate for each minute, the latest at the right edge. The scale reaches
-// from zero to top or the highest rate. It returns nil if there are no rates.
+// newSpark draws a rate for each minute, the latest at the right edge. The scale runs from
+// zero to top or to the highest rate, whichever is greater. It returns nil if there are no
+// rates.
 func newSpark(rates []float32, top float32) *spark {
 	if len(rates) == 0 {
 		return nil
@@ -50,5 +51,5 @@ func rate(perSecond float64) string {
 	return number(int64(math.Round(perSecond)))
 }
 
-// percent converts a share from 0 to 1.
+// percent converts a fraction between 0 and 1 to a percentage.
 func percent(share float64) int { return int(math.Round(100 * share)) }

@@ -15,7 +15,7 @@ import (
 // nine seconds apart.
 const settleTime = 30 * time.Second
 
-// Survey tells the state of the cluster. [survey.Service] implements it.
+// Survey provides the state of the cluster. [survey.Service] implements it.
 type Survey interface {
 	Cluster(ctx context.Context) (*survey.Cluster, error)
 	Files(ctx context.Context, q survey.FileQuery, basic bool) (survey.Files, error)
@@ -29,7 +29,8 @@ type cluster struct {
 	Partial bool   // some nodes are left out
 }
 
-// errNoNodes is the first thing that a user without cluster:read sees after signing in.
+// errNoNodes is the problem shown to a user who lacks cluster:read. It is the first page
+// that this user sees after signing in.
 var errNoNodes = &problem{http.StatusForbidden, "You may not see the state of the cluster.",
 	"Choose another page above, or ask an administrator for a role with the permission cluster:read."}
 
@@ -157,7 +158,7 @@ func (c *cluster) software(n *survey.Node) string {
 		return "Testudo"
 	case n.State != why.Well:
 		return ""
-	case c.Basic: // it may be Testudo, which gives Wazuh's version to its master
+	case c.Basic: // it may be Testudo, which reports a Wazuh version to its master
 		return n.Version
 	}
 	return "Wazuh " + n.Version
@@ -178,7 +179,7 @@ func (c *cluster) rows() []nodeRow {
 	return rows
 }
 
-// row returns one node. top is the least upper end of its chart's scale.
+// row returns the row of one node. The scale of its chart reaches at least top.
 func (c *cluster) row(n *survey.Node, top float32) nodeRow {
 	row := nodeRow{Node: n, Role: c.role(n), Status: c.nodeState(n), Software: c.software(n)}
 	if v := n.Vitals; v != nil && v.Ruleset != nil {

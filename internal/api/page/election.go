@@ -47,7 +47,8 @@ func (c *cluster) role(n *survey.Node) string {
 	return "Worker"
 }
 
-// electionTask says what to do if this node has no master and the master is elected.
+// electionTask returns the task for an operator if this node has no master, in a cluster
+// that elects it.
 func (c *cluster) electionTask() (t task, ok bool) {
 	t = task{Tone: bad, Title: "What to do"}
 	switch e := c.Election(); {
@@ -73,8 +74,8 @@ func (c *cluster) memberWarnings(name string) []why.Finding {
 	return slices.DeleteFunc(slices.Clone(e.Warnings), func(f why.Finding) bool { return f.Node != name })
 }
 
-// memberTasks returns a task for each warning of the election, except about nodes that are
-// down, whose own tasks have them.
+// memberTasks returns a task for each warning of the election. It skips nodes that are
+// down, because their own tasks include these warnings.
 func (c *cluster) memberTasks() (tasks []task) {
 	e := c.Election()
 	if e == nil {

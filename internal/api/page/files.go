@@ -11,7 +11,8 @@ import (
 	"testudo/internal/cluster/exchange/why"
 )
 
-// This file has what the views of groups and rules share: the state of a file.
+// This file holds the code that the views of groups and rules share to show the state of a
+// file.
 
 // fileRow is a synchronised file in a table.
 type fileRow struct {
@@ -20,10 +21,10 @@ type fileRow struct {
 	Kind    string // "Rules", "Decoders", "List" or "Tests"; empty for a file of a group
 	Status  state
 	Comment string
-	Lacking []string // the connected nodes that have lacked it for too long
+	Lacking []string // connected nodes that have lacked the file for too long
 }
 
-// files returns the state of files, whatever the user may see.
+// files returns the state of files, regardless of the user's permissions.
 func (h *Handler) files(r *request, q survey.FileQuery, basic bool) (survey.Files, error) {
 	key := q.Behind + "\n" + strings.Join(q.Prefixes, "\n")
 	return h.fileLists.get(r.Context(), key, func(ctx context.Context) (survey.Files, error) { return h.cfg.Survey.Files(ctx, q, basic) })
@@ -40,7 +41,7 @@ func (r *request) mayKnowFile(file string) bool {
 	return true // client.keys and the like, which every cluster has
 }
 
-// fileRow describes how a file stands on the nodes. local is survey.Files.Local.
+// fileRow describes the state of a file on the nodes. local is survey.Files.Local.
 func (c *cluster) fileRow(f survey.File, name string, local bool) fileRow {
 	row := fileRow{File: f, Name: name, Status: state{good, "In step"}}
 	var down []string
@@ -90,11 +91,11 @@ type filesSummary struct {
 type brokenFile struct {
 	survey.File
 	Title string
-	Shown bool // Excerpt has the wrong line
+	Shown bool // Excerpt includes the faulty line
 }
 
-// summarise returns the most important thing to say about the rows. what names them in
-// the plural, and begins with a capital letter.
+// summarise returns the most important message about the rows. what is their plural noun,
+// with a capital letter.
 func (c *cluster) summarise(what string, rows []fileRow, files survey.Files) filesSummary {
 	s := filesSummary{Truncated: files.Truncated}
 	var lacking []string

@@ -38,7 +38,7 @@ func splitCommands(text string) (parts []step) {
 	}
 }
 
-// nodePath returns the address of a node's view.
+// nodePath returns the URL of a node's view.
 func nodePath(name string) string { return prefix + "nodes/" + url.PathEscape(name) }
 
 // timeElement returns a <time> element that shows t relative to now, with the exact
@@ -78,7 +78,7 @@ func roughly(d time.Duration) string {
 	return strconv.FormatInt(int64(n), 10) + "\u00a0" + unit
 }
 
-// duration is like roughly, but more exact below ten seconds.
+// duration is like roughly, but more precise below ten seconds.
 func duration(d time.Duration) string {
 	if d < time.Second {
 		return fmt.Sprintf("%d\u00a0ms", d.Milliseconds())

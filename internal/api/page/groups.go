@@ -26,7 +26,7 @@ type groupsData struct {
 	Search         string
 	First, Last    int // the numbers of the groups shown, from 1
 	Total          int
-	Previous, Next string // addresses; empty at the ends
+	Previous, Next string // URLs; empty on the first and last page
 }
 
 // groupRow is a group with its files.
@@ -44,7 +44,7 @@ type groupPage struct {
 	}
 }
 
-// groupPath returns the address of the view that has a group.
+// groupPath returns the URL of the view that shows a group.
 func groupPath(group string) string { return prefix + "groups?q=" + url.QueryEscape(group) }
 
 // splitGroupFile returns the group and the rest of a path, or empty strings if it isn't

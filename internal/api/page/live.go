@@ -16,8 +16,9 @@ const (
 	updateHeader = "Testudo-Update"
 )
 
-// Limits for each updateInterval. An open page sends one update in that time, and holds no
-// connection or goroutine in between, so the first two bound the number of open pages.
+// Request limits per updateInterval. An open page sends one update per interval, and holds
+// no connection or goroutine in between. So the first two limits bound the number of open
+// pages.
 const (
 	maxUpdates        = 1000
 	maxUpdatesPerUser = 400
@@ -30,15 +31,15 @@ var (
 	errTooManyVisits = &problem{http.StatusTooManyRequests, "You have opened too many pages in a short time.", "Try again in a few seconds."}
 )
 
-// isUpdate reports whether the script sent r. It uses only the parts marked data-live, so
-// a view may leave out the data of the others.
+// isUpdate reports whether the script sent r. The script uses only the parts marked
+// data-live, so a view may omit the data for the other parts.
 func (r *request) isUpdate() bool {
 	return r.Method == http.MethodGet && r.Header.Get(updateHeader) != ""
 }
 
-// serveSharedUpdate answers all open pages that have the same address and permissions
-// with the same HTML, because rendering a long table costs more than finding its rows.
-// That HTML has neither a user's name nor a CSRF token.
+// serveSharedUpdate answers all open pages that have the same URL and permissions with the
+// same HTML, because rendering a long table costs more than finding its rows. That HTML has
+// neither a user's name nor a CSRF token.
 func (h *Handler) serveSharedUpdate(w http.ResponseWriter, r *request, v view) {
 	page, err := h.updates.get(r.Context(), r.permissionsKey()+r.URL.RequestURI(), func(ctx context.Context) ([]byte, error) {
 		first := &request{Request: r.WithContext(ctx), who: r.who}

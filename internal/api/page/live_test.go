@@ -28,7 +28,7 @@ func TestRequestLimit(t *testing.T) {
 		for i, want := range []int{400, 400, 200, 0} {
 			expect(fmt.Sprint("user ", i), true, want)
 		}
-		expect("user 0", false, maxVisitsPerUser) // open pages don't keep people out
+		expect("user 0", false, maxVisitsPerUser) // live updates don't use up the limit on other requests
 		time.Sleep(updateInterval)
 		expect("user 3", true, 400)
 	})

@@ -83,7 +83,7 @@ func (h *Handler) node(r *request) (content, error) {
 	if c.NoMaster != nil && (n.Master || n.Name == c.Here) {
 		data.Tasks = append(c.noMasterTasks(), data.Tasks...)
 	}
-	for i := range data.Tasks { // they all are about this node
+	for i := range data.Tasks { // they are all about this node
 		t := &data.Tasks[i]
 		if t.Nodes = nil; t.Link != nil && t.Link.Path == nodePath(name) {
 			t.Link = nil
@@ -151,8 +151,8 @@ func syncRows(syncs []survey.Sync) []syncRow {
 	return rows
 }
 
-// filesBehind returns the first files that a node lacks, and whether there are others.
-// Those include files that the user may not see.
+// filesBehind returns the first files that a node lacks, and whether it lacks more. That
+// includes files that the user may not see.
 func (h *Handler) filesBehind(r *request, node string) (list []survey.File, more bool) {
 	files, err := h.files(r, survey.FileQuery{Prefixes: []string{""}, Behind: node}, false)
 	if err != nil {

@@ -17,9 +17,9 @@ type overviewData struct {
 	Tasks     []task
 	MoreTasks int
 	Rows      []nodeRow
-	Agents    *agentTotals // nil if the user may see no agent, or the master doesn't tell
+	Agents    *agentTotals // nil if the user may see no agent, or the master doesn't answer
 	NodeDown  bool         // Agents may count agents of a lost node as connected
-	Alerts    *alertList   // the high ones; nil if the user may see none
+	Alerts    *alertList   // high-level alerts; nil if the user may see none
 }
 
 // agentTotals counts the agents that a user may see.

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// prefix starts the path of everything but the overview, which is at "/".
+// prefix is the path prefix of everything but the overview, which is at "/".
 const prefix = "/page/"
 
 // securityPolicy allows no inline style or script, and nothing from other hosts.
@@ -44,8 +44,8 @@ type Config struct {
 	Node    string // the name of this node
 	Cluster string // the name of the cluster
 	Version string // Testudo's version
-	// Secret is the same on all nodes. The key that encrypts cookies is derived from it.
-	// If it is empty, sessions are valid only in this process. API users may be able to
+	// Secret must be the same on all nodes. The key that encrypts cookies is derived from
+	// it. If it is empty, sessions are valid only in this process. API users may be able to
 	// read it; see session.
 	Secret string
 
@@ -79,7 +79,7 @@ type Handler struct {
 // New returns a Handler for the requests that [Wants] accepts.
 func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieCipher(cfg.Secret)}
-	h.updates.keep = time.Second      // the script sets its clock by an update
+	h.updates.keep = time.Second      // short, because the script sets its clock from each update
 	h.agentChoices.keep = time.Minute // finding them reads every agent
 	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)
 	h.mux.Handle("GET "+prefix+"{$}", http.RedirectHandler("/", http.StatusSeeOther))
@@ -112,7 +112,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.mux.ServeHTTP(w, r)
 }
 
-// view is one address of the page that needs a signed-in user.
+// view is one route of the page that needs a signed-in user.
 type view struct {
 	pattern string // for http.ServeMux; a POST gets its form parsed and its CSRF token checked
 	section string // the entry of the navigation that is marked, such as "Nodes"
@@ -153,7 +153,7 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 		h.showProblem(w, r, v, err)
 		return
 	}
-	h.renew(w, r) // after the limit: a replayed cookie makes the master sign a token each time
+	h.renew(w, r) // after the limit check, because a replayed cookie makes the master sign a token each time
 	if v.sharesUpdates && r.isUpdate() {
 		h.serveSharedUpdate(w, r, v)
 		return

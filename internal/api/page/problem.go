@@ -10,7 +10,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// problem is an error that is shown to the user as it is, instead of a view.
+// problem is an error that is shown to the user verbatim, in place of a view.
 type problem struct {
 	Status int    // the HTTP status
 	Title  string // one sentence: what is wrong

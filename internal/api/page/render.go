@@ -95,8 +95,8 @@ func writeHTML(w http.ResponseWriter, status int, page []byte) {
 	_, _ = w.Write(page) //nolint:gosec // the templates have escaped it; the write fails only if the browser has gone away
 }
 
-// staticVersion returns a digest of the static files. It is part of their addresses, so
-// that browsers can keep them until an upgrade.
+// staticVersion returns a digest of the static files. It is part of their URLs, so that
+// browsers can keep them until an upgrade.
 var staticVersion = sync.OnceValue(func() string {
 	digest := sha256.New()
 	for _, file := range must(fs.Glob(files, "static/*")) {

@@ -1,6 +1,6 @@
 package page
 
-// views returns all addresses of the page that need a signed-in user.
+// views returns all routes of the page that need a signed-in user.
 func (h *Handler) views() []view {
 	return []view{
 		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, sharesUpdates: true, serve: h.overview},
@@ -21,7 +21,7 @@ func (h *Handler) views() []view {
 	}
 }
 
-// link is a text and the address that it leads to.
+// link is a text and the URL that it leads to.
 type link struct{ Name, Path string }
 
 var navigation = []link{

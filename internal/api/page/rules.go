@@ -88,8 +88,8 @@ func (h *Handler) rules(r *request) (content, error) {
 	return content{template: "rules", title: "Rules", data: data}, nil
 }
 
-// addRulesets adds the ruleset of each node. A node that can't load its files is more
-// important than anything but a broken file.
+// addRulesets adds the ruleset of each node. In the summary, only a broken file takes
+// precedence over a node that can't load its files.
 func (c *cluster) addRulesets(data *rulesData) {
 	var failing []string
 	for i := range c.Nodes {

@@ -23,7 +23,7 @@ const (
 )
 
 const (
-	// maxSession is the age from which a session's token isn't renewed.
+	// maxSession is the session age after which its token is no longer renewed.
 	maxSession = 30 * 24 * time.Hour
 	// maxForm bounds the body of a POST, in bytes.
 	maxForm = 16 << 10
@@ -32,10 +32,10 @@ const (
 // session is the content of the session cookie. Nodes store nothing about a session, so
 // that a load balancer may send each request to another node.
 //
-// The cookie is encrypted, so that its token can't be taken to the API. Users who may read
-// the cluster key can decrypt and forge cookies. So a forged cookie must be worth no more
-// than the token in it: the master checks the token, and renews it only with the receipt
-// of a login.
+// The cookie is encrypted, so that its token can't be extracted and used with the API.
+// Users who may read the cluster key can decrypt and forge cookies. So a forged cookie must
+// grant no more than the token in it: the master checks the token, and renews it only with
+// the receipt of a login.
 type session struct {
 	Token   string `json:"token"`
 	Receipt string `json:"receipt"` // see [auth.Identity]
@@ -61,13 +61,13 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// isHTTPS reports whether the browser uses HTTPS, possibly up to a proxy.
+// isHTTPS reports whether the browser uses HTTPS, even if a proxy terminates it.
 func isHTTPS(r *http.Request) bool {
 	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
-// cookieName adds the prefix with which browsers keep other hosts, and plain HTTP, from
-// setting the cookie.
+// cookieName adds the __Host- prefix, which makes browsers stop other hosts and plain HTTP
+// from setting the cookie.
 func cookieName(r *http.Request, name string) string {
 	if isHTTPS(r) {
 		return "__Host-" + name
@@ -75,7 +75,7 @@ func cookieName(r *http.Request, name string) string {
 	return name
 }
 
-// setCookie sets a cookie until the browser closes. An empty value deletes it.
+// setCookie sets a cookie that lasts until the browser closes. An empty value deletes it.
 func setCookie(w http.ResponseWriter, r *http.Request, name, value string) {
 	c := &http.Cookie{ //nolint:gosec // it can be Secure only with HTTPS, which an operator may turn off
 		Name: cookieName(r, name), Value: value, Path: "/",

@@ -22,7 +22,7 @@ const (
 type signInForm struct {
 	Node, Cluster string
 	CSRF          string
-	Next          string // the address to go to afterwards
+	Next          string // the URL to go to afterwards
 	Name          string // the name that was entered
 	Ended         bool   // the user had a session, which has ended
 	SignedOut     bool
@@ -50,8 +50,8 @@ func redirectToSignIn(w http.ResponseWriter, r *http.Request, ended bool) {
 	http.Redirect(w, r, target.String(), http.StatusSeeOther)
 }
 
-// returnAddress returns next if it is the address of a view on this host, and otherwise
-// the address of the overview.
+// returnAddress returns next if it is the URL of a view on this host, and otherwise the URL
+// of the overview.
 func returnAddress(next string) string {
 	u, err := url.ParseRequestURI(next)
 	if err != nil || !strings.HasPrefix(next, prefix) || u.Path != path.Clean(u.Path) ||
@@ -63,7 +63,7 @@ func returnAddress(next string) string {
 
 func (h *Handler) showSignIn(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	_, hasSession := h.readSession(r) // any link can claim a sign-out
+	_, hasSession := h.readSession(r) // any link can claim a sign-out, so check the cookie
 	form := signInForm{Next: query.Get("next"), Ended: query.Has("ended"), SignedOut: query.Has("out") && !hasSession}
 	h.renderSignIn(w, r, http.StatusOK, form)
 }

@@ -14,15 +14,15 @@ import (
 
 const (
 	lowDisk     = 500e6               // free bytes below which a node needs attention
-	expiresSoon = 30 * 24 * time.Hour // the same for the rest of a certificate's life
-	maxTitle    = 90                  // bytes of a condition's detail that can be a heading
+	expiresSoon = 30 * 24 * time.Hour // remaining life below which a certificate needs attention
+	maxTitle    = 90                  // maximum bytes of a condition's detail that are used as a heading
 )
 
 // task is something that an operator should do: {{template "tasks" .}}.
 type task struct {
 	Tone  tone
 	Title string   // what is wrong
-	Text  []string // what follows from it
+	Text  []string // its consequences
 	Steps []step   // what to do
 	Nodes []string // the nodes that report it, if Title doesn't name them
 	Since time.Time
@@ -164,8 +164,8 @@ func (c *cluster) ownTasks(n *survey.Node) (tasks []task) {
 	return tasks
 }
 
-// hasOtherTask reports whether a task about a broken file, about the node being behind
-// or about the election covers one of the node's conditions.
+// hasOtherTask reports whether another task already covers one of the node's conditions:
+// the task about a broken file, about the node being behind, or about the election.
 func hasOtherTask(n *survey.Node, c status.Condition) bool {
 	switch set := n.Vitals.Ruleset; c.Name {
 	case "ruleset-broken":
@@ -194,7 +194,7 @@ func faultTitle(f *survey.Fault) string {
 	return fmt.Sprintf("%s has an error in line %d", title, f.Line)
 }
 
-// faultEffect says what follows from a broken file.
+// faultEffect describes the consequences of a broken file.
 func faultEffect(f *survey.Fault) string {
 	if f.Held {
 		return "The master holds the file back. The last good version stays in use, so the change has no effect."

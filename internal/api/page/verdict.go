@@ -108,8 +108,8 @@ func (c *cluster) downVerdict(down []string) verdict {
 	return v
 }
 
-// badge returns the state that other pages show in their head, or nil if all is well or
-// the user may not know.
+// badge returns the state that other pages show in their header, or nil if all is well or
+// the user may not see the state.
 func (h *Handler) badge(r *request) *state {
 	if r.who.User == "" {
 		return nil
@@ -140,7 +140,8 @@ func spelled(n int) string {
 	return number(n)
 }
 
-// nodeList joins the names of nodes for a sentence: "a, b and c". It counts more than three.
+// nodeList joins the names of nodes for a sentence: "a, b and c". For more than three
+// nodes, it returns their number instead.
 func nodeList(names []string) string {
 	switch n := len(names); {
 	case n > 3:

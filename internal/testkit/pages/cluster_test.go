@@ -40,14 +40,14 @@ func TestPage_OnARealCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v.get("/agents").expect(401) // the API doesn't accept the cookie,
+	v.get("/agents").expect(401) // the API doesn't accept the cookie
 	api := worker.Client()
 	if api.Token = cookie.Value; api.Get("/agents").Status != 401 {
 		t.Error("the cookie's value is a token")
 	}
 	intruder := newVisitor(t, worker.URL, api.HTTP)
 	intruder.header.Set("Cookie", cookie.Name+"="+admin.Token)
-	intruder.get("/").expectRedirect("/page/signin") // nor the page a token
+	intruder.get("/").expectRedirect("/page/signin") // the page doesn't accept an API token
 
 	onMaster := newVisitor(t, master.URL, master.Client().HTTP)
 	onMaster.client.Jar = v.client.Jar // as behind a load balancer

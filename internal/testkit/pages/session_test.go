@@ -98,7 +98,7 @@ func TestSession_Cookie(t *testing.T) {
 	}
 }
 
-// inProcess sends requests straight to a handler, which a test may exchange.
+// inProcess sends requests straight to a handler, which a test may replace.
 type inProcess struct{ http.Handler }
 
 func (p *inProcess) RoundTrip(r *http.Request) (*http.Response, error) {

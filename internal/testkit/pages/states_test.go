@@ -265,7 +265,8 @@ func TestViews_ObeyPermissions(t *testing.T) {
 	v.get("/page/rules").expect(200, "!local.xml", "!secret")
 	v.get("/page/nodes/absent").expect(404, "knows no such node")
 
-	// A summary must not vouch for hidden files, which are broken here.
+	// A summary must not claim that all is well with files that the user can't see. Here
+	// they are broken.
 	w := newWorld()
 	w.permissions = `{"rbac_mode":"white","decoders:read":{"decoder:file:*":"allow"},"group:read":{"group:id:default":"allow"}}`
 	breakFile(w, 1, "", "")

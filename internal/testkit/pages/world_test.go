@@ -47,7 +47,7 @@ type world struct {
 
 const worldPassword = "correct horse"
 
-// newWorld returns a cluster of three nodes that are well. The page runs on mgr-02.
+// newWorld returns a cluster of three healthy nodes. The page runs on mgr-02.
 func newWorld() *world {
 	w := &world{lifetime: time.Hour, tokens: map[string]time.Time{}, calls: map[string]int{}, groups: []string{"default", "web"}}
 	for i, name := range []string{"mgr-01", "mgr-02", "mgr-03"} {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// reuseFor is how long the master gives the same survey to all nodes that ask.
+	// reuseFor is how long the master caches a survey for all nodes that ask.
 	reuseFor = time.Second
 	// surveyTimeout bounds a survey on the master, whose database may be stuck.
 	surveyTimeout = 10 * time.Second
@@ -28,8 +28,8 @@ type Cluster struct {
 	// Strangers describes peers whose hello the master can't decrypt.
 	Strangers []why.Finding `json:"strangers,omitempty"`
 
-	// Basic means that the master doesn't take surveys, like Wazuh 4.7.5. Nodes then lacks
-	// lost workers, the state of files, and the vitals of other nodes.
+	// Basic means that the master doesn't support surveys, as with Wazuh 4.7.5. Nodes then
+	// lacks lost workers, the state of files, and the vitals of other nodes.
 	Basic bool `json:"-"`
 	// NoMaster is set if this worker can't reach its master. The other nodes are then
 	// those of the last survey, if there was one, in the state why.Unknown.
@@ -65,7 +65,7 @@ type Node struct {
 	FilesBehind int       `json:"files_behind"` // 0 if the number isn't known
 	Syncs       []Sync    `json:"syncs,omitempty"`
 
-	Vitals *Vitals `json:"vitals,omitempty"` // nil if the node doesn't tell
+	Vitals *Vitals `json:"vitals,omitempty"` // nil if the node doesn't report them
 	Silent bool    `json:"silent"`           // it is connected, but didn't answer in time
 }
 
@@ -145,7 +145,7 @@ func (s *Service) surveyWorkers(ctx context.Context) (*Cluster, error) {
 	return c, nil
 }
 
-// fromHealth returns the connected nodes, with the facts that every master tells.
+// fromHealth returns the connected nodes, with the facts that every master reports.
 func fromHealth(health nodeinfo.Health) *Cluster {
 	c := &Cluster{At: time.Now(), Nodes: make([]Node, len(health.Nodes))}
 	for i, h := range health.Nodes {
@@ -221,7 +221,7 @@ func (s *Service) askWorkers(ctx context.Context, c *Cluster) {
 			continue
 		}
 		group.Go(func() error {
-			if ctx.Err() == nil { // a worker that isn't asked isn't silent
+			if ctx.Err() == nil { // a worker that wasn't asked doesn't count as silent
 				vitals, err := ask[*Vitals](ctx, s, n.Name, "vitals", struct{}{})
 				n.Vitals, n.Silent = vitals, err != nil && ctx.Err() != nil
 			}

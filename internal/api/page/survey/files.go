@@ -20,9 +20,9 @@ import (
 
 const (
 	maxFiles      = 2000     // files in one answer
-	excerptLines  = 3        // lines of a broken file before and after the wrong one
+	excerptLines  = 3        // lines of a broken file before and after the faulty one
 	maxLineLength = 300      // bytes of each such line
-	maxSearched   = 16 << 20 // bytes of a broken file in which the wrong line is looked for
+	maxSearched   = 16 << 20 // bytes of a broken file that are searched for the faulty line
 )
 
 // FileQuery selects synchronised files.
@@ -35,7 +35,7 @@ type FileQuery struct {
 type Files struct {
 	List      []File `json:"list"`      // sorted by path
 	Truncated bool   `json:"truncated"` // more files match
-	// Local means that these are a worker's own copies, because the master doesn't take
+	// Local means that these are a worker's own copies, because the master doesn't support
 	// surveys. Nothing is known about other nodes then.
 	Local bool `json:"local"`
 }
@@ -50,11 +50,11 @@ type File struct {
 	Excerpt []Line    `json:"excerpt,omitempty"` // the lines around Fault.Line
 }
 
-// Lag tells that a node's copy of a file differs from the master's.
+// Lag records that a node's copy of a file differs from the master's.
 type Lag struct {
 	Node   string    `json:"node"`
 	Since  time.Time `json:"since"`
-	Reason string    `json:"reason,omitempty"` // why the file can't be updated, if that is so
+	Reason string    `json:"reason,omitempty"` // why the file can't be updated; empty if it can
 }
 
 // Fault is an error in a file.
@@ -169,7 +169,7 @@ func (s *Service) collect(ctx context.Context, q FileQuery, set *fileSet) error 
 			continue
 		}
 		err := s.walk(ctx, node, q.Prefixes, func(r filestate.Row) error {
-			// A worker doesn't lack a file that the master doesn't send.
+			// A file that the master withholds doesn't count as missing on a worker.
 			if r.State == filestate.Synchronized || q.Behind != "" && strings.HasPrefix(r.Reason, "held back") {
 				return nil
 			}
@@ -201,8 +201,8 @@ func (s *Service) walk(ctx context.Context, node string, prefixes []string, each
 	return nil
 }
 
-// excerpt returns the lines around an error. It shows only XML files, and so never keys,
-// and masks their credentials.
+// excerpt returns the lines around an error. It shows only XML files, so it never reveals
+// agent keys, and it masks credentials.
 func (s *Service) excerpt(fault *Fault) (lines []Line) {
 	if fault.Line == 0 || path.Ext(fault.Path) != ".xml" && path.Base(fault.Path) != "agent.conf" {
 		return nil

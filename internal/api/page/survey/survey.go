@@ -1,5 +1,5 @@
-// Package survey collects the state of the whole cluster for the operators' page, so
-// that every node shows the same (docs/page.md#where-the-facts-come-from).
+// Package survey collects the state of the whole cluster for the operators' web page, so
+// every node shows the same facts (docs/page.md#where-the-facts-come-from).
 //
 // The master knows its workers and their files, and asks each Testudo worker for its
 // [Vitals]. A worker asks the master for the result. All of these requests are functions
@@ -28,7 +28,7 @@ import (
 
 const module = "testudo.survey"
 
-// How long a node waits for an answer. A page waits that long too, so they are short.
+// Timeouts for another node's answer. They are short, because a page waits just as long.
 const (
 	workerTimeout = 2 * time.Second
 	masterTimeout = 2 * workerTimeout
@@ -135,7 +135,8 @@ func function[A, R any](name string, kind dapi.RequestType, run func(context.Con
 
 // ask calls one of the functions on the named node, or on the master if node is empty.
 func ask[R any](ctx context.Context, s *Service, node, name string, args any) (answer R, err error) {
-	// Services names only this process: a stopped daemon is a reason to look at the page.
+	// Services names only this process, because the page must work while other daemons are
+	// down.
 	r := &dapi.Request{Function: dapi.Callable(module, name), Type: dapi.LocalMaster, Services: []string{"wazuh-clusterd"}}
 	if r.Permissions, err = reader(); err != nil {
 		return answer, err

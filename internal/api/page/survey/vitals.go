@@ -20,7 +20,7 @@ const (
 	HistoryMinutes = 60
 )
 
-// Vitals is what a Testudo node tells about itself.
+// Vitals is the state that a Testudo node reports about itself.
 type Vitals struct {
 	// Config.Own provides these.
 	Conditions  status.Conditions `json:"conditions,omitempty"`
@@ -36,7 +36,7 @@ type Vitals struct {
 	DiskTotal int64     `json:"disk_total"` // 0 if unknown
 
 	Measured bool    `json:"measured"` // false until there are two samples for Events and CPU
-	Events   float64 `json:"events"`   // per second, lately
+	Events   float64 `json:"events"`   // recent events per second
 	CPU      float64 `json:"cpu"`      // the process's share of the processors it may use, from 0 to 1
 	// History has the events per second for each minute, the latest last.
 	History []float32 `json:"history,omitempty"`
