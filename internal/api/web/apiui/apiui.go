@@ -1,6 +1,6 @@
-// Package apiui serves the contract of the HTTP API, and a reference for browsers that is
-// made from it. The reference loads nothing from other hosts and is readable without its
-// script.
+// Package apiui serves the HTTP API's OpenAPI document, and an HTML reference that is
+// generated from it. The reference loads nothing from other hosts and is readable without
+// its script.
 package apiui
 
 import (

@@ -28,9 +28,9 @@ var logLevels = map[string]slog.Level{ // read-only
 type accessLog struct {
 	level       slog.Level
 	plain, json *logging.Log // nil if logs.format doesn't name the format
-	log         *slog.Logger // the node's
+	log         *slog.Logger // the node's own log
 	failing     logging.Recurring
-	repeats     *counter[string] // of messages
+	repeats     *counter[string] // counts repeated messages
 }
 
 func openAccessLog(cfg *Config) (*accessLog, error) {
@@ -116,7 +116,8 @@ func (l *accessLog) request(c *call, took time.Duration) {
 	})
 }
 
-// plainWord keeps the name in a failed login from imitating the fields that follow it.
+// plainWord sanitises the user name of a failed login, so that it can't imitate the log
+// fields that follow it.
 var plainWord = strings.NewReplacer(" ", "%20", `"`, "%22")
 
 // write writes one line to each file. The functions append the line's content.

@@ -13,12 +13,13 @@ import (
 )
 
 const (
-	// largestBody bounds a body whatever max_upload_size says.
+	// largestBody is the hard limit on a body, regardless of max_upload_size.
 	largestBody = 256 << 20
 	// smallBody is how much of a body of unknown length is read before memory for the
 	// largest body is reserved.
 	smallBody = 64 << 10
-	// largestForm bounds a body for the page, which reads it before it knows the sender.
+	// largestForm limits the body of a request to the web page, which is read before the
+	// sender is authenticated.
 	largestForm = 64 << 10
 )
 
@@ -53,7 +54,7 @@ func (b *pacedBody) Read(p []byte) (n int, err error) {
 	n, b.err = b.ReadCloser.Read(p)
 	b.read += int64(n)
 	if b.complete() {
-		b.setDeadline(time.Time{}) // or net/http would cancel a long request at the deadline
+		b.setDeadline(time.Time{}) // otherwise net/http would cancel a long request at the deadline
 	}
 	return n, b.err
 }
@@ -77,8 +78,8 @@ func (s *Server) tooLarge(size int64) *operation.Answer {
 		fmt.Sprintf("Maximum request body size %d exceeded, actual body size %d", s.maxBody(), size))
 }
 
-// readBody sets c.body, or returns a refusal. The caller must be known, so that strangers
-// take no memory.
+// readBody sets c.body, or returns a refusal. The client must be authenticated first, so
+// that anonymous clients can't use up memory.
 func (s *Server) readBody(c *call) *operation.Answer {
 	if c.source == nil {
 		return nil
@@ -125,7 +126,7 @@ func (s *Server) receive(c *call) ([]byte, error) {
 	return body, nil
 }
 
-// reserve counts size bytes for the request's body, in place of any that it had.
+// reserve reserves size bytes for the request's body, replacing any earlier reservation.
 func (s *Server) reserve(c *call, size int64) (err error) {
 	if c.free != nil {
 		c.free()

@@ -25,7 +25,8 @@ type Auth interface {
 	Blocked(from netip.Addr) bool
 }
 
-// Operations runs the operations of known callers. [operation.Runner] implements it.
+// Operations runs the operations of authenticated callers. [operation.Runner] implements
+// it.
 type Operations interface {
 	Run(ctx context.Context, who auth.Identity, op *contract.Operation, in operation.Input) *operation.Answer
 }
@@ -33,7 +34,7 @@ type Operations interface {
 // Config holds the arguments of New.
 type Config struct {
 	Dir      string      // the node's home directory
-	Home     confine.Dir // the same, open
+	Home     confine.Dir // Dir, opened for confined access
 	Node     string      // the node's name, for a new certificate
 	UID, GID int         // owner of new files; -1 leaves it unchanged
 	Settings config.APIConf
@@ -56,8 +57,9 @@ type Config struct {
 type Limits struct {
 	Connections int // open connections; at the limit a new one replaces an idle one
 	Streams     int // requests at once on an HTTP/2 connection
-	// Requests is the number of running requests above which a connection that has shown
-	// no valid credentials may have only one. For the others it is four times that.
+	// Requests limits the running requests. Above it, a connection that hasn't shown valid
+	// credentials may run only one request. For other connections, the threshold is four
+	// times as high.
 	Requests    int
 	Clients     int // users, and addresses, whose requests per minute are counted
 	HeaderBytes int // request line and headers
@@ -73,7 +75,7 @@ type Limits struct {
 	MinRate int64
 
 	StopTime  time.Duration // for running requests to finish when the server stops
-	CheckTime time.Duration // between attempts to open the port, and looks at the certificate
+	CheckTime time.Duration // how often to retry opening the port, and to check the certificate
 }
 
 // DefaultLimits returns the limits of a node.

@@ -21,7 +21,7 @@ import (
 const fairShare = 16
 
 // connections is the table of open connections. A connection is busy only while it runs an
-// operation, so refused and unfinished requests can't hold a place.
+// operation, so refused and unfinished requests can't block a slot.
 type connections struct {
 	share   *descriptors.Share
 	table   admit.Conns[*connection]
@@ -37,8 +37,8 @@ func newConnections(share *descriptors.Share, metrics *status.Registry) *connect
 	return t
 }
 
-// add enters a new connection, in the place of an idle one if necessary. It returns nil if
-// all connections are busy.
+// add registers a new connection, evicting an idle one if necessary. It returns nil if all
+// connections are busy.
 func (t *connections) add(raw net.Conn) *connection {
 	from, _ := netip.ParseAddrPort(raw.RemoteAddr().String()) // always valid for TCP
 	c := &connection{Conn: raw, table: t, address: from.Addr().Unmap().WithZone("")}
@@ -58,7 +58,7 @@ func (t *connections) add(raw net.Conn) *connection {
 	return c
 }
 
-// evict chooses the idle connection to give up. Connections of an address that has many go
+// evict chooses the idle connection to close. Connections of an address that has many go
 // first, and then those that have shown no valid credentials.
 func (t *connections) evict() (*connection, bool) {
 	t.mu.Lock()
@@ -124,7 +124,7 @@ type connection struct {
 	running atomic.Int32 // all of its running requests
 
 	mu         sync.Mutex
-	operations int // running ones
+	operations int // number of running operations
 }
 
 // begin protects c from eviction until the matching call of end.
@@ -166,7 +166,8 @@ func (c *connection) RemoteAddr() net.Addr {
 }
 
 // Write closes the connection if it fails. Otherwise TLS would wait five more seconds to
-// say goodbye to a client that doesn't read, while the handler still holds its answer.
+// send its close_notify alert to a client that doesn't read, while the handler still holds
+// its answer.
 func (c *connection) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
 	if err != nil {

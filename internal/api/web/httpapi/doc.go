@@ -1,5 +1,5 @@
-// Package httpapi serves the HTTP API and the page on one port (docs/api.md). It does
-// everything up to a known caller with a complete body; package operation does the rest.
+// Package httpapi serves the HTTP API and the web page on one port (docs/api.md). It
+// authenticates the caller and reads the body; package operation does the rest.
 //
 //   - server.go opens the port, and stops it gracefully.
 //   - conns.go and tls.go admit and secure a connection.

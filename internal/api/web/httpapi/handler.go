@@ -224,7 +224,7 @@ func (s *Server) checkLimits(c *call) *operation.Answer {
 			return c.tooMany(fault.New(fault.TooManyEvents, detail), excess, wait)
 		}
 	}
-	if c.who.User == "" && s.cfg.Auth.Blocked(c.address) { // a guesser may share an operator's address
+	if c.who.User == "" && s.cfg.Auth.Blocked(c.address) { // an attacker may share an operator's address
 		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.address.String())
 		return operation.Problem(fault.New(fault.LoginsBlocked, nil))
 	}

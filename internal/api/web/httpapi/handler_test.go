@@ -89,7 +89,7 @@ func TestRequestsPerMinute(t *testing.T) {
 		c.do("GET /nothing", nil, "Authorization: Bearer forged").want(t, 404, "")
 	}
 	c.do("GET /agents", nil).want(t, 429, `"error": 6001`)
-	for range 3 { // the stranger has used up nothing of Ann's, although they share an address
+	for range 3 { // the anonymous client hasn't used up Ann's limit, although they share an address
 		c.do("GET /agents", nil, asAnn).want(t, 200, "")
 	}
 	for range 3 {

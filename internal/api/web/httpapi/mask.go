@@ -98,7 +98,7 @@ func appendBody(b []byte, c *call, debug bool) []byte {
 	return appendMasked(b, &s)
 }
 
-// skipped is a JSON value that takes no memory.
+// skipped discards a JSON value without using memory.
 type skipped struct{}
 
 func (*skipped) UnmarshalJSON([]byte) error { return nil }

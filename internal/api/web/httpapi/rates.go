@@ -9,8 +9,8 @@ import (
 // eventsPerMinute limits each user's calls of /events, unless requests are unlimited.
 const eventsPerMinute = 30
 
-// rates holds the limits per minute. Strangers have a table of their own, so they can
-// neither use up nor displace the count of a user.
+// rates holds the limits per minute. Unauthenticated clients have a table of their own, so
+// they can neither use up nor displace the count of a user.
 type rates struct {
 	users, events *counter[string]
 	strangers     *counter[netip.Addr] // requests without a valid token

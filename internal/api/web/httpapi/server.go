@@ -29,7 +29,7 @@ import (
 // but isn't.
 const Unserved = "api-unserved"
 
-// flushTime is how long the last answers may take to leave when the server stops.
+// flushTime is how long the last answers may take to be sent when the server stops.
 const flushTime = 100 * time.Millisecond
 
 // Server serves the HTTP API of one node.
@@ -211,7 +211,7 @@ var peerAddress = regexp.MustCompile(`(\d+\.\d+\.\d+\.\d+|\[[^]]+\]):\d+`)
 func (c connectionErrors) Write(line []byte) (int, error) {
 	text, level := strings.TrimSpace(string(line)), slog.LevelInfo
 	if strings.HasSuffix(text, "EOF") || strings.Contains(text, "read tcp") {
-		level = slog.LevelDebug // the client went away, as a check of the port does
+		level = slog.LevelDebug // the client hung up, as a port check does
 	}
 	reason := logging.Quote(peerAddress.ReplaceAllString(text, "a client")) // the same for all clients
 	c.s.refusals.Log(c.s.cfg.Log, level, "A connection to the API failed: "+reason, slog.String("address", peerAddress.FindString(text)))

@@ -39,7 +39,7 @@ func (s *Server) send(c *call, a *operation.Answer) {
 	s.cors.allow(c.r, header)
 	unread := c.source != nil && !c.source.complete() && c.r.ProtoMajor == 1
 	if unread {
-		header.Set("Connection", "close") // or net/http would wait for the body before it answers
+		header.Set("Connection", "close") // otherwise net/http would wait for the body before it answers
 	}
 	c.w.WriteHeader(a.Status)
 	if _, err := a.WriteTo(c.w); err != nil {
@@ -99,8 +99,8 @@ func (w *writer) renew() {
 	_ = w.control.SetWriteDeadline(w.limits.deadline(w.start, w.written)) // it fails only if the write fails too
 }
 
-// flush sends what is buffered. An HTTP/2 client that doesn't read then blocks the
-// handler, which counts against Limits.Requests, and not a goroutine of net/http.
+// flush sends what is buffered. If an HTTP/2 client doesn't read, it then blocks the
+// handler rather than a goroutine of net/http, and so counts against Limits.Requests.
 func (w *writer) flush() {
 	w.WriteHeader(http.StatusOK)
 	_ = w.control.Flush() // the client may be gone

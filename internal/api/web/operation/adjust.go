@@ -72,8 +72,8 @@ func guardAgentChange(b *binder, args *result.Object) error {
 	return guardAgentQuery(b, args)
 }
 
-// completeNewAgent names the ID as the function does, and completes the rules for
-// replacing an agent. Only POST /agents/insert replaces agents without being asked to.
+// completeNewAgent renames the ID argument for the function, and fills in the default rules
+// for replacing an agent. Only POST /agents/insert replaces agents without being asked to.
 func completeNewAgent(b *binder, args *result.Object) error {
 	insert := contract.Find(http.MethodPost, "/agents/insert")
 	if id := args.Get("id"); id != nil {
@@ -162,7 +162,7 @@ func checkConfiguration(b *binder, _ *result.Object) error {
 	return nil
 }
 
-// maxEvents is the number of events that one request may bring.
+// maxEvents is the number of events that one request may contain.
 const maxEvents = 100
 
 func checkEventCount(_ *binder, args *result.Object) error {

@@ -55,7 +55,7 @@ func (q *request) object() string {
 	return strings.Join(pairs, " ")
 }
 
-// plainText returns a JSON value as it would stand in a query.
+// plainText returns a JSON value as it would appear in a query.
 func plainText(v json.RawMessage) string {
 	switch typeOf(v) {
 	case contract.String:

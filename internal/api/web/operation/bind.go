@@ -24,7 +24,7 @@ type binder struct {
 	*request
 	home  string
 	nodes []string        // the cluster's nodes, if the call carries them
-	first json.RawMessage // what the operation's first call has found
+	first json.RawMessage // the result of the operation's first call
 }
 
 // bind returns the arguments of a call. Like Wazuh, it leaves out those without a value,

@@ -1,6 +1,6 @@
-// Package operation runs the operations of the HTTP API (docs/internals/http.md). It checks
-// a request against the contract, turns it into requests of the distributed API, and
-// renders their outcome. It knows nothing about connections or credentials.
+// Package operation turns an HTTP API request into calls of the distributed API, and
+// renders the answer (docs/internals/http.md). It first checks the request against the
+// contract. It knows nothing about connections or credentials.
 //
 // [Runner.Run] in runner.go shows the steps in order:
 //

@@ -31,7 +31,7 @@ func TestRender_AsRecorded(t *testing.T) {
 		for i, x := range recording.Lines[exchange](t, name) {
 			o, err := result.Decode(x.Reply, result.Limits{})
 			if err != nil || o.Result == nil || x.Rendered == nil || bytes.Count(x.Reply, []byte(`"HOME/queue/sockets/remote"`)) > 1 {
-				continue // the last: two nodes' errors that the recording has made equal by hiding their homes
+				continue // the last case: removing the home paths made two nodes' errors equal
 			}
 			checked++
 			a, err := r.render(o.Result, false)

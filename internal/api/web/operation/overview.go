@@ -58,7 +58,7 @@ func dataOf(res result.Result) json.RawMessage {
 	case *result.Affected:
 		return jsontext.AppendArray(nil, res.Items, func(b []byte, item json.RawMessage) []byte { return append(b, item...) })
 	case *result.Plain:
-		members, _ := result.SplitObject(res.Body) // empty if the body is no object
+		members, _ := result.SplitObject(res.Body) // empty if the body isn't an object
 		return members.Get("data")
 	}
 	return nil

@@ -30,7 +30,7 @@ func (p *printer) print(text []byte) {
 		p.indent(text)
 		return
 	}
-	buf, from := p.buf, 0 // text[from:i] is right as it is, and not copied yet
+	buf, from := p.buf, 0 // text[from:i] needs no change, and isn't copied yet
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case '"':
@@ -57,7 +57,7 @@ func (p *printer) print(text []byte) {
 	p.buf = buf
 }
 
-// indent is print for pretty output.
+// indent is like print, but indents the output.
 func (p *printer) indent(text []byte) {
 	var n int // length of the token at the start of text
 	for ; len(text) > 0; text = text[n:] {

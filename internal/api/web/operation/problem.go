@@ -68,8 +68,8 @@ func problemHead(title, detail string) []byte {
 	return b
 }
 
-// message returns the text of an error. If another daemon has reported the error, its own
-// text stands alone.
+// message returns the text of an error. If another daemon has reported the error, message
+// returns only that daemon's text.
 func message(e *fault.Error) string {
 	if text, ok := e.Extra.(string); ok && e.CommandError {
 		return text
@@ -135,7 +135,8 @@ type pathCutter struct {
 }
 
 // otherHome matches the start of a path in the home directory of another node: below
-// Wazuh's usual home, or below any directory that has one of a home's directories.
+// Wazuh's usual home, or below any directory that is followed by one of a home's
+// subdirectories.
 var otherHome = regexp.MustCompile(`(^|[\s'"(])(?:/var/ossec/|/[^\s'"]+?/((?:etc|logs|queue|ruleset|stats|var/run)/))`)
 
 func (c pathCutter) cut(text string) string {

@@ -86,8 +86,9 @@ type request struct {
 }
 
 // Run runs an operation for an authenticated caller, and audits changes and refusals for
-// lack of permission. For a login, who needs only User and Address, and the caller must
-// have checked the password. The caller must call the answer's Done method.
+// lack of permission. For a login, the identity who needs only the fields User and Address,
+// and the caller must have checked the password. The caller must call the answer's Done
+// method.
 func (r *Runner) Run(ctx context.Context, who auth.Identity, op *contract.Operation, in Input) *Answer {
 	q, err := r.check(op, in)
 	if err != nil {
@@ -161,10 +162,10 @@ func deprecationHeader(op *contract.Operation) http.Header {
 	return h
 }
 
-// Do is Run for callers in this process. target is an escaped path with its query. Do
-// decodes the JSON answer into v, or stores the body as it is if v is a *string or
-// a *[]byte. v may be nil. An error answer is returned as a *fault.Error, whose Code is 0
-// if the request violates the contract. Do refuses the logins, as it checks no password.
+// Do is like Run, for callers in this process. target is an escaped path with its query. Do
+// decodes the JSON answer into v, or stores the body as it is if v is a *string or a
+// *[]byte. v may be nil. An error answer is returned as a *fault.Error, whose Code is 0 if
+// the request violates the contract. Do refuses the logins, as it checks no password.
 func (r *Runner) Do(ctx context.Context, who auth.Identity, method, target string, body []byte, v any) error {
 	escaped, rawQuery, _ := strings.Cut(target, "?")
 	path, err := url.PathUnescape(escaped)

@@ -18,7 +18,7 @@ import (
 // node may be twice as deep.
 const maxDepth = 32
 
-// Limits that the contract doesn't state. No function has a use for more.
+// Limits that the contract doesn't state. No function needs more.
 const (
 	maxNumeric = 64 // characters in a text of one of the numericFormats
 	maxChoices = 64 // items in a list of choices, which may repeat them

@@ -35,7 +35,7 @@ func (r *Runner) ownPolicies(_ context.Context, q *request) (*Answer, error) {
 	}, q.params.flag("pretty")), nil
 }
 
-// revokeTokens ends the tokens of all users.
+// revokeTokens revokes the tokens of all users.
 func (r *Runner) revokeTokens(ctx context.Context, q *request) (*Answer, error) {
 	if !q.who.Permissions.Allows("security:revoke", "*:*:*") {
 		here := result.Origin{Node: r.cfg.Node, Readable: q.who.Permissions.Allows("cluster:read", "node:id:"+r.cfg.Node)}
@@ -47,8 +47,8 @@ func (r *Runner) revokeTokens(ctx context.Context, q *request) (*Answer, error) 
 	return renderObject(result.Object{{Name: "message", Value: quote("Tokens were successfully revoked")}}, q.params.flag("pretty")), nil
 }
 
-// changeSecurity writes the security settings, and then ends all tokens, which were issued
-// under the old settings. It does both even if the client hangs up.
+// changeSecurity writes the security settings, and then revokes all tokens, which were
+// issued under the old settings. It does both even if the client hangs up.
 func (r *Runner) changeSecurity(ctx context.Context, q *request) (*Answer, error) {
 	ctx = context.WithoutCancel(ctx)
 	a, err := r.answer(q, r.call(ctx, q, &q.op.Calls[0], nil))
@@ -65,9 +65,9 @@ func (r *Runner) changeSecurity(ctx context.Context, q *request) (*Answer, error
 // reachAllNodes is the only permission that a revocation needs.
 const reachAllNodes = `{"rbac_mode": "white", "cluster:read": {"node:id:*": "allow"}}`
 
-// revokeEverywhere has every node end all tokens. The function checks no permission, so the
-// caller must have done that. The revocation also reaches the nodes that the user may not
-// read, and goes on if the client hangs up.
+// revokeEverywhere makes every node revoke all tokens. The function checks no permission,
+// so the caller must have done that. The revocation also reaches the nodes that the user
+// may not read, and goes on if the client hangs up.
 func (r *Runner) revokeEverywhere(ctx context.Context, q *request) error {
 	ctx = context.WithoutCancel(ctx)
 	request, err := r.prepare(ctx, q, &contract.Find(http.MethodPut, "/security/config").Calls[1], nil)

@@ -57,7 +57,7 @@ func (r *Runner) distinctAgents(ctx context.Context, q *request) (*Answer, error
 	if list, ok := found.Result.(*result.Affected); ok {
 		for i, item := range list.Items {
 			if bytes.Contains(item, []byte(keyField)) {
-				members, _ := result.SplitObject(item) // empty if the item is no object
+				members, _ := result.SplitObject(item) // empty if the item isn't an object
 				set(&members, keyField, nil)
 				list.Items[i] = members.JSON()
 			}
@@ -121,8 +121,8 @@ func (r *Runner) compareRulesets(ctx context.Context, q *request) (*Answer, erro
 	if err != nil {
 		return nil, err
 	}
-	// The first function checks no permission, so it is skipped for a user whom every node
-	// will refuse.
+	// The first function checks no permission, so skip it if every node is going to refuse
+	// the user.
 	if slices.ContainsFunc(compare.Nodes, func(node string) bool { return q.who.Permissions.Allows("cluster:read", "node:id:"+node) }) {
 		master := r.call(ctx, q, &q.op.Calls[0], nil)
 		if master.err != nil {
