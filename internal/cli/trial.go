@@ -28,7 +28,7 @@ func recoverHome(dir string, starts bool) (warnings []config.Problem, err error)
 // a new one (docs/internals/node-functions.md#updating-and-validating). It does
 // nothing if a node is running in dir.
 func endTrial(dir string) (warnings []config.Problem, err error) {
-	if !managerapi.Trial(dir) {
+	if !managerapi.HasTrial(dir) {
 		return nil, nil
 	}
 	lock, err := home.Reserve(dir)

@@ -162,7 +162,7 @@ func (c *Client) Why(ctx context.Context, name string) ([]why.Report, error) {
 	if err == nil {
 		return why.Parse(answer)
 	}
-	if !why.IsUnknown(err) {
+	if !why.IsUnknownCommand(err) {
 		return nil, err
 	}
 	h, err := c.Health(ctx, nil)

@@ -12,7 +12,7 @@ import (
 // refuses, the result holds the reason and the error is nil.
 func (c *Client) Forget(ctx context.Context, name string) (result why.ForgetResult, err error) {
 	answer, err := c.ask(ctx, why.ForgetCommand, []byte(name))
-	if why.IsUnknown(err) {
+	if why.IsUnknownCommand(err) {
 		return why.ForgetResult{Node: name, Outcome: why.Unsupported}, nil
 	}
 	if err != nil {

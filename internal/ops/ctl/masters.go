@@ -34,7 +34,7 @@ func (c *Client) Masters(ctx context.Context, request failover.Request) (report 
 		patient.options.ResultTime = mastersTimeout
 	}
 	answer, err := patient.ask(ctx, "t_masters", argument)
-	if why.IsUnknown(err) {
+	if why.IsUnknownCommand(err) {
 		return report, ErrNoElections
 	}
 	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.Unspecified {

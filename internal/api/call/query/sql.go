@@ -290,7 +290,7 @@ func (w *Where) timestamp(f *Field, c Clause) (string, error) {
 	if w.t.TimestampFilter != "" {
 		also += " AND " + w.t.TimestampFilter
 	}
-	if seconds, ok := Span(c.Value); ok {
+	if seconds, ok := ParseSpan(c.Value); ok {
 		w.args = append(w.args, w.t.now().Unix()-seconds)
 		sign := " < ?"
 		if c.Op == Less || c.Op == Equal {
@@ -316,9 +316,9 @@ func (t *Table) now() time.Time {
 	return time.Now()
 }
 
-// Span parses a duration such as "7d" or "1d12h" and returns it in seconds. The units are
-// d, h, m and s; a bare number means seconds.
-func Span(text string) (seconds int64, ok bool) {
+// ParseSpan parses a duration such as "7d" or "1d12h" and returns it in seconds. The units
+// are d, h, m and s; a bare number means seconds.
+func ParseSpan(text string) (seconds int64, ok bool) {
 	const maxDigits, maxLength = 12, 64 // keeps the sum within an int64
 	if text == "" || len(text) > maxLength {
 		return 0, false

@@ -293,12 +293,12 @@ func TestWhere_Groups(t *testing.T) {
 
 func TestSpan(t *testing.T) {
 	for text, want := range map[string]int64{"10": 10, "10s": 10, "2m": 120, "2h": 7200, "7d": 604800, "0s": 0} {
-		if got, ok := Span(text); !ok || got != want {
+		if got, ok := ParseSpan(text); !ok || got != want {
 			t.Errorf("%s: %d %v, want %d", text, got, ok, want)
 		}
 	}
 	for _, text := range []string{"", "d", "-1", "1w", "1.5h", "10 s", "9999999999999999"} {
-		if got, ok := Span(text); ok {
+		if got, ok := ParseSpan(text); ok {
 			t.Errorf("%q is %d seconds", text, got)
 		}
 	}

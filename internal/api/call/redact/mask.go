@@ -100,14 +100,14 @@ func Lines(text string) []string {
 	return slices.Collect(strings.Lines(masked.String()))
 }
 
-// minQuoted is the minimum length of a credential that Quoted searches for. Shorter ones
-// are likely to be ordinary words too.
+// minQuoted is the minimum length of a credential that MessageMasker searches for. Shorter
+// ones are likely to be ordinary words too.
 const minQuoted = 8
 
-// Quoted returns a function that masks a message, such as an error or a line of a log. The
-// function also masks any literal occurrence of the credentials in the configuration conf,
-// and of the secrets in others.
-func Quoted(conf string, others ...string) func(message string) string {
+// MessageMasker returns a function that masks a message, such as an error or a line of a
+// log. The function also masks any literal occurrence of the credentials in the
+// configuration conf, and of the secrets in others.
+func MessageMasker(conf string, others ...string) func(message string) string {
 	for _, t := range split(conf) {
 		if t.kind == secretToken {
 			others = append(others, t.text)

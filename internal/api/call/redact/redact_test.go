@@ -56,7 +56,7 @@ func TestJSON_MasksMembers(t *testing.T) {
 }
 
 func TestQuoted_FindsValues(t *testing.T) {
-	hide := Quoted("<api_key>open-sesame</api_key><password>wazuh</password>", "enrol-sesame")
+	hide := MessageMasker("<api_key>open-sesame</api_key><password>wazuh</password>", "enrol-sesame")
 	if got := hide("wazuh: 'open-sesame' isn't enrol-sesame"); got != "wazuh: '***' isn't ***" {
 		t.Errorf("got %s", got)
 	}

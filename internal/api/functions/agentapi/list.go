@@ -201,7 +201,7 @@ func (a *API) filter(w *query.Where, name string, values query.Values) error {
 		if v == query.Null {
 			continue
 		}
-		seconds, ok := query.Span(v)
+		seconds, ok := query.ParseSpan(v)
 		if !ok {
 			return fault.New(fault.BadTimeFrame, v)
 		}

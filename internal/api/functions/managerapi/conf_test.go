@@ -148,7 +148,7 @@ func TestUpdateConf_RolledBack(t *testing.T) {
 			if tried := <-seen; tried != wanted {
 				t.Errorf("validated configuration is %q", tried)
 			}
-			if h.read("etc/ossec.conf") != conf("w3") || Trial(h.dir) {
+			if h.read("etc/ossec.conf") != conf("w3") || HasTrial(h.dir) {
 				t.Error("the configuration was not rolled back")
 			}
 		})

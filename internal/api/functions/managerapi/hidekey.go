@@ -73,7 +73,7 @@ func (a *API) messageHider() func(string) string {
 	stored, _ := a.confText() // an unreadable file has no credentials that a message could quote
 	saved, _ := readFile(a.path(layout.EnrolPassword), maxPasswordBytes)
 	password, _ := textfile.FirstLine(saved)
-	return redact.Quoted(string(stored), password, a.cfg.Key.Reveal())
+	return redact.MessageMasker(string(stored), password, a.cfg.Key.Reveal())
 }
 
 // hideQuoted masks the credentials in the findings of a validation.

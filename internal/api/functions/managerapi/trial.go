@@ -56,15 +56,15 @@ func digestOf(text []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Trial reports whether an update of ossec.conf is unfinished in the installation at
+// HasTrial reports whether an update of ossec.conf is unfinished in the installation at
 // dir: the new file is being validated, or the process died during its validation.
-func Trial(dir string) bool { return exists(filepath.Join(dir, trialFile)) }
+func HasTrial(dir string) bool { return exists(filepath.Join(dir, trialFile)) }
 
 // EndTrial rolls back an interrupted update of ossec.conf in the installation at dir,
 // and reports whether it restored the previous file. It keeps an ossec.conf that was
 // edited after the interruption. It must not run concurrently with an update.
 func EndTrial(dir string) (undone bool, err error) {
-	if !Trial(dir) {
+	if !HasTrial(dir) {
 		return false, nil
 	}
 	defer func() {

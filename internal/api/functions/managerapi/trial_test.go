@@ -21,17 +21,17 @@ func TestUpdateConf_CrashDuringValidation(t *testing.T) {
 		return `{"error": 0}`
 	})
 	wanted := conf("w3") + "<!-- new -->"
-	if got := h.items(h.update(wanted)); got != `["w3"]` || h.read("etc/ossec.conf") != wanted || Trial(h.dir) {
-		t.Errorf("items %s, configuration %q, on trial %t", got, h.read("etc/ossec.conf"), Trial(h.dir))
+	if got := h.items(h.update(wanted)); got != `["w3"]` || h.read("etc/ossec.conf") != wanted || HasTrial(h.dir) {
+		t.Errorf("items %s, configuration %q, on trial %t", got, h.read("etc/ossec.conf"), HasTrial(h.dir))
 	}
-	if !Trial(later.dir) || later.read("etc/ossec.conf") != wanted {
-		t.Fatalf("after the crash: on trial %t, configuration %q", Trial(later.dir), later.read("etc/ossec.conf"))
+	if !HasTrial(later.dir) || later.read("etc/ossec.conf") != wanted {
+		t.Fatalf("after the crash: on trial %t, configuration %q", HasTrial(later.dir), later.read("etc/ossec.conf"))
 	}
 	if undone, err := EndTrial(later.dir); !undone || err != nil {
 		t.Errorf("undone %t, %v", undone, err)
 	}
-	if got := later.read("etc/ossec.conf"); got != conf("w3") || Trial(later.dir) {
-		t.Errorf("after the start: on trial %t, configuration %q", Trial(later.dir), got)
+	if got := later.read("etc/ossec.conf"); got != conf("w3") || HasTrial(later.dir) {
+		t.Errorf("after the start: on trial %t, configuration %q", HasTrial(later.dir), got)
 	}
 }
 
@@ -84,8 +84,8 @@ func TestEndTrial(t *testing.T) {
 			if got := h.read("etc/ossec.conf"); got != test.want {
 				t.Errorf("configuration %q, want %q", got, test.want)
 			}
-			if Trial(h.dir) != test.fails {
-				t.Errorf("still on trial: %t", Trial(h.dir))
+			if HasTrial(h.dir) != test.fails {
+				t.Errorf("still on trial: %t", HasTrial(h.dir))
 			}
 		})
 	}

@@ -61,7 +61,7 @@ func (w *Worker) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 		return nil, fault.New(fault.NotConnected, nil)
 	}
 	if s.PeerIsTestudo() {
-		if text, err := s.Request(ctx, ForgetCommand, payload); !IsUnknown(err) {
+		if text, err := s.Request(ctx, ForgetCommand, payload); !IsUnknownCommand(err) {
 			return text, err
 		}
 	}

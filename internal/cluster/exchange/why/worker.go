@@ -91,15 +91,15 @@ func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
 		if reports, err = Parse(text); err == nil {
 			return reports
 		}
-	} else if IsUnknown(err) { // the master runs an older Testudo without this command
+	} else if IsUnknownCommand(err) { // the master runs an older Testudo without this command
 		return w.fromHealth(ctx, name)
 	}
 	return []Report{w.reportWithoutMaster(name, err)}
 }
 
-// IsUnknown reports whether err means that the peer doesn't know the command, as is the
-// case with a Wazuh 4.7.5 node.
-func IsUnknown(err error) bool {
+// IsUnknownCommand reports whether err means that the peer doesn't know the command, as is
+// the case with a Wazuh 4.7.5 node.
+func IsUnknownCommand(err error) bool {
 	f, ok := errors.AsType[*fault.Error](err)
 	return ok && f.Code == fault.RemoteText && strings.Contains(f.Error(), "unknown command")
 }
