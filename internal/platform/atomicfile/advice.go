@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// placeError is a failure that is due to a mount or a link.
+// placeError is a failure caused by a mount or a link.
 type placeError struct {
 	advice string
 	cause  error
@@ -18,8 +18,9 @@ type placeError struct {
 func (e *placeError) Error() string { return e.advice }
 func (e *placeError) Unwrap() error { return e.cause }
 
-// Explain returns err, a failure to change or delete the file name in root. If a mount or a
-// link is the cause, the error names that and says what to do.
+// Explain takes err, a failure to change or delete the file name in root. If a mount or a
+// link is the cause, it returns an error that says so and what to do; otherwise it returns
+// err.
 func Explain(root confine.Dir, name string, err error) error {
 	return explain(confine.Place{Dir: root, Name: name}, err)
 }
@@ -40,8 +41,8 @@ func explain(at confine.Place, err error) error {
 	return err
 }
 
-// Advice returns what the operator must do about a mount or link that has caused err. If
-// there is another cause, it returns otherwise.
+// Advice returns what the operator must do about the mount or link that caused err. For any
+// other cause it returns the argument otherwise.
 func Advice(err error, otherwise any) any {
 	if e, ok := errors.AsType[*placeError](err); ok {
 		return e.advice

@@ -32,9 +32,9 @@ type Options struct {
 }
 
 // Write replaces or creates the file name in root. If name is a link that confine.Locate
-// follows, Write replaces the target. It overwrites a file in place that is mounted, or
-// linked from a directory that isn't writable. If writing fails, the old file is unchanged
-// and no temporary file remains.
+// follows, Write replaces the target. If the file is mounted, or is a link's target in a
+// directory that isn't writable, Write overwrites it in place. If writing fails, the old
+// file is unchanged and no temporary file remains.
 func Write(root confine.Dir, name string, data []byte, o Options) error {
 	_, err := WriteFrom(root, name, bytes.NewReader(data), o)
 	return err

@@ -89,7 +89,7 @@ func TestWrite_Mounts(t *testing.T) {
 	if err := Write(home, "etc/fixed", nil, keep); !strings.Contains(fmt.Sprint(Advice(err, nil)), "read-only mount "+home.Name()+"/etc/fixed;") {
 		t.Errorf("read-only: %v", err)
 	}
-	for _, text := range []string{"a text that is longer than the old one", "short"} { // the second time in a read-only directory
+	for _, text := range []string{"a text that is longer than the old one", "short"} { // the second write happens in a read-only directory
 		bind(volume+"/file", rules+"/rule", 0)
 		check.Must(t, Write(home, rule, []byte(text), keep))
 		wantFiles(t, volume, map[string]string{"file": text})

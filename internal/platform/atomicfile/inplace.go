@@ -16,8 +16,9 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// A journal holds the old and the new content of a file while that is overwritten in place.
-// It is journalHeader with the file's name and the old size, followed by both contents.
+// A journal holds the old and the new content of a file while the file is overwritten in
+// place. It consists of journalHeader, with the file's name and old size, followed by both
+// contents.
 const (
 	journalDir    = "queue/db"
 	journalPrefix = "testudo-rewrite-"
@@ -30,7 +31,8 @@ const (
 	lockRetry   = 2 * time.Millisecond
 )
 
-// journalsIn returns the directory for journals. It is the top if root isn't a home.
+// journalsIn returns the directory for journals: journalDir, or root itself if that is
+// missing.
 func journalsIn(root confine.Dir) string {
 	if _, err := root.Stat(journalDir); err != nil {
 		return "."
@@ -38,8 +40,8 @@ func journalsIn(root confine.Dir) string {
 	return journalDir
 }
 
-// overwrite replaces the content of the file at a place where renaming is impossible. It
-// first saves a journal, from which Recover completes the write after a crash.
+// overwrite replaces a file's content in place, for files that can't be replaced by
+// renaming. It first saves a journal, from which Recover completes the write after a crash.
 func overwrite(root confine.Dir, name string, at confine.Place, data []byte) error {
 	file, info, old, err := openLocked(at)
 	if err != nil {
@@ -48,7 +50,8 @@ func overwrite(root confine.Dir, name string, at confine.Place, data []byte) err
 	defer file.Close()
 	journal := path.Join(journalsIn(root), fmt.Sprintf("%s%.8x", journalPrefix, sha256.Sum256([]byte(name))))
 	content := io.MultiReader(bytes.NewReader(fmt.Appendf(nil, journalHeader, name, len(old))), bytes.NewReader(old), bytes.NewReader(data))
-	// The journal gets the file's owner, so that the node can read one that root has left.
+	// The journal gets the file's owner, so that the node can read a journal that root left
+	// behind.
 	o := Options{Mode: info.Mode()&0o040 | 0o600, UID: Keep, GID: Keep, Sync: true}
 	if _, err := replace(confine.Place{Dir: root, Name: journal}, content, info, o); err != nil {
 		return fmt.Errorf("save a copy in %s first: %w", path.Dir(journal), err)
@@ -78,8 +81,8 @@ func openLocked(at confine.Place) (file *os.File, info fs.FileInfo, content []by
 	return file, info, content, nil
 }
 
-// Hold waits until Write isn't overwriting the open file in place, and delays such a write
-// until the file is closed. Readers call it if a mix of two versions would do harm.
+// Hold locks an open file against in-place writes until it is closed. It first waits for
+// any such write in progress. Readers call it if a mix of two versions would do harm.
 func Hold(file *os.File) { lock(file, syscall.LOCK_SH) }
 
 // lock locks a file until it is closed. It goes on without the lock if the file system has
@@ -92,7 +95,8 @@ func lock(file *os.File, how int) {
 	}
 }
 
-// setContent doesn't empty the file first, because readers would take that for a loss.
+// setContent overwrites the file without truncating it first, because readers would mistake
+// an empty file for lost data.
 func setContent(file *os.File, data []byte) error {
 	if _, err := file.WriteAt(data, 0); err != nil {
 		return err
@@ -107,9 +111,9 @@ func removeJournal(root confine.Dir, journal string) error {
 	return syncDirectory(root, path.Dir(journal))
 }
 
-// Recover completes the writes in place that a crash has interrupted in the home dir, and
-// returns a sentence about each. A file that was edited after the crash stays as it is.
-// Recover may run beside a writer.
+// Recover completes the in-place writes that a crash interrupted in the installation
+// directory dir, and returns a message about each. A file that was edited after the crash
+// stays as it is. Recover is safe to run concurrently with a writer.
 func Recover(dir string) (notes []string, err error) {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -174,8 +178,8 @@ func recoverFrom(root confine.Dir, journal string) (note string, err error) {
 	return note, removeJournal(root, journal)
 }
 
-// isMix reports whether an interrupted setContent can have left now. After a power failure
-// any block may be old, new or zero.
+// isMix reports whether the content now could be the result of an interrupted setContent.
+// After a power failure any block may be old, new or zero.
 func isMix(now, old, data []byte) bool {
 	for i, b := range now {
 		if b != 0 && (i >= len(old) || b != old[i]) && (i >= len(data) || b != data[i]) {

@@ -1,4 +1,5 @@
-// Package child prepares child processes that end together with their own children.
+// Package child prepares external commands: it filters their environment, and kills their
+// whole process group on cancellation.
 package child
 
 import (
@@ -22,8 +23,8 @@ func Command(ctx context.Context, pipeTime time.Duration, program string, args .
 	return cmd
 }
 
-// Environment returns the harmless variables of this process, and those named in also. The
-// others may hold secrets.
+// Environment returns this process's harmless environment variables, plus those named in
+// also. It omits the rest, which may hold secrets.
 func Environment(also ...string) []string {
 	names := append([]string{"PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR"}, also...)
 	kept := []string{} // not nil, which would mean all variables

@@ -1,4 +1,4 @@
-// Package ciphers translates the cipher lists of OpenSSL into the cipher suites of Go.
+// Package ciphers translates OpenSSL cipher lists into Go's TLS cipher suites.
 package ciphers
 
 import (

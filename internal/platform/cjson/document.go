@@ -88,8 +88,8 @@ func (d *Document) readMember() bool {
 	return ok && d.read(name)
 }
 
-// Value is a value in a Document. The zero Value stands for a missing one, and has all
-// methods too, so lookups can be chained.
+// Value is a value in a Document. The zero Value stands for a missing value. All methods
+// work on it, so lookups can be chained.
 type Value struct {
 	doc   *Document
 	index int32

@@ -1,11 +1,11 @@
-// Package confine restricts file access to one directory tree, as os.Root does, but
-// lets an operator move parts of that tree to another disk.
+// Package confine restricts file access to one directory tree, like os.Root, but lets an
+// operator link parts of it elsewhere.
 //
-// The first two elements of a path, such as "queue" or "etc/shared", may be symbolic
-// links to anywhere. So may the last element, if it leads to a regular file. The
-// directories between them, which peers and users may choose, can't lead outside the
-// tree. Nothing that a peer sends becomes a link. A file that others get, such as a rule
-// file, may not be a link to the node's credentials.
+// The first two elements of a path, such as "queue" or "etc/shared", may be symbolic links
+// to anywhere. So may the last element, if it leads to a regular file. The directories
+// between them, which peers and users may choose, can't lead outside the tree. Nothing that
+// a peer sends becomes a link. A file that the node serves to others, such as a rule file,
+// may not be a link to the node's credentials.
 package confine
 
 import (

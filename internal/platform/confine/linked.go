@@ -76,8 +76,8 @@ func (d *linked) do(name string, op func(*os.Root, string) error) error {
 	return err
 }
 
-// follow is like get, but name may also be a link to a file anywhere. If op writes, root
-// checks the owners of links within the tree too.
+// follow is like get, but name may also be a link to a file anywhere. If op writes and the
+// process runs as root, follow also checks the owners of links within the tree.
 func follow[T any](d *linked, name string, writes bool, op func(*os.Root, string) (T, error)) (result T, err error) {
 	if err := d.refuseSecret(name); err != nil {
 		return result, err

@@ -14,11 +14,11 @@ import (
 // maxLinks limits the links in one path, as the kernel does.
 const maxLinks = 40
 
-// Place is where a file really is. The file need not exist.
+// Place is the real location of a file, after following links. The file need not exist.
 type Place struct {
 	Dir    Dir
 	Name   string // relative to Dir
-	IsLink bool   // a link has led here
+	IsLink bool   // the file was reached through a link
 }
 
 // Locate returns the place of the file name in d. It follows a link to a regular file, or
@@ -34,7 +34,7 @@ func Locate(d Dir, name string) (Place, error) {
 		return itself, nil //nolint:nilerr // the caller's own operation reports the error
 	}
 	if info, err := os.Stat(filepath.Join(home.path, name)); err == nil && !info.Mode().IsRegular() || errors.Is(err, syscall.ELOOP) {
-		return itself, nil // a loop has no target that could come back
+		return itself, nil // don't report a link loop as a broken link: it has no target to wait for
 	}
 	if err := home.refuseSecret(name); err != nil {
 		return itself, err
@@ -55,7 +55,7 @@ func (p Place) Path() string {
 	return path
 }
 
-// Close releases the directory that a link has led to.
+// Close closes the directory of the link's target, if Locate opened one.
 func (p Place) Close() {
 	if p.IsLink {
 		p.Dir.Close()
@@ -82,7 +82,7 @@ func (d *linked) openTarget(name, rest string) (root *os.Root, within string, er
 	} else if err != nil {
 		return nil, "", err
 	}
-	// Ask the open directory, so that nobody can swap the target after the check.
+	// Stat through the open directory, so that nobody can swap the target after the check.
 	info, err := root.Lstat(base)
 	if errors.Is(err, fs.ErrNotExist) {
 		info, err = root.Lstat(".")

@@ -13,7 +13,8 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// served matches the files of a home that agents, workers or the API's readers get.
+// served matches the files of an installation that are sent to agents, workers or API
+// clients.
 var served = regexp.MustCompile(`^(?:etc/(?:shared|rules|decoders|lists)|ruleset|var/multigroups|var/upgrade)/|\.xml$`)
 
 // secretFiles lists the files of a home that hold credentials, apart from private keys.

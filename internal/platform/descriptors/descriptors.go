@@ -1,5 +1,5 @@
-// Package descriptors divides the process's limit of open files, so that connections never
-// take the descriptors that the node needs for its own work (docs/listener.md#open-files).
+// Package descriptors divides the open-file limit among a node's servers, so that
+// connections can't use up all file descriptors (docs/listener.md#open-files).
 //
 // The node keeps a reserve. Each server claims a fixed share of the remainder, and the
 // agents get the rest. No server can use another's share, so none can starve another.
@@ -34,20 +34,20 @@ const (
 )
 
 const (
-	// The node keeps minReserve descriptors, and one in reserveShare, for its files, its
-	// outgoing connections and its child processes.
+	// The node reserves minReserve descriptors, plus 1/reserveShare of the limit, for its
+	// files, its outgoing connections and its child processes.
 	minReserve   = 128
 	reserveShare = 32
-	// minShare lets a server work under any limit.
+	// minShare is the smallest share, so that a server works however low the limit is.
 	minShare = 2
 
-	// Local stands for the host of a connection to a Unix socket.
+	// Local is the host name reported for a connection to a Unix socket.
 	Local = "a local program"
 
 	// Condition is raised while connections are refused for lack of descriptors.
 	Condition = "descriptors-short"
 	remedy    = "Raise the limit of open files (LimitNOFILE in the service, or 'ulimit -n' before starting), and restart the node."
-	quietTime = 10 * time.Minute // without a refusal, after which the condition ends
+	quietTime = 10 * time.Minute // the condition ends after this long without a refusal
 )
 
 // Limit returns the process's limit of open files.
@@ -78,7 +78,7 @@ type Share struct {
 	wanted  int
 	limit   atomic.Int64
 	refused atomic.Uint64
-	last    time.Time // of the latest refusal; guarded by budget.mu
+	last    time.Time // time of the latest refusal; guarded by budget.mu
 	lines   logging.Refusals
 }
 

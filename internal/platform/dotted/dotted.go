@@ -1,5 +1,5 @@
-// Package dotted reads and compares numbers joined by dots, such as versions: 4.9
-// comes before 4.10.
+// Package dotted parses and compares dotted numbers such as versions, so that 4.9 comes
+// before 4.10.
 package dotted
 
 import (

@@ -1,5 +1,5 @@
-// Package dropped counts and logs the inputs that a node drops or cuts, each with its sender
-// and reason (docs/monitoring.md#dropped-inputs).
+// Package dropped counts and logs the inputs that a node drops or truncates, each with its
+// sender and reason (docs/monitoring.md#dropped-inputs).
 package dropped
 
 import (
@@ -19,8 +19,9 @@ var (
 	total = Metrics.Counter("inputs_dropped_total", "Inputs that were dropped or cut, by reason.", status.By("reason").Max(128))
 )
 
-// Log limits its lines for each reason and sender separately, so that one sender's flood
-// hides neither another sender nor another reason. It is safe for concurrent use.
+// Log records dropped inputs. It rate-limits its lines per reason and sender, so that one
+// sender's flood hides neither another sender nor another reason. It is safe for concurrent
+// use.
 type Log struct {
 	log     *slog.Logger
 	metrics *status.Registry

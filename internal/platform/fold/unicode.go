@@ -15,6 +15,6 @@ func IsASCII[Text string | []byte](text Text) bool {
 	return true
 }
 
-// Rune returns the same lower-case letter for all cases of a letter in any script. Unlike
-// unicode.ToLower, it also joins forms such as the two small sigmas.
+// Rune maps all cases of a letter, in any script, to the same lower-case letter. Unlike
+// unicode.ToLower, it also merges variants such as the two small sigmas.
 func Rune(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }

@@ -1,5 +1,5 @@
-// Package jsontext reads and writes JSON text without reflection, for code that is too
-// hot for encoding/json or must match another library byte for byte.
+// Package jsontext reads and writes JSON text without reflection. It is for code that is
+// too hot for encoding/json or must match another library byte for byte.
 //
 // A [Scanner] reads one token at a time, in one of three dialects. The Append functions
 // write strings in three forms, which differ only outside printable ASCII:

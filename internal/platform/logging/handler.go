@@ -37,7 +37,7 @@ func (v *TagVar) String() string {
 	return ""
 }
 
-// Attr returns the attribute that tags each record with the value that v has then.
+// Attr returns an attribute that tags each record with v's value at the time of logging.
 func (v *TagVar) Attr() slog.Attr { return slog.Any("tag", v) }
 
 // Task returns the attribute that names the current activity, such as "Integrity
@@ -54,7 +54,7 @@ type handler struct {
 	count func(level string)
 
 	tag, task string
-	tagVar    *TagVar // unless it is nil, it replaces tag
+	tagVar    *TagVar // if not nil, replaces tag
 	group     string  // key prefix: the names of the open groups, each followed by a dot
 	fixed     []byte  // attributes added by WithAttrs, already formatted
 }

@@ -56,7 +56,7 @@ type Options struct {
 	// UID and GID set the owner of new files and directories; -1 leaves it unchanged.
 	UID, GID int
 
-	// Report, if set, receives the errors of rotation in place of this log.
+	// Report, if set, receives the errors of rotation instead of this log.
 	Report *slog.Logger
 
 	// Count, if set, is called with the level of each record written. It must be fast

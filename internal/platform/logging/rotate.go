@@ -40,7 +40,7 @@ func (l *Log) Run(ctx context.Context) error {
 	var trouble Recurring
 	for {
 		l.rotateWhenDue()
-		l.report(&trouble, l.compressAll(ctx)) //nolint:contextcheck // a line of the log needs no context
+		l.report(&trouble, l.compressAll(ctx)) //nolint:contextcheck // logging a line needs no context
 		timer := time.NewTimer(l.untilRotation())
 		select {
 		case <-ctx.Done(): // an interrupted compression is redone at the next start

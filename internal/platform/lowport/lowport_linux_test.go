@@ -16,8 +16,8 @@ import (
 
 const childVariable = "TESTUDO_LOWPORT_CHILD"
 
-// TestSetuid gives up root in a process of its own. Each thread must then have the one
-// capability, and a program that the process starts none.
+// TestSetuid drops root in a child process. Each thread must then have only
+// CAP_NET_BIND_SERVICE, and a program that the process starts must have no capability.
 func TestSetuid(t *testing.T) {
 	if _, held, err := capabilities(); err != nil || os.Geteuid() != 0 || held[0].Permitted&bindService == 0 {
 		need.Root.Skip(t, "needs root with CAP_NET_BIND_SERVICE")

@@ -1,5 +1,5 @@
-// Package openfile guards against two surprises of the file system: a path that names a
-// pipe or a device instead of a file, and an open file that was deleted or replaced.
+// Package openfile opens only regular files, never pipes or devices, and detects when an
+// open file is deleted or replaced.
 package openfile
 
 import (

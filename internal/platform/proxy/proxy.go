@@ -1,6 +1,6 @@
-// Package proxy finds the client behind a load balancer: from the PROXY protocol, versions
-// 1 and 2, and from X-Forwarded-For. It believes only the balancers that the operator has
-// listed (docs/haproxy.md#real-addresses).
+// Package proxy finds the real address of a client behind a load balancer. It reads the
+// PROXY protocol, versions 1 and 2, and X-Forwarded-For. It trusts only the balancers that
+// the operator has listed (docs/haproxy.md#real-addresses).
 //
 // The package consumes the header and nothing else, so a server goes on reading from its
 // own *net.TCPConn.
@@ -39,8 +39,8 @@ var (
 )
 
 const (
-	maxV1    = 107       // bytes of a header of version 1
-	fixedV2  = 16        // bytes of a header of version 2 up to the end of its length
+	maxV1    = 107       // maximum size of a version 1 header
+	fixedV2  = 16        // size of a version 2 header, up to and including its length field
 	maxV2    = 16 + 4096 // the parser refuses longer headers
 	restTime = 5 * time.Second
 	restPoll = 10 * time.Millisecond
@@ -51,7 +51,7 @@ const (
 var signatures = [][]byte{proxyproto.SIGV2, []byte("PROXY TCP4 "), []byte("PROXY TCP6 "), []byte("PROXY UNKNOWN")}
 
 // Gate reads the headers that arrive at one port. It is safe for concurrent use. A nil
-// *Gate reads nothing, and takes each peer for the client.
+// *Gate reads nothing, and treats each peer as the client.
 type Gate struct {
 	Port    string         // names the port in metrics and in the log, such as "syslog"
 	Trusted []netip.Prefix // the load balancers
@@ -67,16 +67,17 @@ func (g *Gate) Trusts(a netip.Addr) bool {
 	return g != nil && slices.ContainsFunc(g.Trusted, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
-// Peer returns the address of the other end of conn. An IPv4 address is never mapped.
+// Peer returns the address of the other end of conn. It never returns an IPv4-mapped IPv6
+// address.
 func Peer(conn *net.TCPConn) netip.AddrPort {
 	return unmap(conn.RemoteAddr().(*net.TCPAddr).AddrPort())
 }
 
 func unmap(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()) }
 
-// Client consumes the PROXY header of a new connection, and returns the address in it.
-// Without a header, with a header that names no client, and with an error, it returns the
-// peer's address. After an error the caller must close conn; it needn't log.
+// Client consumes the PROXY header of a new connection, and returns the address in it. It
+// returns the peer's address if there is no header, if the header names no client, or on
+// error. After an error the caller must close conn; it needn't log.
 //
 // Client waits for the first byte like Read, so call it on the connection's own goroutine.
 // It observes conn's deadline and leaves it alone.
@@ -188,8 +189,8 @@ func (g *Gate) parse(peer netip.AddrPort, header []byte) (netip.AddrPort, error)
 }
 
 // Forwarded returns the client of an HTTP request from peer, given its X-Forwarded-For
-// lines. It follows the entries from the last one for as long as a listed load balancer
-// has added them, because the client itself may have written the earlier ones.
+// lines. It walks the entries from right to left and trusts only those added by a listed
+// load balancer, because the client itself may have written the earlier ones.
 func (g *Gate) Forwarded(peer netip.Addr, lines []string) netip.Addr {
 	if !g.Trusts(peer) {
 		return peer

@@ -146,7 +146,7 @@ func TestForwarded(t *testing.T) {
 }
 
 // FuzzDatagram checks that only a listed peer can name another address, and that data
-// without a header stays whole.
+// without a header is passed on unchanged.
 func FuzzDatagram(f *testing.F) {
 	for _, seed := range []string{v1 + "data", v2 + "data", v2[:20], "<13>text", ""} {
 		f.Add([]byte(seed))

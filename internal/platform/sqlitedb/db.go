@@ -282,7 +282,7 @@ func (db *DB) openReader() (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.SetBusyTimeout(db.o.BusyTimeout) // the settings read the schema, and nothing could interrupt them
+	c.SetBusyTimeout(db.o.BusyTimeout) // the settings read the schema, and that wait can't be interrupted
 	err = harden(c, readerCacheKiB)
 	if err == nil {
 		err = pragma(c, "query_only", "ON")

@@ -51,8 +51,8 @@ func (p logPosition) restartedSince(was logPosition) bool {
 	return p.salt != was.salt && p.salt-was.salt <= maxRestarts
 }
 
-// checkpointedSince reports whether a checkpoint has copied pages from the log to the
-// main file since the earlier position was.
+// checkpointedSince reports whether a checkpoint has copied pages from the log to the main
+// file since the earlier position.
 func (p logPosition) checkpointedSince(was logPosition) bool {
 	switch p.salt - was.salt {
 	case 0:

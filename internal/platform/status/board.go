@@ -87,8 +87,8 @@ func NewBoard() *Board {
 	return &Board{&conditionSet{conditions: make(map[string]Condition), raisedBy: make(map[string]*Board)}}
 }
 
-// Scope returns another handle of the same board, for components that stop before the
-// node does. Its ClearOwn removes the conditions that they leave behind.
+// Scope returns another handle to the same board, for components that stop before the node
+// does. Calling ClearOwn on the handle removes the conditions that they leave behind.
 func (b *Board) Scope() *Board {
 	if b == nil {
 		return nil

@@ -1,5 +1,5 @@
-// Package status collects what the components of a process report about themselves, and
-// renders it for people and machines. A component has four ways to report:
+// Package status collects the metrics, state and health of a process's components and
+// serves them over HTTP. A component has four ways to report:
 //
 //   - It declares metrics in a [MetricSet] and records events in a [Registry].
 //   - It publishes a snapshot of its state with [Publish]. The snapshot is read on demand

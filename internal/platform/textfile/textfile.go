@@ -1,6 +1,5 @@
-// Package textfile reads text as people, editors and Windows save it: UTF-8,
-// UTF-16 or UTF-32, with or without a byte-order mark, with LF, CRLF or CR at the
-// ends of lines.
+// Package textfile reads text files in UTF-8, UTF-16 or UTF-32. They may have a byte-order
+// mark, and LF, CRLF or CR line ends.
 //
 // It never guesses a legacy code page. Clean refuses bytes that aren't UTF-8;
 // Decode and Lines keep them.

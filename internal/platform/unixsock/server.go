@@ -217,6 +217,6 @@ func (s *Server) count(c *Conn, err error) {
 	default:
 		reason, what = "local connection failed", "A local connection failed."
 	}
-	who, _ := c.Peer() // zero where the system doesn't tell
+	who, _ := c.Peer() // zero if the system doesn't report credentials
 	s.dropped.Note(slog.LevelWarn, reason, fmt.Sprintf("user %d at %s", who.UID, s.socket), what, slog.Int("pid", int(who.PID)), slog.Any("err", err))
 }

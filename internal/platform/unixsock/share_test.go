@@ -22,7 +22,7 @@ func TestServer_NamesWhatItRefuses(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(file, nil))
 	ln, err := Listen(path, 0o660, -1, -1)
 	check.Must(t, err)
-	limits := Limits{Message: 16, Descriptors: descriptors.New(8, nil, log)} // two connections
+	limits := Limits{Message: 16, Descriptors: descriptors.New(8, nil, log)} // this budget allows two connections
 	server := serve(t, path, ln, NewServer(LengthPrefix(), limits, log), echo)
 	conns := make([]net.Conn, 3)
 	for i := range conns {
