@@ -91,7 +91,8 @@ func (a *applier) writeElsewhere(p placement) bool {
 }
 
 // isContested reports whether a link shares its target with another synchronised path that
-// must get other content, or none. Writing through it would undo that path in every round.
+// must get different content or be deleted. Writing through the link would undo that path's
+// update in every round.
 func (a *applier) isContested(link string) bool {
 	if _, err := os.Stat(filepath.Join(a.home, link)); errors.Is(err, fs.ErrNotExist) {
 		return a.leadsInside(link)
@@ -120,8 +121,8 @@ func (a *applier) leadsInside(link string) bool {
 	return false
 }
 
-// findContested returns the paths that were one file at the last scan, and won't be equal
-// after this update.
+// findContested returns the paths that referred to the same file at the last scan, but must
+// differ after this update.
 func (a *applier) findContested() map[string]bool {
 	wanted := map[string]manifest.Digest{}
 	for _, e := range a.difference.Shared {

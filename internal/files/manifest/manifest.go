@@ -1,7 +1,6 @@
-// Package manifest defines the data types of file synchronisation: the files in a tree
-// (entries and their digests), the synchronised directories (items), and the difference
-// between two trees. It does no file I/O, and every value that it returns may be shared
-// between goroutines.
+// Package manifest lists a node's synchronised files with their digests, and compares two
+// such lists. It also defines the synchronised directories (items). It does no file I/O,
+// and every value that it returns may be shared between goroutines.
 //
 // Its JSON is the format of files_metadata.json (docs/integrity.md,
 // docs/internals/integrity-exchange.md).
