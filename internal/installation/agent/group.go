@@ -1,7 +1,7 @@
 package agent
 
 import (
-	"crypto/sha1" //nolint:gosec // what the protocol compares with; nothing secret depends on it
+	"crypto/sha1" //nolint:gosec // the protocol requires SHA-1; nothing secret depends on it
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"

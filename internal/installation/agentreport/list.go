@@ -1,7 +1,7 @@
-// Package agentreport reads and converts the two forms in which workers report their
-// agents' states (docs/internals/agent-sync.md#agent-info). A list is a JSON array of
+// Package agentreport parses and converts the two JSON formats in which workers report
+// their agents' states (docs/internals/agent-sync.md#agent-info). A list is a JSON array of
 // complete rows. An object, the form of Wazuh 4.13 and later, holds complete rows and
-// partial updates. Databases take lists.
+// partial updates. The agent database accepts only lists.
 package agentreport
 
 import (

@@ -9,8 +9,8 @@ import (
 // LookupBatch is how many agents fit into one LookupRequest and its reply.
 const LookupBatch = 3000
 
-// LookupRequest returns the request that asks a wazuh-db of any release which agents of
-// ids it has. The reply is a list of rows with only an id.
+// LookupRequest returns a request that asks which of the given agents exist. A wazuh-db of
+// any release understands it. The reply is a list of rows with only an id.
 func LookupRequest(ids []agent.ID) string {
 	return "global sql SELECT id FROM agent WHERE " + IsAmong(ids)
 }

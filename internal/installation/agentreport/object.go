@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// The members of an object. Each is named after the mark that its agents had.
+// The members of an object. Each is named after the sync status that its agents had.
 const (
 	memberRows       = "syncreq"
 	memberKeepalives = "syncreq_keepalive"
@@ -28,9 +28,9 @@ var (
 	errNoID = errors.New("an agent has no 'id'")
 )
 
-// Object is a decoded object.
+// Object is a decoded report in the object format.
 type Object struct {
-	Rows    []Row // in the form of a list
+	Rows    []Row // the complete rows, converted to the list format
 	Updates []Update
 	Members int // number of members, which Wazuh reports as the number of chunks
 }
@@ -44,7 +44,7 @@ type Update struct {
 	Code           int32
 	Version        string // "" keeps the stored one
 
-	// An object names neither the node nor the time. Its receiver sets them.
+	// An object contains neither the node nor the time, so the receiver sets these fields.
 	Node string // the worker that sent the update; "" if that isn't known
 	Seen int64  // the agent was connected at this Unix time or later; 0 keeps the stored time
 }
@@ -80,8 +80,8 @@ func ParseObject(text []byte) (Object, error) {
 	return o, nil
 }
 
-// convertRow reads a complete row of an object, and returns it in the form of a list.
-// There each label names its agent, and only an empty array removes the stored labels.
+// convertRow reads a complete row of an object and converts it to the list format. In that
+// format each label names its agent, and only an empty array removes the stored labels.
 func convertRow(s *scanner) Row {
 	var row Row
 	var labels []byte
@@ -122,7 +122,8 @@ func appendID(dst []byte, id agent.ID) []byte {
 }
 
 // convertLabel reads a label and appends it to dst, unless it is empty. An object leaves
-// out an empty key or value. hasLabels says whether dst ends with a label, before and after.
+// out an empty key or value. hasLabels says whether dst already ends with a label; the
+// boolean result says the same after the call.
 func convertLabel(dst []byte, s *scanner, id agent.ID, hasLabels bool) ([]byte, bool) {
 	var key, value []byte
 	for s.Enter('{'); s.More('}'); {

@@ -46,7 +46,8 @@ func agentlessFields() []field {
 
 var agentlessOptions = strings.Fields("arguments frequency host port run_command state type")
 
-// maxHostBytes leaves room for the script's name in the name of a host's directory.
+// maxHostBytes limits a host's name, leaving room for the script's name in the name of the
+// host's directory.
 const maxHostBytes = 120
 
 func (d *daemonReader) agentless(section *ossecxml.Element) {

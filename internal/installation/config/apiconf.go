@@ -44,7 +44,7 @@ type APIConf struct {
 	} `json:"access"`
 	Upload APIConfUpload `json:"upload_configuration"`
 
-	// The settings of later releases; see Shown.
+	// Settings that only later Wazuh releases have; see Shown.
 	Hosts     []string `json:"-"` // "host" if it is a list; Host is then its first item
 	LoginPool int      `json:"-"` // authentication_pool_size; 0 if it isn't set
 }
@@ -95,10 +95,10 @@ type APIConfUpload struct {
 		HigherVersions APIConfAllow `json:"allow_higher_versions"`
 	} `json:"agents"`
 
-	// The settings of later releases; see APIConf.Shown.
+	// Settings that only later Wazuh releases have; see APIConf.Shown.
 	Indexer    APIConfAllow `json:"-"`
 	VirusTotal struct {
-		Allow        bool `json:"allow"`         // keys of free accounts
+		Allow        bool `json:"allow"`         // allow the API keys of free accounts
 		MinimumQuota int  `json:"minimum_quota"` // the hourly quota of such a key
 	} `json:"-"`
 }
@@ -136,7 +136,7 @@ func (h HeaderNames) Names() (names []string, all bool) {
 	return names, slices.Contains(names, "*")
 }
 
-// MarshalJSON encodes the setting in the form that the file has.
+// MarshalJSON encodes the setting as it was written in the file: a string or a list.
 func (h HeaderNames) MarshalJSON() ([]byte, error) {
 	if h.list != nil {
 		return json.Marshal(h.list)

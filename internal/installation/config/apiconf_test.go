@@ -42,7 +42,8 @@ func TestReadAPIConf(t *testing.T) {
 	}
 }
 
-// A mistake that might hide a restriction of uploads is an error for every reader.
+// A mistake that could disable an upload restriction is an error, even for the lenient
+// ReadAPIConf.
 func TestReadAPIConf_Refused(t *testing.T) {
 	for _, text := range []string{"host: [", "upload_config: {}", "upload_configuration: {limits: {eps: {allow: never}}}"} {
 		if _, err := ReadAPIConf(homeWithAPI(t, text)); !strings.HasPrefix(fmt.Sprint(err), APIConfPath+":1: ") {

@@ -142,7 +142,7 @@ func (c *Config) readAPIFile(lenient bool) []Problem {
 		*text = strings.ToLower(*text)
 	}
 	for path, text := range map[string]*string{"https.ssl_protocol": &api.HTTPS.Protocol, "logs.max_size.size": &api.Logs.MaxSize.Size} {
-		if !c.IsBuiltIn(path) { // the defaults keep their capitals
+		if !c.IsBuiltIn(path) { // the defaults aren't converted to lower case
 			*text = strings.ToLower(*text)
 		}
 	}
@@ -164,8 +164,8 @@ func (n *node) normalise() {
 	}
 }
 
-// resolveTLSFiles turns the names of the TLS files into paths. Wazuh looks for each name
-// in lower case, or in later releases as written. The other form counts if only that file
+// resolveTLSFiles turns the names of the TLS files into paths. Wazuh looks for each name in
+// lower case, or in later releases as written. We use the other spelling if only that file
 // exists.
 func (c *Config) resolveTLSFiles() {
 	exists := func(path string) bool {

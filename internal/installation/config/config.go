@@ -49,9 +49,9 @@ type Config struct {
 	Analysis Analysis
 	// Notifications holds the destinations of alerts.
 	Notifications Notifications
-	// Daily holds the options of the daily work on old logs.
+	// Daily holds the options for the daily processing of old logs.
 	Daily DailyOptions
-	// Reports holds the daily reports by mail.
+	// Reports holds the settings of the daily mail reports.
 	Reports Reports
 	// Agentless holds the checks of devices without an agent.
 	Agentless Agentless
@@ -72,7 +72,7 @@ type Config struct {
 	asClusterd   bool               // see LoadOptions.AsClusterd
 	leftToDaemon [serviceCount]bool // for each Service, whether Auto means External
 
-	demands    []demand  // the settings that ask for the work of a daemon
+	demands    []demand  // the settings that need a daemon in order to take effect
 	noUpgrades bool      // <agent-upgrade> is turned off
 	written    []Setting // the options in the node's sections of ossec.conf, as they are written
 }

@@ -11,7 +11,7 @@ type DailyOptions struct {
 	Rotate         bool          // rotate_log: rotate and delete ossec.log and ossec.json
 	KeepLogDays    int           // keep_log_days: past days for which these two logs are kept
 	RotateMiB      int           // size_rotate: size at which they are rotated; 0 means no limit
-	DailyRotations int           // daily_rotations: rotated files that are kept of one day
+	DailyRotations int           // daily_rotations: maximum number of rotated files kept per day
 }
 
 // RetentionSettings is the "retention" section of testudo.yaml. Each value is the number

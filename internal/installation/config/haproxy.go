@@ -21,7 +21,7 @@ const haproxySection = "haproxy_helper"
 // HAProxy is the section <haproxy_helper> of <cluster> (docs/haproxy.md#settings).
 type HAProxy struct {
 	Disabled          bool
-	Address, Protocol string // of the Data Plane API, like Port, User and Password
+	Address, Protocol string // these two, Port, User and Password are for the Data Plane API
 	Port              int
 	User              string
 	Password          Secret
@@ -142,8 +142,8 @@ func (r *report) readHAProxy(c *Config, cluster *ossecxml.Element, roots []*osse
 	}
 }
 
-// set stores the value of e. If that is invalid, it describes a valid one. It never quotes
-// the value, which may be a misplaced password.
+// set stores the value of e. If the value is invalid, set returns a description of the
+// valid values. It never quotes the value, which may be a misplaced password.
 func (o haproxyOption) set(e *ossecxml.Element) (want string) {
 	if _, isList := o.at.(*[]string); len(e.Children) > 0 && !isList {
 		return "a plain text"

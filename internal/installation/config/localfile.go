@@ -18,7 +18,8 @@ type LocalFiles struct {
 	Unusable []Problem // why sections were left out
 }
 
-// The values of <log_format> with a reader of their own. With the others, each line is an event.
+// Values of <log_format> that have their own reader. In all other formats, each line is one
+// event.
 const (
 	FormatJSON        = "json"
 	FormatAudit       = "audit"
@@ -32,7 +33,7 @@ const (
 // LocalFile is one <localfile> section.
 type LocalFile struct {
 	Setting  string // its path in problems, such as "localfile.2"
-	Format   string // for FormatLines without the number
+	Format   string // <log_format>; for FormatLines, without the line count
 	Location string // a path that may have wildcards and date patterns, or the name of a command's events
 
 	Command   string
@@ -42,7 +43,7 @@ type LocalFile struct {
 	Age            time.Duration // 0 for no limit
 	IgnoreBinaries bool
 	ReadsPast      bool  // <only-future-events> is no
-	MaxSize        int64 // most bytes of a file's backlog that a starting node reads; 0 for all
+	MaxSize        int64 // maximum bytes of a file's backlog to read at start-up; 0 for all
 
 	Lines     int // lines in an event of FormatLines
 	Multiline Multiline
@@ -277,7 +278,7 @@ func (r *localFileReader) option(option *ossecxml.Element, text string) {
 	}
 }
 
-// attribute is oneOf for an attribute of the option, which may be missing.
+// attribute is like oneOf, for an attribute of the option. The attribute may be missing.
 func (r *localFileReader) attribute(option *ossecxml.Element, name string, values ...string) string {
 	text, _ := option.Attr(name)
 	return r.oneOf(option, cmp.Or(text, values[0]), values...)

@@ -70,7 +70,8 @@ func TestLocalFile_MistakesOnlyWarn(t *testing.T) {
 	}
 }
 
-// The API's upload restrictions see only the text of <command>, so nothing else may run.
+// The API's upload restrictions check only the text of <command>, so no other option may
+// supply a command to run.
 func TestLocalFile_CommandComesOnlyFromItsOption(t *testing.T) {
 	got, _ := readLocalFiles(t, "<log_format>command</log_format><location>rm x</location><alias>rm y</alias>",
 		"<log_format>command</log_format><command>df<bb>x</bb>; rm x</command>")

@@ -61,7 +61,8 @@ func (c *Config) CheckEligible() error {
 	return nil
 }
 
-// checkEligibleName is CheckWorkerName, with the reason why it applies to a master too.
+// checkEligibleName is like CheckWorkerName, but its error explains why the rules apply to
+// a master too.
 func checkEligibleName(name string) error {
 	if err := CheckWorkerName(name); err != nil {
 		return fmt.Errorf("a master-eligible node is a worker while another one leads, so it needs a worker's name: %w", err)
@@ -161,8 +162,8 @@ func (e *MasterEntry) set(key string, value *node) error {
 	return fmt.Errorf("unknown key %s%s", printable(key), didYouMean(key, []string{"name", "address", "witness"}))
 }
 
-// mastersRelations gives the cluster's port to masters that have none, and checks the
-// list against itself and against the other settings.
+// mastersRelations adds the cluster's port to addresses that have none, and checks the list
+// for conflicts, both internal and with other settings.
 func (c *Config) mastersRelations() (problems []Problem) {
 	refuse := func(path, format string, args ...any) {
 		r, line := c.place(0, path)

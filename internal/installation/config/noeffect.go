@@ -9,8 +9,8 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// idleOptions has the reason for each option of ossec.conf that the node accepts in a
-// section that it reads, and then doesn't use.
+// idleOptions lists the options of ossec.conf that the node accepts but doesn't use, each
+// with the reason. It covers only sections that the node reads.
 var idleOptions = byWord(map[string]string{
 	"it is obsolete": `global.queue_size global.host_information global.integrity_checking global.rootkit_detection command.expect
 		cluster.interval cluster.socket_timeout cluster.connection_timeout reports.frequency`,
@@ -66,7 +66,7 @@ func (d *daemonReader) idle(option *ossecxml.Element, path, reason string) {
 }
 
 // unusedBelow checks an element and its descendants for idleOptions, unread attributes and
-// text that is no option's value.
+// stray text.
 func (d *daemonReader) unusedBelow(e *ossecxml.Element, path string) {
 	for _, a := range e.Attrs {
 		if !slices.Contains(readAttributes, path+"@"+a.Name) && !slices.Contains(readAttributes, parentOf(path)+".*@"+a.Name) && parentOf(path) != "cluster" {
@@ -145,7 +145,7 @@ func isOnlyShown(option string) bool {
 		strings.HasSuffix(option, "_queue_size") && option != "analysisd.decode_event_queue_size"
 }
 
-// optionDaemons has the daemon for each prefix of the internal options.
+// optionDaemons maps each prefix of the internal options to its daemon.
 var optionDaemons = byWord(map[string]string{
 	databaseDaemon: "wazuh_db", enrolmentDaemon: "auth authd", listenerDaemon: "remoted", analysisDaemon: "analysisd",
 	"wazuh-execd": "execd", "wazuh-maild": "maild", "wazuh-integratord": "integrator", "wazuh-monitord": "monitord",

@@ -79,7 +79,7 @@ type AlertFilter struct {
 type Integration struct {
 	Name            string // the program's name in the directory integrations
 	HookURL, APIKey Secret
-	Secrets         string // how a program gets these two: "", SecretsInArguments or SecretsInEnvironment
+	Secrets         string // how the program gets HookURL and APIKey: "", SecretsInArguments or SecretsInEnvironment
 	Format          string // <alert_format>
 	MaxLog          int    // maximum length of the log if the format isn't JSON
 	Options         Secret // a JSON object, which may contain credentials
@@ -181,7 +181,8 @@ func (m *Mail) explainSender(add func(path, value string)) {
 	add("global.helo_server", strconv.Quote(m.Helo))
 }
 
-// numbered returns the path under which Explain lists one of several equal sections.
+// numbered returns the path under which Explain lists one of several sections with the same
+// name.
 func numbered(section string, index int) string { return section + "." + strconv.Itoa(index+1) }
 
 // describe returns the filter's conditions, each with a space before it.

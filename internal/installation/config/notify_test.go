@@ -45,7 +45,7 @@ func TestNotifications_EveryOption(t *testing.T) {
 		}},
 		Syslog: []SyslogOutput{{Server: "logs", Port: 514, Format: "default"}, {"2001:db8::1", 1514, "cef", true, AlertFilter{Location: "auth"}}},
 	}
-	if diff := cmp.Diff(want, c.Notifications); diff != "" || len(problems) != 2 { // about the first <smtp_server>, and <max_log>
+	if diff := cmp.Diff(want, c.Notifications); diff != "" || len(problems) != 2 { // the two problems concern the first <smtp_server> and <max_log>
 		t.Errorf("%v (-want +got):\n%s", problems, diff)
 	}
 	if shown := fmt.Sprintf("%+v %+v", c.Explain(), c.Notifications); strings.Contains(shown, "s3cret") || !strings.Contains(shown, "integration.1") {

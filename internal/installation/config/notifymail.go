@@ -47,8 +47,7 @@ func (d *daemonReader) mail(global *ossecxml.Element, rules []*ossecxml.Element,
 	m.Enabled = !r.failed
 }
 
-// mailAddress matches what can stand between angle brackets in SMTP: an address, or the
-// name of a local user.
+// mailAddress matches a valid SMTP recipient: an address, or the name of a local user.
 var mailAddress = regexp.MustCompile(`^[^\x00-\x20\x7f<>(),;"]{1,254}$`)
 
 const notAnAddress = "must be one address such as ops@example.com, not %.64q"

@@ -169,7 +169,7 @@ func (r *destinationReader) text(name string) string {
 	return text
 }
 
-// number returns the value of a numeric option, or standard if it is missing.
+// number returns the value of a numeric option, or the default (standard) if it is missing.
 func (r *destinationReader) number(name string, standard, low, high int) int {
 	if r.section.Child(name) == nil {
 		return standard

@@ -253,7 +253,8 @@ func (r *remoteReader) protocols() {
 	}
 }
 
-// tls applies the default port of TLS, and refuses its options at a port without it.
+// tls applies the default TLS port, and rejects TLS options in a section that doesn't use
+// TLS.
 func (r *remoteReader) tls() {
 	if r.line.TLS.Enabled {
 		r.line.Port = cmp.Or(r.line.Port, syslogTLSPort)

@@ -14,10 +14,11 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// Processes says which of Wazuh's daemons run in a home, going by their pid files.
+// Processes records which Wazuh daemons are running in a home, according to their pid
+// files.
 type Processes struct {
 	// Unsettled is set while wazuh-control starts or stops the daemons, and if the pid
-	// files can't be read. A daemon that seems to be off may then be on.
+	// files can't be read. A daemon that appears stopped may then be running.
 	Unsettled bool
 
 	wazuh map[string]bool // daemons that run as processes of their own

@@ -35,7 +35,7 @@ type Settings struct {
 	Agentless     AgentlessSettings
 	Users         UserSettings
 
-	TrustedProxies []netip.Prefix // the load balancers that may name a client's address
+	TrustedProxies []netip.Prefix // the load balancers that are trusted to report a client's address
 }
 
 // UserSettings is the "users" section of testudo.yaml.
@@ -175,7 +175,7 @@ type Limits struct {
 	ManifestFiles         int           // maximum number of entries in a peer's list of files
 	BundleBytes           ByteSize      // maximum size of a bundle of files after decompression
 	ProbeTimeout          time.Duration // when a worker reconnects, how long its old connection has to answer
-	ElectionTimeout       time.Duration // silence after which master-eligible nodes give up on each other
+	ElectionTimeout       time.Duration // master-eligible nodes consider a peer lost after this much silence
 	TokenAge              time.Duration // maximum age of an encrypted (Fernet) message; 0 accepts any age
 }
 

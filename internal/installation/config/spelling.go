@@ -69,7 +69,7 @@ func (r *report) strayElements(roots []*ossecxml.Element, hasCluster bool) {
 	}
 }
 
-// joinedSections are the sections of which several count as one.
+// joinedSections are the sections whose repeated occurrences are merged into one.
 var joinedSections = []string{"alerts", "global", "rule_test", "wdb"}
 
 // strayOptions warns about options that have no effect: unknown options in the elements

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// Names of daemons that aren't only a row of serviceTable.
+// Names of the daemons that the code refers to outside serviceTable.
 const (
 	clusterDaemon   = "wazuh-clusterd"
 	databaseDaemon  = "wazuh-db"
@@ -23,8 +23,9 @@ const (
 	agentDaemon     = "wazuh-agentd"
 )
 
-// sectionDaemons has the daemon for each section of ossec.conf that Wazuh 4.4 to 4.14 knows.
-// A section counts as unread unless the node does that daemon's work; see Config.reads.
+// sectionDaemons maps each section of ossec.conf in Wazuh 4.4 to 4.14 to the daemon that
+// reads it. A section counts as unread unless the node does that daemon's work; see
+// Config.reads.
 var sectionDaemons = byWord(map[string]string{
 	clusterDaemon: "cluster global logging socket", databaseDaemon: "wdb", enrolmentDaemon: "auth", listenerDaemon: "remote",
 	analysisDaemon: "active-response alerts command labels rule_test ruleset", agentDaemon: "anti_tampering client client_buffer",
@@ -45,8 +46,8 @@ func byWord(lists map[string]string) map[string]string {
 	return keys
 }
 
-// replaces reports whether the node does all the work of a daemon that it ever will. Of
-// wazuh-modulesd it does only a small part.
+// replaces reports whether the node fully replaces a daemon. It never replaces
+// wazuh-modulesd, because it does only a small part of that daemon's work.
 func (c *Config) replaces(daemon string) bool {
 	s, ok := ServiceOf(daemon)
 	return daemon == clusterDaemon || ok && daemon != modulesDaemon && c.Runs(s)
@@ -59,7 +60,8 @@ func (c *Config) reads(section string) bool {
 	return c.replaces(sectionDaemons[section]) || isUpgradeSection(section) && c.Runs(UpgradeService)
 }
 
-// demand is a setting that has an effect only if the work of a daemon is done.
+// demand is a setting that takes effect only if a certain daemon, or the node in its place,
+// is running.
 type demand struct {
 	daemon     string
 	file       string
@@ -123,7 +125,8 @@ func configuresScan(option *ossecxml.Element) bool {
 }
 
 // Unattended returns a problem for each service and each module that the node leaves to a
-// daemon which isn't running. It is a mere notice if the daemon would have nothing to do.
+// daemon which isn't running. The problem is only a notice if the daemon would have nothing
+// to do.
 func (c *Config) Unattended(isRunning func(daemon string) bool) (problems []Problem) {
 	for s := range serviceCount {
 		if c.Runs(s) {

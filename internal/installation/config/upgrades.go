@@ -25,12 +25,13 @@ func defaultUpgrades() Upgrades {
 	return Upgrades{Enabled: true, ChunkSize: 512, Parallel: 8, TaskTimeout: 15 * time.Minute, KeepTasks: 7 * 24 * time.Hour}
 }
 
-// upgradeOptions also has the options that only agents use, because Wazuh accepts them.
+// upgradeOptions lists the valid options. It includes those that only agents use, because
+// Wazuh accepts them.
 var upgradeOptions = strings.Fields(`ca_verification chunk_size enabled max_threads notification_wait_factor
 	notification_wait_max notification_wait_start wpk_repository`)
 
 // upgrades reads the two sections. A mistake turns upgrades off instead of being ignored,
-// so that no package comes from another repository than the operator meant.
+// so that no package comes from a repository that the operator didn't intend.
 func (d *daemonReader) upgrades(modules, managers []*ossecxml.Element) {
 	u := &d.config.Upgrades
 	reader := func(section *ossecxml.Element, known []string) *destinationReader {
@@ -52,7 +53,8 @@ func (d *daemonReader) upgrades(modules, managers []*ossecxml.Element) {
 	u.Enabled = u.Enabled && len(u.Unusable) == 0
 }
 
-// duration returns the value of an option such as 15m, or standard if it is missing.
+// duration returns the value of an option such as 15m, or the default (standard) if it is
+// missing.
 func (r *destinationReader) duration(name string, standard time.Duration) time.Duration {
 	if r.section.Child(name) == nil {
 		return standard

@@ -10,8 +10,9 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// The sections that listSections skips. The readers of destinations call list themselves,
-// for the usable ones. Explain has the options of explainedSections in its tables.
+// The sections that listSections skips. The reader of each destination lists its own
+// section, if that is usable. Explain already has fields for the options of
+// explainedSections.
 var (
 	destinationSections = strings.Fields("agentless email_alerts integration localfile reports socket syslog_output")
 	explainedSections   = strings.Fields("agent-upgrade alerts auth cluster global labels logging rule_test ruleset task-manager wdb")

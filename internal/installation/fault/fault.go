@@ -39,7 +39,8 @@ func New(code Code, extra any) *Error {
 
 // Wrap is like New, but also records a cause. It doesn't copy the cause's text into the
 // extra message, because that text may contain local paths. If the cause is
-// ledger.ErrDeposed, the code is always MasterChanged: any other would claim an outcome.
+// ledger.ErrDeposed, the code is always MasterChanged, because the outcome of the request
+// is unknown.
 func Wrap(code Code, extra any, cause error) *Error {
 	if errors.Is(cause, ledger.ErrDeposed) {
 		code, extra = MasterChanged, nil

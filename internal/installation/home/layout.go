@@ -24,7 +24,7 @@ const (
 	LocalSocket = layout.ClusterDir + "/" + Socket
 	LockPath    = layout.RunDir + "/testudo.lock"
 
-	MastersDir     = "queue/masters"   // a master-eligible node's part of the election
+	MastersDir     = "queue/masters"   // the election state of a master-eligible node
 	MastersKeyPath = "etc/masters.key" // the secret that master-eligible nodes share
 
 )
@@ -118,7 +118,7 @@ func Identity() (uid, gid int, ok bool) {
 func Groups(uid, gid int) []int {
 	groups := []int{gid}
 	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
-		ids, _ := u.GroupIds() // without them, the node names the logs that it can't read
+		ids, _ := u.GroupIds() // on error the node later reports the logs that it can't read
 		for _, text := range ids {
 			if id, err := strconv.Atoi(text); err == nil && id != gid {
 				groups = append(groups, id)

@@ -43,7 +43,8 @@ func LocateNew(flag string) string {
 	return dir
 }
 
-// Default returns the home of a command that is given none (docs/home.md#the-default-home).
+// Default returns the home that commands use if none is specified
+// (docs/home.md#the-default-home).
 func Default() string { return usualPlaces().existing() }
 
 func locate(flag, variable string, executables []string, fallback func() string) (dir, why string) {
@@ -83,7 +84,8 @@ func usualPlaces() places {
 	return p
 }
 
-// existing returns the default home. If there is none yet, it returns the place for one.
+// existing returns the default home. If there is none yet, it returns the path at which to
+// create it.
 func (p places) existing() string {
 	if p.user != "" && isOwnHome(p.user) { // under sudo, $HOME may be another user's
 		return p.user
@@ -105,8 +107,8 @@ func (p places) orUser(dir string) string {
 	return p.user
 }
 
-// system returns the place of the machine's own home. A home in besideAgent stays the
-// default after the agent's removal.
+// system returns the path of the system-wide home. A home in besideAgent stays the default
+// even after the agent is uninstalled.
 func (p places) system() string {
 	_, installed := os.Stat(filepath.Join(p.installed, config.ConfPath))
 	_, beside := os.Stat(filepath.Join(p.besideAgent, config.ConfPath))

@@ -16,7 +16,7 @@ func listLines(t *testing.T, name string) []string {
 	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return line == "" || line[0] == '#' })
 }
 
-// An agent skips a malformed line without a word, or stops reading there.
+// An agent silently skips a malformed line, or stops reading there.
 func TestRootcheckLists_HaveTheAgentsSyntax(t *testing.T) {
 	const policy = `^\[[^]]+\] \[(any|all)\] \[[^]]*\]$|^[frp]:[^;]+;$`
 	forms := []string{`^[^/ ]\S* ! [^ :]+ ::.+$`, `^\S+ ![^!]+![^!]+$`, policy, policy}

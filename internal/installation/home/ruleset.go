@@ -12,7 +12,7 @@ import (
 )
 
 // The examples in a new installation. Each file loads without the other one, and neither
-// takes a file name or rule id that guides give to users' own rules.
+// uses a file name or rule id that tutorials suggest for users' own rules.
 const (
 	ExampleDecoders = "etc/decoders/example_decoder.xml"
 	ExampleRules    = "etc/rules/example_rules.xml"

@@ -1,6 +1,6 @@
-// Package layout names the paths of a home that several packages use. They are relative
-// to the home, and are those of a Wazuh installation unless they contain "testudo". A path
-// that only one package uses is declared there.
+// Package layout names the shared paths in a node's installation directory (its "home").
+// They are relative to the home, and are those of a Wazuh installation unless they contain
+// "testudo". A path that only one package uses is declared in that package.
 package layout
 
 // Configuration and secrets.
@@ -14,7 +14,7 @@ const (
 	APIConfigDir         = "api/configuration"
 )
 
-// The ruleset, and the files that agents get.
+// The ruleset, and the files that are sent to agents.
 const (
 	RulesDir           = "etc/rules"
 	DecodersDir        = "etc/decoders"
@@ -42,9 +42,9 @@ const (
 	Removals        = "queue/db/testudo-removals"      // deliberate deletions of synchronised files
 	AgentTimestamps = "queue/agents-timestamp"         // when each agent was enrolled; root must create it, because the node doesn't own "queue"
 	OldGroupsDir    = "queue/agent-groups"             // before Wazuh 4.4: a file for each agent id, with its groups separated by commas
-	CountersDir     = "queue/rids"                     // agents' message counters, against replays
-	DiffDir         = "queue/diff"                     // earlier contents, to compare with
-	FirstSeenDir    = "queue/fts"                      // what the analysis has seen before
+	CountersDir     = "queue/rids"                     // agents' message counters, which prevent replays
+	DiffDir         = "queue/diff"                     // earlier file contents, for computing diffs
+	FirstSeenDir    = "queue/fts"                      // the analysis's "first time seen" records
 	ClusterDir      = "queue/cluster"                  // transfers between nodes
 	SpoolDir        = "queue/cluster/.spool"           // compressed files that wait for workers
 )
@@ -74,7 +74,7 @@ const (
 	ArchivesJSON  = "logs/archives/archives.json"
 	FirewallDir   = "logs/firewall"
 	ClusterLog    = "logs/cluster.log" // the node's own log
-	ClusterLogDir = "logs/cluster"     // its past days
+	ClusterLogDir = "logs/cluster"     // its archives from past days
 	OssecLog      = "logs/ossec.log"
 	OssecJSON     = "logs/ossec.json"
 	APILog        = "logs/api.log"
@@ -84,7 +84,7 @@ const (
 
 // Backups.
 const (
-	DatabaseBackupDir = "backup/db"     // also for saved files: Wazuh's installation lets the node write here, but not in "backup"
+	DatabaseBackupDir = "backup/db"     // also holds other saved files: in a Wazuh installation the node may write here, but not in "backup"
 	GroupBackupDir    = "backup/shared" // each group's previous agent.conf
 	UndoneDir         = "backup/undone" // changes that a master wrote but the cluster never committed
 )

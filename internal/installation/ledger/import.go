@@ -9,14 +9,14 @@ import (
 const importBytes = 1 << 20
 
 // IsImported reports whether Import has completed for a table. Until then the first
-// master's files are the truth; afterwards the table is.
+// master's files are the source of truth; afterwards the table is.
 func IsImported(l Lease, table Table) bool {
 	_, ok := l.Get(imported, string(table))
 	return ok
 }
 
-// Reimport returns the change after which IsImported is false again. It serves the backup
-// of a node that lacks contents of the table.
+// Reimport returns the change that makes IsImported false again. It is used in the backup
+// of a node that lacks some of the table's content files.
 func Reimport(table Table) Change {
 	return Delete(imported, string(table))
 }

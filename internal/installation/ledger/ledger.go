@@ -1,7 +1,7 @@
-// Package ledger defines the state that master-eligible nodes replicate: tables of
-// records, which only the elected master changes. Package replica implements it.
+// Package ledger defines the replicated state of a cluster: tables of records that only the
+// elected master changes. Package replica implements it.
 //
-// Each table has one owner, such as the key store. The owner decides a change against its
+// Each table has one owner, such as the key store. The owner validates a change against its
 // own copy, commits it to the ledger, and only then writes its files and answers. A new
 // master first rewrites its files from the ledger (docs/internals/masters.md).
 package ledger
@@ -33,8 +33,8 @@ const (
 type Record struct {
 	Key   string
 	Value []byte
-	// Content, unless it is zero, names a file that belongs to the record and travels
-	// outside the log. See Contents.
+	// Content, if not zero, is the digest of a file that belongs to the record and is
+	// replicated outside the log. See Contents.
 	Content manifest.Digest
 }
 
@@ -78,9 +78,9 @@ var (
 // Lease is the master's access to the ledger during one term. It is safe for concurrent
 // use.
 type Lease interface {
-	// Commit applies all changes or none. It returns nil once a majority has them on
-	// disk, and Get and All show them. Without changes it proves that this node was still
-	// the master after the call began, which makes a refusal true.
+	// Commit applies all changes or none. It returns nil once a majority has them on disk,
+	// and Get and All show them. An empty commit confirms that this node was still the
+	// master after the call began, so a refusal based on its local state isn't stale.
 	//
 	// ctx can cancel a commit only before it is proposed. So every error except
 	// ErrDeposed means that nothing was committed.
@@ -90,13 +90,15 @@ type Lease interface {
 	// All returns a snapshot of a table's committed records, in no particular order.
 	All(table Table) iter.Seq[Record]
 	// Resign ends the term, without waiting. An owner calls it if it can't write a
-	// committed change to its files, because it would then decide from old data.
+	// committed change to its files, because it would then validate changes against stale
+	// data.
 	Resign(reason error)
-	// Contents returns the store for the files that records name.
+	// Contents returns the store for the files that records refer to.
 	Contents() Contents
 }
 
-// Contents stores files by digest. A file that no record names is deleted after a while.
+// Contents stores files by digest. A file that no record refers to is deleted after a
+// while.
 type Contents interface {
 	// Put stores a file on this node, for a later Lease.Commit to send to the others. It
 	// fails with ErrMismatch if r doesn't have this digest.

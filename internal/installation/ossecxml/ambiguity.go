@@ -8,8 +8,8 @@ import (
 // optionDepth is the depth of an option, which is below a root and a section.
 const optionDepth = 3
 
-// CheckUnambiguous is like Parse, but also returns a *SyntaxError if Wazuh's C daemons could
-// find other elements or values in the document. They have a parser of their own.
+// CheckUnambiguous is like Parse, but also returns a *SyntaxError if Wazuh's C daemons
+// could read the document differently. They have their own parser.
 func CheckUnambiguous(r io.Reader, limits Limits) error {
 	_, err := parse(r, limits, true)
 	return err
@@ -35,7 +35,8 @@ func (p *parser) ambiguity() string {
 	case isMarkup && escaped:
 		return "a backslash before a tag or comment"
 	case isComment:
-		// For the daemons, "!>" ends a comment too, and the dashes of "<!--" count for "-->".
+		// For the daemons, "!>" also ends a comment, and the dashes of "<!--" can double as
+		// those of "-->".
 		comment, _, _ = strings.Cut(comment, "-->")
 		if strings.Contains(comment, "!>") || strings.HasPrefix(comment, ">") || strings.HasPrefix(comment, "->") {
 			return "a comment that ends before its '-->'"

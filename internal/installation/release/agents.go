@@ -25,7 +25,8 @@ func (r Release) RefusesAgentsOf(other Release) bool {
 	return !r.AllowsHigherVersions() && !r.Since(other.Major, other.Minor, 0)
 }
 
-// ReadsServicePacks reports whether the 7 of a system's version "15-SP7" is its os_minor.
+// ReadsServicePacks reports whether the service pack in an OS version, such as the 7 in
+// "15-SP7", is stored as os_minor.
 func (r Release) ReadsServicePacks() bool { return r.Since(4, 14, 3) }
 
 // HasControlQueue reports whether wazuh-remoted's statistics count the control messages that

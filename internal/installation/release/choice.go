@@ -15,11 +15,11 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// Auto is the value of the setting "version" with which a node follows its cluster
+// Auto is the value of the setting "version" that makes a node follow its cluster's version
 // (docs/releases.md#choose-the-version).
 const Auto = "auto"
 
-// Source says where a node has its release from.
+// Source says where a node's release came from.
 type Source string
 
 // The sources of a release.
@@ -52,17 +52,18 @@ func (s Source) Phrase() string {
 	return "the " + string(s)
 }
 
-// Choice is the release that a node presents, and the facts behind it.
+// Choice is the release that a node presents, and the facts that determined it.
 type Choice struct {
 	Presented Release
 	Source    Source
 	Installed Release // zero if the home has no Wazuh installation
-	Master    Release // of the last master, if it differs from Presented; otherwise zero
+	Master    Release // the last master's release, if it differs from Presented; otherwise zero
 	Refused   bool    // that master refuses Presented
 
 	// Worker is the node's name if it may join a Wazuh master. Choose leaves it empty.
 	Worker string
-	// RefusedName is the name that the last master refused for its dot, if any.
+	// RefusedName is the node name that the last master refused because it contains a dot,
+	// if any.
 	RefusedName string
 	// Created is when a node first started in the home. It is zero if the home had been used
 	// before, by Wazuh or by an earlier Testudo.
@@ -106,7 +107,8 @@ func Choose(home, setting string) (Choice, error) {
 	if by := last.RefusedBy; by != (Release{}) && by != c.Presented && (c.IsFixed() || !by.IsSupported()) {
 		c.Master, c.Refused = by, true
 	}
-	// The daemons of an installation that was upgraded meanwhile need its formats at once.
+	// If the Wazuh installation was upgraded meanwhile, its daemons need the new formats at
+	// once.
 	upgraded := c.Installed != last.Installed && c.Source == FromInstallation && c.Installed.Compare(last.Version) > 0
 	unchanged := c.Source == FromNewHome && c.Presented == last.Version
 	if !c.IsFixed() && last.Version.IsSupported() && !upgraded && !unchanged {
@@ -124,8 +126,8 @@ func exists(home, path string) bool {
 }
 
 // FirstPath is the file in a master's home that names the release with which the home was
-// created. It isn't beside SavedPath, so that a home that loses its databases still admits
-// its agents.
+// created. It is kept apart from SavedPath, so that a home that loses its databases still
+// admits its agents.
 const FirstPath = "etc/testudo-version.json"
 
 // First returns the content of FirstPath for a new master. It returns nil if the directory
@@ -144,8 +146,9 @@ func (c Choice) IsInitial() bool { return c.Source == FromDefault || c.Source ==
 // IsFixed reports whether the setting names the release.
 func (c Choice) IsFixed() bool { return c.Source == FromSetting }
 
-// Stored returns the release that decides the formats of the home. An installation's daemons
-// need its own, whatever the cluster has; only a fixed version asks for older ones.
+// Stored returns the release whose file formats the home uses. A Wazuh installation's
+// daemons need the formats of their own release, whatever the cluster runs. Only a fixed
+// version can select older ones.
 func (c Choice) Stored() Release {
 	switch {
 	case c.Installed == (Release{}):
@@ -176,7 +179,7 @@ type saved struct {
 	Created     time.Time `json:"created,omitzero"`
 }
 
-// load returns the zero value with an error.
+// load reads a saved release. On error it returns the zero value.
 func load(home, path string) (saved, error) {
 	file, _, err := openfile.Regular(os.OpenFile, filepath.Join(home, path))
 	if err != nil {

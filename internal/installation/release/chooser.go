@@ -22,11 +22,11 @@ type ChooserConfig struct {
 	Log      *slog.Logger
 }
 
-// Chooser keeps the releases of a running node: it changes, saves and logs them. It is safe
-// for concurrent use.
+// Chooser updates, saves and logs the releases of a running node. It is safe for concurrent
+// use.
 type Chooser struct {
-	Presented *Current // to other nodes, agents and clients
-	Stored    *Current // see Choice.Stored; it never falls while the node runs
+	Presented *Current // the release shown to other nodes, agents and clients
+	Stored    *Current // see Choice.Stored; it never decreases while the node runs
 
 	cfg      ChooserConfig
 	failures logging.Recurring
@@ -63,7 +63,7 @@ func (c *Chooser) Choice() Choice {
 // IsAuto reports whether the node follows its cluster. It is false for a nil Chooser.
 func (c *Chooser) IsAuto() bool { return c != nil && c.cfg.Setting == Auto }
 
-// Learn takes r as the cluster's release. The node presents it from here on, unless its
+// Learn records r as the cluster's release. The node presents it from now on, unless its
 // version is fixed or r is unsupported.
 func (c *Chooser) Learn(r Release, from Source) {
 	c.mu.Lock()
@@ -105,7 +105,8 @@ func (c *Chooser) NameRefused(name string) {
 	c.saveLocked()
 }
 
-// ForgetMaster drops what the node knows of its last master, because it is the master itself.
+// ForgetMaster clears the records about the last master. Call it when this node is the
+// master itself.
 func (c *Chooser) ForgetMaster() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,7 +114,8 @@ func (c *Chooser) ForgetMaster() {
 	c.saveLocked()
 }
 
-// Followers returns the names from the last SetFollowers, also of an earlier run.
+// Followers returns the names last passed to SetFollowers, even if that was before a
+// restart.
 func (c *Chooser) Followers() []string { return slices.Clone(c.Choice().followers) }
 
 // SetFollowers saves the names of a master's workers that take their version from it.
@@ -137,9 +139,9 @@ func (c *Chooser) announceLocked(instead string) {
 	}
 }
 
-// saveLocked writes SavedPath if its content changes. It logs a failure, after which the next
-// start has to learn the release again. A fixed version is saved too, so that the node goes
-// on with it once the setting is Auto.
+// saveLocked writes SavedPath if its content changes. It logs a failure, after which the
+// next start has to learn the release again. A fixed version is saved too, so that the node
+// keeps it if the setting is changed to Auto.
 func (c *Chooser) saveLocked() {
 	s := saved{
 		Format: savedFormat, Installed: c.choice.Installed, Followers: c.choice.followers,

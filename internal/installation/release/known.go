@@ -2,10 +2,11 @@ package release
 
 import "slices"
 
-// lastPatch is the last patch of each minor release before that of [Newest], from [Oldest] on.
+// lastPatch holds the last patch number of each minor release, from [Oldest] up to but
+// excluding that of [Newest].
 var lastPatch = []int{5, 4, 0, 5, 2, 2, 4, 2, 0, 1}
 
-// futurePatches is how many patches after [Newest] Candidates includes.
+// futurePatches is the number of patch releases after [Newest] that Candidates includes.
 const futurePatches = 5
 
 // Candidates returns the releases that a Wazuh master may have, the likeliest first: the

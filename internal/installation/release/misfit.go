@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Misfit is a reason to look at a node's version. None keeps the node from starting.
+// Misfit is a warning or notice about a node's version. It never keeps the node from
+// starting.
 type Misfit struct {
 	Text, Remedy string // each starts in lower case and has no full stop
 	Harmless     bool   // the node works as intended
@@ -29,7 +30,7 @@ func RenameRemedy(name string) string {
 	return fmt.Sprintf("set <node_name> in etc/ossec.conf to a name without a dot, such as %s, and restart the node", strings.ReplaceAll(name, ".", "-"))
 }
 
-// Misfits returns what doesn't fit about the choice.
+// Misfits returns the warnings and notices about the choice.
 func (c Choice) Misfits() (list []Misfit) {
 	add := func(harmless bool, remedy, format string, args ...any) {
 		list = append(list, Misfit{fmt.Sprintf(format, args...), remedy, harmless})

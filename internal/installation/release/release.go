@@ -1,5 +1,5 @@
-// Package release names the releases of Wazuh, says what differs between them, and holds
-// the release that a node presents (docs/releases.md).
+// Package release describes the releases of Wazuh and their differences, and chooses the
+// version that a node reports (docs/releases.md).
 package release
 
 import (
@@ -14,13 +14,13 @@ import (
 type Release struct{ Major, Minor, Patch int }
 
 var (
-	// Baseline is the release that a node presents if nothing asks for another one.
+	// Baseline is the release that a node presents by default.
 	Baseline = Release{4, 7, 5}
 	// Oldest is the first release whose cluster protocol Testudo speaks. Earlier ones
 	// transfer ZIP archives, and keep agents' groups in files.
 	Oldest = Release{4, 4, 0}
 	// Newest is the last release that Testudo was tested with, and the one that a new
-	// master presents. Later 4.x releases are taken to have its traits.
+	// master presents. Later 4.x releases are assumed to behave like it.
 	Newest = Release{4, 14, 7}
 )
 

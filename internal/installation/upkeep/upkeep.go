@@ -1,5 +1,5 @@
-// Package upkeep restores the directories, lock, pid files and sockets of a running
-// node when another process deletes or takes them (docs/daemons.md).
+// Package upkeep restores a running node's directories, lock, pid files and sockets if
+// another process deletes or replaces them (docs/daemons.md).
 package upkeep
 
 import (
