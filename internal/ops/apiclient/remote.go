@@ -14,8 +14,8 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// Cluster is a cluster as one user of its API sees it. A failed item in an answer fails
-// the whole method, with a *client.Error.
+// Cluster queries a cluster with the permissions of one API user. If an answer has a failed
+// item, the whole method fails with a *client.Error.
 type Cluster struct {
 	API *client.Client
 }
@@ -23,8 +23,9 @@ type Cluster struct {
 const (
 	// maxLimit is the largest page that the API returns.
 	maxLimit = 100000
-	// agentsPerRequest keeps an answer to a few megabytes, and a large cluster to a few
-	// requests, which the API counts against its rate limit.
+	// agentsPerRequest is the page size for agents. It keeps each answer to a few
+	// megabytes, yet a large cluster needs only a few requests, which count against the
+	// API's rate limit.
 	agentsPerRequest = 25000
 )
 

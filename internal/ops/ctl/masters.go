@@ -20,7 +20,8 @@ import (
 // ErrNoElections is returned by Client.Masters if the node lacks the command.
 var ErrNoElections = errors.New("the node runs Wazuh or an older Testudo, which can't elect a master")
 
-// mastersTimeout is longer than the node's own limit, whose error says more.
+// mastersTimeout is longer than the node's own timeout, so that the user gets the node's
+// more informative error.
 const mastersTimeout = failover.CommandTime + time.Minute
 
 // Masters sends a request about the master-eligible nodes, and waits until it is done.
@@ -38,7 +39,7 @@ func (c *Client) Masters(ctx context.Context, request failover.Request) (report 
 		return report, ErrNoElections
 	}
 	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.Unspecified {
-		if text, ok := f.Extra.(string); ok { // a refusal, not the internal error that its number means
+		if text, ok := f.Extra.(string); ok { // a refusal, although its code stands for an internal error
 			return report, errors.New(text)
 		}
 	}
@@ -62,7 +63,7 @@ func MastersText(r failover.Report, now time.Time, width int) string {
 	if !election.Since.IsZero() {
 		fmt.Fprintf(&b, "Since: %s\n", formatMoment(now, election.Since))
 	}
-	if r.Replica.Problem != "" && len(r.Replica.Members) == 0 { // or else the table has it
+	if r.Replica.Problem != "" && len(r.Replica.Members) == 0 { // otherwise the table shows the problem
 		fmt.Fprintf(&b, "Reason: %s.\n", printable(r.Replica.Problem))
 	}
 	for _, line := range election.Effects {
@@ -88,7 +89,8 @@ func OutcomeText(r failover.Report, now time.Time, width int) string {
 	return b.String()
 }
 
-// writeMembers writes the table of members, and a warning if their number is unfortunate.
+// writeMembers writes the table of members, and a warning if their number is a poor choice
+// for failover.
 func writeMembers(b *strings.Builder, s *replica.Status, now time.Time, width int) {
 	if len(s.Members) == 0 {
 		return

@@ -73,7 +73,7 @@ func TestMastersText(t *testing.T) {
 func TestPromotionText_NamesANewerLog(t *testing.T) {
 	now := time.Now()
 	s := survivor(now)
-	wantTexts(t, PromotionText(s, now, 0), "no newer log", // the term counts before the length
+	wantTexts(t, PromotionText(s, now, 0), "no newer log", // a higher term beats a longer log
 		"b candidate 90 (term 4) 2 1m0s well c standby 92 (term 3)", "haven't reached b will be lost", "No answer from a.", "both sides acknowledge")
 	s.Members[2].LastTerm = 4
 	wantTexts(t, PromotionText(s, now, 0), "c has a newer log, so b copies it first", "haven't reached c will be lost")

@@ -18,10 +18,11 @@ import (
 // It has no role, and its files are copies of the ledger.
 var ErrStoppedMember = errors.New("the node is master-eligible and isn't running")
 
-// RoleEligible stands for the role of a master-eligible node that can't be asked.
+// RoleEligible is the role shown for a master-eligible node that can't be asked for its
+// current role.
 const RoleEligible = "eligible"
 
-// SavedMasters returns the master-eligible nodes that the node in dir last learned of.
+// SavedMasters returns the list of master-eligible nodes that the node in dir last saved.
 func SavedMasters(dir string) []findmaster.Master {
 	root, err := confine.Open(dir)
 	if err != nil {
@@ -46,8 +47,8 @@ func IsEligible(cfg *config.Config) bool {
 }
 
 // FindRole returns a node's real role, and whether an election has decided it. It asks a
-// master-eligible node, and fails if that doesn't answer. Only a node that has never
-// joined an election has the role in its ossec.conf while it is stopped.
+// master-eligible node, and fails if that doesn't answer. A stopped node has the role from
+// its ossec.conf only if it has never joined an election.
 func FindRole(ctx context.Context, cfg *config.Config) (role config.Role, elected bool, err error) {
 	if cfg.Cluster.Disabled {
 		return config.Master, false, nil
@@ -67,7 +68,8 @@ func FindRole(ctx context.Context, cfg *config.Config) (role config.Role, electe
 	return cfg.Cluster.Role, false, nil
 }
 
-// ConfiguredRole returns the words for a node's role that are true without asking it.
+// ConfiguredRole describes a node's role from its configuration alone, without asking the
+// node.
 func ConfiguredRole(cfg *config.Config) string {
 	if IsEligible(cfg) {
 		return "master-eligible node"

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// maxUsers is the largest page that the API returns, and more than it lets exist.
+// maxUsers is the API's largest page size. It exceeds the maximum number of users.
 const maxUsers = 100000
 
 // FindUser asks the master for the id of a user of the API.
@@ -37,7 +37,7 @@ func (c *Client) FindUser(ctx context.Context, name string) (id int, found bool,
 	return 0, false, nil
 }
 
-// SetPassword makes the master set a user's password and end the user's tokens.
+// SetPassword makes the master set a user's password and revoke the user's tokens.
 func (c *Client) SetPassword(ctx context.Context, id int, password string) error {
 	untraced := *c
 	untraced.Trace = nil // the request holds the password

@@ -138,7 +138,7 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 	x.cfg, x.problems = preflight.ReadAgain(ctx, x.cfg, x.problems)
 	x.Node, x.Role = x.cfg.Cluster.NodeName, string(x.cfg.Cluster.Role)
 	if x.eligible = ctl.IsEligible(x.cfg); x.eligible {
-		x.Role = ctl.RoleEligible // until the node tells its role
+		x.Role = ctl.RoleEligible // until the node reports its role
 	}
 	var left []string
 	for _, c := range checks {
@@ -192,8 +192,8 @@ func (x *exam) fail(remedy, format string, args ...any) {
 // answers reports whether a node runs and answers requests.
 func (x *exam) answers() bool { return x.Running && !x.stuck }
 
-// isWorker reports whether the node is a worker. A master-eligible node counts as one only
-// if it has said so.
+// isWorker reports whether the node is a worker. A master-eligible node counts as a worker
+// only if it has reported that role.
 func (x *exam) isWorker() bool { return x.Role == string(config.Worker) }
 
 // configuration reports the errors and warnings from loading the configuration.

@@ -52,7 +52,7 @@ func (x *exam) masters(ctx context.Context) {
 		x.addFinding(f)
 	}
 	x.compareList(s.Members)
-	if s.State != replica.StateMaster { // the master's findings name them already
+	if s.State != replica.StateMaster { // on the master, other findings already report these members
 		x.silentMembers(s.Members)
 	}
 	if election.ChangesPossible {
@@ -81,8 +81,8 @@ func (x *exam) mastersKey() {
 	}
 }
 
-// ownEntry checks the list in testudo.yaml of a node that is stopped or was removed, and so
-// can't tell the real members.
+// ownEntry checks the list of masters in testudo.yaml. It is for a node that is stopped or
+// was removed, and so can't report the actual members.
 func (x *exam) ownEntry(removed bool) {
 	if _, listed := x.cfg.OwnMasterEntry(); !listed {
 		return

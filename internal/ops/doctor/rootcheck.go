@@ -50,7 +50,7 @@ func (x *exam) rootcheck(ctx context.Context) {
 	}
 	var first string
 	count := 0
-	_, _ = agents.List(ctx, agentreader.Filter{}, func(a agentreader.Agent) error { // other checks report a database that fails
+	_, _ = agents.List(ctx, agentreader.Filter{}, func(a agentreader.Agent) error { // other checks report database errors
 		if len(a.Groups) > 0 && !slices.ContainsFunc(a.Groups, supplies) {
 			if count++; count == 1 {
 				first = a.Name

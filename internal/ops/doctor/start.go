@@ -65,7 +65,7 @@ var pathOrAddress = regexp.MustCompile(`[\w./-]*/[\w./-]*\w|\S*:\d+\b`)
 // whole text. Paths are relative to the home.
 func (x *exam) subjectOf(p config.Problem) string {
 	subject := p.File
-	if p.Line > 0 || strings.HasSuffix(p.File, config.ConfPath) { // p.File only holds the setting
+	if p.Line > 0 || strings.HasSuffix(p.File, config.ConfPath) { // p.File is merely where the setting is written
 		subject = cmp.Or(pathOrAddress.FindString(p.Text), p.Text)
 	}
 	return strings.TrimPrefix(filepath.Clean(subject), filepath.Clean(x.cfg.Home)+"/")

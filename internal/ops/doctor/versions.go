@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/buildinfo"
 )
 
-// versions reports the version that the node presents, and what doesn't fit about it. Nodes
-// of several releases in one cluster are no fault.
+// versions reports the version that the node presents, and any warnings about it. A mix of
+// releases in one cluster isn't an error.
 func (x *exam) versions(ctx context.Context) {
 	choice, err := release.Choose(x.Home, x.cfg.Testudo.Version)
 	if err != nil {
