@@ -91,8 +91,8 @@ type dataReport struct {
 	Items []result.Object `json:"items"`
 }
 
-// print writes the report. It doesn't use writeJSON, whose aliases would call an
-// interface's "type" a "role".
+// print writes the report. It doesn't use writeJSON, which would add the alias "role" for a
+// network interface's "type".
 func (r dataReport) print(e *env) error {
 	var text strings.Builder
 	enc := json.NewEncoder(&text)

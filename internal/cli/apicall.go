@@ -50,7 +50,8 @@ func (f *apiFlags) withAPI(e *env, run func(*client.Client) error) error {
 }
 
 // fillFromHome sets the URL from the home's api.yaml. Unless the flags say what to trust,
-// it pins the home's certificate, which needn't name the loopback address.
+// it pins the home's certificate, so the certificate needn't be valid for the loopback
+// address.
 func (f *apiFlags) fillFromHome(target *remoteFlags) error {
 	dir, err := f.locate("")
 	if err != nil {

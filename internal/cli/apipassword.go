@@ -29,7 +29,7 @@ type apiPasswordCmd struct {
 	JSON      bool   `name:"json" help:"Write JSON."`
 }
 
-// Run sets the password and ends the user's tokens.
+// Run sets the password and revokes the user's tokens.
 func (c *apiPasswordCmd) Run(e *env) error {
 	dir, err := c.locate("")
 	if err != nil {
@@ -64,7 +64,8 @@ func (c *apiPasswordCmd) Run(e *env) error {
 	return err
 }
 
-// setThroughNode has the elected master commit a new password, and returns it.
+// setThroughNode asks the elected master to commit a new password, and returns the
+// password.
 func (c *apiPasswordCmd) setThroughNode(e *env, client *ctl.Client) (string, error) {
 	if c.WazuhHash {
 		return "", errors.New("--wazuh-hash is for the return to Wazuh, which has no election; run 'testudo ctl masters disable' first")
@@ -181,7 +182,7 @@ func (e *env) askSecret(prompt string) (string, error) {
 	defer fmt.Fprintln(e.err)
 	var line []byte
 	done := make(chan error, 1)
-	go func() { // after an interrupt, this ends with the process
+	go func() { // after an interrupt, this goroutine lives until the process exits
 		var err error
 		line, err = term.ReadPassword(fd)
 		done <- err

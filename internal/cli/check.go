@@ -50,8 +50,8 @@ func (e *env) check(cfg *config.Config, problems []config.Problem, settings, asJ
 	return err
 }
 
-// effectiveSettings returns every setting. The releases with which the node starts follow
-// the setting version.
+// effectiveSettings returns every setting. It lists the node's initial releases right after
+// the setting "version".
 func effectiveSettings(cfg *config.Config) []config.Setting {
 	settings := cfg.Explain()
 	at := slices.IndexFunc(settings, func(s config.Setting) bool { return s.Path == "version" })

@@ -1,6 +1,6 @@
-// Package cli implements the command line, with about one command per file. The code
-// calls a command or subcommand a "verb". If the binary is invoked under the name of a
-// Wazuh program, such as wazuh-clusterd or cluster_control, it behaves like that
+// Package cli implements the testudo command and its subcommands, with about one per file.
+// The code calls a command or subcommand a "verb". If the binary is invoked under the name
+// of a Wazuh program, such as wazuh-clusterd or cluster_control, it behaves like that
 // program.
 //
 // The exit code is 0 on success, 1 on failure (with the reason in one line on standard

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// yesFlag is the --yes flag of a command that asks before it does harm.
+// yesFlag is the --yes flag of a command that asks for confirmation before a risky change.
 type yesFlag struct {
 	Yes bool `help:"Don't ask."`
 }
@@ -25,8 +25,8 @@ func (f yesFlag) confirm(e *env, explanation, question string) error {
 	}
 	fmt.Fprintf(e.err, "\n%s Type yes to go on: ", question)
 	answer := make(chan string, 1)
-	go func() { // after an interrupt, this ends with the process
-		line, _ := bufio.NewReader(io.LimitReader(os.Stdin, 1<<10)).ReadString('\n') // an error is no "yes"
+	go func() { // after an interrupt, this goroutine lives until the process exits
+		line, _ := bufio.NewReader(io.LimitReader(os.Stdin, 1<<10)).ReadString('\n') // a read error counts as "no"
 		answer <- line
 	}()
 	select {

@@ -82,7 +82,8 @@ func withRemedy(err error, dir string) error {
 	return err
 }
 
-// clusterReader is what a local socket and the HTTP API both tell about a cluster.
+// clusterReader holds the cluster queries that both the local socket and the HTTP API
+// support.
 type clusterReader interface {
 	Nodes(ctx context.Context, names []string) ([]nodeinfo.Node, error)
 	Health(ctx context.Context, names []string) (nodeinfo.Health, error)
@@ -111,8 +112,8 @@ func (f *clusterFlags) read(e *env, names []string, query func(clusterReader) er
 	return nil
 }
 
-// warnIfAllListed warns about lost nodes if a list of nodes is meant to be complete. The
-// HTTP API doesn't report them.
+// warnIfAllListed warns about lost nodes if the user asked for all nodes. The HTTP API
+// doesn't report lost nodes.
 func warnIfAllListed(e *env, r clusterReader, names []string) {
 	if client, local := r.(*ctl.Client); local && len(names) == 0 {
 		warnLostNodes(e, client)

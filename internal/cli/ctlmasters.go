@@ -118,7 +118,7 @@ func (*mastersPromoteCmd) Help() string {
 		"It shows the logs of the nodes that answer and what may be lost, and asks before it changes anything."
 }
 
-// Run explains the risks, asks, and promotes the node.
+// Run explains the risks, asks for confirmation and promotes the node.
 func (c *mastersPromoteCmd) Run(e *env) error {
 	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
 	if err != nil {
@@ -160,7 +160,7 @@ type mastersBackupCmd struct {
 	File string `arg:"" placeholder:"FILE" help:"The new file. The node writes it, so choose a directory that its account may write, such as backup in the home."`
 }
 
-// Run has the node write a backup.
+// Run asks the node to write a backup.
 func (c *mastersBackupCmd) Run(e *env) error {
 	path, err := absolutePath(c.File)
 	if err != nil {
@@ -182,7 +182,7 @@ type mastersRestoreCmd struct {
 	yesFlag
 }
 
-// Run asks, and has the node restore a backup.
+// Run asks for confirmation, then tells the node to restore a backup.
 func (c *mastersRestoreCmd) Run(e *env) error {
 	path, err := absolutePath(c.File)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// createElected has the elected master create the group, which answers after the commit.
+// createElected asks the elected master to create the group. The master answers after the
+// commit.
 func (c *groupsCreateCmd) createElected(e *env, dir string) error {
 	if err := ctl.New(dir).CreateGroup(e.ctx, c.Name); err != nil {
 		return withRemedy(err, dir)
@@ -24,7 +25,8 @@ func (c *groupsCreateCmd) printOnMaster(e *env) error {
 	return e.print(fmt.Sprintf("Created group %s; its files are in %s/%[1]s on the master.\n", c.Name, layout.SharedDir))
 }
 
-// removeElected has the elected master remove the group, which answers after the commit.
+// removeElected asks the elected master to remove the group. The master answers after the
+// commit.
 func (c *groupsRemoveCmd) removeElected(e *env, dir string, agents *int) error {
 	err := ctl.New(dir).RemoveGroup(e.ctx, c.Name)
 	switch {

@@ -6,7 +6,7 @@ import (
 	"testudo/internal/ops/apiclient"
 )
 
-// maxCountedGroups is the largest list of remote groups whose files are counted. Each
+// maxCountedGroups is the maximum number of remote groups for which files are counted. Each
 // group takes a request, and the API allows 300 a minute by default.
 const maxCountedGroups = 100
 

@@ -143,7 +143,8 @@ func hasConf(dir string) bool {
 	return err == nil
 }
 
-// newHomeFlag returns a given flag that would have to change an existing ossec.conf, or "".
+// newHomeFlag returns the name of a flag that is set but can't apply to an existing
+// ossec.conf, or "".
 func (c *initCmd) newHomeFlag() string {
 	switch {
 	case c.Listen != "":
@@ -159,7 +160,7 @@ func (c *initCmd) newHomeFlag() string {
 }
 
 // identify gives a new node its default role and name. It doesn't guess the role if a wrong
-// guess would found a second cluster.
+// guess would create a second cluster.
 func (c *initCmd) identify(spec *home.Spec, dir string) error {
 	switch {
 	case spec.Role != "":

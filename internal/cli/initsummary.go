@@ -25,7 +25,7 @@ type madeHome struct {
 	password config.Secret       // the enrolment password, only if it is new
 
 	logs        []home.LocalLog
-	lacksLogins bool // init looked for the system's log in vain
+	lacksLogins bool // init found no system log that records logins
 }
 
 // summary returns the output of "testudo init": at most 20 lines, plus the list of files if
@@ -133,7 +133,8 @@ func (m *madeHome) otherPorts() string {
 	return "Other open ports: " + strings.Join(ports, ", ") + "."
 }
 
-// localLogs names the logs that a new node reads, and the first reason why it can't.
+// localLogs lists the logs that a new node will read, and the first problem with reading
+// them.
 func (m *madeHome) localLogs() string {
 	names := make([]string, len(m.logs))
 	for i, log := range m.logs {
@@ -154,7 +155,7 @@ func (m *madeHome) localLogs() string {
 	return strings.TrimSpace(text)
 }
 
-// secrets shows the new secrets. Scripts find them by the form of the indented lines.
+// secrets shows the new secrets. Scripts rely on the format of the indented lines.
 func (m *madeHome) secrets() string {
 	var b strings.Builder
 	if len(m.users) > 0 {

@@ -156,7 +156,7 @@ func (r *runner) serve(lock *home.Hold) error {
 		case ok:
 			o.SteppedAside = append(o.SteppedAside, taken)
 			if r.cfg == o.Config { // no restart has replaced it
-				r.cfg = built.Config() // the services that the node has left stay external
+				r.cfg = built.Config() // the services that the node has given up stay external
 			}
 		case r.cfg != o.Config && r.ctx.Err() == nil:
 			if err != nil {

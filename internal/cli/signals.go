@@ -29,8 +29,8 @@ func endingSignal(ctx context.Context) syscall.Signal {
 // signal returns the signal that interrupted the program, or 0.
 func (e *env) signal() syscall.Signal { return endingSignal(e.ctx) }
 
-// repeatTime is how long further SIGTERMs count as the first one. The wazuh-control of later
-// releases sends one for each daemon that the node replaces.
+// repeatTime is how long after the first SIGTERM further ones are ignored. In later
+// releases, wazuh-control sends one for each daemon that the node replaces.
 const repeatTime = 10 * time.Second
 
 // withSignals returns a context that is cancelled by the first SIGINT or SIGTERM. A

@@ -10,9 +10,9 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// recoverHome repairs what a crash has left of the home's files. Call it before reading
-// any of them. Interrupted writes are completed also for a test of the configuration,
-// because start scripts run that first.
+// recoverHome repairs the files that a crash left half-written. Call it before reading any
+// file of the home. It completes interrupted writes even for a configuration test, because
+// start scripts run that test first.
 func recoverHome(dir string, starts bool) (warnings []config.Problem, err error) {
 	notes, err := atomicfile.Recover(dir)
 	if err == nil && starts {

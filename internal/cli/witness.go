@@ -34,7 +34,7 @@ type witnessCmd struct {
 	Debug           int           `short:"d" type:"counter" help:"Log more; -dd even more."`
 }
 
-// defaultClusterPort is the port of an address that has none.
+// defaultClusterPort is the port used if an address doesn't specify one.
 const defaultClusterPort = 1516
 
 // Help returns the extra paragraph shown by --help and in the man page.
