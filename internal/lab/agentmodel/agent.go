@@ -13,7 +13,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// maxReplies limits the replies of the node that wait for an Agent. It ignores more.
+// maxReplies limits how many of the node's replies an Agent queues. Further replies are
+// dropped.
 const maxReplies = 1 << 16
 
 // Agent is a connected agent that synchronises its tables with its node.
@@ -30,16 +31,16 @@ type Agent struct {
 	using  sync.Mutex    // held while the tables are in use
 
 	mu      sync.Mutex
-	id      int      // of the latest synchronisation
-	due     bool     // its first checks aren't sent yet
+	id      int      // id of the latest synchronisation
+	due     bool     // that synchronisation's first checks aren't sent yet
 	replies []string // not handled yet
 }
 
-// counts is the agentline.Watcher of an Agent.
+// counts is the fakeagent.Watcher of an Agent.
 type counts struct {
 	fakeagent.NopWatcher
 	connections, sent, states, replies atomic.Int64
-	room                               chan struct{} // notified when the line has sent messages
+	room                               chan struct{} // notified when the connection has sent messages
 }
 
 func (c *counts) Connected(fakeagent.Server, time.Duration) { c.connections.Add(1) }
@@ -88,14 +89,15 @@ func (a *Agent) Synchronise() (id int) {
 	return a.id
 }
 
-// Change calls change, which may modify the tables, while the agent doesn't use them.
+// Change calls change, which may modify the tables, and keeps the agent from using them
+// meanwhile.
 func (a *Agent) Change(change func()) {
 	a.using.Lock()
 	defer a.using.Unlock()
 	change()
 }
 
-// receive queues a command of the node if it is a reply to a check.
+// receive queues a command from the node if it is a reply to a check.
 func (a *Agent) receive(command string) {
 	if _, rest, _ := strings.Cut(command, " "); !strings.HasPrefix(rest, "dbsync ") {
 		return

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/lab/eventmix"
 )
 
-// kind describes one table of an agent. The messages have the members of those that an
-// agent of version 4.7.5 sends on Debian.
+// kind describes one table of an agent. Its messages have the same JSON members as those of
+// a 4.7.5 agent on Debian.
 type kind struct {
 	component        string
 	table, keyColumn string // in the node's database
@@ -58,8 +58,9 @@ var files = &kind{
 	},
 }
 
-// inventoryKind returns the kind whose rows have the members that format and values
-// describe, a checksum and a scan time. If keyColumn is item_id, they have that too.
+// inventoryKind returns a kind of inventory table. Its rows have the members that format
+// and values describe, plus a checksum and a scan time. If keyColumn is item_id, they have
+// an item_id too.
 func inventoryKind(name, table, keyColumn string, key func(row) string, format string, values func(row) []any) *kind {
 	attributes := func(dst []byte, r row) []byte {
 		dst = fmt.Appendf(append(dst, '{'), format, values(r)...)

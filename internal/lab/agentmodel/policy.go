@@ -65,8 +65,8 @@ func policyMessage(format string, values ...any) eventmix.Event {
 	return eventmix.Event{Queue: 'p', Location: "sca", Text: fmt.Appendf(nil, format, values...)}
 }
 
-// checkFormat describes a check with texts, standards and rules as long as is usual in a
-// CIS policy.
+// checkFormat is the format of a check. Its texts, standards and rules have the lengths
+// that are typical of a CIS policy.
 const checkFormat = `{"type":"check","id":%[1]d,"policy":"` + policyName + `","policy_id":"` + policyID + `","check":{"id":%[2]d,` +
 	`"title":"Ensure that the option setting%[2]d is enabled.",` +
 	`"description":"The option setting%[2]d controls which local and remote users can reach the service, and which of their ` +

@@ -13,7 +13,7 @@ import (
 )
 
 // Table is an agent's table of files, or one table of its inventory. It implements
-// agentline.Rows. Several goroutines may use it while none calls Add, Modify or Delete.
+// fakeagent.Rows. Several goroutines may use it while none calls Add, Modify or Delete.
 type Table struct {
 	kind *kind
 	rows []row // sorted by key
@@ -23,7 +23,7 @@ type Table struct {
 
 // row holds the numbers from which a row's content derives.
 type row struct {
-	seed    uint32 // the agent's
+	seed    uint32 // the agent's seed
 	number  uint32 // determines the key
 	version uint32 // counts modifications
 }
@@ -31,7 +31,8 @@ type row struct {
 // Files returns a table of count monitored files.
 func Files(seed uint32, count int) *Table { return newTable(files, seed, count) }
 
-// MinRows is the smallest size of an inventory, and of the table of files in a Workload.
+// MinRows is the minimum number of rows in an inventory, and in a Workload's table of
+// files.
 const MinRows = 25
 
 // Inventory returns the nine tables of a Linux host, with count rows together: one each

@@ -49,7 +49,7 @@ type APIReport struct {
 // through a worker, page by page.
 type PagingReport struct {
 	Clients    int     `json:"clients"`
-	Pages      int     `json:"pages"` // of all clients together
+	Pages      int     `json:"pages"` // pages read by all clients together
 	Seconds    float64 `json:"seconds"`
 	MasterBase int64   `json:"master_rss"` // memory before the test; MasterPeak is the peak during it
 	MasterPeak int64   `json:"master_peak_rss"`
@@ -62,8 +62,8 @@ const (
 	healthcheck = "/cluster/healthcheck"
 )
 
-// apiPaths lists the measured GET requests. Agent 001 is connected to the first worker,
-// which alone can answer the last of them.
+// apiPaths lists the measured GET requests. Only the first worker can answer the last
+// request, because agent 001 is connected to it.
 var apiPaths = []string{"/agents?limit=500", healthcheck, "/agents?agents_list=001", "/agents/001/daemons/stats"}
 
 // apiBench is the state of one call of API.
@@ -114,7 +114,7 @@ func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {
 	for _, n := range []*fleet.Node{worker, f.Master()} {
 		target := client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: fleet.APIUser, Password: f.APIPassword()}
 		err := withAPI(ctx, target, func(c *fleet.APIClient) error {
-			if n == worker && b.o.Pagers > 0 { // first: the nodes are still busy with their start, which would spoil the rates
+			if n == worker && b.o.Pagers > 0 { // do this first: the nodes are still busy starting up, which would distort the rates
 				if err := b.page(ctx, f, c); err != nil {
 					return err
 				}
@@ -141,8 +141,8 @@ func withAPI(ctx context.Context, target client.Config, use func(*fleet.APIClien
 	return use(c)
 }
 
-// calls measures all calls on one node. The crowd comes last, because a node may need
-// a long time to recover from it.
+// calls measures all calls on one node. The test with many connections (Crowd) comes last,
+// because a node may need a long time to recover from it.
 func (b *apiBench) calls(ctx context.Context, where string, c *fleet.APIClient, target client.Config) error {
 	get := func(path string, clients ...int) apiCall {
 		return apiCall{
@@ -179,7 +179,7 @@ type apiCall struct {
 	send    func(context.Context) error
 }
 
-// answerWait is how long the last answers may take after the time of a measurement is over.
+// answerWait is how long to wait for outstanding answers after a measurement ends.
 const answerWait = 30 * time.Second
 
 // measure adds a row for each number of clients. A remote node's failure goes into the row,
@@ -208,21 +208,21 @@ func (b *apiBench) measure(ctx context.Context, where string, call apiCall) erro
 	return nil
 }
 
-// awaitSuccess returns the result of check. With retry it tries for up to answerWait,
-// because a new cluster has yet to learn that agent 001 is connected, and an overloaded
-// node has yet to work off its queue.
+// awaitSuccess returns the result of check. If retry is set, it keeps trying for up to
+// answerWait: a new cluster may not know yet that agent 001 is connected, and an overloaded
+// node may still be draining its queue.
 func awaitSuccess(ctx context.Context, check func(context.Context) error, retry bool) (err error) {
 	limited, cancel := context.WithTimeout(ctx, answerWait)
 	defer cancel()
-	_ = poll.UntilTrue(limited, 50*time.Millisecond, func() bool { // err says more than the timeout
+	_ = poll.UntilTrue(limited, 50*time.Millisecond, func() bool { // on a timeout, err is the more useful error
 		err = check(limited)
 		return err == nil || !retry
 	})
 	return err
 }
 
-// checkAnswer returns an error unless a request returns items. Failed items come with
-// status 200 too, and would be quicker.
+// checkAnswer returns an error unless a request returns items. An answer with failed items
+// also has status 200, and would look misleadingly fast.
 func checkAnswer(ctx context.Context, c *fleet.APIClient, path string) error {
 	var body bytes.Buffer
 	if err := c.Get(ctx, path, &body); err != nil {

@@ -24,7 +24,7 @@ func TestAPI_MeasuresARealCluster(t *testing.T) {
 			t.Errorf("%+v", c)
 		}
 	}
-	if rows["master"] != 6 || rows["worker"] != 6 { // four requests, the login and the crowd
+	if rows["master"] != 6 || rows["worker"] != 6 { // four requests, the login and the test with many connections
 		t.Errorf("%v", rows)
 	}
 	if p := report.Paging; p.Pages != 6 || p.MasterPeak < p.MasterBase {

@@ -113,8 +113,8 @@ func ownCPU() (float64, error) {
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
-// resetPeaks resets the nodes' peak memory, and returns what the master and the largest
-// worker use at present.
+// resetPeaks resets the nodes' peak memory, and returns the current memory of the master
+// and of the largest worker.
 func resetPeaks(f *fleet.Fleet) (master, worker int64, err error) {
 	for _, n := range f.Nodes() {
 		if err := n.ResetPeak(); err != nil {

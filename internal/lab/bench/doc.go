@@ -1,3 +1,3 @@
-// Package bench measures whole clusters of real processes over loopback. Where it can,
+// Package bench benchmarks whole clusters of real processes on one machine. Where it can,
 // it measures a baseline in the same run: the same work without Testudo.
 package bench

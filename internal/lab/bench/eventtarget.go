@@ -67,7 +67,7 @@ func (t *eventTarget) send(ctx context.Context, message []byte) error {
 // eventCounts holds the counters of an analysis.
 type eventCounts struct {
 	processed    int // events that the rules have seen
-	synchronised int // messages of the synchronisation, which the rules don't see
+	synchronised int // synchronisation messages, which the rules don't see
 	alerts       int
 }
 

@@ -47,15 +47,16 @@ type failoverBench struct {
 	report FailoverReport
 	kills  killLog
 
-	first      *simulate.Enrolment // gave the connected agents their keys
+	first      *simulate.Enrolment // the enrolment that gave the connected agents their keys
 	enrolments *simulate.Enrolment
 	agents     *simulate.Fleet
 	uploads    *uploader
 }
 
-// Failover kills the elected master of a cluster under load, again and again. It measures
-// how long no agent can enrol, and finally looks for everything that was acknowledged.
-// A loss, or a cluster that doesn't recover, is no error; see FailoverReport.OK.
+// Failover repeatedly kills the elected master of a cluster under load. It measures how
+// long agents can't enrol, and finally checks that every acknowledged change has survived.
+// Lost changes and a cluster that doesn't recover aren't returned as errors; see
+// FailoverReport.OK.
 func Failover(ctx context.Context, o FailoverOptions) (*FailoverReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &failoverBench{o: o, report: FailoverReport{Machine: thisMachine(), Agents: o.Agents}}
@@ -95,7 +96,7 @@ func (b *failoverBench) run(ctx context.Context, f *fleet.Fleet) error {
 	return b.verify(ctx)
 }
 
-// withTimeout gives a step recoveryTime.
+// withTimeout runs a step with the timeout recoveryTime.
 func withTimeout(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, recoveryTime)
 	defer cancel()
@@ -127,7 +128,7 @@ func (b *failoverBench) prepare(ctx context.Context) (err error) {
 	if _, err := b.fleet.WaitEqual(ctx); err != nil {
 		return err
 	}
-	// Requests wait during an election. New ones must still begin on time.
+	// Requests block during an election, but new ones must still start on schedule.
 	enrol.Count, enrol.Rate, enrol.Clients, enrol.Enrolled = maxEnrolments, b.o.Enrolments, 2048, b.kills.enrolled
 	if b.enrolments, err = simulate.NewEnrolment(enrol); err != nil {
 		return err
@@ -185,7 +186,7 @@ func (b *failoverBench) round(ctx context.Context) error {
 	return errors.Join(b.awaitAgents(ctx), b.uploads.awaitMore(ctx, uploads))
 }
 
-// verify compares the homes and completes the report. The loads have stopped.
+// verify compares the homes and completes the report. Call it after the loads have stopped.
 func (b *failoverBench) verify(ctx context.Context) error {
 	r := &b.report
 	err := withTimeout(ctx, func(ctx context.Context) (err error) {
@@ -218,8 +219,8 @@ type killLog struct {
 	next    chan time.Time       // gets the time of the next enrolment; nil unless kill waits
 }
 
-// kill kills a node. It returns the time from the signal until an agent has a key that it
-// asked for after the node's death.
+// kill kills a node. It returns the outage: the time from the signal until the first
+// successful enrolment that began after the node exited.
 func (l *killLog) kill(ctx context.Context, n *fleet.Node) (outage time.Duration, err error) {
 	next := make(chan time.Time, 1)
 	l.mu.Lock()
@@ -242,7 +243,7 @@ func (l *killLog) kill(ctx context.Context, n *fleet.Node) (outage time.Duration
 	}
 }
 
-// enrolled notes that an agent has just got the key that it asked for at "began".
+// enrolled records a successful enrolment whose request started at the time "began".
 func (l *killLog) enrolled(began time.Time) {
 	now := time.Now()
 	l.mu.Lock()

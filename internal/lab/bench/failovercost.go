@@ -35,7 +35,8 @@ type ElectionCostReport struct {
 	Change     Comparison  `json:"change_ms"` // from saving a rule file on the master until the last worker has it
 }
 
-// EnrolCost compares the enrolments of one number of clients, spread over all nodes.
+// EnrolCost compares the enrolment performance of the two clusters for one number of
+// clients, spread over all nodes.
 type EnrolCost struct {
 	Clients   int        `json:"clients"`
 	PerSecond Comparison `json:"per_s"`
@@ -48,7 +49,7 @@ type Comparison struct {
 	Three float64 `json:"three_masters"`
 	Ratio float64 `json:"ratio"` // Three / One
 
-	samples [2]Samples // of One and of Three
+	samples [2]Samples // the samples behind One and Three
 }
 
 func (c *Comparison) add(side int, value float64) {

@@ -17,13 +17,13 @@ type FailoverReport struct {
 	Agents        int     `json:"agents"`
 	EnrolmentRate float64 `json:"enrolments_per_s"` // achieved over the whole run
 
-	Outage Distribution `json:"outage_s"` // of Kill.Outage
-	Return Distribution `json:"return_s"` // of Kill.Return
+	Outage Distribution `json:"outage_s"` // distribution of Kill.Outage
+	Return Distribution `json:"return_s"` // distribution of Kill.Return
 	Kills  []Kill       `json:"kills"`
 
 	Keys  Changes `json:"keys"`
 	Rules Changes `json:"rules"`
-	// Events counts as Excused only the events that went to a killed node in its last
+	// Events.Excused counts only the events that were sent to a killed node in its last
 	// second.
 	Events simulate.FleetReport `json:"events"`
 

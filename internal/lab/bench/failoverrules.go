@@ -19,7 +19,7 @@ import (
 
 func ruleName(number int) string { return fmt.Sprintf("bench_%d.xml", number) }
 
-// ruleContent returns a rule file that no other number has.
+// ruleContent returns the content of a rule file that is unique to the given number.
 func ruleContent(number int) []byte {
 	return fmt.Appendf(nil, `<group name="bench,">
   <rule id="%d" level="3">
@@ -104,7 +104,8 @@ func failureText(err error) string {
 	return "no answer from the node"
 }
 
-// check counts the acknowledged files that any of the homes lacks. run has returned.
+// check counts the acknowledged files that are missing from any home. Call it after run has
+// returned.
 func (u *uploader) check(homes []string) Changes {
 	c := Changes{Acknowledged: len(u.acknowledged), Failures: u.failures}
 	for _, number := range u.acknowledged {

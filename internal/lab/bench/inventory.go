@@ -41,10 +41,10 @@ type inventoryBench struct {
 	sealed sync.Map // encrypted messages by their text
 }
 
-// Inventory measures how a new node copes with agents that all synchronise their whole
-// inventory at once, as fast as it reads. Each agent checks its tables, sends the rows
-// that the node asks for, and checks them again. The run ends when the rows are
-// committed; Inventory then compares them with the agents' tables.
+// Inventory measures how a new node copes when all agents synchronise their whole inventory
+// at once, as fast as the node can read. Each agent checks its tables, sends the rows that
+// the node asks for, and checks them again. The run ends when the rows are committed;
+// Inventory then compares them with the agents' tables.
 func Inventory(ctx context.Context, o InventoryOptions) (report *InventoryReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	if err := allowFiles(o.Agents); err != nil {

@@ -21,7 +21,7 @@ type InventoryReport struct {
 	Machine   Machine `json:"machine"`
 	Agents    int     `json:"agents"`
 	Seconds   float64 `json:"seconds"`    // from the first check until all rows are committed
-	PerSecond float64 `json:"per_second"` // rows
+	PerSecond float64 `json:"per_second"` // rows per second
 	CPU       float64 `json:"cpu_us"`     // the node's CPU time per row
 	PeakRSS   int64   `json:"peak_rss"`
 
@@ -29,8 +29,8 @@ type InventoryReport struct {
 	MaxWaiting     int   `json:"max_waiting"`      // events that waited for the analysis
 	MaxQueuedBytes int64 `json:"max_queued_bytes"` // commands that waited for their commit
 
-	Sent       int `json:"sent"`       // messages of the agents
-	Lost       int `json:"lost"`       // of those, the ones that the analysis didn't finish
+	Sent       int `json:"sent"`       // messages that the agents sent
+	Lost       int `json:"lost"`       // sent messages that the analysis didn't finish
 	Dropped    int `json:"dropped"`    // events, replies and commands that the node counts as lost or refused
 	Reconnects int `json:"reconnects"` // connections after each agent's first
 	Unmatched  int `json:"unmatched"`  // tables whose second check didn't match

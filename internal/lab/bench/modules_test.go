@@ -13,7 +13,7 @@ func TestModules_MeasuresARealNode(t *testing.T) {
 	for _, tt := range []struct {
 		mix    string
 		phases int
-		rows   int // of each agent
+		rows   int // rows per agent
 	}{
 		{"fim", 2, 450},
 		{"inventory", 2, 450},

@@ -54,7 +54,7 @@ func install(home, ruleset string, keys []agent.Key) error {
 type storeTarget struct {
 	*eventTarget
 	db   *wdb.Conn
-	pids []int // of the analysis and the database, without duplicates
+	pids []int // the processes of the analysis and the database, without duplicates
 	keys []agent.Key
 }
 
@@ -132,9 +132,9 @@ func (t *storeTarget) commit(ctx context.Context) error {
 	return nil
 }
 
-// awaitAlerts waits until the analysis counts no more alerts and all of them are in the
-// file. It returns the number of new lines, and when the last one appeared. before is the
-// count when file was opened.
+// awaitAlerts waits until the analysis's alert count stops growing and all alerts are in
+// the file. It returns the number of new lines, and when the last one appeared. before is
+// the count when file was opened.
 func (t *storeTarget) awaitAlerts(ctx context.Context, file *poll.Tail, before int) (lines int, last time.Time, err error) {
 	counted, since := 0, time.Now()
 	last = since

@@ -21,7 +21,7 @@ type Web struct {
 	Answered float64 `json:"answered_ms"` // time for the request at a worker that didn't issue the token
 }
 
-// curlFile is the name of curl's settings in the master's home. They hold the password,
+// curlFile is the name of curl's config file in the master's home. It holds the password,
 // which would be visible to other users on a command line.
 const curlFile = "demo.curlrc"
 

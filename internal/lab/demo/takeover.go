@@ -11,7 +11,7 @@ import (
 
 // Takeover describes the change of master after a kill. All times count from the kill.
 type Takeover struct {
-	Agent     string  `json:"agent"` // it got its key from the old master just before the kill
+	Agent     string  `json:"agent"` // the agent that got its key from the old master just before the kill
 	Killed    string  `json:"killed"`
 	Master    string  `json:"master"`
 	Elected   float64 `json:"elected_ms"`   // time until the new master was ready

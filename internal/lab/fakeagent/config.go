@@ -1,7 +1,6 @@
-// Package fakeagent implements the agent's side of the protocol, behaving like a Wazuh
-// 4.7.5 agent. It connects over TCP or UDP, announces its start, sends keep-alives and
-// queued events, receives the shared configuration, answers requests, and fails over to
-// the next server.
+// Package fakeagent simulates the network side of a Wazuh 4.7.5 agent. It connects over TCP
+// or UDP, announces its start, sends keep-alives and queued events, receives the shared
+// configuration, answers requests, and fails over to the next server.
 //
 // It is used by simulations, benchmarks and tests, and doesn't collect logs.
 package fakeagent

@@ -15,14 +15,14 @@ type Rows interface {
 	Checksum(i int) string
 }
 
-// Check is a message of the synchronisation that describes a range of rows.
+// Check is a synchronisation message that describes a range of rows.
 type Check struct {
 	Type     string `json:"-"` // integrity_check_global, _left or _right, or integrity_clear
 	Begin    string `json:"begin,omitempty"`
 	Checksum string `json:"checksum,omitempty"`
 	End      string `json:"end,omitempty"`
 	ID       int    `json:"id"`             // the same for all messages of one synchronisation
-	Tail     string `json:"tail,omitempty"` // of a left half: the first key of the right half
+	Tail     string `json:"tail,omitempty"` // for a left half only: the first key of the right half
 }
 
 // Data returns the member "data" of the check's message.

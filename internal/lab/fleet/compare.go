@@ -17,8 +17,8 @@ var ErrDiffers = errors.New("differs from the master")
 // compareInterval is the time between two comparisons, each of which reads all files.
 const compareInterval = 100 * time.Millisecond
 
-// WaitEqual waits until every node has the synchronised files of Master, client.keys
-// among them, and returns their number.
+// WaitEqual waits until every node has the same synchronised files as the master, including
+// client.keys. It returns the number of files.
 func (f *Fleet) WaitEqual(ctx context.Context) (files int, err error) {
 	_ = poll.UntilTrue(ctx, compareInterval, func() bool { // on a timeout, err still says which node differs
 		files, err = f.compareFiles(context.WithoutCancel(ctx))

@@ -78,7 +78,8 @@ func (n *Node) Election(ctx context.Context) (failover.Report, error) {
 }
 
 // WaitMaster waits until a node is the elected master and ready, and returns it. From then
-// on Master returns it too. The nodes in except aren't asked; name a frozen one there.
+// on Master returns it too. It doesn't ask the nodes in except; use that to skip a frozen
+// node.
 func (f *Fleet) WaitMaster(ctx context.Context, except ...*Node) (*Node, error) {
 	var master *Node
 	err := poll.UntilTrue(ctx, readyInterval, func() bool {
@@ -112,9 +113,9 @@ func (f *Fleet) findMaster(ctx context.Context, except []*Node) (master *Node, s
 	return master, status
 }
 
-// WaitMembers is like WaitMaster, but also waits until the cluster survives the master's
-// loss as well as it can: all of Options.Masters and the witness are in contact with the
-// master, and they vote, unless they are only two.
+// WaitMembers is like WaitMaster, but also waits until the cluster is ready for a failover:
+// all master-eligible nodes and the witness are in contact with the master and are voters.
+// If there are only two members, they needn't both vote.
 func (f *Fleet) WaitMembers(ctx context.Context) error {
 	members := slices.DeleteFunc(slices.Clone(f.processes()), func(n *Node) bool { return !n.Eligible && n != f.witness })
 	var missing string
@@ -138,11 +139,11 @@ func (f *Fleet) WaitMembers(ctx context.Context) error {
 	return nil
 }
 
-// follows reports whether the node itself says that it is a standby of master. The
-// master's view may still be that of the node's previous process.
+// follows reports whether the node itself says that it is a standby of master. The master's
+// view isn't enough, because it may still describe the node's previous process.
 func (n *Node) follows(ctx context.Context, master *Node) bool {
 	if n.Role == roleWitness {
-		return n.PID() != 0 // its status has no report
+		return n.PID() != 0 // its status has no election report
 	}
 	r, err := n.Election(ctx)
 	return err == nil && r.Replica != nil && r.Replica.State == replica.StateStandby && r.Replica.Master == master.Name

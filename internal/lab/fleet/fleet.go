@@ -65,7 +65,7 @@ type Fleet struct {
 	nodes     []*Node
 	witness   *Node // nil without Options.Witness
 	master    atomic.Pointer[Node]
-	password  string          // of APIUser
+	password  string          // the password of APIUser
 	life      context.Context // all node processes stop when this context ends
 	end       context.CancelFunc
 }
@@ -109,7 +109,7 @@ func TempDir() string {
 	return "/tmp"
 }
 
-// portsPerNode is the number of ports in a Node that are its own.
+// portsPerNode is the number of ports that each Node has to itself.
 const portsPerNode = 5
 
 // plan returns the nodes of the fleet, followed by the witness if there is one.

@@ -21,7 +21,7 @@ type APIClient struct {
 	transport *http.Transport
 }
 
-// maxIdleConnections exceeds the number of clients in any benchmark.
+// maxIdleConnections is set above the number of clients in any benchmark.
 const maxIdleConnections = 1 << 16
 
 // NewAPIClient returns a client with the URL and TLS settings of cfg. The caller must call

@@ -43,7 +43,7 @@ type Node struct {
 	APIPort   int // the HTTPS API on 127.0.0.1; 0 without Options.API
 
 	Eligible     bool // it is one of Options.Masters
-	ElectionPort int  // where it listens if it is, or later becomes, master-eligible
+	ElectionPort int  // the port for elections, if the node is or later becomes master-eligible
 
 	fleet *Fleet
 

@@ -14,7 +14,7 @@ import (
 func TestUntil(t *testing.T) {
 	errCheck := errors.New("check failed")
 	for name, c := range map[string]struct {
-		doneAt, failAt int // number of the call that reports done, or an error; from 1, 0 for never
+		doneAt, failAt int // which call reports done, and which fails; counted from 1, 0 for never
 		want           error
 		took           time.Duration
 	}{

@@ -14,7 +14,7 @@ import (
 // microseconds. For example: sim-5a1f03c2-1-42-8z.
 const hostPrefix = "sim-"
 
-// fleetMember is one agent of a Fleet. It is also that agent's agentline.Watcher.
+// fleetMember is one agent of a Fleet. It is also that agent's fakeagent.Watcher.
 type fleetMember struct {
 	*fakeagent.Agent
 	f      *Fleet
@@ -25,7 +25,7 @@ type fleetMember struct {
 	buffer []byte
 
 	mu      sync.Mutex
-	server  fakeagent.Server // of the current connection
+	server  fakeagent.Server // the server of the current connection
 	dialled time.Time        // when the current connection was begun
 	sent    uint64           // number of events written to a connection so far
 	recent  []sentUntil      // when events were sent on the current connection

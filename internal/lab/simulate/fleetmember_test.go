@@ -8,7 +8,8 @@ import (
 	"testudo/internal/lab/fakeagent"
 )
 
-// The events sent just before a connection breaks may be lost only if its node was killed.
+// Losing the events sent just before a connection breaks is excused only if the node was
+// killed.
 func TestFleetMember_ExcusesOnlyKills(t *testing.T) {
 	key, _, err := agent.ParseKey("001 one any " + randomHex(64))
 	if err != nil {
