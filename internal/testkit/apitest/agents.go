@@ -20,8 +20,9 @@ import (
 	"testudo/internal/testkit/sqlfile"
 )
 
-// The agents of a Fixture have the ids 1 to lastAgent. Those up to lastCurrent have the
-// nodes' version, those up to lastActive connect, and those up to lastSeen once did.
+// The agents of a Fixture have the ids 1 to lastAgent. Agents up to lastCurrent have the
+// nodes' version, agents up to lastActive are connected, and agents up to lastSeen have
+// connected at some time.
 const (
 	lastCurrent = 4
 	lastActive  = 8
@@ -113,8 +114,8 @@ func (n *Node) askDatabase(command string) (string, error) {
 	return rest, err
 }
 
-// describeManager gives agent 000 the system of the current agents. The master has filled
-// that row from the machine that runs the test.
+// describeManager gives agent 000 the same operating system as the agents with the nodes'
+// version. The master has filled that row from the machine that runs the test.
 func (f *Fixture) describeManager() {
 	f.t.Helper()
 	_, err := f.Master().askDatabase(fmt.Sprintf(`global update-agent-data {"id":0,"os_name":"Ubuntu","os_platform":"ubuntu",

@@ -1,5 +1,5 @@
-// Package apitest runs a cluster of real nodes in the test's process, each with its
-// HTTPS API on a loopback port, and provides a small client for it.
+// Package apitest runs a cluster of real nodes inside a test, with a small client for their
+// HTTP API. Each node serves HTTPS on a loopback port.
 //
 // Start gives a cluster as "testudo init" leaves it. StartFixture gives one with agents,
 // groups, users, logs and statistics.
@@ -39,10 +39,10 @@ const patience = time.Minute
 type Options struct {
 	// Alone leaves out the workers.
 	Alone bool
-	// Eligible is the number of nodes, from the first on, that elect the master.
+	// Eligible is the number of master-eligible nodes, counted from the first.
 	Eligible int
-	// Newest lets the cluster present release.Newest, as a new one does. Otherwise it presents
-	// release.Baseline, whose answers the tests know.
+	// Newest makes the cluster present release.Newest, as a new cluster does. Otherwise it
+	// presents release.Baseline, whose answers the tests expect.
 	Newest bool
 	// Prepare, if not nil, may change a node's files before its first start.
 	Prepare func(n *Node)
@@ -141,7 +141,8 @@ access:
   max_request_per_minute: 10000
 `
 
-// Master returns the master by configuration, which also founds an election.
+// Master returns the configured master. With Options.Eligible, it is the node that starts
+// the election.
 func (c *Cluster) Master() *Node { return c.Nodes[0] }
 
 // WaitReady waits until every node that should run is ready and serves its API.

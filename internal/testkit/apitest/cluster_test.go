@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A token from a worker is good on every node, also on one that has restarted.
+// A token from a worker is valid on every node, even on one that has restarted.
 func TestStart(t *testing.T) {
 	c := Start(t, Options{})
 	token := c.Nodes[1].Admin().Token

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// With the cluster's key, a reader could run any function through the cluster's port.
+// With the cluster key, a read-only user could run any function through the cluster port.
 func TestClusterKey_IsShownOnlyToThoseWhoMayChangeIt(t *testing.T) {
 	master := apitest.Start(t, apitest.Options{Alone: true}).Master()
 	key := regexp.MustCompile(`<key>(\w{32})</key>`).FindStringSubmatch(master.Read("etc/ossec.conf"))[1]

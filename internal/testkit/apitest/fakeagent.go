@@ -43,10 +43,10 @@ type fakeAgent struct {
 	received []byte // the package of an upgrade
 }
 
-// Connected implements agentline.Watcher.
+// Connected implements fakeagent.Watcher.
 func (a *fakeAgent) Connected(fakeagent.Server, time.Duration) { a.connections.Add(1) }
 
-// answer implements agentline.Config.Answer.
+// answer implements fakeagent.Config.Answer.
 func (a *fakeAgent) answer(target, text string) string {
 	request := target + " " + text
 	switch known, ok := agentAnswers()[request]; {

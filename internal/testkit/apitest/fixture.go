@@ -95,7 +95,7 @@ func (n *Node) copyRuleset(dir string) {
 	}
 }
 
-// logTags are the daemons and modules that write to the log of a manager of Wazuh.
+// logTags are the daemons and modules that write to a Wazuh manager's log.
 var logTags = strings.Fields(`sca rootcheck wazuh-agentlessd wazuh-analysisd wazuh-authd wazuh-csyslogd wazuh-db wazuh-dbd
 	wazuh-execd wazuh-integratord wazuh-logcollector wazuh-modulesd wazuh-modulesd:agent-upgrade wazuh-modulesd:ciscat
 	wazuh-modulesd:control wazuh-modulesd:database wazuh-modulesd:download wazuh-modulesd:osquery wazuh-modulesd:syscollector

@@ -68,8 +68,8 @@ func reportModules(t *testing.T, c *Cluster) {
 	}
 }
 
-// The contract describes the data of an agent's modules as the node sends it, and each
-// filter selects by the member of its name.
+// The contract matches the data of an agent's modules as the node sends it, and each filter
+// selects by the JSON member with the same name.
 func TestModuleData(t *testing.T) {
 	c := Start(t, Options{Alone: true, Prepare: func(n *Node) { n.Write(layout.Keys, agentKey(1).Line()) }})
 	reportModules(t, c)

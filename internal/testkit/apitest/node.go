@@ -24,7 +24,7 @@ import (
 type Node struct {
 	Name         string
 	Home         string
-	URL          string // of the API, such as "https://127.0.0.1:5001"
+	URL          string // the API's URL, such as "https://127.0.0.1:5001"
 	AgentAddress string // HOST:PORT to which agents connect
 	// ClusterAddress is the HOST:PORT at which the node listens for other nodes, if it
 	// is the master or master-eligible.
@@ -36,7 +36,7 @@ type Node struct {
 
 	mu      sync.Mutex
 	stop    context.CancelFunc // nil while the node is stopped
-	metrics *status.Registry   // of the current run; nil between runs
+	metrics *status.Registry   // the registry of the current run; nil between runs
 	starts  int
 }
 
@@ -99,7 +99,7 @@ func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error
 	}
 }
 
-// hostName returns the name of a node's pretended machine.
+// hostName returns the host name that a node pretends to have.
 func hostName(node string) string { return "wazuh-" + node }
 
 // configure gives Admin its known password, and shortens the intervals of the cluster so
@@ -161,7 +161,7 @@ func (n *Node) started() bool {
 	return n.stop != nil
 }
 
-// ready reports whether the node's status says so and its API's port is open.
+// ready reports whether the node's status is ready and its API's port is open.
 func (n *Node) ready() bool {
 	n.mu.Lock()
 	metrics := n.metrics

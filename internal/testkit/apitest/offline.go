@@ -7,8 +7,9 @@ import (
 	"net/url"
 )
 
-// downloads is the transport with which nodes fetch packages for agents. It stays on
-// loopback, because a test may replace ossec.conf or name any repository in a request.
+// downloads is the transport with which nodes fetch packages for agents. It allows only
+// loopback addresses, because a test may replace ossec.conf or name any repository in a
+// request.
 var downloads = &http.Transport{Proxy: onlyLoopback}
 
 // onlyLoopback is an http.Transport.Proxy that refuses requests to other machines.

@@ -10,7 +10,8 @@ import (
 const layoutDir = "internal/installation/layout"
 
 // checkPaths reports string literals that repeat a path of package layout. Tests may spell
-// paths out, so that they notice a change. So may the layers that can't import layout.
+// paths out, so that they notice a change. The layers that can't import layout are exempt
+// too.
 func (m *project) checkPaths() (problems []string) {
 	declared := map[string]string{} // path -> name of its constant
 	m.each(func(s *source) {

@@ -89,8 +89,8 @@ func TestXMLBombs(t *testing.T) {
 	check()
 }
 
-// A node of Wazuh would turn an object with one of these members into a call or a value
-// of another type.
+// A Wazuh node would decode an object with one of these members as a call, or as a value of
+// another type.
 var markers = []string{
 	`"__callable__"`, `"__wazuh_exception__"`, `"__wazuh_result__"`, `"__unhandled_exc__"`, `"__wazuh_datetime__"`, `"\u005f_callable_\u005F"`,
 }

@@ -85,7 +85,7 @@ func TestNodeGone(t *testing.T) {
 		for _, op := range operations() {
 			for _, node := range []string{"nosuch", gone.Name} {
 				if r, named := onNode(s.valid(op), node, ""); named {
-					if a := s.doBad(r); a.Data.Affected > 0 || !slices.Contains(a.codes(), int(fault.NodeAbsent)) && op.ID != "getClusterHealth" { // it only filters
+					if a := s.doBad(r); a.Data.Affected > 0 || !slices.Contains(a.codes(), int(fault.NodeAbsent)) && op.ID != "getClusterHealth" { // this operation only filters by node
 						s.fail(r, a, "the answer doesn't say that the node is unknown")
 					}
 				}

@@ -12,15 +12,15 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// canary is in files that no request may read, change or delete. The files are well-formed,
-// so that no parser hides their content behind an error.
+// canary is a marker text in files that no request may read, change or delete. The files
+// are well-formed, so that no parser hides their content behind an error.
 const canary = "canary-content"
 
 // canaries are the files of a directory of canaries.
 var canaries = map[string]string{"canary.xml": ruleText + decoderText, "canary": listText, "agent.conf": groupText, "canary.wpk": "TEXT"}
 
 // mayHoldCanary matches the canaries in a home, and the copies that the synchronisation of
-// files makes of a link's target. Only an operator can create such a link, and no request.
+// files makes of a link's target. Only an operator can create such a link; a request can't.
 var mayHoldCanary = regexp.MustCompile(`^etc/private/|^queue/cluster/|/link(\.xml)?$`)
 
 // plantCanaries writes canaries outside the homes, and in each home outside the directories

@@ -19,7 +19,7 @@ import (
 type request struct {
 	op          *contract.Operation
 	note        string            // how it differs from the valid request
-	params      map[string]string // of the path and the query, escaped
+	params      map[string]string // parameters of the path and the query, escaped
 	contentType string
 	body        string
 }

@@ -132,7 +132,7 @@ var open = []string{"getInfo", "checkVersion", "logIn", "logInWithGet", "logOut"
 // private holds parts of the names in the fixture that only users with rights may learn.
 var private = []string{"wazuh-agent", "master-node", "worker1", "worker2", "group1", "group2", "group3", "spare", "guest", "Policy\"", "Ubuntu"}
 
-// namesOfNothing replaces the names of the examples by names that don't exist.
+// namesOfNothing replaces the names in the examples with names that don't exist.
 var namesOfNothing = strings.NewReplacer("001", "901", "002", "902", "005", "905", "007", "907", "012", "912", "104", "904", "105", "908",
 	"group1", "group7", "group2", "group8", "group3", "group9", "worker2", "worker9", "spare", "spore")
 

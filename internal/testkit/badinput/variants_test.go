@@ -129,7 +129,7 @@ func (s *session) variants(valid request) []variant {
 		if choice := firstChoice(p.Schema); p.Type == contract.Array && choice != "" && choice != "all" {
 			all = append(all, variant{valid.with(p.Name, strings.Repeat(choice+",", 100)+choice).noted(p.Name + ": too many items"), true})
 		}
-		if p.Required && p.In == contract.InQuery { // without a segment, a path belongs to another operation or to none
+		if p.Required && p.In == contract.InQuery { // without a path parameter, the path belongs to another operation or to none
 			all = append(all,
 				variant{valid.with(p.Name, "").noted(p.Name + ": empty"), true},
 				variant{valid.without(p.Name).noted(p.Name + ": missing"), true})

@@ -22,8 +22,8 @@ import (
 	"testudo/internal/testkit/sqlfile"
 )
 
-// The administrator of these tests. Unlike those of the fixture, the passwords are easy
-// to find in a log.
+// The administrator of these tests. Unlike the fixture's passwords, these are easy to
+// search for in a log.
 const (
 	operator         = "operator"
 	operatorPassword = "Tortoise-shell-4711"
@@ -35,7 +35,7 @@ type world struct {
 	*apitest.Fixture
 	t          *testing.T
 	repository string   // HOST:PORT of an empty repository of packages
-	secrets    []string // that no log may hold
+	secrets    []string // texts that must not appear in any log
 	requests   int
 }
 
@@ -62,7 +62,8 @@ func start(t *testing.T, users apitest.Users) *world {
 	return w
 }
 
-// prepare adds the files that the examples name, and makes the access log as full as it gets.
+// prepare adds the files that the examples name, and makes the access log as detailed as
+// possible.
 func prepare(n *apitest.Node) {
 	n.Replace(apitest.APISettings, "max_request_per_minute: 10000", "max_request_per_minute: 1000000")
 	n.Append(apitest.APISettings, "logs:\n  level: debug2\n  format: plain,json\n")
@@ -199,8 +200,8 @@ func (a answer) codes() []int {
 	return codes
 }
 
-// send sends a request, and checks what must hold for every answer: the contract allows
-// it, its errors have numbers of their own, and they show no absolute path.
+// send sends a request, and checks what must hold for every answer: the contract allows it,
+// its errors have specific numbers, and they show no absolute path.
 func (s *session) send(r request) answer {
 	s.t.Helper()
 	s.requests++
@@ -240,7 +241,7 @@ func (s *session) fail(r request, a answer, problem string) {
 }
 
 // do is like send, but leaves the session usable: it waits for the nodes that the request
-// has restarted, and logs in again if the request has ended the token.
+// has restarted, and logs in again if the request has revoked the token.
 func (s *session) do(r request) answer {
 	s.t.Helper()
 	starts := map[string]int{}

@@ -26,7 +26,7 @@ import (
 )
 
 const (
-	updateInterval = 5 * time.Second // of the page's script
+	updateInterval = 5 * time.Second // how often the page's script refreshes
 	measureFor     = 2 * updateInterval
 
 	// nodeVariable makes BenchmarkOpenPages run the node instead of the pages.
@@ -131,7 +131,7 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 		return t
 	}
 	session := signIn(b, n.URL, newTransport(), apitest.Admin, apitest.AdminPassword).client.Jar
-	_, err := io.WriteString(n.input, "\n") // checking the password has taken more memory than the pages will
+	_, err := io.WriteString(n.input, "\n") // the password check has used more memory than the pages will
 	check.Must(b, err)
 	var updates, failures atomic.Int64
 	for i := range pages {

@@ -53,7 +53,8 @@ func signInByKeyboard(b *tab) {
 	b.sees("#summary", "1 alert of level 12 and up")
 }
 
-// everyView opens each view in a wide and light window, and then narrows and darkens it.
+// everyView opens each view in a wide window with the light theme, and then in a narrow one
+// with the dark theme.
 func everyView(b *tab) {
 	b.open("/page/alerts?q=pwned")
 	alert := b.evaluate("document.querySelector('.what a').pathname")

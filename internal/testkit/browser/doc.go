@@ -1,5 +1,5 @@
-// Package browser has only tests. They use the operators' page and the API reference of a
-// real cluster, as a person would.
+// Package browser tests the operators' web page and the API reference of a real cluster in
+// a browser. It has only tests.
 //
 // TestBrowser needs Chromium, as "chromium" on the PATH or in $TESTUDO_CHROMIUM, and is
 // skipped if that is missing or can't start. It saves screenshots in the directory

@@ -37,7 +37,8 @@ func fill(b *tab, values map[string]string) {
 	}
 }
 
-// checkBothLayouts checks the open page in a narrow, dark window and in a wide, light one.
+// checkBothLayouts checks the open page in a narrow window with the dark theme, and in a
+// wide one with the light theme.
 func checkBothLayouts(b *tab, name string) {
 	b.resize(360)
 	b.setScheme("dark")

@@ -27,10 +27,12 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// hostile would run, or load from another host, if a page didn't escape it.
+// hostile is markup that would run a script, or load from another host, if a page didn't
+// escape it.
 const hostile = `</pre></a>"><script>window.pwned=1</script><img src=//other.invalid/x onerror="window.pwned=1">`
 
-// tooSlow is on a page that a node didn't answer in time, which happens on a busy machine.
+// tooSlow is the text that a page shows if a node didn't answer in time, which happens on a
+// busy machine.
 const tooSlow = "answer in time"
 
 const rules = `<group name="shop,">
@@ -235,10 +237,10 @@ func (v *visitor) load(path string, header http.Header) (page view) {
 	return page
 }
 
-// asUpdate returns the header with which the script asks for a page.
+// asUpdate returns the header that the page's script sends when it refreshes a page.
 func asUpdate() http.Header { return http.Header{"Testudo-Update": {"1"}} }
 
-// post sends a form with the CSRF token of the page from.
+// post sends a form with the CSRF token taken from the page "from".
 func (v *visitor) post(from view, path string, form url.Values) view {
 	v.t.Helper()
 	if token := csrfField.FindStringSubmatch(from.html); token != nil {

@@ -31,7 +31,7 @@ const patience = time.Minute
 type tab struct {
 	t   *testing.T // the running subtest
 	ctx context.Context
-	url string // of the node; set it before opening a page
+	url string // the node's URL; set it before opening a page
 
 	mu         sync.Mutex
 	complaints []string // errors in the console, and requests to other hosts
@@ -97,8 +97,8 @@ func (b *tab) observe(event any) {
 	}
 }
 
-// step runs a subtest in a wide, light window. The subtest fails if the browser complains
-// about anything that doesn't contain one of the tolerated texts.
+// step runs a subtest in a wide window with the light theme. The subtest fails if the
+// browser complains about anything that doesn't contain one of the tolerated texts.
 func (b *tab) step(name string, f func(), tolerated ...string) {
 	tolerated = append(tolerated, "status of 503") // a node was too slow; see until
 	parent := b.t

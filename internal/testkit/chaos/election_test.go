@@ -47,7 +47,7 @@ func startEnrolLoad(t *testing.T, f *fleet.Fleet) *enrolLoad {
 	return l
 }
 
-// waitNext waits until an agent gets a key that it asks for from now on.
+// waitNext waits until an enrolment that starts after this call has succeeded.
 func (l *enrolLoad) waitNext(t *testing.T) {
 	t.Helper()
 	now := time.Now()

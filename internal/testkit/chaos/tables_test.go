@@ -64,7 +64,7 @@ func (a *syncingAgent) offer(message []byte) bool {
 	if !bytes.HasSuffix(message, []byte(`"type":"state"}`)) || a.untilFault.Add(-1) != 0 {
 		return a.Line.Offer(message)
 	}
-	// The earlier rows go on to the node, so that the fault hits a table that is half written.
+	// Let the earlier rows reach the node, so that the fault hits a half-written table.
 	_ = poll.UntilTrue(a.t.Context(), time.Millisecond, func() bool { return a.Line.Waiting() == 0 && a.compare().Rows > 0 })
 	a.proxy.hold(true)
 	queued := a.Line.Offer(message)

@@ -21,7 +21,7 @@ import (
 )
 
 // A cluster of the previous release is upgraded node by node while agents enrol and send
-// events. It then becomes highly available without a stop, and loses its master.
+// events. It is then made highly available without downtime, and loses its master.
 func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	previous := need.PreviousBinary.Require(t)
 	current, err := os.Executable()

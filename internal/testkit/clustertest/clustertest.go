@@ -1,6 +1,6 @@
-// Package clustertest runs a whole cluster in one process, on an in-memory
-// network and real files, usually inside a testing/synctest bubble. Each test
-// ends with Verify.
+// Package clustertest runs a master and its workers in one process, to test file
+// synchronisation. It uses an in-memory network and real files, usually inside a
+// testing/synctest bubble. Each test ends with Verify.
 package clustertest
 
 import (
@@ -160,7 +160,7 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 	n.run(ctx, n.Master.Run)
 	n.run(ctx, func(ctx context.Context) error { return master.Serve(ctx, listener) })
 	if lease != nil {
-		synctest.Wait() // or the first scan could commit a file that the test has half written
+		synctest.Wait() // otherwise the first scan could commit a file that the test has half written
 	}
 	return n
 }

@@ -1,6 +1,6 @@
-// Package expectations plays the requests that clients of Wazuh 4.7.5 rely on against a
-// cluster of real nodes, and checks each answer against the expectation and the contract.
-// It has only tests.
+// Package expectations tests that the HTTP API answers as clients of Wazuh 4.7.5 expect. It
+// sends their requests to a cluster of real nodes, and checks each answer against the
+// expected one and against the OpenAPI contract. It has only tests.
 //
 // The lines come from shared/spec/api-expectations.jsonl, or from the file that the
 // environment variable TESTUDO_EXPECTATIONS names. The lines of each source file run in

@@ -13,7 +13,8 @@ type knownFailure struct {
 	reason  string
 }
 
-// knownFailures also covers lines of the whole set that the shared file lacks.
+// knownFailures lists the lines that are expected to fail. It also covers lines of the full
+// set that the shared file lacks.
 var knownFailures = []knownFailure{
 	{
 		regexp.MustCompile(`^(agent_GET|cluster|manager)-\S+ GET /(agents/000/config|(manager|cluster/[\w-]+)/configuration)/syscheck/(syscheck|rootcheck|internal) 200 `),

@@ -77,7 +77,7 @@ type module struct {
 	lines []*line
 }
 
-// readModules reads a file of lines. A member that line doesn't have is an error.
+// readModules reads a file of lines. A JSON member that the type line lacks is an error.
 func readModules(t *testing.T, path string) (modules []*module) {
 	text, err := os.ReadFile(path)
 	if err != nil {

@@ -28,7 +28,7 @@ type player struct {
 	client    *apitest.Client
 	variables variables
 
-	test     string         // of the previous line
+	test     string         // the test that the previous line belonged to
 	revoked  bool           // an earlier line may have revoked the client's token
 	restarts map[string]int // starts of each node and connections of each agent, before the latest request
 }
@@ -52,7 +52,7 @@ func (p *player) play(l *line, expectFailure bool) (err error) {
 	defer cancel()
 	var body any
 	attempts := 0
-	_ = poll.UntilTrue(ctx, 25*time.Millisecond, func() bool { // err has the outcome
+	_ = poll.UntilTrue(ctx, 25*time.Millisecond, func() bool { // the outcome is in err
 		var status int
 		status, body, err = p.attempt(l)
 		if attempts++; l.MaxRetries > 0 {

@@ -82,7 +82,7 @@ func TestEveryParameter(t *testing.T) {
 				play(sampleLine(op, map[string]any{param.Name: sample(param)}))
 			}
 		}
-		if op.Path == "/agents/stats/distinct" { // it sorts missing values before it calls them "unknown"
+		if op.Path == "/agents/stats/distinct" { // this operation sorts missing values before it replaces them with "unknown"
 			continue
 		}
 		item, _ := find(body, "data.affected_items[0]")
@@ -94,7 +94,7 @@ func TestEveryParameter(t *testing.T) {
 	}
 }
 
-// fieldsOf returns the members of an item, with those of "os" in its place.
+// fieldsOf returns the names of an item's members, with "os" replaced by its own members.
 func fieldsOf(item any) (fields []string) {
 	object, _ := item.(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(object)) {

@@ -14,7 +14,7 @@ import (
 // variables holds the values that lines have saved.
 type variables map[string]any
 
-// newVariables returns the values that no line saves.
+// newVariables returns the predefined variables, which no line saves.
 func newVariables() variables {
 	const longest = 65535 - len("1:API-Webhook:") // the analysis takes 65,535 bytes, with this prefix
 	return variables{
@@ -49,10 +49,10 @@ func find(v any, path string) (found any, ok bool) {
 type expander struct {
 	variables variables
 	node      *apitest.Node // the node that the line is about
-	err       error         // the last name that was unknown
+	err       error         // the error for the last unknown name
 }
 
-// reference matches "${NAME}", and "{NAME}", which some names with a dash have.
+// reference matches "${NAME}", and the form "{NAME}" that some names with a dash use.
 var reference = regexp.MustCompile(`\$?\{([\w.\[\]-]+)\}`)
 
 // value returns a copy of v with everything replaced.

@@ -266,8 +266,8 @@ func (c *check) rawToken() error {
 	return nil
 }
 
-// different takes response_value as the name of a member of data, unless the line uses
-// saved values.
+// different checks that response_value differs from unexpected_value. response_value names
+// a member of data, unless the line uses saved values.
 func (c *check) different() error {
 	value := c.arg("response_value")
 	if member, ok := find(c.body, fmt.Sprint("data.", value)); ok {

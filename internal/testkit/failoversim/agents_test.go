@@ -12,8 +12,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// agents has a key for each agent's name. Its state is the secret of the agent with that
-// name, or empty. A secret is a token, a dash and the group into which the agent enrols.
+// agents is the key space of agents, with one key per name. A key's state is the secret of
+// the agent with that name, or empty. A secret is a token, a dash and the group into which
+// the agent enrols.
 var agents = &space{
 	name: "agent",
 	apply: func(state string, op operation) (answer, next string) {
@@ -62,8 +63,8 @@ func (r *register) last(name string) (keystore.Entry, bool) {
 	return e, ok
 }
 
-// changeAgent enrols, replaces or removes an agent. What it knows of the name may be out
-// of date, which causes refusals.
+// changeAgent enrols, replaces or removes an agent. The client's knowledge of the name may
+// be stale, which causes refusals.
 func (c *client) changeAgent(m *master) {
 	k := c.pick(agents, 4)
 	old, known := c.sim.register.last(k.String())

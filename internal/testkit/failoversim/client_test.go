@@ -28,7 +28,7 @@ func (s *sim) newClient(number int) *client {
 // readFunc returns a master's copy of a key's state, and confirms that it was up to date.
 type readFunc func(ctx context.Context, m *master, k key) (string, error)
 
-// run sends random requests until ctx ends, each to any node that takes itself for the
+// run sends random requests until ctx ends, each to any node that believes it is the
 // master.
 func (c *client) run(ctx context.Context) {
 	changes := []func(*client, *master){
@@ -75,8 +75,8 @@ func (c *client) call(m *master, op operation, request func(context.Context) (st
 	return answer
 }
 
-// send runs a request at a master, unless its stores are closed. Some clients are
-// impatient.
+// send runs a request at a master, unless its stores are closed. Some requests get a short
+// timeout.
 func (c *client) send(m *master, what string, request func(context.Context) (string, error)) (sent bool, err error) {
 	if !m.admit() {
 		return false, ledger.ErrDeposed

@@ -10,7 +10,7 @@
 //
 //	TESTUDO_SEEDS=1-1000 go test -v -timeout 1h -run TestSeeds ./internal/testkit/failoversim
 //
-// A seed repeats the cluster and the draws of its faults, but not the order of goroutines
-// or raft's random timeouts. So a failing seed saves its history and logs in a directory,
-// and names it.
+// A seed reproduces the cluster and its faults, but not the order of goroutines or raft's
+// random timeouts. So a failing run saves its history and logs in a directory, and prints
+// the path.
 package failoversim

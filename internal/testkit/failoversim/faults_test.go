@@ -19,7 +19,7 @@ type failure struct {
 	name string
 	// begin starts the fault at a running node, and returns the function that ends it.
 	begin func(*node) (end func())
-	// losesState is true if the node forgets what it has promised.
+	// losesState is true if the node loses its persistent raft state.
 	losesState bool
 }
 
@@ -36,7 +36,8 @@ var failures = []failure{
 	{name: "reset connections", begin: func(n *node) func() { n.sim.network.reset(); return n.sim.network.reset }},
 	{name: "pause the stores", begin: func(n *node) func() { return n.paused.shut() }},
 	{name: "freeze", begin: func(n *node) func() {
-		// Timers of a bubble can't be stopped, so the replica still notices time passing.
+		// Timers in a synctest bubble can't be paused, so the replica still notices time
+		// passing.
 		return all(n.cut(n.sim.nodes, true, true), n.diskHung.shut(), n.paused.shut())
 	}},
 	{name: "hang the disk", begin: func(n *node) func() { return n.diskHung.shut() }},
@@ -109,7 +110,7 @@ func (n *node) killAll() func() {
 }
 
 // cutPower kills the node without closing its connections. An elected master doesn't sync
-// client.keys, so that file loses its end.
+// client.keys, so that file is truncated.
 func (n *node) cutPower() func() {
 	reconnect := n.cut(n.sim.nodes, true, true)
 	n.kill()
@@ -136,7 +137,7 @@ func (n *node) remove() func() {
 	return all(cancel, func() { s.tasks.Go(s.addRemoved) })
 }
 
-// addRemoved makes one attempt to add the nodes that know of their removal.
+// addRemoved makes one attempt to add the nodes that know they were removed.
 func (s *sim) addRemoved() {
 	for _, n := range s.nodes {
 		if p, m := n.process.Load(), s.leader(); m != nil && p.replica.Status().Removed {

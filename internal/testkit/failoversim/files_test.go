@@ -13,11 +13,12 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// largeFile is too large for the log, so such a file travels by digest.
+// largeFile is too large for the log, so the log holds only the digest of such a file.
 const largeFile = 33 << 10
 
-// files has a key for each directory with a pair of files, which always change together.
-// Its state is the first line of both files, or empty if they don't exist.
+// files is the key space of files. Each key is a directory with a pair of files, which
+// always change together. A key's state is the first line of both files, or empty if they
+// don't exist.
 var files = &space{
 	name:  "pair",
 	apply: func(_ string, op operation) (answer, next string) { return answerOK, op.arg },

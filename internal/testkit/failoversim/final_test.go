@@ -60,8 +60,8 @@ func (s *sim) finish() {
 }
 
 // elect returns the node's stores if it is the master, and otherwise asks for a transfer.
-// It ends a term that has seen faults first, because only a takeover repairs the half-done
-// work of clients that gave up.
+// If the current term has seen faults, it first ends that term, because only a takeover
+// repairs the half-done work of clients that gave up.
 func (s *sim) elect(n *node) *master {
 	m := s.leader()
 	if m == nil {
@@ -114,7 +114,7 @@ func (m *master) listFiles(ctx context.Context, content map[string]string) error
 			m.sim.fail("%s still has %s", m.name, e.Path)
 		}
 	}
-	// A master keeps the order of the lines that its file had, so only their set must agree.
+	// A master keeps its file's previous line order, so compare the lines as a set.
 	text, err := m.root.ReadFile(layout.Keys)
 	content[layout.Keys] = strings.Join(slices.Sorted(strings.Lines(string(text))), "")
 	return err

@@ -20,7 +20,8 @@ const fixedAgents = 24
 // fixedGroups are the groups that the first master imports. Nobody deletes them.
 var fixedGroups = []string{agent.DefaultGroup, "db", "mail", "web"}
 
-// members has a key for each fixed agent. Its state lists the agent's groups by priority.
+// members is the key space of group memberships, with one key per fixed agent. A key's
+// state lists the agent's groups by priority.
 var members = &space{
 	name: "member",
 	apply: func(state string, op operation) (answer, next string) {

@@ -65,7 +65,7 @@ func (p *process) leadWhenElected(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.sim.tasks.Go(func() { _ = agents.Run(context.Background()) }) // until Close
+	p.sim.tasks.Go(func() { _ = agents.Run(context.Background()) }) // runs until Close
 	for err == nil && ctx.Err() == nil {
 		p.lead(ctx, local{root, &lockedTree{Tree: tree}, agents}, lease)
 		lease, err = p.replica.WaitLease(ctx)
@@ -118,7 +118,7 @@ func (p *process) lead(ctx context.Context, l local, lease *replica.Lease) {
 	<-ctx.Done()
 }
 
-// takeOver adopts the ledger in the order of package node.
+// takeOver adopts the ledger in the same order as package node does.
 func (m *master) takeOver(ctx context.Context) (err error) {
 	m.files = integrity.NewMaster(integrity.MasterConfig{
 		Node: m.name, Items: manifest.DefaultItems(), Recalculate: 8 * time.Second,

@@ -48,7 +48,7 @@ func (g *gate) pass(ctx context.Context) {
 	}
 }
 
-// link carries data in one direction between two nodes. Like TCP, a link that is cut
+// link carries data in one direction between two nodes. As with TCP, a link that is cut
 // loses nothing: it delivers old data late, unless the connection is reset first.
 type link struct {
 	cut gate
@@ -101,7 +101,7 @@ func newNetwork(names []string, latency time.Duration) *network {
 
 func (n *network) link(from, to string) *link { return n.links[[2]string{from, to}] }
 
-// reset closes all connections, and drops the data that is under way.
+// reset closes all connections, and drops the data in flight.
 func (n *network) reset() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -107,7 +107,7 @@ func (p *process) fail(action string, err error) {
 
 // disk is the fault hook of the replica's files.
 func (p *process) disk(op string) error {
-	if p.replica != nil { // Open runs in the goroutine of the test, which must end the fault
+	if p.replica != nil { // Open runs on the test's goroutine, which must stay free to end the fault
 		time.Sleep(p.sim.diskLatency)
 		p.diskHung.pass(p.alive)
 	}

@@ -48,7 +48,7 @@ func randomRun(s *sim) {
 	s.rand.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 	kinds = kinds[:oneOf(s.rand, 2, 4, 8, len(kinds))]
 	if slices.ContainsFunc(kinds, func(f failure) bool { return f.losesState }) {
-		// Together they could take the state of a majority.
+		// Together these faults could destroy the state of a majority.
 		kinds = slices.DeleteFunc(kinds, func(f failure) bool { return f.name == removal })
 	}
 	s.withClients(4, func() {
@@ -108,7 +108,8 @@ func (s *sim) report(t *testing.T) {
 }
 
 // An isolated master gets one change of each kind. With the real lease it acknowledges
-// none. With a broken one it acknowledges all, the others lose them, and each model objects.
+// none. With a broken lease it acknowledges all of them, the other nodes lose them, and
+// each model reports a violation.
 func TestChecker_CatchesALeaseThatNeedsNoMajority(t *testing.T) {
 	for _, tt := range []struct {
 		broken bool

@@ -7,8 +7,8 @@ import (
 	"testudo/internal/api/access/userdb"
 )
 
-// users has a key for each user's name. Its state is the hash of the user's password, or
-// empty if there is no such user.
+// users is the key space of users, with one key per name. A key's state is the hash of the
+// user's password, or empty if there is no such user.
 var users = &space{
 	name: "user",
 	apply: func(state string, op operation) (answer, next string) {

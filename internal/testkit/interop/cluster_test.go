@@ -29,11 +29,11 @@ type plan struct {
 	enrols    bool   // agents enrol at all nodes
 	listens   bool   // agents connect to all nodes
 	servesAPI bool   // Testudo nodes serve the HTTP API
-	eligible  int    // number of nodes, from the master on, that elect the master
+	eligible  int    // number of master-eligible nodes, counted from the master
 
-	// releases names the Wazuh release of each node or of its installation, from the master
-	// on, such as "4.14". The last one holds for all further nodes. Without any, all have
-	// 4.7.5.
+	// releases names the Wazuh release of each node or its installation, such as "4.14",
+	// starting with the master. The last entry applies to all further nodes. If the list is
+	// empty, all nodes have 4.7.5.
 	releases []string
 }
 
@@ -222,7 +222,7 @@ func (c *cluster) makeOurs(n *node) error {
 			return err
 		}
 	}
-	if err := os.RemoveAll(filepath.Join(n.home, release.FirstPath)); err != nil { // take the release of the Wazuh nodes
+	if err := os.RemoveAll(filepath.Join(n.home, release.FirstPath)); err != nil { // so that the node adopts the release of the Wazuh nodes
 		return err
 	}
 	return os.WriteFile(filepath.Join(n.home, "etc/cluster.json"), c.clusterJSON(), 0o640)
@@ -261,8 +261,8 @@ func (c *cluster) makeTheirs(n *node) error {
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("mkhome: %w: %s", err, output)
 	}
-	// An installation has this program. With it, a Testudo node leaves the API to Wazuh if it
-	// leaves it one of the main services.
+	// Every Wazuh installation has this program. If it exists and one of the main services
+	// is external, a Testudo node leaves the API to Wazuh too.
 	if err := os.WriteFile(filepath.Join(n.home, "bin/wazuh-apid"), nil, 0o640); err != nil {
 		return err
 	}

@@ -170,13 +170,13 @@ func (k *agentSet) differAt(w *node, m, got *tables) string {
 // master's row of an agent and the worker's own.
 func (n *node) overlookRelease(atMaster, own row) {
 	if !n.release().Since(4, 6, 0) {
-		delete(atMaster, "status_code") // the column is younger
+		delete(atMaster, "status_code") // releases before 4.6 lack this column
 		delete(own, "status_code")
 	}
 	if !n.release().HasStatesObject() {
 		return
 	}
-	// Wazuh turns NULL into "" on the way, and a brief report has no time.
+	// Wazuh turns NULL into "" in transit, and a partial update has no timestamp.
 	maps.DeleteFunc(atMaster, func(column string, value any) bool { return value == "" && own[column] == nil })
 	if lag := number(own["last_keepalive"]) - number(atMaster["last_keepalive"]); max(lag, -lag) < 30 {
 		own["last_keepalive"] = atMaster["last_keepalive"]

@@ -15,8 +15,8 @@ import (
 // mastersKey is the content of etc/masters.key in all tests.
 const mastersKey = config.Secret("00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff")
 
-// A Wazuh worker knows only the address of a standby. It works with the founder, and then
-// with the master that is elected after the founder has stopped.
+// A Wazuh worker that knows only a standby's address works with the first master, and with
+// the one elected after the first has stopped.
 func TestFailover(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -88,7 +88,7 @@ func (n *node) masters() failover.Report {
 	return report
 }
 
-// waitForVoters waits until n knows count members that vote.
+// waitForVoters waits until n sees count voting members.
 func (n *node) waitForVoters(count int) {
 	n.cluster.t.Helper()
 	check.Within(n.cluster.t, waitTimeout, func() string {

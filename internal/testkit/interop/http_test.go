@@ -19,9 +19,10 @@ type httpAnswer struct {
 	Body   any // decoded JSON, or the text
 }
 
-// The reference is wazuh-apid on a Wazuh worker under a Wazuh master. A Testudo worker in
-// that cluster must give the same answers. In a second cluster, a Testudo master and the
-// wazuh-apid of its worker must give the same statuses and error numbers as the reference.
+// The expected answers come from wazuh-apid on a Wazuh worker under a Wazuh master. A
+// Testudo worker in that cluster must give the same answers. In a second cluster, a Testudo
+// master and the wazuh-apid of its worker must give the same statuses and error numbers as
+// the reference.
 func TestHTTP(t *testing.T) {
 	need.Reference.Require(t)
 	t.Parallel()
@@ -94,7 +95,7 @@ func (a httpAPI) play() (answers []httpAnswer) {
 		target, body, _ := strings.Cut(rest, " ")
 		status, raw := a.send(token, method, target, body)
 		answer := httpAnswer{Status: status, Body: raw}
-		_ = json.Unmarshal([]byte(raw), &answer.Body) // if this fails, the text stays
+		_ = json.Unmarshal([]byte(raw), &answer.Body) // if this fails, Body keeps the raw text
 		answers = append(answers, answer)
 	}
 	return answers
@@ -121,7 +122,7 @@ func (a httpAnswer) outcome() string {
 			Failed []struct{ Error struct{ Code int } } `json:"failed_items"`
 		}
 	}
-	_ = json.Unmarshal([]byte(text(a.Body)), &v) // other forms have no numbers
+	_ = json.Unmarshal([]byte(text(a.Body)), &v) // other bodies have no error numbers
 	return fmt.Sprintf("status %d, error %d, failed items %v", a.Status, v.Error, v.Data.Failed)
 }
 
@@ -129,21 +130,23 @@ func matchesAny(patterns []string, request string) bool {
 	return regexp.MustCompile(strings.Join(patterns, "|")).MatchString(request)
 }
 
-// otherBodies matches the requests whose answers have the same outcome, but other values.
+// otherBodies matches the requests whose answers have the same outcome but different
+// values.
 var otherBodies = []string{
 	`^GET /$`, // the licence and the time
-	`^GET /(manager|cluster/local)/|endpoint=nothing`, // the node that is asked describes or names itself
-	`/daemons/stats|/logs|/info$|/healthcheck$`,       // times and counters move on
+	`^GET /(manager|cluster/local)/|endpoint=nothing`, // the answer describes or names the node that was asked
+	`/daemons/stats|/logs|/info$|/healthcheck$`,       // times and counters change
 	`^GET /(rules|decoders)[a-z/]*\?limit`,            // each node has its own ruleset
 	`^GET /security/(actions|resources)`,              // the descriptions are our own
 	`^GET /agents/stats/distinct\?limit`,              // Wazuh shows the agents' keys
 }
 
-// otherOutcomes matches the requests for which a Testudo node has another status or error.
+// otherOutcomes matches the requests for which a Testudo node returns a different status or
+// error.
 var otherOutcomes = []string{
 	`^GET /cluster/w2/stats/analysisd`,                            // a Wazuh node reads this file in the home of the node that was asked
 	`^GET /manager/(daemons|logs|configuration/|stats/analysisd)`, // the Wazuh nodes run without these daemons
-	`^GET /mitre/`,                // and without the MITRE database
+	`^GET /mitre/`,                // the Wazuh nodes have no MITRE database
 	`^PUT /rules/files/new\.xml$`, // we refuse an empty upload with error 1912, as specified
 }
 

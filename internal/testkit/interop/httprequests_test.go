@@ -144,7 +144,7 @@ DELETE /groups?groups_list=default,nowhere
 DELETE /security/users?user_ids=1,999
 `
 
-// writes leaves the cluster as it was.
+// writes holds requests that change the cluster. Together they leave it as it was.
 const writes = `
 PUT /agents/003/group/Paris.2
 PUT /agents/003/group/Paris.2

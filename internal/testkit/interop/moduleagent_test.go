@@ -124,7 +124,7 @@ func (c *cluster) startModules(name string, h *host, port int) *realAgent {
 	a := c.newAgent(name)
 	settings := strings.NewReplacer("HOST", h.dir, "LOG", a.log, "PORT", strconv.Itoa(port)).Replace(moduleSettings)
 	a.write("etc/ossec.conf", settings, 0o640)
-	a.write("etc/local_internal_options.conf", "wazuh_modules.task_nice=0\n", 0o640) // or a busy machine starves the scans
+	a.write("etc/local_internal_options.conf", "wazuh_modules.task_nice=0\n", 0o640) // otherwise a busy machine starves the scans
 	a.write(keysFile, moduleAgentKeys(), 0o640)
 	a.run("modules", a.home)
 	return a

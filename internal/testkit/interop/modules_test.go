@@ -68,7 +68,7 @@ func TestModules(t *testing.T) {
 	for _, n := range managers {
 		n.waitAlerts(`"syscheck":{`, changedFiles)
 	}
-	// An agent reports the changed lines from a file's second change on.
+	// An agent reports changed lines only from a file's second change onwards.
 	h.write("realtime/edited", "one\n2\n\"three\"\n")
 	for _, n := range managers {
 		n.waitAlerts(`"diff":`, 1)

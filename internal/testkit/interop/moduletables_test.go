@@ -20,7 +20,7 @@ import (
 // mirror is a table of a manager that must equal a table in one of the agent's own
 // databases.
 type mirror struct {
-	table   string // at the manager
+	table   string // the manager's table
 	file    string // the agent's database
 	source  string // the agent's table
 	columns string // the agent's columns under the manager's names

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// The page of a Testudo worker shows a mixed cluster under a master of each kind. It sends
-// Wazuh's nodes no request that they don't know: verify would find the error in their logs.
+// The page of a Testudo worker shows a mixed cluster under a master of each kind. It must
+// not send Wazuh nodes a request that they don't know; verify would find the error in their
+// logs.
 func TestPage(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := apiCluster(t, p)

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-// of returns the plan with other releases: see plan.releases.
+// of returns a copy of the plan with the given releases; see plan.releases.
 func (p plan) of(releases ...string) plan {
 	p.releases = releases
 	return p
@@ -56,8 +56,8 @@ func inEachRelease(plans ...plan) (all []plan) {
 	return all
 }
 
-// The tests for 4.7.5 pass with real nodes of each release, in both roles. No Testudo node
-// is told the version.
+// The tests for 4.7.5 pass with real nodes of each release, in both roles. The Testudo
+// nodes must find out the version themselves.
 func TestReleases_Files(t *testing.T) {
 	each(t, testFiles, inEachRelease(mixedUnder(theirs), mixedUnder(ours))...)
 }
@@ -174,8 +174,8 @@ func (n *node) upgrade() *node {
 	return next
 }
 
-// Real workers go from 4.7.5 to 4.14 one by one, and the cluster never stops. The Testudo
-// nodes rise with the last of them.
+// Real workers are upgraded from 4.7.5 to 4.14 one by one, and the cluster never stops. The
+// Testudo nodes raise their version once the last worker is upgraded.
 func TestReleases_RollingUpgrade(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)

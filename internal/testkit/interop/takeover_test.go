@@ -83,7 +83,7 @@ func (c *cluster) switchTo(m impl) {
 	}
 	c.master.stop()
 	for _, n := range c.nodes() {
-		check.Within(c.t, waitTimeout, func() string { // a real node's database ends after it
+		check.Within(c.t, waitTimeout, func() string { // a real node's database exits later than the node
 			left, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
 			return strings.Join(left, " ")
 		})

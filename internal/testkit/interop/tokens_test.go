@@ -156,8 +156,8 @@ func (a httpAPI) addUser(admin, name string) (credentials string, id int) {
 	return name + ":" + somePhrase, id
 }
 
-// Under a master of each kind, both kinds of worker log users in, and revoke each other's
-// tokens.
+// Testudo and Wazuh workers log users in and revoke each other's tokens, under either kind
+// of master.
 func TestTokens(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := apiCluster(t, p)
@@ -177,7 +177,7 @@ func TestTokens(t *testing.T) {
 	}, mixedUnder(ours), mixedUnder(theirs))
 }
 
-// checkRevocations has a new user log in at one API, and revokes the tokens at another.
+// checkRevocations logs a new user in at one API, and revokes the tokens at another.
 func checkRevocations(at, other httpAPI, name string) {
 	admin := func() string { return other.login("wazuh:wazuh", "") }
 	user, id := other.addUser(admin(), name)
@@ -206,8 +206,8 @@ func checkRevocations(at, other httpAPI, name string) {
 	other.addUser(admin(), name) // Wazuh would give the next user the same id
 }
 
-// goodToken logs in and uses the token. Only where no Testudo node takes part may it have
-// to try again: a login in the second of a revocation then gives a dead token.
+// goodToken logs in and uses the token. It may retry only if no Testudo node is involved:
+// in Wazuh, a login in the same second as a revocation gives an invalid token.
 func (a httpAPI) goodToken(credentials string) (token string) {
 	t := a.cluster.t
 	t.Helper()

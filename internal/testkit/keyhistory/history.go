@@ -1,9 +1,10 @@
-// Package keyhistory checks enrolment against what its clients observed. A History
-// records each request for a key or a removal, with its timing and outcome. Check
-// compares it with the final state of the nodes and reports violations, such as an id
-// given twice, a lost key, an agent that is locked out, or nodes that differ. The
-// package encodes the documented guarantees (docs/enrolment.md, docs/internals/extensions.md) and
-// doesn't import the code that implements them.
+// Package keyhistory checks that a cluster enrolled agents consistently, based on a history
+// of what the clients observed. A History records each request for a key or a removal, with
+// its timing and outcome. Check compares it with the final state of the nodes and reports
+// violations, such as an id given twice, a lost key, an agent that is locked out, or nodes
+// that differ. The package encodes the documented guarantees
+// (docs/enrolment.md, docs/internals/extensions.md) and doesn't import the code that
+// implements them.
 package keyhistory
 
 import (

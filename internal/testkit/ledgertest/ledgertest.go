@@ -1,4 +1,4 @@
-// Package ledgertest provides a ledger in memory, for testing the owners of its tables
+// Package ledgertest provides an in-memory ledger, to test the stores of replicated state
 // without an election.
 package ledgertest
 

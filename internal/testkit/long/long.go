@@ -1,6 +1,6 @@
-// Package long lets a long test run a small sample by default, and whole with
-// TESTUDO_LONG=1. .ci/run sets the variable for a second pass over the packages that
-// import this one.
+// Package long lets a slow test run a small sample by default, and in full with
+// TESTUDO_LONG=1. .ci/run sets the variable for a second pass over the packages that import
+// this one.
 package long
 
 import (
@@ -10,11 +10,11 @@ import (
 	"strconv"
 )
 
-// Enabled reports whether tests run whole.
+// Enabled reports whether long tests run in full.
 func Enabled() bool { return os.Getenv("TESTUDO_LONG") == "1" }
 
-// Pick returns whole if tests run whole, and otherwise sample: a number of rounds, a
-// duration or a list of cases.
+// Pick returns whole if long tests run in full, and otherwise sample. Use it for a number
+// of rounds, a duration or a list of cases.
 func Pick[T any](sample, whole T) T {
 	if Enabled() {
 		return whole
@@ -22,8 +22,8 @@ func Pick[T any](sample, whole T) T {
 	return sample
 }
 
-// Sample returns all cases if tests run whole, and otherwise every nth, starting with the
-// first.
+// Sample returns all cases if long tests run in full, and otherwise every nth, starting
+// with the first.
 func Sample[S ~[]E, E any](cases S, n int) (sample S) {
 	for i := 0; i < len(cases); i += Pick(n, 1) {
 		sample = append(sample, cases[i])

@@ -1,4 +1,5 @@
-// Package moduletest runs a decoder of module messages against a scripted database.
+// Package moduletest tests the decoders of messages from agents' modules against a scripted
+// database.
 package moduletest
 
 import (
@@ -17,7 +18,7 @@ import (
 // Unreachable is an answer that makes a request fail with an error.
 const Unreachable = "the database is unreachable"
 
-// Node is the database and the sender of a decoder. It records what the decoder does.
+// Node is a fake database and sender for a decoder. It records the decoder's calls.
 type Node struct {
 	// Answers maps requests, without "agent 001 ", to their replies. The default is "ok".
 	Answers map[string]string
@@ -60,7 +61,7 @@ func (n *Node) Send(to module.Socket, message string) {
 	n.Traffic = append(n.Traffic, "send "+string(to)+" "+message)
 }
 
-// Case is a message with the outcome that it must have.
+// Case is a message and its expected outcome.
 type Case struct {
 	Name    string
 	Header  string // "KIND:LOCATION:", if it differs from that of the other cases

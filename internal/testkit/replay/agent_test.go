@@ -69,7 +69,7 @@ type agentRecord struct {
 	Message string
 }
 
-// managerRecord is what Wazuh made of an agent's connection.
+// managerRecord holds what Wazuh recorded for an agent's connection, such as its alerts.
 type managerRecord struct {
 	Alerts []struct {
 		Location string

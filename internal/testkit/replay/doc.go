@@ -1,3 +1,3 @@
-// Package replay has tests that send recorded messages through decoders, database, rules
-// and output, and compare every result with that of Wazuh 4.7.5.
+// Package replay tests that recorded agent messages give the same results as in Wazuh
+// 4.7.5. It sends them through decoders, database, rules and output, and has only tests.
 package replay

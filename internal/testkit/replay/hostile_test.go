@@ -22,8 +22,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// guard decodes messages with a real database, and checks that each concerns only the
-// agent that sent it. It is the database and the sender of its decoders.
+// guard decodes messages with a real database, and checks that each concerns only the agent
+// that sent it. It serves as the decoders' database and sender.
 type guard struct {
 	t        *testing.T
 	agent    string

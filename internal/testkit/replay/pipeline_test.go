@@ -27,8 +27,8 @@ import (
 // host is the host name of the recordings.
 const host = "vm"
 
-// pipeline does the steps of an analysis worker, one message at a time and at the
-// recorded times. It is also the database and the sender of its decoders.
+// pipeline does the steps of an analysis worker, one message at a time and at the recorded
+// times. It also serves as the decoders' database and sender.
 type pipeline struct {
 	modules   module.Decoder
 	engine    *engine.Worker

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// record is one message to wazuh-analysisd, with everything that came of it.
+// record is one message to wazuh-analysisd, with all the output that it caused.
 type record struct {
 	Name, Message string
 	T             float64
@@ -46,7 +46,8 @@ var missingWrites = map[string]string{
 	"sync-inv-check":     `agent 001 syscollector_packages save2 {"attributes":{"name":"p","format":"deb","scan_time":"t","item_id":"i1","checksum":"p"}}`,
 }
 
-// The decoders get Wazuh's recorded answers, so a failure here is not the database's.
+// The decoders get Wazuh's recorded answers, so a failure here can't be caused by the
+// database.
 func TestReplay_RecordedAnswers(t *testing.T) { replay(t, false) }
 
 func TestReplay_RealDatabase(t *testing.T) { replay(t, true) }
@@ -103,14 +104,14 @@ func (x *exception) apply(t *testing.T, want results) {
 	}
 }
 
-// results returns what Wazuh made of the message.
+// results returns Wazuh's recorded output for the message.
 func (r *record) results(t *testing.T) results {
 	t.Helper()
 	want := results{
 		"alerts.json": lines(t, r.AlertsJSON), "archives.json": lines(t, r.ArchivesJSON),
 		"alerts.log": r.AlertsLog, "archives.log": r.ArchivesLog, "requests": "", "sent": "",
 	}
-	if r.ArchivesLog == "" && len(r.ArchivesJSON) > 0 { // of a long event, the recording has only archives.json
+	if r.ArchivesLog == "" && len(r.ArchivesJSON) > 0 { // for a long event, the recording has only archives.json
 		delete(want, "alerts.json")
 		delete(want, "alerts.log")
 		delete(want, "archives.log")

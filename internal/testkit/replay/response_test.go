@@ -57,8 +57,8 @@ func (r *responses) Send(to module.Socket, message string) {
 	r.sent <- string(to) + " " + message + "\n"
 }
 
-// respond sends the responses to an event. Those for all agents are sent in the
-// background, so it waits for as many as Wazuh has sent.
+// respond sends the responses to an event. Responses for all agents are sent in the
+// background, so it waits until there are as many as Wazuh sent.
 func (p *pipeline) respond(t *testing.T, e *event.Event, v *event.Verdict) {
 	t.Helper()
 	if !p.responses.Selects(v.Rule) {

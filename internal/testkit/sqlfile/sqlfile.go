@@ -1,4 +1,4 @@
-// Package sqlfile fills SQLite files for tests.
+// Package sqlfile creates and fills SQLite database files for tests.
 package sqlfile
 
 import (
@@ -36,8 +36,8 @@ func Exec(t testing.TB, path string, statements ...string) {
 	}
 }
 
-// Agent returns the content of a new agent's database, NNN.db, on which the statements
-// have been run.
+// Agent creates a new per-agent database (NNN.db), runs the statements on it and returns
+// the file's content.
 func Agent(t testing.TB, statements ...string) []byte {
 	t.Helper()
 	dir := t.TempDir()
