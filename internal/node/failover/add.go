@@ -24,7 +24,7 @@ func (c *Controller) add(ctx context.Context, name, address string) (message str
 	if c.cfg.Node.Cluster.Disabled {
 		return "", errors.New("the cluster is disabled in " + config.ConfPath)
 	}
-	if err := c.cfg.Node.CheckEligible(); err != nil && c.fixedMaster.Load() { // before the operator copies a key in vain
+	if err := c.cfg.Node.CheckEligible(); err != nil && c.fixedMaster.Load() { // fail early, before the operator copies a key for nothing
 		return "", err
 	}
 	if address != "" {
@@ -57,7 +57,7 @@ func (c *Controller) addSelf(ctx context.Context, address string) error {
 	return own.WaitMember(ctx, c.name())
 }
 
-// addOther invites a connected worker. A master by configuration first founds the election.
+// addOther invites a connected worker to join. A fixed master first founds the election.
 func (c *Controller) addOther(ctx context.Context, name, address string) (string, error) {
 	if !c.master.Load() {
 		return "", errors.New("only the master can add another node; 'testudo ctl masters' shows which node that is")
@@ -112,8 +112,8 @@ func waitJoined(ctx context.Context, own *replica.Replica, name, address string)
 	return own.WaitMember(ctx, name)
 }
 
-// addressOf returns where the other masters will reach a worker: at the given address,
-// at the one in testudo.yaml, or at the one from which it has connected.
+// addressOf returns the address at which the other masters will reach a worker: the given
+// one, the one in testudo.yaml, or the one from which the worker has connected.
 func (c *Controller) addressOf(worker member.Member, given string) (string, error) {
 	list := listed(c.cfg.Node)
 	if i := slices.IndexFunc(list, func(m findmaster.Master) bool { return m.Name == worker.Name }); i >= 0 {
@@ -131,8 +131,8 @@ func (c *Controller) worker(name string) (member.Member, bool) {
 	return member.Member{}, false
 }
 
-// accept makes this worker master-eligible, because the master has invited it. Without
-// the masters' key it can't, so a master can't promote a worker by itself.
+// accept makes this worker master-eligible after an invitation from the master. It needs
+// the masters' key, so a master can't promote a worker on its own.
 func (c *Controller) accept(ctx context.Context, invitation findmaster.Invitation) error {
 	release, err := c.beginCommand()
 	if err != nil {

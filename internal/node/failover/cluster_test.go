@@ -113,7 +113,8 @@ func (c cluster) get(client *apitest.Client, target string) (body string) {
 	return body
 }
 
-// enrol adds an agent through n's API. It repeats the request after an error that says so.
+// enrol adds an agent through n's API. It retries until the request succeeds, or error 1705
+// (name taken) shows that an earlier attempt did.
 func (c cluster) enrol(n *apitest.Node, name string) {
 	c.t.Helper()
 	client := c.admin(n)

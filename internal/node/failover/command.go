@@ -96,7 +96,7 @@ func (c *Controller) Handle(ctx context.Context, payload []byte) ([]byte, error)
 	return json.Marshal(report)
 }
 
-// change runs one command at a time, and returns a sentence about its outcome.
+// change runs one command at a time, and returns a message about its outcome.
 func (c *Controller) change(ctx context.Context, r Request) (string, error) {
 	release, err := c.beginCommand()
 	if err != nil {

@@ -1,6 +1,7 @@
-// Package failover decides which role a node runs (docs/failover.md). A node that isn't
-// master-eligible keeps the role in its configuration. An eligible node is a worker until
-// the election gives it a lease, and the master until that lease ends.
+// Package failover switches a node between the master and worker roles as elections decide
+// (docs/failover.md). A node that isn't master-eligible keeps the role in its
+// configuration. An eligible node is a worker until the election gives it a lease, and the
+// master until that lease ends.
 package failover
 
 import (
@@ -23,14 +24,15 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// RunRole runs a role until ctx ends. The previous role has ended before.
+// RunRole runs a role until ctx ends. It is called only after the previous role has ended.
 type RunRole func(ctx context.Context, role Role) error
 
-// Role describes a role of the node. Only an elected master has more than Master.
+// Role describes a role of the node. The fields other than Master are set only for an
+// elected master.
 type Role struct {
 	Master  bool
 	Lease   ledger.Lease
-	Epoch   uint64       // of the ledger; see replica.Lease.Epoch
+	Epoch   uint64       // the ledger's epoch; see replica.Lease.Epoch
 	Workers net.Listener // the workers' connections; nil if the role opens the port itself
 	Adopted func()       // to be called once all stores have adopted the ledger
 }
@@ -58,8 +60,8 @@ type Controller struct {
 	follower  *findmaster.Worker
 
 	election    atomic.Pointer[election]      // nil unless the node is master-eligible
-	fixedMaster atomic.Bool                   // the role while there is no election
-	master      atomic.Bool                   // the role that is running
+	fixedMaster atomic.Bool                   // whether the node is the master while there is no election
+	master      atomic.Bool                   // whether the running role is master
 	adopted     atomic.Pointer[replica.Lease] // the last lease under which all stores have adopted the ledger
 
 	command chan struct{}       // holds a value while a command changes something
@@ -128,7 +130,7 @@ func (c *Controller) FirstRole() Role {
 // Run runs roles until ctx ends. It fails if the election or a role without a lease
 // fails. An elected master that fails resigns instead, so that another node takes over.
 func (c *Controller) Run(ctx context.Context, run RunRole) (err error) {
-	defer c.Close() // at once, because a master hands over only now
+	defer c.Close() // close at once, because a master doesn't hand over until then
 	var next plan
 	for ctx.Err() == nil && err == nil {
 		next, err = c.runRole(ctx, run, next)
@@ -204,7 +206,8 @@ func (c *Controller) prepareRole(p plan) Role {
 	return Role{Master: true, Lease: p.lease, Epoch: p.lease.Epoch(), Workers: e.port.Lead(p.lease.Term()), Adopted: adopted}
 }
 
-// forgetMasters deletes the list of masters on a master by configuration and its workers.
+// forgetMasters deletes the saved list of masters. It applies to a fixed master and its
+// workers.
 func (c *Controller) forgetMasters() {
 	if slices.ContainsFunc(c.follower.Masters(), func(m findmaster.Master) bool { return m.Name != c.name() }) {
 		c.cfg.Log.Warn("This node starts as a fixed master, although it last followed an elected one. " +
@@ -235,7 +238,8 @@ func isInterruption(err error) bool {
 	return errors.Is(err, context.Canceled) || errors.Is(err, ledger.ErrDeposed)
 }
 
-// betweenRoles stops the running role, calls do, and lets Run follow the plan from do.
+// betweenRoles stops the running role and calls do. Run then follows the plan that do
+// returns.
 func (c *Controller) betweenRoles(ctx context.Context, do func() (plan, error)) error {
 	s := step{do: do, done: make(chan error, 1)}
 	select {

@@ -10,9 +10,9 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// disable ends the election on this node: the last member becomes a master by
-// configuration again, and a removed node a worker. The configuration must already say so,
-// or the next start would give the node another role.
+// disable ends the election on this node: the last member becomes a fixed master again, and
+// a removed node becomes a worker. The configuration must already say so, or the next start
+// would give the node another role.
 func (c *Controller) disable(ctx context.Context, e *election) (string, error) {
 	s := e.replica.Status()
 	role := config.Master
@@ -35,7 +35,7 @@ func (c *Controller) disable(ctx context.Context, e *election) (string, error) {
 	}
 	err = c.betweenRoles(ctx, func() (plan, error) {
 		if role == config.Master {
-			syscall.Sync() // the home was a copy of the ledger, and written without waiting for the disk
+			syscall.Sync() // while the ledger was authoritative, the home's files were written without fsync
 		}
 		if err := c.leaveElection(e); err != nil {
 			return plan{}, err

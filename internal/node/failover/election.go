@@ -33,8 +33,8 @@ type portConfig struct {
 	descriptors   *descriptors.Budget
 }
 
-// openElection opens the port and the replica. It sets cfg.Net. changed, unless it is nil,
-// gets the replica's status after each change.
+// openElection opens the port and the replica. It sets cfg.Net. If changed isn't nil, it
+// receives the replica's status after each change.
 func openElection(ctx context.Context, port portConfig, cfg replica.Config, changed func(replica.Status)) (*election, error) {
 	key, err := masterport.ReadKey(port.keyPath)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -151,7 +151,7 @@ func membersOf(s replica.Status) []findmaster.Master {
 	return list
 }
 
-// bindAddress returns where a node listens that the others reach at address.
+// bindAddress returns the address to listen on for a node that the others reach at address.
 func bindAddress(host, address string) (string, error) {
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// addressPath is the file with the address at which the others reach this node. A node
-// that an operator has added while it was running has no entry in testudo.yaml.
+// addressPath is the file with the address at which the others reach this node. It is
+// needed because a node that was added while running has no entry in testudo.yaml.
 const addressPath = home.MastersDir + "/address"
 
 func (c *Controller) path(name string) string { return filepath.Join(c.cfg.Node.Home, name) }
@@ -49,7 +49,8 @@ func (c *Controller) electionAddress() (string, error) {
 		return address, nil
 	}
 	// A member that has lost its state mustn't become a second master just because its
-	// ossec.conf still says so. The only member may, because no other node can be the master.
+	// ossec.conf still says "master". A sole member may, because no other node can be the
+	// master.
 	saved := c.follower.Masters()
 	if i := slices.IndexFunc(saved, func(m findmaster.Master) bool { return m.Name == c.name() }); i >= 0 && len(saved) > 1 && c.fixedMaster.Load() {
 		return saved[i].Address, nil
@@ -111,7 +112,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 
 func (c *Controller) saveAddress(address string) error {
 	if old, _ := savedAddress(c.cfg.Node); old == address {
-		return nil // spare a full disk the write
+		return nil // skip the write, which could fail on a full disk
 	}
 	options := atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
 	return atomicfile.Write(c.cfg.Home, addressPath, []byte(address+"\n"), options)

@@ -47,9 +47,9 @@ func (c *Controller) ensureKey() (created bool, err error) {
 	return err == nil, err
 }
 
-// found turns a master by configuration into the only member of an election, and waits
-// until it has imported its home into the ledger. If that fails, the node is a master by
-// configuration again. Run finishes or undoes the founding even if ctx ends.
+// found turns a fixed master into the only member of an election, and waits until it has
+// imported its home into the ledger. If that fails, the node is a fixed master again. Run
+// finishes or undoes the founding even if ctx ends.
 func (c *Controller) found(ctx context.Context, address string) error {
 	address, err := c.founderAddress(address)
 	if err != nil {
@@ -109,10 +109,11 @@ func (c *Controller) founderAddress(given string) (string, error) {
 // isFounding reports whether p belongs to a founder that hasn't imported its home.
 func (c *Controller) isFounding(p plan) bool { return p.founded != nil && c.adopted.Load() != p.lease }
 
-// undoFounding makes the founder a master by configuration again. That loses nothing:
-// before the import is complete, no node can join and no change is acknowledged.
+// undoFounding makes the founder a fixed master again. That loses nothing: before the
+// import is complete, no node can join and no change is acknowledged.
 func (c *Controller) undoFounding(p plan, cause error) {
-	// The text alone, because a client would get a generic message for ledger.ErrDeposed.
+	// Don't wrap the error, because a client would get a generic message for
+	// ledger.ErrDeposed.
 	failure := fmt.Sprint("the election wasn't begun, and this node stays the master by configuration: ", cause)
 	if err := c.leaveElection(c.election.Load()); err != nil {
 		failure = fmt.Sprint("the election can't begin: ", cause, "; ending it failed too: ", err)

@@ -14,14 +14,15 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// Only the elected master talks to HAProxy, and it readies a server that its predecessor left drained.
+// Only the elected master talks to HAProxy, and it re-enables a server that its predecessor
+// left drained.
 func TestFailover_NewMasterTakesOverHAProxy(t *testing.T) {
 	t.Parallel()
 	answers := map[string]string{
 		"version": `1`, "global": `{"data":{"hard_stop_after":1}}`, "backends": `{"data":[{"name":"wazuh_reporting"}]}`, "frontends": `{}`,
 		"servers": `{"data":[{"name":"s"}]}`, "native": `[{"stats":[{"name":"s","stats":{"status":"DRAIN"}}]}]`,
 	}
-	var readied sync.Map // by the name of the node, which is its user
+	var readied sync.Map // keyed by node name, which each node uses as its HAProxy user
 	api := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"ready"`) {
 			user, _, _ := r.BasicAuth()

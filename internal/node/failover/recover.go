@@ -32,7 +32,7 @@ func (c *Controller) promote(ctx context.Context, own *replica.Replica, force bo
 	return s.Name + " is the master. The other nodes join as standbys when they return.", err
 }
 
-// backup writes the ledger to a new file, which is whole or absent.
+// backup writes the ledger to a new file atomically.
 func backup(ctx context.Context, own *replica.Replica, path string) error {
 	if !filepath.IsAbs(path) {
 		return fmt.Errorf("%s isn't an absolute path", path)

@@ -24,12 +24,12 @@ import (
 )
 
 const (
-	storesFailing = "stores-failing" // a condition
+	storesFailing = "stores-failing" // name of a health condition
 
 	checkInterval = 250 * time.Millisecond
 	// failTime is how long the stores must fail before a master hands over.
 	failTime = 5 * time.Second
-	// avoidTime is how long a node stays out of such hand-overs if it can't tell, as a
+	// avoidTime is how long a node isn't chosen for such hand-overs if it can't check, as a
 	// standby, whether its stores work again.
 	avoidTime = 10 * time.Minute
 	// minFree is the free space below which a disk counts as full.
@@ -42,7 +42,7 @@ var storeConditions = []string{"keys-not-written", "agent-database-unwritable", 
 
 // storeWatch is the state of WatchStores.
 type storeWatch struct {
-	since      time.Time // of the current failure; zero while the stores work
+	since      time.Time // start of the current failure; zero while the stores work
 	nextTry    time.Time
 	handedOver time.Time
 	avoidUntil time.Time

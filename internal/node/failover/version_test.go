@@ -10,7 +10,8 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// A new master has the cluster's version from the ledger, even if it never saw it as a standby.
+// A new master gets the cluster's version from the ledger, even if it never saw that
+// version as a standby.
 func TestFailover_KeepsTheVersion(t *testing.T) {
 	c := start(t, 3)
 	pinned := c.others(c.master(c.Nodes...))[0]

@@ -14,9 +14,9 @@ import (
 // maxSkipped bounds the broken files that Upload leaves out; each costs two compilations.
 const maxSkipped = 3
 
-// Upload returns an error if the ruleset wouldn't load with the given content in a
-// decoder or rule file. The file need not exist yet; its name is relative to the home.
-// Errors that other files have anyway don't count.
+// Upload returns an error if the ruleset wouldn't load with the given content in a decoder
+// or rule file. The file need not exist yet; its name is relative to the home. Existing
+// errors in other files are ignored.
 func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) error {
 	c := New(cfg, false)
 	if !c.Select()(name) {

@@ -35,7 +35,7 @@ type client struct {
 	http     http.Client
 	base     string // scheme, host and port
 	major    int    // version of the API: 2 or 3
-	version  int64  // of HAProxy's configuration, when the round began
+	version  int64  // version of HAProxy's configuration when the round began
 }
 
 // statusError is an answer whose status isn't 2xx.
@@ -134,7 +134,7 @@ func (c *client) call(ctx context.Context, method, path string, body, answer any
 		return fail(fault.ProxyCredentials, &statusError{code, http.StatusText(code)}, "correct <haproxy_user> and <haproxy_password>, and restart the node")
 	case code/100 != 2:
 		var refusal struct{ Message string }
-		_ = json.Unmarshal(data, &refusal) // the status alone will do
+		_ = json.Unmarshal(data, &refusal) // on error, the status code alone is enough
 		return fail(fault.ProxyRefused, &statusError{code, refusal.Message}, checkProxy)
 	case len(data) > maxAnswer:
 		err = fmt.Errorf("more than %d bytes", maxAnswer)
@@ -161,7 +161,7 @@ func (c *client) send(ctx context.Context, method, path string, body any) (code 
 	request.Header.Set("Content-Type", "application/json")
 	response, err := c.http.Do(request)
 	if err != nil {
-		return 0, nil, errors.Unwrap(err) // without the URL
+		return 0, nil, errors.Unwrap(err) // leave out the URL
 	}
 	defer response.Body.Close()
 	data, err = io.ReadAll(io.LimitReader(response.Body, maxAnswer+1))
@@ -195,7 +195,7 @@ func (c *client) setState(ctx context.Context, name, state string) error {
 	return c.call(ctx, http.MethodPut, c.servers("runtime", name), object{"admin_state": state}, nil)
 }
 
-// detach returns a context for requests that must finish, also while the role ends.
+// detach returns a context for requests that must finish even if the master role ends.
 func detach(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), detachedTimeout)
 }
@@ -221,8 +221,9 @@ func (c *client) commit(ctx context.Context, edits []edit) (err error) {
 	own := "transactions/" + url.PathEscape(transaction.ID)
 	committing := false
 	defer func() {
-		// The API allows only a few open transactions. But deleting one whose commit still
-		// runs can leave the configuration changed, and HAProxy not reloaded.
+		// The API allows only a few open transactions, so delete ours. But not if its
+		// commit may still be running: that can leave the configuration changed and HAProxy
+		// not reloaded.
 		if err != nil && (!committing || statusOf(err) != 0) {
 			ctx, cancel := detach(ctx)
 			defer cancel()

@@ -44,7 +44,7 @@ type world struct {
 	draft   map[string]object // the open transaction
 	reloads int
 
-	states  map[string]string // of servers that aren't UP or DOWN by themselves: "drain" or "maint"
+	states  map[string]string // "drain" or "maint", for servers whose state was set explicitly
 	down    map[string]time.Time
 	sticky  bool // agents return to their server, as with "balance source"
 	nodes   []Node
@@ -55,7 +55,7 @@ type world struct {
 
 type connection struct {
 	server string
-	old    bool // it belongs to a process from before a reload
+	old    bool // the connection belongs to a process from before a reload
 }
 
 func newWorld(t *testing.T, major int, nodes ...string) *world {
@@ -77,7 +77,8 @@ func newWorld(t *testing.T, major int, nodes ...string) *world {
 	return w
 }
 
-// configure gives HAProxy what a master of Wazuh leaves behind, with a server for each node.
+// configure gives HAProxy the configuration that a Wazuh master leaves behind, with a
+// server for each node.
 func (w *world) configure() *world {
 	w.conf["global"]["hard_stop_after"] = 600_000
 	w.conf["backends/b"], w.conf["frontends/b_front"] = object{"name": "b"}, object{"name": "b_front"}

@@ -1,5 +1,5 @@
-// Package haproxy keeps a backend of HAProxy equal to the cluster, through HAProxy's Data
-// Plane API, and spreads the agents evenly over its servers (docs/haproxy.md).
+// Package haproxy keeps an HAProxy backend in step with the cluster's nodes, and balances
+// the agents across them (docs/haproxy.md). It uses HAProxy's Data Plane API.
 //
 // helper.go runs the rounds, plan.go decides, and move.go reconnects agents. client.go and
 // proxy.go talk to the API.
@@ -25,7 +25,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Node is a node that takes agents.
+// Node is a node that accepts agents.
 type Node struct{ Name, Address string }
 
 // Cluster is the helper's view of the cluster.
@@ -41,7 +41,7 @@ type Cluster interface {
 // Config holds what a Helper needs.
 type Config struct {
 	Settings *config.HAProxy
-	Home     string // where relative paths of certificates start
+	Home     string // base directory for relative paths of certificates
 	Self     string // the master's name
 	Cluster  Cluster
 	Grace    time.Duration // how long workers take to connect to a new master
@@ -80,7 +80,7 @@ const (
 
 	defaultPort = 1514
 	minHardStop = 2 * time.Minute
-	// repeatAfter is the least time between two reloads for the same edits. Each reload
+	// repeatAfter is the minimum time between two reloads for the same edits. Each reload
 	// disturbs all agents.
 	repeatAfter = 10 * time.Minute
 )
@@ -160,7 +160,7 @@ func (h *Helper) round(ctx context.Context, first bool, seen *Status) error {
 	}
 	seen.Checked, seen.Servers = time.Now(), p.servers
 	for _, s := range p.servers {
-		if strings.HasPrefix(s.State, "DRAIN") { // by a master that stopped during a migration
+		if strings.HasPrefix(s.State, "DRAIN") { // left by a master that stopped during a migration
 			h.Log.Warn("A server was found DRAIN; making it ready. Use the state MAINT to take a server out.", "server", logging.Cut(s.Name))
 			if err := c.setState(ctx, s.Name, "ready"); err != nil {
 				return err
@@ -194,7 +194,7 @@ func (h *Helper) nodes() (nodes []Node, misnamed []string) {
 	return nodes, misnamed
 }
 
-// flaw returns the worst thing in p that only the operator can mend, or nil.
+// flaw returns the most serious problem in p that only the operator can fix, or nil.
 func flaw(p proxy, ch change, misnamed []string, port int) error {
 	for _, s := range p.servers {
 		if s.State == "" && !slices.Contains(ch.remove, s.Name) {
@@ -225,7 +225,7 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 		count += len(ids)
 	}
 	if needed := hardStopAfter(count, nodes, h.Settings); needed > p.hardStop {
-		// The value counts only at the next reload, when the cluster may have grown.
+		// The value takes effect only at the next reload, when the cluster may have grown.
 		p.global["hard_stop_after"] = json.RawMessage(fmt.Sprint(max(2*needed, minHardStop).Milliseconds()))
 		edits = append(edits, edit{http.MethodPut, "configuration/global", p.global})
 	}

@@ -19,15 +19,15 @@ const (
 	maxBackoff = time.Hour
 )
 
-// imbalance is what the helper remembers until the servers are in balance.
+// imbalance is the helper's backoff state, kept until the servers are balanced.
 type imbalance struct {
-	next    time.Time     // no agent is moved earlier
+	next    time.Time     // no agent is moved before this time
 	backoff time.Duration // the last wait
 	surplus int           // connections that had to move the last time
 }
 
-// rebalance asks the surplus agents of each server to reconnect. Moves that don't help, as
-// with "balance source", become ever rarer.
+// rebalance asks the surplus agents of each server to reconnect. It backs off if the moves
+// don't help, as with "balance source".
 func (h *Helper) rebalance(ctx context.Context, c *client, servers []Server) error {
 	moves, state := planMoves(servers, h.Settings.Tolerance), &h.imbalance
 	switch {
@@ -80,8 +80,9 @@ func (h *Helper) migrate(ctx context.Context, c *client, before []Server, agents
 	return first
 }
 
-// reconnectTo is like reconnect, but drains the servers other than the batch's meanwhile.
-// If it can't make one ready again, the next round does, on this master or on another.
+// reconnectTo is like reconnect, but meanwhile drains all servers except those of the
+// batch. If it can't make a server ready again, the next round does so, on this master or
+// on another.
 func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch) (err error) {
 	if b.server == "" {
 		return h.reconnect(ctx, c, b)
@@ -103,7 +104,7 @@ func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch) (err error
 	}()
 	for _, s := range servers {
 		if s.Name != b.server && s.Name != b.spare && s.takesAgents() {
-			drained = append(drained, s.Name) // also if the answer gets lost
+			drained = append(drained, s.Name) // record it first, in case the answer gets lost
 			request, cancel := detach(ctx)    // the cleanup could overtake an abandoned request
 			err := cmp.Or(c.setState(request, s.Name, "drain"), ctx.Err())
 			cancel()
@@ -128,7 +129,8 @@ func (c *client) readTargets(ctx context.Context, b batch) ([]Server, error) {
 }
 
 // reconnect asks agents to reconnect, chunk by chunk. It stops as soon as they would have
-// nowhere to go, but not for a chunk that fails: the next may be on another node.
+// nowhere to go. It continues after a failed chunk, because the next chunk may be on
+// another node.
 func (h *Helper) reconnect(ctx context.Context, c *client, b batch) (failure error) {
 	for chunk := range slices.Chunk(b.agents, h.Settings.ChunkSize) {
 		if _, err := c.readTargets(ctx, b); err != nil {

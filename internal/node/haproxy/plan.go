@@ -17,9 +17,9 @@ type change struct {
 	add    []Node
 }
 
-// planServers returns the change that makes the servers equal to the nodes, none of which
-// is excluded. A server without a node stays until HAProxy itself has found it down for
-// long enough, because a new master doesn't know the workers that are still to connect.
+// planServers returns the change that gives each node one server. nodes must not contain
+// excluded nodes. A server without a node stays until HAProxy itself has found it down for
+// long enough, because a new master doesn't know which workers have yet to connect.
 func planServers(nodes []Node, servers []Server, set *config.HAProxy) (ch change) {
 	ch.add = slices.Clone(nodes)
 	for _, s := range servers {
@@ -88,8 +88,9 @@ type batch struct {
 // or takes none. Those agents come last, so that HAProxy fills the emptiest servers.
 // Agents of a node to which HAProxy had no connections are left alone.
 //
-// The server of the master, self, is never the only ready one: if the master died, the other
-// servers would stay drained. Its spare has just been filled, and so attracts few agents.
+// The master's server (self) is never the only ready one: if the master died, the other
+// servers would stay drained. So a spare server stays ready too. The spare has just been
+// filled, and so attracts few agents.
 func planMigration(before, after []Server, agents map[string][]string, self string, tolerance float64) (batches []batch) {
 	after = slices.Clone(after)
 	for i, s := range after {
@@ -125,8 +126,8 @@ func planMigration(before, after []Server, agents map[string][]string, self stri
 	return batches
 }
 
-// hardStopAfter returns for how long an old process of HAProxy must keep its connections,
-// so that a migration ends first.
+// hardStopAfter returns how long an old HAProxy process must keep its connections, so that
+// a migration can finish first.
 func hardStopAfter(agents, nodes int, s *config.HAProxy) time.Duration {
 	pause := seconds(s.ChunkPause)
 	return pause/time.Duration(s.ChunkSize)*time.Duration(agents) + 2*time.Duration(max(nodes, 1))*max(pause, settleTime)

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	maxFrontends = 64   // frontends of others whose ports a round reads
-	maxServers   = 4096 // in the backend
+	maxFrontends = 64   // maximum number of other frontends whose ports a round reads
+	maxServers   = 4096 // maximum number of servers in the backend
 )
 
 // Server is one server of the backend.
@@ -27,10 +27,11 @@ type Server struct {
 	Connections int    `json:"connections"`
 
 	weight int
-	lasted time.Duration // for how long it has had its State
+	lasted time.Duration // how long the server has been in its State
 }
 
-// takesAgents reports whether HAProxy sends new connections to s, and has no doubt about it.
+// takesAgents reports whether HAProxy sends new connections to s, and no health check of s
+// is failing.
 func (s Server) takesAgents() bool {
 	return (s.State == "UP" || s.State == "no check") && s.weight > 0
 }
@@ -47,7 +48,7 @@ type proxy struct {
 
 func (c *client) frontend() string { return c.settings.Backend + "_front" }
 
-// readProxy reads the state of HAProxy. port is that for agents.
+// readProxy reads the state of HAProxy. port is the agents' port.
 func (c *client) readProxy(ctx context.Context, port int) (p proxy, err error) {
 	var backends, frontends []struct{ Name string }
 	for path, into := range map[string]any{"backends": &backends, "frontends": &frontends, "global": &p.global} {
@@ -93,8 +94,8 @@ type process struct {
 	}
 }
 
-// readServers reads the backend's servers from the configuration and from the statistics. The
-// API's runtime/servers isn't used, because it takes some drained servers for "maint".
+// readServers reads the backend's servers from the configuration and from the statistics.
+// The API's runtime/servers isn't used, because it reports some drained servers as "maint".
 func (c *client) readServers(ctx context.Context) ([]Server, error) {
 	var configured []struct{ Name, Address string }
 	if err := c.read(ctx, c.servers("configuration", ""), &configured); err != nil {
