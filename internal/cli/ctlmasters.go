@@ -63,7 +63,7 @@ func (c *mastersStatusCmd) Run(e *env) error {
 	if err == nil {
 		err = c.print(e, report)
 	}
-	if err == nil && !ctl.AreMastersWell(report) {
+	if err == nil && !ctl.AreMastersHealthy(report) {
 		return codeError(exitUnhealthy)
 	}
 	return err

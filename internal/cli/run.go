@@ -65,7 +65,7 @@ func (r *runner) reportProblems() error {
 
 // run runs the node until a signal ends it or it fails.
 func (r *runner) run() (err error) {
-	garbage.Limit()
+	garbage.Tune()
 	as := ""
 	if r.original {
 		as = clusterdName

@@ -30,9 +30,9 @@ type APIConf struct {
 	Intervals     struct {
 		RequestTimeout float64 `json:"request_timeout"` // seconds
 	} `json:"intervals"`
-	HTTPS APIConfTLS `json:"https"`
-	Logs  APIConfLog `json:"logs"`
-	CORS  APIConfWeb `json:"cors"`
+	HTTPS APIConfTLS  `json:"https"`
+	Logs  APIConfLog  `json:"logs"`
+	CORS  APIConfCORS `json:"cors"`
 	Cache struct {
 		Enabled bool    `json:"enabled"`
 		Time    float64 `json:"time"`
@@ -73,8 +73,8 @@ type APIConfLog struct {
 	} `json:"max_size"`
 }
 
-// APIConfWeb is the "cors" section of api.yaml.
-type APIConfWeb struct {
+// APIConfCORS is the "cors" section of api.yaml.
+type APIConfCORS struct {
 	Enabled     bool        `json:"enabled"`
 	Source      string      `json:"source_route"`
 	Expose      HeaderNames `json:"expose_headers"`
@@ -152,7 +152,7 @@ func defaultAPIConf() APIConf {
 	c.Intervals.RequestTimeout = 10
 	c.HTTPS = APIConfTLS{Enabled: true, Key: "server.key", Certificate: "server.crt", CA: "ca.crt", Protocol: "TLSv1.2"}
 	c.Logs.Level, c.Logs.Format, c.Logs.MaxSize.Size = "info", "plain", "1M"
-	c.CORS = APIConfWeb{Source: "*", Expose: HeaderNames{text: "*"}, Allow: HeaderNames{text: "*"}}
+	c.CORS = APIConfCORS{Source: "*", Expose: HeaderNames{text: "*"}, Allow: HeaderNames{text: "*"}}
 	c.Cache.Enabled, c.Cache.Time = true, 0.75
 	c.Access.LoginAttempts, c.Access.BlockTime, c.Access.Requests = 50, 300, 300
 	c.Upload.RemoteCommands.LocalFile = APIConfCommands{Allow: true, Exceptions: []string{}}

@@ -180,9 +180,9 @@ func changesTable(changes []replica.Change, now time.Time, width int) string {
 	return screen.Table([]screen.Column{{Title: "master"}, {Title: "term", Right: true}, {Title: "took over", Right: true}, {Title: "reason"}}, rows, width)
 }
 
-// AreMastersWell reports whether an election, if there is one, has a master and only
+// AreMastersHealthy reports whether an election, if there is one, has a master and only
 // healthy members.
-func AreMastersWell(r failover.Report) bool {
+func AreMastersHealthy(r failover.Report) bool {
 	election := why.DescribeElection(r.Replica)
 	if election == nil {
 		return true

@@ -63,7 +63,7 @@ func TestMastersText(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			wantTexts(t, MastersText(tt.report, now, 0), tt.want...)
-			if got := AreMastersWell(tt.report); got != tt.well {
+			if got := AreMastersHealthy(tt.report); got != tt.well {
 				t.Errorf("well: %t", got)
 			}
 		})

@@ -50,7 +50,7 @@ func (x *exam) judgeOpenFiles(limit int, of string) {
 	const remedy = "Raise the limit: LimitNOFILE= in the unit, or 'ulimit -n' where the node is started."
 	enrolled := 0
 	_, _ = keyadmin.Each(x.Home, func(agent.Key) { enrolled++ }) // another check reports unreadable keys
-	admitted := descriptors.Admits(limit, len(x.cfg.Remote.Syslog))
+	admitted := descriptors.MaxAgents(limit, len(x.cfg.Remote.Syslog))
 	text := fmt.Sprintf("%s may have %d files open, enough for at least %d agents; enrolled: %d.", of, limit, admitted, enrolled)
 	if admitted < max(enrolled, fewAgents) {
 		x.warn(remedy, "%s", text)

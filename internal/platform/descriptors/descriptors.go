@@ -124,9 +124,9 @@ func (b *Budget) Agents() *Share {
 // A node has at most this many shares of each size, and a large one for each syslog port.
 const largeShares, mediumShares, smallShares = 1, 9, 10
 
-// Admits returns how many agents can connect to a node with the given limit of open files, if
-// all its other servers take their full shares.
-func Admits(limit, syslogPorts int) int {
+// MaxAgents returns how many agents can connect to a node with the given limit of open
+// files, if all its other servers take their full shares.
+func MaxAgents(limit, syslogPorts int) int {
 	b := New(limit, nil, nil)
 	for i, size := range slices.Concat(slices.Repeat([]Size{Large}, largeShares+syslogPorts),
 		slices.Repeat([]Size{Medium}, mediumShares), slices.Repeat([]Size{Small}, smallShares)) {

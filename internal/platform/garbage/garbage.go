@@ -28,9 +28,9 @@ const (
 	minGarbage = 16 << 20
 )
 
-// Limit makes the process adapt its GC percentage to the size of its live heap.
+// Tune makes the process adapt its GC percentage to the size of its live heap.
 // It does nothing if GOGC is set.
-func Limit() {
+func Tune() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}

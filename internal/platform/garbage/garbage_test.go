@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-func TestLimit_LeavesAnOperatorsChoice(t *testing.T) {
+func TestTune_LeavesAnOperatorsChoice(t *testing.T) {
 	before := debug.SetGCPercent(100)
 	defer debug.SetGCPercent(before)
 	t.Setenv("GOGC", "200")
-	Limit()
+	Tune()
 	if got := debug.SetGCPercent(before); got != 100 {
 		t.Errorf("%d, want what it was", got)
 	}

@@ -25,13 +25,13 @@ type Peer struct {
 // New returns a Peer on conn, and closes conn when the test ends.
 func New(t *testing.T, conn net.Conn) *Peer {
 	p := &Peer{T: t, Conn: conn, Last: 1000}
-	p.Speak(NewKey(t, Key))
+	p.UseKey(NewKey(t, Key))
 	t.Cleanup(p.Close)
 	return p
 }
 
-// Speak switches to another key for both directions.
-func (p *Peer) Speak(key *wire.Key) {
+// UseKey switches to another key for both directions.
+func (p *Peer) UseKey(key *wire.Key) {
 	p.Key, p.Dec = key, wire.NewDecoder(p.Conn, key, wire.DefaultLimits())
 }
 

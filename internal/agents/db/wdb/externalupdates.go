@@ -69,13 +69,13 @@ func updateStatement(u *agentreport.Update, ids []agent.ID, withCode bool) strin
 		set += fmt.Sprintf(", node_name = %s, last_keepalive = CASE WHEN %s THEN %d ELSE last_keepalive END", quote(u.Node), isNewer, u.Seen)
 		applies += " OR " + isNewer
 	}
-	return "global sql UPDATE agent SET " + set + " WHERE id > 0 AND " + agentreport.IsAmong(ids) + " AND (" + applies + ")"
+	return "global sql UPDATE agent SET " + set + " WHERE id > 0 AND " + agentreport.IDCondition(ids) + " AND (" + applies + ")"
 }
 
 // ReportAgain marks agents for sending to the master.
 func (e *External) ReportAgain(ctx context.Context, ids []agent.ID) error {
 	for batch := range slices.Chunk(ids, agentreport.LookupBatch) {
-		if err := e.client.run(ctx, "global sql UPDATE agent SET sync_status = 'syncreq' WHERE "+agentreport.IsAmong(batch)); err != nil {
+		if err := e.client.run(ctx, "global sql UPDATE agent SET sync_status = 'syncreq' WHERE "+agentreport.IDCondition(batch)); err != nil {
 			return err
 		}
 	}

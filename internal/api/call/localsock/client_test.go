@@ -28,7 +28,7 @@ func call(t *testing.T, o ClientOptions, command string, test func(t *testing.T,
 	synctest.Test(t, func(t *testing.T) {
 		near, far := memnet.Pipe()
 		p := peertest.New(t, far)
-		p.Speak(nil)
+		p.UseKey(nil)
 		c := newClient(near, o)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan outcome, 1)
@@ -159,7 +159,7 @@ func TestCall_Serialised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := memnet.Pipe()
 		p := peertest.New(t, far)
-		p.Speak(nil)
+		p.UseKey(nil)
 		c := newClient(near, ClientOptions{})
 		texts := make(chan outcome, 2)
 		var calling sync.WaitGroup

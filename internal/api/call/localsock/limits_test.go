@@ -29,7 +29,7 @@ func bubble(t *testing.T, c Commands, o Options, test func(t *testing.T, s *Serv
 			near, far := memnet.Pipe()
 			s.accept(far)
 			p := peertest.New(t, near)
-			p.Speak(nil)
+			p.UseKey(nil)
 			synctest.Wait()
 			return p
 		})

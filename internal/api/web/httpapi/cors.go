@@ -13,9 +13,9 @@ import (
 
 // cors lets web pages of other origins call the API. It never applies to the node's own
 // page. A nil *cors allows nothing.
-type cors struct{ config.APIConfWeb }
+type cors struct{ config.APIConfCORS }
 
-func newCORS(settings config.APIConfWeb) *cors {
+func newCORS(settings config.APIConfCORS) *cors {
 	if !settings.Enabled {
 		return nil
 	}

@@ -49,7 +49,7 @@ func TestMaster_Undecryptable(t *testing.T) {
 		w := newWorld(t, nil)
 		w.join("w2").Close()
 		g := w.dial("10.0.0.2")
-		g.Speak(peertest.NewKey(t, strings.Repeat("x", 32)))
+		g.UseKey(peertest.NewKey(t, strings.Repeat("x", 32)))
 		_ = g.Try(1, "hello", "w2 wazuh worker 4.7.5")
 		w.dial("10.0.0.3").Ask("hello", "w3 other worker 4.7.5")
 		synctest.Wait()

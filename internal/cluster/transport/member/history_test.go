@@ -82,7 +82,7 @@ func TestMaster_RemembersStrangers(t *testing.T) {
 		w := newWorld(t, nil)
 		for _, host := range []string{"10.0.0.4", "10.0.0.5", "10.0.0.4"} {
 			g := w.dial(host)
-			g.Speak(peertest.NewKey(t, strings.Repeat("x", 32)))
+			g.UseKey(peertest.NewKey(t, strings.Repeat("x", 32)))
 			_ = g.Try(1, "hello", "w1 wazuh worker 4.7.5")
 			synctest.Wait()
 			g.Close()

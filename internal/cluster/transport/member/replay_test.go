@@ -84,7 +84,7 @@ type replay struct {
 }
 
 func newReplay(t *testing.T, g *peertest.Peer, base string, fromWorker bool) *replay {
-	g.Speak(goldenKey(t))
+	g.UseKey(goldenKey(t))
 	return &replay{t: t, guest: g, frames: readRecording(t, base), fromWorker: fromWorker, learned: map[string]string{}, seen: map[string]int{}}
 }
 
