@@ -80,14 +80,8 @@ func writeManVerb(b *strings.Builder, verb *kong.Node) {
 	for _, argument := range verb.Positional {
 		fmt.Fprintf(b, ".TP\n.I %s\n%s\n", roff(argument.Summary()), roff(argument.Help))
 	}
-	for _, f := range verb.Flags {
-		name := f.String()
-		if f.Tag.Negatable != "" {
-			name += ", --no-" + f.Name
-		}
-		if !f.Hidden {
-			fmt.Fprintf(b, ".TP\n.B %s\n%s\n", roff(name), roff(f.Help))
-		}
+	for _, f := range visibleFlags(verb) {
+		fmt.Fprintf(b, ".TP\n.B %s\n%s\n", roff(flagSummary(f)), roff(f.Help))
 	}
 	for _, child := range visibleVerbs(verb) {
 		writeManVerb(b, child)

@@ -16,6 +16,19 @@ func visibleVerbs(verb *kong.Node) []*kong.Node {
 	return slices.DeleteFunc(slices.Clone(verb.Children), func(child *kong.Node) bool { return child.Hidden })
 }
 
+// visibleFlags returns the flags of verb itself that aren't hidden.
+func visibleFlags(verb *kong.Node) []*kong.Flag {
+	return slices.DeleteFunc(slices.Clone(verb.Flags), func(f *kong.Flag) bool { return f.Hidden })
+}
+
+// flagSummary returns the forms of a flag, such as "-c, --config=FILE".
+func flagSummary(f *kong.Flag) string {
+	if f.Tag.Negatable != "" {
+		return f.String() + ", --no-" + f.Name
+	}
+	return f.String()
+}
+
 // findVerb descends from verb through the subcommands that words name. It returns the
 // deepest command found and the remaining words.
 func findVerb(verb *kong.Node, words []string) (*kong.Node, []string) {

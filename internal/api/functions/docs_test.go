@@ -1,9 +1,7 @@
 package functions
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -18,11 +16,8 @@ import (
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/testkit/docpage"
 )
-
-var update = flag.Bool("update", false, "write the table of docs/internals/functions.md")
-
-const page = "../../../docs/internals/functions.md"
 
 // wazuhFunctions lists, by module, the functions that the API of Wazuh 4.7.5 to 4.14 calls.
 var wazuhFunctions = map[string]string{
@@ -126,30 +121,9 @@ func TestTable_HasAllOfWazuh(t *testing.T) {
 	}
 }
 
-// TestDocs checks that docs/internals/functions.md lists the functions. With -update, it
-// rewrites the table.
+// TestDocs checks that docs/internals/functions.md lists the functions.
 func TestDocs(t *testing.T) {
-	list := fullRegistry(t).Functions()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const begin, end = "<!-- functions -->\n", "<!-- end of functions -->"
-	before, rest, hasBegin := strings.Cut(string(text), begin)
-	_, after, hasEnd := strings.Cut(rest, end)
-	if !hasBegin || !hasEnd {
-		t.Fatalf("%s lacks the markers %q and %q", page, begin, end)
-	}
-	now := before + begin + presentTable(list) + end + after
-	if now == string(text) {
-		return
-	}
-	if !*update {
-		t.Fatal("docs/internals/functions.md does not show the functions as they are: go test ./internal/api/functions -run TestDocs -update")
-	}
-	if err := os.WriteFile(page, []byte(now), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	docpage.Check(t, "../../../docs/internals/functions.md", "functions", presentTable(fullRegistry(t).Functions()))
 }
 
 // A function that only Testudo has says so in its module's name, so that no client

@@ -47,6 +47,9 @@ type EPSLimit struct {
 	Timeframe int // length of the window in seconds
 }
 
+// defaultEPSTimeframe is the Timeframe of an <eps> section that sets none.
+const defaultEPSTimeframe = 10
+
 // Ruleset lists the files with decoders, rules and lists. Paths are relative to the
 // installation directory.
 type Ruleset struct {

@@ -65,7 +65,7 @@ func (d *daemonReader) analysisGlobal(section *ossecxml.Element) {
 // 0, events are not limited.
 func (d *daemonReader) eps(section *ossecxml.Element, at map[string]*field) {
 	limit := &d.config.Analysis.EPS
-	limit.Timeframe = 10
+	limit.Timeframe = defaultEPSTimeframe
 	d.options(section, "global.limits.eps.", at)
 	if limit.Maximum == 0 {
 		d.warnf(section.Line, epsMaximum, "is missing or 0: events are not limited")

@@ -1,18 +1,21 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
-// TestDocs_NameEverySetting checks that docs/configuration.md names every setting
-// that a node reads.
+const settingsPage = "docs/reference/settings.md"
+
+// TestDocs_NameEverySetting checks that the page names every setting that a node reads.
 func TestDocs_NameEverySetting(t *testing.T) {
 	named := map[string]bool{}
-	text, err := os.ReadFile("../../../docs/configuration.md")
+	text, err := os.ReadFile("../../../" + settingsPage)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +30,66 @@ func TestDocs_NameEverySetting(t *testing.T) {
 	for i := range fields {
 		path := fields[i].path
 		if name := path[strings.LastIndexByte(path, '.')+1:]; !named[name] {
-			t.Errorf("docs/configuration.md does not name %s", path)
+			t.Errorf("%s does not name %s", settingsPage, path)
 		}
 	}
+}
+
+// TestDocs_Defaults checks the page's defaults against those that "node -t -v" shows.
+// Every key of testudo.yaml and every interval must have one.
+func TestDocs_Defaults(t *testing.T) {
+	text, err := os.ReadFile("../../../" + settingsPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	documented := documentedDefaults(string(text))
+	c := Default("")
+	// The page gives the defaults that apply once the section exists.
+	c.Cluster.Disabled, c.Auth.Present, c.Analysis.EPS.Timeframe = false, true, defaultEPSTimeframe
+	for _, s := range c.Explain() {
+		if got, ok := documented[s.Path]; ok && got != "required" && plainValue(got) != plainValue(s.Value) {
+			t.Errorf("%s: the default of %s is %s, not %s", settingsPage, s.Path, s.Value, got)
+		}
+	}
+	for _, f := range slices.Concat(settingFields(), intervalFields()) {
+		if _, ok := documented[f.path]; !ok {
+			t.Errorf("%s has no default for %s", settingsPage, f.path)
+		}
+	}
+}
+
+// documentedDefaults reads the tables whose second column is "Default", and returns the
+// defaults by path. A name in code in the first heading, such as `<auth>`, is the start
+// of every path. The names of a row share one default, or have one each. A remark may
+// follow a semicolon.
+func documentedDefaults(page string) map[string]string {
+	defaults := map[string]string{}
+	for _, table := range regexp.MustCompile(`(?m)^\|([^|]*)\| Default \|.*\n((?:\|.*\n)+)`).FindAllStringSubmatch(page, -1) {
+		prefix := ""
+		if _, section, ok := strings.Cut(table[1], "`"); ok {
+			prefix = strings.Trim(section, "`<> ") + "."
+		}
+		for row := range strings.Lines(table[2]) {
+			cells := strings.Split(row, "|")
+			list, _, _ := strings.Cut(cells[2], ";")
+			values := strings.Split(list, ",")
+			for i, name := range strings.Split(cells[1], ",") {
+				defaults[prefix+strings.Trim(name, "` ")] = strings.TrimSpace(values[min(i, len(values)-1)])
+			}
+		}
+	}
+	return defaults
+}
+
+// plainValue makes values comparable: it drops quotes and a unit after a space, and
+// turns flags into 0 or 1, and times into seconds.
+func plainValue(text string) string {
+	text, _, _ = strings.Cut(strings.Trim(text, "`\""), " ")
+	if d, err := time.ParseDuration(text); err == nil {
+		return fmt.Sprint(d.Seconds())
+	}
+	if plain, ok := map[string]string{"yes": "1", "true": "1", "no": "0", "false": "0", "none": ""}[text]; ok {
+		return plain
+	}
+	return text
 }

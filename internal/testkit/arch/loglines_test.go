@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// TestLogLines checks that the code still has every log line that docs/logs.md quotes.
+// TestLogLines checks that the code still has every log line that
+// docs/reference/log-lines.md quotes.
 func TestLogLines(t *testing.T) {
-	const root, name = "../../..", "docs/logs.md"
+	const root, name = "../../..", "docs/reference/log-lines.md"
 	text, err := os.ReadFile(root + "/" + name)
 	if err != nil {
 		t.Fatal(err)
