@@ -5,7 +5,7 @@
 //
 // The exit code is 0 on success, 1 on failure (with the reason in one line on standard
 // error) and 2 for a usage error. wazuh-clusterd keeps Wazuh's exit codes
-// (docs/daemons.md#running-as-wazuh-clusterd).
+// (docs/reference/wazuh.md#running-as-wazuh-clusterd).
 package cli
 
 import (

@@ -17,7 +17,7 @@ import (
 )
 
 // clusterdName is the name of Wazuh's cluster daemon. Under this name the program uses
-// that daemon's flags and exit codes (docs/daemons.md#running-as-wazuh-clusterd).
+// that daemon's flags and exit codes (docs/reference/wazuh.md#running-as-wazuh-clusterd).
 const clusterdName = home.Daemon
 
 // daemonNames lists the names of the Wazuh daemons that this program can replace.

@@ -13,7 +13,7 @@ import (
 
 // controlName is the name of Wazuh's cluster inspection tool. Under this name the
 // program uses that tool's flags, output format and exit codes
-// (docs/daemons.md#running-as-cluster_control).
+// (docs/reference/wazuh.md#running-as-cluster_control).
 const controlName = "cluster_control"
 
 const controlUsage = `usage: cluster_control [-h] [-d] [-fn [NODE ...]] [-fs [STATE ...]]

@@ -17,7 +17,7 @@ import (
 
 // ctlCmd groups the subcommands of "testudo ctl", which query a running node about its
 // cluster. It also accepts the options of cluster_control
-// (docs/daemons.md#running-as-cluster_control).
+// (docs/reference/wazuh.md#running-as-cluster_control).
 type ctlCmd struct {
 	Nodes  ctlNodesCmd  `cmd:"" help:"List the nodes."`
 	Agents ctlAgentsCmd `cmd:"" hidden:"" help:"List the agents of the cluster."`

@@ -150,7 +150,7 @@ func (m *madeHome) localLogs() string {
 		}
 	}
 	if m.lacksLogins {
-		text += "This machine has no journal and no syslog file, so its logins raise no alerts (docs/local-logs.md)."
+		text += "This machine has no journal and no syslog file, so its logins raise no alerts (docs/get-logs-in.md)."
 	}
 	return strings.TrimSpace(text)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // commonNames maps JSON field names to the aliases that all commands share
-// (docs/cli.md). Many reports take their field names from a protocol or an earlier
+// (docs/reference/commands.md). Many reports take their field names from a protocol or an earlier
 // release. Those fields stay, and their values are repeated under the alias.
 var commonNames = map[string]struct {
 	name   string

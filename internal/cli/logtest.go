@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// logtestCmd shows which decoder and rule match a log line (docs/logtest.md).
+// logtestCmd shows which decoder and rule match a log line (docs/writing-rules.md#try-a-log-line).
 type logtestCmd struct {
 	homeFlag
 	Line     string `arg:"" optional:"" help:"The log line. If neither it nor --file is given, lines come from standard input or a prompt."`

@@ -254,7 +254,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 	s.files.roster.ExpectWorkers(ctx, m.member)
 	if m.listener == nil {
 		if m.listener, err = member.Listen(ctx, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port))); err != nil {
-			return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/logs.md)
+			return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/reference/log-lines.md)
 		}
 	}
 	r.group.Add("integrity", m.files.Run)

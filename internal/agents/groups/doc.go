@@ -1,6 +1,6 @@
 // Package groups manages the configuration files that are shared with groups of agents. A
 // group is a directory in etc/shared, whose files are sent to the group's agents as one
-// file, merged.mg (docs/agents.md#shared-files).
+// file, merged.mg (docs/reference/agents.md#shared-files).
 //
 // Create, Remove and List manage the directories. A Builder runs on the master and
 // writes a merged.mg for every group and for every multigroup, which is a combination

@@ -20,7 +20,7 @@ const openAttempts = 10
 // chunk_size may be larger.
 const maxChunk = 45 << 10
 
-// transfer sends one package to one agent (docs/agent-upgrades.md#what-happens).
+// transfer sends one package to one agent (docs/reference/agent-upgrades.md#steps-of-an-upgrade).
 type transfer struct {
 	ask   func(ctx context.Context, id agent.ID, request []byte) ([]byte, error)
 	agent agent.ID

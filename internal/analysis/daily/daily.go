@@ -1,5 +1,5 @@
 // Package daily archives old logs and mails daily reports, as wazuh-monitord does
-// (docs/alerts.md#old-files). It signs and compresses the finished files of alerts,
+// (docs/reference/alerts.md#old-files). It signs and compresses the finished files of alerts,
 // archives and the firewall log, and rotates logs/ossec.log.
 //
 // Each round lists the files and does whatever is missing, so it catches up after downtime

@@ -32,7 +32,7 @@ var tables = []struct{ field, title string }{
 var relatedOrder = []string{"location", "srcip", "user", "rule", "group", "level", "filename"}
 
 // report summarises the alerts of one day in the text of Wazuh's daily reports
-// (docs/alerts.md#daily-reports).
+// (docs/reference/alerts.md#daily-reports).
 type report struct {
 	c      *config.Report
 	filter forward.Filter

@@ -20,7 +20,7 @@ type Header struct {
 }
 
 // ParseHeader parses the event's text as RFC 5424, as RFC 3164 with any common time stamp,
-// or as the output of journalctl, each with or without <PRI> (docs/syslog.md#headers). It
+// or as the output of journalctl, each with or without <PRI> (docs/reference/inputs.md#headers). It
 // returns false if it finds nothing that Parse hasn't found.
 func (e *Event) ParseHeader(h *Header) bool {
 	if e.offsetsFit() {

@@ -1,6 +1,6 @@
 // Package module defines the interfaces and helpers shared by the decoders of messages from
 // agents' modules. Modules send these messages instead of log lines: changed files,
-// inventory, results of policies and more (docs/modules.md). Each subpackage decodes one
+// inventory, results of policies and more (docs/reference/modules.md). Each subpackage decodes one
 // kind.
 package module
 

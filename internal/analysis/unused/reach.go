@@ -1,6 +1,6 @@
 // Package unused finds the settings that have no effect with the loaded ruleset. These are
 // responses and destinations that no rule can reach, and entries of <ruleset> that select
-// nothing (docs/configuration.md#settings-without-effect).
+// nothing (docs/reference/settings.md#settings-without-effect).
 package unused
 
 import (

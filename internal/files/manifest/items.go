@@ -10,7 +10,7 @@ import (
 const AllFiles = "all"
 
 // Item is one synchronised directory, as configured under "files" in cluster.json
-// (docs/integrity.md#what-is-synchronised).
+// (docs/reference/files.md#what-is-synchronised).
 type Item struct {
 	// Key is the directory relative to the installation directory, with a trailing
 	// slash: "etc/rules/".
@@ -48,7 +48,7 @@ type Items struct {
 }
 
 // DefaultItems returns a new copy of the default list of synchronised directories
-// (docs/integrity.md#what-is-synchronised).
+// (docs/reference/files.md#what-is-synchronised).
 func DefaultItems() Items {
 	all := func(key string, removeEmpty bool, description string) Item {
 		return Item{

@@ -3,7 +3,7 @@ package manifest
 import "errors"
 
 // ErrMetadata is returned when the JSON doesn't have the format described in
-// docs/integrity.md, docs/internals/integrity-exchange.md.
+// docs/files.md, docs/internals/integrity-exchange.md.
 var ErrMetadata = errors.New("malformed metadata")
 
 // ErrLimit is returned when the JSON exceeds a size limit.

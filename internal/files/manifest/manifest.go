@@ -2,7 +2,7 @@
 // such lists. It also defines the synchronised directories (items). It does no file I/O,
 // and every value that it returns may be shared between goroutines.
 //
-// Its JSON is the format of files_metadata.json (docs/integrity.md,
+// Its JSON is the format of files_metadata.json (docs/files.md,
 // docs/internals/integrity-exchange.md).
 package manifest
 
@@ -36,7 +36,7 @@ type Entry struct {
 	// Digest is the BLAKE2b-512 of the content.
 	Digest Digest
 	// Merged is the "merged" flag received from a peer
-	// (docs/integrity.md#what-is-synchronised). We treat merged files as ordinary ones
+	// (docs/reference/files.md#what-is-synchronised). We treat merged files as ordinary ones
 	// and always write false.
 	Merged bool
 	// Size is the file's length in bytes, or SizeUnknown if the entry came from a peer.

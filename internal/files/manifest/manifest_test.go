@@ -85,7 +85,7 @@ func TestManifest_SumIsOverPathKeyAndDigest(t *testing.T) {
 }
 
 func TestDigest_Text(t *testing.T) {
-	// The digest of an empty file, from docs/integrity.md#what-is-synchronised.
+	// The digest of an empty file, from docs/reference/files.md#what-is-synchronised.
 	const empty = "786a02f742015903c6c6fd852552d272912f4740e15847618a86e217f71f5419" +
 		"d25e1031afee585313896444934eb04b903a685b1448b755d56f701afe9be2ce"
 	if got := DigestOf(nil).String(); got != empty {

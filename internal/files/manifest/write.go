@@ -80,7 +80,7 @@ func (a *appender) object(entries []Entry) {
 
 // appendEntry appends `"path": {…}` for one entry. It always writes "merged": false,
 // because Wazuh can't do anything useful with true
-// (docs/integrity.md#what-is-synchronised).
+// (docs/reference/files.md#what-is-synchronised).
 func appendEntry(b []byte, e *Entry) []byte {
 	b = jsontext.AppendASCII(b, e.Path)
 	b = append(b, `: {"mod_time": `...)

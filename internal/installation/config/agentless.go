@@ -10,7 +10,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// Agentless holds the <agentless> sections (docs/agentless.md). They are read only if the
+// Agentless holds the <agentless> sections (docs/get-logs-in.md#check-a-device-with-a-script). They are read only if the
 // node runs AgentlessService.
 type Agentless struct {
 	Checks   []AgentlessCheck

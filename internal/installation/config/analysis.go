@@ -8,7 +8,7 @@ import (
 )
 
 // Analysis holds the settings of event analysis, from ossec.conf and the internal
-// options analysisd.* (docs/analysis.md). They are read only if AnalysisEmbedded is
+// options analysisd.* (docs/get-logs-in.md). They are read only if AnalysisEmbedded is
 // true.
 type Analysis struct {
 	JSONAlerts   bool // <jsonout_output>: write alerts.json

@@ -19,7 +19,7 @@ const (
 	APITLSDir   = "api/configuration/ssl"
 )
 
-// APIConf holds the settings of the HTTP API (docs/api.md#settings). The fields are in
+// APIConf holds the settings of the HTTP API (docs/reference/api.md#settings). The fields are in
 // the order in which they appear in JSON.
 type APIConf struct {
 	Host          string `json:"host"`

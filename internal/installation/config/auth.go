@@ -12,7 +12,7 @@ import (
 )
 
 // Auth holds the enrolment settings: the section <auth> of ossec.conf and the internal
-// options auth.* (docs/configuration.md#auth-enrolment). They are ignored if an
+// options auth.* (docs/reference/settings.md#auth-enrolment). They are ignored if an
 // external daemon handles enrolment; see Enrols.
 type Auth struct {
 	Present          bool // the <auth> section exists; without it, the node enrols no agents
@@ -37,7 +37,7 @@ type Auth struct {
 }
 
 // AuthForce is <force>: the conditions under which a new agent may replace one with the
-// same name or address (docs/enrolment.md#when-a-name-or-address-is-taken).
+// same name or address (docs/enrolment.md#reuse-a-name-or-address).
 type AuthForce struct {
 	Enabled             bool
 	KeyMismatch         bool

@@ -13,7 +13,7 @@ import (
 )
 
 // checker validates an enabled <cluster> section. It runs Wazuh's checks in Wazuh's
-// order (docs/configuration.md#cluster), then checks for mistakes that Wazuh only notices at
+// order (docs/reference/settings.md#cluster), then checks for mistakes that Wazuh only notices at
 // run time.
 type checker struct {
 	*report

@@ -86,7 +86,7 @@ const (
 	Worker Role = "worker"
 )
 
-// Cluster is the <cluster> section (docs/configuration.md#cluster).
+// Cluster is the <cluster> section (docs/reference/settings.md#cluster).
 type Cluster struct {
 	Present  bool // ossec.conf has the section; without it, the cluster is disabled
 	Disabled bool
@@ -143,7 +143,7 @@ func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
 // Intervals are the periods, time-outs and sizes of cluster.json
-// (docs/configuration.md#clusterjson).
+// (docs/reference/settings.md#clusterjson).
 type Intervals struct {
 	Worker        WorkerIntervals
 	Master        MasterIntervals
@@ -224,7 +224,7 @@ func Default(home string) *Config {
 // DebugLevel returns the log level (0 is info, 1 is debug, 2 is debug2), given the
 // number of -d flags on the command line. If the option wazuh_clusterd.debug is
 // non-zero, it overrides the flags. If it is invalid, the level is 0
-// (docs/configuration.md#internal-options).
+// (docs/reference/settings.md#internal-options).
 func (c *Config) DebugLevel(flags int) int {
 	switch {
 	case c.DebugUnusable:

@@ -3,7 +3,7 @@ package config
 import "time"
 
 // Agents holds the options about agents in the section <global> of ossec.conf
-// (docs/agents.md#states).
+// (docs/agents.md#notice-silent-agents).
 type Agents struct {
 	// DisconnectionTime is how long an agent may be silent before it counts as
 	// disconnected. It is also how often the node checks for such agents. It is at
@@ -15,7 +15,7 @@ type Agents struct {
 }
 
 // Backup holds the settings for backups of the agent database, from <wdb><backup
-// database="global"> in ossec.conf (docs/databases.md#backups).
+// database="global"> in ossec.conf (docs/reference/databases.md#backups).
 type Backup struct {
 	Enabled  bool
 	Interval time.Duration // time between backups; at least 1 s
@@ -23,7 +23,7 @@ type Backup struct {
 }
 
 // DatabaseOptions are the internal options wazuh_db.*
-// (docs/configuration.md#internal-options). Only OpenFiles has an effect; the others
+// (docs/reference/settings.md#internal-options). Only OpenFiles has an effect; the others
 // are merely returned when a client asks the database socket for its configuration.
 // Each field's comment gives the option's name.
 type DatabaseOptions struct {
@@ -39,7 +39,7 @@ type DatabaseOptions struct {
 }
 
 // SharedOptions are the internal options remoted.* about the groups' shared files
-// (docs/agents.md#shared-files).
+// (docs/reference/agents.md#shared-files).
 type SharedOptions struct {
 	Reload time.Duration // shared_reload: time between scans of the groups' files
 	Merge  bool          // merge_shared: combine each group's files into merged.mg

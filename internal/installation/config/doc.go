@@ -1,6 +1,6 @@
 // Package config reads and validates a node's settings at start-up. They come from
 // etc/ossec.conf, internal_options.conf, local_internal_options.conf, cluster.json and
-// etc/testudo.yaml (docs/configuration.md).
+// etc/testudo.yaml (docs/reference/settings.md).
 //
 // Load returns typed values with all defaults filled in, and reports all problems at
 // once, each with its file and line. For errors 3004, 3005 and 3006, Problem.Text is

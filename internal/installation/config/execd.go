@@ -9,7 +9,7 @@ import (
 )
 
 // Execd holds the options of <active-response> that concern the commands on the node's
-// own machine (docs/active-response.md#commands-on-the-node).
+// own machine (docs/reference/active-response.md#commands-on-the-node).
 type Execd struct {
 	// Disabled is set if the first <disabled> of all sections says yes. As in Wazuh, that
 	// turns off all commands on this machine, not only those of its own section.

@@ -18,7 +18,7 @@ const HAProxySetting = "cluster." + haproxySection
 
 const haproxySection = "haproxy_helper"
 
-// HAProxy is the section <haproxy_helper> of <cluster> (docs/haproxy.md#settings).
+// HAProxy is the section <haproxy_helper> of <cluster> (docs/reference/haproxy.md#settings).
 type HAProxy struct {
 	Disabled          bool
 	Address, Protocol string // these two, Port, User and Password are for the Data Plane API

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// LocalFiles holds the <localfile> sections (docs/local-logs.md). They are read only if the
+// LocalFiles holds the <localfile> sections (docs/get-logs-in.md#read-this-machines-logs). They are read only if the
 // node runs LocalLogService. A mistake in them is never more than a warning.
 type LocalFiles struct {
 	List     []LocalFile

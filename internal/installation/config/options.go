@@ -16,7 +16,7 @@ type optionValue struct {
 }
 
 // readDebug applies the option wazuh_clusterd.debug
-// (docs/configuration.md#internal-options). The local file overrides the shipped one.
+// (docs/reference/settings.md#internal-options). The local file overrides the shipped one.
 //
 // A missing file is not an error. Wazuh requires the shipped file, but treating its
 // absence as an error here would do nothing except disable the -d flag.

@@ -17,7 +17,7 @@ import (
 
 const multipleSections = "There are multiple cluster sections in configuration. Using only last section."
 
-// clusterReader reads the <cluster> section (docs/configuration.md#cluster). A checker
+// clusterReader reads the <cluster> section (docs/reference/settings.md#cluster). A checker
 // validates the values afterwards.
 type clusterReader struct {
 	*report

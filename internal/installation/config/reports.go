@@ -8,7 +8,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// Reports holds the <reports> sections (docs/alerts.md#daily-reports). They are read only
+// Reports holds the <reports> sections (docs/reference/alerts.md#daily-reports). They are read only
 // if the node runs MonitorService.
 type Reports struct {
 	List     []Report

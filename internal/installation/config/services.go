@@ -11,7 +11,7 @@ import (
 )
 
 // Service is a job that either the node or one of Wazuh's daemons does
-// (docs/daemons.md#services-that-follow-the-installation).
+// (docs/reference/wazuh.md#services-that-follow-the-installation).
 type Service int
 
 // The services. The first four are the main ones; see IsMain.

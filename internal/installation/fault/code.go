@@ -2,7 +2,7 @@ package fault
 
 import "strconv"
 
-// Code is a Wazuh error number (docs/errors.md).
+// Code is a Wazuh error number (docs/reference/errors.md).
 type Code int
 
 // Codes that the cluster uses. Code.Text returns the message of each.

@@ -1,7 +1,7 @@
 package fault
 
 // Codes that the API returns for requests about agents, groups, files and daemons
-// (docs/errors.md#all-numbers).
+// (docs/reference/errors.md#all-numbers).
 const (
 	PoolUnusable      Code = 900 // Wazuh's API can't start its child process
 	PoolBroken        Code = 901 // the child process of Wazuh's API died

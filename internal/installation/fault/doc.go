@@ -1,5 +1,5 @@
 // Package fault defines Wazuh's numbered errors, with their codes, fixed messages and
-// classes (docs/errors.md). It also defines their printed form, and the JSON in which nodes
+// classes (docs/reference/errors.md). It also defines their printed form, and the JSON in which nodes
 // send them to each other (docs/internals/wire.md#errors).
 //
 // Parse treats a peer's payload as untrusted data. It looks names up in fixed tables,

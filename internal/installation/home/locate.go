@@ -44,7 +44,7 @@ func LocateNew(flag string) string {
 }
 
 // Default returns the home that commands use if none is specified
-// (docs/home.md#the-default-home).
+// (docs/reference/home.md#the-default-home).
 func Default() string { return usualPlaces().existing() }
 
 func locate(flag, variable string, executables []string, fallback func() string) (dir, why string) {

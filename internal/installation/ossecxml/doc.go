@@ -3,7 +3,7 @@
 // Each element records its line, for error messages.
 //
 // Wazuh repairs the text and then passes it to a strict XML parser
-// (docs/configuration.md#cluster). That gives these rules:
+// (docs/reference/settings.md#cluster). That gives these rules:
 //
 //   - "<!--" starts a comment. Any other '<' starts a tag only if an optional '/', a
 //     word character and at least one more character follow it, and then a '>' on the

@@ -3,7 +3,7 @@ package release
 import "time"
 
 // The traits in this file concern the ports at which agents connect and enrol
-// (docs/releases.md#agents-of-later-releases).
+// (docs/reference/wazuh.md#agents-of-later-releases).
 
 // DisconnectionTime returns the default of agents_disconnection_time.
 func (r Release) DisconnectionTime() time.Duration {

@@ -16,7 +16,7 @@ import (
 )
 
 // Auto is the value of the setting "version" that makes a node follow its cluster's version
-// (docs/releases.md#choose-the-version).
+// (docs/reference/wazuh.md#the-version-that-a-node-presents).
 const Auto = "auto"
 
 // Source says where a node's release came from.

@@ -1,7 +1,7 @@
 package release
 
 // The traits of a home's configuration, ruleset and users
-// (docs/releases.md#take-over-a-home-and-give-it-back).
+// (docs/reference/wazuh.md#homes-of-later-releases).
 
 // HasIndexer reports whether <indexer> and <vulnerability-detection> replace
 // <vulnerability-detector>, with its policies in rbac.db.

@@ -1,5 +1,5 @@
 // Package release describes the releases of Wazuh and their differences, and chooses the
-// version that a node reports (docs/releases.md).
+// version that a node reports (docs/reference/wazuh.md#releases).
 package release
 
 import (

@@ -1,5 +1,5 @@
 // Package upkeep restores a running node's directories, lock, pid files and sockets if
-// another process deletes or replaces them (docs/daemons.md).
+// another process deletes or replaces them (docs/reference/wazuh.md#daemons).
 package upkeep
 
 import (

@@ -7,7 +7,7 @@ import (
 	"sort"
 )
 
-// Rows is a table that an agent synchronises with its node (docs/modules.md). Its rows
+// Rows is a table that an agent synchronises with its node (docs/reference/modules.md). Its rows
 // are sorted by key.
 type Rows interface {
 	Len() int

@@ -51,7 +51,7 @@ type storeWatch struct {
 
 // WatchStores checks the stores of a master-eligible node until ctx ends. An elected master
 // whose stores fail for five seconds hands over to a node whose stores work
-// (docs/failover.md#a-master-whose-stores-fail).
+// (docs/reference/failover.md#a-master-whose-stores-fail).
 func (c *Controller) WatchStores(ctx context.Context) error {
 	var w storeWatch
 	for lifecycle.Sleep(ctx, checkInterval) {

@@ -1,5 +1,5 @@
 // Package filecheck validates synchronised files before a master distributes them:
-// client.keys, the ruleset and the agent.conf of each group (docs/held-files.md).
+// client.keys, the ruleset and the agent.conf of each group (docs/files.md#repair-a-file-that-is-held-back).
 package filecheck
 
 import (

@@ -131,7 +131,7 @@ func (c *client) readServers(ctx context.Context) ([]Server, error) {
 }
 
 // edits returns the requests that make a change and create whatever p lacks. The names are
-// Wazuh's (docs/haproxy.md#what-the-master-changes).
+// Wazuh's (docs/reference/haproxy.md#what-the-master-changes).
 func (c *client) edits(p proxy, ch change, port int) (list []edit) {
 	s, front := c.settings, c.frontend()
 	post := func(path string, body object) { list = append(list, edit{http.MethodPost, path, body}) }

@@ -1,5 +1,5 @@
 // Package services decides which services a node runs itself and which it leaves to Wazuh's
-// daemons (docs/daemons.md). The table of services is in package config.
+// daemons (docs/reference/wazuh.md#daemons). The table of services is in package config.
 package services
 
 import (

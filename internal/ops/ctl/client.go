@@ -1,6 +1,6 @@
 // Package ctl queries a running node about its cluster and formats the answers. It
 // serves `testudo ctl` and our replacement for Wazuh's cluster_control, whose output
-// formats are in classic.go (docs/ctl.md).
+// formats are in classic.go (docs/troubleshooting.md).
 package ctl
 
 import (

@@ -1,6 +1,6 @@
 // Package doctor checks a node's home directory, and the node itself if it is running.
 // Each check reports its result and, for a problem, a remedy
-// (docs/ctl.md#testudo-doctor). It changes nothing.
+// (docs/reference/diagnosis.md#testudo-doctor). It changes nothing.
 package doctor
 
 import (

@@ -24,7 +24,7 @@ const (
 )
 
 // enrolment checks the socket, port, certificate and password that agents need to enrol
-// (docs/configuration.md#auth-enrolment).
+// (docs/reference/settings.md#auth-enrolment).
 func (x *exam) enrolment(ctx context.Context) {
 	auth := &x.cfg.Auth
 	switch {

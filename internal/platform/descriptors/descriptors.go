@@ -1,5 +1,5 @@
 // Package descriptors divides the open-file limit among a node's servers, so that
-// connections can't use up all file descriptors (docs/listener.md#open-files).
+// connections can't use up all file descriptors (docs/reference/inputs.md#open-files).
 //
 // The node keeps a reserve. Each server claims a fixed share of the remainder, and the
 // agents get the rest. No server can use another's share, so none can starve another.

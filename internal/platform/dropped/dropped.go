@@ -1,5 +1,5 @@
 // Package dropped counts and logs the inputs that a node drops or truncates, each with its
-// sender and reason (docs/monitoring.md#dropped-inputs).
+// sender and reason (docs/reference/dropped-inputs.md).
 package dropped
 
 import (

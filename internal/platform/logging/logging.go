@@ -1,5 +1,5 @@
 // Package logging writes a node's log in the line format of Wazuh's cluster.log
-// (docs/logs.md):
+// (docs/reference/log-lines.md):
 //
 //	2026/11/22 11:29:01 INFO: [Worker w1] [Integrity check] Finished in 0.008s. key="a value"
 //

@@ -1,6 +1,6 @@
 // Package proxy finds the real address of a client behind a load balancer. It reads the
 // PROXY protocol, versions 1 and 2, and X-Forwarded-For. It trusts only the balancers that
-// the operator has listed (docs/haproxy.md#real-addresses).
+// the operator has listed (docs/haproxy.md#pass-on-the-real-addresses).
 //
 // The package consumes the header and nothing else, so a server goes on reading from its
 // own *net.TCPConn.

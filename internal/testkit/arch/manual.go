@@ -98,7 +98,7 @@ func (p *page) addAnchor(heading string) {
 }
 
 // resolve returns an error unless target exists. A target is a path from the root of
-// the module with an optional anchor, such as docs/rules.md#changes.
+// the module with an optional anchor, such as docs/ruleset.md#limits.
 func (m *manual) resolve(target string) error {
 	name, anchor, hasAnchor := strings.Cut(target, "#")
 	if _, err := fs.Stat(m.root, name); err != nil {

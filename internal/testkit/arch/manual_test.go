@@ -1,10 +1,14 @@
 package arch
 
 import (
+	"bytes"
+	"io/fs"
 	"os"
 	"slices"
 	"testing"
 	"testing/fstest"
+
+	"testudo/internal/testkit/check"
 )
 
 // TestManual checks that every relative link in the module's Markdown files resolves,
@@ -15,9 +19,32 @@ func TestManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, problem := range slices.Concat(
-		m.checkLinks(), m.checkIndex("README.md", "docs"), m.checkIndex("docs/internals/README.md", "docs/internals"),
+		m.checkLinks(), m.checkIndex("README.md", "docs"),
+		m.checkIndex("docs/reference/README.md", "docs/reference"), m.checkIndex("docs/internals/README.md", "docs/internals"),
 	) {
 		t.Error(problem)
+	}
+}
+
+// TestManual_StaysShort keeps the pages that a newcomer reads within their sizes.
+func TestManual_StaysShort(t *testing.T) {
+	root := os.DirFS("../../..")
+	for _, limit := range []struct {
+		pattern      string
+		pages, words int
+	}{{"README.md", 1, 700}, {"ARCHITECTURE.md", 1, 1800}, {"docs/*.md", 24, 32_000}} {
+		names, err := fs.Glob(root, limit.pattern)
+		check.Must(t, err)
+		words := 0
+		for _, name := range names {
+			text, err := fs.ReadFile(root, name)
+			check.Must(t, err)
+			words += len(bytes.Fields(text))
+		}
+		if words == 0 || words > limit.words || len(names) > limit.pages {
+			t.Errorf("%s has %d pages and %d words, and may have %d and %d; move details to docs/reference or docs/internals",
+				limit.pattern, len(names), words, limit.pages, limit.words)
+		}
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 var ErrNoBackup = errors.New("no such backup of the agent database")
 
 // BackupOptions configures the directory, interval and number of backups
-// (docs/databases.md#backups).
+// (docs/reference/databases.md#backups).
 type BackupOptions struct {
 	// Dir is the backup directory, which is created if it is missing. The default is
 	// backup/db in the installation directory that holds the database.

@@ -30,6 +30,6 @@ type Counts struct {
 	ByNode   map[string]map[string]int `json:"by_node"` // by node, then by status
 }
 
-// Statuses returns the connection states of an agent (docs/agents.md#states) in display
+// Statuses returns the connection states of an agent (docs/agents.md#notice-silent-agents) in display
 // order.
 func Statuses() []string { return []string{"active", "disconnected", "pending", "never_connected"} }

@@ -1,5 +1,5 @@
 // Package census marks silent agents as disconnected, and counts agents by status and node
-// (docs/agents.md#states).
+// (docs/agents.md#notice-silent-agents).
 //
 // Every node that runs its own agent database runs a census on it. A worker doesn't
 // send its results to the master. The master decides from its own database, in which

@@ -1,5 +1,5 @@
 // Package inventory manages the per-agent databases of inventory, monitored files and
-// policy results (docs/databases.md). Each is a file queue/db/NNN.db. Agent 000 is the
+// policy results (docs/reference/databases.md). Each is a file queue/db/NNN.db. Agent 000 is the
 // manager itself. The package agenttable executes the commands; this package decides when
 // they run and when they are committed.
 //

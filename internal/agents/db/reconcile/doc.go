@@ -1,5 +1,5 @@
 // Package reconcile keeps the agent database in step with client.keys and the group
-// directories (docs/agents.md#the-database-follows-the-files). The agent table has a row
+// directories (docs/reference/agents.md#the-database-follows-the-files). The agent table has a row
 // for each agent in etc/client.keys and for no other, the group table lists the directories
 // in etc/shared, and the row of agent 0 describes this node.
 //

@@ -58,7 +58,7 @@ func sleep(ctx context.Context, args string) reply {
 }
 
 // backup answers "backup create", "backup get" and "backup restore"
-// (docs/databases.md#backups).
+// (docs/reference/databases.md#backups).
 func (s *Server) backup(ctx context.Context, args string) reply {
 	action, rest, _ := cut(args)
 	switch action {

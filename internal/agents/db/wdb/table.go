@@ -22,7 +22,7 @@ func (s *Server) table() map[string]*actor {
 
 func (s *Server) globalVerbs() []verb {
 	return []verb{
-		// Maintenance and raw SQL (docs/internals/agentdb-socket.md, docs/databases.md).
+		// Maintenance and raw SQL (docs/internals/agentdb-socket.md, docs/reference/databases.md).
 		{name: "backup", group: "db", flags: slow, do: s.backup},
 		{name: "sql", group: "db", do: s.sql},
 		{name: "vacuum", group: "db", flags: argsOptional | slow, do: s.vacuum},

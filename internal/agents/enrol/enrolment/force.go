@@ -7,7 +7,7 @@ import (
 )
 
 // Force holds the rules for replacing an existing agent when a new agent wants its id,
-// name or address (docs/enrolment.md#when-a-name-or-address-is-taken). Durations count
+// name or address (docs/enrolment.md#reuse-a-name-or-address). Durations count
 // in whole seconds.
 type Force struct {
 	Enabled             bool

@@ -11,7 +11,7 @@ import (
 // maxInterval is the largest time.Duration that is a whole number of seconds.
 const maxInterval = time.Duration(math.MaxInt64 / int64(time.Second) * int64(time.Second))
 
-// ParseInterval parses a duration such as "1h" (docs/configuration.md#auth-enrolment).
+// ParseInterval parses a duration such as "1h" (docs/reference/settings.md#auth-enrolment).
 // The number is decimal, octal (prefix 0) or hexadecimal (prefix 0x). The unit is s, m,
 // h or d, and defaults to seconds. Text after the unit is ignored.
 func ParseInterval(text string) (time.Duration, error) {

@@ -8,7 +8,7 @@ import (
 )
 
 // Settings holds the <auth> section of a node's configuration
-// (docs/configuration.md#auth-enrolment).
+// (docs/reference/settings.md#auth-enrolment).
 type Settings struct {
 	Port             int
 	Disabled         bool

@@ -33,7 +33,7 @@ type Owner struct{ UID, GID int }
 
 // Password returns the enrolment password, like ReadPassword. If the file doesn't
 // exist, Password creates it with a random password and logs the file's name
-// (docs/configuration.md#auth-enrolment).
+// (docs/reference/settings.md#auth-enrolment).
 func Password(root confine.Dir, own Owner, log *slog.Logger) (agent.Secret, error) {
 	password, err := ReadPassword(root)
 	if errors.Is(err, fs.ErrNotExist) {

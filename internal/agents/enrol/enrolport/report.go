@@ -24,7 +24,7 @@ const (
 	linesAtOnce    = 100
 )
 
-// reporter writes the log lines of the enrolment port (docs/logs.md#enrolment-port).
+// reporter writes the log lines of the enrolment port (docs/reference/log-lines.md#enrolment-port).
 type reporter struct {
 	log       *slog.Logger
 	recurring logging.Recurring

@@ -300,7 +300,7 @@ func TestWorker_Answer(t *testing.T) {
 }
 
 // The replacement rules use the agent's state in the database. Rules in a message
-// override those in the settings (docs/enrolment.md#when-a-name-or-address-is-taken).
+// override those in the settings (docs/enrolment.md#reuse-a-name-or-address).
 func TestForce(t *testing.T) {
 	const old = 2 * time.Hour
 	gone := enrolment.Existing{Status: agent.Disconnected, DisconnectedAt: ago(old), AddedAt: ago(old)}

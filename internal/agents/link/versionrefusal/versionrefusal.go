@@ -1,5 +1,5 @@
 // Package versionrefusal tells the operator when agents are refused for being newer than
-// the node, and how to admit them (docs/releases.md#agents-of-later-releases).
+// the node, and how to admit them (docs/reference/wazuh.md#agents-of-later-releases).
 package versionrefusal
 
 import (

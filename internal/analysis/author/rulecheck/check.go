@@ -2,7 +2,7 @@
 // that can't fire, and constructs that load but don't do what they appear to.
 //
 // There must be no false positives. If a check can't decide, as with most pairs of
-// regular expressions, it reports nothing. docs/writing-rules.md lists the findings.
+// regular expressions, it reports nothing. docs/reference/rule-tools.md lists the findings.
 package rulecheck
 
 import (

@@ -87,7 +87,7 @@ func TestFinding_ConcernsTheFileThatCausesIt(t *testing.T) {
 }
 
 func TestNames_AreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/writing-rules.md")
+	page, err := os.ReadFile("../../../../docs/reference/rule-tools.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -158,7 +158,7 @@ func (c *checker) checkSyntax(p *pattern) {
 	}
 	if found := foreignSyntax[p.language].FindStringSubmatch(p.text); found != nil {
 		c.report(wrongSyntax, p.at, "<%s> is an %s pattern, in which %s doesn't have its usual meaning: the characters stand for themselves.", p.element, p.language, found[1]).
-			advise(`Add type="pcre2" and write the whole pattern as PCRE2, or see docs/patterns.md for %s.`, p.language)
+			advise(`Add type="pcre2" and write the whole pattern as PCRE2, or see docs/reference/patterns.md for %s.`, p.language)
 	}
 }
 

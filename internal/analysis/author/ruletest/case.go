@@ -1,5 +1,5 @@
 // Package ruletest runs the test files that are kept beside rules, and finds the rules that
-// have no test. The format is in docs/writing-rules.md.
+// have no test. The format is in docs/reference/rule-tools.md.
 package ruletest
 
 import (

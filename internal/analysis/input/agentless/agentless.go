@@ -1,5 +1,5 @@
 // Package agentless monitors devices that have no agent, as wazuh-agentlessd does. It runs
-// the scripts in HOME/agentless, and turns their output into events (docs/agentless.md).
+// the scripts in HOME/agentless, and turns their output into events (docs/get-logs-in.md#check-a-device-with-a-script).
 package agentless
 
 import (

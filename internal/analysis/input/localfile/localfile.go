@@ -1,5 +1,5 @@
 // Package localfile collects logs on the node's own machine from files, the systemd journal
-// and commands. It replaces wazuh-logcollector (docs/local-logs.md).
+// and commands. It replaces wazuh-logcollector (docs/get-logs-in.md#read-this-machines-logs).
 //
 // One goroutine follows all files (follow.go), one the journal, and one runs each command.
 // A position is saved only after the analysis has finished the lines before it. So a crash

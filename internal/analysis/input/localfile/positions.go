@@ -15,7 +15,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// The saved positions (docs/local-logs.md#saved-positions).
+// The saved positions (docs/reference/inputs.md#saved-positions).
 const (
 	positionsFile = layout.DatabaseDir + "/testudo-localfile.json"
 	cursorFile    = layout.DatabaseDir + "/testudo-journald.json"

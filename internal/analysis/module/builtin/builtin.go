@@ -1,5 +1,5 @@
 // Package builtin dispatches each message from an agent's module to its built-in decoder,
-// chosen by the message's first byte (docs/modules.md).
+// chosen by the message's first byte (docs/reference/modules.md).
 package builtin
 
 import (

@@ -1,5 +1,5 @@
 // Package ciscat decodes the results of CIS-CAT, a benchmark scanner that agents can run
-// (docs/modules.md).
+// (docs/reference/modules.md).
 package ciscat
 
 import (

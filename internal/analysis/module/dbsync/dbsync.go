@@ -1,5 +1,5 @@
 // Package dbsync keeps the manager's copy of an agent's file and inventory tables in sync
-// with the agent (docs/modules.md).
+// with the agent (docs/reference/modules.md).
 //
 // The agent sends the checksum of a range of rows. If the database holds something
 // else, the manager says so, and the agent splits the range or sends its rows.

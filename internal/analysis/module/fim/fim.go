@@ -1,6 +1,6 @@
 // Package fim decodes agents' file integrity monitoring (FIM) messages. They report changes
 // to files, registry keys and registry values, and the start and end of scans
-// (docs/modules.md). It keeps the agent's table of files up to date and prepares the events
+// (docs/reference/modules.md). It keeps the agent's table of files up to date and prepares the events
 // for the rules.
 //
 // Agents send JSON since version 3.11. Older agents send a file's attributes, joined by

@@ -1,5 +1,5 @@
 // Package hostinfo decodes the results of port scans, and remembers each host's open
-// ports in queue/fts/hostinfo (docs/modules.md#host-information).
+// ports in queue/fts/hostinfo (docs/reference/modules.md#host-information).
 package hostinfo
 
 import (

@@ -1,5 +1,5 @@
 // Package rootcheck decodes the findings of an agent's search for rootkits and policy
-// violations (docs/modules.md#rootcheck).
+// violations (docs/reference/modules.md#rootcheck).
 package rootcheck
 
 import (

@@ -1,5 +1,5 @@
 // Package sca decodes agents' security configuration assessment (SCA) messages, the results
-// of checking a host against policies (docs/modules.md).
+// of checking a host against policies (docs/reference/modules.md).
 //
 // After each scan the agent sends the checks whose result has changed, and a summary
 // with a hash of all results. If the stored results have another hash, the decoder asks

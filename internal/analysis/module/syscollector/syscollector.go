@@ -1,6 +1,6 @@
 // Package syscollector decodes the system inventory that agents send. It covers their
 // hardware, system, packages, hotfixes, processes, ports, network interfaces, users,
-// groups, services and browser extensions (docs/modules.md).
+// groups, services and browser extensions (docs/reference/modules.md).
 //
 // Agents since 4.2 send deltas, each with one changed row. Older agents send all rows
 // of each scan, followed by a message that ends the scan.

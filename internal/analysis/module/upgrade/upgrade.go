@@ -1,5 +1,5 @@
 // Package upgrade passes an agent's report about its upgrade to the upgrade service
-// (docs/modules.md#upgrades).
+// (docs/reference/modules.md#upgrades).
 package upgrade
 
 import (

@@ -1,6 +1,6 @@
 // Package winevent decodes events of the Windows event channel. It converts their XML to
 // the JSON object "win", whose members become the fields that rules use
-// (docs/modules.md#windows-events).
+// (docs/reference/modules.md#windows-events).
 package winevent
 
 import (

@@ -1,5 +1,5 @@
 // Package integration passes alerts to programs in HOME/integrations or posts them to
-// webhooks, as wazuh-integratord does (docs/notifications.md#integrations).
+// webhooks, as wazuh-integratord does (docs/reference/notifications.md#integrations).
 package integration
 
 import (

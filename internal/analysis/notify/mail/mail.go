@@ -1,5 +1,5 @@
 // Package mail sends alerts by SMTP or through a sendmail program, with the subjects
-// and bodies of Wazuh's wazuh-maild (docs/notifications.md#mail).
+// and bodies of Wazuh's wazuh-maild (docs/reference/notifications.md#mail).
 package mail
 
 import (

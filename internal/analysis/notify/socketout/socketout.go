@@ -1,5 +1,5 @@
 // Package socketout sends alerts to the Unix sockets that <forward_to> names
-// (docs/notifications.md#sockets).
+// (docs/reference/notifications.md#sockets).
 package socketout
 
 import (

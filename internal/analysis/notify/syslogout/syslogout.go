@@ -1,5 +1,5 @@
 // Package syslogout sends alerts to syslog servers over UDP, in the formats of Wazuh's
-// wazuh-csyslogd (docs/notifications.md#syslog).
+// wazuh-csyslogd (docs/reference/notifications.md#syslog).
 package syslogout
 
 import (

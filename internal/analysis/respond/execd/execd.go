@@ -1,5 +1,5 @@
 // Package execd runs active responses on the node's own machine, as wazuh-execd does
-// (docs/active-response.md#commands-on-the-node).
+// (docs/reference/active-response.md#commands-on-the-node).
 //
 // Each program has one goroutine, which runs it for one command at a time. So a program
 // never runs twice at once, and undoing a response can't overtake the response. Different

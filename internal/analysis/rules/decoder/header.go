@@ -31,7 +31,7 @@ func (w *Worker) DecodeLine(e *event.Event, scanner *match.Scanner, found *match
 
 // prefers reports whether h should replace the header that Wazuh's fixed offsets gave the
 // event. Decoders have been written for both forms, so the choice depends on which decoders
-// match (docs/syslog.md#existing-decoders). found holds the literals of e.Log before the
+// match (docs/reference/inputs.md#existing-decoders). found holds the literals of e.Log before the
 // call, and those of the preferred log after it.
 func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner, found *match.Set) bool {
 	if h.Log == e.Log && h.Program == e.Program {

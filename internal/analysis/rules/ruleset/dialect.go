@@ -1,7 +1,7 @@
 package ruleset
 
 // Dialect lists the ways in which later releases of Wazuh read the same rules and decoders
-// (docs/releases.md#the-homes-release). The zero value is the dialect of 4.7.5.
+// (docs/reference/wazuh.md#the-homes-release). The zero value is the dialect of 4.7.5.
 type Dialect struct {
 	JoinGroups bool // line breaks in a rule's <group> are dropped
 	UserAlias  bool // the JSON decoder stores a top-level "user" as dstuser

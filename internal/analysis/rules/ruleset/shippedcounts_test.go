@@ -12,7 +12,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 )
 
-// alertCounts holds the figures published in docs/ruleset.md.
+// alertCounts holds the figures published in docs/reference/shipped-rules.md.
 type alertCounts struct {
 	all      int // level 3 and above
 	severe   int // level 10 and above

@@ -1,5 +1,5 @@
 // Package audit writes the audit log of the HTTP API: one line of JSON for each change
-// and each refusal (docs/api.md#the-audit-log).
+// and each refusal (docs/reference/api.md#the-audit-log).
 package audit
 
 import (

@@ -1,5 +1,5 @@
 // Package auth checks the passwords of API users, and issues and checks their tokens
-// (docs/tokens.md). Every node has a Service, which rate-limits its callers and caches
+// (docs/reference/access.md). Every node has a Service, which rate-limits its callers and caches
 // recent verdicts. The master makes all decisions.
 //
 // The files are:

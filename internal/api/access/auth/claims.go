@@ -28,7 +28,7 @@ const (
 
 var tokenEncoding = base64.RawURLEncoding.Strict()
 
-// claims is the content of a token (docs/tokens.md#what-a-token-holds).
+// claims is the content of a token (docs/reference/access.md#what-a-token-holds).
 type claims struct {
 	Issuer      string    `json:"iss"`
 	Audience    string    `json:"aud"`

@@ -70,7 +70,7 @@ type login struct {
 }
 
 // loginLimits decides which login attempts may be checked
-// (docs/tokens.md#failed-logins).
+// (docs/reference/access.md#failed-logins).
 type loginLimits struct {
 	period time.Duration
 

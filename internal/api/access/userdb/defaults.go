@@ -145,7 +145,7 @@ func (s *Snapshot) lacksUninstall() bool {
 }
 
 // completeDefaults adds agent:uninstall to a database that was created before the master's
-// version had that action (docs/users.md#defaults-by-release). It returns the content after
+// version had that action (docs/reference/access.md#defaults-by-release). It returns the content after
 // the change, or before if the change fails. Tokens stay valid, because no user loses a right.
 func (s *Store) completeDefaults(ctx context.Context, before *Snapshot) *Snapshot {
 	if !s.cfg.Presented.Get().HasUninstallRight() || !before.lacksUninstall() || s.incomplete.Swap(true) {

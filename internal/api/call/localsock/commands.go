@@ -20,7 +20,7 @@ type Commands struct {
 	Hash          func(ctx context.Context) ([]byte, error)
 	// Status returns the JSON of /status, for Testudo's own clients.
 	Status func() ([]byte, error)
-	// Why explains the state of nodes, for Testudo's own clients (docs/ctl.md#ctl-why).
+	// Why explains the state of nodes, for Testudo's own clients (docs/troubleshooting.md#ask-a-node-what-is-wrong).
 	// On both master and worker, the request is acknowledged first and the answer
 	// follows in a control_res message.
 	Why func(ctx context.Context, payload []byte) ([]byte, error)

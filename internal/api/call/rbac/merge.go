@@ -14,7 +14,7 @@ import (
 var usablePart = regexp.MustCompile(`^(\*.*|[\w.]+:[\w.]+:[\w.*/-]+)\n?$`)
 
 // Merge combines policies into one user's permissions. Later policies take precedence
-// (docs/users.md#how-policies-combine). The error is fault.BadResources if a policy has
+// (docs/reference/access.md#how-policies-combine). The error is fault.BadResources if a policy has
 // a resource that can't be evaluated, or if the result would exceed the limits of a
 // request.
 func Merge(mode Mode, policies []Policy) (Permissions, error) {

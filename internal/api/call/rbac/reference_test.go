@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// This file holds a plain and slow implementation of docs/users.md#how-policies-combine,
+// This file holds a plain and slow implementation of docs/reference/access.md#how-policies-combine,
 // which shares no code with the package, and compares the two.
 
 // referenceMerge returns the resources and effects of one action, in order.

@@ -22,7 +22,7 @@ const (
 )
 
 // Rule is a security rule: a condition on the authorization context of a run_as login
-// (docs/users.md#rules-for-run_as). It is safe for concurrent use.
+// (docs/reference/access.md#rules-for-run_as). It is safe for concurrent use.
 type Rule struct{ root value }
 
 // ParseRule decodes a rule. Any JSON object within the limits is accepted; one without a

@@ -24,7 +24,7 @@ type createArgs struct {
 // createGroup implements create_group. It creates the directory and then the database
 // row, so that agents can be assigned immediately. A crash in between is harmless: the
 // database is later updated to match the group directories
-// (docs/agents.md#the-database-follows-the-files).
+// (docs/reference/agents.md#the-database-follows-the-files).
 func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (result.Result, error) {
 	if err := requireMaster(c); err != nil {
 		return nil, err

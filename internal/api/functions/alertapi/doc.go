@@ -1,5 +1,5 @@
 // Package alertapi searches the alerts of all nodes for the operators' web page
-// (docs/page.md#alerts).
+// (docs/page.md#search-alerts).
 //
 // Alerts stay in the files of the node that raised them. Every node has a Store, which
 // searches these files, and offers it to other nodes as functions of the distributed API

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// ownLine matches "TIME LEVEL: TEXT" (docs/logs.md#form-of-a-line).
+// ownLine matches "TIME LEVEL: TEXT" (docs/reference/log-format.md#form-of-a-line).
 var ownLine = regexp.MustCompile(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (DEBUG2?|INFO|WARNING|ERROR):(.*)$`)
 
 // parseOwnLine parses a line of ownLog, in text or JSON. The description of a JSON line

@@ -23,7 +23,7 @@ import (
 )
 
 // checkUpload checks a new ossec.conf against the upload restrictions in api.yaml
-// (docs/api.md#settings). It takes the texts of the current and the new file, and the
+// (docs/reference/api.md#settings). It takes the texts of the current and the new file, and the
 // elements of the new one. Errors: fault.InvalidXML, RemoteCommand, ProtectedSection,
 // HigherVersions, PublicVirusTotal, VirusTotalCheck.
 func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*ossecxml.Element) error {

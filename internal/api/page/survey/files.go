@@ -74,7 +74,7 @@ type Line struct {
 var heldDetail = regexp.MustCompile(`^(?:line (\d+): )?(.*)$`)
 
 // HeldFile returns the error behind a condition about a broken file that the master
-// holds back (docs/held-files.md), or nil for any other condition.
+// holds back (docs/files.md#repair-a-file-that-is-held-back), or nil for any other condition.
 func HeldFile(c status.Condition) *Fault {
 	file, ok := strings.CutPrefix(c.Name, "broken-file-held:")
 	if !ok {

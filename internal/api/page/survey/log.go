@@ -19,7 +19,7 @@ const (
 	maxLogLength = 600 // bytes of one line
 )
 
-// important matches warnings and errors in both formats of the log (docs/logs.md).
+// important matches warnings and errors in both formats of the log (docs/reference/log-lines.md).
 var important = regexp.MustCompile(`^(\S+ \S+ |\{"time":"[^"]*","level":")(WARNING|ERROR)`)
 
 type logQuery struct {

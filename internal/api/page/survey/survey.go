@@ -1,5 +1,5 @@
 // Package survey collects the state of the whole cluster for the operators' web page, so
-// every node shows the same facts (docs/page.md#where-the-facts-come-from).
+// every node shows the same facts (docs/internals/page.md#nodes-and-files).
 //
 // The master knows its workers and their files, and asks each Testudo worker for its
 // [Vitals]. A worker asks the master for the result. All of these requests are functions

@@ -24,7 +24,7 @@ var logLevels = map[string]slog.Level{ // read-only
 }
 
 // accessLog writes a line for each request, in the formats of Wazuh's API
-// (docs/api.md#the-access-log).
+// (docs/reference/api.md#the-access-log).
 type accessLog struct {
 	level       slog.Level
 	plain, json *logging.Log // nil if logs.format doesn't name the format

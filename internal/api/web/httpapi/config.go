@@ -53,7 +53,7 @@ type Config struct {
 	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
 }
 
-// Limits are the bounds that api.yaml doesn't set (docs/api.md#limits).
+// Limits are the bounds that api.yaml doesn't set (docs/reference/api.md#limits).
 type Limits struct {
 	Connections int // open connections; at the limit a new one replaces an idle one
 	Streams     int // requests at once on an HTTP/2 connection

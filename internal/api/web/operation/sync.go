@@ -13,7 +13,7 @@ import (
 )
 
 // runAndWait runs an operation that writes synchronised files, and then waits until the
-// workers have them (docs/api.md#waiting-for-the-cluster). The answer lists the nodes,
+// workers have them (docs/api.md#wait-until-all-nodes-have-a-change). The answer lists the nodes,
 // and is a partial failure if one lacks the change.
 func (r *Runner) runAndWait(ctx context.Context, q *request) (*Answer, error) {
 	write := r.call(ctx, q, &q.op.Calls[0], nil)

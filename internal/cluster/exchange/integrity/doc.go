@@ -1,6 +1,6 @@
 // Package integrity synchronises files, such as rules and agent keys, from the master to
 // the workers. Each worker regularly compares its files with the master's and receives the
-// difference (docs/integrity.md).
+// difference (docs/files.md).
 //
 // master.go and worker.go implement the two ends of the exchange. local.go scans the
 // master's own files, gate.go holds back broken files and accidental deletions, and

@@ -25,7 +25,7 @@ import (
 )
 
 // MasterConfig configures a Master. Durations and sizes come from cluster.json
-// (docs/configuration.md#clusterjson).
+// (docs/reference/settings.md#clusterjson).
 type MasterConfig struct {
 	Node           string
 	Release        *release.Current // shown in the master's own state

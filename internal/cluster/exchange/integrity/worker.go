@@ -22,7 +22,7 @@ import (
 )
 
 // WorkerConfig configures a Worker. Durations come from cluster.json
-// (docs/configuration.md#clusterjson).
+// (docs/reference/settings.md#clusterjson).
 type WorkerConfig struct {
 	Node           string
 	Interval       time.Duration // time between checks

@@ -1,5 +1,5 @@
 // Package sightings carries events from workers to the master, for rules that count
-// events across the whole cluster (docs/correlation.md). A "sighting" is the record of
+// events across the whole cluster (docs/reference/rules.md#counts-of-frequency-rules). A "sighting" is the record of
 // one such event; this package treats it as opaque bytes.
 //
 // A worker sends one batch at a time and repeats it until the master confirms it. The

@@ -1,6 +1,6 @@
 // Package why explains the state of a node in plain words. If the node is out of sync
 // or disconnected, a report gives the cause, when the problem began, what happens next
-// and what an operator can do (docs/ctl.md#ctl-why).
+// and what an operator can do (docs/troubleshooting.md#ask-a-node-what-is-wrong).
 //
 // A master builds its reports from what it has in memory: its connected, disconnected
 // and rejected workers, the synchronisation status of each worker, and its own health
@@ -53,7 +53,7 @@ type Finding struct {
 	Severity Severity   `json:"severity"`
 	Text     string     `json:"text"` // one sentence
 	Since    *time.Time `json:"since,omitempty"`
-	Code     fault.Code `json:"error,omitempty"`     // the error number, see docs/errors.md
+	Code     fault.Code `json:"error,omitempty"`     // the error number, see docs/reference/errors.md
 	Waits    string     `json:"waits_for,omitempty"` // what has to happen next, such as "the next connection attempt"
 	Remedy   string     `json:"remedy,omitempty"`    // what an operator can do
 

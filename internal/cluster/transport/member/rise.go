@@ -28,7 +28,7 @@ const (
 )
 
 // rise holds the state that a master needs to derive its version from those of its workers
-// (docs/releases.md#choose-the-version).
+// (docs/reference/wazuh.md#the-version-that-a-node-presents).
 type rise struct {
 	raising  sync.Mutex // held from a decision until it is in effect
 	failures logging.Recurring

@@ -13,7 +13,7 @@ import (
 )
 
 // search finds the version of a master that accepts only its own: a Wazuh node or an
-// earlier Testudo (docs/releases.md#choose-the-version). The zero value isn't searching.
+// earlier Testudo (docs/reference/wazuh.md#the-version-that-a-node-presents). The zero value isn't searching.
 type search struct {
 	next     release.Release   // for the next hello
 	untried  []release.Release // in this round
