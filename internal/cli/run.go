@@ -135,7 +135,7 @@ func (r *runner) inUse(e *home.InUseError) error {
 // serve runs the node. If another process, such as a Wazuh daemon, takes over the
 // socket of one of the node's services, serve rebuilds the node without that service
 // and runs it again. It also rebuilds the node when the API asks for a restart.
-func (r *runner) serve(lock *home.Hold) error {
+func (r *runner) serve(lock *home.DirLock) error {
 	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)

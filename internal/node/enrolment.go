@@ -137,7 +137,7 @@ func (s *enrolmentService) statusIn(r *role) *report.Enrolment {
 	}
 	e.Port = new(s.port.Stats())
 	if r.worker != nil {
-		text, since, _ := why.NoKeys(r.worker.member, r.worker.enrolments)
+		text, since, _ := why.EnrolmentProblem(r.worker.member, r.worker.enrolments)
 		e.NoKeys, e.Since = text, report.OptionalTime(since)
 	}
 	return e

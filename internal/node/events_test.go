@@ -49,8 +49,8 @@ func eventHome(t *testing.T, rules string) *config.Config {
 	}
 	setRules(t, c, rules)
 	here := netip.MustParseAddr("127.0.0.1")
-	c.Remote.Secure = &config.RemoteLine{TCP: true, LocalIP: here, QueueSize: 100}
-	c.Remote.Syslog = []config.RemoteLine{{TCP: true, LocalIP: here}}
+	c.Remote.Secure = &config.RemotePort{TCP: true, LocalIP: here, QueueSize: 100}
+	c.Remote.Syslog = []config.RemotePort{{TCP: true, LocalIP: here}}
 	c.Remote.Allowed = []netip.Prefix{netip.PrefixFrom(here, 32)}
 	return c
 }

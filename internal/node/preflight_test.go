@@ -23,7 +23,7 @@ func TestCheck_AgreesWithStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	udp := config.RemoteLine{UDP: true, LocalIP: netip.MustParseAddr("127.0.0.1"), Port: conn.LocalAddr().(*net.UDPAddr).Port}
+	udp := config.RemotePort{UDP: true, LocalIP: netip.MustParseAddr("127.0.0.1"), Port: conn.LocalAddr().(*net.UDPAddr).Port}
 	junk := func(name string) func(*config.Config) {
 		return func(c *config.Config) {
 			path := filepath.Join(c.Home, name)
@@ -42,10 +42,10 @@ func TestCheck_AgreesWithStart(t *testing.T) {
 		"also the port of":    func(c *config.Config) { c.Cluster.Port, c.Auth.Port = tcp, tcp },
 		"remote.secure":       func(c *config.Config) { c.Remote.Secure = &udp },
 		"remote.syslog": func(c *config.Config) {
-			c.Remote.Syslog, c.Remote.Allowed = []config.RemoteLine{udp}, []netip.Prefix{netip.PrefixFrom(udp.LocalIP, 8)}
+			c.Remote.Syslog, c.Remote.Allowed = []config.RemotePort{udp}, []netip.Prefix{netip.PrefixFrom(udp.LocalIP, 8)}
 		},
 		"<tls_client_ca>": func(c *config.Config) {
-			c.Remote.Syslog = []config.RemoteLine{{TCP: true, LocalIP: udp.LocalIP, TLS: config.RemoteTLS{Enabled: true, ClientCA: "etc/missing.pem"}}}
+			c.Remote.Syslog = []config.RemotePort{{TCP: true, LocalIP: udp.LocalIP, TLS: config.RemoteTLS{Enabled: true, ClientCA: "etc/missing.pem"}}}
 			c.Remote.Allowed = []netip.Prefix{netip.PrefixFrom(udp.LocalIP, 8)}
 		},
 		"shorter link": func(c *config.Config) {

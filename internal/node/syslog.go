@@ -39,7 +39,7 @@ func newSyslog(b *base, events events) (*syslogPorts, error) {
 	return s, nil
 }
 
-func openSyslog(b *base, section *config.RemoteLine, gate *proxy.Gate) (*syslogport.Port, error) {
+func openSyslog(b *base, section *config.RemotePort, gate *proxy.Gate) (*syslogport.Port, error) {
 	secure, err := syslogport.SectionTLS(b.cfg, section)
 	if err != nil {
 		return nil, err

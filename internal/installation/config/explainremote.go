@@ -22,7 +22,7 @@ func (c *Config) explainRemote(add func(path, value string)) {
 }
 
 // Protocols returns the port's protocols as Wazuh writes them, such as "TCP,UDP".
-func (l *RemoteLine) Protocols() string {
+func (l *RemotePort) Protocols() string {
 	switch {
 	case l.TCP && l.UDP:
 		return "TCP,UDP"
@@ -32,7 +32,7 @@ func (l *RemoteLine) Protocols() string {
 	return "TCP"
 }
 
-func (l *RemoteLine) describe() string {
+func (l *RemotePort) describe() string {
 	words := []string{fmt.Sprintf("port %d/%s", l.Port, l.Protocols())}
 	if l.LocalIP.IsValid() {
 		words = append(words, "local_ip "+l.LocalIP.String())

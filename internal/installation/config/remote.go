@@ -11,15 +11,15 @@ import (
 // internal options remoted.*. They are ignored if an external daemon listens for
 // agents; see Listens.
 type Remote struct {
-	Secure  *RemoteLine  // the port for agents; nil if none is configured
-	Syslog  []RemoteLine // the ports for syslog
+	Secure  *RemotePort  // the port for agents; nil if none is configured
+	Syslog  []RemotePort // the ports for syslog
 	Allowed []netip.Prefix
 	Denied  []netip.Prefix // senders refused on every syslog port, even if they are in Allowed
 	Options RemoteOptions
 }
 
-// RemoteLine is one section <remote>, which configures one port.
-type RemoteLine struct {
+// RemotePort is one section <remote>, which configures one port.
+type RemotePort struct {
 	Port           int
 	TCP, UDP       bool
 	IPv6           bool
@@ -33,12 +33,12 @@ type RemoteLine struct {
 
 // RemoteTLS configures TLS at a syslog port. The names of the files are "" unless they are set.
 type RemoteTLS struct {
-	Enabled                    bool // <protocol>tls</protocol>; RemoteLine.TCP is set too
+	Enabled                    bool // <protocol>tls</protocol>; RemotePort.TCP is set too
 	Certificate, Key, ClientCA string
 }
 
 // Address returns the host and port to listen at; the host is "" for all addresses.
-func (l *RemoteLine) Address() string {
+func (l *RemotePort) Address() string {
 	host := ""
 	if l.LocalIP.IsValid() {
 		host = l.LocalIP.String()

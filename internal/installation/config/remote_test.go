@@ -14,8 +14,8 @@ import (
 // compareRemote compares addresses by their value.
 var compareRemote = cmp.Options{cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{})}
 
-func secureLine() *RemoteLine {
-	return &RemoteLine{Port: 1514, TCP: true, QueueSize: 131072, CloseCounters: 5 * time.Minute, Overtake: time.Minute}
+func secureLine() *RemotePort {
+	return &RemotePort{Port: 1514, TCP: true, QueueSize: 131072, CloseCounters: 5 * time.Minute, Overtake: time.Minute}
 }
 
 func TestRemote_NothingSet(t *testing.T) {
@@ -39,13 +39,13 @@ func TestRemote_EveryOption(t *testing.T) {
 		`<remote><connection>syslog</connection><protocol>udp</protocol><allowed-ips>10.0.0.0/255.0.0.0</allowed-ips>`+
 			`<allowed-ips>::1</allowed-ips><allowed-ips>any</allowed-ips><denied-ips>10.1.0.0/16</denied-ips></remote>`))
 	want := defaultRemote()
-	want.Secure = &RemoteLine{
+	want.Secure = &RemotePort{
 		Port: 2514, TCP: true, UDP: true, IPv6: true, LocalIP: netip.MustParseAddr("127.0.0.1"), QueueSize: 1000,
 		CloseCounters: 2 * time.Minute, HigherVersions: true,
 	}
 	syslog := *secureLine()
 	syslog.Port, syslog.TCP, syslog.UDP = 514, false, true
-	want.Syslog = []RemoteLine{syslog}
+	want.Syslog = []RemotePort{syslog}
 	want.Allowed = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("::1/128"), netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
 	want.Denied = []netip.Prefix{netip.MustParsePrefix("10.2.0.0/16"), netip.MustParsePrefix("10.1.0.0/16")}
 	const warning = "etc/ossec.conf:2: warning: remote.port: overrides the value on line 2; remove one of the two\n" +

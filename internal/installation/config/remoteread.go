@@ -25,7 +25,7 @@ const manyMessages = 262144
 // remoteReader reads one section <remote>.
 type remoteReader struct {
 	*daemonReader
-	line     RemoteLine
+	line     RemotePort
 	syslog   bool
 	protocol *ossecxml.Element // the last <protocol>
 	queue    *ossecxml.Element
@@ -35,7 +35,7 @@ type remoteReader struct {
 // remote reads a section <remote>. A section without a valid <connection> is an error.
 // If an option is repeated, the last one wins.
 func (d *daemonReader) remote(section *ossecxml.Element) {
-	r := remoteReader{daemonReader: d, line: RemoteLine{
+	r := remoteReader{daemonReader: d, line: RemotePort{
 		QueueSize: defaultQueueSize, CloseCounters: defaultCloseRids, Overtake: defaultOvertake,
 		HigherVersions: d.config.Installed.AllowsHigherVersions(),
 	}}

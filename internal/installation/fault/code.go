@@ -9,7 +9,7 @@ type Code int
 const (
 	Unspecified         Code = 1000 // any unexpected error; the extra message gives the reason
 	SocketMissing       Code = 1013 // a daemon's Unix socket is unreachable
-	SocketTalk          Code = 1014 // communication with a daemon's socket failed
+	SocketIO            Code = 1014 // communication with a daemon's socket failed
 	DaemonsNotReady     Code = 1017 // daemons aren't ready; Error.Extra has "node_name" and "not_ready_daemons"
 	UnknownComponent    Code = 1101 // the component is unknown or its configuration is unreadable
 	SectionAbsent       Code = 1106 // a section is not in the configuration
@@ -34,7 +34,7 @@ const (
 	DatabaseRefused     Code = 2003 // the agent database answered with an error
 	DatabaseUnreachable Code = 2005
 	DatabaseRead        Code = 2007
-	DatabaseRights      Code = 2008 // the RBAC database is corrupt
+	UserDBCorrupt       Code = 2008 // the RBAC database is corrupt
 	DatabaseTooLarge    Code = 2009
 	DatabaseCut         Code = 2010
 

@@ -102,7 +102,7 @@ func TestCodes_OfTheUpgradeModule(t *testing.T) {
 
 func TestFrom_ADeposedMaster(t *testing.T) {
 	cause := fmt.Errorf("add key: %w", ledger.ErrDeposed)
-	for _, err := range []error{cause, Wrap(RegisterFailed, "text", cause), &Error{Code: SocketTalk, Err: cause}} {
+	for _, err := range []error{cause, Wrap(RegisterFailed, "text", cause), &Error{Code: SocketIO, Err: cause}} {
 		received := Parse(From(err).JSON())
 		if received.Code != MasterChanged || !errors.Is(received, ledger.ErrDeposed) {
 			t.Errorf("%v arrives as %v", err, received)

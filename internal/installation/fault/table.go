@@ -12,7 +12,7 @@ type definition struct {
 var codes = map[Code]definition{
 	Unspecified:       {ClassInternal, "Wazuh Internal Error", "See logs/cluster.log."},
 	SocketMissing:     {ClassInternal, "Unable to connect with socket", "Check that the daemon behind this socket is running."},
-	SocketTalk:        {ClassInternal, "Error communicating with socket", "Check that the daemon behind this socket is running."},
+	SocketIO:          {ClassInternal, "Error communicating with socket", "Check that the daemon behind this socket is running."},
 	DaemonsNotReady:   {ClassBadRequest, `Some Wazuh daemons are not ready yet in node "{node_name}" ({not_ready_daemons})`, "Start the daemons named, or wait until they are up."},
 	UnknownComponent:  {ClassBadRequest, "Requested component does not exist", "Check etc/ossec.conf and the component's name."},
 	SectionAbsent:     {ClassBadRequest, "Requested section not present in configuration", "Add the section to etc/ossec.conf."},
@@ -39,7 +39,7 @@ var codes = map[Code]definition{
 	DatabaseRefused:     {ClassBadRequest, "Error in wazuhdb request", "Check the request's parameters."},
 	DatabaseUnreachable: {ClassInternal, "Could not connect to wdb socket", "Check that the agent database is running on this node."},
 	DatabaseRead:        {ClassInternal, "Error retrieving data from Wazuh DB", ""},
-	DatabaseRights:      {ClassInternal, "The permissions database is corrupt", "Restore api/configuration/security/rbac.db from a backup."},
+	UserDBCorrupt:       {ClassInternal, "The permissions database is corrupt", "Restore api/configuration/security/rbac.db from a backup."},
 	DatabaseTooLarge:    {ClassInternal, "The answer of the agent database is too large", ""},
 	DatabaseCut:         {ClassInternal, "The answer of the agent database was cut off", ""},
 

@@ -19,9 +19,9 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// Hold is an exclusive lock on an installation directory. It lasts until Release is
+// DirLock is an exclusive lock on an installation directory. It lasts until Release is
 // called or the process ends.
-type Hold struct {
+type DirLock struct {
 	file         *os.File
 	dir, program string
 }
@@ -29,20 +29,20 @@ type Hold struct {
 // Lock locks the installation directory dir, so that only one node runs in it. It
 // returns an *InUseError if another process has the lock. The lock file is never
 // deleted; it records the process that last held the lock.
-func Lock(dir string) (*Hold, error) { return LockAs(dir, "") }
+func Lock(dir string) (*DirLock, error) { return LockAs(dir, "") }
 
 // LockAs is like Lock, and records the program name under which the node was started;
 // see StartedAs. An empty name means testudo.
-func LockAs(dir, program string) (*Hold, error) { return lockFor(dir, os.Getpid(), program) }
+func LockAs(dir, program string) (*DirLock, error) { return lockFor(dir, os.Getpid(), program) }
 
 // Reserve locks an installation directory on behalf of a command that isn't a node, so
 // that no node starts meanwhile. It records pid 0 in the lock file, and preserves the
 // program name that StartedAs returns.
-func Reserve(dir string) (*Hold, error) { return lockFor(dir, 0, StartedAs(dir)) }
+func Reserve(dir string) (*DirLock, error) { return lockFor(dir, 0, StartedAs(dir)) }
 
 // lockFor locks an installation directory, and writes the node's pid and program name
 // into the lock file.
-func lockFor(dir string, node int, program string) (*Hold, error) {
+func lockFor(dir string, node int, program string) (*DirLock, error) {
 	root, err := confine.Open(dir)
 	if err != nil {
 		return nil, fmt.Errorf("lock home: %w", err)
@@ -67,7 +67,7 @@ func lockFor(dir string, node int, program string) (*Hold, error) {
 		file.Close()
 		return nil, fmt.Errorf("lock home: %w", err)
 	}
-	return &Hold{file, dir, program}, nil
+	return &DirLock{file, dir, program}, nil
 }
 
 func lock(file *os.File) error {
@@ -153,7 +153,7 @@ func writeHolder(file *os.File, pid int, as string) error {
 }
 
 // Renew takes the lock again if the lock file was deleted or replaced.
-func (h *Hold) Renew() error {
+func (h *DirLock) Renew() error {
 	if openfile.HasName(h.file, filepath.Join(h.dir, LockPath)) {
 		return nil
 	}
@@ -167,7 +167,7 @@ func (h *Hold) Renew() error {
 }
 
 // Release releases the lock.
-func (h *Hold) Release() error {
+func (h *DirLock) Release() error {
 	if err := h.file.Close(); err != nil {
 		return fmt.Errorf("unlock home: %w", err)
 	}

@@ -26,8 +26,8 @@ const interval = time.Second
 // Config configures a Keeper.
 type Config struct {
 	Home      confine.Dir
-	Lock      *home.Hold // may be nil
-	Daemons   []string   // the daemon names for which this process keeps pid files
+	Lock      *home.DirLock // may be nil
+	Daemons   []string      // the daemon names for which this process keeps pid files
 	Sockets   func() []Socket
 	StepAside bool // if a socket is taken over, return a *TakenError instead of reclaiming it
 	Log       *slog.Logger

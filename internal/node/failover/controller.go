@@ -88,7 +88,7 @@ type step struct {
 // ledger. The caller must call Close.
 func New(ctx context.Context, cfg Config) (*Controller, error) {
 	c := &Controller{
-		cfg: cfg, announcer: findmaster.NewMaster(),
+		cfg: cfg, announcer: findmaster.NewAnnouncer(),
 		command: make(chan struct{}, 1), leases: make(chan *replica.Lease), steps: make(chan step), failed: make(chan error),
 	}
 	c.follower = findmaster.NewWorker(findmaster.WorkerConfig{

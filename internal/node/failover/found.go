@@ -63,7 +63,7 @@ func (c *Controller) found(ctx context.Context, address string) error {
 			return plan{}, err
 		}
 		e := c.election.Load()
-		err := e.replica.Found(ctx)
+		err := e.replica.Bootstrap(ctx)
 		if err == nil {
 			select {
 			case lease := <-c.leases:

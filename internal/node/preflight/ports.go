@@ -47,7 +47,7 @@ func wantedPorts(cfg *config.Config) (ports []wantedPort) {
 		}
 		ports = append(ports, p)
 	}
-	addRemote := func(setting string, line *config.RemoteLine) {
+	addRemote := func(setting string, line *config.RemotePort) {
 		if line.TCP {
 			add(setting, "services.listener", "tcp", line.IPv6, line.Address())
 		}

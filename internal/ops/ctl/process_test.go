@@ -9,9 +9,9 @@ import (
 
 func TestFindProcess_IgnoresLockOfCommand(t *testing.T) {
 	dir := shortdir.New(t)
-	asDaemon := func(dir string) (*home.Hold, error) { return home.LockAs(dir, home.Daemon) }
+	asDaemon := func(dir string) (*home.DirLock, error) { return home.LockAs(dir, home.Daemon) }
 	for i, step := range []struct {
-		lock   func(string) (*home.Hold, error)
+		lock   func(string) (*home.DirLock, error)
 		isNode bool
 	}{{asDaemon, true}, {home.Reserve, false}, {asDaemon, true}} {
 		hold, err := step.lock(dir)

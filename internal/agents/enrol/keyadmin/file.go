@@ -20,7 +20,7 @@ import (
 // fileKeys edits client.keys directly. It is used when no enrolment service is running.
 // The node later updates its database from the file.
 type fileKeys struct {
-	lock  *home.Hold // nil if the lock is held by a node that doesn't enrol agents
+	lock  *home.DirLock // nil if the lock is held by a node that doesn't enrol agents
 	root  confine.Dir
 	store *keystore.Store
 	host  string

@@ -28,8 +28,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Line sends messages to agents. listener.Listener implements it.
-type Line interface {
+// Sender sends messages to agents. listener.Listener implements it.
+type Sender interface {
 	// Reply sends a message to an agent, over the connection that the Peer describes.
 	Reply(to listener.Peer, message []byte) error
 	// IsCurrent reports whether p still describes the agent's connection.
@@ -113,7 +113,7 @@ type Config struct {
 // Handler handles control messages. It implements listener.Handler.
 type Handler struct {
 	c       Config
-	line    Line
+	line    Sender
 	log     *slog.Logger
 	seed    maphash.Seed
 	dropped *dropped.Log
@@ -163,7 +163,7 @@ func (h *Handler) syncStatus() string {
 }
 
 // Attach sets the [Line] through which replies are sent to agents.
-func (h *Handler) Attach(line Line) { h.line = line }
+func (h *Handler) Attach(line Sender) { h.line = line }
 
 // Orphaned returns how many messages were dropped because the agent's connection had
 // ended before they could be written to the database.

@@ -29,8 +29,8 @@ import (
 // socketMode gives the owner and the group access to the sockets.
 const socketMode = 0o660
 
-// Line sends messages to agents. listener.Listener implements it.
-type Line interface {
+// Sender sends messages to agents. listener.Listener implements it.
+type Sender interface {
 	Send(id string, message []byte) error
 	// Connected calls yield for each connected agent.
 	Connected(yield func(listener.Peer) bool)
@@ -57,7 +57,7 @@ type Config struct {
 	Home     string
 	UID, GID int // owner and group of the sockets; negative to leave them unchanged
 
-	Line     Line
+	Sender   Sender
 	Agents   Agents
 	Groups   Groups // may be nil
 	Counts   *traffic.Counts

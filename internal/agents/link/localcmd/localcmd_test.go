@@ -97,10 +97,10 @@ func newFixture(t *testing.T) *fixture {
 		}
 	}
 	w.c = Config{
-		Home: w.home, UID: -1, GID: -1, Line: w.line, Agents: fakeAgents{w.line}, Groups: fakeGroups{}, Counts: new(traffic.Counts),
+		Home: w.home, UID: -1, GID: -1, Sender: w.line, Agents: fakeAgents{w.line}, Groups: fakeGroups{}, Counts: new(traffic.Counts),
 		Silence: config.Agents{DisconnectionTime: 10 * time.Minute}, Settings: config.Default("").Remote, Shared: config.Default("").Shared,
 	}
-	w.c.Settings.Secure = &config.RemoteLine{Port: 1514, TCP: true, UDP: true, QueueSize: 131072, Overtake: time.Minute}
+	w.c.Settings.Secure = &config.RemotePort{Port: 1514, TCP: true, UDP: true, QueueSize: 131072, Overtake: time.Minute}
 	return w
 }
 

@@ -58,7 +58,7 @@ func (s *Server) respond(datagram []byte) {
 		return
 	}
 	var all []string
-	s.c.Line.Connected(func(p listener.Peer) bool {
+	s.c.Sender.Connected(func(p listener.Peer) bool {
 		all = append(all, p.ID)
 		return true
 	})
@@ -72,7 +72,7 @@ func (s *Server) send(id string, message []byte, kind traffic.Kind) {
 	if s.retries.addIfPending(l) {
 		return
 	}
-	err := s.c.Line.Send(id, message)
+	err := s.c.Sender.Send(id, message)
 	switch {
 	case errors.Is(err, listener.ErrUnknownAgent):
 		s.dropped.NoteEach(slog.LevelError, "response for unknown agent", "the analysis, to agent "+id, fmt.Sprintf("(1320): Agent '%s' not found.", logging.Quote(id)))

@@ -92,7 +92,7 @@ func (s *Server) runRetries(ctx context.Context) {
 			return
 		case now := <-ticks.C:
 			s.retries.retry(func(l pendingMessage) bool {
-				err := s.c.Line.Send(l.id, l.message)
+				err := s.c.Sender.Send(l.id, l.message)
 				if errors.Is(err, listener.ErrQueueFull) && now.Before(l.until) {
 					return false
 				}

@@ -51,7 +51,7 @@ func (s *Server) remoteSettings() []byte {
 	return []byte(`{"remote":[` + strings.Join(sections, ",") + "]}")
 }
 
-func lineSettings(connection string, line *config.RemoteLine, peers string) string {
+func lineSettings(connection string, line *config.RemotePort, peers string) string {
 	local := ""
 	if line.LocalIP.IsValid() {
 		local = `,"local_ip":"` + line.LocalIP.String() + `"`

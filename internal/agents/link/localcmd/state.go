@@ -53,7 +53,7 @@ func (s *Server) forgetAgents() {
 }
 
 func (s *Server) state(interval time.Duration) []byte {
-	l := s.c.Line.Statistics()
+	l := s.c.Sender.Statistics()
 	out := fmt.Appendf(nil, "# State file for wazuh-remoted\n# THIS FILE WILL BE DEPRECATED IN FUTURE VERSIONS\n# Updated every %d seconds.\n",
 		seconds(interval))
 	for _, line := range []struct {

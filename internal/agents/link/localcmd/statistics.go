@@ -13,7 +13,7 @@ import (
 
 // statistics returns the listener's counters as JSON.
 func (s *Server) statistics() []byte {
-	l, c := s.c.Line.Statistics(), s.c.Counts
+	l, c := s.c.Sender.Statistics(), s.c.Counts
 	queue := ""
 	if s.c.Release.Get().HasControlQueue() {
 		q := s.c.Queue()
@@ -86,7 +86,7 @@ func orNull(value json.RawMessage) []byte {
 }
 
 func (s *Server) isConnected(id agent.ID) bool {
-	_, err := s.c.Line.Peer(id.String())
+	_, err := s.c.Sender.Peer(id.String())
 	return err == nil
 }
 
@@ -97,7 +97,7 @@ func (s *Server) agentStatistics(id agent.ID) []byte {
 	if a == nil || !s.isConnected(id) {
 		return nil
 	}
-	events, _ := s.c.Line.Agent(id.String())
+	events, _ := s.c.Sender.Agent(id.String())
 	return fmt.Appendf(nil, `{"uptime":%d,"id":%d,"metrics":{"messages":{"received_breakdown":{"control":%d,`+
 		`"control_breakdown":{"keepalive":%d,"request":%d,"shutdown":%d,"startup":%d},"event":%d},`+
 		`"sent_breakdown":{"ack":%d,"ar":%d,"discarded":%d,"request":%d,"sca":%d,"shared":%d}}}}`,

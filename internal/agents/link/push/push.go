@@ -24,8 +24,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Line sends messages to agents. listener.Listener implements it.
-type Line interface {
+// Sender sends messages to agents. listener.Listener implements it.
+type Sender interface {
 	// Reply sends a message to an agent, over the connection described by the Peer. It
 	// returns listener.ErrQueueFull if the agent's send queue is full.
 	Reply(to listener.Peer, message []byte) error
@@ -46,7 +46,7 @@ type Config struct {
 // Pusher tracks the merged.mg files of groups and sends them to agents.
 type Pusher struct {
 	c    Config
-	line Line
+	line Sender
 	log  *slog.Logger
 
 	sums  sumCache
@@ -88,7 +88,7 @@ func New(c Config) *Pusher {
 }
 
 // Attach sets the Line used to send files.
-func (p *Pusher) Attach(line Line) { p.line = line }
+func (p *Pusher) Attach(line Sender) { p.line = line }
 
 // Sum returns the MD5 of the merged.mg for a comma-separated list of groups. ok is
 // false if this node doesn't have the file yet.

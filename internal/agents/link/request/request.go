@@ -37,8 +37,8 @@ var (
 	ErrTimeout = errors.New("err Response timeout")
 )
 
-// Line sends messages to agents. listener.Listener implements it.
-type Line interface {
+// Sender sends messages to agents. listener.Listener implements it.
+type Sender interface {
 	// Peer returns the agent's current connection. The error is
 	// listener.ErrUnknownAgent or listener.ErrNotConnected.
 	Peer(id string) (listener.Peer, error)
@@ -61,7 +61,7 @@ type Config struct {
 // for concurrent use.
 type Client struct {
 	c     Config
-	line  Line
+	line  Sender
 	log   *slog.Logger
 	slots chan struct{}
 
@@ -101,7 +101,7 @@ func New(c Config) *Client {
 }
 
 // Attach sets the [Line] through which requests are sent to agents.
-func (d *Client) Attach(line Line) { d.line = line }
+func (d *Client) Attach(line Sender) { d.line = line }
 
 // Ask sends a request to an agent and waits for the answer. The first word of text
 // names the agent's component that is to answer, such as "com". The error is

@@ -55,7 +55,7 @@ func (p *Port) handshake(conn net.Conn) (io.Reader, error) {
 
 // SectionTLS returns the TLS configuration of a syslog port, or nil for a plain port. The
 // default certificate is that of the enrolment port.
-func SectionTLS(cfg *config.Config, section *config.RemoteLine) (secure *tls.Config, err error) {
+func SectionTLS(cfg *config.Config, section *config.RemotePort) (secure *tls.Config, err error) {
 	if t := section.TLS; t.Enabled {
 		secure, err = LoadTLS(cfg.Home, cmp.Or(t.Certificate, cfg.Auth.Certificate), cmp.Or(t.Key, t.Certificate, cfg.Auth.CertificateKey), t.ClientCA)
 	}

@@ -30,7 +30,7 @@ func TestCondition_Patterns(t *testing.T) {
 		`<field name="Till.Lane">\d</field>`:                  `till.lane osregex \d false`,
 	} {
 		tree, c := onlyCondition(t, elements)
-		if got := fmt.Sprintf("%s %v %v %t", tree.SubjectName(c.Subject), c.Pattern.Language(), c.Pattern, c.Negate); c.Test != Fits || got != want {
+		if got := fmt.Sprintf("%s %v %v %t", tree.SubjectName(c.Subject), c.Pattern.Language(), c.Pattern, c.Negate); c.Test != Matches || got != want {
 			t.Errorf("%s: got %s, want %s", elements, got, want)
 		}
 	}

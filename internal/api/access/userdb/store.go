@@ -110,7 +110,7 @@ func (s *Store) Close() {
 }
 
 // Read returns the current content. It is cheap unless a file has changed, and includes
-// every write that any process has completed. The error is fault.DatabaseRights if the
+// every write that any process has completed. The error is fault.UserDBCorrupt if the
 // database is corrupt, fault.SecurityConfig if security.yaml is unusable, and otherwise
 // fault.SecurityStorage or the error of ctx.
 //
@@ -259,7 +259,7 @@ func failureOf(err error) *fault.Error {
 	case fault.Has(err, fault.SecurityConfig):
 		return fault.From(err)
 	case sqlitedb.IsBroken(err), errors.Is(err, sqlitedb.ErrSchema):
-		return fault.Wrap(fault.DatabaseRights, nil, err)
+		return fault.Wrap(fault.UserDBCorrupt, nil, err)
 	}
 	return fault.Wrap(fault.SecurityStorage, atomicfile.Advice(err, nil), err)
 }
@@ -268,7 +268,7 @@ func failureOf(err error) *fault.Error {
 func (s *Store) report(err error) *fault.Error {
 	failure := failureOf(err)
 	remedy := Remedy(failure.Code)
-	if failure.Code == fault.DatabaseRights && len(s.committed) > 0 {
+	if failure.Code == fault.UserDBCorrupt && len(s.committed) > 0 {
 		remedy = "Move " + File + " away; the master then writes it again from the replicated users."
 	}
 	s.failures.Fail(s.cfg.Log, slog.LevelError, "Can't use the API's users; requests to the API fail. "+remedy, slog.Any("error", failure.Err))
@@ -281,7 +281,7 @@ func Remedy(code fault.Code) string {
 	switch code {
 	case fault.SecurityConfig:
 		return "Correct or delete " + SettingsFile + "."
-	case fault.DatabaseRights:
+	case fault.UserDBCorrupt:
 		return "Restore " + File + " from a backup, or move it away to start again with the default users."
 	default:
 		return "Check that the node's account may write to " + Dir + ", that the disk isn't full, and that no other program locks rbac.db."

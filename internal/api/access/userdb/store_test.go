@@ -215,7 +215,7 @@ func TestStore_LeavesCorruptFileAlone(t *testing.T) {
 		s = openStore(t, s.cfg)
 		_, readErr := s.Read(t.Context())
 		_, writeErr := s.Update(t.Context(), addUser("alice"))
-		if !fault.Has(readErr, fault.DatabaseRights) || !fault.Has(writeErr, fault.DatabaseRights) {
+		if !fault.Has(readErr, fault.UserDBCorrupt) || !fault.Has(writeErr, fault.UserDBCorrupt) {
 			t.Errorf("%s: Read: %v; Update: %v", name, readErr, writeErr)
 		}
 		if all := s.cfg.Health.All(); len(all) != 1 || !strings.Contains(all[0].Detail, "rbac.db") || !strings.Contains(all[0].Remedy, "backup") {

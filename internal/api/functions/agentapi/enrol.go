@@ -41,7 +41,7 @@ func (x *Changes) askEnrolment(ctx context.Context, request enrolment.Message, r
 	case unixsock.IsDialError(err):
 		return enrolment.Answer{}, fault.Wrap(fault.RegistrarAbsent, nil, err)
 	case err != nil:
-		return enrolment.Answer{}, fault.Wrap(fault.SocketTalk, layout.EnrolSocket, err)
+		return enrolment.Answer{}, fault.Wrap(fault.SocketIO, layout.EnrolSocket, err)
 	case answer.Refusal != nil && answer.Refusal.Code == enrolment.CodeMasterChanged:
 		return enrolment.Answer{}, fault.New(fault.MasterChanged, nil)
 	case answer.Refusal != nil:
@@ -94,7 +94,7 @@ func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result
 		return fault.New(fault.RegisterFailed, r.Text)
 	})
 	if err == nil && made.ID == "" {
-		err = fault.Wrap(fault.SocketTalk, layout.EnrolSocket, enrolment.ErrAnswer)
+		err = fault.Wrap(fault.SocketIO, layout.EnrolSocket, enrolment.ErrAnswer)
 	}
 	if err != nil {
 		return nil, err

@@ -180,7 +180,7 @@ func (x *Changes) askUpgradeModule(ctx context.Context, command string, p upgrad
 		return nil, fault.Wrap(fault.SocketMissing, layout.UpgradeSocket, err)
 	}
 	if err != nil {
-		return nil, fault.Wrap(fault.SocketTalk, layout.UpgradeSocket, err)
+		return nil, fault.Wrap(fault.SocketIO, layout.UpgradeSocket, err)
 	}
 	return readTasks(reply)
 }
@@ -193,7 +193,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 		Data    []json.RawMessage `json:"data"`
 	}
 	if err := json.Unmarshal(reply, &answer); err != nil || answer.Error == nil {
-		return nil, fault.Wrap(fault.SocketTalk, layout.UpgradeSocket+": malformed reply", err)
+		return nil, fault.Wrap(fault.SocketIO, layout.UpgradeSocket+": malformed reply", err)
 	}
 	if n := *answer.Error; n != 0 {
 		return nil, moduleError(n, answer.Message)
@@ -207,7 +207,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 		}
 		members, err := result.ReadObject(data, result.Limits{})
 		if err = errors.Join(err, json.Unmarshal(data, &t)); err != nil || t.Agent == nil {
-			return nil, fault.Wrap(fault.SocketTalk, layout.UpgradeSocket+": malformed reply", err)
+			return nil, fault.Wrap(fault.SocketIO, layout.UpgradeSocket+": malformed reply", err)
 		}
 		task := upgradeTask{agent: *t.Agent, message: t.Message, members: members}
 		if t.Error != 0 {
@@ -220,7 +220,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 
 func moduleError(number int, text string) *fault.Error {
 	if number < 0 || number > 89 {
-		return fault.New(fault.SocketTalk, layout.UpgradeSocket+": "+text)
+		return fault.New(fault.SocketIO, layout.UpgradeSocket+": "+text)
 	}
 	return fault.New(fault.Upgrade+fault.Code(number), text)
 }

@@ -68,7 +68,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	}
 	stored, _ := x.readRegular(path.Join(layout.SharedDir, group, confFile)) // replaceConf reports an unreadable file
 	if a.Data, err = redact.Restore(a.Data, string(stored), func(text string) string { return text }); err != nil {
-		return nil, fault.New(fault.InvalidMeaning, err.Error())
+		return nil, fault.New(fault.ConfigRejected, err.Error())
 	}
 	if err := checkConf(a.Data); err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func checkConf(text string) error {
 	}
 	for _, root := range roots {
 		if root.Name != confRoot {
-			return fault.New(fault.InvalidMeaning, fmt.Sprintf("<%.64s> in line %d, where <%s> is expected", root.Name, root.Line, confRoot))
+			return fault.New(fault.ConfigRejected, fmt.Sprintf("<%.64s> in line %d, where <%s> is expected", root.Name, root.Line, confRoot))
 		}
 	}
 	return nil
@@ -182,7 +182,7 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 	case ctx.Err() != nil:
 		return fault.Wrap(fault.CheckerFailed, "timed out", err)
 	case errors.As(err, &exit) && len(output.text) > 0:
-		return fault.Wrap(fault.InvalidMeaning, checkerErrors(string(output.text), file.Name()), err)
+		return fault.Wrap(fault.ConfigRejected, checkerErrors(string(output.text), file.Name()), err)
 	case errors.As(err, &exit):
 		return fault.Wrap(fault.CheckerFailed, err.Error(), err)
 	default:

@@ -164,7 +164,7 @@ func (a *API) ids(ctx context.Context, statement string) (list []string, err err
 func sql[Row any](ctx context.Context, a *API, statement string) (rows []Row, err error) {
 	answer, err := a.ask(ctx, layout.DatabaseSocket, []byte("global sql "+statement))
 	switch {
-	case errors.Is(err, errNoSocket), fault.Has(err, fault.SocketRefused), fault.Has(err, fault.SocketTalk):
+	case errors.Is(err, errNoSocket), fault.Has(err, fault.SocketRefused), fault.Has(err, fault.SocketIO):
 		return nil, fault.Wrap(fault.DatabaseUnreachable, nil, err)
 	case err != nil:
 		return nil, err

@@ -149,7 +149,7 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 		NoneMsg: "No events were forwarded to analisysd",
 	}
 	tooLarge := fault.New(fault.QueueMessage, "The event is too large to be sent to analysisd (maximum is 65535B)")
-	unsent := &fault.Error{Code: fault.SocketTalk, Class: fault.ClassBadRequest, Extra: layout.EventSocket + " is full or closed"}
+	unsent := &fault.Error{Code: fault.SocketIO, Class: fault.ClassBadRequest, Extra: layout.EventSocket + " is full or closed"}
 	for _, event := range args.Events {
 		if len(eventHeader)+len(event) > maxEventBytes {
 			r.Fail(tooLarge, fault.TextID(event))

@@ -89,7 +89,7 @@ func TestSendEvents(t *testing.T) {
 	var log strings.Builder
 	h.build(Config{SocketTimeout: 50 * time.Millisecond, Log: slog.New(slog.NewTextHandler(&log, nil))})
 	o = h.call(sendEvents, `{"events": ["`+strings.Join(slices.Repeat([]string{longest[:4000]}, 2000), `","`)+`"]}`)
-	if e := h.failure(o); e.Code != fault.SocketTalk {
+	if e := h.failure(o); e.Code != fault.SocketIO {
 		t.Errorf("with a full socket: %v", e)
 	}
 	if strings.Count(log.String(), `reason="API event not sent"`) != 1 {

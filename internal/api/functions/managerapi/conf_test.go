@@ -91,7 +91,7 @@ func TestUpdateConf_Refused(t *testing.T) {
 		{"a command of a module", add(`<wodle name="command"><command>rm x</command></wodle>`), fault.RemoteCommand},
 		{"limits of events", add("<global><limits><eps><maximum>1</maximum></eps></limits></global>"), fault.ProtectedSection},
 		{"higher versions", add("<auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>"), fault.HigherVersions},
-		{"invalid cluster section", strings.Replace(conf("w3"), "1616", "99999", 1), fault.ValidationFound},
+		{"invalid cluster section", strings.Replace(conf("w3"), "1616", "99999", 1), fault.ValidationFailed},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -129,10 +129,10 @@ func TestUpdateConf_Refused(t *testing.T) {
 // An update is rolled back if validation fails or gives no usable result.
 func TestUpdateConf_RolledBack(t *testing.T) {
 	for answer, code := range map[string]fault.Code{
-		`{"error": 1, "message": "x: ERROR: (1): bad"}`: fault.ValidationFound,
+		`{"error": 1, "message": "x: ERROR: (1): bad"}`: fault.ValidationFailed,
 		`{"error": 1}`: fault.BadAnswer,
 		`nonsense`:     fault.BadAnswer,
-		``:             fault.SocketTalk,
+		``:             fault.SocketIO,
 	} {
 		t.Run(answer, func(t *testing.T) {
 			h := newFixture(t)
@@ -168,7 +168,7 @@ func TestUpdateConf_WithoutExecutor(t *testing.T) {
 	}
 	h.write("etc/ossec.conf", strings.Replace(conf("w3"), "worker", "chief", 1))
 	got := h.failure(h.call("wazuh.manager.validation", `{}`))
-	if got.Code != fault.ValidationFound || !strings.Contains(got.Error(), "Invalid node type chief") {
+	if got.Code != fault.ValidationFailed || !strings.Contains(got.Error(), "Invalid node type chief") {
 		t.Errorf("validation %v", got)
 	}
 	if got := h.failure(h.call("wazuh.manager.restart", `{}`)); got.Code != fault.ExecQueueMissing {

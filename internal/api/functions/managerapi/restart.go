@@ -65,7 +65,7 @@ func (a *API) askRestart(ctx context.Context) error {
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.EACCES), errors.Is(err, syscall.EPROTOTYPE):
 		return fault.Wrap(fault.ExecQueueRefused, nil, err)
 	default:
-		return fault.Wrap(fault.SocketTalk, "writing to the queue failed", err)
+		return fault.Wrap(fault.SocketIO, "writing to the queue failed", err)
 	}
 }
 

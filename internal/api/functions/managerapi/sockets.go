@@ -30,7 +30,7 @@ var errNoSocket = errors.New("no such socket")
 // ask sends one message to a daemon and returns the reply. Errors:
 //   - errNoSocket if the socket does not exist
 //   - fault.SocketRefused (internal) if no process listens on it
-//   - fault.SocketTalk if the exchange fails midway
+//   - fault.SocketIO if the exchange fails midway
 //   - fault.RequestTimeout after Config.SocketTimeout, or the cause of ctx
 func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.cfg.SocketTimeout, fault.New(fault.RequestTimeout, path.Base(socket)))
@@ -48,7 +48,7 @@ func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, e
 	if stop := cancelCause(ctx); stop != nil {
 		return nil, stop
 	}
-	return nil, &fault.Error{Code: fault.SocketTalk, Class: fault.ClassException, Extra: "the connection failed before the reply was complete", Err: err}
+	return nil, &fault.Error{Code: fault.SocketIO, Class: fault.ClassException, Extra: "the connection failed before the reply was complete", Err: err}
 }
 
 func dialError(ctx context.Context, socket string, err error) error {

@@ -37,7 +37,7 @@ func TestActiveConf(t *testing.T) {
 		{"no object", "mail", mail, `ok [1]`, "", fault.ComponentFailed, fault.ClassInternal},
 		{"no JSON", "analysis", analysis, `nope`, "", fault.ComponentFailed, fault.ClassInternal},
 		{"no error", "analysis", analysis, `{"data":{}}`, "", fault.ComponentFailed, fault.ClassInternal},
-		{"connection closed", "mail", mail, ``, "", fault.SocketTalk, fault.ClassException},
+		{"connection closed", "mail", mail, ``, "", fault.SocketIO, fault.ClassException},
 		{"not there", "syscheck", "", ``, "", fault.SocketRefused, fault.ClassBadRequest},
 		{"no component", "zzz", "", ``, "", fault.UnknownComponent, fault.ClassBadRequest},
 		{"none named", "", "", ``, "", fault.StatsParameters, fault.ClassBadRequest},

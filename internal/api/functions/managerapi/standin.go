@@ -49,7 +49,7 @@ func (a *API) AnswerAsExecutor(ctx context.Context, _ *unixsock.Conn, request []
 			return []byte(`{"error":0,"message":"ok"}`)
 		}
 		finding := err.Error()
-		if fault.Has(err, fault.ValidationFound) { // strip the error number: the API adds it again
+		if fault.Has(err, fault.ValidationFailed) { // strip the error number: the API adds it again
 			finding = fmt.Sprint(fault.From(err).Extra)
 		}
 		return append(jsontext.AppendASCII([]byte(`{"error":1,"message":`), "ERROR: "+finding), '}')

@@ -28,7 +28,7 @@ func TestAsExecutor(t *testing.T) {
 	}
 	h.write("etc/ossec.conf", "<ossec_config>")
 	got, want := parseValidation(ask("check-manager-configuration")), h.api.validate(t.Context())
-	if !fault.Has(got, fault.ValidationFound) || got.Error() != want.Error() {
+	if !fault.Has(got, fault.ValidationFailed) || got.Error() != want.Error() {
 		t.Errorf("the socket says %v, the function %v", got, want)
 	}
 }

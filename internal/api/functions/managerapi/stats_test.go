@@ -124,7 +124,7 @@ func TestDaemonStats(t *testing.T) {
 		{`{"error":0}`, "", fault.ComponentFailed},
 		{`{"error":0,"data":[1]}`, "", fault.ComponentFailed},
 		{`nope`, "", fault.ComponentFailed},
-		{``, "", fault.SocketTalk},
+		{``, "", fault.SocketIO},
 	}
 	for _, test := range tests {
 		t.Run(test.answer, func(t *testing.T) {

@@ -66,7 +66,7 @@ func (a *API) validate(ctx context.Context) error {
 }
 
 // askExecutor asks wazuh-execd to validate the stored configuration. Errors:
-// fault.ValidationFound if the configuration is invalid; ExecQueueMissing,
+// fault.ValidationFailed if the configuration is invalid; ExecQueueMissing,
 // SocketMissing, SocketTalk, BadAnswer.
 func (a *API) askExecutor(ctx context.Context) error {
 	answer, err := a.ask(ctx, comSocket, []byte("check-manager-configuration"))
@@ -100,7 +100,7 @@ func parseValidation(answer []byte) error {
 	if v.Message == nil {
 		return fault.New(fault.BadAnswer, "the reply has no message")
 	}
-	return fault.New(fault.ValidationFound, strings.Join(findings(*v.Message), ", "))
+	return fault.New(fault.ValidationFailed, strings.Join(findings(*v.Message), ", "))
 }
 
 var findingLine = regexp.MustCompile(`^.*(?:ERROR|CRITICAL): (.*)$`)
@@ -122,7 +122,7 @@ func findings(lines string) (list []string) {
 }
 
 // checkOwn checks that Testudo itself can start with the configuration. It fails with
-// fault.ValidationFound.
+// fault.ValidationFailed.
 func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	var problems []config.Problem
 	if a.cfg.Check != nil {
@@ -146,5 +146,5 @@ func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	if more := len(list) - maxFindings; more > 0 {
 		list = append(list[:maxFindings], fmt.Sprintf("and %d more", more))
 	}
-	return fault.New(fault.ValidationFound, strings.Join(list, ", "))
+	return fault.New(fault.ValidationFailed, strings.Join(list, ", "))
 }

@@ -145,7 +145,7 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 	}
 	if k != listKind && a.cfg.Loads != nil {
 		if err := a.cfg.Loads(path.Join(k.userDir, t.relPath), k == decoderKind, []byte(args.Content)); err != nil {
-			return fault.New(fault.InvalidMeaning, err.Error())
+			return fault.New(fault.ConfigRejected, err.Error())
 		}
 	}
 	removeLeftovers(root, path.Dir(t.relPath))
@@ -262,21 +262,21 @@ func (a *API) unlink(c *dapi.Call, k *kind, dir, name string) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return fault.New(fault.UploadAbsent, nil)
 	case err != nil:
-		return fault.Wrap(fault.UploadKept, nil, err)
+		return fault.Wrap(fault.UploadNotDeleted, nil, err)
 	case info.IsDir():
-		return fault.New(fault.UploadKept, nil)
+		return fault.New(fault.UploadNotDeleted, nil)
 	}
 	removal.Announce(a.cfg.Home, path.Join(k.userDir, t.relPath))
 	if k == listKind {
 		// Remove the compiled list first, so that a failure cannot leave a compiled
 		// list without its source file.
 		if err := root.Remove(t.relPath + compiledSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fault.Wrap(fault.UploadKept, nil, err)
+			return fault.Wrap(fault.UploadNotDeleted, nil, err)
 		}
 	}
 	if err := root.Remove(t.relPath); err != nil {
 		err = atomicfile.Explain(a.cfg.Home, path.Join(k.userDir, t.relPath), err)
-		return fault.Wrap(fault.UploadKept, atomicfile.Advice(err, nil), err)
+		return fault.Wrap(fault.UploadNotDeleted, atomicfile.Advice(err, nil), err)
 	}
 	c.Wrote(path.Join(k.userDir, t.relPath))
 	return syncDirectory(root, path.Dir(t.relPath))

@@ -95,7 +95,7 @@ func TestDecodersAndLists_UploadedAndDeleted(t *testing.T) {
 		{up, m{"filename": "amazon", "content": "a:b\n", "overwrite": true}, "etc/lists/amazon", fault.ListIsFolder},
 		{del, m{"filename": "audit-keys"}, "etc/lists/audit-keys", 0},
 		{del, m{"filename": "sources"}, "etc/lists/sources", fault.UploadAbsent},
-		{del, m{"filename": "amazon"}, "etc/lists/amazon", fault.UploadKept},
+		{del, m{"filename": "amazon"}, "etc/lists/amazon", fault.UploadNotDeleted},
 	})
 	if _, gone := w.read("etc/lists/audit-keys.cdb"); !gone {
 		t.Error("the compiled list is still there")

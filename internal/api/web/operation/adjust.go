@@ -157,7 +157,7 @@ var configurations = map[string][]string{
 func checkConfiguration(b *binder, _ *result.Object) error {
 	component := b.params.text("component")
 	if valid := configurations[component]; !slices.Contains(valid, b.params.text("configuration")) {
-		return fault.New(fault.ConfigNotOf, "Valid configuration values for '"+component+"': "+strings.Join(valid, ", "))
+		return fault.New(fault.SectionOfOtherDaemon, "Valid configuration values for '"+component+"': "+strings.Join(valid, ", "))
 	}
 	return nil
 }

@@ -184,7 +184,7 @@ func TestARestoredClusterHasALowerTerm(t *testing.T) {
 func TestWithoutAListNothingIsProbed(t *testing.T) {
 	for name, announcer := range map[string]func() *Announcer{
 		"older master":            func() *Announcer { return nil },
-		"master without failover": NewMaster,
+		"master without failover": NewAnnouncer,
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {

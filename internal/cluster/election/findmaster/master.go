@@ -32,8 +32,8 @@ type Announcer struct {
 	asked   wakeup.Broadcast            // a worker has asked for the list
 }
 
-// NewMaster returns the master's end of the exchange. It sends nothing before the first Set.
-func NewMaster() *Announcer { return &Announcer{workers: make(map[string]*session.Session)} }
+// NewAnnouncer returns the master's end of the exchange. It sends nothing before the first Set.
+func NewAnnouncer() *Announcer { return &Announcer{workers: make(map[string]*session.Session)} }
 
 // Set replaces the list, and sends it to the workers if it has changed. An empty list says
 // that the cluster has one fixed master, and makes the workers delete their saved lists.

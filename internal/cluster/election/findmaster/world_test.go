@@ -122,7 +122,7 @@ func (w *world) serve(name string, l net.Listener, announcer *Announcer) *node {
 
 // elect makes a node the master of a term, and the others its standbys.
 func (w *world) elect(term uint64, name string, standbys ...string) *node {
-	announcer := NewMaster()
+	announcer := NewAnnouncer()
 	announcer.Set(three)
 	w.announce(term, name, standbys...)
 	return w.serve(name, w.nodes[name].port.Lead(term), announcer)

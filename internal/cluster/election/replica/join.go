@@ -200,7 +200,7 @@ func (r *Replica) foundIfFirst(ctx context.Context, a answers) error {
 	if len(stateless) <= listed/2 {
 		return fmt.Errorf("the cluster is founded when %d of the %d listed nodes are running%s", listed/2+1, listed, a.describeErrors())
 	}
-	return r.Found(ctx)
+	return r.Bootstrap(ctx)
 }
 
 // join asks the leader to admit this node.

@@ -70,7 +70,7 @@ func TestJoin_WaitsUntilTheFounderIsReady(t *testing.T) {
 		a, err := c.open("a")
 		check.Must(c.t, err)
 		go a.Run(t.Context())
-		check.Must(c.t, a.Found(t.Context()))
+		check.Must(c.t, a.Bootstrap(t.Context()))
 		lease, err := a.WaitLease(t.Context())
 		check.Must(c.t, err)
 		c.awaitProblem(c.start("b"), "still importing")

@@ -354,9 +354,9 @@ func (r *Replica) halt() error {
 	return r.closeOpened()
 }
 
-// Found founds a cluster with this node as its only member, without asking the seeds. It
+// Bootstrap founds a cluster with this node as its only member, without asking the seeds. It
 // does nothing if the node is a member already. Run must be running.
-func (r *Replica) Found(ctx context.Context) error {
+func (r *Replica) Bootstrap(ctx context.Context) error {
 	return r.do(ctx, func(id identity) error {
 		switch {
 		case id.Lineage.exists():

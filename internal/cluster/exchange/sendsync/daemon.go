@@ -42,7 +42,7 @@ func parse(request []byte) (daemon string, message []byte, err error) {
 	}
 	var text *string
 	if err := json.Unmarshal(q.Message, &text); err != nil || text == nil {
-		return q.Daemon, nil, fault.New(fault.SocketTalk, "the message is neither an object nor a text")
+		return q.Daemon, nil, fault.New(fault.SocketIO, "the message is neither an object nor a text")
 	}
 	return q.Daemon, []byte(*text), nil
 }
@@ -76,19 +76,19 @@ func (d *daemon) ask(ctx context.Context, worker string, message []byte) ([]byte
 	case err == nil:
 		return answer, nil
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, fault.Wrap(fault.SocketTalk, d.name()+" does not answer", err)
+		return nil, fault.Wrap(fault.SocketIO, d.name()+" does not answer", err)
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case errors.Is(err, unixsock.ErrTooLong):
-		return nil, fault.Wrap(fault.SocketTalk, d.name()+": message longer than the limit", err)
+		return nil, fault.Wrap(fault.SocketIO, d.name()+": message longer than the limit", err)
 	}
-	return nil, fault.Wrap(fault.SocketTalk, d.name()+" closed the connection without an answer", err)
+	return nil, fault.Wrap(fault.SocketIO, d.name()+" closed the connection without an answer", err)
 }
 
 // askEmbedded calls a daemon that runs in this process.
 func (d *daemon) askEmbedded(ctx context.Context, worker string, message []byte) ([]byte, error) {
 	if d.limit.Message < len(message) {
-		return nil, fault.New(fault.SocketTalk, d.name()+": message longer than the limit")
+		return nil, fault.New(fault.SocketIO, d.name()+": message longer than the limit")
 	}
 	answer := d.embedded(ctx, worker, message)
 	switch cause := context.Cause(ctx); {
@@ -97,7 +97,7 @@ func (d *daemon) askEmbedded(ctx context.Context, worker string, message []byte)
 	case cause != nil && !errors.Is(cause, context.DeadlineExceeded):
 		return nil, cause
 	}
-	return nil, fault.New(fault.SocketTalk, d.name()+" does not answer")
+	return nil, fault.New(fault.SocketIO, d.name()+" does not answer")
 }
 
 // connect dials the daemon's socket. While the listen backlog is full the dial fails
@@ -134,5 +134,5 @@ func (d *daemon) busy(ctx context.Context) error {
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.DeadlineExceeded) {
 		return cause
 	}
-	return fault.New(fault.SocketTalk, d.name()+" is busy with earlier questions")
+	return fault.New(fault.SocketIO, d.name()+" is busy with earlier questions")
 }

@@ -123,9 +123,9 @@ func (c *workerSession) handleAsk(_ context.Context, s *session.Session, payload
 	switch {
 	case err != nil:
 	case d == nil:
-		err = fault.New(fault.SocketTalk, "'"+daemon+"'")
+		err = fault.New(fault.SocketIO, "'"+daemon+"'")
 	case len(message) > d.limit.Message:
-		err = fault.New(fault.SocketTalk, d.name()+": message longer than the limit")
+		err = fault.New(fault.SocketIO, d.name()+": message longer than the limit")
 	}
 	var leave func()
 	if err == nil {

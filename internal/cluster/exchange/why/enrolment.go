@@ -14,9 +14,9 @@ type Enrolment interface {
 	Problem() status.Problem
 }
 
-// NoKeys explains why agents can't enrol at this worker, since when, and what to do
+// EnrolmentProblem explains why agents can't enrol at this worker, since when, and what to do
 // about it. text is empty if the worker knows of no problem.
-func NoKeys(link Link, e Enrolment) (text string, since time.Time, remedy string) {
+func EnrolmentProblem(link Link, e Enrolment) (text string, since time.Time, remedy string) {
 	connected := link.Connected()
 	if connected.IsZero() {
 		return "Agents can't enrol at this node: only the master issues keys, and this worker isn't connected to it.", link.Problem().Since,
@@ -36,7 +36,7 @@ func (w *Worker) addEnrolment(r *Report) {
 	if w.cfg.Enrolment == nil {
 		return
 	}
-	if text, since, remedy := NoKeys(w.cfg.Link(), w.cfg.Enrolment); text != "" {
+	if text, since, remedy := EnrolmentProblem(w.cfg.Link(), w.cfg.Enrolment); text != "" {
 		r.add(Finding{Severity: Warning, Text: text, Since: optionalTime(since), Remedy: remedy})
 	}
 }
