@@ -79,6 +79,8 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 		b.log.Error("Metrics are not served: " + err.Error())
 		return s
 	}
+	s.stage = stageFiles // Serve closes the port; this is for a node that never runs
+	s.onClose(quietly(listener))
 	s.run("metrics", func(ctx context.Context) error { return server.Serve(ctx, listener) })
 	return s
 }

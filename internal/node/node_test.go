@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
@@ -180,4 +181,16 @@ func awaitReady(t *testing.T, n *Node) {
 		case <-tick.C:
 		}
 	}
+}
+
+// A node that never ran leaves the port of its metrics to the next one.
+func TestClose_ReleasesTheMetricsPort(t *testing.T) {
+	c := homeOf(t, "w1", config.Worker, freeport.New(t))
+	c.Testudo.Metrics.Address = fmt.Sprint("127.0.0.1:", freeport.New(t))
+	n, err := build(t, c)
+	check.Must(t, err)
+	n.Close()
+	ln, err := net.Listen("tcp", c.Testudo.Metrics.Address)
+	check.Must(t, err)
+	ln.Close()
 }
