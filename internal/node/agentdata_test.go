@@ -11,13 +11,13 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/testkit/peertest"
+	"testudo/internal/testkit/check"
 )
 
 // storeHotfix gives an agent a database with one committed and one queued command.
 func (s site) storeHotfix(n *Node, id agent.ID) {
 	s.Helper()
-	eventually(s.T, "the node knows the agent", func() bool { return n.db.store.Has(id) })
+	check.Eventually(s.T, "the node knows the agent", func() bool { return n.db.store.Has(id) })
 	request := "agent " + id.String() + ` dbsync hotfixes INSERTED {"checksum":"c","hotfix":"KB1"}`
 	s.must(n.db.queries.Post(s.Context(), request))
 	s.must(n.db.inventory.Commit(s.Context(), id))
@@ -26,7 +26,7 @@ func (s site) storeHotfix(n *Node, id agent.ID) {
 
 func (s site) awaitDatabases(n *Node, want string) {
 	s.Helper()
-	eventually(s.T, n.cfg.Cluster.NodeName+" has the databases "+want, func() bool {
+	check.Eventually(s.T, n.cfg.Cluster.NodeName+" has the databases "+want, func() bool {
 		paths, err := filepath.Glob(filepath.Join(n.cfg.Home, layout.DatabaseDir, "[0-9]*"))
 		s.must(err)
 		for i := range paths {
@@ -56,7 +56,7 @@ func (s site) editKeys(c *config.Config, id agent.ID, replacement string) {
 func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s := site{t, port, peertest.NewLines()}
+	s := site{t, port, check.NewLog()}
 	m, stopMaster := s.start(s.home("m", config.Master))
 	w, _ := s.start(s.home("w", config.Worker))
 	for i := range 5 {
@@ -89,7 +89,7 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s := site{t, port, peertest.NewLines()}
+	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.home("m", config.Master))
 	s.must(m.db.rows.Insert(t.Context(), newcomer(7)))
 	s.storeHotfix(m, 7)
@@ -103,11 +103,11 @@ func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
 func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s := site{t, port, peertest.NewLines()}
+	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.home("m", config.Master))
 	key, err := enrol(t, m, enrolment.Request{Name: "host"})
 	s.must(err)
-	eventually(t, "the node knows the agent", func() bool { return m.db.store.Has(key.ID) })
+	check.Eventually(t, "the node knows the agent", func() bool { return m.db.store.Has(key.ID) })
 	post := func(id, hotfix string) {
 		s.must(m.db.queries.Post(t.Context(), "agent "+id+` dbsync hotfixes INSERTED {"checksum":"c","hotfix":"`+hotfix+`"}`))
 	}

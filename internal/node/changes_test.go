@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/check"
 )
 
 // apiRequest returns a distributed API request for a function of the module
@@ -20,19 +20,6 @@ import (
 func apiRequest(function, kind, args string) string {
 	return fmt.Sprintf(`{"f": {"__callable__": {"__name__": %q, "__module__": "wazuh.agent", "__qualname__": %[1]q, "__type__": "function"}},`+
 		` "f_kwargs": %s, "request_type": %q}`, function, args, kind)
-}
-
-// eventually polls until the function holds returns true. It fails the test after a
-// minute.
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for soon := time.Now().Add(time.Minute); !holds(); <-tick.C {
-		if time.Now().After(soon) {
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
 }
 
 // A worker receives requests to create a group, assign an agent to it and restart the
@@ -55,7 +42,7 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 	master, worker := run(t, m), run(t, w)
 	version, name := "Wazuh v4.7.5", "w1"
 	status, sync, conf := string(agent.Active), "syncreq", "synced"
-	eventually(t, "the master knows that the agent reports to the worker", func() bool {
+	check.Eventually(t, "the master knows that the agent reports to the worker", func() bool {
 		// Retry the update: it does nothing until the agent's row has been created from
 		// client.keys.
 		err := worker.db.store.UpdateData(t.Context(), agentdb.Data{
@@ -76,7 +63,7 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 	must(apiRequest("create_group", "local_master", `{"group_id": "web"}`), "Group 'web' created.")
 	must(apiRequest("assign_agents_to_group", "local_master", `{"group_list": ["web"], "agent_list": ["001"]}`), `"affected_items": ["001"]`)
 	must(apiRequest("upload_group_file", "local_master", `{"group_list": ["web"], "file_data": "<agent_config>\n<x1>1</x1>\n</agent_config>\n"}`), "successfully")
-	eventually(t, "the worker has the group of the agent and its file", func() bool {
+	check.Eventually(t, "the worker has the group of the agent and its file", func() bool {
 		groups, err := worker.db.store.GroupsOf(t.Context(), []agent.ID{1})
 		if err != nil {
 			t.Fatal(err)
@@ -91,7 +78,7 @@ func TestChanges_AskedOnAWorker(t *testing.T) {
 		t.Errorf("the listener got %q, %v", message[:n], err)
 	}
 	must(apiRequest("delete_groups", "local_master", `{"group_list": ["web"]}`), `"affected_items": ["web"]`)
-	eventually(t, "the worker has neither the group nor its files", func() bool {
+	check.Eventually(t, "the worker has neither the group nor its files", func() bool {
 		groups, err := worker.db.store.GroupsOf(t.Context(), []agent.ID{1})
 		if err != nil {
 			t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/peertest"
 )
 
 // correlationHome returns a node with a cluster-wide rule that fires at the eighth failed
@@ -55,7 +55,7 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 		}
 	}
 	var attack string
-	eventually(t, "the master raises the alert", func() bool {
+	check.Eventually(t, "the master raises the alert", func() bool {
 		text, _ := os.ReadFile(filepath.Join(nodes[0].cfg.Home, "logs/alerts/alerts.json"))
 		_, rest, _ := strings.Cut(string(text), "Attack from 192.0.2.7.")
 		var whole bool
@@ -67,15 +67,15 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 			t.Errorf("the alert lacks attempt %d: %s", i+1, attack)
 		}
 	}
-	eventually(t, "the master responds", func() bool { return nodes[0].analysis.responses.Stats().Sent == 1 })
-	eventually(t, "a worker has counted its events", func() bool { return metricValues(nodes[1])[`correlation_sightings_total{result="sent"}`] == "2" })
+	check.Eventually(t, "the master responds", func() bool { return nodes[0].analysis.responses.Stats().Sent == 1 })
+	check.Eventually(t, "a worker has counted its events", func() bool { return metricValues(nodes[1])[`correlation_sightings_total{result="sent"}`] == "2" })
 }
 
 // A worker that becomes the master counts the events that it couldn't send.
 func TestCorrelation_UnsentEventsCountAfterATakeover(t *testing.T) {
 	s := site{T: t, port: freeport.New(t)}
 	c := correlationHome(t, "w", config.Worker, s.port)
-	n := s.runChanging(c, peertest.NewLines())
+	n := s.runChanging(c, check.NewLog())
 	for i := range 8 {
 		if i == 4 {
 			s.await("the events are analysed", func() bool { return n.analysis.analyser.Statistics().Analysed >= 4 })

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/check"
 )
 
 // enrolmentHome creates a node directory and returns its configuration, with enrolment
@@ -98,7 +99,7 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 	ln.Close()
 	m, w := enrolmentHome(t, "m", config.Master, port), enrolmentHome(t, "w1", config.Worker, port)
 	master, worker := run(t, m), run(t, w)
-	eventually(t, "the worker has its master", func() bool { return worker.ready() && !statusOf(t, worker).Connected.IsZero() })
+	check.Eventually(t, "the worker has its master", func() bool { return worker.ready() && !statusOf(t, worker).Connected.IsZero() })
 
 	first, err := enrol(t, master, enrolment.Request{Name: "at-master", Groups: []string{"default"}})
 	if err != nil {
@@ -120,7 +121,7 @@ func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 	if second.ID != first.ID+1 || second.Address != "192.0.2.7" {
 		t.Errorf("second is %v %s", second.ID, second.Address)
 	}
-	eventually(t, "both keys and rows on both nodes", func() bool {
+	check.Eventually(t, "both keys and rows on both nodes", func() bool {
 		for _, k := range []agent.Key{first, second} {
 			for _, n := range []*Node{master, worker} {
 				if !hasKey(t, n.cfg, k) || rowOf(t, n, k.ID) == "" {
@@ -163,7 +164,7 @@ func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
 	if _, err := os.Stat(rids); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("its counters are still there: %v", err)
 	}
-	eventually(t, "the agent is gone from the worker", func() bool {
+	check.Eventually(t, "the agent is gone from the worker", func() bool {
 		return rowOf(t, worker, k.ID) == "" && !hasKey(t, worker.cfg, k)
 	})
 }
@@ -250,7 +251,7 @@ func TestEnrolment_NotEmbedded(t *testing.T) {
 			}
 			daemon(t, filepath.Join(m.Home, layout.EnrolSocket), "from another program")
 			ask := localClient(t, w)
-			eventually(t, "the worker's question is answered", func() bool {
+			check.Eventually(t, "the worker's question is answered", func() bool {
 				answer, err := ask("sendsync", `{"daemon_name": "authd", "message": {"function": "get"}}`)
 				return err == nil && answer == "from another program"
 			})

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -166,7 +167,7 @@ func TestMetrics_Events(t *testing.T) {
 			t.Log(strings.Join(wrongMetrics(n), "\n"))
 		}
 	}()
-	eventually(t, "all figures are right", func() bool { return len(wrongMetrics(n)) == 0 })
+	check.Eventually(t, "all figures are right", func() bool { return len(wrongMetrics(n)) == 0 })
 
 	s := statusOf(t, n)
 	if p := s.Listener.Port; s.Listener.Service != config.Embedded || !s.Listener.Running || p.Agents != 1 || p.Events < 3 || p.Refused != 1 || s.Listener.Syslog[0].Messages != 1 {
@@ -186,7 +187,7 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	daemon := func() string {
 		return managerapi.Daemons{Dir: c.Home, Embedded: n.plan.Daemons(), Starting: n.isStarting}.State("wazuh-analysisd")
 	}
-	eventually(t, "agents can connect, and the ruleset is reported", func() bool {
+	check.Eventually(t, "agents can connect, and the ruleset is reported", func() bool {
 		return n.db.ready() && n.listen.ready() && len(n.health.All()) > 0
 	})
 	if s := statusOf(t, n); s.Ready || s.Analysis.Running || daemon() != managerapi.Starting {
@@ -197,7 +198,7 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	<-connected
 	setRules(t, c, goodRules)
 	awaitReady(t, n)
-	eventually(t, "the event that waited raises an alert", func() bool { return statusOf(t, n).Analysis.Events.Alerts == 1 })
+	check.Eventually(t, "the event that waited raises an alert", func() bool { return statusOf(t, n).Analysis.Events.Alerts == 1 })
 	if daemon() != managerapi.Running || len(n.health.All()) > 0 {
 		t.Errorf("daemon %s, conditions %+v", daemon(), n.health.All())
 	}

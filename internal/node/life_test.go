@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/testkit/peertest"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -25,7 +25,7 @@ import (
 type site struct {
 	*testing.T
 	port int
-	log  *peertest.Lines
+	log  *check.Log
 }
 
 func (s site) must(err error) {
@@ -90,7 +90,7 @@ func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
 	})
 	s.must(err)
 	stop = s.background(func(ctx context.Context) { a.Run(ctx) })
-	eventually(s.T, "the master shows the agent at its node", func() bool {
+	check.Eventually(s.T, "the master shows the agent at its node", func() bool {
 		row := rowOf(s.T, master, key.ID)
 		return strings.Contains(row, `"node_name":"`+at.cfg.Cluster.NodeName) && strings.Contains(row, `"active"`)
 	})
@@ -113,7 +113,7 @@ func (s site) awaitSameGroups(master *Node, workers ...*Node) {
 		return sum
 	}
 	for _, w := range workers {
-		eventually(s.T, "the worker has the master's groups", func() bool { return hash(w) == hash(master) })
+		check.Eventually(s.T, "the worker has the master's groups", func() bool { return hash(w) == hash(master) })
 	}
 }
 
@@ -148,7 +148,7 @@ func (s site) edit(path string) {
 func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s := site{t, port, peertest.NewLines()}
+	s := site{t, port, check.NewLog()}
 	s.log.SetLevel(slog.LevelWarn)
 	t.Cleanup(func() { // runs after the nodes have stopped
 		if lines := s.log.String(); lines != "" {

@@ -7,13 +7,13 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/node/preflight"
-	"testudo/internal/testkit/peertest"
+	"testudo/internal/testkit/check"
 )
 
 func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s := site{t, port, peertest.NewLines()}
+	s := site{t, port, check.NewLog()}
 	incomplete := config.DefaultHAProxy() // without an address, so that nothing is dialled
 	incomplete.AgentPort = 1514
 	masterConfig, workerConfig := s.home("m", config.Master), s.home("w", config.Worker)

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 )
 
 func TestReservedNames_AreRefused(t *testing.T) {
@@ -58,7 +59,7 @@ func TestReservedNames_InOldDataDoNoHarm(t *testing.T) {
 	awaitReady(t, n)
 	s.call(n, "create_group", `{"group_id": "web"}`)
 	s.call(n, "delete_groups", `{"group_list": ["all", "agent-template.conf", "ar.conf"]}`)
-	eventually(t, "only default and web are left", func() bool {
+	check.Eventually(t, "only default and web are left", func() bool {
 		names, err := n.db.store.GroupNames(t.Context())
 		return err == nil && len(names) == 2
 	})

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/check"
 )
 
 // An alert reaches each kind of destination once, also the one that is down until the
@@ -57,7 +58,7 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 		if size, err := syslog.Read(buffer); err != nil || !strings.HasSuffix(string(buffer[:size]), " msg="+text) {
 			t.Fatalf("the syslog server got %q: %v", buffer[:size], err)
 		}
-		eventually(t, "the mail is sent", func() bool {
+		check.Eventually(t, "the mail is sent", func() bool {
 			return metricValues(n)[`notification_alerts_total{destination="mail ops",result="delivered"}`] == "1"
 		})
 	}
@@ -65,7 +66,7 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 	t.Run("before the restart", func(t *testing.T) {
 		n := run(t, c)
 		alarm(t, n, "first alarm")
-		eventually(t, "the node warns", func() bool {
+		check.Eventually(t, "the node warns", func() bool {
 			return strings.Contains(fmt.Sprint(n.health.All()), "alerts-undelivered:integration hook")
 		})
 		socket := filepath.Join(c.Home, forward.ConfigSocket(config.MailService))
@@ -77,7 +78,7 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 	hookIsUp.Store(true)
 	t.Run("after the restart", func(t *testing.T) {
 		alarm(t, run(t, c), "second alarm")
-		eventually(t, "the webhook has both alerts", func() bool { return len(posts) == 2 })
+		check.Eventually(t, "the webhook has both alerts", func() bool { return len(posts) == 2 })
 	})
 	mails, _ := os.ReadFile(mailbox)
 	for _, text := range []string{"first alarm", "second alarm"} {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/check"
 )
 
 // A summary whose results the node lacks makes it ask the agent for a dump. Once the
@@ -14,7 +16,7 @@ func TestPolicies_DumpRequestReachesAgent(t *testing.T) {
 	awaitReady(t, n)
 	sender, connected := connect(t, n, strings.Repeat("a", 64))
 	<-connected
-	eventually(t, "the agent is in the database", func() bool {
+	check.Eventually(t, "the agent is in the database", func() bool {
 		answer, _ := n.db.queries.Query(t.Context(), "agent 001 sca query 7")
 		return answer == "ok not found"
 	})
@@ -23,13 +25,13 @@ func TestPolicies_DumpRequestReachesAgent(t *testing.T) {
 	dumps := func() string { return metricValues(n)[`agent_messages_sent_total{kind="policy"}`] }
 
 	sender.Offer(summary)
-	eventually(t, "a dump is requested", func() bool { return dumps() == "1" })
+	check.Eventually(t, "a dump is requested", func() bool { return dumps() == "1" })
 
 	sender.Offer([]byte(`p:sca:{"type":"check","id":1,"policy":"P","policy_id":"p1","check":{"id":7,"title":"T","result":"passed"}}`))
 	sender.Offer([]byte(`p:sca:{"type":"dump_end","elements_sent":1,"policy_id":"p1","scan_id":1}`))
 	sender.Offer(summary)
 	sender.Offer([]byte(`p:sca:{"type":"policies","policies":[]}`))
-	eventually(t, "the last message has deleted the policy", func() bool {
+	check.Eventually(t, "the last message has deleted the policy", func() bool {
 		answer, _ := n.db.queries.Query(t.Context(), "agent 001 sca query_policy p1")
 		return answer == "ok not found"
 	})

@@ -11,13 +11,13 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
-	"testudo/internal/testkit/peertest"
 )
 
 // A pinned worker raises the master, and the master a worker that follows it.
 func TestRelease_SpreadsWithoutARestart(t *testing.T) {
-	s := site{t, freeport.New(t), peertest.NewLines()}
+	s := site{t, freeport.New(t), check.NewLog()}
 	existing := s.home("m", config.Master)
 	s.must(os.Remove(filepath.Join(existing.Home, release.FirstPath)))
 	master, _ := s.start(existing)
@@ -34,8 +34,8 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 	pin("new", "4.14.7")
 
 	for _, n := range []*Node{master, follower} {
-		eventually(t, "the row of agent 0 has the version", func() bool { return strings.Contains(rowOf(t, n, 0), `"Wazuh v4.9.2"`) })
-		eventually(t, "the file states have the version", func() bool {
+		check.Eventually(t, "the row of agent 0 has the version", func() bool { return strings.Contains(rowOf(t, n, 0), `"Wazuh v4.9.2"`) })
+		check.Eventually(t, "the file states have the version", func() bool {
 			stored, _ := n.files.roster.Nodes(t.Context()) // an error fails the condition
 			return len(stored) > 0 && !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Version != "4.9.2" && s.Node != "new" })
 		})
@@ -65,7 +65,7 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 
 // A new worker follows a new master, and an older worker joins without lowering the version.
 func TestRelease_OfANewCluster(t *testing.T) {
-	s := site{t, freeport.New(t), peertest.NewLines()}
+	s := site{t, freeport.New(t), check.NewLog()}
 	master, _ := s.start(s.home("m", config.Master))
 	follower, _ := s.start(s.home("follower", config.Worker))
 	c := s.home("old", config.Worker)
@@ -73,10 +73,10 @@ func TestRelease_OfANewCluster(t *testing.T) {
 	old, _ := s.start(c)
 
 	for _, n := range []*Node{master, follower} {
-		eventually(t, "the node stores the newest formats", func() bool { return n.releases.stored.Get() == release.Newest })
+		check.Eventually(t, "the node stores the newest formats", func() bool { return n.releases.stored.Get() == release.Newest })
 	}
 	s.must(os.WriteFile(filepath.Join(master.cfg.Home, "etc/lists/hosts"), []byte("a:b\n"), 0o640))
-	eventually(t, "the older worker has the file", func() bool {
+	check.Eventually(t, "the older worker has the file", func() bool {
 		_, err := os.Stat(filepath.Join(old.cfg.Home, "etc/lists/hosts"))
 		return err == nil
 	})

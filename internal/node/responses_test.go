@@ -19,8 +19,8 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
-	"testudo/internal/testkit/peertest"
 )
 
 // responseFiles are a ruleset in which "attack from ADDRESS" fires rule 100100, and a
@@ -84,7 +84,7 @@ func (s site) responder(name string, at, master *Node) (*fakeagent.Agent, <-chan
 	})
 	s.must(err)
 	s.background(func(ctx context.Context) { a.Run(ctx) })
-	eventually(s.T, "the master shows the agent at its node", func() bool {
+	check.Eventually(s.T, "the master shows the agent at its node", func() bool {
 		row := rowOf(s.T, master, key.ID)
 		return strings.Contains(row, `"node_name":"`+at.cfg.Cluster.NodeName) && strings.Contains(row, `"active"`)
 	})
@@ -105,7 +105,7 @@ func (s site) nextCommand(commands <-chan string) string {
 func TestResponses_FromEventToCommand(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s := site{t, port, peertest.NewLines()}
+	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.responseHome("m", config.Master))
 	w, _ := s.start(s.responseHome("w", config.Worker))
 	victim, ofVictim := s.responder("web", m, m)
@@ -118,7 +118,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 <rules_id>100100</rules_id><timeout>%d</timeout></active-response>`, location, i+1)
 	}
 	s.appendConf(m.cfg, sections)
-	eventually(t, "the responses are in use", func() bool { return len(m.analysis.responses.Settings().Responses) == 4 })
+	check.Eventually(t, "the responses are in use", func() bool { return len(m.analysis.responses.Settings().Responses) == 4 })
 	if got := contentOf(m.cfg, "etc/shared/ar.conf"); !strings.HasSuffix(got, "exe - 0\nnote1 - note - 1\nnote2 - note - 2\nnote3 - note - 3\nnote4 - note - 4\n") {
 		t.Errorf("ar.conf:\n%s", got)
 	}
@@ -133,7 +133,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	victim.Offer([]byte("1:/var/log/app:attack from 192.0.2.7"))
 
 	var alert string
-	eventually(t, "the second alert is written", func() bool {
+	check.Eventually(t, "the second alert is written", func() bool {
 		alert = strings.TrimSpace(regexp.MustCompile(`.*192\.0\.2\.7.*\n`).FindString(contentOf(m.cfg, "logs/alerts/alerts.json")))
 		return alert != ""
 	})
@@ -146,8 +146,8 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	if got := s.nextCommand(ofFirewall); !strings.Contains(got, `"note3"`) || !strings.Contains(got, alert) {
 		t.Errorf("the worker's agent got %s", got)
 	}
-	eventually(t, "the master's program has run and been undone", func() bool { return contentOf(m.cfg, "actions") == "add\ndelete\n" })
-	eventually(t, "the metrics count the responses", func() bool {
+	check.Eventually(t, "the master's program has run and been undone", func() bool { return contentOf(m.cfg, "actions") == "add\ndelete\n" })
+	check.Eventually(t, "the metrics count the responses", func() bool {
 		v := metricValues(m)
 		return v[`responses_total{result="sent"}`] == "4" && v[`responses_total{result="white_listed"}`] == "4" &&
 			v[`responses_total{result="failed"}`] == "0" && v[`execd_commands_total{result="undone"}`] == "1"
@@ -158,7 +158,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s := site{t, port, peertest.NewLines()}
+	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.home("m", config.Master))
 	w, _ := s.start(s.home("w", config.Worker))
 	_, ofFirewall := s.responder("firewall", m, m)
@@ -167,7 +167,7 @@ func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 		`<group name="test,"><rule id="100101" level="9"><decoded_as>json</decoded_as><field name="attack">yes</field><description>Attack</description></rule></group>`), 0o640))
 	s.appendConf(w.cfg, noteCommand+`<active-response><command>note</command><location>defined-agent</location><agent_id>001</agent_id>
 <rules_id>100101</rules_id></active-response>`)
-	eventually(t, "the worker has the rule and knows the agent, and has sent a response", func() bool {
+	check.Eventually(t, "the worker has the rule and knows the agent, and has sent a response", func() bool {
 		victim.Offer([]byte(`1:/var/log/app:{"attack":"yes","__marker__":"x"}`))
 		return len(ofFirewall) > 0
 	})
@@ -179,7 +179,7 @@ func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
-	s := site{t, port, peertest.NewLines()}
+	s := site{t, port, check.NewLog()}
 	s.log.SetLevel(slog.LevelWarn)
 	c := s.home("m", config.Master)
 	// The check before a restart tries the ports in ossec.conf, so leave out the default ones.
@@ -204,7 +204,7 @@ func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
 		}
 	}
 	restart()
-	eventually(t, "the node refuses", func() bool { return strings.Contains(s.log.String(), "The node doesn't restart") })
+	check.Eventually(t, "the node refuses", func() bool { return strings.Contains(s.log.String(), "The node doesn't restart") })
 
 	s.must(os.WriteFile(c.ConfFile, []byte(conf+"<ossec_config>"+noteCommand+"</ossec_config>"), 0o640))
 	restart()

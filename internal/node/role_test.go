@@ -23,9 +23,9 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/ledgertest"
-	"testudo/internal/testkit/peertest"
 )
 
 // changingNode is a running node whose roles the test chooses, in place of an election.
@@ -36,14 +36,14 @@ type changingNode struct {
 }
 
 // startChanging runs a node with all services; see runChanging.
-func (s site) startChanging(name string, first config.Role, out *peertest.Lines) *changingNode {
+func (s site) startChanging(name string, first config.Role, out *check.Log) *changingNode {
 	c := s.home(name, first)
 	c.Intervals.Worker.ConnectionRetry, c.Testudo.Enrolment.RatePerAddress = 30*time.Millisecond, 0
 	return s.runChanging(c, out)
 }
 
 // runChanging runs a node until the test ends. Its log goes to out.
-func (s site) runChanging(c *config.Config, out *peertest.Lines) *changingNode {
+func (s site) runChanging(c *config.Config, out *check.Log) *changingNode {
 	n, err := New(s.Context(), Options{Config: c, Log: slog.New(logging.NewHandler(out, slog.LevelInfo, false)), UID: -1, GID: -1})
 	s.must(err)
 	changing := &changingNode{Node: n, site: s}
@@ -126,7 +126,7 @@ func (a *steadyAgent) Sent(events int)                           { a.sent.Add(ui
 // and clients that keep asking.
 func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	const swaps = 12
-	s, log := site{T: t, port: freeport.New(t)}, peertest.NewLines()
+	s, log := site{T: t, port: freeport.New(t)}, check.NewLog()
 	a, b := s.startChanging("a", config.Master, log), s.startChanging("b", config.Worker, log)
 	awaitReady(t, a.Node)
 	var book ledgertest.Ledger
@@ -189,7 +189,7 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 // A role leaves nothing behind, and neither does one that can't be built.
 func TestRoles_CleanUp(t *testing.T) {
 	s := site{T: t, port: freeport.New(t)}
-	n := s.runChanging(homeOf(t, "a", config.Master, s.port), peertest.NewLines())
+	n := s.runChanging(homeOf(t, "a", config.Master, s.port), check.NewLog())
 	awaitReady(t, n.Node)
 	old := n.roles.latest()
 	old.health.Raise("of-the-role", status.Critical, "", "")
@@ -263,13 +263,13 @@ func TestRoles_StopWithADeadPeer(t *testing.T) {
 	for _, asker := range []config.Role{config.Master, config.Worker} {
 		t.Run(string(asker), func(t *testing.T) {
 			s := site{T: t, port: freeport.New(t)}
-			m := s.runChanging(homeOf(t, "m", config.Master, s.port), peertest.NewLines())
+			m := s.runChanging(homeOf(t, "m", config.Master, s.port), check.NewLog())
 			m.stopRole()
 			ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", s.port))
 			s.must(err)
 			var stalled atomic.Bool
 			m.become(roleSpec{master: true, workers: stalledListener{ln, &stalled}})
-			w := s.runChanging(homeOf(t, "w", config.Worker, s.port), peertest.NewLines())
+			w := s.runChanging(homeOf(t, "w", config.Worker, s.port), check.NewLog())
 			s.await("the worker has the files", w.roles.latest().hasFiles)
 			stalled.Store(true)
 

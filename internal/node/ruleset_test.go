@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 )
 
 // A rule and a list uploaded through a worker are written on the master and then
@@ -42,7 +43,7 @@ func TestRuleset_UploadedOnAWorker(t *testing.T) {
 			t.Fatalf("%s: %s, %v", function, answer, err)
 		}
 	}
-	eventually(t, "the worker has a master", func() bool {
+	check.Eventually(t, "the worker has a master", func() bool {
 		_, err := ask("get_nodes", `{}`)
 		return err == nil
 	})
@@ -50,13 +51,13 @@ func TestRuleset_UploadedOnAWorker(t *testing.T) {
 	must("wazuh.cdb_list", "upload_list_file", `{"filename": "new", "content": "k:v\n"}`, `"etc/lists/new"`)
 	must("wazuh.rule", "get_rules", `{"level": "3"}`, `"id": 9`)
 	must("wazuh.rule", "upload_rule_file", `{"filename": "new.xml", "content": "<group>", "overwrite": true}`, `"code": 1113`)
-	eventually(t, "the worker has both files", func() bool {
+	check.Eventually(t, "the worker has both files", func() bool {
 		rule, err := os.ReadFile(filepath.Join(w.Home, "etc/rules/new.xml"))
 		list, errList := os.ReadFile(filepath.Join(w.Home, "etc/lists/new"))
 		return err == nil && errList == nil && strings.Contains(string(rule), "id='9'") && string(list) == "k:v\n"
 	})
 	must("wazuh.rule", "delete_rule_file", `{"filename": "new.xml"}`, `"etc/rules/new.xml"`)
-	eventually(t, "the rule is gone from the worker", func() bool {
+	check.Eventually(t, "the rule is gone from the worker", func() bool {
 		_, err := os.Stat(filepath.Join(w.Home, "etc/rules/new.xml"))
 		return os.IsNotExist(err)
 	})
@@ -100,22 +101,22 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	}
 	const rule = `<group name="local,"><rule id="100100" level="5"><decoded_as>app</decoded_as><description>%s</description></rule></group>`
 	write(m, "etc/rules/local_rules.xml", fmt.Sprintf(rule, "Saved once"))
-	eventually(t, "the rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Saved once") })
+	check.Eventually(t, "the rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Saved once") })
 	write(m, "etc/rules/local_rules.xml", "<group name='local,'>\n<rule id='x'")
 	write(m, "etc/shared/default/agent.conf", "<agent_config>broken")
 	write(m, "etc/shared/default/later", "travels")
-	eventually(t, "the master names the broken files", func() bool {
+	check.Eventually(t, "the master names the broken files", func() bool {
 		conditions := fmt.Sprint(master.health.All())
 		return strings.Contains(fmt.Sprint(metricValues(master)), `ruleset_error_info{file="etc/rules/local_rules.xml",line="2",reason="`) &&
 			strings.Contains(conditions, "etc/rules/local_rules.xml, line 2") && strings.Contains(conditions, "agent.conf, line 1")
 	})
-	eventually(t, "the worker has the good files only", func() bool {
+	check.Eventually(t, "the worker has the good files only", func() bool {
 		rules, _ := os.ReadFile(filepath.Join(w.Home, "etc/rules/local_rules.xml"))
 		merged, _ := os.ReadFile(filepath.Join(w.Home, "etc/shared/default/merged.mg"))
 		return strings.Contains(string(rules), "Saved once") && strings.HasSuffix(string(merged), "<agent_config/>!7 later\ntravels")
 	})
 	write(m, "etc/rules/local_rules.xml", fmt.Sprintf(rule, "Mended"))
-	eventually(t, "the mended rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Mended") })
+	check.Eventually(t, "the mended rule is in force on the worker", func() bool { return strings.Contains(alerts(), "Mended") })
 	if !strings.Contains(alerts(), "Saved once") || metricValues(worker)["ruleset_broken"] != "0" || slices.ContainsFunc(worker.health.All(), func(c status.Condition) bool { return c.Name == "ruleset-broken" }) {
 		t.Errorf("conditions after the repair: %+v", worker.health.All())
 	}

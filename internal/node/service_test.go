@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"testudo/internal/platform/status"
-	"testudo/internal/testkit/peertest"
+	"testudo/internal/testkit/check"
 )
 
 // A service that neither statusOrder nor closingOrder names has a place in both. Its error
 // doesn't keep the other services from closing.
 func TestService_DefaultPlaces(t *testing.T) {
-	log := peertest.NewLines()
+	log := check.NewLog()
 	n := &Node{base: &base{log: log.Logger(), metrics: status.NewRegistry("x")}}
 	var closed []string
 	add := func(key string, stage stage, err error) {

@@ -230,7 +230,7 @@ func (c *Config) unusedSettings() (problems []Problem) {
 
 // unusedOnlineServices warns of the options for the update check, the vulnerability feed
 // and the indexer that have no effect because this node does a daemon's work. Wazuh added
-// them after 4.7.5 (docs/releases.md#take-over-a-home-and-give-it-back).
+// them after 4.7.5 (docs/reference/wazuh.md#homes-of-later-releases).
 func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections map[string][]*ossecxml.Element) {
 	if d.config.Runs(APIService) && childText(global, "update_check") == "yes" {
 		d.warnf(global.Child("update_check").Line, "global.update_check", "<update_check> has no effect: the node's API never asks for new releases; set it to no")

@@ -1,7 +1,7 @@
 package fault
 
 // Codes of the HAProxy helper, which Wazuh added after 4.7.5
-// (docs/errors.md#all-numbers).
+// (docs/reference/errors.md#all-numbers).
 const (
 	ProxyServerTimeout Code = 3041
 	ProxyConfig        Code = 3042

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/testkit/check"
 )
 
 // Key is the cluster key that a Peer uses by default.
@@ -21,9 +20,3 @@ func NewKey(t testing.TB, text string) *wire.Key {
 	}
 	return key
 }
-
-// Lines is [check.Log].
-type Lines = check.Log
-
-// NewLines is [check.NewLog].
-func NewLines() *Lines { return check.NewLog() }
