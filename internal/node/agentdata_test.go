@@ -54,6 +54,7 @@ func (s site) editKeys(c *config.Config, id agent.ID, replacement string) {
 }
 
 func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}
@@ -87,6 +88,7 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 }
 
 func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}
@@ -101,6 +103,7 @@ func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
 }
 
 func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}

@@ -25,6 +25,7 @@ func localClient(t *testing.T, c *config.Config) func(command, payload string) (
 // Local programs can query a master and its worker. Until the worker is connected to
 // the master, it answers with the error NotConnected.
 func TestLocalPrograms(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	w := homeOf(t, "w1", config.Worker, port)
@@ -87,6 +88,7 @@ func TestLocalPrograms(t *testing.T) {
 
 // /status shows the counters of the local socket.
 func TestStatus_LocalSocket(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)
@@ -105,6 +107,7 @@ func TestStatus_LocalSocket(t *testing.T) {
 // A worker without a master reports that agents can't enrol, both in /status and in its
 // answer to the t_why command.
 func TestStatus_NoKeysWithoutAMaster(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := enrolmentHome(t, "w1", config.Worker, port)

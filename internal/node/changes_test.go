@@ -26,6 +26,7 @@ func apiRequest(function, kind, args string) string {
 // agent. The master runs the first two and synchronises the results to the worker. The
 // worker sends the restart message itself.
 func TestChanges_AskedOnAWorker(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)

@@ -42,6 +42,7 @@ func correlationHome(t *testing.T, name string, role config.Role, port int) *con
 // Eight failed logins, two at each of four nodes, trigger one frequency rule and its
 // active response.
 func TestCorrelation_OverFourNodes(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	var nodes []*Node
@@ -73,6 +74,7 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 
 // A worker that becomes the master counts the events that it couldn't send.
 func TestCorrelation_UnsentEventsCountAfterATakeover(t *testing.T) {
+	t.Parallel()
 	s := site{T: t, port: freeport.New(t)}
 	c := correlationHome(t, "w", config.Worker, s.port)
 	n := s.runChanging(c, check.NewLog())

@@ -12,6 +12,7 @@ import (
 )
 
 func TestDailyAndAgentless_TellTheirConfiguration(t *testing.T) {
+	t.Parallel()
 	c := eventHome(t, goodRules)
 	c.Agentless.Checks = []config.AgentlessCheck{{Script: "probe", Hosts: []config.AgentlessHost{{Name: "me@box"}}, Frequency: time.Hour}}
 	c.Reports.List = []config.Report{{Title: "T", To: []string{"ops"}, Level: 7}}
@@ -35,6 +36,7 @@ func TestDailyAndAgentless_TellTheirConfiguration(t *testing.T) {
 }
 
 func TestMonitor_WithExternalAnalysis(t *testing.T) {
+	t.Parallel()
 	for choice, want := range map[string]bool{config.Embedded: true, config.External: false} {
 		c := eventHome(t, goodRules)
 		c.Testudo.Services.Choice[config.AnalysisService], c.Testudo.Services.Choice[config.MonitorService] = config.External, choice

@@ -95,6 +95,7 @@ func rowOf(t *testing.T, n *Node, id agent.ID) string {
 }
 
 func TestEnrolment_AtMasterAndWorker(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	m, w := enrolmentHome(t, "m", config.Master, port), enrolmentHome(t, "w1", config.Worker, port)
@@ -171,6 +172,7 @@ func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
 
 // An enrolment that starts while the master is down succeeds once the master is up.
 func TestEnrolment_WithoutMaster(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	w := enrolmentHome(t, "w1", config.Worker, port)
@@ -188,6 +190,7 @@ func TestEnrolment_WithoutMaster(t *testing.T) {
 }
 
 func TestEnrolment_CannotStart(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name   string
 		change func(t *testing.T, c *config.Config)
@@ -231,6 +234,7 @@ func TestEnrolment_CannotStart(t *testing.T) {
 // enrolment port nor the socket. The master forwards its workers' requests to the
 // program that serves that socket instead.
 func TestEnrolment_NotEmbedded(t *testing.T) {
+	t.Parallel()
 	tests := map[string]func(c *config.Config){
 		"no section": func(c *config.Config) { c.Auth.Present = false },
 		"disabled":   func(c *config.Config) { c.Auth.Disabled = true },
@@ -282,6 +286,7 @@ func daemon(t *testing.T, path, answer string) {
 
 // With remote enrolment disabled, the local socket works and there is no port.
 func TestEnrolment_LocalOnly(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := enrolmentHome(t, "m", config.Master, port)
@@ -303,6 +308,7 @@ func TestEnrolment_LocalOnly(t *testing.T) {
 
 // Daemons lists wazuh-authd only if the node does the enrolment.
 func TestEmbedded_Daemons(t *testing.T) {
+	t.Parallel()
 	for want, present := range map[string]bool{
 		"wazuh-clusterd wazuh-db wazuh-authd wazuh-analysisd wazuh-monitord": true,
 		"wazuh-clusterd wazuh-db wazuh-analysisd wazuh-monitord":             false,
@@ -319,6 +325,7 @@ func TestEmbedded_Daemons(t *testing.T) {
 
 // If New can't open the enrolment port, it closes the cluster port again.
 func TestNew_LeavesNoListener(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	_, used := listenOnFreePort(t)

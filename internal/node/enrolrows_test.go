@@ -59,6 +59,7 @@ func serveDatabase(t *testing.T, c *config.Config) *agentdb.Store {
 
 // Enrolment writes the same rows to an embedded and to an external database.
 func TestEnrolRows(t *testing.T) {
+	t.Parallel()
 	for _, external := range []bool{false, true} {
 		name := map[bool]string{false: "embedded", true: "external"}[external]
 		t.Run(name, func(t *testing.T) {
@@ -86,6 +87,7 @@ func TestEnrolRows(t *testing.T) {
 // The key store commits a new agent's groups. Writing the rows needs no further commit,
 // and deleting a replaced agent's row leaves its successor's groups in the ledger.
 func TestEnrolRows_OnAnElectedMaster(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	n := run(t, enrolmentHome(t, "m", config.Master, port))

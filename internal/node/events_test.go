@@ -146,6 +146,7 @@ func wrongMetrics(n *Node) (wrong []string) {
 
 // /metrics and /status account for the events that a node receives.
 func TestMetrics_Events(t *testing.T) {
+	t.Parallel()
 	n := run(t, eventHome(t, goodRules))
 	awaitReady(t, n)
 	sender, connected := connect(t, n, strings.Repeat("a", 64))
@@ -182,6 +183,7 @@ func TestMetrics_Events(t *testing.T) {
 // starting. Agents can still connect, and their events are analysed once the ruleset is
 // repaired.
 func TestReady_BrokenRuleset(t *testing.T) {
+	t.Parallel()
 	c := eventHome(t, "<group><rule>")
 	n := run(t, c)
 	daemon := func() string {
@@ -207,6 +209,7 @@ func TestReady_BrokenRuleset(t *testing.T) {
 // "ctl why" has one finding for the listener and one for the analysis service. It warns
 // if an external service doesn't answer.
 func TestServices(t *testing.T) {
+	t.Parallel()
 	embedded := run(t, eventHome(t, goodRules))
 	awaitReady(t, embedded)
 	c := eventHome(t, goodRules)

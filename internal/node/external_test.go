@@ -12,6 +12,7 @@ import (
 
 // With an external agent database, API functions read the agents from that database.
 func TestAgentFunctions_ExternalDatabase(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	keeper := homeOf(t, "keeper", config.Master, port)

@@ -18,6 +18,7 @@ import (
 
 // TestHTTP follows one node through a restart, a taken port and a broken api.yaml.
 func TestHTTP(t *testing.T) {
+	t.Parallel()
 	cluster := apitest.Start(t, apitest.Options{Alone: true})
 	n := cluster.Master()
 	pidFile := n.Path(fmt.Sprintf("var/run/wazuh-apid-%d.pid", os.Getpid()))

@@ -146,6 +146,7 @@ func (s site) edit(path string) {
 }
 
 func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}

@@ -11,6 +11,7 @@ import (
 )
 
 func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}

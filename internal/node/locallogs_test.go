@@ -12,6 +12,7 @@ import (
 )
 
 func TestLocalLogs_WithExternalAnalysis(t *testing.T) {
+	t.Parallel()
 	c := eventHome(t, goodRules)
 	c.Testudo.Services.Choice[config.AnalysisService] = config.External
 	c.LocalFiles.List = []config.LocalFile{{Format: "syslog", Location: "logs/app.log"}}

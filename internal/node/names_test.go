@@ -15,6 +15,7 @@ import (
 )
 
 func TestReservedNames_AreRefused(t *testing.T) {
+	t.Parallel()
 	c := enrolmentHome(t, "m", config.Master, 0)
 	n := run(t, c)
 	awaitReady(t, n)
@@ -47,6 +48,7 @@ func TestReservedNames_AreRefused(t *testing.T) {
 }
 
 func TestReservedNames_InOldDataDoNoHarm(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s, c := site{T: t}, enrolmentHome(t, "m", config.Master, port)

@@ -20,10 +20,14 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.Parallel(8)
+	goleak.VerifyTestMain(m)
+}
 
 // homeOf creates a node's home directory and returns its configuration. The path is
 // short enough for Unix sockets.
@@ -90,6 +94,7 @@ func listenOnFreePort(t *testing.T) (ln net.Listener, port int) {
 
 // If New fails, it leaves no stale socket behind.
 func TestNew_LeavesNoSocket(t *testing.T) {
+	t.Parallel()
 	_, port := listenOnFreePort(t)
 	c := homeOf(t, "m", config.Master, port)
 	if _, err := build(t, c); err == nil {
@@ -102,6 +107,7 @@ func TestNew_LeavesNoSocket(t *testing.T) {
 
 // New deletes the leftovers of a group removal that a crash interrupted.
 func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
+	t.Parallel()
 	_, port := listenOnFreePort(t)
 	c := homeOf(t, "m", config.Master, port)
 	left := filepath.Join(c.Home, "etc/.testudo-removed-"+strings.Repeat("A", 26))
@@ -118,6 +124,7 @@ func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
 
 // The master's /status shows the transfers of agent states and groups for each worker.
 func TestStatus_Agents(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	master := run(t, homeOf(t, "m", config.Master, port))
@@ -148,6 +155,7 @@ func TestStatus_Agents(t *testing.T) {
 
 // Once a node is ready, every group directory has its row in the database.
 func TestReady_GroupsOfAFirstStart(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	master, worker := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
@@ -185,6 +193,7 @@ func awaitReady(t *testing.T, n *Node) {
 
 // A node that never ran leaves the port of its metrics to the next one.
 func TestClose_ReleasesTheMetricsPort(t *testing.T) {
+	t.Parallel()
 	c := homeOf(t, "w1", config.Worker, freeport.New(t))
 	c.Testudo.Metrics.Address = fmt.Sprint("127.0.0.1:", freeport.New(t))
 	n, err := build(t, c)

@@ -22,6 +22,7 @@ import (
 // An alert reaches each kind of destination once, also the one that is down until the
 // node has restarted.
 func TestNotifications_ReachAllDestinations(t *testing.T) {
+	t.Parallel()
 	var hookIsUp atomic.Bool
 	posts := make(chan string, 16)
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

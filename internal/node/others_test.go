@@ -15,6 +15,7 @@ import (
 // Unless a service is configured explicitly, the node doesn't run it if a Wazuh daemon
 // already does.
 func TestNew_BesideOtherDaemons(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)

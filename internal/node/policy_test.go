@@ -12,6 +12,7 @@ import (
 // A summary whose results the node lacks makes it ask the agent for a dump. Once the
 // results are stored, the same summary causes no request.
 func TestPolicies_DumpRequestReachesAgent(t *testing.T) {
+	t.Parallel()
 	n := run(t, eventHome(t, goodRules))
 	awaitReady(t, n)
 	sender, connected := connect(t, n, strings.Repeat("a", 64))

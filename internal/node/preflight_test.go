@@ -17,6 +17,7 @@ import (
 )
 
 func TestCheck_AgreesWithStart(t *testing.T) {
+	t.Parallel()
 	_, tcp := listenOnFreePort(t)
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 
 // A pinned worker raises the master, and the master a worker that follows it.
 func TestRelease_SpreadsWithoutARestart(t *testing.T) {
+	t.Parallel()
 	s := site{t, freeport.New(t), check.NewLog()}
 	existing := s.home("m", config.Master)
 	s.must(os.Remove(filepath.Join(existing.Home, release.FirstPath)))
@@ -65,6 +66,7 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 
 // A new worker follows a new master, and an older worker joins without lowering the version.
 func TestRelease_OfANewCluster(t *testing.T) {
+	t.Parallel()
 	s := site{t, freeport.New(t), check.NewLog()}
 	master, _ := s.start(s.home("m", config.Master))
 	follower, _ := s.start(s.home("follower", config.Worker))

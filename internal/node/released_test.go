@@ -70,6 +70,7 @@ func unpackReleased(t *testing.T, port int) (dir string) {
 // A node can start from the directories that an earlier release wrote, and loses none
 // of their data.
 func TestReleasedHomes(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	dir := unpackReleased(t, port)

@@ -103,6 +103,7 @@ func (s site) nextCommand(commands <-chan string) string {
 }
 
 func TestResponses_FromEventToCommand(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}
@@ -156,6 +157,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 
 // A JSON log can have members that the distributed API would decode as objects.
 func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}
@@ -177,6 +179,7 @@ func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 }
 
 func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}
@@ -220,6 +223,7 @@ func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
 
 // A node doesn't take the socket from a wazuh-execd that is running.
 func TestExecd_LeftToARunningDaemon(t *testing.T) {
+	t.Parallel()
 	c := eventHome(t, goodRules)
 	other, err := net.ListenPacket("unixgram", filepath.Join(c.Home, "queue/alerts/execq"))
 	if err != nil {

@@ -188,6 +188,7 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 
 // A role leaves nothing behind, and neither does one that can't be built.
 func TestRoles_CleanUp(t *testing.T) {
+	t.Parallel()
 	s := site{T: t, port: freeport.New(t)}
 	n := s.runChanging(homeOf(t, "a", config.Master, s.port), check.NewLog())
 	awaitReady(t, n.Node)
@@ -260,6 +261,7 @@ func (c stalledConn) Write(p []byte) (int, error) {
 // Both roles stop while a request waits for a peer that never answers. The client is told
 // to repeat its request.
 func TestRoles_StopWithADeadPeer(t *testing.T) {
+	t.Parallel()
 	for _, asker := range []config.Role{config.Master, config.Worker} {
 		t.Run(string(asker), func(t *testing.T) {
 			s := site{T: t, port: freeport.New(t)}

@@ -18,6 +18,7 @@ import (
 // A rule and a list uploaded through a worker are written on the master and then
 // synchronised to the worker.
 func TestRuleset_UploadedOnAWorker(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
@@ -66,6 +67,7 @@ func TestRuleset_UploadedOnAWorker(t *testing.T) {
 // A rule saved on the master raises alerts on the worker. A broken rule file leaves the
 // worker's ruleset unchanged.
 func TestRuleset_ChangedOnTheMaster(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)

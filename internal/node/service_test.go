@@ -12,6 +12,7 @@ import (
 // A service that neither statusOrder nor closingOrder names has a place in both. Its error
 // doesn't keep the other services from closing.
 func TestService_DefaultPlaces(t *testing.T) {
+	t.Parallel()
 	log := check.NewLog()
 	n := &Node{base: &base{log: log.Logger(), metrics: status.NewRegistry("x")}}
 	var closed []string

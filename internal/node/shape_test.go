@@ -51,6 +51,7 @@ const shapeSections = `<ossec_config>
 // with shapeFile. The file has the full record of each role with all services embedded. For
 // each other case it has the lines that are missing (-) or new (+).
 func TestNew_Shape(t *testing.T) {
+	t.Parallel()
 	var got strings.Builder
 	previous := map[string]string{}
 	for _, role := range []config.Role{config.Master, config.Worker} {

@@ -16,6 +16,7 @@ import (
 // get_nodes, get_health, t_why and get_config are answered while writes to the agent
 // database are blocked.
 func TestHealth_WhileTheDatabaseIsStuck(t *testing.T) {
+	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	c := homeOf(t, "m", config.Master, port)
