@@ -223,18 +223,18 @@ func (s *enrolTest) exercise(e enrolClient, n *node, number int) {
 }
 
 // refusedLines maps invalid enrolment requests to the expected error texts: first the
-// master's, then a worker's.
-func refusedLines(t *testing.T) map[string][2]string {
+// master's, then a worker's. The master's host name is only valid at our master's own
+// port, from its own machine.
+func refusedLines(t *testing.T, n *node) map[string][2]string {
 	t.Helper()
 	host, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
 	}
 	both := func(text string) [2]string { return [2]string{text, text} }
-	return map[string][2]string{
+	lines := map[string][2]string{
 		"OSSEC A:'x'":                     both("Invalid agent name: x"),
 		"OSSEC A:'a b'":                   both("Invalid agent name: a b"),
-		"OSSEC A:'" + host + "'":          {"Invalid agent name: " + host, "Duplicate name"},
 		"OSSEC PASS: secret OSSEC A:'nn'": both("Invalid request for new agent"),
 		"GET / HTTP/1.1":                  both("Invalid request for new agent"),
 		"OSSEC A:'nn' V:'v9.0.0'":         both("Agent version must be lower or equal to manager version"),
@@ -247,12 +247,16 @@ func refusedLines(t *testing.T) map[string][2]string {
 		"OSSEC A:'nn' IP:'10.0.0.1":       both("Unterminated IP field"),
 		"OSSEC A:'nn' K:'abc":             both("Unterminated key field"),
 	}
+	if n.role == worker || n.enrolledBy() != ours {
+		lines["OSSEC A:'"+host+"'"] = [2]string{"Invalid agent name: " + host, "Duplicate name"}
+	}
+	return lines
 }
 
 // checkRefusedLines sends each of refusedLines to a node and checks the reply.
 func (s *enrolTest) checkRefusedLines(n *node) {
 	s.t.Helper()
-	for line, texts := range refusedLines(s.t) {
+	for line, texts := range refusedLines(s.t, n) {
 		want := texts[0]
 		if n.role == worker {
 			want = texts[1]
