@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/shortdir"
+)
+
+// The node that replaces one which has stepped aside inherits its external services.
+func TestServe_KeepsExternalServicesAfterSteppingAside(t *testing.T) {
+	cfg := config.Default(shortdir.New(t))
+	cfg.Cluster.Disabled, cfg.Cluster.Key = false, config.Secret(strings.Repeat("k", 32))
+	cfg.Cluster.BindAddr, cfg.Cluster.Port, cfg.Testudo.Metrics.Address = "127.0.0.1", 0, ""
+	in := func(name string) string { return filepath.Join(cfg.Home, name) }
+	for _, dir := range []string{"logs", layout.SharedDir, layout.DatabaseDir, layout.ClusterDir, layout.SocketDir, layout.RunDir} {
+		check.Must(t, os.MkdirAll(in(dir), 0o770))
+	}
+	// The first node leaves the analysis to this socket, and then gives way to wazuh-monitord.
+	analysis, err := net.ListenPacket("unixgram", in(layout.EventSocket))
+	check.Must(t, err, os.WriteFile(in(fmt.Sprintf("%s/wazuh-monitord-%d.pid", layout.RunDir, os.Getppid())), nil, 0o640))
+	defer analysis.Close()
+	systemd, err := net.ListenPacket("unixgram", in("notify"))
+	check.Must(t, err)
+	defer systemd.Close()
+	t.Setenv("NOTIFY_SOCKET", in("notify"))
+	ctx, stop := context.WithCancel(t.Context())
+	go func() {
+		_, _, _ = systemd.ReadFrom(make([]byte, 64)) // the second node is ready
+		stop()
+	}()
+	r := &runner{env: &env{ctx: ctx}, cfg: cfg, owner: identity{-1, -1}}
+	check.Must(t, r.openLog())
+	check.Must(t, r.serve(nil), r.log.Close())
+	log, err := os.ReadFile(in(layout.ClusterLog))
+	for _, text := range []string{"such as the wazuh-analysisd", "has left the work of wazuh-monitord"} {
+		if count := strings.Count(string(log), text); count != 1 {
+			t.Errorf("the log has %q %d times, want once: %v\n%s", text, count, err, log)
+		}
+	}
+}
