@@ -42,7 +42,7 @@ func (p Plan) findStandIns() (daemons []string) {
 	}
 	add(config.UpgradeService, true)
 	add(config.ExecService, !p.Embeds(config.ExecService))
-	add(config.ListenerService, !p.ReceivesEvents())
+	add(config.ListenerService, !p.ReceivesEvents()) // no listener runs, because ossec.conf has no section <remote>
 	return daemons
 }
 
