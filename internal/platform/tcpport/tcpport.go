@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"sync/atomic"
 )
 
 // Ports are chosen from this range, which lies below the ephemeral ports. An outgoing
@@ -17,7 +18,15 @@ const (
 	highestPort = 32000
 )
 
-// Free returns count distinct TCP ports that are free on the loopback address.
+// Ports are tried in order from a random start, across all calls.
+var (
+	start = rand.IntN(highestPort - lowestPort) //nolint:gosec // a port is no secret
+	tried atomic.Int32
+)
+
+// Free returns count distinct TCP ports that are free on the loopback address. It doesn't
+// repeat a port of an earlier call, on which a node may not listen yet, until it has been
+// through the whole range.
 func Free(ctx context.Context, count int) (ports []int, err error) {
 	var held []net.Listener
 	defer func() {
@@ -34,7 +43,7 @@ func Free(ctx context.Context, count int) (ports []int, err error) {
 		if tries > 100*count {
 			return nil, fmt.Errorf("find %d free ports: %w", count, last)
 		}
-		port := lowestPort + rand.IntN(highestPort-lowestPort) //nolint:gosec // a port is no secret
+		port := lowestPort + (start+int(tried.Add(1)))%(highestPort-lowestPort)
 		l, err := config.Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err != nil {
 			last = err

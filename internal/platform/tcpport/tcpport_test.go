@@ -12,8 +12,15 @@ func TestFree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for range 20 {
+		more, err := Free(t.Context(), 50)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ports = append(ports, more...)
+	}
 	slices.Sort(ports)
-	if len(slices.Compact(ports)) != 50 {
+	if len(slices.Compact(ports)) != 21*50 {
 		t.Errorf("ports are given twice: %v", ports)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
