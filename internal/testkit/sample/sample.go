@@ -31,8 +31,8 @@ func Of(op *contract.Operation, home string, full bool) Request {
 	r := Request{Method: op.Method, Path: op.Path, Query: url.Values{}}
 	for i := range op.Params {
 		p := &op.Params[i]
-		// A value has no brackets or quotes of its own, and a list has one item.
-		text := strings.ReplaceAll(strings.Trim(value(p.Name, &p.Schema, full), `["]`), "HOME", home)
+		item := strings.Trim(value(p.Name, &p.Schema, full), "[]") // a list has one item
+		text := strings.ReplaceAll(strings.Trim(item, `"`), "HOME", home)
 		if p.In == contract.InPath {
 			r.Path = strings.Replace(r.Path, "{"+p.Name+"}", text, 1)
 		} else if full || p.Required {
