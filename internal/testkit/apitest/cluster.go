@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -44,6 +45,8 @@ type Options struct {
 	// Newest makes the cluster present release.Newest, as a new cluster does. Otherwise it
 	// presents release.Baseline, whose answers the tests expect.
 	Newest bool
+	// FewRules applies long.SampleRuleset, for tests that don't depend on the shipped rules.
+	FewRules bool
 	// Prepare, if not nil, may change a node's files before its first start.
 	Prepare func(n *Node)
 	// Configure, if not nil, may change a node's settings before each start.
@@ -117,6 +120,9 @@ func (c *Cluster) newNode(name, dir string) *Node {
 	}
 	if _, err := home.Init(dir, spec, false); err != nil {
 		c.t.Fatal(err)
+	}
+	if c.options.FewRules {
+		long.SampleRuleset(c.t, dir)
 	}
 	if !c.options.Newest {
 		if err := os.RemoveAll(n.Path(release.FirstPath)); err != nil {

@@ -3,11 +3,20 @@ package apitest
 import (
 	"net/http"
 	"testing"
+
+	"testudo/internal/testkit/long"
 )
+
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	long.Parallel(4)
+	m.Run()
+}
 
 // A token from a worker is valid on every node, even on one that has restarted.
 func TestStart(t *testing.T) {
-	c := Start(t, Options{})
+	t.Parallel()
+	c := Start(t, Options{FewRules: true})
 	token := c.Nodes[1].Admin().Token
 	c.Nodes[2].Stop()
 	c.Nodes[2].Start()

@@ -11,7 +11,8 @@ import (
 
 // With the cluster key, a read-only user could run any function through the cluster port.
 func TestClusterKey_IsShownOnlyToThoseWhoMayChangeIt(t *testing.T) {
-	master := apitest.Start(t, apitest.Options{Alone: true}).Master()
+	t.Parallel()
+	master := apitest.Start(t, apitest.Options{Alone: true, FewRules: true}).Master()
 	key := regexp.MustCompile(`<key>(\w{32})</key>`).FindStringSubmatch(master.Read("etc/ossec.conf"))[1]
 	admin, reader := master.Admin(), master.Client()
 	admin.Must("POST", "/security/users", `{"username": "reader", "password": "Reader-1234"}`)
@@ -32,7 +33,8 @@ func TestClusterKey_IsShownOnlyToThoseWhoMayChangeIt(t *testing.T) {
 }
 
 func TestCredentials_AreHiddenFromReadersAndSurviveAnUpload(t *testing.T) {
-	master := apitest.Start(t, apitest.Options{Alone: true}).Master()
+	t.Parallel()
+	master := apitest.Start(t, apitest.Options{Alone: true, FewRules: true}).Master()
 	admin, reader := master.Admin(), master.Client()
 	admin.Must("POST", "/security/users", `{"username": "reader", "password": "Reader-1234"}`)
 	admin.Must("POST", "/security/users/100/roles?role_ids=2", "") // readonly

@@ -71,7 +71,8 @@ func reportModules(t *testing.T, c *Cluster) {
 // The contract matches the data of an agent's modules as the node sends it, and each filter
 // selects by the JSON member with the same name.
 func TestModuleData(t *testing.T) {
-	c := Start(t, Options{Alone: true, Prepare: func(n *Node) { n.Write(layout.Keys, agentKey(1).Line()) }})
+	t.Parallel()
+	c := Start(t, Options{Alone: true, FewRules: true, Prepare: func(n *Node) { n.Write(layout.Keys, agentKey(1).Line()) }})
 	reportModules(t, c)
 	n := c.Master()
 	api, err := client.New(client.Config{URL: n.URL, User: Admin, Password: AdminPassword, CAFile: n.Path(certificateFile)})

@@ -45,7 +45,8 @@ func send(c *apitest.Client, op *contract.Operation, target, body string) (a api
 }
 
 func TestOperations_OnRealNodes(t *testing.T) {
-	cluster := apitest.Start(t, apitest.Options{Prepare: func(n *apitest.Node) {
+	t.Parallel()
+	cluster := apitest.Start(t, apitest.Options{FewRules: true, Prepare: func(n *apitest.Node) {
 		n.Write("queue/db/000.db", string(sqlfile.Agent(t)))
 	}})
 	worker := cluster.Nodes[1]

@@ -16,7 +16,8 @@ const (
 
 // TestTokens_OnRealNodes follows tokens through real nodes, over HTTPS.
 func TestTokens_OnRealNodes(t *testing.T) {
-	c := apitest.Start(t, apitest.Options{Prepare: func(n *apitest.Node) {
+	t.Parallel()
+	c := apitest.Start(t, apitest.Options{FewRules: true, Prepare: func(n *apitest.Node) {
 		n.Replace(apitest.APISettings, "max_login_attempts: 10000", "max_login_attempts: 1")
 	}})
 	master, worker1, worker2 := c.Nodes[0], c.Nodes[1], c.Nodes[2]

@@ -45,7 +45,8 @@ const (
 )
 
 func TestWrite_WaitsForEveryNode(t *testing.T) {
-	cluster := apitest.Start(t, apitest.Options{})
+	t.Parallel()
+	cluster := apitest.Start(t, apitest.Options{FewRules: true})
 	client := cluster.Nodes[1].Admin()
 	const conf = "<agent_config><labels><label key=\"a\">b</label></labels></agent_config>\n"
 	const decoder = `<decoder name="own"><program_name>own</program_name></decoder>`
@@ -89,7 +90,8 @@ func TestWrite_WaitsForEveryNode(t *testing.T) {
 }
 
 func TestWrite_KeepsTheOldFileIfTheNewOneDoesNotLoad(t *testing.T) {
-	master := apitest.Start(t, apitest.Options{Alone: true}).Master()
+	t.Parallel()
+	master := apitest.Start(t, apitest.Options{Alone: true, FewRules: true}).Master()
 	client := master.Admin()
 	write(t, client, "PUT", "/rules/files/own.xml", octets, ruleText)
 	got := write(t, client, "PUT", "/rules/files/own.xml?overwrite=true&wait_for_sync=true", octets, strings.Replace(ruleText, `"5"`, `"XXX"`, 1))
@@ -102,7 +104,8 @@ func TestWrite_KeepsTheOldFileIfTheNewOneDoesNotLoad(t *testing.T) {
 }
 
 func TestVulnerability_IsRefusedByNumber(t *testing.T) {
-	client := apitest.Start(t, apitest.Options{}).Nodes[1].Admin()
+	t.Parallel()
+	client := apitest.Start(t, apitest.Options{FewRules: true}).Nodes[1].Admin()
 	for _, request := range []string{"GET /vulnerability/000", "GET /vulnerability/000/last_scan", "GET /vulnerability/000/summary/cve", "PUT /vulnerability"} {
 		method, path, _ := strings.Cut(request, " ")
 		var got struct{ Error int }

@@ -16,7 +16,7 @@ const notApplicable = "not applicable: "
 
 // maySkip lists the packages that skip for other packages' tests. filelimit passes on the
 // skip of a child process.
-var maySkip = []string{"internal/testkit/need", "internal/testkit/filelimit"}
+var maySkip = []string{"internal/testkit/need", "internal/testkit/filelimit", "internal/testkit/long"}
 
 // sizeConditions are the conditions under which a test may be skipped for its size.
 var sizeConditions = []string{"testing.Short()", "!long.Enabled()"}

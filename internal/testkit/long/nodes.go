@@ -1,0 +1,59 @@
+package long
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"testudo/internal/installation/layout"
+)
+
+// Only skips the test unless tests run whole. It is for a scenario that has no smaller
+// form, if a similar one runs by default.
+func Only(t testing.TB) {
+	t.Helper()
+	if !Enabled() {
+		t.Skip("runs only with TESTUDO_LONG=1")
+	}
+}
+
+// SampleRuleset deletes the shipped rules and decoders of a new home except the base ones,
+// unless tests run whole. Compiling them is the largest part of a node's start.
+func SampleRuleset(t testing.TB, home string) {
+	t.Helper()
+	if Enabled() {
+		return
+	}
+	for _, dir := range []string{layout.ShippedRulesDir, layout.ShippedDecodersDir} {
+		files, err := os.ReadDir(filepath.Join(home, dir))
+		for _, file := range files {
+			if err == nil && !strings.HasSuffix(file.Name(), "-base.xml") {
+				err = os.Remove(filepath.Join(home, dir, file.Name()))
+			}
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TempInMemory points TMPDIR at /dev/shm, where nodes don't wait for fsync. It does nothing
+// if tests run whole, if TMPDIR is set, or if /dev/shm is missing, small or can't hold
+// programs. Call it in TestMain.
+func TempInMemory() {
+	const (
+		dir      = "/dev/shm"
+		room     = 1 << 30
+		noExec   = 8 // ST_NOEXEC
+		writable = 2 // W_OK
+	)
+	var fs syscall.Statfs_t
+	if Enabled() || os.Getenv("TMPDIR") != "" || syscall.Access(dir, writable) != nil || syscall.Statfs(dir, &fs) != nil {
+		return
+	}
+	if fs.Flags&noExec == 0 && float64(fs.Bavail)*float64(fs.Bsize) >= room {
+		_ = os.Setenv("TMPDIR", dir) // the name and the value are valid
+	}
+}
