@@ -20,6 +20,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/testkit/long"
 )
 
 // connectWatcher closes its channel when an agent first connects.
@@ -126,7 +127,7 @@ func (c *badPeers) sendExpectClose(who string, pieces ...[]byte) {
 // bytes, replayed messages or messages with a wrong key. The log stays short.
 func TestLine_MisbehavingPeers(t *testing.T) {
 	t.Parallel()
-	visits := 1000
+	visits := long.Pick(100, 1000)
 	if testing.Short() {
 		visits = 100
 	}

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -110,9 +111,9 @@ func TestLine_ThroughLoadBalancer(t *testing.T) {
 		t.Logf("%v; the test has a balancer of its own", err)
 		balance = func(t *testing.T, nodes []string) string { return newBalancer(t, nodes).listener.Addr().String() }
 	}
-	agents, rate := 1000, 5000.0
+	agents, rate := long.Pick(30, 1000), long.Pick(150, 5000.0)
 	if testing.Short() {
-		agents, rate = 60, 150
+		agents, rate = min(agents, 60), 150
 	}
 	f := startCluster(t, fleet.Options{Workers: 2, Prepare: enableArchives})
 	var nodes, homes []string

@@ -25,6 +25,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -34,6 +35,8 @@ func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
+	long.TempInMemory()
+	long.Parallel(long.Pick(16, 1)) // whole tests keep the processors busy
 	goleak.VerifyTestMain(m)
 }
 
@@ -58,6 +61,9 @@ func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 			t.Error(err)
 		}
 	})
+	for _, n := range f.Nodes() {
+		long.SampleRuleset(t, n.Home)
+	}
 	return f
 }
 

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 const (
@@ -338,9 +339,9 @@ func externalListener(n *fleet.Node) error {
 // survives the restart and the file is intact.
 func TestDatabase_KilledInWriteBursts(t *testing.T) {
 	t.Parallel() // much of the time is spent waiting for a node to start
-	kills := 200
+	kills := long.Pick(6, 200)
 	if testing.Short() {
-		kills = 15
+		kills = min(kills, 15)
 	}
 	seed := seedOf(t)
 	f := newCluster(t, fleet.Options{Prepare: func(n *fleet.Node) error {

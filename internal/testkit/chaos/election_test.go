@@ -12,6 +12,7 @@ import (
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // enrolLoad enrols agents at all nodes in the background. An agent that gets no key tries
@@ -99,11 +100,14 @@ func TestElection_MasterFails(t *testing.T) {
 		cluster fleet.Options
 		faults  []fault
 	}{
-		{"three masters and a worker", fleet.Options{Workers: 3, Masters: 3}, []fault{kill, freeze, kill}},
+		{"three masters and a worker", fleet.Options{Workers: 3, Masters: 3}, long.Pick([]fault{kill, freeze}, []fault{kill, freeze, kill})},
 		{"two masters and a witness", fleet.Options{Workers: 1, Masters: 2, Witness: true}, []fault{kill}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
+			if tt.cluster.Witness {
+				long.Only(t)
+			}
 			t.Parallel()
 			f := startCluster(t, tt.cluster)
 			load := startEnrolLoad(t, f)

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/keyhistory"
+	"testudo/internal/testkit/long"
 )
 
 // authSocket is the master's socket for adding and removing agents.
@@ -233,9 +234,9 @@ func (e *enrolTest) kill(n *fleet.Node) {
 // their databases.
 func TestEnrolment_History(t *testing.T) {
 	t.Parallel() // much of the time is spent waiting for nodes
-	span, clients := 25*time.Second, 24
+	span, clients := long.Pick(1500*time.Millisecond, 25*time.Second), long.Pick(4, 24)
 	if testing.Short() {
-		span, clients = 6*time.Second, 12
+		span, clients = min(span, 6*time.Second), min(clients, 12)
 	}
 	e := newEnrolTest(t, 2, seedOf(t))
 	all, stopAll := context.WithTimeout(t.Context(), span+2*time.Minute)
@@ -250,7 +251,7 @@ func TestEnrolment_History(t *testing.T) {
 		others.Go(func() { e.administrate(harmful) })
 	}
 	var masters int
-	others.Go(func() { masters, _ = e.injectFaults(harmful, 5*time.Second, e.f.Nodes()[:1]) })
+	others.Go(func() { masters, _ = e.injectFaults(harmful, min(span, 5*time.Second), e.f.Nodes()[:1]) })
 	kills, cuts := e.injectFaults(harmful, time.Second, e.f.Workers())
 	others.Wait()
 	enrolling.Wait()
@@ -265,7 +266,7 @@ func TestEnrolment_History(t *testing.T) {
 func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
 	t.Parallel()
 	e := newEnrolTest(t, 2, 1)
-	rounds := 5
+	rounds := long.Pick(2, 5)
 	if testing.Short() {
 		rounds = 2
 	}
@@ -273,7 +274,7 @@ func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
 	defer stop()
 	asking, end := context.WithCancel(ctx)
 	var enrolling sync.WaitGroup
-	for range 4 {
+	for range long.Pick(1, 4) {
 		enrolling.Go(func() { e.agents(ctx, func() bool { return asking.Err() != nil }) })
 	}
 	for round := range rounds {

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
@@ -76,7 +77,8 @@ func randomBytes(t *testing.T, size int) []byte {
 // the log and in the recorded file sync states, and the worker recovers when space is
 // available again.
 func TestFull_DiskOfTheWorker(t *testing.T) {
-	for _, tc := range []struct {
+	t.Parallel()
+	for i, tc := range []struct {
 		name, sub string
 		kib       int
 		ownLog    bool // the worker can still write its log
@@ -87,6 +89,9 @@ func TestFull_DiskOfTheWorker(t *testing.T) {
 		{"target directory", "etc/lists", 512, true, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
+			if i > 0 {
+				long.Only(t)
+			}
 			f, _, dir := clusterWithSmallDisk(t, "worker1", tc.sub, tc.kib)
 			fullDisk(t, f, dir, tc.ownLog, tc.states)
 		})
@@ -129,7 +134,7 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 			t.Errorf("lost: %v", err)
 		}
 	}
-	pause(t, 2*time.Second) // let a few synchronisation attempts fail
+	pause(t, long.Pick(time.Second, 2*time.Second)) // let a few synchronisation attempts fail
 	grow(t, dir, 64<<10)
 	waitEqual(t, f, 30*time.Second)
 	check.Within(t, 10*time.Second, func() string {

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 const (
@@ -116,6 +117,7 @@ func fullLog(n *fleet.Node) string {
 // readable and intact. The node keeps running, logs the problem and recovers when space
 // is available again.
 func TestFull_DiskOfTheNode(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ name, node, sub string }{
 		{"a worker's databases", "worker1", "queue/db"},
 		{"all of a worker", "worker1", "."},
@@ -123,6 +125,9 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 		{"all of a master", "master", "."},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
+			if tc.name != "all of a master" {
+				long.Only(t)
+			}
 			t.Parallel() // most of the time is spent waiting
 			f, n, dir := clusterWithSmallDisk(t, tc.node, tc.sub, diskKiB)
 			full := &fullNode{Fleet: f, node: n, dir: dir, all: tc.sub == "."}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/lab/fleet"
+	"testudo/internal/testkit/long"
 )
 
 // seedOf returns the random seed from TESTUDO_CHAOS_SEED, or a new one. It logs the
@@ -122,9 +123,9 @@ func (k *killer) kill(t *testing.T, n, worker *fleet.Node) {
 // file is ever partly written, and the cluster converges in the end.
 func TestKill_AtRandomInstants(t *testing.T) {
 	t.Parallel() // much of the time is spent waiting for a node to start
-	kills, span := 200, 75*time.Second
+	kills, span := long.Pick(6, 200), long.Pick(2*time.Second, 75*time.Second)
 	if testing.Short() {
-		kills, span = 20, 7*time.Second
+		kills, span = min(kills, 20), min(span, 7*time.Second)
 	}
 	seed := seedOf(t)
 	f := startCluster(t, fleet.Options{Workers: 1})
@@ -141,6 +142,10 @@ func TestKill_AtRandomInstants(t *testing.T) {
 		if k.kill(t, n, worker); t.Failed() {
 			t.Fatalf("at kill %d, of %s", i, n.Name)
 		}
+	}
+	for ; !long.Enabled() && k.receiving == 0 && kills < 200; kills++ { // a few kills may all miss
+		k.until, k.left = time.Now().Add(time.Second), 1
+		k.kill(t, worker, worker)
 	}
 	stop()
 	if err := <-writing; err != nil {

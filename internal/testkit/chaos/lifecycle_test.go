@@ -15,15 +15,17 @@ import (
 
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // A node removes crash leftovers from queue/cluster, even if it is repeatedly killed
 // while doing so.
 func TestLife_KilledWhileCleaning(t *testing.T) {
+	t.Parallel()
 	f := newCluster(t, fleet.Options{})
 	master := f.Master()
 	queue := filepath.Join(master.Home, "queue/cluster")
-	for i := range 2_000 {
+	for i := range long.Pick(500, 2_000) {
 		dir := filepath.Join(queue, fmt.Sprintf("worker%d/old%ddir", i%20, i))
 		if err := os.MkdirAll(dir, 0o770); err != nil {
 			t.Fatal(err)
@@ -38,7 +40,7 @@ func TestLife_KilledWhileCleaning(t *testing.T) {
 		}
 	}
 	random := rand.New(rand.NewPCG(seedOf(t), 4))
-	for range 20 {
+	for range long.Pick(5, 20) {
 		if err := master.Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -48,7 +50,7 @@ func TestLife_KilledWhileCleaning(t *testing.T) {
 		}
 	}
 	if err := f.Start(within(t, time.Minute), nil); err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v; its log ends:\n%s", err, tail(master, 20))
 	}
 	if info, err := os.Lstat(filepath.Join(queue, "c-internal.sock")); err != nil || info.Mode().Type() != fs.ModeSocket {
 		t.Errorf("the socket of local programs: %v, %v", info, err)
@@ -69,6 +71,7 @@ func run(ctx context.Context, args ...string) (string, error) {
 }
 
 func TestLife_SecondInstanceIsRefused(t *testing.T) {
+	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master := f.Master()
 	left := filepath.Join(master.Home, "queue/cluster/not-yours")
@@ -95,9 +98,9 @@ func TestLife_TerminatedDuringASync(t *testing.T) {
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master, worker := f.Master(), f.Workers()[0]
 	w := newWriter(master.Home, seedOf(t))
-	for round := range 4 {
+	for round := range long.Pick(2, 4) {
 		n := []*fleet.Node{master, worker}[round%2]
-		for i := range 4 {
+		for i := range long.Pick(2, 4) {
 			path := fmt.Sprintf("%s/%s-large%d", chaosDirs[2], magic, i)
 			body := make([]byte, 4<<20)
 			for k := range body {
@@ -131,6 +134,7 @@ func TestLife_TerminatedDuringASync(t *testing.T) {
 }
 
 func TestLife_LogIsReopenedOnHangup(t *testing.T) {
+	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master := f.Master()
 	log := filepath.Join(master.Home, "logs/cluster.log")

@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/keyhistory"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -93,9 +94,9 @@ stream {
 func TestEnrolment_ThroughNginx(t *testing.T) {
 	need.Nginx.Require(t)
 	t.Parallel()
-	agents := 1000
+	agents := long.Pick(100, 1000)
 	if testing.Short() {
-		agents = 200
+		agents = min(agents, 200)
 	}
 	e := newEnrolTest(t, 2, seedOf(t))
 	var nodes []string

@@ -160,6 +160,7 @@ func (a *syncingAgent) changeSilently() {
 // Each fault interrupts two synchronisations: the first, in which the agent sends all
 // rows, and a later one, in which it splits ranges to find the rows that have changed.
 func TestTables_AgreeAfterInterruptedSynchronisation(t *testing.T) {
+	t.Parallel()
 	keys := make([]agent.Key, 6)
 	lines := ""
 	for i := range keys {
