@@ -62,6 +62,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)
 	backup := regexp.MustCompile(`db restore (NAME|%s)`)
 	verbs, count := model(), 0
+	parsed := map[string]error{} // by command, because each parse builds the whole grammar
 	eachString(t, func(file, text string) {
 		if file == "../cli/completion.go" || file == "../installation/config/reference.go" || strings.HasPrefix(text, "<!--") {
 			return // skip text that is written to generated files rather than shown in messages
@@ -71,8 +72,11 @@ func TestMessagesNameRealCommands(t *testing.T) {
 			command := backup.ReplaceAllString(m[2], "db restore global.db-backup-2026-01-01-00:00:00.gz")
 			words := strings.Fields(formatVerb.ReplaceAllString(command, "2000"))
 			verb, _ := findVerb(verbs, words)
-			e := &env{out: io.Discard, err: io.Discard, args: append([]string{"testudo"}, words...)}
-			switch _, err := e.parse(new(root)); {
+			if _, ok := parsed[command]; !ok {
+				e := &env{out: io.Discard, err: io.Discard, args: append([]string{"testudo"}, words...)}
+				_, parsed[command] = e.parse(new(root))
+			}
+			switch err := parsed[command]; {
 			case err != nil:
 				t.Errorf("%s: testudo %s: %v", file, m[2], err)
 			case verb.Hidden || verb.Parent.Hidden:

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -26,6 +27,7 @@ func logtestHome(t *testing.T) string {
 	if Main([]string{"testudo", "init", "--home", dir, "--role", "master", "--name", "m", "--no-local-logs"}, Streams{&out, &out}) != exitDone {
 		t.Fatal(out.String())
 	}
+	long.SampleRuleset(t, dir)
 	writePingRule(t, dir, "first")
 	return dir
 }

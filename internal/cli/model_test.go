@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/platform/screen"
+	"testudo/internal/testkit/long"
 )
 
 // output runs a command line in this process and returns all that it prints.
@@ -36,7 +37,7 @@ func TestHelpFits(t *testing.T) {
 			t.Errorf("help %s: %s", verb.Path(), text)
 		}
 		fits(t, text)
-		for _, child := range visibleVerbs(verb) {
+		for _, child := range long.Sample(visibleVerbs(verb), 3) {
 			visit(child)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestRemote(t *testing.T) {
-	cluster := apitest.Start(t, apitest.Options{})
+	cluster := apitest.Start(t, apitest.Options{FewRules: true})
 	master, worker := cluster.Master(), cluster.Nodes[1]
 	t.Setenv(passwordVariable, apitest.AdminPassword)
 	ca := worker.Path("api/configuration/ssl/server.crt")

@@ -28,6 +28,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
@@ -36,13 +37,20 @@ import (
 // names.
 func TestMain(m *testing.M) {
 	program := func() { os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr})) }
+	long.Parallel(4)
 	testscript.Main(m, map[string]func(){"testudo": program, "wazuh-clusterd": program, "wazuh-db": program, "cluster_control": program})
 }
+
+// longScripts run only with TESTUDO_LONG=1, because every line of a script starts a process.
+var longScripts = strings.Fields(`agent agentdata agents agentsetup agentsnoun apipassword apipasswordelected check ctl db
+	enroll examples files groups init initapi initmasters initports initunattended lost masters moved operating pidfiles
+	released ruleset rulesetinstall simulate unused`)
 
 // TestCommandLine runs the scripts in testdata. They can use the commands from
 // scriptCommands and the condition [account], which is true if the test runs as root
 // and the wazuh account exists.
 func TestCommandLine(t *testing.T) {
+	long.TempInMemory()                   // not in TestMain, where testscript would copy this binary there
 	t.Setenv("TMPDIR", shortdir.Parent()) // socket paths have a length limit, so use a short directory
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {
@@ -61,6 +69,9 @@ func TestCommandLine(t *testing.T) {
 			return err == nil, nil
 		},
 		Setup: func(e *testscript.Env) error {
+			if script := e.T().(testing.TB); slices.Contains(longScripts, filepath.Base(script.Name())) {
+				long.Only(script)
+			}
 			// $PUBLIC is a directory that every user can access.
 			public, err := os.MkdirTemp("", "testudo-public-")
 			if err != nil {
