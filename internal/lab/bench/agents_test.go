@@ -8,19 +8,22 @@ import (
 	"time"
 
 	"testudo/internal/lab/bench"
+	"testudo/internal/testkit/long"
 )
 
 func TestAgents_MeasuresRealNodes(t *testing.T) {
-	t.Setenv("TMPDIR", "/tmp") // socket paths must be short
+	t.Parallel()
+	runs := long.Pick(1, 2)
 	var steps []string
 	r, err := bench.Agents(t.Context(), bench.AgentOptions{
-		Agents: 300, Many: 500, Runs: 2, Rate: 200, RateTime: time.Second, Samples: 3, Progress: func(s string) { steps = append(steps, s) },
+		Agents: 300, Many: 500, Runs: runs, Rate: 200, RateTime: time.Second, Samples: 3,
+		Progress: func(s string) { steps = append(steps, s) },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, e := range map[string]*bench.ExchangeReport{"full": r.InfoFull, "keep-alives": r.InfoKeepalive, "groups": r.Groups} {
-		if e == nil || e.Wall.Samples != 2 || e.Wall.Median <= 0 || e.Logged.Median <= 0 || e.MasterPeak == 0 || e.WorkerPeak == 0 {
+		if e == nil || e.Wall.Samples != runs || e.Wall.Median <= 0 || e.Logged.Median <= 0 || e.MasterPeak == 0 || e.WorkerPeak == 0 {
 			t.Errorf("%s: %+v", name, e)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 )
 
 func TestAPI_MeasuresARealCluster(t *testing.T) {
+	takeTurns(t)
 	report, err := bench.API(t.Context(), bench.APIOptions{Agents: 600, Clients: []int{2}, Crowd: 20, Pagers: 3, Time: 20 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)

@@ -5,11 +5,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"testudo/internal/cli"
 	"testudo/internal/lab/bench"
+	"testudo/internal/testkit/long"
 )
 
 // TestMain runs the CLI instead of the tests when a benchmark starts this binary as a
@@ -18,10 +20,23 @@ func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
+	long.TempInMemory()
+	long.Parallel(long.Pick(10, 1))
 	os.Exit(m.Run())
 }
 
+var fullLoad sync.Mutex
+
+// takeTurns marks a test that keeps the processors busy. It runs beside the tests that
+// mostly wait, but not beside another busy one.
+func takeTurns(t *testing.T) {
+	t.Parallel()
+	fullLoad.Lock()
+	t.Cleanup(fullLoad.Unlock)
+}
+
 func TestIntegrity_MeasuresARealCluster(t *testing.T) {
+	t.Parallel()
 	var steps []string
 	parts := 0
 	o := bench.Options{

@@ -68,7 +68,7 @@ func (m cpuMeter) repeat(ctx context.Context, clients int, d time.Duration, call
 		var g errgroup.Group
 		for range clients {
 			g.Go(func() error {
-				for limited.Err() == nil {
+				for first := true; first || limited.Err() == nil; first = false { // a client may start after d
 					sent := time.Now()
 					if err := call(); err != nil {
 						return err

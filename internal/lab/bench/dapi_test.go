@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"testudo/internal/lab/bench"
+	"testudo/internal/testkit/long"
 )
 
 func TestDAPI_MeasuresARealCluster(t *testing.T) {
+	long.Only(t)
 	report, err := bench.DAPI(t.Context(), bench.DAPIOptions{Agents: 30, Clients: []int{1, 3}, Time: 20 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)

@@ -9,20 +9,23 @@ import (
 	"time"
 
 	"testudo/internal/lab/bench"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
 func TestEnrol_MeasuresRealNodes(t *testing.T) {
+	takeTurns(t)
 	dir := shortdir.New(t)
 	var steps []string
+	clusters := long.Pick(1, 2)
 	r, err := bench.Enrol(t.Context(), bench.EnrolOptions{
-		Many: 200, Clients: []int{2}, Rate: 20, Time: 300 * time.Millisecond, Rounds: 2, Dir: dir,
-		Progress: func(s string) { steps = append(steps, s) },
+		Many: long.Pick(0, 200), Clients: []int{2}, Rate: 20, Time: 300 * time.Millisecond,
+		Rounds: long.Pick(1, 2), Dir: dir, Progress: func(s string) { steps = append(steps, s) },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(r.Runs) != 8 || len(r.Bare) != 1 || r.Sync.Samples == 0 {
+	if len(r.Runs) != 4*clusters || len(r.Bare) != 1 || r.Sync.Samples == 0 {
 		t.Fatalf("got %+v", r)
 	}
 	want := []string{
@@ -46,7 +49,7 @@ func TestEnrol_MeasuresRealNodes(t *testing.T) {
 			t.Errorf("no %q in\n%s", part, table)
 		}
 	}
-	if len(steps) < 18 {
+	if len(steps) < long.Pick(5, 18) {
 		t.Errorf("steps reported: %q", steps)
 	}
 	if _, err := json.Marshal(r); err != nil {

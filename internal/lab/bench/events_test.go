@@ -11,6 +11,7 @@ import (
 )
 
 func TestEvents_MeasuresARealNode(t *testing.T) {
+	takeTurns(t)
 	r, err := bench.Events(t.Context(), bench.EventOptions{
 		Mix: eventmix.Logs, Agents: 10, Time: 200 * time.Millisecond, Rounds: 2, Dir: shortdir.New(t),
 	})

@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/lab/bench"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -55,6 +56,7 @@ func TestFailoverReport_OK(t *testing.T) {
 }
 
 func TestElectionCost_MeasuresBothClusters(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	dir := shortdir.New(t)
 	r, err := bench.ElectionCost(t.Context(), bench.ElectionCostOptions{Rounds: 1, Clients: []int{2}, Enrolments: 30, Changes: 1, Dir: dir})

@@ -7,10 +7,12 @@ import (
 
 	"testudo/internal/lab/bench"
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
 func TestLine_MeasuresARealNode(t *testing.T) {
+	long.Only(t)
 	var steps []string
 	r, err := bench.Line(t.Context(), bench.LineOptions{
 		Agents: 5, Mix: eventmix.Logs, Time: 300 * time.Millisecond, Rounds: 1, Dir: shortdir.New(t),

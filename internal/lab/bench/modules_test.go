@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"testudo/internal/lab/bench"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
 func TestModules_MeasuresARealNode(t *testing.T) {
+	t.Parallel()
 	const agents = 3
-	for _, tt := range []struct {
+	for i, tt := range []struct {
 		mix    string
 		phases int
 		rows   int // rows per agent
@@ -21,6 +23,9 @@ func TestModules_MeasuresARealNode(t *testing.T) {
 		{"windows", 1, 0},
 	} {
 		t.Run(tt.mix, func(t *testing.T) {
+			if i > 0 {
+				long.Only(t)
+			}
 			t.Parallel()
 			r, err := bench.Modules(t.Context(), bench.ModuleOptions{
 				Mix: tt.mix, Agents: agents, Rows: 450, Count: 500, Rounds: 1, Dir: shortdir.New(t),

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/cli"
 	"testudo/internal/lab/demo"
 	"testudo/internal/platform/screen"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
@@ -29,6 +30,7 @@ func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
+	long.TempInMemory()
 	goleak.VerifyTestMain(m)
 }
 
@@ -180,6 +182,7 @@ func TestDemo_InterruptedLeavesNothing(t *testing.T) {
 // After the last step, the demo keeps running and restarts a worker that the user
 // kills. That is node1, the former master.
 func TestDemo_KeepsRunning(t *testing.T) {
+	long.Only(t) // it repeats all steps of TestDemo_Once first
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	shown, wait := start(ctx, t, demo.Options{Keep: true})

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/long"
 )
 
 // TestMain acts as a fake node when this binary is started as "testudo". The fake
@@ -26,6 +27,7 @@ func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(actAsNode(os.Args[1:]))
 	}
+	long.TempInMemory()
 	goleak.VerifyTestMain(m)
 }
 

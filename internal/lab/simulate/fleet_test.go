@@ -105,6 +105,7 @@ func (s *fakeNode) Submit(_ context.Context, event []byte) error {
 // When a node stops, its agents move to the other node, and every event is archived
 // exactly once.
 func TestFleet_FindsEveryEventOnce(t *testing.T) {
+	t.Parallel()
 	keys := fleetKeys(8)
 	first, second := newFakeNode(t, keys), newFakeNode(t, keys)
 	half := make(chan struct{})

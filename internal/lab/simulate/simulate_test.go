@@ -17,10 +17,15 @@ import (
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/simulate"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	long.Parallel(long.Pick(6, 1))
+	goleak.VerifyTestMain(m)
+}
 
 // testDB is an agent database with its socket, but without a node.
 type testDB struct {
@@ -141,6 +146,7 @@ func runSimulation(t *testing.T, o simulate.Options) simulate.Report {
 }
 
 func TestSimulation_Converges(t *testing.T) {
+	t.Parallel()
 	master, w1, w2 := serve(t, "m", true), serve(t, "w1", false), serve(t, "w2", false)
 	exchange(t, master, w1, w2)
 	o := options(master, w1, w2)
@@ -161,6 +167,7 @@ func TestSimulation_Converges(t *testing.T) {
 		t.Errorf("steps: %q", steps)
 	}
 	// A second run reuses the same agents.
+	o.Duration = long.Pick(300*time.Millisecond, o.Duration)
 	if r := runSimulation(t, o); !r.Converged {
 		t.Errorf("again: %+v", r)
 	}
@@ -172,9 +179,10 @@ func TestSimulation_Converges(t *testing.T) {
 
 // The simulation detects a cluster that doesn't synchronise.
 func TestSimulation_DoesNotConverge(t *testing.T) {
+	t.Parallel()
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	o := options(master, w1)
-	o.Patience, o.Duration, o.Groups, o.Churn = 2*time.Second, 300*time.Millisecond, 0, 0
+	o.Patience, o.Duration, o.Groups, o.Churn = long.Pick(time.Second, 2*time.Second), 300*time.Millisecond, 0, 0
 	r := runSimulation(t, o)
 	if r.Converged || r.Wrong == 0 || len(r.Examples) == 0 || r.StateLag.Late == 0 || r.Problem == "" {
 		t.Errorf("%+v", r)
@@ -186,6 +194,7 @@ func TestSimulation_DoesNotConverge(t *testing.T) {
 
 // Cleanup removes only the agents and groups that are marked as simulated.
 func TestCleanup(t *testing.T) {
+	t.Parallel()
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	exchange(t, master, w1)
 	for _, b := range []testDB{master, w1} {
@@ -227,6 +236,7 @@ func TestCleanup(t *testing.T) {
 
 // Cancelling the context stops the writes, but the nodes can still be compared.
 func TestSimulation_Interrupted(t *testing.T) {
+	t.Parallel()
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	exchange(t, master, w1)
 	o := options(master, w1)
@@ -276,6 +286,7 @@ func TestNew_Refused(t *testing.T) {
 // The methods that the demo uses one at a time work: connecting the agents, moving one,
 // and changing the group of another.
 func TestSimulation_SingleSteps(t *testing.T) {
+	t.Parallel()
 	master, w1, w2 := serve(t, "m", true), serve(t, "w1", false), serve(t, "w2", false)
 	exchange(t, master, w1, w2)
 	s, err := simulate.New(t.Context(), options(master, w1, w2))
