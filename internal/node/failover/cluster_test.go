@@ -13,7 +13,14 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
+
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	long.Parallel(long.Pick(6, 1))
+	m.Run()
+}
 
 // cluster is three real nodes in this process, with the operator's commands.
 type cluster struct {
@@ -21,10 +28,16 @@ type cluster struct {
 	t *testing.T
 }
 
+// startWith marks the test as parallel, and starts a cluster.
+func startWith(t *testing.T, o apitest.Options) cluster {
+	t.Parallel()
+	o.FewRules = true
+	return cluster{apitest.Start(t, o), t}
+}
+
 // start starts a cluster whose first nodes are master-eligible, and waits for them to join.
 func start(t *testing.T, eligible int) cluster {
-	t.Parallel()
-	c := cluster{apitest.Start(t, apitest.Options{Eligible: eligible}), t}
+	c := startWith(t, apitest.Options{Eligible: eligible})
 	if eligible > 0 {
 		c.waitMembers(c.Nodes[0], eligible)
 	}

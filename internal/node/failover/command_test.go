@@ -15,8 +15,7 @@ import (
 )
 
 func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
-	t.Parallel()
-	c := cluster{apitest.Start(t, apitest.Options{Alone: true}), t}
+	c := startWith(t, apitest.Options{Alone: true})
 	master, add := c.Master(), failover.Request{Op: failover.OpAdd}
 	c.enrol(master, "before")
 	c.refuse(master, failover.Request{Op: failover.OpAdd, Address: "127.0.0.1:1"}, "must have that port")

@@ -94,9 +94,8 @@ func TestFailover_EditsCountOnlyOnTheMaster(t *testing.T) {
 }
 
 func TestFailover_ReplicatesKeysWithoutEnrolment(t *testing.T) {
-	t.Parallel()
 	disable := func(_ *apitest.Node, c *config.Config) { c.Auth.Disabled = true }
-	c := cluster{apitest.Start(t, apitest.Options{Eligible: 3, Configure: disable}), t}
+	c := startWith(t, apitest.Options{Eligible: 3, Configure: disable})
 	c.waitMembers(c.Nodes[0], 3)
 	old := c.master(c.Nodes...)
 	old.Append(layout.Keys, "001 by-hand any "+strings.Repeat("a", 64)+"\n")

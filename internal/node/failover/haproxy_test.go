@@ -17,7 +17,6 @@ import (
 // Only the elected master talks to HAProxy, and it re-enables a server that its predecessor
 // left drained.
 func TestFailover_NewMasterTakesOverHAProxy(t *testing.T) {
-	t.Parallel()
 	answers := map[string]string{
 		"version": `1`, "global": `{"data":{"hard_stop_after":1}}`, "backends": `{"data":[{"name":"wazuh_reporting"}]}`, "frontends": `{}`,
 		"servers": `{"data":[{"name":"s"}]}`, "native": `[{"stats":[{"name":"s","stats":{"status":"DRAIN"}}]}]`,
@@ -31,12 +30,12 @@ func TestFailover_NewMasterTakesOverHAProxy(t *testing.T) {
 		_, _ = io.WriteString(out, answers[path.Base(r.URL.Path)])
 	}))
 	t.Cleanup(api.Close)
-	c := cluster{apitest.Start(t, apitest.Options{Eligible: 3, Configure: func(n *apitest.Node, cfg *config.Config) {
+	c := startWith(t, apitest.Options{Eligible: 3, Configure: func(n *apitest.Node, cfg *config.Config) {
 		s := config.DefaultHAProxy()
 		s.Address, s.Port = "127.0.0.1", int(netip.MustParseAddrPort(api.Listener.Addr().String()).Port())
 		s.User, s.Password, s.AgentPort = n.Name, "sesame", 1514
 		cfg.Cluster.HAProxy = s
-	}}), t}
+	}})
 	c.waitMembers(c.Nodes[0], 3)
 	first := c.master(c.Nodes...)
 	first.Stop()

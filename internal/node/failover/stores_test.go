@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // breakDir makes a directory unusable, even for root, until the returned function is called.
@@ -53,6 +54,7 @@ func TestStores_MasterHandsOverOnlyToAHealthyNode(t *testing.T) {
 
 // The probe finds nothing wrong with a database that another program has locked.
 func TestStores_MasterHandsOverWhenWritesFail(t *testing.T) {
+	long.Only(t) // it waits for the lock before the five seconds begin
 	c := start(t, 3)
 	old := c.master(c.Nodes...)
 	client := c.admin(old)

@@ -38,8 +38,7 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 }
 
 func TestFailover_KeepsTheVersionOfANewCluster(t *testing.T) {
-	t.Parallel()
-	c := cluster{apitest.Start(t, apitest.Options{Eligible: 3, Newest: true}), t}
+	c := startWith(t, apitest.Options{Eligible: 3, Newest: true})
 	c.waitMembers(c.Nodes[0], 3)
 	first := c.master(c.Nodes...)
 	first.Stop()

@@ -20,11 +20,15 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	goleak.VerifyTestMain(m)
+}
 
 const key = "0123456789abcdef0123456789ABCDEF"
 
@@ -51,6 +55,7 @@ func newHome(t *testing.T, change func(*home.Spec)) *testHome {
 	if _, err := home.Init(b.dir, spec, false); err != nil {
 		t.Fatal(err)
 	}
+	long.SampleRuleset(t, b.dir)
 	return b
 }
 

@@ -2,6 +2,7 @@ package badinput
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"runtime"
 	"slices"
@@ -72,8 +73,12 @@ func TestXMLBombs(t *testing.T) {
 		if !strings.Contains(valid.body, "TEXT") {
 			valid.body += "<ossec_config><labels><label key=\"a\">TEXT</label></labels></ossec_config>\n"
 		}
-		for note, bomb := range xmlBombs(valid.body, outside+"/canary") {
-			r, before := valid.withBody(bomb).noted(note), allocated()
+		bombs := xmlBombs(valid.body, outside+"/canary")
+		for _, note := range slices.Sorted(maps.Keys(bombs)) {
+			if w.skips(5) {
+				continue
+			}
+			r, before := valid.withBody(bombs[note]).noted(note), allocated()
 			a := s.doBad(r)
 			if a.Error == 0 { // reading the stored file parses it again
 				a = s.doBad(s.valid(contract.Find(http.MethodGet, op.Path)).noted("after " + note))
@@ -107,6 +112,9 @@ func TestTypeMarkers(t *testing.T) {
 				continue
 			}
 			for _, r := range withMarkers(s.valid(op)) {
+				if w.skips(5) {
+					continue
+				}
 				if a := s.send(r); a.Status != http.StatusBadRequest || !strings.Contains(string(a.Body), "cluster protocol reserves") {
 					s.fail(r, a, "not refused for its marker")
 				}

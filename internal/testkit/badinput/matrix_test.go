@@ -8,6 +8,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // excused holds the error that an operation may give for its valid request.
@@ -39,6 +40,9 @@ func TestEveryFlaw(t *testing.T) {
 			s.checkValid(valid)
 			s.checkImpossibleAgent(valid)
 			for _, v := range s.variants(valid) {
+				if s.skips(23) {
+					continue
+				}
 				a := s.doBad(v.request)
 				if a.Error == int(fault.TooManyEvents) { // each node has its own limit
 					a = s.logIn(s.Nodes[2], s.user, s.password).doBad(v.request)
@@ -82,7 +86,7 @@ func TestNodeGone(t *testing.T) {
 		agent := s.AgentsOf(gone.Name)[0].String()
 		gone.Stop()
 		s.Wait("the master misses the worker", func() bool { return len(apitest.Items[any](s.client.Get("/cluster/nodes"))) == 2 })
-		for _, op := range operations() {
+		for _, op := range long.Sample(operations(), 3) {
 			for _, node := range []string{"nosuch", gone.Name} {
 				if r, named := onNode(s.valid(op), node, ""); named {
 					if a := s.doBad(r); a.Data.Affected > 0 || !slices.Contains(a.codes(), int(fault.NodeAbsent)) && op.ID != "getClusterHealth" { // this operation only filters by node
@@ -106,7 +110,7 @@ func TestMasterGone(t *testing.T) {
 	s := w.logIn(w.Nodes[1], apitest.User, apitest.UserPassword)
 	w.Master().Stop()
 	w.Wait("the worker misses the master", func() bool { return s.send(s.valid(contract.Find(http.MethodGet, "/"))).Status != http.StatusOK })
-	for _, op := range operations() {
+	for _, op := range long.Sample(operations(), 3) {
 		r := s.valid(op)
 		if a := s.send(r); a.Error != int(fault.NotConnected) {
 			s.fail(r, a, "the answer doesn't say that the master is gone")

@@ -132,6 +132,9 @@ func TestPathTraversal(t *testing.T) {
 			requests = append(requests, valid)
 		}
 		for _, r := range requests {
+			if w.skips(13) {
+				continue
+			}
 			if a := s.doBad(r); strings.Contains(string(a.Body), canary) {
 				s.fail(r, a, "the answer shows a canary")
 			} else if op.ID == "upgradeAgentsCustom" && r.params["file_path"] != valid.params["file_path"] && a.Status != http.StatusBadRequest {

@@ -179,6 +179,9 @@ func TestUserWithoutRights(t *testing.T) {
 			for _, s := range sessions {
 				for _, op := range slices.DeleteFunc(operations(), func(op *contract.Operation) bool { return slices.Contains(open, op.ID) }) {
 					for _, r := range widen(s.valid(op)) {
+						if w.skips(7) {
+							continue
+						}
 						s.checkDenied(r)
 					}
 				}

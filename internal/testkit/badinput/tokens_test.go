@@ -100,6 +100,9 @@ func TestBadTokens(t *testing.T) {
 		for _, s := range strangers {
 			s.client.Token = token
 			for _, op := range operations() {
+				if w.skips(23) {
+					continue
+				}
 				r := s.valid(op).noted(note)
 				if op.Credentials == contract.Basic && token != revoked {
 					continue // a login ignores tokens, and each attempt costs a password hash

@@ -19,8 +19,15 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/sqlfile"
 )
+
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	long.Parallel(long.Pick(4, 1))
+	m.Run()
+}
 
 // The administrator of these tests. Unlike the fixture's passwords, these are easy to
 // search for in a log.
@@ -37,6 +44,7 @@ type world struct {
 	repository string   // HOST:PORT of an empty repository of packages
 	secrets    []string // texts that must not appear in any log
 	requests   int
+	cases      int // number of calls of skips
 }
 
 func start(t *testing.T, users apitest.Users) *world {
@@ -50,6 +58,7 @@ func start(t *testing.T, users apitest.Users) *world {
 	t.Cleanup(repository.Close)
 	w.repository = repository.Listener.Addr().String()
 	w.Fixture = apitest.StartFixture(t, apitest.FixtureOptions{Users: users, Options: apitest.Options{
+		FewRules: true,
 		Prepare: func(n *apitest.Node) {
 			prepare(n)
 			if n.Name == apitest.MasterName { // the node of agent 001
@@ -60,6 +69,14 @@ func start(t *testing.T, users apitest.Users) *world {
 	w.noteKeys()
 	t.Cleanup(w.searchLogs)
 	return w
+}
+
+// skips reports whether to leave out the next case. Unless tests run whole, only every nth
+// case is tried. The count goes on from one operation to the next, so that a prime n
+// gives each operation different cases.
+func (w *world) skips(n int) bool {
+	w.cases++
+	return !long.Enabled() && w.cases%n != 0
 }
 
 // prepare adds the files that the examples name, and makes the access log as detailed as
@@ -284,6 +301,9 @@ func onMasterAndWorker(t *testing.T, test func(s *session)) {
 	t.Parallel()
 	for i, name := range []string{"master", "worker"} {
 		t.Run(name, func(t *testing.T) {
+			if name == "master" { // a worker passes most requests on to it
+				long.Only(t)
+			}
 			t.Parallel()
 			w := start(t, apitest.Users{})
 			w.addOperator()

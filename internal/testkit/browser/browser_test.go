@@ -13,6 +13,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // hurry makes the timers of a page run ten times faster if its address ends with #hurry.
@@ -36,11 +37,11 @@ func TestBrowser(t *testing.T) {
 	b.step("every view", func() { everyView(b) })
 	b.step("hostile text stays text", func() { hostileText(b) })
 	b.step("filters", func() { filters(b) })
-	b.step("keyboard", func() { keyboard(b) })
-	b.step("without the script", func() { withoutScript(b) })
-	b.step("reference", func() { reference(b) }, "status of 400")
-	b.step("live alerts", func() { liveAlerts(b, s) })
-	b.step("slow, offline and expired", func() { connectionStates(b, s, n) }, "net::ERR_", "status of 401")
+	b.longStep("keyboard", func() { keyboard(b) })
+	b.longStep("without the script", func() { withoutScript(b) })
+	b.longStep("reference", func() { reference(b) }, "status of 400")
+	b.longStep("live alerts", func() { liveAlerts(b, s) })
+	b.longStep("slow, offline and expired", func() { connectionStates(b, s, n) }, "net::ERR_", "status of 401")
 }
 
 func signInByKeyboard(b *tab) {
@@ -58,7 +59,7 @@ func signInByKeyboard(b *tab) {
 func everyView(b *tab) {
 	b.open("/page/alerts?q=pwned")
 	alert := b.evaluate("document.querySelector('.what a').pathname")
-	for _, v := range []struct{ name, path, text string }{
+	for _, v := range long.Sample([]struct{ name, path, text string }{
 		{"overview", "/", "1 high alert"},
 		{"alerts", "/page/alerts", "64 alerts"},
 		{"alerts-empty", "/page/alerts?q=customer&only=data.srcip%3D198.51.100.1", "No alert matches"},
@@ -70,7 +71,7 @@ func everyView(b *tab) {
 		{"rules", "/page/rules", "local_rules.xml"},
 		{"nodes", "/page/nodes", "worker1"},
 		{"node", "/page/nodes/worker1", "worker1"},
-	} {
+	}, 3) {
 		b.resize(1280)
 		b.setScheme("light")
 		b.open(v.path)

@@ -25,7 +25,14 @@ import (
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
+
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	long.Parallel(3)
+	m.Run()
+}
 
 // hostile is markup that would run a script, or load from another host, if a page didn't
 // escape it.
@@ -109,7 +116,7 @@ type site struct {
 }
 
 func startSite(t *testing.T) *site {
-	s := &site{Cluster: apitest.Start(t, apitest.Options{Prepare: withAgents(45)})}
+	s := &site{Cluster: apitest.Start(t, apitest.Options{FewRules: true, Prepare: withAgents(45)})}
 	api := s.Master().Admin()
 	for group, id := range map[string]string{"web": "001", "database": "002"} {
 		api.Must(http.MethodPost, "/groups", `{"group_id":"`+group+`"}`)

@@ -158,7 +158,7 @@ func testActions(t *testing.T, s *site, admin *visitor) {
 
 func TestNewCluster(t *testing.T) {
 	t.Parallel()
-	admin := visit(t, apitest.Start(t, apitest.Options{Alone: true}).Master(), apitest.Admin, apitest.AdminPassword)
+	admin := visit(t, apitest.Start(t, apitest.Options{Alone: true, FewRules: true}).Master(), apitest.Admin, apitest.AdminPassword)
 	expect(t, admin.get("/page/agents"), 200, "There are no agents", "testudo agents add")
 	expect(t, admin.get("/page/alerts"), 200, "0 alerts of level 7")
 }

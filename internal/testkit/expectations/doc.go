@@ -4,8 +4,9 @@
 //
 // The lines come from shared/spec/api-expectations.jsonl, or from the file that the
 // environment variable TESTUDO_EXPECTATIONS names. The lines of each source file run in
-// order on a new apitest.Fixture. With -v, the test prints how many lines of each tag pass:
+// order on a new apitest.Fixture; most files run only with TESTUDO_LONG=1. With -v, the test
+// prints how many lines of each tag pass:
 //
-//	go test -v ./internal/testkit/expectations
+//	TESTUDO_LONG=1 go test -v ./internal/testkit/expectations
 //	go test ./internal/testkit/expectations -run Expectations/agent_GET -patience 1s
 package expectations

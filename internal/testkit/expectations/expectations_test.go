@@ -11,11 +11,14 @@ import (
 	"testing"
 	"text/tabwriter"
 
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // loading rulesets makes much garbage
+	long.TempInMemory()
+	long.Parallel(long.Pick(4, 1))
 	m.Run()
 }
 
@@ -48,12 +51,18 @@ func TestOwnLines(t *testing.T) {
 	playAll(t, readModules(t, "testdata/own.jsonl"))
 }
 
+// sampledModules are played without TESTUDO_LONG=1 too. None of them loads Wazuh's ruleset.
+var sampledModules = []string{"own", "agent_GET", "agent_POST", "security_GET", "security_PUT", "rbac_white_security"}
+
 // playAll plays each module on a new cluster, and logs the table of results.
 func playAll(t *testing.T, modules []*module) {
 	results := &table{rows: map[string]*row{}}
 	t.Cleanup(func() { t.Log(results) })
 	for _, m := range modules {
 		t.Run(m.name, func(t *testing.T) {
+			if !slices.Contains(sampledModules, m.name) {
+				long.Only(t)
+			}
 			t.Parallel()
 			p := newPlayer(t, m.fixtureOptions(t))
 			for _, l := range m.lines {

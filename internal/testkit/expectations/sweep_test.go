@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/api/contract"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // samples are valid values of parameters, by name or by format. Any other text is "1".
@@ -69,7 +70,7 @@ func TestEveryParameter(t *testing.T) {
 		}
 		return body
 	}
-	for _, op := range contract.All() {
+	for _, op := range long.Sample(contract.All(), 5) {
 		if op.Method != http.MethodGet || op.Credentials == contract.Basic || op.Unsupported || op.Tag == "MITRE" {
 			continue
 		}
