@@ -26,6 +26,7 @@ import (
 
 func TestMain(m *testing.M) {
 	long.Parallel(8)
+	long.TempInMemory()
 	goleak.VerifyTestMain(m)
 }
 

@@ -11,10 +11,15 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/testkit/long"
+
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	goleak.VerifyTestMain(m)
+}
 
 const testAppID = 0x7e57
 

@@ -19,9 +19,13 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	goleak.VerifyTestMain(m)
+}
 
 func openStore(t testing.TB, o Options) *Store {
 	t.Helper()

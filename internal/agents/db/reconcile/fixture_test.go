@@ -17,9 +17,13 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/status"
+	"testudo/internal/testkit/long"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	goleak.VerifyTestMain(m)
+}
 
 var errDown = errors.New("database is away")
 

@@ -15,10 +15,14 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	goleak.VerifyTestMain(m)
+}
 
 // world is a test fixture: an installation directory with a database, its server and a
 // client.

@@ -21,9 +21,13 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	goleak.VerifyTestMain(m)
+}
 
 // fakeDatabase is an in-memory agent database that can simulate an outage.
 type fakeDatabase struct {

@@ -25,6 +25,7 @@ import (
 
 func TestMain(m *testing.M) {
 	long.Parallel(16)
+	long.TempInMemory()
 	goleak.VerifyTestMain(m)
 }
 

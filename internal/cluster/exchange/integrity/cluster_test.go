@@ -17,7 +17,10 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	goleak.VerifyTestMain(m)
+}
 
 // inStep is how long a change may take to reach a worker with the default intervals. It
 // covers the master's scan, the worker's check and the confirmation.

@@ -1,0 +1,12 @@
+package replica
+
+import (
+	"testing"
+
+	"testudo/internal/testkit/long"
+)
+
+func TestMain(m *testing.M) {
+	long.TempInMemory()
+	m.Run()
+}
