@@ -30,7 +30,7 @@ type stamp struct {
 
 func stampOf(st *unix.Stat_t) stamp {
 	return stamp{
-		dev: uint64(st.Dev), //nolint:unconvert // not on every system
+		dev: uint64(st.Dev), //nolint:unconvert // the type differs between systems
 		ino: st.Ino, size: st.Size,
 		mtime: st.Mtim.Nano(), ctime: st.Ctim.Nano(),
 	}

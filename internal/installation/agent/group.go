@@ -105,7 +105,7 @@ type GlobalHash struct {
 }
 
 // NewGlobalHash returns an empty checksum.
-func NewGlobalHash() *GlobalHash { return &GlobalHash{sum: sha1.New(), empty: true} } //nolint:gosec // as above
+func NewGlobalHash() *GlobalHash { return &GlobalHash{sum: sha1.New(), empty: true} } //nolint:gosec // the protocol prescribes this hash
 
 // Add adds one agent's GroupHash; call it in order of agent id. It ignores the empty
 // hash of an agent without groups.

@@ -32,7 +32,7 @@ type push struct {
 // NAME" and a newline.
 func newPush(text string) *push {
 	sum, name, _ := strings.Cut(strings.TrimPrefix(strings.TrimSuffix(text, "\n"), "file "), " ")
-	return &push{name: name, sum: sum, whole: md5.New()} //nolint:gosec // see above
+	return &push{name: name, sum: sum, whole: md5.New()} //nolint:gosec // the protocol prescribes this hash
 }
 
 // maxPartHeader limits the length of a buffered part header.
@@ -71,7 +71,7 @@ func (p *push) startPart(header string) {
 	}
 	p.left, p.inside = n, name == "agent.conf"
 	if p.inside {
-		p.config = md5.New() //nolint:gosec // see above
+		p.config = md5.New() //nolint:gosec // the protocol prescribes this hash
 	}
 }
 

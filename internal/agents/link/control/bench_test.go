@@ -15,7 +15,7 @@ func BenchmarkKeepalive(b *testing.B) {
 	store := openStore(b, agents)
 	m := &fakeStore{sums: map[string]string{"default": "aa"}}
 	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: &fakeEvents{}, Node: "m1", Host: "vm"})
-	h.Attach(silentLine{})
+	h.Attach(silentSender{})
 	run(b, h)
 	text := keepAlive("Linux |web-01 |5.15.0-91-generic |#101-Ubuntu SMP Tue Nov 14 13:30:08 UTC 2023", "aa")
 	for id := range agents {
@@ -48,10 +48,10 @@ func processorTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-type silentLine struct{}
+type silentSender struct{}
 
-func (silentLine) Reply(listener.Peer, []byte) error { return nil }
-func (silentLine) IsCurrent(listener.Peer) bool      { return true }
+func (silentSender) Reply(listener.Peer, []byte) error { return nil }
+func (silentSender) IsCurrent(listener.Peer) bool      { return true }
 
 // isBusy reports whether any change is still waiting to be written.
 func (h *Handler) isBusy() bool {

@@ -113,7 +113,7 @@ type Config struct {
 // Handler handles control messages. It implements listener.Handler.
 type Handler struct {
 	c       Config
-	line    Sender
+	sender  Sender
 	log     *slog.Logger
 	seed    maphash.Seed
 	dropped *dropped.Log
@@ -163,7 +163,7 @@ func (h *Handler) syncStatus() string {
 }
 
 // Attach sets the [Line] through which replies are sent to agents.
-func (h *Handler) Attach(line Sender) { h.line = line }
+func (h *Handler) Attach(sender Sender) { h.sender = sender }
 
 // Orphaned returns how many messages were dropped because the agent's connection had
 // ended before they could be written to the database.
@@ -247,7 +247,7 @@ func cutPrefix(text []byte, prefix string) (rest []byte, ok bool) {
 // reply sends a reply and counts it. The reply is dropped if the agent is slow or
 // disconnected; the agent then reconnects.
 func (h *Handler) reply(id agent.ID, to listener.Peer, message []byte) {
-	switch err := h.line.Reply(to, message); {
+	switch err := h.sender.Reply(to, message); {
 	case err == nil:
 		h.c.Counts.Add(id, traffic.Ack)
 	case errors.Is(err, listener.ErrQueueFull):

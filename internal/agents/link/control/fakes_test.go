@@ -23,15 +23,15 @@ func run(t testing.TB, h *Handler) (stop func()) {
 	return stop
 }
 
-// fakeLine records the messages sent to agents.
-type fakeLine struct {
+// fakeSender records the messages sent to agents.
+type fakeSender struct {
 	mu       sync.Mutex
 	messages []string
 	gone     map[string]bool // agents without a connection
 	err      error
 }
 
-func (l *fakeLine) Reply(_ listener.Peer, message []byte) error {
+func (l *fakeSender) Reply(_ listener.Peer, message []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.err == nil {
@@ -40,13 +40,13 @@ func (l *fakeLine) Reply(_ listener.Peer, message []byte) error {
 	return l.err
 }
 
-func (l *fakeLine) IsCurrent(p listener.Peer) bool {
+func (l *fakeSender) IsCurrent(p listener.Peer) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return !l.gone[p.ID]
 }
 
-func (l *fakeLine) take() []string {
+func (l *fakeSender) take() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	messages := l.messages

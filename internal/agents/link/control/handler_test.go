@@ -110,11 +110,11 @@ func (m *fakeStore) Assign(_ context.Context, id agent.ID, _ string) (string, er
 	return agent.DefaultGroup, m.note("%v gets a group", id)
 }
 
-func newHandler(m *fakeStore) (*Handler, *fakeLine, *fakeEvents) {
-	line, events := &fakeLine{gone: map[string]bool{}}, &fakeEvents{}
+func newHandler(m *fakeStore) (*Handler, *fakeSender, *fakeEvents) {
+	sender, events := &fakeSender{gone: map[string]bool{}}, &fakeEvents{}
 	h := New(Config{Store: m, Files: m, Groups: m, Events: events, Node: "m1", Host: "vm"})
-	h.Attach(line)
-	return h, line, events
+	h.Attach(sender)
+	return h, sender, events
 }
 
 func wantCalls(t *testing.T, m *fakeStore, want ...string) {
@@ -142,10 +142,10 @@ func TestStartup(t *testing.T) {
 		t.Run(text, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := &fakeStore{}
-				h, line, _ := newHandler(m)
+				h, sender, _ := newHandler(m)
 				run(t, h)
 				h.Control(peer(1), []byte(startupMark+text))
-				if diff := cmp.Diff([]string{"#!-" + want.reply}, line.take()); diff != "" {
+				if diff := cmp.Diff([]string{"#!-" + want.reply}, sender.take()); diff != "" {
 					t.Errorf("replies (-want +got):\n%s", diff)
 				}
 				wantCalls(t, m, want.call)
@@ -156,11 +156,11 @@ func TestStartup(t *testing.T) {
 
 func TestControl_Invalid(t *testing.T) {
 	m := &fakeStore{}
-	h, line, _ := newHandler(m)
+	h, sender, _ := newHandler(m)
 	for _, text := range []string{"", "agent startup", "agent shutdown", "agent shutdown x", "hello", "a\x00b\n"} {
 		h.Control(peer(1), []byte(text))
 	}
-	if replies := line.take(); replies != nil || len(h.agents) > 0 {
+	if replies := sender.take(); replies != nil || len(h.agents) > 0 {
 		t.Errorf("replies %q, %d agents", replies, len(h.agents))
 	}
 }
@@ -224,11 +224,11 @@ func TestKeepalive_WithoutGroup(t *testing.T) {
 func TestDatabaseAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeStore{groups: map[agent.ID]string{1: "web"}, sums: map[string]string{"web": "aa"}}
-		h, line, events := newHandler(m)
+		h, sender, events := newHandler(m)
 		run(t, h)
 		h.Control(peer(1), keepAlive("Linux", "aa"))
 		wantCalls(t, m, "001 is Linux, files synced")
-		line.take()
+		sender.take()
 
 		m.fail(errors.New("away"))
 		m.mu.Lock()
@@ -241,7 +241,7 @@ func TestDatabaseAway(t *testing.T) {
 		}
 		h.Control(peer(1), []byte(startupMark))
 		h.Control(peer(1), keepAlive("BSD", "aa"))
-		if got := len(line.take()); got != 12 {
+		if got := len(sender.take()); got != 12 {
 			t.Errorf("%d answers, want 12", got)
 		}
 		time.Sleep(time.Minute)
@@ -304,15 +304,15 @@ func TestNewAgent(t *testing.T) {
 func TestMovedAgent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeStore{err: errors.New("away")}
-		h, line, _ := newHandler(m)
+		h, sender, _ := newHandler(m)
 		run(t, h)
 		h.Control(peer(1), []byte(startupMark))
 		h.Control(peer(2), []byte(startupMark))
 		h.Control(peer(2), []byte(shutdownText))
 		synctest.Wait()
-		line.mu.Lock()
-		line.gone["001"], line.gone["002"] = true, true
-		line.mu.Unlock()
+		sender.mu.Lock()
+		sender.gone["001"], sender.gone["002"] = true, true
+		sender.mu.Unlock()
 		m.fail(nil)
 		time.Sleep(2 * retryDelay)
 		wantCalls(t, m, "002 disconnected 3")
@@ -325,7 +325,7 @@ func TestMovedAgent(t *testing.T) {
 // TestBounds checks that queued changes use bounded memory while nothing is written.
 func TestBounds(t *testing.T) {
 	m := &fakeStore{}
-	h, line, _ := newHandler(m) // Run isn't started, so nothing is written
+	h, sender, _ := newHandler(m) // Run isn't started, so nothing is written
 	large := append([]byte(strings.Repeat("x", 60<<10)), '\n')
 	const agents = 2 * maxWaiting / (60 << 10)
 	for range 2 {
@@ -336,7 +336,7 @@ func TestBounds(t *testing.T) {
 	if waiting := h.waiting.Load(); waiting > maxWaiting+int64(len(large)) {
 		t.Errorf("%d bytes wait, want at most %d", waiting, maxWaiting)
 	}
-	if got := len(line.take()); got != 2*agents {
+	if got := len(sender.take()); got != 2*agents {
 		t.Errorf("%d answers, want %d", got, 2*agents)
 	}
 	var log strings.Builder
@@ -355,8 +355,8 @@ func TestBounds(t *testing.T) {
 // TestSlowAgent checks that a reply to an agent with a full send queue is counted as
 // discarded.
 func TestSlowAgent(t *testing.T) {
-	h, line, _ := newHandler(&fakeStore{})
-	line.err = listener.ErrQueueFull
+	h, sender, _ := newHandler(&fakeStore{})
+	sender.err = listener.ErrQueueFull
 	h.Control(peer(1), keepAlive("Linux", "x"))
 	if got := h.c.Counts.Agent(1).Count(traffic.Discarded); got != 1 {
 		t.Errorf("%d messages discarded, want 1", got)
@@ -401,9 +401,9 @@ func TestManyAgents(t *testing.T) {
 	const agents = 1000
 	store := openStore(t, agents)
 	m := &fakeStore{sums: map[string]string{"default": "aa"}}
-	line, events := &fakeLine{}, &fakeEvents{}
+	sender, events := &fakeSender{}, &fakeEvents{}
 	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: events, Node: "m1", Host: "vm"})
-	h.Attach(line)
+	h.Attach(sender)
 	stop := run(t, h)
 	var all sync.WaitGroup
 	for id := 1; id <= agents; id++ {
@@ -428,7 +428,7 @@ func TestManyAgents(t *testing.T) {
 		}
 	}
 	stop()
-	if got := len(line.take()); got != 3*agents {
+	if got := len(sender.take()); got != 3*agents {
 		t.Errorf("%d answers, want %d", got, 3*agents)
 	}
 	if got := len(events.take()); got != agents/2 {

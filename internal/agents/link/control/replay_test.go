@@ -195,7 +195,7 @@ func readConnection(t *testing.T, file string, opened float64, number uint64, pe
 
 // replay feeds the messages to a Handler and checks its output.
 func (r *recorded) replay(t *testing.T) {
-	line := &fakeLine{}
+	sender := &fakeSender{}
 	script := &script{t: t, recorded: r, last: map[agent.ID]map[string]any{}}
 	events := &fakeEvents{}
 	c := Config{
@@ -206,12 +206,12 @@ func (r *recorded) replay(t *testing.T) {
 		c.Groups = &WorkerGroups{Ask: script.askMaster}
 	}
 	h := New(c)
-	h.Attach(line)
+	h.Attach(sender)
 	stop := run(t, h)
 	for _, m := range r.messages {
-		line.take()
+		sender.take()
 		h.Control(m.from, []byte(m.text))
-		if got := strings.Join(line.take(), ""); got != m.wantReply {
+		if got := strings.Join(sender.take(), ""); got != m.wantReply {
 			t.Errorf("%q is answered %q, want %q", m.text, got, m.wantReply)
 		}
 		time.Sleep(4 * batchInterval)

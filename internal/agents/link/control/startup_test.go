@@ -7,24 +7,24 @@ import (
 )
 
 func TestStartup_FollowsTheRelease(t *testing.T) {
-	h, line, _ := newHandler(&fakeStore{})
+	h, sender, _ := newHandler(&fakeStore{})
 	var refused []string
 	h.c.Release, h.c.TooNew = new(release.Current), func(_, version string) { refused = append(refused, version) }
 	startup := []byte(startupMark + `{"version":"v4.14.7"}`)
 	h.Control(peer(1), startup)
 	h.c.Release.Set(release.Newest)
 	h.Control(peer(1), startup)
-	if replies := line.take(); len(refused) != 1 || refused[0] != "v4.14.7" || replies[1] != string(ackMessage) {
+	if replies := sender.take(); len(refused) != 1 || refused[0] != "v4.14.7" || replies[1] != string(ackMessage) {
 		t.Errorf("refused %q, replied %q", refused, replies)
 	}
 }
 
 // Managers before 4.6 never ask for an agent's version, so their clusters may have newer agents.
 func TestStartup_EarlyReleaseAdmitsNewerAgents(t *testing.T) {
-	h, line, _ := newHandler(&fakeStore{})
+	h, sender, _ := newHandler(&fakeStore{})
 	h.c.Release = release.NewCurrent(release.Oldest)
 	h.Control(peer(1), []byte(startupMark+`{"version":"v4.14.7"}`))
-	if replies := line.take(); len(replies) != 1 || replies[0] != string(ackMessage) {
+	if replies := sender.take(); len(replies) != 1 || replies[0] != string(ackMessage) {
 		t.Errorf("replied %q", replies)
 	}
 }

@@ -79,7 +79,7 @@ func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer
 				slog.String("agent", m.id.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}
 	}()
-	if !h.line.IsCurrent(peer) {
+	if !h.sender.IsCurrent(peer) {
 		// The agent's connection has ended, and the agent may have moved to another
 		// node. Drop all changes except a shutdown message, so that they don't
 		// overwrite the newer state that the other node has written.

@@ -18,7 +18,7 @@ func TestKeepalive_Every20Seconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, files := openStore(t, 1), &fakeStore{sums: map[string]string{"default": "aa"}}
 		h := New(Config{Store: store, Files: files, Groups: &MasterGroups{Store: store}, Events: &fakeEvents{}, Node: "m1", Host: "vm"})
-		h.Attach(silentLine{})
+		h.Attach(silentSender{})
 		run(t, h)
 		disconnected := func() string {
 			time.Sleep(interval)

@@ -28,14 +28,14 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// fakeLine knows two agents: 001 is connected and 002 isn't.
-type fakeLine struct {
+// fakeSender knows two agents: 001 is connected and 002 isn't.
+type fakeSender struct {
 	stats listener.Statistics
 	sent  chan string
 	full  atomic.Int32 // number of upcoming sends that fail with ErrQueueFull
 }
 
-func (l *fakeLine) Peer(id string) (listener.Peer, error) {
+func (l *fakeSender) Peer(id string) (listener.Peer, error) {
 	switch id {
 	case "001":
 		return listener.Peer{ID: id}, nil
@@ -45,7 +45,7 @@ func (l *fakeLine) Peer(id string) (listener.Peer, error) {
 	return listener.Peer{}, listener.ErrUnknownAgent
 }
 
-func (l *fakeLine) Send(id string, message []byte) error {
+func (l *fakeSender) Send(id string, message []byte) error {
 	if _, err := l.Peer(id); err != nil {
 		return err
 	}
@@ -56,18 +56,18 @@ func (l *fakeLine) Send(id string, message []byte) error {
 	return nil
 }
 
-func (l *fakeLine) Connected(yield func(listener.Peer) bool) { yield(listener.Peer{ID: "001"}) }
-func (l *fakeLine) Statistics() listener.Statistics          { return l.stats }
-func (l *fakeLine) Agent(string) (listener.AgentStatistics, bool) {
+func (l *fakeSender) Connected(yield func(listener.Peer) bool) { yield(listener.Peer{ID: "001"}) }
+func (l *fakeSender) Statistics() listener.Statistics          { return l.stats }
+func (l *fakeSender) Agent(string) (listener.AgentStatistics, bool) {
 	return listener.AgentStatistics{Events: 1}, true
 }
 
 // fakeAgents answers every request to a connected agent with "answer to" and the
 // request.
-type fakeAgents struct{ line *fakeLine }
+type fakeAgents struct{ sender *fakeSender }
 
 func (a fakeAgents) Ask(_ context.Context, id string, text []byte) ([]byte, error) {
-	switch _, err := a.line.Peer(id); {
+	switch _, err := a.sender.Peer(id); {
 	case errors.Is(err, listener.ErrUnknownAgent):
 		return nil, err
 	case err != nil:
@@ -82,22 +82,22 @@ func (fakeGroups) Assign(context.Context, agent.ID, string) (string, error) { re
 
 // fixture is a Server in a temporary installation directory.
 type fixture struct {
-	t    *testing.T
-	home string
-	line *fakeLine
-	c    Config
-	stop func()
+	t      *testing.T
+	home   string
+	sender *fakeSender
+	c      Config
+	stop   func()
 }
 
 func newFixture(t *testing.T) *fixture {
-	w := &fixture{t: t, home: shortdir.New(t), line: &fakeLine{sent: make(chan string, 16)}}
+	w := &fixture{t: t, home: shortdir.New(t), sender: &fakeSender{sent: make(chan string, 16)}}
 	for _, dir := range []string{"queue/sockets", "queue/alerts", "var/run"} {
 		if err := os.MkdirAll(filepath.Join(w.home, dir), 0o770); err != nil {
 			t.Fatal(err)
 		}
 	}
 	w.c = Config{
-		Home: w.home, UID: -1, GID: -1, Sender: w.line, Agents: fakeAgents{w.line}, Groups: fakeGroups{}, Counts: new(traffic.Counts),
+		Home: w.home, UID: -1, GID: -1, Sender: w.sender, Agents: fakeAgents{w.sender}, Groups: fakeGroups{}, Counts: new(traffic.Counts),
 		Silence: config.Agents{DisconnectionTime: 10 * time.Minute}, Settings: config.Default("").Remote, Shared: config.Default("").Shared,
 	}
 	w.c.Settings.Secure = &config.RemotePort{Port: 1514, TCP: true, UDP: true, QueueSize: 131072, Overtake: time.Minute}
@@ -141,7 +141,7 @@ var times = regexp.MustCompile(`"(uptime|timestamp)":\d+`)
 // recording, and compares the replies with Wazuh's.
 func TestCommands_Recorded(t *testing.T) {
 	w := newFixture(t)
-	w.line.stats = listener.Statistics{ReceivedBytes: 2294, SentBytes: 1744, Events: 1, Control: 12, Connections: 1, QueueSize: 131072}
+	w.sender.stats = listener.Statistics{ReceivedBytes: 2294, SentBytes: 1744, Events: 1, Control: 12, Connections: 1, QueueSize: 131072}
 	for kind, count := range map[traffic.Kind]int{traffic.Startup: 1, traffic.Keepalive: 1, traffic.Answer: 10, traffic.Ack: 2, traffic.Request: 11, traffic.File: 3} {
 		for range count {
 			w.c.Counts.Add(1, kind)
@@ -247,7 +247,7 @@ func FuzzParseResponse(f *testing.F) {
 // send queue is temporarily full.
 func TestDatagrams_RetriesKeepOrder(t *testing.T) {
 	w := newFixture(t)
-	w.line.full.Store(2)
+	w.sender.full.Store(2)
 	w.start()
 	conn, err := net.Dial("unixgram", filepath.Join(w.home, layout.AgentResponseSocket))
 	if err != nil {
@@ -261,7 +261,7 @@ func TestDatagrams_RetriesKeepOrder(t *testing.T) {
 		}
 	}
 	for _, text := range texts {
-		if got, want := <-w.line.sent, "001 #!-"+text; got != want {
+		if got, want := <-w.sender.sent, "001 #!-"+text; got != want {
 			t.Errorf("sent %q, want %q", got, want)
 		}
 	}
@@ -269,7 +269,7 @@ func TestDatagrams_RetriesKeepOrder(t *testing.T) {
 
 func TestDatagrams(t *testing.T) {
 	w := newFixture(t)
-	w.line.full.Store(2) // the first message needs a retry
+	w.sender.full.Store(2) // the first message needs a retry
 	w.start()
 	for _, test := range []struct{ socket, datagram, want string }{
 		{layout.AgentResponseSocket, "(msg_to_agent) [] NNS 009 unknown agent", ""},
@@ -290,7 +290,7 @@ func TestDatagrams(t *testing.T) {
 		if test.want == "" {
 			continue
 		}
-		if got := <-w.line.sent; got != test.want {
+		if got := <-w.sender.sent; got != test.want {
 			t.Errorf("%q sends %q, want %q", test.datagram, got, test.want)
 		}
 	}
@@ -312,7 +312,7 @@ func TestListen_InUse(t *testing.T) {
 
 func TestState(t *testing.T) {
 	w := newFixture(t)
-	w.line.stats = listener.Statistics{QueueSize: 131072, Connections: 1, Events: 2, Control: 12, SentBytes: 1779, ReceivedBytes: 68565}
+	w.sender.stats = listener.Statistics{QueueSize: 131072, Connections: 1, Events: 2, Control: 12, SentBytes: 1779, ReceivedBytes: 68565}
 	s := &Server{c: w.c}
 	s.c.Orphaned = func() uint64 { return 3 }
 	const want = `# State file for wazuh-remoted

@@ -45,9 +45,9 @@ type Config struct {
 
 // Pusher tracks the merged.mg files of groups and sends them to agents.
 type Pusher struct {
-	c    Config
-	line Sender
-	log  *slog.Logger
+	c      Config
+	sender Sender
+	log    *slog.Logger
 
 	sums  sumCache
 	jobs  chan *job
@@ -88,7 +88,7 @@ func New(c Config) *Pusher {
 }
 
 // Attach sets the Line used to send files.
-func (p *Pusher) Attach(line Sender) { p.line = line }
+func (p *Pusher) Attach(sender Sender) { p.sender = sender }
 
 // Sum returns the MD5 of the merged.mg for a comma-separated list of groups. ok is
 // false if this node doesn't have the file yet.
@@ -276,5 +276,5 @@ func (p *Pusher) try(j *job, text []byte) error {
 	if j.stopped {
 		return errStopped
 	}
-	return p.line.Reply(j.to, text)
+	return p.sender.Reply(j.to, text)
 }

@@ -19,8 +19,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// fakeLine records the messages sent to agents.
-type fakeLine struct {
+// fakeSender records the messages sent to agents.
+type fakeSender struct {
 	mu       sync.Mutex
 	messages map[string][]string
 	errs     map[string]error
@@ -28,7 +28,7 @@ type fakeLine struct {
 	maxOpen  int
 }
 
-func (l *fakeLine) Reply(to listener.Peer, message []byte) error {
+func (l *fakeSender) Reply(to listener.Peer, message []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.errs[to.ID]; err != nil {
@@ -45,7 +45,7 @@ func (l *fakeLine) Reply(to listener.Peer, message []byte) error {
 	return nil
 }
 
-func (l *fakeLine) take(id string) []string {
+func (l *fakeSender) take(id string) []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	messages := l.messages[id]
@@ -53,7 +53,7 @@ func (l *fakeLine) take(id string) []string {
 	return messages
 }
 
-func (l *fakeLine) set(id string, err error) {
+func (l *fakeSender) set(id string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.errs[id] = err
@@ -61,7 +61,7 @@ func (l *fakeLine) set(id string, err error) {
 
 // start runs a Pusher on a temporary installation directory with the given files, keyed
 // by path. Call it inside a synctest bubble.
-func start(t *testing.T, files map[string]string, change ...func(*Config)) (*Pusher, *fakeLine, string) {
+func start(t *testing.T, files map[string]string, change ...func(*Config)) (*Pusher, *fakeSender, string) {
 	t.Helper()
 	home := t.TempDir()
 	for name, text := range files {
@@ -75,7 +75,7 @@ func start(t *testing.T, files map[string]string, change ...func(*Config)) (*Pus
 	for _, f := range change {
 		f(&c)
 	}
-	p, line := New(c), &fakeLine{messages: map[string][]string{}, errs: map[string]error{}, open: map[string]bool{}}
+	p, line := New(c), &fakeSender{messages: map[string][]string{}, errs: map[string]error{}, open: map[string]bool{}}
 	p.Attach(line)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	ended := make(chan error, 1)

@@ -101,7 +101,7 @@ func (s *sumCache) sum(text string, file *os.File, info fs.FileInfo) (string, er
 	if known.matches(info) {
 		return known.sum, nil
 	}
-	hash := md5.New() //nolint:gosec // as above
+	hash := md5.New() //nolint:gosec // the protocol prescribes this hash
 	if _, err := io.Copy(hash, file); err != nil {
 		return "", err
 	}

@@ -60,10 +60,10 @@ type Config struct {
 // Client sends requests to agents and pairs each answer with its request. It is safe
 // for concurrent use.
 type Client struct {
-	c     Config
-	line  Sender
-	log   *slog.Logger
-	slots chan struct{}
+	c      Config
+	sender Sender
+	log    *slog.Logger
+	slots  chan struct{}
 
 	mu      sync.Mutex
 	next    uint32
@@ -101,7 +101,7 @@ func New(c Config) *Client {
 }
 
 // Attach sets the [Line] through which requests are sent to agents.
-func (d *Client) Attach(line Sender) { d.line = line }
+func (d *Client) Attach(sender Sender) { d.sender = sender }
 
 // Ask sends a request to an agent and waits for the answer. The first word of text
 // names the agent's component that is to answer, such as "com". The error is
@@ -112,7 +112,7 @@ func (d *Client) Ask(ctx context.Context, id string, text []byte) (answer []byte
 	if err != nil {
 		return nil, listener.ErrUnknownAgent
 	}
-	peer, err := d.line.Peer(id)
+	peer, err := d.sender.Peer(id)
 	if errors.Is(err, listener.ErrUnknownAgent) {
 		return nil, err
 	}
@@ -200,7 +200,7 @@ const fullPause = 50 * time.Millisecond
 // is full. That can happen while a large file is being sent to the agent.
 func (d *Client) send(ctx context.Context, to listener.Peer, message []byte) error {
 	for began := time.Now(); ; {
-		err := d.line.Reply(to, message)
+		err := d.sender.Reply(to, message)
 		if !errors.Is(err, listener.ErrQueueFull) || time.Since(began) > d.c.WaitTime {
 			return err
 		}
@@ -241,7 +241,7 @@ func (d *Client) Answer(from listener.Peer, text []byte) {
 		return
 	}
 	if from.UDP { // acknowledge, or the agent will repeat its answer
-		if err := d.line.Reply(from, []byte("#!-req "+string(counter)+" ack")); err != nil {
+		if err := d.sender.Reply(from, []byte("#!-req "+string(counter)+" ack")); err != nil {
 			d.log.Debug("Can't acknowledge an answer; the agent will repeat it", slog.String("agent", from.ID), slog.Any("err", err))
 		}
 	}
