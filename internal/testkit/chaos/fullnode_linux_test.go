@@ -102,15 +102,21 @@ func writeAll(t *testing.T, n *fleet.Node, clients []*reporter, answers, refusal
 	}
 }
 
-// fullLog returns a node's log, without an incomplete last line, followed by the node's
+// fullLog returns a node's log, without incomplete lines, followed by the node's
 // standard error. Lines that the node couldn't write to its log go to standard error.
 func fullLog(n *fleet.Node) string {
 	output, err := os.ReadFile(filepath.Join(filepath.Dir(n.Home), n.Name+".out"))
 	if err != nil {
 		return err.Error()
 	}
-	log := logText(n)
-	return log[:strings.LastIndexByte(log, '\n')+1] + string(output)
+	var log strings.Builder
+	for line := range strings.Lines(logText(n)) {
+		// A line that the full disk cut off is complete in the output.
+		if text, ended := strings.CutSuffix(line, "\n"); ended && !strings.Contains(string(output), text) {
+			log.WriteString(line)
+		}
+	}
+	return log.String() + string(output)
 }
 
 // When a node's disk is full, failed writes aren't acknowledged and existing data stays

@@ -156,6 +156,11 @@ func TestKill_AtRandomInstants(t *testing.T) {
 	if k.receiving == 0 {
 		t.Error("no kill hit a transfer; the test proves nothing")
 	}
+	for _, n := range f.Nodes() { // verify must not stop a node that is still starting
+		if err := n.WaitReady(within(t, time.Minute)); err != nil {
+			t.Fatalf("%v; its log ends:\n%s", err, tail(n, 20))
+		}
+	}
 	waitEqual(t, f, 30*time.Second)
 	if seen := checkWhole(t, worker); seen == 0 {
 		t.Error("the worker has none of the files")
