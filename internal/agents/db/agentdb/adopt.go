@@ -21,7 +21,9 @@ const (
 	groupDirMode = 0o770
 )
 
-// adopt makes the database and the ledger agree. It must run inside runExclusive.
+// adopt makes the database match the ledger's groups, memberships and keys. If the ledger
+// has no groups yet, adopt imports the database's groups into it instead. It must run
+// inside runExclusive.
 func (s *Store) adopt(ctx context.Context, lease ledger.Lease) error {
 	var own groupTables
 	imported := ledger.IsImported(lease, ledger.Members)
@@ -56,8 +58,8 @@ func (s *Store) adopt(ctx context.Context, lease ledger.Lease) error {
 	return s.makeGroupDirs(lease, used)
 }
 
-// importGroups fills the ledger's tables. The memberships come last, so their import
-// marks both as complete.
+// importGroups copies the database's groups and memberships into the ledger. It imports the
+// memberships last, because adopt checks only them to see if the import is complete.
 func importGroups(ctx context.Context, lease ledger.Lease, own groupTables) error {
 	groups := make([]ledger.Record, 0, len(own.names))
 	for _, name := range own.names {
@@ -73,8 +75,9 @@ func importGroups(ctx context.Context, lease ledger.Lease, own groupTables) erro
 	return ledger.Import(ctx, lease, ledger.Members, members)
 }
 
-// commitNewGroups commits those of the named groups that have a directory but no record.
-// The earlier master replicated the directory and stopped before it inserted the row.
+// commitNewGroups adds the named groups to the ledger if it lacks them although they have a
+// directory. That happens if the previous master stopped after replicating a new group's
+// directory but before committing the group.
 func (s *Store) commitNewGroups(ctx context.Context, lease ledger.Lease, names []string) error {
 	var changes []ledger.Change
 	for _, name := range names {
@@ -128,7 +131,7 @@ func (t *tx) adoptGroups(lease ledger.Lease) (used map[string]bool, err error) {
 	return used, t.deleteGroupsExcept(wanted)
 }
 
-// deleteGroupsExcept deletes the rows of all other groups, which must have no members.
+// deleteGroupsExcept deletes the groups that aren't in wanted. They must have no members.
 func (t *tx) deleteGroupsExcept(wanted map[string]bool) error {
 	names, err := readGroupNames(t.c)
 	if err != nil {
@@ -145,13 +148,14 @@ func (t *tx) deleteGroupsExcept(wanted map[string]bool) error {
 	return nil
 }
 
-// makeGroupDirs creates the missing directories of the ledger's groups that are in use.
-// A group's files are replicated a moment after its row and its first members, and
-// without a directory the group would be deleted with these memberships.
+// makeGroupDirs creates the missing directories of the ledger's groups that have members. A
+// group's directory is replicated a moment after the group and its first members, so a
+// failover can lose it. Without a directory, the group and its memberships would be
+// deleted.
 func (s *Store) makeGroupDirs(lease ledger.Lease, used map[string]bool) error {
 	for name := range used {
 		if _, exists := lease.Get(ledger.Groups, name); !exists {
-			continue // deleted while an agent enrolled into it
+			continue // the group was deleted while an agent was enrolling into it
 		}
 		if _, err := os.Stat(s.groupDir(name)); !errors.Is(err, fs.ErrNotExist) {
 			continue

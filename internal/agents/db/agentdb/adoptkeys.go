@@ -12,29 +12,31 @@ import (
 )
 
 const (
-	// addedSlack is the allowed difference, in seconds, between a row's date_add and the
-	// enrolment time. A standby notes when the key arrives, which is normally a moment
-	// later.
+	// addedSlack is how many seconds a row's date_add may differ from the ledger's
+	// enrolment time without being corrected. A standby stores the time at which it
+	// received the key, which is normally a moment after the enrolment.
 	addedSlack = 60
 	// dateBatch is the number of enrolment times that one transaction corrects.
 	dateBatch = 1000
 )
 
-// registration compares an agent's row with its line in the ledger.
+// registration holds an agent's key and enrolment time from its database row, and from its
+// client.keys line in the ledger, for comparison.
 type registration struct {
 	id      agent.ID
-	keyHash KeyHash // of the row's internal_key
+	keyHash KeyHash // hash of the row's internal_key
 	dateAdd int64
 
-	serial uint64     // of the agent's first line; 0 if it has none
+	serial uint64     // serial number of the agent's first line; 0 if it has no line
 	added  int64      // the line's enrolment time; 0 if unknown
-	newKey *agent.Key // the line's key, if the row has another
+	newKey *agent.Key // the line's key if it differs from the row's; otherwise nil
 }
 
-// adoptRegistrations corrects the keys and enrolment times in the agents' rows. A worker's
-// keys may lag behind the ledger, and it doesn't know the enrolment times.
+// adoptRegistrations copies keys and enrolment times from the ledger to the agents' rows.
+// While this node was a worker, its keys may have lagged behind the ledger, and it didn't
+// know the enrolment times.
 //
-// A node that has joined late has the wrong time in every row. Only the first batch is
+// A node that joined late has the wrong time in every row. Only one batch of times is
 // corrected now; the writer corrects the rest later, so that the cluster needn't wait.
 func (t *tx) adoptRegistrations(lease ledger.Lease) error {
 	all, err := t.readRegistrations(lease)
@@ -55,8 +57,9 @@ func (t *tx) adoptRegistrations(lease ledger.Lease) error {
 	return t.correctDates(t.s.takeMisdated())
 }
 
-// takeMisdated removes the last batch, which has the newest agents, from s.misdated and
-// returns it. If more remain, it tells the writer to call correctMoreDates.
+// takeMisdated removes the next batch of rows with a wrong enrolment time from s.misdated
+// and returns it. It takes the newest agents first. If more rows remain, it tells the
+// writer to call correctMoreDates.
 func (s *Store) takeMisdated() []registration {
 	rest := max(0, len(s.misdated)-dateBatch)
 	batch := s.misdated[rest:]
@@ -102,13 +105,13 @@ func (t *tx) readRegistrations(lease ledger.Lease) (all []registration, err erro
 	if err != nil {
 		return nil, err
 	}
-	ids := make([]agent.ID, len(all)) // small enough for the CPU's cache, unlike all
+	ids := make([]agent.ID, len(all)) // searched instead of the slice "all", which is too large for the CPU cache
 	for i := range all {
 		ids[i] = all[i].id
 	}
 	for record := range lease.All(ledger.Keys) {
 		line, _ := agentrecord.ParseLine(record)
-		key, ok, _ := agent.ParseKey(line.Text.Reveal()) // other records and malformed lines have no key
+		key, ok, _ := agent.ParseKey(line.Text.Reveal()) // ok is false for malformed lines and for records that aren't keys
 		at, hasRow := slices.BinarySearch(ids, key.ID)
 		if !ok || key.Removed || !hasRow || all[at].serial != 0 && all[at].serial < line.Serial {
 			continue

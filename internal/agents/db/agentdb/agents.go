@@ -6,7 +6,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// The values of group_sync_status. The column sync_status can have two more; see syncMark.
+// The values of the columns group_sync_status and sync_status. sync_status has two further
+// values; see syncMark.
 const (
 	synced  = "synced"
 	syncReq = "syncreq"
@@ -106,8 +107,8 @@ func (s *Store) DeleteAgent(ctx context.Context, id agent.ID) error {
 }
 
 // DeleteRemovedAgent is like DeleteAgent, for an agent whose key the key store has just
-// removed. It leaves the ledger alone: that commit has deleted the agent's groups, and a
-// new agent may have reused the id by now.
+// removed. It doesn't write to the ledger: the key store has already deleted the agent's
+// groups there, and a new agent may have reused the id by now.
 func (s *Store) DeleteRemovedAgent(ctx context.Context, id agent.ID) error {
 	return s.write(ctx, true, func(t *tx) error { return t.deleteAgent(id) })
 }

@@ -201,8 +201,8 @@ func TestDisconnectAgents(t *testing.T) {
 	if got != want {
 		t.Error(got)
 	}
-	// The last keep-alive of the manager (id 0) is stored as a date in the year 9999.
-	// It is disconnected only if the time limit is later still.
+	// Use the largest time limit to disconnect the manager (id 0) too. Its last keep-alive
+	// is stored as a date in the year 9999.
 	page, err = s.DisconnectAgents(t.Context(), -1, math.MaxInt64, "synced")
 	if err != nil || string(page.JSON) != `[{"id":0},{"id":1},{"id":4}]` {
 		t.Error(string(page.JSON), err)

@@ -211,7 +211,7 @@ const (
 // files of an interrupted backup or restore.
 func (s *Store) RunBackups(ctx context.Context) error {
 	o := s.backupOptions()
-	s.removeTempDirs(o) // an upgrade makes a backup even if scheduled backups are off
+	s.removeTempDirs(o) // even if o.Off is set, because schema upgrades still make backups
 	if o.Off {
 		<-ctx.Done()
 		return nil

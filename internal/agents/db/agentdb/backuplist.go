@@ -95,8 +95,8 @@ func nextBackup(others []BackupInfo, now time.Time, tag string) BackupInfo {
 	if len(others) > 0 {
 		newest := others[len(others)-1]
 		b.order = max(b.order, newest.order+1)
-		// If backups follow each other quickly, pick a name after the newest one. An
-		// earlier name may look free only because its backup was just deleted.
+		// If backups are made in quick succession, use a time after that of the newest
+		// backup. Otherwise we might reuse the name of a backup that was just deleted.
 		if last, _ := backupDate(newest.Name); !last.Before(named) && last.Sub(named) < time.Minute {
 			named = last.Add(time.Second)
 		}

@@ -229,7 +229,8 @@ func (t *tx) setBrief(r *briefRow) (taken bool, err error) {
 	return true, t.setVolatile(&ours, r)
 }
 
-// setVolatile writes the values of r, except its fingerprint, to the agent ours.
+// setVolatile stores the keep-alive, status, disconnection time and status code of r. ours
+// is the agent's current record.
 func (t *tx) setVolatile(ours *record, r *briefRow) error {
 	if ours.status == r.status && ours.disconnectedAt == r.disconnectedAt && ours.code == r.code && r.keepalive != nullTime {
 		return t.setKeepalive(r.id, r.keepalive, false)

@@ -198,10 +198,9 @@ func FuzzReadBrief(f *testing.F) {
 	})
 }
 
-// The fingerprint in a brief report is a hash of the agent's rarely changing columns.
-// Without a node name it is the same on every worker, so it can't show that a report
-// comes from a worker that the agent has left. The master must then compare the
-// keep-alive times to detect an outdated report.
+// For an agent without a node name, the master must detect an outdated brief report by
+// comparing keep-alive times. The report's fingerprint (a hash of the agent's rarely
+// changing columns) doesn't help, because it is then the same on every worker.
 func TestBrief_WithoutNode(t *testing.T) {
 	const row = "SELECT last_keepalive, connection_status FROM agent WHERE id = 1"
 	for before, want := range map[int64]string{

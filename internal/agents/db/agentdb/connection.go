@@ -206,7 +206,7 @@ func (s *Store) ReportAll(ctx context.Context, node string) error {
 			r.status != agent.NeverConnected && (r.status != agent.Disconnected || r.code != codeReset)
 	}
 	return s.updateMatching(ctx, mine, func(t *tx, id agent.ID) error {
-		if r, _ := t.get(id); r.partial.isPartial() { // the stored row may have this mark, and setSyncreq can't replace it
+		if r, _ := t.get(id); r.partial.isPartial() { // write to the file: setSyncreq can't replace a stored partial mark (see syncMark)
 			return t.setKeepalive(id, nullTime, true)
 		}
 		t.setSyncreq(id, true)

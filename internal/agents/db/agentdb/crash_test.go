@@ -145,7 +145,8 @@ func checkAfterCrash(t *testing.T, path string, acked map[agent.ID]int) {
 	for id, step := range acked {
 		r, ok := s.roster.get(id)
 		want := []agent.Status{agent.NeverConnected, agent.Active, agent.Active, agent.Disconnected}[step]
-		// A later step may have been committed without having been acknowledged.
+		// Accept the state of a later step too: the child may have committed that step and
+		// been killed before it printed the acknowledgement.
 		if !ok || r.status != want && step == 3 || step >= 1 && r.status == agent.NeverConnected ||
 			step >= 2 && (r.keepalive <= 1000 || !r.syncreq) {
 			t.Fatalf("agent %d was acknowledged as %s: %v %+v", id, want, ok, r)

@@ -66,7 +66,7 @@ func TestSyncStatus_ReadersSeeCurrentValue(t *testing.T) {
 
 func TestSyncStatus_FlushedByNextWrite(t *testing.T) {
 	s := startConfirmed(t)
-	check.Must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // sets "syncreq", which the unflushed row still contains
+	check.Must(t, s.UpdateKeepalive(t.Context(), 2, "active", syncReq)) // the row hasn't been flushed, so it already says "syncreq"
 	if r, _ := s.roster.get(2); !r.syncreq || r.syncDirty || rowSyncStatus(t, s, 2) != syncReq {
 		t.Error(r)
 	}

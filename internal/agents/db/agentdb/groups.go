@@ -115,8 +115,8 @@ func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, err
 	p := newPager()
 	err := s.read(ctx, func(c *sqlitedb.Conn) error {
 		for _, l := range lists {
-			// An agent that was inserted with a group list has no group_hash until its
-			// groups first change.
+			// Skip the list unless some row has its group_hash. An agent that was inserted
+			// with a group list has no group_hash until its groups first change.
 			known := false
 			err := sqlitedb.Select(c, "SELECT 1 FROM agent WHERE group_hash = ?1 AND id > 0 LIMIT 1",
 				func(*sqlitedb.Stmt) error { known = true; return nil }, l.hash)

@@ -14,8 +14,8 @@ import (
 )
 
 // TestGroups_Dialogue replays recorded commands and compares the replies with Wazuh's.
-// Where Testudo deliberately replies differently, the recording has its reply in an
-// extra line that begins with "=".
+// Where Testudo deliberately differs, an extra line that begins with "=" holds Testudo's
+// reply.
 func TestGroups_Dialogue(t *testing.T) {
 	s := start(t, func(o *Options) { o.Master = true })
 	data, err := os.ReadFile("testdata/groups.txt")

@@ -145,8 +145,8 @@ func hashText(hash string, ok bool) []byte {
 func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit int) []agent.ID {
 	var ids []agent.ID
 	for a := range r.after(after) {
-		// A time in the future means that the clock was set back, not that the agent is
-		// new.
+		// Don't treat an agent as recently added if its time is in the future. That only
+		// means that the clock was set back.
 		recent := a.addedAt >= now-q.RegistrationDelta && a.addedAt <= now
 		if q.Condition == GroupsPending && !a.groupsPending || recent {
 			continue

@@ -99,8 +99,8 @@ type infoRow struct {
 	labels    []label
 }
 
-// label is one label in a worker's report. id is an agent id, and may differ from the
-// id of the agent whose "labels" array contains the label.
+// label is one label in a worker's report. Its id names the agent that gets the label. This
+// is normally, but not always, the agent under which the label is listed.
 type label struct {
 	id         int32
 	key, value string

@@ -49,7 +49,7 @@ func TestClaim_ServedOnTheSocket(t *testing.T) {
 	if !errors.Is(err, ErrInUse) || !strings.Contains(err.Error(), "services.agentdb: external") {
 		t.Errorf("%v, want ErrInUse with the setting", err)
 	}
-	// A stale socket file doesn't count as a user of the database.
+	// A leftover socket file without a listener must not cause ErrInUse.
 	server.(*net.UnixListener).SetUnlinkOnClose(false)
 	server.Close()
 	if err := claimed(t, path)(); err != nil {
@@ -65,7 +65,7 @@ func TestClaim_OpenElsewhere(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if err := claimed(t, path)(); err != nil { // our own open file doesn't count
+	if err := claimed(t, path)(); err != nil { // a file that only this process has open must not cause ErrInUse
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

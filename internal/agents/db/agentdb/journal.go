@@ -98,7 +98,7 @@ func (n *journalChanges) reset(number int64) {
 // neither paused nor full.
 func (j *journal) accepts(now int64) bool {
 	left := j.pausedUntil.Load() - now
-	paused := left > 0 && left <= journalPauseSeconds // more time left than a whole pause: the clock was set back
+	paused := left > 0 && left <= journalPauseSeconds // ignore a longer pause, which means that the clock was set back
 	return !paused && j.idCount < maxJournalIDs
 }
 

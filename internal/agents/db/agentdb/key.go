@@ -7,8 +7,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// KeyHash stands for an agent's key where keys are only compared. It is valid within one
-// process.
+// KeyHash is a hash of an agent's key, for code that only compares keys. Hashes from
+// different processes aren't comparable.
 type KeyHash uint64
 
 var keySeed = maphash.MakeSeed()

@@ -282,7 +282,7 @@ func (p *model) report(ctx context.Context, t *rapid.T) {
 		want, exists := p.agents[id]
 		stale := !placed[id] && want.keepalive != nullTime && at < want.keepalive && want.keepalive <= time.Now().Unix()
 		if r, _ := p.s.roster.get(id); stale && want.keepalive > before {
-			stale = r.keepalive == want.keepalive // depends on the second in which the store read its clock, so accept both
+			stale = r.keepalive == want.keepalive // the outcome depends on when the store read its clock, so accept either
 		}
 		if exists && !stale {
 			p.agents[id] = agentModel{at, status, fmt.Sprintf("agent-%06d", id)}

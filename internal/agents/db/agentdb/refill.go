@@ -80,7 +80,7 @@ func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	err := sqlitedb.Select(c, "SELECT id, date_add FROM agent", func(st *sqlitedb.Stmt) error {
 		id := agent.ID(st.ColumnInt64(0))
 		if r, ok := s.roster.get(id); !ok || id != agent.Manager && r.addedAt != st.ColumnInt64(1) {
-			stale = append(stale, id) // removed, or its id was reused
+			stale = append(stale, id) // the agent was removed, or a new agent has reused its id
 		}
 		return nil
 	})

@@ -79,7 +79,7 @@ func (c *nodeClocks) skew(reporting, stored string) int64 {
 	theirs, known := c.lead(reporting)
 	ours, _ := c.lead(stored)
 	if ours >= usualDelay {
-		ours = 0 // admitRelayed stored that node's future times as our current time
+		ours = 0 // the stored times are already in our clock: admitRelayed capped them at our current time
 	}
 	if d := theirs - ours; known && max(d, -d) >= usualDelay {
 		return d
@@ -106,7 +106,7 @@ func (t *tx) admitRelayed(ours record, r *infoRow) bool {
 		skew := clocks.skew(node, ours.node)
 		keepalive -= skew
 		if skew != 0 && node != ours.node && keepalive == ours.keepalive && clocks.previousNode[ours.id] == node {
-			return false // equal times after an estimated correction: the agent stays on its new node
+			return false // a tie after the clock correction: ignore the report of the agent's former node
 		}
 	}
 	if t.isStale(&ours, r, keepalive) {
@@ -116,8 +116,8 @@ func (t *tx) admitRelayed(ours record, r *infoRow) bool {
 		clocks.moved(ours.id, ours.node)
 	}
 	for _, col := range [...]int{colLastKeepalive, colDisconnectionTime} {
-		// math.MaxInt32 is not a real time: the manager's own row uses it for "always
-		// connected".
+		// Replace a future time with the current time. Keep math.MaxInt32, which the
+		// manager's own row uses to mean "always connected".
 		if v := &r.columns[col]; v.time() >= t.time+usualDelay && v.number < math.MaxInt32 {
 			v.number = int32(t.time)
 		}

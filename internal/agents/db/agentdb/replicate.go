@@ -14,22 +14,24 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// An elected master plans changes of groups in an SQLite transaction, commits the result
-// to the ledger, and then commits the transaction. Such a transaction has no other
-// operations, so keep-alives still succeed when the ledger fails.
+// An elected master changes groups in three steps: it makes the change in an SQLite
+// transaction, commits the result to the ledger, and then commits the transaction. Other
+// operations never share that transaction, so keep-alives still succeed if the ledger
+// fails.
 
 // ErrReplicated is returned by SQL on an elected master for a statement that would change
 // groups or memberships, because the other masters wouldn't get the change.
 var ErrReplicated = errors.New("groups are replicated and can't be changed with SQL; use the API or 'testudo agents groups AGENT'")
 
-// writeGroups is like a durable write, for an operation that may change groups or
-// memberships. fn must call t.noteGroup for each group that it inserts or deletes. On an
-// elected master, every result of fn is confirmed by a commit to the ledger.
+// writeGroups is like write with durable set, for an operation that may change groups or
+// memberships. fn must call t.noteGroup for each group that it inserts or deletes. An
+// elected master always commits to the ledger before it returns fn's result.
 func (s *Store) writeGroups(ctx context.Context, fn func(*tx) error) error {
 	return s.submit(ctx, &op{fn: fn, durable: true, replicated: true})
 }
 
-// groupsLast orders a batch so that all changes of groups can share one commit.
+// groupsLast moves the operations that change groups to the end of the batch, so that they
+// can share one commit to the ledger. It does so only on an elected master.
 func (s *Store) groupsLast(batch []*op) {
 	if lease, _ := s.lease(); lease == nil {
 		return
@@ -58,7 +60,7 @@ func (t *tx) noteGroup(name string, exists bool) {
 func (t *tx) replicate(ctx context.Context) error {
 	changes := t.groupRows
 	for _, id := range slices.Sorted(maps.Keys(t.changed)) {
-		r, _ := t.get(id) // a deleted agent has no groups
+		r, _ := t.get(id) // for a deleted agent, r.group is empty
 		if r.group != agentrecord.Groups(t.lease, id) {
 			changes = append(changes, agentrecord.SetGroups(id, r.group))
 		}
@@ -66,16 +68,16 @@ func (t *tx) replicate(ctx context.Context) error {
 	return t.lease.Commit(ctx, changes...)
 }
 
-// resign ends the term because committed groups couldn't be stored. It returns the error
-// for the callers.
+// resign ends this node's term as master. Call it if the database can't store groups that
+// the ledger already has. It returns an error that wraps ledger.ErrDeposed.
 func resign(lease ledger.Lease, cause error) error {
 	cause = fmt.Errorf("write groups to the agent database: %w", cause)
 	lease.Resign(cause)
 	return fmt.Errorf("%w (%s)", ledger.ErrDeposed, cause.Error())
 }
 
-// assignCommitted gives a new row the groups that the ledger has for its agent. The key
-// store commits those together with the key.
+// assignCommitted gives a newly inserted agent the groups that the ledger has for it. The
+// key store has committed these groups together with the agent's key.
 func (t *tx) assignCommitted(id agent.ID) error {
 	if t.lease == nil {
 		return nil
@@ -126,8 +128,9 @@ func readGroupTables(c *sqlitedb.Conn) (groupTables, error) {
 	return g, err
 }
 
-// keepingGroups calls write. On an elected master it then returns ErrReplicated if write
-// has changed groups or memberships; the caller must roll the transaction back.
+// keepingGroups calls write and, on an elected master, checks that it has left groups and
+// memberships unchanged. If not, it returns ErrReplicated, and the caller must roll the
+// transaction back.
 func (s *Store) keepingGroups(c *sqlitedb.Conn, write func(*sqlitedb.Conn) error) error {
 	if lease, _ := s.lease(); lease == nil {
 		return write(c)

@@ -79,8 +79,8 @@ func TestLead_TheNextMasterHasEveryChange(t *testing.T) {
 		t.Errorf("the ledger has the groups of %d agents", n)
 	}
 
-	// The standby has old memberships, lacks the directory "db", and has the group "new"
-	// although the first master never inserted it.
+	// Fail over to an outdated standby. It has old memberships and lacks the directory of
+	// the group "db". It also has a group "new" that the first master never inserted.
 	next := eligibleNode(t, "default", "web", "old", "new")
 	check.Must(t, join(ctx, next, 2, "old"))
 	check.Must(t, join(ctx, next, 3, "web"))
@@ -129,7 +129,8 @@ func TestLead_CorrectsManyEnrolmentTimesAfterwards(t *testing.T) {
 	})
 }
 
-// The key store commits a new agent's groups, and deletes those of a removed one.
+// Inserting an enrolled agent or deleting a removed one must not commit to the ledger,
+// because the key store has already committed the change of the agent's groups.
 func TestLead_EnrolmentNeedsNoCommitOfItsOwn(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx, s := t.Context(), eligibleNode(t, "default")
@@ -202,7 +203,7 @@ func TestLead_ADeposedMasterNeitherAcceptsNorRefuses(t *testing.T) {
 	}
 	wantGroups(t, s, "[default web] map[001:web]")
 
-	check.Must(t, s.InsertGroup(ctx, "db")) // a worker follows its directories and its master
+	check.Must(t, s.InsertGroup(ctx, "db")) // a worker may still add groups and store the master's assignments
 	check.Must(t, s.SetSyncGroups(ctx, []byte(`[{"id":2,"groups":["db"]}]`)))
 	check.Must(t, s.Lead(ctx, nil))
 	check.Must(t, join(ctx, s, 3, "db"))
@@ -213,7 +214,7 @@ func TestLead_ResignsIfCommittedGroupsCannotBeStored(t *testing.T) {
 	var l ledgertest.Ledger
 	s := eligibleNode(t)
 	lease := lead(t, s, &l)
-	err := s.writeGroups(t.Context(), func(tx *tx) error { // SQLite refuses the commit
+	err := s.writeGroups(t.Context(), func(tx *tx) error { // violate a deferred foreign key, so that SQLite's commit fails
 		return errors.Join(tx.exec("PRAGMA defer_foreign_keys = ON"), tx.insertRelation(1, relation{group: 99}))
 	})
 	if !errors.Is(err, ledger.ErrDeposed) || lease.Resigned() == nil {

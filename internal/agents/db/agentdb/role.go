@@ -40,9 +40,9 @@ func (s *Store) Lead(ctx context.Context, lease ledger.Lease) error {
 	})
 }
 
-// Follow switches the store to the worker role. It doesn't wait for the writer. After a
-// term as an elected master, SetGroups fails with ledger.ErrDeposed until the next Lead, so
-// that a late request of that term isn't acknowledged without a commit.
+// Follow switches the store to the worker role. It doesn't wait for the writer. If the
+// store was an elected master, SetGroups fails with ledger.ErrDeposed until the next Lead.
+// Otherwise a late request could succeed without being committed to the ledger.
 func (s *Store) Follow() {
 	s.master.Store(false)
 	if s.term.Load() != nil {

@@ -34,7 +34,7 @@ type record struct {
 	syncreq       bool     // the agent's data must be sent to the master (sync_status)
 	groupsPending bool     // its groups must be sent to the workers (group_sync_status)
 	syncDirty     bool     // syncreq has changed, but isn't written to the row yet; see flush.go
-	partial       syncMark // partial sync_status value that refines syncreq, if any; see record.mark
+	partial       syncMark // set if only part of the row must be sent; see record.mark
 	code          int32    // status_code, or nullCode
 	heardAt       int32    // when keepalive last changed, as a value of monotime.Seconds
 
@@ -187,7 +187,7 @@ func (r *roster) apply(changed []*record, removed []agent.ID) {
 			r.storeLocked(&r.records[i], c)
 		} else {
 			added = append(added, record{id: c.id, heardAt: monotime.Seconds()})
-			r.countLocked(&added[len(added)-1], 1) // storeLocked expects the record that it overwrites to be counted
+			r.countLocked(&added[len(added)-1], 1) // count the placeholder, because storeLocked subtracts the record that it overwrites
 			r.storeLocked(&added[len(added)-1], c)
 		}
 	}

@@ -45,7 +45,7 @@ func (t *tx) setUpdate(u *agentreport.Update) error {
 	if isNewer {
 		keepalive, node = u.Seen, cmp.Or(u.Node, node)
 	} else if u.IsKeepalive && u.Node == node && keepalive < t.time {
-		keepalive++ // the update followed the node's last report; DisconnectSilent needs the value to change
+		keepalive++ // DisconnectSilent must see a change, although the update's time isn't newer
 	}
 	if node != ours.node || version != ours.version {
 		err := t.exec("UPDATE agent SET node_name = nullif(?1, ''), version = nullif(?2, '') WHERE id = ?3", node, version, int64(u.ID))
@@ -59,7 +59,7 @@ func (t *tx) setUpdate(u *agentreport.Update) error {
 	return t.setVolatile(&ours, &briefRow{id: u.ID, status: u.Status, keepalive: keepalive, disconnectedAt: u.DisconnectedAt, code: u.Code})
 }
 
-// Missing returns the agents of ids that the database doesn't have.
+// Missing returns the ids for which the database has no agent.
 func (s *Store) Missing(_ context.Context, ids []agent.ID) ([]agent.ID, error) {
 	var missing []agent.ID
 	for _, id := range ids {

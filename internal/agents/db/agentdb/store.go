@@ -48,8 +48,8 @@ type Options struct {
 	// new groups are sent to the workers. Store.Lead and Store.Follow change the role.
 	Master bool
 
-	// Release decides the schema of a new file, and to which schema an older one is
-	// upgraded; see RunUpgrades. It may be nil.
+	// Release selects the schema version of a new file, and the version to which an older
+	// file is upgraded; see RunUpgrades. It may be nil.
 	Release *release.Current
 
 	// AllowWrites lets SQL run statements that write.
@@ -117,13 +117,14 @@ type Store struct {
 	misdatedSignal signal
 }
 
-// Open opens the database, creating it if necessary. A database that is older than
-// Options.Release asks for is backed up and upgraded. If that fails for a file of
-// BaseSchema, Open logs it and succeeds. ctx applies only to the opening.
+// Open opens the database, creating it if necessary. If its schema is older than that of
+// Options.Release, Open backs it up and upgrades it. If the upgrade fails and the file
+// already has BaseSchema, Open logs the failure and succeeds. ctx applies only to this
+// call.
 //
-// Open may return ErrInUse, ErrNewSchema, ErrNotAgents, sqlitedb.ErrBusy or a file
-// system error. It also returns sqlitedb.ErrNotDatabase and sqlitedb.ErrDamaged, with
-// advice for the operator.
+// Open may return ErrInUse, ErrNewSchema, ErrNotAgents, sqlitedb.ErrBusy or a file system
+// error. It also returns sqlitedb.ErrNotDatabase and sqlitedb.ErrDamaged, with advice for
+// the operator.
 func Open(ctx context.Context, o Options) (*Store, error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)

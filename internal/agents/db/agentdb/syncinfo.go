@@ -199,13 +199,13 @@ func (s *Store) confirmInfo(ctx context.Context, pending []pendingAgent) error {
 	return s.confirmEach(ctx, pending, func(t *tx, d pendingAgent) { t.setSyncreq(d.id, false) })
 }
 
-// ReportAgain marks agents for sending to the master, and makes earlier confirm
-// functions skip them.
+// ReportAgain marks agents for sending to the master. They stay marked even if the confirm
+// function of an earlier PendingInfo call runs afterwards.
 func (s *Store) ReportAgain(ctx context.Context, ids []agent.ID) error {
 	for batch := range slices.Chunk(ids, batchSize) {
 		err := s.write(ctx, false, func(t *tx) error {
 			for _, id := range batch {
-				t.setSyncreq(id, true) // the edit counts as a change even if the mark is set
+				t.setSyncreq(id, true) // advances record.seq even if syncreq is already set, so confirmEach skips the agent
 			}
 			return nil
 		})
@@ -327,7 +327,7 @@ func (r *reportWriter) scan(pending []pendingAgent, k *chunker) (err error) {
 			return errStop
 		}
 		if int64(pending[0].id) != id {
-			return nil // not in the list
+			return nil // this row's agent isn't pending, so skip it
 		}
 		text = r.agent.appendOpenRow(text[:0], st)
 		n := 0

@@ -6,9 +6,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// syncMark is a value of sync_status. It says how much of an agent's row must be sent to
-// the master (docs/internals/agentdb-schema.md#pending-marks). Each mark includes the lower
-// ones.
+// syncMark is a value of the column sync_status. It says how much of an agent's row must be
+// sent to the master (docs/internals/agentdb-schema.md#pending-marks). A higher mark covers
+// everything that the lower marks cover.
 type syncMark uint8
 
 const (
@@ -23,7 +23,7 @@ var markTexts = [...]string{synced, "syncreq_keepalive", "syncreq_status", syncR
 // String returns the mark as it is stored in sync_status.
 func (m syncMark) String() string { return markTexts[m] }
 
-// isPartial reports whether the mark asks for less than the whole row.
+// isPartial reports whether only part of the agent's row must be sent.
 func (m syncMark) isPartial() bool { return m == markKeepalive || m == markStatus }
 
 // parseMark parses a value of sync_status. It returns markSynced and false if the value is
@@ -44,7 +44,7 @@ func markIf(pending bool) syncMark {
 // mark returns the agent's current sync_status.
 func (r *record) mark() syncMark { return r.pendingMark(r.syncreq) }
 
-// storedMark returns the sync_status that the file has, in the row or in the journal.
+// storedMark returns the sync_status as last written to the agent's row or to the journal.
 func (r *record) storedMark() syncMark { return r.pendingMark(r.syncreq != r.syncDirty) }
 
 func (r *record) pendingMark(pending bool) syncMark {
@@ -62,9 +62,9 @@ func (r *record) setMark(m syncMark) {
 	}
 }
 
-// syncToStore returns the sync_status to write when a caller asks for the given one. A
-// partial mark never replaces a higher one, and becomes "syncreq" in a schema that lacks
-// it. An invalid text is returned unchanged, for SQLite to refuse.
+// syncToStore returns the sync_status to write in place of the requested one. A partial
+// mark (see isPartial) never replaces a higher mark, and becomes "syncreq" if the schema
+// doesn't support it. An invalid value is returned unchanged, so that SQLite rejects it.
 func (t *tx) syncToStore(id agent.ID, requested string) string {
 	m, _ := parseMark(requested)
 	switch {

@@ -11,7 +11,8 @@ import (
 
 func atNewest(o *Options) { o.Release = release.NewCurrent(release.Newest) }
 
-// markWriters returns the operations that take a sync_status, for agent 1.
+// markWriters returns a function for each Store method that writes a sync_status. All of
+// them update agent 1.
 func markWriters(t *testing.T, s *Store) map[string]func(sync string) error {
 	ctx := t.Context()
 	return map[string]func(string) error{
@@ -67,7 +68,7 @@ func TestSyncMarks_PartialOnesArePending(t *testing.T) {
 	s, ctx := start(t, atNewest), t.Context()
 	insert(t, s, 3)
 	check.Must(t, s.SetSyncInfo(ctx, fullReport(1, 3, "w1", 1700000000, agent.Active)))
-	check.Must(t, s.UpdateKeepalive(ctx, 1, "active", "syncreq_keepalive")) // only in the journal
+	check.Must(t, s.UpdateKeepalive(ctx, 1, "active", "syncreq_keepalive")) // this write goes to the journal, not to the row
 	check.Must(t, s.UpdateConnectionStatus(ctx, 2, "disconnected", "syncreq_status", 3))
 	const marks = "SELECT group_concat(sync_status, ' ') m FROM agent WHERE id > 0"
 
@@ -78,11 +79,11 @@ func TestSyncMarks_PartialOnesArePending(t *testing.T) {
 		t.Fatal("pending:", ids)
 	}
 	check.Must(t, confirm(ctx))
-	check.Must(t, s.UpdateKeepalive(ctx, 2, "active", "syncreq_keepalive")) // the row still has the confirmed, higher mark
+	check.Must(t, s.UpdateKeepalive(ctx, 2, "active", "syncreq_keepalive")) // must replace "syncreq_status", which is confirmed but still in the row
 	wantRows(t, s, marks, `[{"m":"synced syncreq_keepalive synced"}]`)
 
-	// A new master has none of the rows, so the next process that opens the file must send
-	// them in full.
+	// ReportAll must store "syncreq" for every agent, so that even after a restart a new
+	// master gets their full rows.
 	check.Must(t, s.ReportAll(ctx, "w1"))
 	check.Must(t, s.Close())
 	wantRows(t, startAt(t, s.o), marks, `[{"m":"syncreq syncreq syncreq"}]`)

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// PendingObject returns all agents that must be sent to the master, as the object of
-// Wazuh 4.13 and later (docs/internals/agentdb-http.md#states). confirm works as for
+// PendingObject returns all agents that must be sent to the master, as the JSON object that
+// Wazuh 4.13 and later use (docs/internals/agentdb-http.md#states). confirm works as for
 // PendingInfo.
 func (s *Store) PendingObject(ctx context.Context) (object []byte, confirm func(context.Context) error, err error) {
 	var pending, whole []pendingAgent
@@ -70,7 +70,8 @@ func appendNumberMember(dst []byte, name string, n int64) []byte {
 	return strconv.AppendInt(appendMember(dst, name), n, 10)
 }
 
-// appendPartial appends the entry of an agent with a partial mark.
+// appendPartial appends the JSON of an agent for which only the keep-alive or the status
+// must be sent.
 func appendPartial(dst []byte, r *record) []byte {
 	dst = appendTextMember(appendNumberMember(append(dst, '{'), "id", int64(r.id)), "version", r.version)
 	if r.mark() == markStatus {
@@ -93,7 +94,7 @@ func appendObjectRows(dst []byte, c *sqlitedb.Conn, agents []pendingAgent) ([]by
 			dst = append(dst, ',', '{')
 			for i, name := range names {
 				switch columnOf(name) {
-				case -1, colLastKeepalive, colDisconnectionTime, colStatusCode: // -1 is the id
+				case -1, colLastKeepalive, colDisconnectionTime, colStatusCode: // columnOf returns -1 for the id column
 					dst = appendNumberMember(dst, name, st.ColumnInt64(i))
 				default:
 					dst = appendTextMember(dst, name, st.ColumnText(i))
@@ -120,9 +121,9 @@ func appendObjectRows(dst []byte, c *sqlitedb.Conn, agents []pendingAgent) ([]by
 	return dst, nil
 }
 
-// SetRelayedObject stores an object that a worker sent and another program passed on. It
-// skips unknown agents. Neither the worker nor the time of a keep-alive is known, so the
-// last report to arrive wins, as in wazuh-db.
+// SetRelayedObject stores a worker's report in the format of PendingObject, which another
+// program has passed on. It skips unknown agents. The last report to arrive wins, as in
+// wazuh-db, because a report has neither the worker's name nor the keep-alives' times.
 func (s *Store) SetRelayedObject(ctx context.Context, o agentreport.Object) error {
 	err := s.setReport(ctx, agentreport.Join(o.Rows), func(*tx, record, *infoRow) bool { return true })
 	if _, unknown := errors.AsType[UnknownAgentError](err); err != nil && !unknown {

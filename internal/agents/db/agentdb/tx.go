@@ -27,7 +27,7 @@ type tx struct {
 	reload         bool              // reload all in-memory records after the commit
 
 	lease     ledger.Lease    // nil unless this is an elected master
-	termOver  bool            // this was an elected master; see Store.Follow
+	termOver  bool            // this node's term as elected master has ended; see Store.Follow
 	groupRows []ledger.Change // the groups that were inserted or deleted; only with a lease
 }
 

@@ -105,8 +105,9 @@ func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, version, target in
 	return nil
 }
 
-// deleteOrphans returns statements that delete the rows of missing agents and groups.
-// Foreign keys are off during an upgrade.
+// deleteOrphans returns statements that delete the labels and memberships of agents and
+// groups that don't exist. Foreign keys can't do that, because they are off during an
+// upgrade.
 func deleteOrphans() []string {
 	return []string{
 		"DELETE FROM labels WHERE id NOT IN (SELECT id FROM agent)",

@@ -47,7 +47,7 @@ func (s *Store) RunUpgrades(ctx context.Context) error {
 // runner calls a function while nothing else writes to the database.
 type runner func(context.Context, func(context.Context) error) error
 
-// runAtOnce is the runner of a store whose writer hasn't started.
+// runAtOnce is a runner that calls fn directly. Use it before the writer has started.
 func runAtOnce(ctx context.Context, fn func(context.Context) error) error { return fn(ctx) }
 
 // upgradeOpenFile makes one attempt to upgrade the open file to the wanted schema, and
@@ -76,14 +76,14 @@ func (s *Store) reportNotUpgraded(from, to int, err error) {
 		"Make queue/db and backup/db writable, with free space for two copies of global.db; the node retries every minute.")
 }
 
-// backUpAndUpgrade returns the name of the backup. If the upgrade fails, it deletes the
-// backup, so that repeated attempts don't fill the disk.
+// backUpAndUpgrade backs up the database, upgrades it and returns the backup's name. If the
+// upgrade fails, it deletes the backup, so that repeated attempts don't fill the disk.
 func (s *Store) backUpAndUpgrade(ctx context.Context, exclusively runner) (backup string, err error) {
 	dir := s.backupOptions().Dir
 	if backup, err = s.createBackup(ctx, tagPreUpgrade); err != nil {
 		return "", fmt.Errorf("back up %s to %s: %w", s.o.Path, dir, err)
 	}
-	// The rows don't change, so the roster, the journal and unflushed marks stay valid.
+	// The state in memory needs no reload afterwards, because the upgrade changes no rows.
 	err = exclusively(ctx, func(ctx context.Context) error {
 		err := s.db.Load().WriteWithoutForeignKeys(ctx, upgradeFromBase)
 		if err == nil {

@@ -37,7 +37,7 @@ func startFilled(t *testing.T, o Options) *Store {
 	return s
 }
 
-// journalKeepalive gives agent 1 a pending keep-alive.
+// journalKeepalive stores a keep-alive of agent 1 in the journal table, not in its row.
 func journalKeepalive(t *testing.T, s *Store, at int64) {
 	t.Helper()
 	check.Must(t, s.write(t.Context(), false, func(t *tx) error { return t.setKeepalive(1, at, true) }))
@@ -79,7 +79,7 @@ func TestRunUpgrades_FollowsTheRelease(t *testing.T) {
 	checkRoster(t, s)
 
 	check.Must(t, s.DeleteAgent(ctx, 1))
-	wantRows(t, s, "SELECT id FROM labels UNION SELECT id_agent FROM belongs", "[]") // foreign keys are on again
+	wantRows(t, s, "SELECT id FROM labels UNION SELECT id_agent FROM belongs", "[]") // the delete has cascaded, so foreign keys are on again
 	names, _ := s.Backups()
 	if len(names) != 1 || !strings.Contains(names[0], tagPreUpgrade) {
 		t.Fatal(names)
@@ -94,7 +94,7 @@ func TestUpgradeOpenFile_KeepsTheJournal(t *testing.T) {
 	s := startFilled(t, Options{Release: stored})
 	stored.Set(release.Newest)
 	s.upgradeOpenFile(t.Context(), func(ctx context.Context, fn func(context.Context) error) error {
-		journalKeepalive(t, s, 4000000001) // after the backup, which flushes
+		journalKeepalive(t, s, 4000000001) // write it only now, because the backup has flushed the journal
 		return s.runExclusive(ctx, fn)
 	})
 	if s.Schema() != NewestSchema || !s.journal.isBehind(1) {
@@ -103,8 +103,8 @@ func TestUpgradeOpenFile_KeepsTheJournal(t *testing.T) {
 	checkCrashCopy(t, s)
 }
 
-// An elected master upgrades while agents enrol and report, and while others read and make
-// backups. Its successor may have either schema.
+// An elected master can upgrade its schema during enrolments, keep-alives, reads and
+// backups. A node with either schema version can then take over as master.
 func TestUpgradeOpenFile_BusyElectedMaster(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx, stored := t.Context(), release.NewCurrent(release.Baseline)
@@ -220,7 +220,7 @@ func TestOpen_ChoosesTheSchema(t *testing.T) {
 	}
 	blocker := s.homePath("backup")
 	check.Must(t, os.WriteFile(blocker, nil, 0o600))
-	restart(release.Newest, BaseSchema) // no upgrade without a backup
+	restart(release.Newest, BaseSchema) // the backup fails, so the file must not be upgraded
 	check.Must(t, os.Remove(blocker))
 	restart(release.Newest, NewestSchema)
 	restart(release.Baseline, NewestSchema)
@@ -237,7 +237,8 @@ func TestOpen_ChoosesTheSchema(t *testing.T) {
 	wantSchema(t, startAt(t, Options{Path: oldFile(t, 3), Master: true, Release: release.NewCurrent(release.Newest)}), NewestSchema)
 }
 
-// The newest backup is the one from before the upgrade.
+// Rebuilding an overwritten database must keep the upgraded schema, even though the newest
+// backup was made before the upgrade.
 func TestRefill_KeepsTheSchema(t *testing.T) {
 	stored := release.NewCurrent(release.Baseline)
 	s := startFilled(t, Options{Release: stored})

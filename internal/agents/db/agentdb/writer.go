@@ -170,7 +170,7 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 		}
 	case err != nil:
 		if ran == 0 {
-			ran = len(batch) // the transaction could not even begin
+			ran = len(batch) // the transaction couldn't begin, so fail every operation
 		}
 		for _, o := range batch[:ran] {
 			o.err = asQueryError(err)
