@@ -21,8 +21,8 @@ type tableCommand struct {
 	text string // the request from VERB on
 }
 
-// parseTableCommand returns false unless the request is a tableCommand. The agent
-// needn't be registered.
+// parseTableCommand parses a request "agent ID VERB ..." whose verb the package agenttable
+// executes. ok is false for any other request. It doesn't check that the agent exists.
 func (s *Server) parseTableCommand(request string) (c tableCommand, ok bool) {
 	rest, isAgent := strings.CutPrefix(request, "agent ")
 	word, text, _ := cut(rest)
@@ -34,8 +34,8 @@ func (s *Server) parseTableCommand(request string) (c tableCommand, ok bool) {
 	return tableCommand{agentID(id), verb, text}, valid && int64(agentID(id)) == id
 }
 
-// hasAgent reports whether id is the manager or a registered agent. The inventory may
-// register a new agent first.
+// hasAgent reports whether id is the manager or a registered agent. An agent that has only
+// just enrolled may get registered by this call; see inventory.Store.Admit.
 func (s *Server) hasAgent(ctx context.Context, id int64) bool {
 	switch {
 	case int64(agentID(id)) != id:
@@ -46,9 +46,9 @@ func (s *Server) hasAgent(ctx context.Context, id int64) bool {
 	return id == 0 || s.store.Has(agentID(id))
 }
 
-// Query answers a request from within this process, as the socket would. Unlike the
-// socket, it doesn't wait for the commit of a command on an agent's tables, and returns
-// an error if the agent's database fails. Other failures are the answer "err TEXT".
+// Query answers a request from within this process, as the socket would. Unlike the socket,
+// it doesn't wait for the commit of a tableCommand. It returns an error only if the agent's
+// database fails; other failures give the answer "err TEXT".
 func (s *Server) Query(ctx context.Context, request string) (answer string, err error) {
 	c, ok := s.parseTableCommand(request)
 	if !ok {
@@ -63,8 +63,9 @@ func (s *Server) Query(ctx context.Context, request string) (answer string, err 
 	return answer, err
 }
 
-// Post queues a command on an agent's tables, and executes any other request at once.
-// It waits while the queue is full. A refusal is logged; "Agent not found" is only counted.
+// Post queues a tableCommand, waiting while the queue is full. It executes any other
+// request at once. An "err" reply is logged, except that commands for unknown agents are
+// only counted.
 func (s *Server) Post(ctx context.Context, request string) error {
 	c, ok := s.parseTableCommand(request)
 	if !ok {
@@ -84,7 +85,8 @@ func (s *Server) execTableCommand(ctx context.Context, c tableCommand) reply {
 	if i, listed := s.agents.byName[c.verb]; listed {
 		defer s.agents.stats.begin(i)()
 	}
-	// The API sends this for every agent, even for those that report to another node.
+	// Don't create a database just to clear it. The API sends this command for every agent,
+	// even for agents that are connected to another node.
 	if c.text == "rootcheck delete" && !s.inv.Exists(c.id) {
 		return okText("0")
 	}
@@ -97,8 +99,8 @@ func (s *Server) execTableCommand(ctx context.Context, c tableCommand) reply {
 	return reply(answer)
 }
 
-// sendLeading sends all messages of a reply but the last, which it returns. It returns nil
-// if the client doesn't read them.
+// sendLeading sends all messages of a reply except the last, and returns the last. It
+// returns nil if sending fails.
 func sendLeading(conn *unixsock.Conn, messages string) reply {
 	for {
 		message, rest := agenttable.CutMessage(messages)

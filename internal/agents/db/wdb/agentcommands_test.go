@@ -74,7 +74,7 @@ func TestServer_SendsListsRowByRow(t *testing.T) {
 	w := newWorld(t, Options{})
 	w.post(addHotfix("000", "KB1"))
 	w.post(addHotfix("000", "KB2"))
-	w.post("agent 000 hotfix del 0") // marks the list as complete
+	w.post("agent 000 hotfix del 0") // ends the scan; "hotfix get" lists rows only after that
 	client := newRawClient(t, w.socket)
 	got := []string{client.ask("agent 000 hotfix get")}
 	for strings.HasPrefix(got[len(got)-1], "due ") {

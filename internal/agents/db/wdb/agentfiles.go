@@ -49,8 +49,9 @@ func strictID(word string) (int64, bool) {
 	return n, err == nil
 }
 
-// agentCommit answers "begin" and "commit". Both only write the queued commands,
-// because a write over the socket is committed before its reply is sent.
+// agentCommit answers "begin" and "commit". Clients need no transactions, because the
+// server commits each of their writes before it replies. So both verbs only write the
+// agent's queued commands.
 func (s *Server) agentCommit(ctx context.Context, id agent.ID, _ string) reply {
 	if s.inv.Exists(id) {
 		if err := s.inv.Commit(ctx, id); err != nil {
@@ -102,9 +103,9 @@ func (s *Server) agentFragmentation(ctx context.Context, id agent.ID, _ string) 
 	return fragmentationReply(fragmentation, free)
 }
 
-// fileError returns the reply for an error of an agent's database. text is the reply
-// unless the agent or its file is missing. The package inventory has logged failures
-// of the file.
+// fileError returns the reply for an error of an agent's database. An unknown agent and a
+// file that can't be opened have fixed replies; any other error gives "err " + text. File
+// errors need no warning here, because the package inventory has logged them.
 func (s *Server) fileError(id agent.ID, err error, text string) reply {
 	switch {
 	case errors.Is(err, inventory.ErrNoAgent):

@@ -179,7 +179,8 @@ func (s *Server) allAgents(ctx context.Context, args string) reply {
 }
 
 // agentsContext answers "get-all-agents context" with one message for each agent, in the
-// form that sendLeading takes. The reply holds all agents, so it counts as a query.
+// format that sendLeading expects. The reply can be large, so the request takes a slot of
+// the limit for SQL queries.
 func (s *Server) agentsContext(ctx context.Context) reply {
 	const failure = "Error getting agents from global.db."
 	leave, err := s.queries.acquire(ctx)

@@ -329,8 +329,8 @@ func TestExternal_Groups(t *testing.T) {
 	if diff := cmp.Diff(map[agent.ID][]string{1: {"default", "web"}, 2: nil, 3: {"db"}}, of); err != nil || diff != "" {
 		t.Errorf("%v, %s", err, diff)
 	}
-	// A reply with a hash but no agents must not be kept for later calls: each call
-	// returns only the latest one.
+	// Unconfirmed pages that hold only the group hash must not pile up: each call returns
+	// just the latest page.
 	for range 3 {
 		pending, _, err := e.PendingGroups(t.Context())
 		if err != nil || len(pending) != 1 || string(pending[0]) != hash {

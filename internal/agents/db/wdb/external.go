@@ -30,7 +30,7 @@ type External struct {
 	groups unconfirmed
 
 	partialMu sync.Mutex
-	partial   []agent.ID // agents whose marks were cleared for a partial row; see PendingInfo
+	partial   []agent.ID // agents that wazuh-db returned with only some columns; see PendingInfo
 }
 
 // NewExternal returns an External that uses client; log may be nil.

@@ -18,7 +18,7 @@ func (e *External) AgentNames(ctx context.Context, ids []agent.ID) (map[agent.ID
 		Name string   `json:"name"`
 	}
 	names := make(map[agent.ID]string, len(ids))
-	for part := range slices.Chunk(ids, rowsAtOnce-1) { // less than a page, so that one request is enough
+	for part := range slices.Chunk(ids, rowsAtOnce-1) { // fewer ids than rows in a page, so eachRow needs only one request
 		list := make([]string, len(part))
 		for i, id := range part {
 			list[i] = strconv.Itoa(int(id))
@@ -41,13 +41,13 @@ type namedGroups struct {
 	Groups []string  `json:"groups"`
 }
 
-// overrideNamed stores a JSON list of agents and their groups, with the names that the
-// database has for them. A worker's wazuh-db needs the names since 4.13, and earlier ones
+// overrideNamed stores a JSON list of agents and their groups, after adding each agent's
+// name from the database. A worker's wazuh-db needs the names since 4.13; earlier releases
 // ignore them (docs/internals/agent-sync.md#with-an-external-database).
 //
-// An unknown agent is sent without a name, even if the master supplied one. Given a name,
-// wazuh-db would insert a row without the agent's key and address. After a refusal,
-// overrideNamed still stores the rest.
+// An unknown agent is sent without a name, even if the master supplied one. Otherwise
+// wazuh-db would insert a row without the agent's key and address. If the database refuses
+// one request, overrideNamed still sends the others.
 func (e *External) overrideNamed(ctx context.Context, data []byte) error {
 	var all []namedGroups
 	if json.Unmarshal(data, &all) != nil || len(all) == 0 {
@@ -79,7 +79,8 @@ func (e *External) overrideNamed(ctx context.Context, data []byte) error {
 	return refusal
 }
 
-// takeNamed returns as many elements as fit into one request as a JSON list, and the rest.
+// takeNamed encodes as many agents as fit into one request as a JSON list, each with its
+// name. It also returns the agents that didn't fit.
 func takeNamed(all []namedGroups, names map[agent.ID]string) (list []byte, rest []namedGroups, err error) {
 	for rest = all; len(rest) > 0; rest = rest[1:] {
 		a := rest[0]

@@ -38,9 +38,9 @@ func (e *External) PendingInfo(ctx context.Context, maxAgents int) (chunks [][]b
 	return chunks, more || left, confirm, nil
 }
 
-// dropRemoved takes the rows of removed agents out of the chunks that were delivered but not
-// confirmed. A master refuses such a row if it has labels, so its chunk would never be
-// confirmed. After an error the chunks stay as they are.
+// dropRemoved deletes the rows of removed agents from the chunks that the master hasn't
+// confirmed. The master refuses a removed agent's labels, so it would never confirm such a
+// chunk. After an error, the remaining chunks stay as they are.
 func (e *External) dropRemoved(ctx context.Context) {
 	for _, c := range e.info.delivered() {
 		rows, err := agentreport.Split(c.text)
@@ -58,8 +58,9 @@ func (e *External) dropRemoved(ctx context.Context) {
 	}
 }
 
-// fetchInfo reads complete rows into e.info, like fetchPages. Partial rows of the second
-// pass are left to the next call, because new ones never stop arriving.
+// fetchInfo is like fetchPages, but puts only complete rows into e.info. If wazuh-db
+// returns only some columns of an agent, fetchInfo marks that agent for sending again and
+// reads once more. It stops after two passes, because new partial rows keep arriving.
 func (e *External) fetchInfo(ctx context.Context, maxAgents int) (left bool, err error) {
 	e.partialMu.Lock()
 	defer e.partialMu.Unlock()
@@ -77,11 +78,12 @@ func (e *External) fetchInfo(ctx context.Context, maxAgents int) (left bool, err
 	return left, nil
 }
 
-// dropPartialLocked moves the agents with partial rows from page to e.partial.
+// dropPartialLocked returns page without the rows that have only some columns. It adds the
+// agents of these rows to e.partial.
 func (e *External) dropPartialLocked(page []byte) []byte {
 	rows, err := agentreport.Split(page)
 	if err != nil {
-		return page // the master reports the malformed page
+		return page // pass a malformed page on, so that the master reports the error
 	}
 	before := len(e.partial)
 	rows = slices.DeleteFunc(rows, func(row agentreport.Row) bool {

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Missing returns the agents of ids that the database doesn't have.
+// Missing returns the ids for which the database has no agent.
 func (e *External) Missing(ctx context.Context, ids []agent.ID) ([]agent.ID, error) {
 	found := make(map[agent.ID]bool, len(ids))
 	for batch := range slices.Chunk(ids, agentreport.LookupBatch) {
@@ -27,8 +27,8 @@ func (e *External) Missing(ctx context.Context, ids []agent.ID) ([]agent.ID, err
 	return slices.DeleteFunc(slices.Clone(ids), func(id agent.ID) bool { return found[id] }), nil
 }
 
-// SetUpdates applies keep-alives and status changes from a worker. No command of wazuh-db
-// does that, so it runs one statement for all agents with the same update.
+// SetUpdates applies keep-alives and status changes from a worker. wazuh-db has no command
+// for this, so SetUpdates uses SQL. Agents with identical updates share one statement.
 func (e *External) SetUpdates(ctx context.Context, updates []agentreport.Update) error {
 	var distinct []agentreport.Update
 	agents := map[agentreport.Update][]agent.ID{}
@@ -42,7 +42,7 @@ func (e *External) SetUpdates(ctx context.Context, updates []agentreport.Update)
 	for _, u := range distinct {
 		for ids := range slices.Chunk(agents[u], agentreport.LookupBatch) {
 			err := e.client.run(ctx, updateStatement(&u, ids, true))
-			if fault.Has(err, fault.DatabaseRefused) { // the column status_code exists since 4.6
+			if fault.Has(err, fault.DatabaseRefused) { // retry without status_code, a column added in Wazuh 4.6
 				err = e.client.run(ctx, updateStatement(&u, ids, false))
 			}
 			if err != nil {
@@ -53,8 +53,8 @@ func (e *External) SetUpdates(ctx context.Context, updates []agentreport.Update)
 	return nil
 }
 
-// updateStatement returns the request that applies u to the agents ids, by the rules of
-// agentdb.Store.SetUpdates.
+// updateStatement returns the SQL request that applies u to the given agents, following the
+// rules of agentdb.Store.SetUpdates.
 func updateStatement(u *agentreport.Update, ids []agent.ID, withCode bool) string {
 	set := fmt.Sprintf("connection_status = %s, disconnection_time = %d, sync_status = 'synced'", quote(string(u.Status)), u.DisconnectedAt)
 	if withCode {

@@ -50,8 +50,9 @@ func checkUpdates(t *testing.T, e *External) {
 	}
 }
 
-// The wazuh-db of 4.13 and later clears the mark of an agent for which it returns only a
-// few columns. Such an agent must not be lost, even if marking it again fails at first.
+// The wazuh-db of 4.13 and later may return only some columns of an agent, and still marks
+// the agent as synced. External must then mark the agent for sending again and read its
+// full row, even if the first attempt to mark it fails.
 func TestExternal_PartialRowsAreReadAgain(t *testing.T) {
 	replies := []string{
 		`due [{"id":2,"last_keepalive":5}]`, `ok [{"id":1,"name":"a"},{"id":3,"connection_status":"pending"}]`, "err locked",
@@ -74,11 +75,12 @@ func TestExternal_PartialRowsAreReadAgain(t *testing.T) {
 	}
 }
 
-// A master refuses a removed agent's labels, so it would never accept their chunk.
+// External must drop removed agents from unconfirmed chunks before it resends them. The
+// master refuses a removed agent's labels, so it would never confirm such a chunk.
 func TestExternal_UnconfirmedRowsOfRemovedAgentsAreDropped(t *testing.T) {
 	replies := []string{
 		`due [{"id":1,"name":"a"}]`, `ok [{"id":2,"name":"b"},{"id":3,"name":"c"}]`,
-		"ok []", `ok [{"id":3}]`, "ok []", // two lookups, and no new rows
+		"ok []", `ok [{"id":3}]`, "ok []", // only agent 3 still exists, and there are no new rows
 	}
 	f := newFakeServer(t, func(string) (reply string) {
 		reply, replies = replies[0], replies[1:]

@@ -72,7 +72,7 @@ type actor struct {
 	byName  map[string]int
 	stats   *actorStats
 	timeout time.Duration // timeout of a request
-	opens   bool          // getstats lists a time for "open"
+	opens   bool          // whether the getstats reply has a figure "open" for this actor
 	// dispatch, if set, handles requests in place of [actor.answer]. rest is the
 	// request without its first word.
 	dispatch func(ctx context.Context, rest string) reply

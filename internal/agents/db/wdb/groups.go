@@ -109,7 +109,8 @@ func readGroups(data cjson.Value) []agentdb.AgentGroups {
 		}
 		if !one.Bad {
 			for member := range list.All() {
-				// A member that isn't a string gives "", and fails like an unknown group.
+				// An element that isn't a string becomes "", which SetGroups rejects as an
+				// unknown group.
 				one.Groups = append(one.Groups, member.Text())
 			}
 		}

@@ -35,8 +35,9 @@ func (g generator) fill(template string) string {
 	}
 }
 
-// object returns a JSON object with the fixed members and, given as "name:template",
-// most of the others. It sometimes gives those a value of another type.
+// object returns a JSON object with all fixed members and most of the optional ones, which
+// are given as "name:template". An optional member sometimes gets a value of the wrong
+// type.
 func (g generator) object(fixed string, optional ...string) string {
 	members := strings.Fields(g.fill(fixed))
 	for _, m := range optional {
@@ -102,11 +103,11 @@ func (g generator) inventoryRow() (name, row string) {
 	fixed := strings.ReplaceAll(kind.key, "K", g.key()) + ` "checksum":"c<#>"`
 	number := "<#>"
 	if kind.name == "hwinfo" {
-		number = "<0,4,100,101,2400.5>" // Wazuh would store a negative amount of memory
+		number = "<0,4,100,101,2400.5>" // no negative values: Wazuh would store them, and we don't
 	}
 	optional := append(withTemplate(`"<$>"`, kind.texts), withTemplate(number, kind.numbers)...)
 	if kind.name == "osinfo" && g.oneIn(2) {
-		optional = nil // an unchanged system stays triaged
+		optional = nil // repeat the same OS, to test that it keeps its "triaged" flag
 	}
 	return kind.name, g.object(fixed, optional...)
 }
@@ -127,7 +128,7 @@ func (g generator) fimEntry() string {
 		`arch:"[x<32,64>]"`, `value_name:"<v,a:b,c\\d>"`)
 }
 
-// sharedCommand returns a command that is sent for agents of every version.
+// sharedCommand returns a random command that applies to agents of every version.
 func (g generator) sharedCommand() string {
 	vulnerability := g.object("", `cve:"CVE-<1,2,3>"`, `reference:"`+g.key()+`"`, `name:"<$>"`, `version:"1"`, `architecture:"a"`,
 		`type:"<OS,PACKAGE,PACKAGE,x>"`, `status:"<VALID,PENDING>"`, "check_pkg_existence:<true,false>", `severity:"<High,Low,x>"`,
@@ -152,7 +153,8 @@ func (g generator) sharedCommand() string {
 	))
 }
 
-// currentCommand returns a command that is sent for a current agent, other than a check.
+// currentCommand returns a random command for a current agent, other than an integrity
+// check.
 func (g generator) currentCommand() string {
 	table, row := g.inventoryRow()
 	switch g.IntN(8) {
@@ -168,7 +170,7 @@ func (g generator) currentCommand() string {
 	return g.sharedCommand()
 }
 
-// oldCommand returns a command that is sent for an agent before Wazuh 3.11.
+// oldCommand returns a random command for an agent older than Wazuh 3.11.
 func (g generator) oldCommand() string {
 	const scan, text, number = "<1,1,2,NULL>|<t,NULL>", "|<$>", "|<0,1,7,99,-1,NULL,x,2.5>"
 	n := strings.Repeat

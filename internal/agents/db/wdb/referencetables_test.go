@@ -82,7 +82,7 @@ func (p *twins) check(g generator, prefix string) string {
 	for _, row := range rows {
 		sums += row.Checksum
 	}
-	p.ask(prefix + "sql update sync_info set last_manager_checksum = ''") // Wazuh would trust it
+	p.ask(prefix + "sql update sync_info set last_manager_checksum = ''") // make Wazuh read the rows, not its cached checksum
 	return g.fill(c[0]+" integrity_<check_global,check_global,check_left,check_left,check_right,check_right,check_x,clear> ") +
 		g.object(fmt.Sprintf(`"begin":"%s" "end":"%s"`, begin, end), "id:<5,6,7>", `tail:"`+tail+`"`,
 			fmt.Sprintf(`checksum:"%x"`, sha1.Sum([]byte(sums))))
@@ -104,7 +104,7 @@ func TestReference_SameTables(t *testing.T) {
 				command = damaged
 			}
 			if p.ask(prefix+command) == "err" {
-				p.ask(prefix + "close") // or Wazuh would use the refused values in its next dbsync
+				p.ask(prefix + "close") // close the database, or Wazuh's next dbsync would reuse the refused values
 			}
 			if i%20 == 19 {
 				p.compareTables(prefix)

@@ -51,7 +51,7 @@ func noteRefusal(log *dropped.Log, request, answer string) {
 		return
 	}
 	level, reason := slog.LevelWarn, "data refused"
-	if answer == agentNotFound { // an agent's last messages may arrive after its removal
+	if answer == agentNotFound { // no warning: an agent's last messages may arrive after its removal
 		level, reason = slog.LevelInfo, "data of unknown agent"
 	}
 	id, _, _ := strings.Cut(strings.TrimPrefix(request, "agent "), " ")

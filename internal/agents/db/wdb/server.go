@@ -148,7 +148,7 @@ func (s *Server) handle(ctx context.Context, conn *unixsock.Conn, message []byte
 	started := time.Now()
 	text, line := cleanRequest(message)
 	r, actorName := s.execute(ctx, text)
-	if bytes.HasPrefix(r, []byte("due {")) { // a message for each row
+	if bytes.HasPrefix(r, []byte("due {")) { // the reply consists of one message per row
 		if r = sendLeading(conn, string(r)); r == nil {
 			conn.Hangup()
 			return nil
@@ -222,7 +222,7 @@ func (s *Server) rows(p agentdb.Page, err error) reply {
 // error reply.
 func (s *Server) okOrFail(err error, text string) reply {
 	if errors.Is(err, ledger.ErrDeposed) {
-		text = ledger.ErrDeposed.Error() // the change may have been made
+		text = ledger.ErrDeposed.Error() // don't claim a failure: the change may have been committed
 	}
 	if err != nil {
 		s.o.Log.Debug("A request on the database socket failed.", "reply", text, "err", err)

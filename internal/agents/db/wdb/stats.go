@@ -62,13 +62,14 @@ func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) 
 	return append(append(dst, parts...), "}}"...)
 }
 
-// appendBreakdown writes {"db":{...},"tables":{"GROUP":{...}}}, with the verbs that the
-// release lists. The verbs of a group must follow each other, those of "db" first.
+// appendBreakdown appends {"db":{...},"tables":{"GROUP":{...}}} for the verbs that release
+// r lists in its statistics. In a.verbs, the verbs of each group must be adjacent, and the
+// group "db" must come first.
 func (a *actor) appendBreakdown(dst []byte, r release.Release, timed bool, figure func(*verbStats) int64) []byte {
 	dst = append(dst, `{"db":{`...)
 	open := []string{"db"} // the currently open JSON objects
 	if timed && a.opens {
-		dst = appendFigure(dst, "open", 0) // Wazuh's time for opening files; we include it in each verb's time
+		dst = appendFigure(dst, "open", 0) // always 0, because we count the time for opening files under each verb
 	}
 	for i, v := range a.verbs {
 		if !r.ListsInStatistics(v.name) {

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// The dialogue of Wazuh's task manager while it upgrades agents.
+// The server answers the requests that Wazuh's task manager sends while it upgrades agents.
 func TestServer_Tasks(t *testing.T) {
 	w, begun := newWorld(t, Options{}), time.Now()
 	const done, refused, missing = `ok {"error":0}`, `ok {"error":-1}`, `ok {"error":-2}`
@@ -28,13 +28,15 @@ func TestServer_Tasks(t *testing.T) {
 		{`upgrade_result {"agent":7}`, `ok {"error":0,"task_id":1,"node":"a","module":"api","command":"upgrade",` +
 			`"status":"Failed","error_msg":"no <space>","create_time":NOW,"update_time":NOW}`},
 
-		// A second task in the same second is the newest one. It times out.
+		// A second task counts as the newest even if it was created in the same second.
+		// Start it and let it time out.
 		{`upgrade_custom {"agent":7,"node":"a","module":"api"}`, `ok {"error":0,"task_id":2}`},
 		{`upgrade_update_status {"agent":7,"node":"a","status":"In progress"}`, done},
 		{`set_timeout {"now":1000,"interval":900}`, `ok {"error":0,"timestamp":1900}`},
 		{`set_timeout {"now":2147483647,"interval":0}`, `ok {"error":0,"timestamp":2147483647}`},
 
-		// A pending task is cancelled by its own node, and deleted by another.
+		// Node a cancels its own pending task. Its status request for agent 9 deletes the
+		// task that is pending on node b.
 		{`upgrade {"agent":8,"node":"a","module":"api"}`, `ok {"error":0,"task_id":3}`},
 		{`upgrade {"agent":9,"node":"b","module":"api"}`, `ok {"error":0,"task_id":4}`},
 		{`upgrade_cancel_tasks {"node":"a"}`, done},

@@ -100,7 +100,8 @@ func (k *unconfirmed) delivered() []unconfirmedChunk {
 	return slices.DeleteFunc(slices.Clone(k.chunks), func(c unconfirmedChunk) bool { return c.number > k.sent })
 }
 
-// replace overwrites the chunk with the number of c. If c has no agents, it removes the chunk.
+// replace overwrites the chunk that has the same sequence number as c. If c has no agents,
+// it removes that chunk instead.
 func (k *unconfirmed) replace(c unconfirmedChunk) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

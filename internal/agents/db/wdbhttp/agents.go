@@ -93,7 +93,8 @@ func (s *Server) restartInfo(ctx context.Context, r *request) ([]byte, error) {
 	return jsontext.Marshal(map[string][]item{"items": items})
 }
 
-// takeStates returns the marked agents, and clears their marks once they are delivered.
+// takeStates returns the agents that must be sent to the master. It marks them as synced
+// once the answer has been written.
 func (s *Server) takeStates(ctx context.Context, r *request) (object []byte, err error) {
 	object, r.delivered, err = s.store.PendingObject(ctx)
 	return object, err

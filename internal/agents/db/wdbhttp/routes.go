@@ -82,5 +82,5 @@ func deliver(ctx context.Context, w http.ResponseWriter, r *request, answer []by
 	if err := http.NewResponseController(w).Flush(); err != nil {
 		return err
 	}
-	return r.delivered(context.WithoutCancel(ctx)) // the client may hang up as soon as it has the answer
+	return r.delivered(context.WithoutCancel(ctx)) // ignore cancellation: the client may hang up once it has the answer
 }

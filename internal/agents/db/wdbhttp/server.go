@@ -30,10 +30,10 @@ const Socket = "queue/sockets/wdb-http.sock"
 
 const (
 	condition   = "database-http"
-	listenPause = 5 * time.Second // between two attempts to create the socket
+	listenPause = 5 * time.Second // wait between attempts to create the socket
 	idleTime    = 5 * time.Second
 	maxHeader   = 16 << 10
-	maxRunning  = 4 // requests whose body or answer is in memory
+	maxRunning  = 4 // limit on concurrent requests, which hold their body and answer in memory
 )
 
 // Options configures a Server. A zero limit gets the default named in its comment.
@@ -59,8 +59,8 @@ type Server struct {
 	listener atomic.Pointer[unixsock.Listener]
 	conns    admit.Conns[net.Conn]
 	share    *descriptors.Share // set by Run
-	open     sync.WaitGroup     // one for each connection
-	running  chan struct{}      // semaphore
+	open     sync.WaitGroup     // counts the open connections
+	running  chan struct{}      // semaphore for maxRunning
 	failures logging.Refusals
 }
 
@@ -81,7 +81,8 @@ func (s *Server) Sockets() []unixsock.Named {
 	return nil
 }
 
-// Run creates the socket as soon as Options.Release has it, and serves it until ctx ends.
+// Run creates the socket once Options.Release is a release that uses it, and serves it
+// until ctx ends.
 func (s *Server) Run(ctx context.Context) error {
 	ln := s.listen(ctx)
 	if ln == nil {
@@ -104,8 +105,8 @@ func (s *Server) Run(ctx context.Context) error {
 	return fmt.Errorf("database's HTTP socket: %w", err)
 }
 
-// listen waits until the socket is wanted and can be created. It returns nil if ctx ends
-// first. It never replaces the socket of another process.
+// listen waits until Options.Release uses the socket and the socket can be created. It
+// returns nil if ctx ends first. It never replaces the socket of another process.
 func (s *Server) listen(ctx context.Context) *unixsock.Listener {
 	var failed logging.Recurring
 	for {
@@ -133,8 +134,8 @@ func (s *Server) listen(ctx context.Context) *unixsock.Listener {
 	}
 }
 
-// track bounds the connections. At the limit a new one replaces the longest idle one, or
-// is closed if all are busy.
+// track enforces the limit on connections. At the limit, it closes the connection that has
+// been idle longest. If all are busy, it closes the new connection instead.
 func (s *Server) track(c net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:

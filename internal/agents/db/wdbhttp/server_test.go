@@ -150,7 +150,7 @@ func TestSync_ReturnsEachMarkOnce(t *testing.T) {
 	w.want("GET sync", "", `200 {"syncreq":[{"id":1,"name":"n1","os_platform":"debian","version":"v1","node_name":"w1","last_keepalive":5,`+
 		`"connection_status":"pending","disconnection_time":0,"group_config_status":"synced","status_code":0,"labels":[{"key":"k"},{"key":"l","value":"v"}]}],`+
 		`"syncreq_keepalive":[{"id":2,"version":"v2"}],"syncreq_status":[{"id":3,"connection_status":"disconnected","disconnection_time":7,"status_code":1}]}`)
-	w.want("GET sync", "", "200 {}") // on the same connection, so after the marks were cleared
+	w.want("GET sync", "", "200 {}") // no race: on one connection, this runs after the agents were marked as synced
 }
 
 func TestLimits(t *testing.T) {

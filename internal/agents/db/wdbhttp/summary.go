@@ -48,9 +48,9 @@ func (s *Server) summary(ctx context.Context, r *request) ([]byte, error) {
 	return jsontext.Marshal(&answer)
 }
 
-// count runs a query that returns agent ids with a value, and counts the named agents per
-// value. If named is nil, it counts all agents and keeps only the most frequent values;
-// ties go to the first.
+// count runs a query that returns rows of agent id and value, and counts the agents per
+// value. If named isn't nil, only the agents in it are counted. Otherwise count keeps only
+// the topValues most frequent values; in a tie, the value seen first wins.
 func (s *Server) count(ctx context.Context, query string, named map[int64]bool) (map[string]int, error) {
 	counts := map[string]int{}
 	var values []string
