@@ -52,7 +52,7 @@ func (t *table) definition() string {
 	var key []string
 	for _, c := range t.columns {
 		switch {
-		case c.name == "item_id": // follows the checksum in the file
+		case c.name == "item_id": // skip it here: in Wazuh's schema it comes after the checksum
 		case c.name == "checksum":
 			parts = append(parts, "checksum TEXT NOT NULL CHECK (checksum <> '')")
 		case c.kind.isText():

@@ -26,8 +26,9 @@ var benchCheck = `sca insert {"type":"check","id":61,"policy":"CIS","policy_id":
 	`","remediation":"Run:\n` + strings.Repeat("Some words. ", 25) + `","compliance":{"cis":"1.1","pci_dss":"2.2"},` +
 	`"rules":["f:/etc/fstab -> r:nodev"],"condition":"all","file":"/etc/fstab","result":"failed"}}`
 
-// BenchmarkRun runs each command on a table of up to 3000 rows, inside one transaction.
-// setup creates the rows; without it, the table is emptied by clear whenever it is full.
+// BenchmarkRun runs each command on a table of up to 3000 rows, inside one transaction. A
+// case either fills the table first with the command in setup, or names in clear the table
+// to empty whenever it is full.
 func BenchmarkRun(b *testing.B) {
 	for _, c := range []struct{ name, setup, command, clear string }{
 		{"file/new", "", benchFile, "fim_entry"},

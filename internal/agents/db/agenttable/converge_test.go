@@ -11,8 +11,9 @@ import (
 	"testudo/internal/lab/fakeagent"
 )
 
-// syncedSet describes a component for the tests. In state, KEY and SUM stand for a row's
-// key and checksum, and ALT for a part that is empty except in a stale duplicate.
+// syncedSet describes a synchronised table (see component) for the tests. state is the
+// template of a row. In it, KEY and SUM stand for the row's key and checksum. ALT is empty,
+// except in a stale duplicate of the row.
 type syncedSet struct {
 	verb, rows, key, state string
 	maxRows                int
@@ -60,8 +61,9 @@ type fakeAgent struct {
 	lossy  bool              // whether some messages get lost
 	saved  int               // number of rows sent
 
-	// impostor says that a row may have the sync key of another one. The first round
-	// then adds the right row, and only the second removes the wrong one.
+	// impostor is true if the table may hold a wrong row with the same sync key as a
+	// correct one. Repairing that takes two rounds: the first adds the correct row, and the
+	// second removes the wrong one.
 	impostor bool
 }
 
@@ -145,8 +147,8 @@ func (a *fakeAgent) damage() {
 	}
 }
 
-// After the upgrade to version 15 the agent sends each row once, and rows that it no longer
-// has are gone.
+// After the upgrade to version 15, a synchronisation makes the agent resend each row once,
+// and deletes the rows that the agent no longer has.
 func TestUpgrade_AgentResendsInventory(t *testing.T) {
 	for _, set := range syncedSets {
 		if !strings.HasPrefix(set.verb, syncPrefix) || Oldest.LacksTable(set.verb) {
@@ -169,15 +171,15 @@ func TestUpgrade_AgentResendsInventory(t *testing.T) {
 	}
 }
 
-// Whatever happened to the table, a synchronisation without lost messages makes it
-// equal to the agent's, and the next one sends no rows.
+// However the table was damaged, a synchronisation without lost messages must make it equal
+// to the agent's. The next synchronisation must send no rows.
 func TestRun_SynchronisationConverges(t *testing.T) {
 	for i, set := range syncedSets {
 		t.Run(set.verb, func(t *testing.T) {
 			inTransaction(t, newFileOf(t, Newest), func(db testDB) {
 				a := &fakeAgent{syncedSet: set, db: db, random: rand.New(rand.NewPCG(13, uint64(i))), sums: map[string]string{}}
 				for round := 0; round < 60 && !t.Failed(); round++ {
-					if round%2 == 0 { // in the other rounds, the agent's checksum is the one that matched last
+					if round%2 == 0 { // odd rounds test that damage is found although the agent's checksum is unchanged
 						a.change()
 					}
 					a.damage()

@@ -82,7 +82,7 @@ func changeValue(kind columnKind, m member) (v value, ok bool) {
 	case natural, positive, percent:
 		return kind.limit(m.integer()), ok
 	default:
-		return integer(m.integer()), ok // the table refuses numbers that are out of range
+		return integer(m.integer()), ok // no range check needed: the table's constraints do that
 	}
 }
 

@@ -136,7 +136,7 @@ func saveEntry(s *session, entry string) bool {
 	case !strings.HasPrefix(kind.text, "registry_"):
 		return false
 	case !version.isNumber():
-		return true // an entry without a format version has no usable key
+		return true // accept but don't store it: without a format version there is no key
 	case version.float() == 2:
 		key = registryPath(kind.text, path.text, arch, valueName)
 	case version.float() == 3:
@@ -147,7 +147,7 @@ func saveEntry(s *session, entry string) bool {
 		args = append(args, attributeValue(i, a))
 	}
 	args = append(args, key, text(path.text), integer(timestamp.integer()), arch.textOrNull(), valueName.textOrNull())
-	return s.exec(upsertEntry, args...) // the table refuses a NULL key and an unknown type
+	return s.exec(upsertEntry, args...) // the table's constraints reject a NULL key or an unknown type
 }
 
 // attributeValue returns the column value for the attribute attributeMembers[i]. It
@@ -161,7 +161,7 @@ func attributeValue(i int, a member) value {
 	case a.isString() || a.isNumber():
 		return text(a.text)
 	case i == permAttribute && a.kind == jsonObject && jsontext.Validate(a.text, maxDepth) == nil:
-		return text(a.text) // a Windows access control list, which the API parses
+		return text(a.text) // store a Windows access control list as JSON; the API parses it
 	}
 	return value{}
 }

@@ -94,7 +94,7 @@ func saveSum(s *session, args string) string {
 func parseSum(sum string) (columns [12]value, ok bool) {
 	const perm, uname, mtime, inode, sha256 = 1, 6, 8, 9, 10
 	parts := []string{}
-	if !strings.HasPrefix(sum, "-1") { // marks a deleted file, which has no attributes
+	if !strings.HasPrefix(sum, "-1") { // "-1" marks a deleted file, which has no attributes
 		size, rest, _ := strings.Cut(sum, ":")
 		rights, rest, _ := cutEscaped(rest, ':')
 		parts = append([]string{size, rights}, strings.SplitN(rest, ":", len(columns)-2)...)

@@ -12,7 +12,7 @@ import (
 // the checksum of a range of keys, and splits the range until it finds the rows that
 // differ (docs/internals/agent-tables.md#synchronisation).
 type component struct {
-	name string // in the table sync_info
+	name string // the component's name in the table sync_info
 
 	// Statements. ?1 and ?2 are the first and the last key of a range.
 	selectRange   string // the checksums in the range, in the order of their keys
@@ -113,12 +113,12 @@ func (c *component) compare(s *session, begin, end, agentSum string) string {
 	switch {
 	case rows == 0:
 		return "ok no_data"
-	case rows > 1 && begin == end: // the agent has only one row with this key, and will send it
+	case rows > 1 && begin == end: // duplicates of one key: delete them all; the agent resends its row
 		s.exec(c.deleteRange, text(begin), text(end))
 		return "ok checksum_fail"
 	case sum != agentSum:
 		return "ok checksum_fail"
-	case unknown > 0: // the other rows account for the agent's whole range
+	case unknown > 0: // the checksums match, so the rows without a checksum are stale
 		s.exec(c.deleteUnknown, text(begin), text(end))
 	}
 	return "ok "

@@ -59,14 +59,14 @@ var omitted = map[string][]string{
 	"sca-policies-empty": {"sca delete_policy p2"},
 }
 
-// oddAttributes lists the events whose file Wazuh refuses for an attribute with an
-// unknown name or type. We store the file.
+// oddAttributes lists the file events that have an attribute of an unknown name or type.
+// Wazuh refuses to store these files, but we store them.
 var oddAttributes = []string{"fim-symlink", "fim-mod-no-changed", "fim-text-numbers", "fim-extra-members"}
 
 func TestRun_RecordedAnalysis(t *testing.T) {
 	const (
-		restartEvent  = "sync2-state-a" // the recording starts again with empty databases
-		recordedReply = 400             // bytes of a reply that were kept
+		restartEvent  = "sync2-state-a" // at this event the recording restarts with empty databases
+		recordedReply = 400             // the recording truncates replies to this many bytes
 	)
 	for _, name := range []string{"live.jsonl", "builtin.jsonl"} {
 		t.Run(name, func(t *testing.T) {

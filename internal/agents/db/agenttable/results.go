@@ -35,7 +35,8 @@ func ReadResults(c *sqlitedb.Conn) (*Results, error) {
 	return r, s.err
 }
 
-// add records a new row, or that it doesn't fit.
+// add stores a check's result. If the id is too large or the copy is full, it sets
+// r.partial instead.
 func (r *Results) add(id int64, result int8) {
 	if key, ok := checkKey(id); ok && len(r.checks) < MaxResults {
 		r.checks[key] = result
@@ -67,8 +68,8 @@ func (r *Results) Answer(c CheckCommand) (reply string, ok bool) {
 	return foundOrNot(resultNames[result], true), true
 }
 
-// Apply changes the copy as a command changes the table. It returns false if it can't;
-// the caller must then discard the copy.
+// Apply updates the copy with the change that a command makes to the table. It returns
+// false for a deletion, which it can't apply; the caller must then discard the copy.
 func (r *Results) Apply(c CheckCommand) bool {
 	key, fits := checkKey(c.id)
 	_, found := r.checks[key]

@@ -80,7 +80,8 @@ var verbs = map[string]*verb{
 	"netaddr":  {"DB", addressScan.run},
 }
 
-// The verbs that synchronise an inventory table have this prefix and this subject.
+// syncPrefix starts the verbs that synchronise an inventory table, and syncSubject names
+// them in error replies.
 const (
 	syncPrefix  = "syscollector_"
 	syncSubject = "Syscollector"
@@ -89,8 +90,8 @@ const (
 // findings is the verb for the table of vulnerabilities.
 var findings = &verb{"vuln_cves", runVulnerabilities}
 
-// unknownComponent stands for a misspelt inventory component, which has an error reply
-// of its own.
+// unknownComponent is returned by lookup for an unknown verb that starts with "syscoll".
+// Such a verb gets a different error reply than other unknown verbs.
 var unknownComponent = &verb{subject: syncSubject}
 
 // lookup returns the verb with this name, or nil.

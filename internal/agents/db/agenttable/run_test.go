@@ -23,7 +23,7 @@ func TestRun_FullDisk(t *testing.T) {
 		`syscheck save2 {"timestamp":1,"attributes":{"type":"file"},"path":"` + long + `"}`,
 	} {
 		err := file.Write(t.Context(), func(c *sqlitedb.Conn) error {
-			testDB{t, c}.rows("PRAGMA max_page_count = 1") // SQLite raises it to the current size
+			testDB{t, c}.rows("PRAGMA max_page_count = 1") // simulate a full disk: the file can't grow beyond its current size
 			reply, err := Run(c, Oldest, command, testTime)
 			if reply != "" {
 				t.Errorf("%.30s: reply %q", command, reply)

@@ -129,8 +129,8 @@ type scaWrite struct {
 	// types has one letter for each argument: t for text, i for an integer, and o for
 	// an integer that is -1 if missing.
 	types string
-	// longName is the number of leading separators for which a syntax error uses
-	// scaLongName.
+	// longName selects the wording of syntax errors, to match Wazuh's. If one of the first
+	// longName separators is missing, the error uses scaLongName, otherwise scaShortName.
 	longName  int
 	statement string
 }

@@ -21,7 +21,7 @@ type scanVerb struct {
 	insert  string   // statement for "save"
 	subject string   // names the verb in syntax errors
 	noun    string   // names the row in "Cannot save NOUN information."
-	ends    []*table // the tables on which "del" works; none if the verb lacks it
+	ends    []*table // the tables that "del" deletes from; nil if the verb has no "del"
 }
 
 const keepExisting = " ON CONFLICT DO NOTHING"
@@ -62,8 +62,8 @@ func (v *scanVerb) run(s *session, command string) string {
 	return syntaxError(v.subject, action)
 }
 
-// incomplete returns the reply to a row that has only the given parts. Wazuh quotes the
-// last part, or the one before if that is text.
+// incomplete returns the syntax error for a row with too few parts. Like Wazuh, it quotes
+// the last part, or the part before that if it belongs to a text column.
 func (v *scanVerb) incomplete(parts []string) string {
 	last := len(parts) - 1
 	if last < 2 {
@@ -138,15 +138,16 @@ func runOSInfo(s *session, command string) string {
 	}
 }
 
-// These statements copy the vulnerability detector's notes from the packages of earlier
-// scans to the same packages of the scan ?1.
+// These statements copy the vulnerability detector's columns (cpe, msu_name and, for
+// inheritTriage, triaged) from the packages of earlier scans to the same packages of the
+// scan with the id ?1.
 var (
 	inheritNotes  = inheritance("", "")
 	inheritTriage = inheritance(", old.triaged", ", triaged = coalesce(notes.triaged, 0)")
 )
 
-// inheritance returns such a statement, with a further column to read and to set. CROSS
-// JOIN makes SQLite look the packages up by key.
+// inheritance builds inheritNotes or inheritTriage. read and set are SQL fragments that
+// copy one more column, or "". CROSS JOIN makes SQLite look the packages up by key.
 //
 //nolint:misspell // an SQL keyword
 func inheritance(read, set string) string {

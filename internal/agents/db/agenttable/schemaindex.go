@@ -78,8 +78,9 @@ func dropTriggers() []string {
 }
 
 // triggers returns the triggers for the vulnerability detector. Removing a package marks
-// its findings as obsolete, and adding or removing a hotfix marks the operating system
-// for a new scan. A row that an old agent merely repeats in its next scan does neither.
+// its vulnerabilities as obsolete, and adding or removing a hotfix marks the operating
+// system for a new scan. The triggers ignore unchanged rows, which agents before Wazuh 4.2
+// resend with every scan.
 func triggers() []string {
 	isChange := func(row, table, key string) string {
 		return " ON " + table + " WHEN " + row + ".checksum <> '" + scanChecksum + "' OR NOT EXISTS (SELECT 1 FROM " + table +

@@ -92,8 +92,9 @@ func (t *table) store(s *session, statement string, row []value) bool {
 	return s.exec(statement, row...)
 }
 
-// storeSystem replaces the operating system. The row gets a reference, by which the
-// vulnerability detector identifies the system, and stays triaged if that is unchanged.
+// storeSystem replaces the row that describes the operating system. It sets the column
+// "reference" to a hash by which the vulnerability detector identifies the system. If that
+// hash is unchanged, the row keeps its "triaged" flag.
 func (t *table) storeSystem(s *session, row []value) bool {
 	identity := make([]byte, 0, 256)
 	for _, name := range []string{

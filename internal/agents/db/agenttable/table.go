@@ -23,12 +23,12 @@ const (
 	requiredText            // text that is never NULL
 	processID               // text that holds a number
 	family                  // "ipv4" or "ipv6"
-	familyNumber            // like family, but the agent's state has 0 for IPv4
+	familyNumber            // like family, but a row sent with save2 has the number 0 for IPv4
 
 	count    // an integer that isn't negative
 	signed   // any integer
 	natural  // an integer; NULL if it is missing or negative
-	nonZero  // an integer above 0 that a change must include
+	nonZero  // an integer above 0; required in a dbsync command
 	positive // an integer; NULL unless above 0
 	percent  // like positive, but NULL above 100
 	fraction // like positive, but keeps the fraction
@@ -95,7 +95,8 @@ var (
 	addresses = newTable(Oldest, "sys_netaddr", "netaddress", "item_id",
 		columns(plainText, "iface*"), columns(familyNumber, "proto*"), columns(plainText, "address* netmask broadcast item_id"))
 
-	// triagedPackages replaces the table packages in versions that store vulnerabilities.
+	// triagedPackages is used instead of packages in schema versions that store
+	// vulnerabilities. Its inserts also set the column "triaged".
 	triagedPackages = packages.withInserts(", triaged", ", 0")
 )
 
@@ -129,8 +130,9 @@ func newTable(since Version, name, componentName, syncKey string, groups ...[]co
 	}
 	t.columns = append(t.columns, columns(requiredText, "checksum")...)
 
-	// Current agents use the scan id 0. Naming it lets SQLite use the primary key,
-	// which begins with the scan id in the oldest tables except sys_ports.
+	// Restrict the statements to scan id 0, which current agents use. This lets SQLite use
+	// the primary key if that begins with scan_id, as in all tables of version Oldest
+	// except sys_ports.
 	scope := "scan_id = 0"
 	if name == "sys_ports" || since > Oldest {
 		scope = "TRUE"
@@ -147,7 +149,7 @@ func newTable(since Version, name, componentName, syncKey string, groups ...[]co
 	t.removeOlder = "DELETE FROM " + name + " WHERE " + syncKey + " = " + parameter(slices.Index(t.members, syncKey)) +
 		" AND rowid <> last_insert_rowid()"
 	t.removeOtherScans = "DELETE FROM " + name + " WHERE scan_id <> ?1"
-	if syncKey == "item_id" { // has an index of its own
+	if syncKey == "item_id" { // item_id has its own index, so the scan id needn't be restricted
 		scope = "TRUE"
 	}
 	t.sync = inventoryComponent("syscollector-"+componentName, name, scope, syncKey)

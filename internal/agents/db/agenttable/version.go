@@ -19,7 +19,8 @@ const (
 
 	// withoutFindings drops the vulnerability tables and the "triaged" columns.
 	withoutFindings Version = 14
-	// withIndexedInventory has the tables of its predecessor; see requestResend.
+	// withIndexedInventory changes no tables, but its upgrade makes agents resend their
+	// inventory; see requestResend.
 	withIndexedInventory Version = 15
 	// withAccounts adds users, groups, browser extensions and services.
 	withAccounts Version = 16
@@ -40,9 +41,8 @@ func Create(c *sqlitedb.Conn, v Version) error {
 	return Upgrade(c, Oldest, v)
 }
 
-// Upgrade converts a database from one writable version to a later one, and gives it the
-// indexes of [Reindex]. It does nothing unless to is the later version. Call it in a
-// transaction.
+// Upgrade converts a database from one writable version to a later one, and installs the
+// indexes of [Reindex]. It does nothing if to <= from. Call it in a transaction.
 func Upgrade(c *sqlitedb.Conn, from, to Version) error {
 	if to <= from {
 		return nil
@@ -88,9 +88,10 @@ func dropFindings() []string {
 			WHERE format IS NULL OR location IS NULL`)
 }
 
-// requestResend makes the agent send its whole inventory at its next synchronisation.
-// Wazuh 4.13 fills its indexer only from the rows that agents send, and empties the tables
-// for that. Rows with scanChecksum have the same effect, but stay readable until then.
+// requestResend returns statements that make the agent resend its whole inventory at its
+// next synchronisation. Wazuh 4.13 needs that to fill its indexer, and achieves it by
+// emptying the tables. We only overwrite the checksums, so the rows stay readable
+// meanwhile.
 func requestResend() (statements []string) {
 	for _, t := range tablesSince(Oldest) {
 		statements = append(statements,

@@ -32,7 +32,8 @@ func TestUpgrade_StepByStep(t *testing.T) {
 			`dbsync packages INSERTED {"name":"vim","format":"deb","item_id":"i","checksum":"c"}`, "ok ",
 			`dbsync osinfo INSERTED {"os_name":"Debian","os_patch":"5","checksum":"c"}`, "ok ",
 			check, "ok ")
-		// An upgrade from an old release leaves this column at the end.
+		// Move os_build to the end of the table, where it is in a file that was upgraded
+		// from an old release.
 		db.rows("ALTER TABLE sys_osinfo DROP os_build")
 		db.rows("ALTER TABLE sys_osinfo ADD os_build DEFAULT 'b'")
 
@@ -89,7 +90,8 @@ func TestRun_LaterValues(t *testing.T) {
 	})
 }
 
-// Wazuh's upgrades rebuild and add some tables, while the other tables keep our indexes.
+// NeedsReindex must notice if just one of our indexes is missing. That happens after an
+// upgrade by Wazuh, which rebuilds or adds some tables and leaves the others alone.
 func TestNeedsReindex_AfterForeignUpgrade(t *testing.T) {
 	inTransaction(t, newFileOf(t, Newest), func(db testDB) {
 		for _, name := range []string{"programs_sync", "services_sync"} {

@@ -15,16 +15,18 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Backups leave 1/reserveShare of their file system free, or maxReserve bytes if that is
-// less. When the release is raised, the node copies every agent's file; without a reserve,
-// these copies could leave no space for alerts and for the databases themselves.
+// The reserve is the disk space that backups must leave free: 1/reserveShare of the file
+// system, but at most maxReserve bytes. After a switch to a newer release, the node backs
+// up every agent's file. Without a reserve, these copies could leave no space for alerts
+// and for the databases themselves.
 const (
 	reserveShare = 20
 	maxReserve   = 1 << 30
 )
 
-// backUp copies a database before its upgrade from a version, and returns the path of the
-// copy. The upgrade of a writable version can wait, so it must not use the reserve.
+// backUp copies a database before its upgrade, and returns the path of the copy. from is
+// its schema version. If that version is still writable, the upgrade isn't urgent, so
+// backUp fails rather than use the reserved disk space (see checkReserve).
 func (s *Store) backUp(ctx context.Context, db *sqlitedb.DB, from agenttable.Version) (string, error) {
 	if err := sqlitedb.MakeDir(s.o.Backups); err != nil {
 		return "", err
@@ -38,8 +40,8 @@ func (s *Store) backUp(ctx context.Context, db *sqlitedb.DB, from agenttable.Ver
 	return path, db.Backup(ctx, path)
 }
 
-// checkReserve returns an error unless the reserve stays free after a copy of the file at
-// path and a journal of the same size.
+// checkReserve returns an error unless the disk has room for a copy of the file at path, a
+// journal of the same size, and the reserve (see reserveShare).
 func (s *Store) checkReserve(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {

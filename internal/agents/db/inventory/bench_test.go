@@ -31,7 +31,7 @@ func fileCommand(n int) string {
 		`"hash_md5":"` + sum[:32] + `","hash_sha1":"` + sum + `","hash_sha256":"` + sum + sum[:24] + `","checksum":"` + sum + `"}}`
 }
 
-// BenchmarkPost stores rows for agents that take turns. The figure that matters is
+// BenchmarkPost stores rows for several agents, round-robin. The figure that matters is
 // cpu-ns/op, which includes the background writers. Use -benchtime=4000000x for a full
 // inventory of 2,000 agents.
 func BenchmarkPost(b *testing.B) {
@@ -57,14 +57,14 @@ func BenchmarkQuery(b *testing.B) {
 	})
 }
 
-// benchmarkAgents calls step for 1, 64 and 2,000 agents in turn. n counts the calls for
-// one agent.
+// benchmarkAgents runs sub-benchmarks with 1, 64 and 2,000 agents, calling step for the
+// agents round-robin. n is the number of earlier calls for the same agent.
 func benchmarkAgents(b *testing.B, name string, step func(s *Store, id agent.ID, n int) error) {
 	for _, agents := range []int{1, 64, 2000} {
 		b.Run(fmt.Sprintf("%s/agents=%d", name, agents), func(b *testing.B) {
 			s := openStore(b, Options{})
 			before := cpuTime(b)
-			for i := range b.N { // not b.Loop: the last commits belong to the measurement
+			for i := range b.N { // b.Loop would stop the timer before Close, whose commits must be measured
 				check.Must(b, step(s, agent.ID(1+i%agents), i/agents))
 			}
 			check.Must(b, s.Close())

@@ -18,7 +18,7 @@ const commandOverhead = 96
 type command struct {
 	text    string
 	arrived time.Time
-	settled bool // its reply was returned or logged, so running it again reports nothing
+	settled bool // its reply was already returned or logged; don't report it again after a rollback
 }
 
 func (c command) bytes() int { return len(c.text) + commandOverhead }
@@ -63,7 +63,7 @@ func (s *Store) post(ctx context.Context, id agent.ID, text string) error {
 	}
 }
 
-// fullLocked reports whether all agents together or this agent alone may queue no more.
+// fullLocked reports whether the whole queue, or the share of f's agent, is at its limit.
 func (s *Store) fullLocked(f *file) bool {
 	return s.queueBytes >= s.o.QueueBytes || f.bytes >= s.agentBytes()
 }
@@ -76,7 +76,7 @@ func (s *Store) addLocked(f *file, c command) {
 		f.oldest = c.arrived
 		s.pending[f] = struct{}{}
 		if f.failure.err != nil && c.arrived.Sub(f.failure.retryAt) > quietTime {
-			f.failure.since = c.arrived // the failure is too old to justify discarding commands
+			f.failure.since = c.arrived // restart graceTime, so that an old failure doesn't get new commands discarded
 		}
 	}
 	f.bytes += c.bytes()
@@ -113,8 +113,8 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 	if check.Writes() {
 		s.forgetResults(f)
 	}
-	// Only a query that opens the file fills the cache. This keeps an agent from making
-	// every query read its whole table.
+	// Fill the cache of policy results only if this query has to open the file. Otherwise
+	// an agent could make every query read its whole table.
 	fillsCache := check.IsQuery() && f.db == nil
 	err = s.attempt(ctx, f, func() (err error) {
 		if err = s.catchUp(ctx, f); err == nil {
@@ -134,7 +134,8 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 	f.taken, f.ran = append(f.taken, c), f.ran+1
 	s.mu.Lock()
 	s.addLocked(f, c)
-	// The background writer skips locked files, so it may keep missing a busy one.
+	// Commit here if the queue is full or the commit is overdue. The background writer
+	// skips locked files, so it may never get to a file that is queried constantly.
 	missed := s.fullLocked(f) || c.arrived.Sub(f.oldest) > s.delayLocked()+minDelay
 	if s.cacheFullLocked() {
 		s.trimLocked(s.o.MaxIdle)

@@ -38,8 +38,8 @@ func wantCommitted(t *testing.T, s *Store, id agent.ID, want int) {
 	}
 }
 
-// inOrder counts the hotfixes that are named 0, 1, 2... in the order of their insertion,
-// and all others.
+// inOrder is a query for hotfixes that were posted with the names 0, 1, 2... It counts the
+// rows whose name matches their insertion order ("ordered"), and the rest ("other").
 const inOrder = "SELECT total(hotfix = rowid - 1) ordered, total(hotfix <> rowid - 1) other FROM sys_hotfixes"
 
 // advance lets fake time pass and waits for the background writers.
@@ -69,7 +69,7 @@ func TestPost_CommitsAfterASecond(t *testing.T) {
 
 func TestQuery_SeesEarlierPosts(t *testing.T) {
 	s := openStore(t, Options{MaxOpen: 2})
-	for round, want := range []string{"ok 2", "ok 1", "ok 1"} { // 2 means new, 1 known
+	for round, want := range []string{"ok 2", "ok 1", "ok 1"} { // rootcheck replies "ok 2" for a new finding, "ok 1" for a known one
 		for id := range agent.ID(3) {
 			check.Must(t, s.Post(t.Context(), id, "rootcheck save 1 posted "+strconv.Itoa(round)))
 			for command, want := range map[string]string{"queried": want, "posted " + strconv.Itoa(round): "ok 1"} {
@@ -81,7 +81,8 @@ func TestQuery_SeesEarlierPosts(t *testing.T) {
 	}
 }
 
-// The agents send much more than the queue holds, and outnumber the files that may be open.
+// Commands must be stored in order and the limits must hold, even if the agents send much
+// more than fits in the queue and outnumber Options.MaxOpen.
 func TestPost_FloodKeepsOrderAndBounds(t *testing.T) {
 	const agents, senders, rows, queueBytes, maxOpen = 24, 4, 150, 128 << 10, 5
 	s := openStore(t, Options{QueueBytes: queueBytes, MaxOpen: maxOpen})
@@ -192,8 +193,8 @@ func TestSQL_YieldsToEvents(t *testing.T) {
 			for s.Status().Opened == 0 {
 				runtime.Gosched()
 			}
-			// The statement isn't interrupted by another agent's posts, or by a few of this
-			// agent's.
+			// The running statement must not be interrupted by another agent's posts, or by
+			// a few posts of its own agent.
 			postHotfixes(t, s, 1, 0, 3)
 			postHotfixes(t, s, 2, 0, rows)
 			check.Must(t, s.Commit(t.Context(), 2))

@@ -31,8 +31,9 @@ func storedHotfixes(t *testing.T, s *Store, id agent.ID) int {
 	return rows[0].Ordered
 }
 
-// writeForever continues each agent's series of hotfixes by all three kinds of request.
-// It prints the agent and the number of its hotfixes after each committed request.
+// writeForever keeps adding consecutively numbered hotfixes for each agent, using Post,
+// Query and Exec. After each Exec, which commits, it prints the agent's id and its number
+// of hotfixes.
 func writeForever(t *testing.T, dir string) {
 	s := openStore(t, Options{Dir: dir, QueueBytes: 64 << 10, MaxOpen: crashAgents - 2})
 	var next [crashAgents]int
@@ -80,8 +81,8 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// killAfter runs writeForever in a child process and kills it after some
-// acknowledgements, which it returns.
+// killAfter runs writeForever in a child process and kills it once it has printed the given
+// number of lines. It returns each agent's last acknowledged number of hotfixes.
 func killAfter(t *testing.T, dir string, lines int) (acknowledged [crashAgents]int) {
 	t.Helper()
 	program, err := os.Executable()
@@ -93,7 +94,7 @@ func killAfter(t *testing.T, dir string, lines int) (acknowledged [crashAgents]i
 	check.Must(t, child.Start())
 	defer func() {
 		check.Must(t, child.Process.Kill())
-		_ = child.Wait() // reports the signal
+		_ = child.Wait() // ignore the error: we killed the process
 	}()
 	scanner := bufio.NewScanner(out)
 	for range lines {

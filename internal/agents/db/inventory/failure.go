@@ -114,8 +114,8 @@ func (s *Store) noteRefusal(f *file, text, reply string) {
 	s.forgetResultsLocked(f)
 }
 
-// noteLackingTable reports, once for all agents, that a newer agent sends more kinds of
-// inventory than its database has tables for.
+// noteLackingTable warns that an agent has sent a kind of inventory for which its database
+// has no table. It warns only once, whichever agent is affected.
 func (s *Store) noteLackingTable(f *file) {
 	s.lackingTables.Do(func() {
 		s.o.Log.Warn("An agent reports users, groups, services or browser extensions. Rules see their changes, but storing them needs the databases of release 4.14.",

@@ -67,7 +67,8 @@ func TestPost_DiscardsForAnUnwritableFileWhenMemoryIsShort(t *testing.T) {
 	})
 }
 
-// A failure long ago doesn't shorten the time for which commands are kept.
+// After a write failure, commands are kept for the whole graceTime, even if the same file
+// has already failed long ago.
 func TestPost_KeepsCommandsAfterAnOldFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rows = 100 // enough to be written without delay
@@ -93,7 +94,8 @@ func TestCommit_FullDiskLosesNothing(t *testing.T) {
 		info, err := os.Stat(s.path(1))
 		check.Must(t, err)
 		limit(info.Size(), func() {
-			// The query's change must survive the rollback as well.
+			// Also write through Query. Its change must be replayed after the rollback,
+			// like the posted commands.
 			_, err := s.Query(t.Context(), 1, hotfix("1"))
 			check.Must(t, err)
 			postHotfixes(t, s, 1, 2, 2000)

@@ -12,7 +12,7 @@ import (
 const (
 	condFull = "agent-data-full"
 
-	// fullWarningTime is how long the condition stays raised after the last refusal.
+	// fullWarningTime is how long condFull stays raised after the last refused command.
 	fullWarningTime = 10 * time.Minute
 
 	replyFull = "err Database of the agent is full"
@@ -35,7 +35,7 @@ func runWithoutGrowth(conn *sqlitedb.Conn, version agenttable.Version, c command
 		return "", err
 	}
 	if reply, err = agenttable.Run(conn, version, c.text, c.arrived); err != nil {
-		return "", err // the end of the transaction releases the savepoint
+		return "", err // no RELEASE needed: the caller's rollback discards the savepoint
 	}
 	after, err := pageCount(conn)
 	if err == nil && after > before {

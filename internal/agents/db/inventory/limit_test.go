@@ -30,7 +30,7 @@ func TestPost_StopsAtTheFileLimit(t *testing.T) {
 			t.Errorf("conditions: %+v, %+v", all, counts)
 		}
 
-		// Other agents aren't affected, and the agent can make room.
+		// Agent 2 can still write, and so can agent 1 after it has deleted its rows.
 		check.Must(t, s.Post(t.Context(), 2, fileCommand(0)))
 		check.Must(t, s.Post(t.Context(), 1, `fim_file integrity_clear {"id":1}`))
 		for n := range batch {

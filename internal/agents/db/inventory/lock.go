@@ -13,8 +13,8 @@ type purpose int
 
 const (
 	forClient  purpose = iota // a request that can wait
-	forEvent                  // the analysis of an event, which holds up other agents' events
-	forRemoval                // the agent needn't be registered
+	forEvent                  // an event; while it waits, other agents' events wait too
+	forRemoval                // a removal, which is allowed even if the agent isn't registered
 )
 
 // lock waits until the caller is the only user of the agent's file. The caller must

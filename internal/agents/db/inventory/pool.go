@@ -8,15 +8,18 @@ import (
 )
 
 const (
-	// defaultMaxOpen is large enough for the agents of a big installation that send
-	// policy results at the same time. An open file takes about 200 KiB.
+	// defaultMaxOpen is the default limit on open files. It is enough for all agents that
+	// send policy results at the same time in a big installation. An open file takes about
+	// 200 KiB of memory.
 	defaultMaxOpen = 512
 
-	// descriptorsPerFile counts a database, its log and the log's index.
+	// descriptorsPerFile is the number of descriptors that one open database needs: the
+	// file, its write-ahead log and the log's index.
 	descriptorsPerFile = 3
 
-	// cachePerFile is the average size of the pages that an open transaction may keep in
-	// memory. The allocator rounds a page up to twice its size.
+	// cachePerFile is the page cache budget of an open transaction, averaged over all
+	// files. Real memory use is higher: the allocator rounds each page up to twice its
+	// size.
 	cachePerFile = 64 << 10
 )
 
@@ -44,7 +47,7 @@ func (s *Store) cacheFullLocked() bool {
 // make room, and waits if they are all in use.
 func (s *Store) ensureOpen(ctx context.Context, f *file) (err error) {
 	if f.db != nil && f.tx == nil && s.isUpgradeDue(f) {
-		s.closeFile(f) // opening it again upgrades it
+		s.closeFile(f) // close it, so that openFile below upgrades it
 	}
 	s.checkStamp(f)
 	if f.db != nil {
@@ -53,7 +56,8 @@ func (s *Store) ensureOpen(ctx context.Context, f *file) (err error) {
 	if err := s.reserve(ctx, f); err != nil {
 		return err
 	}
-	// An upgrade may take long. Finish it, or the next request would start it again.
+	// Ignore cancellation, because opening may include a long upgrade. If that were
+	// aborted, the next request would have to start it again.
 	if err = s.openFile(context.WithoutCancel(ctx), f); err != nil {
 		s.mu.Lock()
 		delete(s.open, f)
@@ -71,8 +75,8 @@ func (s *Store) reserve(ctx context.Context, f *file) error {
 		case c.oldestIdle != nil:
 			s.evictLocked(c.oldestIdle)
 		case c.anyActive != nil:
-			// Don't evict the least recently used file: if agents take turns, that file is
-			// always the next to be needed.
+			// Evict an arbitrary file, not the least recently used. If agents send in
+			// rotation, the least recently used file is always the next to be needed.
 			s.evictLocked(c.anyActive)
 		default:
 			if err := s.waitLocked(ctx, &s.released); err != nil {
@@ -109,8 +113,9 @@ type candidates struct {
 }
 
 func (s *Store) candidatesLocked() (c candidates) {
-	// If more agents are sending than files may be open, keeping some of their files
-	// would cost much memory and save little.
+	// A file with queued commands normally counts as active and stays open. If more agents
+	// are sending than files may be open, treat it as idle: keeping it open would cost much
+	// memory and save little.
 	keepPending := len(s.pending) <= s.o.MaxOpen
 	for f := range s.open {
 		switch {

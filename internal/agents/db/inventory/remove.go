@@ -47,8 +47,8 @@ func (s *Store) RemoveOrphan(ctx context.Context, id agent.ID) (removed bool, er
 		return false, err
 	}
 	defer s.unlock(f)
-	// Check in this order, so that an agent that has just been registered keeps its first
-	// commands.
+	// Check Exists before registered. In the other order, a new agent could register and
+	// post commands between the two checks, and those commands would be deleted.
 	return s.Exists(id) && !s.registered(id) && s.remove(f) == Removed, nil
 }
 

@@ -31,11 +31,11 @@ func TestRemove_DropsUncommittedCommands(t *testing.T) {
 	_, err := s.Query(t.Context(), 1, hotfix("in the transaction"))
 	check.Must(t, err)
 	postHotfixes(t, s, 1, 5, 10)
-	postHotfixes(t, s, 2, 5, 10) // has no file yet
+	postHotfixes(t, s, 2, 5, 10) // agent 2 has queued commands but no file yet
 	if got := s.Remove(t.Context(), []agent.ID{1, 2}); got[1] != Removed || got[2] != Removed {
 		t.Error(got)
 	}
-	postHotfixes(t, s, 1, 0, 1) // from a new agent with this id
+	postHotfixes(t, s, 1, 0, 1) // as if a new agent had reused id 1
 	check.Must(t, s.Close())
 	wantFiles(t, s, "001.db ")
 	wantCommitted(t, s, 1, 1)
@@ -75,7 +75,8 @@ func TestRemoveOrphan(t *testing.T) {
 		}
 		check.Must(t, s.Close())
 
-		// Agent 1 was removed while the node was down, and agents 2 and 5 lose their rows now.
+		// Agent 1 is unregistered from the start, as if removed while the node was down.
+		// Agents 2 and 5 become unregistered after they have posted.
 		var later atomic.Bool
 		s = openStore(t, Options{Dir: s.o.Dir, Registered: func(id agent.ID) bool { return id == 3 || id != 1 && !later.Load() }})
 		postHotfixes(t, s, 2, 0, 1)

@@ -56,7 +56,8 @@ func (s *Store) cacheResults(f *file) error {
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// The copy lacks the commands that were posted while it was read.
+	// Don't keep the cache if commands were posted while it was read, because it lacks
+	// their changes. Nor keep it if it would exceed Options.MaxResults.
 	if err != nil || len(f.queue) > 0 || s.cachedResults+cache.Len() > s.o.MaxResults {
 		return err
 	}

@@ -69,8 +69,9 @@ func randomCommand(r *rand.Rand) string {
 	return pick("sca delete_check "+policy, "sca delete_check_distinct "+policy+"|"+scan, "sca delete_policy "+policy, "sca query", hotfix(id))
 }
 
-// The reference is a database without a cache. Removing an agent simulates the reuse of its
-// id.
+// Random commands must get the same replies from a Store, which caches policy results, as
+// from a reference database without a cache. Agents are sometimes removed, to simulate the
+// reuse of an id.
 func TestQuery_CacheChangesNoReply(t *testing.T) {
 	for _, maxResults := range []int{0, 4} {
 		r, ctx := rand.New(rand.NewPCG(1, uint64(maxResults))), t.Context()
@@ -148,7 +149,7 @@ func TestQuery_LostFileDiscardsTheCache(t *testing.T) {
 			check.Must(t, s.CloseFile(t.Context(), 1))
 			wantCached(t, s, 1)
 			c.harm(t, s)
-			_ = s.Commit(t.Context(), 1) // the next use of the file
+			_ = s.Commit(t.Context(), 1) // use the file, so that the store notices the damage
 			wantResult(t, s, 1, 7, c.want)
 		})
 	}

@@ -43,7 +43,8 @@ func (s *Store) saveStamp(f *file) {
 		return
 	}
 	f.stamp = new(stamp)
-	// A zero stamp skips the later comparison: closing a WAL database changes the file.
+	// Leave the stamp zero if the database has a write-ahead log. Closing such a database
+	// changes the file, which checkStamp would blame on another program.
 	if _, logged := readStamp(s.path(f.id) + "-wal"); !logged {
 		*f.stamp, _ = readStamp(s.path(f.id))
 	}

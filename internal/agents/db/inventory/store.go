@@ -98,7 +98,7 @@ type Store struct {
 	tookLargest bool               // the last background write was chosen by size, not by age
 	failing     int                // number of files whose last write failed
 	lastFailure time.Time          // zero unless the health condition is raised
-	fullExpiry  *time.Timer        // clears the condition of full files; nil until it is first raised
+	fullExpiry  *time.Timer        // clears condFull; nil until that condition is first raised
 	counts      Counts
 
 	cachedResults int // number of checks in all file.results
@@ -122,12 +122,12 @@ type file struct {
 
 	// Guarded by the file's lock (see Store.lock), or by Store.mu while it is unlocked.
 	db        *sqlitedb.DB       // nil while closed
-	version   agenttable.Version // of db; unless it is writable, db is opened for reading only
-	upgradeAt time.Time          // the earliest time to repeat a failed upgrade of a writable version
+	version   agenttable.Version // schema version of db; if it isn't writable, db is opened read-only
+	upgradeAt time.Time          // when a failed upgrade may be retried; see upgradePause
 	tx        *sqlitedb.Tx       // nil between transactions
 	full      bool               // the file was at Options.FileBytes when tx began
 	taken     []command          // uncommitted commands from queue, in order
-	ran       int                // how many of them have run in tx
+	ran       int                // how many commands of taken have run in tx
 	stamp     *stamp             // nil if the file isn't known to exist, or is in use
 }
 

@@ -29,7 +29,8 @@ func (s *Store) attempt(ctx context.Context, f *file, work func() error) error {
 		return nil
 	}
 	s.rollback(f)
-	// SQLite calls a deleted file read-only. The next transaction rebuilds it.
+	// Also retry after ErrReadOnly, which SQLite returns if the file was deleted. The next
+	// transaction rebuilds the file.
 	if s.closeIfUnusable(ctx, f, err) || errors.Is(err, sqlitedb.ErrReadOnly) {
 		if err = work(); err == nil {
 			return nil
@@ -45,7 +46,7 @@ func (s *Store) attempt(ctx context.Context, f *file, work func() error) error {
 // write commits the queued commands in the background. It drops them if the agent no
 // longer exists.
 func (s *Store) write(f *file) error {
-	if !s.Admit(s.closing, f.id) { // the row is also missing just after a restore
+	if !s.Admit(s.closing, f.id) { // Admit re-registers an agent whose row is missing only because of a restore
 		s.countUnknown(f.id, s.drop(f))
 		return nil
 	}
@@ -111,8 +112,8 @@ func (s *Store) catchUp(ctx context.Context, f *file) error {
 	return nil
 }
 
-// begin opens the file and starts a transaction, unless it has one. It first commits a
-// transaction that holds up an upgrade.
+// begin opens the file and starts a transaction, unless one is open already. If the file is
+// due for an upgrade, begin commits the open transaction and starts a new one.
 func (s *Store) begin(ctx context.Context, f *file) (err error) {
 	if f.tx != nil && !s.isUpgradeDue(f) {
 		return nil
@@ -185,7 +186,7 @@ func (s *Store) rollback(f *file) {
 	if f.tx == nil {
 		return
 	}
-	_ = f.tx.Rollback() // SQLite keeps the journal after a failure, and the next transaction uses it
+	_ = f.tx.Rollback() // if this fails, SQLite finishes the rollback in the next transaction
 	f.tx, f.ran = nil, 0
 }
 

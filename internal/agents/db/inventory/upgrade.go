@@ -21,8 +21,8 @@ const noTables = -1
 // checkTimeout limits how long closeIfUnusable waits for another program's lock.
 const checkTimeout = 5 * time.Second
 
-// upgradePause is the time between two attempts to upgrade a file that stays in use. Each
-// attempt copies the file.
+// upgradePause is the wait before a failed upgrade is retried while the file stays in use.
+// It is long because each attempt backs up the file.
 const upgradePause = 10 * time.Minute
 
 // readVersion returns the schema version. It is 0 for files from Wazuh releases before
@@ -144,8 +144,8 @@ func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, from, to agenttabl
 	return nil
 }
 
-// reshape brings a database to the oldest writable version, and returns the number of rows
-// that this version forbids.
+// reshape converts a database to the oldest writable version. It returns the number of rows
+// that it dropped because they violate that version's constraints.
 func reshape(c *sqlitedb.Conn) (dropped int, err error) {
 	if dropped, err = sqlitedb.Reshape(c, agenttable.OldestSchema(), convertColumn); err != nil {
 		return 0, err
@@ -211,8 +211,9 @@ func (s *Store) closeIfUnusable(ctx context.Context, f *file, cause error) bool 
 		check = f.db.Read(ctx, f.checkVersion)
 	}
 	damaged := sqlitedb.IsBroken(cause) || sqlitedb.IsBroken(check)
-	// sqlitedb doesn't restore a deleted read-only file, because the warning in makeCurrent
-	// tells the operator to delete such files.
+	// Also close a read-only file that has been deleted, so that the retry creates a new
+	// one. The warning in makeCurrent tells the operator to delete such files, so sqlitedb
+	// doesn't restore them.
 	deleted := f.db != nil && f.isReadOnly() && !s.onDisk(f.id)
 	if !damaged && !deleted && !errors.Is(check, errOverwritten) {
 		return false

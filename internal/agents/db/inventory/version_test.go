@@ -84,7 +84,7 @@ func TestUpgrade_FailureLeavesTheFileInUse(t *testing.T) {
 	query(t, s, 1, "CREATE INDEX obstacle ON sys_programs (triaged)")
 	stored.Set(release.Newest)
 	check.Must(t, addHotfix(t, s, 1, "KB2"))
-	query(t, s, 1, "SELECT triaged FROM sys_osinfo, vuln_cves") // the first steps were rolled back
+	query(t, s, 1, "SELECT triaged FROM sys_osinfo, vuln_cves") // these still exist, so the failed upgrade was rolled back
 	query(t, s, 1, "DROP INDEX obstacle")
 	wantState(t, s, 1, "13 KB1,KB2")
 	endUpgradePause(t, s, 1)
@@ -142,7 +142,8 @@ func TestPost_LackingTableIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// An agent's first scan sends no changes, only the checks of its synchronisation.
+// An integrity check for a table that the database lacks must log the warning too, because
+// an agent's first scan sends only such checks and no changes.
 func TestQuery_LackingTableIsLogged(t *testing.T) {
 	var log strings.Builder
 	s := openStore(t, Options{Log: slog.New(slog.NewTextHandler(&log, nil))})

@@ -11,9 +11,10 @@ const (
 	// waits for the disk.
 	maxWriters = 8
 
-	// A command is committed after delayPerFile for each file with uncommitted commands,
-	// but after at least minDelay and at most maxDelay. Writing a file costs about 2 ms of
-	// CPU time, so a fixed delay of a second would take two cores for a thousand agents.
+	// The delay before a command is committed is delayPerFile times the number of files
+	// with uncommitted commands, clamped to minDelay and maxDelay. Writing a file costs
+	// about 2 ms of CPU time, so a fixed delay of a second would take two cores for a
+	// thousand agents.
 	delayPerFile = 20 * time.Millisecond
 	minDelay     = time.Second
 	maxDelay     = 10 * time.Second
