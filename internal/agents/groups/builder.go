@@ -61,9 +61,9 @@ type Config struct {
 	// agent.conf, and is required if CheckConf is set. path is relative to the
 	// installation directory.
 	Released func(path string) (content []byte, ok bool)
-	// Excluded reports whether files of this name aren't synchronised. An elected master
-	// sets it to keep them out of merged.mg, because the next master won't have them. It
-	// may be nil.
+	// Excluded reports whether files of this name are excluded from synchronisation. Such
+	// files are left out of merged.mg. An elected master sets it, because its successor
+	// won't have these files. It may be nil.
 	Excluded func(name string) bool
 }
 

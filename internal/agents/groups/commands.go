@@ -23,8 +23,9 @@ restart-wazuh0 - restart-wazuh - 0
 restart-wazuh0 - restart-wazuh.exe - 0
 `
 
-// generatedFile holds the lines that WriteCommands was last given. It distinguishes the
-// lines of removed responses from lines that an operator has added to ar.conf.
+// generatedFile stores the lines from the last call of WriteCommands. The next call uses it
+// to tell generated lines in ar.conf, which it replaces, from lines that an operator has
+// added, which it keeps.
 const generatedFile = "queue/alerts/testudo-ar.conf"
 
 // WriteCommands puts the restart commands and the given lines at the top of

@@ -72,7 +72,7 @@ func (s *scan) statOutput(name string, o *output) (present bool, err error) {
 		return false, nil
 	case err != nil:
 		return false, err
-	case !info.Mode().IsRegular(): // treat as absent: writing the file later fails on a directory
+	case !info.Mode().IsRegular(): // treat it as absent; if it is a directory, the write reports an error
 		o.known = false
 		return false, nil
 	}

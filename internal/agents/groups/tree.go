@@ -67,7 +67,7 @@ type file struct {
 type tree struct {
 	files  []file
 	digest uint64 // hash of all entries in files
-	held   bool   // agent.conf is broken or was deleted, and vetConf withholds that change
+	held   bool   // agent.conf is broken or deleted, and agents don't get that change (see vetConf)
 	frozen bool   // agent.conf is broken and has no last good version: keep merged.mg
 
 	merged     bool      // the group's merged.mg existed at this scan

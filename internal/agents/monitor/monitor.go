@@ -203,8 +203,8 @@ func (m *Monitor) report(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// forgetSilent drops the scheduled events of a former master, which can't tell any more
-// whether the agents have returned.
+// forgetSilent drops all scheduled disconnection events. It is for a master that has become
+// a worker, and so can no longer tell whether the agents have reconnected.
 func (m *Monitor) forgetSilent() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -231,7 +231,7 @@ func (m *Monitor) reportOne(ctx context.Context, id agent.ID) error {
 		}
 		return m.reportRemoval(ctx, p)
 	case status != agent.Disconnected:
-		return nil // it has reconnected
+		return nil // no event: the agent has reconnected
 	}
 	return m.c.Events.Submit(ctx, []byte("1:"+p.Origin()+"->"+location+"Agent disconnected: '"+p.Name+"-"+p.ShownAddress()+"'."))
 }

@@ -207,8 +207,8 @@ func TestMonitor_RemovesOldAgents(t *testing.T) {
 	})
 }
 
-// An agent left a standby long ago, but may have been connected to the master until the
-// master failed.
+// A new master counts RemoveAfter from its takeover. An agent that left this node long ago
+// may have been connected to the old master until then.
 func TestMonitor_CountsFromTheTakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isWorker atomic.Bool

@@ -30,8 +30,8 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	if !m.isEnabled() || m.c.RemoveAfter <= 0 || m.c.Remove == nil {
 		return nil
 	}
-	// A worker's database says when an agent left that worker. The agent may have been
-	// connected to another node until this one became the master.
+	// After a takeover, remove no agent until RemoveAfter has passed. The stored times only
+	// say when an agent left this node; it may have been connected to another node since.
 	if !m.workerAt.IsZero() && now.Sub(m.workerAt) < m.c.RemoveAfter {
 		return nil
 	}

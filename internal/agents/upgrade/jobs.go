@@ -110,8 +110,9 @@ func (u *Upgrader) Run(ctx context.Context) error {
 	return nil
 }
 
-// tidy cancels the node's abandoned tasks and removes workDir. It does nothing while there
-// are jobs, because the master can only cancel all pending tasks of a node.
+// tidy cancels the node's abandoned tasks (pending tasks without a job) and removes
+// workDir. It does nothing while there are jobs, because the cancel command would also
+// cancel the pending tasks of these jobs.
 func (u *Upgrader) tidy(ctx context.Context) error {
 	u.creating.Lock()
 	defer u.creating.Unlock()

@@ -87,7 +87,7 @@ type failure struct {
 
 func (f *failure) Error() string { return f.text }
 
-// about returns the failure as the entry of an agent.
+// about converts the failure to a reply entry for the given agent.
 func (f *failure) about(id agent.ID) entry { return entry{Error: f.code, Message: f.text, Agent: &id} }
 
 // reply returns the failure as the reply to a whole request.
@@ -105,8 +105,8 @@ func encode(v any) []byte {
 	return text
 }
 
-// The failures of an Upgrader, with Wazuh's texts and the numbers of 4.7.5. Those from 14 on
-// appear only as texts.
+// The failures of an Upgrader, with the texts and codes of Wazuh 4.7.5. For codes 14 and
+// above, clients see only the text.
 var (
 	errNotJSON       = &failure{1, "Could not parse message JSON"}
 	errMissing       = &failure{2, "Required parameters in json message where not found"}

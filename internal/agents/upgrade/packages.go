@@ -56,8 +56,9 @@ func (u *Upgrader) openPackage(ctx context.Context, j *job) (file *os.File, name
 	return file, name, nil
 }
 
-// packageType returns the type of the job's package on Linux, or "" if it is unknown. The
-// request overrides the type of the agent's distribution only if it is forced.
+// packageType returns the job's Linux package type (deb or rpm), or "" if it is unknown.
+// The type of the agent's distribution wins over the requested type, unless the request has
+// the force flag.
 func (u *Upgrader) packageType(j *job) string {
 	native := packageTypes[j.agent.Platform]
 	if native == "" || j.Force {
@@ -164,7 +165,7 @@ func (u *Upgrader) download(ctx context.Context, url string, limit time.Duration
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
-		return errBadURL // err would quote the URL, which may hold a password
+		return errBadURL // don't return err: it quotes the URL, which may contain a password
 	}
 	r.Close = true // downloads are too rare to keep a connection
 	client := http.Client{Transport: u.c.Downloads}

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// Versions of agents at which upgrades changed.
+// The first agent versions that support each feature of upgrades.
 var (
 	firstRemote      = dotted.Number{3, 0}
 	firstRemoteMacOS = dotted.Number{4, 3}
@@ -28,7 +28,7 @@ const (
 	rpm = "rpm"
 )
 
-// packageTypes maps the values of os_platform to their types. It is never modified.
+// packageTypes maps values of os_platform to deb or rpm. It is never modified.
 var packageTypes = map[string]string{
 	"debian": deb, "ubuntu": deb,
 	"almalinux": rpm, "amzn": rpm, "centos": rpm, "fedora": rpm, "ol": rpm, "opensuse": rpm, "opensuse-leap": rpm,
@@ -91,8 +91,8 @@ func (t *target) check(own release.Release) *failure {
 	return nil
 }
 
-// checkVersion returns the reason why the agent shouldn't get the wanted version from a
-// node of version own, or nil.
+// checkVersion returns a failure unless the wanted version is newer than the agent's and
+// not newer than own, the node's version.
 func (t *target) checkVersion(wanted, own string) *failure {
 	n, _ := dotted.Version(wanted)
 	switch {

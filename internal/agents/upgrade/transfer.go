@@ -82,8 +82,9 @@ func (t *transfer) expect(ctx context.Context, want, name, plain string, members
 	return err
 }
 
-// command sends a command and returns the text of the agent's answer. An old agent gets the
-// arguments from plain. A newer one gets a JSON object with members and the file's name.
+// command sends a command and returns the text of the agent's answer. Agents older than
+// firstWithJSON get the string plain as the arguments. Newer agents get a JSON object with
+// the given members and the package's file name.
 func (t *transfer) command(ctx context.Context, name, plain string, members map[string]any) (string, error) {
 	if t.plain {
 		return t.plainCommand(ctx, name+" "+plain)

@@ -95,7 +95,7 @@ func TestUpgrade_CustomFileMustBeAPackageInTheHome(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.refuse = "AAAA" // zeros in base64, so that a huge file isn't sent to its end
+		w.refuse = "AAAA" // abort the transfer of the huge file early: its zeros are "AAAA" in Base64
 		if file != outside {
 			file = in(file)
 		}
@@ -152,8 +152,8 @@ func TestUpgrade_RestartCancelsPendingTasks(t *testing.T) {
 	}
 }
 
-// A pending task has no job if it is left over from wazuh-modulesd, or if workDir was lost
-// in a power failure.
+// A pending task without a job must be cancelled, and must not block a new upgrade. Such a
+// task can be left over from wazuh-modulesd, or from a power failure that lost workDir.
 func TestUpgrade_AbandonedTaskDoesNotBlockTheAgent(t *testing.T) {
 	w := newWorld(t, ubuntu(7, "4.2.0"))
 	if _, err := w.tasks.DB.Add(t.Context(), taskdb.Task{Agent: 7, Node: "w1", Command: commandUpgrade}); err != nil {
@@ -206,7 +206,8 @@ func TestPackageName(t *testing.T) {
 	}
 }
 
-// A node installs its own release, with the package type of the agent's distribution.
+// By default, a node upgrades agents to its own release, and picks the package type that
+// matches the agent's distribution.
 func TestUpgrade_PackageTypes(t *testing.T) {
 	for _, test := range []struct{ platform, arch, parameters, dir, system string }{
 		{"ubuntu", "x86_64", ``, "deb/amd64", "amd64.deb"},

@@ -53,7 +53,7 @@ type Upgrader struct {
 
 	mu     sync.Mutex
 	queue  []*job
-	taken  map[agent.ID]bool // agents with a queued or running job, so at most one job each
+	taken  map[agent.ID]bool // agents with a queued or running job; an agent gets only one at a time
 	counts Status
 }
 
@@ -138,7 +138,7 @@ func (u *Upgrader) start(ctx context.Context, r *request) ([]entry, error) {
 	}
 	for _, e := range states {
 		switch {
-		case e.Status == taskdb.Pending: // a task of this node, but plan has found no job for it
+		case e.Status == taskdb.Pending: // abandoned: the task is pending on this node but has no job
 			u.abandoned = true
 		case e.Status == taskdb.InProgress && e.Agent != nil:
 			entries = append(entries, errUpgrading.about(*e.Agent))
@@ -153,7 +153,7 @@ func (u *Upgrader) start(ctx context.Context, r *request) ([]entry, error) {
 	}
 	created, err := u.askTasks(ctx, r.Command, parameters{Agents: agentsOf(jobs)})
 	if err != nil {
-		u.abandoned = true // the master may have created some of the tasks
+		u.abandoned = true // the master may have created some tasks, which tidy must cancel
 		return nil, err
 	}
 	u.enqueue(jobs, created)

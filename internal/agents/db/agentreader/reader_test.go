@@ -256,7 +256,8 @@ func TestReader_NoDatabase(t *testing.T) {
 	}
 }
 
-// After a node is killed, the latest keep-alives exist only in its journal table.
+// The Reader must take keep-alives from the journal table too, because a killed node hasn't
+// copied the latest ones to the agents' rows.
 func TestReader_FileOfAKilledNode(t *testing.T) {
 	dir := newHome(t, 3)
 	db := open(t, dir)

@@ -60,7 +60,7 @@ func ParseLine(r ledger.Record) (Line, bool) {
 	}
 	seconds, err := strconv.ParseInt(string(added), 10, 64)
 	if err != nil || seconds < 0 {
-		seconds = 0 // the key is still usable
+		seconds = 0 // treat an invalid time as unknown rather than lose the key
 	}
 	return Line{Serial: serial, Added: seconds, Text: agent.NewSecret(string(text)), Undelivered: firstLine(rest) == undeliveredMark}, true
 }
@@ -85,8 +85,8 @@ func Highest(l ledger.Lease) int {
 // PutGroup returns the change that records that a group exists.
 func PutGroup(name string) ledger.Change { return ledger.Put(ledger.Groups, name, nil) }
 
-// SetGroups returns the change that sets an agent's groups. text is an agent.GroupsText,
-// and may be empty.
+// SetGroups returns the change that sets an agent's groups. text is a comma-separated list
+// (see agent.GroupsText). If it is empty, the change deletes the agent's record.
 func SetGroups(id agent.ID, text string) ledger.Change {
 	if text == "" {
 		return ledger.Delete(ledger.Members, strconv.Itoa(int(id)))
@@ -94,13 +94,14 @@ func SetGroups(id agent.ID, text string) ledger.Change {
 	return ledger.Put(ledger.Members, strconv.Itoa(int(id)), []byte(text))
 }
 
-// Groups returns an agent's committed groups as an agent.GroupsText.
+// Groups returns an agent's committed groups as a comma-separated list.
 func Groups(l ledger.Lease, id agent.ID) string {
 	r, _ := l.Get(ledger.Members, strconv.Itoa(int(id)))
 	return firstLine(r.Value)
 }
 
-// GroupNames splits a result of Groups. It leaves out invalid names.
+// GroupNames splits a comma-separated list of groups, as returned by Groups. It skips
+// invalid names and returns at most agent.MaxGroups.
 func GroupNames(text string) (names []string) {
 	for name := range strings.SplitSeq(text, ",") {
 		if agent.CheckGroupName(name) == nil && len(names) < agent.MaxGroups {

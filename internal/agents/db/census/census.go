@@ -92,13 +92,12 @@ func New(cfg Config) *Census {
 	return &Census{cfg: cfg, log: cfg.Log, isWorker: cfg.IsWorker(), published: map[string]bool{}}
 }
 
-// Run counts the agents every five seconds. It disconnects silent agents every minute,
-// or at intervals of Config.Silence if that is shorter. It returns nil when ctx ends.
+// Run counts the agents every five seconds. It disconnects silent agents every minute, or
+// at intervals of Config.Silence if that is shorter. It returns nil when ctx ends.
 //
-// No agent is disconnected until Config.Silence has passed since the start, so that
-// agents have time to reconnect after this node was down. The same pause follows a
-// takeover, because a new master's states of other nodes' agents are old until those
-// nodes have reported.
+// No agent is disconnected until Config.Silence has passed since the start, so that agents
+// have time to reconnect after this node was down. Run pauses likewise after the node
+// becomes the master, so that the other nodes can first report their agents.
 func (c *Census) Run(ctx context.Context) error {
 	count := time.NewTicker(countInterval)
 	defer count.Stop()
@@ -126,8 +125,9 @@ func (c *Census) Run(ctx context.Context) error {
 	}
 }
 
-// noteRole reports whether the node has become the master since the last call. A change of
-// role ends the health warning, which was about another set of agents.
+// noteRole reports whether the node has become the master since the last call. Any change
+// of role clears the health warning about a mass timeout, because the node is then
+// responsible for a different set of agents.
 func (c *Census) noteRole() (tookOver bool) {
 	if c.isWorker == c.cfg.IsWorker() {
 		return false
@@ -138,8 +138,8 @@ func (c *Census) noteRole() (tookOver bool) {
 }
 
 // leftOver returns the number of other nodes' agents that a worker's database shows as
-// connected. Their states date from its time as the master, and time out although the
-// agents are still connected.
+// connected; 0 on a master. These rows date from when this node was the master. They time
+// out although the agents are still connected, so they must not cause a warning.
 func (c *Census) leftOver(counts Counts) (n int) {
 	for node, states := range counts.ByNode {
 		if c.isWorker && node != c.cfg.Node && node != unknownNode {

@@ -184,8 +184,8 @@ func TestRun_ManyFallSilent(t *testing.T) {
 	})
 }
 
-// A former master is re-elected just before the other nodes' agents time out in its
-// database. It must wait for those nodes' reports.
+// A re-elected master must not disconnect other nodes' agents before these nodes have had
+// time to report, even if the agents were about to time out in its database.
 func TestRun_PausesAfterATakeover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isWorker atomic.Bool
@@ -205,7 +205,8 @@ func TestRun_PausesAfterATakeover(t *testing.T) {
 	})
 }
 
-// A former master warns about its own agents only.
+// On a worker that used to be the master, the warning about a mass timeout counts only the
+// node's own agents, not the stale rows of other nodes' agents.
 func TestRun_AsAFormerMaster(t *testing.T) {
 	for own, want := range map[int]string{0: "", 12: "12 of 12 agents fell silent at about the same time."} {
 		synctest.Test(t, func(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxNodes limits the nodes that are counted separately, because their names come
-	// from other nodes and become metric labels.
+	// maxNodes limits how many nodes are counted separately. Node names come from peers and
+	// become metric labels, so their number must be bounded.
 	maxNodes    = 256
 	otherNodes  = "other"
 	unknownNode = "unknown" // the node name used for agents that have no node

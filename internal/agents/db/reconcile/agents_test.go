@@ -43,8 +43,8 @@ func TestWorker_FollowsClientKeys(t *testing.T) {
 	}
 }
 
-// A reader can see a part of a line that is being appended to client.keys. The row ends up
-// with the whole key.
+// The database must end up with an agent's complete key, even if the Reconciler reads
+// client.keys while that agent's line is only half written.
 func TestAgents_RowFollowsKey(t *testing.T) {
 	w := newFixture(t, false)
 	for _, step := range []struct {

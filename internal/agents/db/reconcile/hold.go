@@ -51,7 +51,7 @@ func holdTime(d damage, master bool, remove, known int) time.Duration {
 		return 0
 	case d == absent, d == unreadable, d == empty && master:
 		return never
-	case d == empty && known > 1: // an empty file is normal after removing the only agent
+	case d == empty && known > 1: // with only one agent, an empty file is a normal removal and isn't delayed
 		return holdLong
 	case d == broken:
 		wait = holdShort

@@ -71,8 +71,8 @@ func TestHold_IsAnErrorWhenItLasts(t *testing.T) {
 	}
 }
 
-// Sync follows files that were written from replicated state, however many agents they
-// lack.
+// Sync deletes any number of agents without delay, because its client.keys was written from
+// replicated state and can be trusted.
 func TestSync_RemovesWithoutDelay(t *testing.T) {
 	for _, tc := range []struct {
 		name, keys string

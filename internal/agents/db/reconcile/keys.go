@@ -90,8 +90,8 @@ func (r *Reconciler) readKeys(known agentRows, badBefore int) (diff *keyDiff, in
 			r.addToFingerprint(&diff.all, k.ID, k.Name, agentdb.HashKey(k.Secret.Reveal()))
 		}
 	})
-	// A line that is still being appended can end inside its key. It may create a row, which
-	// a later comparison corrects, but it must not replace a complete key.
+	// If the last line is unterminated, don't let its key replace a stored key: the line
+	// may still be incomplete. It may create a new row, which a later comparison corrects.
 	unterminated := last.b != '\n' && last.b != '\r'
 	if unterminated {
 		delete(diff.newKeys, lastID)

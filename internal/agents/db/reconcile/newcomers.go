@@ -35,7 +35,7 @@ func (r *Reconciler) AddIfKeyed(ctx context.Context, id agent.ID, hasRow func(ag
 	defer n.mu.Unlock()
 	info, err := r.cfg.Home.Stat(layout.Keys)
 	if err != nil || hasRow(id) {
-		return // the comparisons report an unreadable file
+		return // don't log err: the periodic comparison reports an unreadable file
 	}
 	if _, keyed := slices.BinarySearch(n.keyed, id); !keyed && filetree.Unchanged(info, n.file) {
 		return
@@ -51,10 +51,10 @@ func (r *Reconciler) AddIfKeyed(ctx context.Context, id agent.ID, hasRow func(ag
 }
 
 // addMissing inserts all agents that have a key but no row. It returns the sorted ids of
-// the agents that have both, even with an error.
+// the agents that now have both. The list is valid even if some inserts failed.
 func (r *Reconciler) addMissing(ctx context.Context) (keyed []agent.ID, err error) {
-	// Read the rows first. A removed agent loses its key before its row, so it can't
-	// appear to be missing.
+	// Read the rows before the keys. A removal deletes the key first, so in this order a
+	// removed agent never appears to have a key without a row, and isn't inserted again.
 	known, err := r.readRows(ctx)
 	if err != nil {
 		return nil, err

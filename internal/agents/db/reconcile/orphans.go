@@ -18,7 +18,7 @@ type Databases interface {
 }
 
 // findOrphans returns the candidates for removeOrphans. Call it before comparing
-// client.keys, so that the comparison sees a later state of the keys and the rows.
+// client.keys with the database, so that the comparison is more recent than this list.
 func (r *Reconciler) findOrphans() []agent.ID {
 	if r.cfg.Databases == nil || r.cfg.KeysArrived != nil && !r.cfg.KeysArrived() {
 		return nil
@@ -26,9 +26,10 @@ func (r *Reconciler) findOrphans() []agent.ID {
 	return r.cfg.Databases.Orphans()
 }
 
-// removeOrphans deletes the orphans if the last comparison has shown that their agents
-// don't exist. A match of the rows and client.keys isn't enough, because the rows of a
-// lost global.db are rebuilt from client.keys, however incomplete that file is.
+// removeOrphans deletes the orphans if the last comparison found client.keys undamaged and
+// in agreement with the database. It keeps them if there are suspiciously many (see
+// holdTime). Agreement alone isn't enough, because a lost global.db is rebuilt from
+// client.keys, however incomplete that file is.
 func (r *Reconciler) removeOrphans(ctx context.Context, orphans []agent.ID) error {
 	if !r.lastMatch.valid || !r.file.flawless {
 		return nil

@@ -26,7 +26,8 @@ func (f *fakeFiles) RemoveOrphan(_ context.Context, id agent.ID) (bool, error) {
 	return true, nil
 }
 
-// A node has lost global.db, but still has the databases of 40 agents.
+// Each case starts a node that has lost global.db but still has the databases of 40 agents.
+// It may delete a database only if client.keys is complete and up to date.
 func TestOrphans(t *testing.T) {
 	whole := keyLines(1, 40)
 	tests := []struct {
@@ -53,7 +54,7 @@ func TestOrphans(t *testing.T) {
 				files.ids = append(files.ids, id+1)
 			}
 			w.cfg.Databases, w.cfg.KeysArrived = files, func() bool { return !test.waiting }
-			for range 2 { // the second comparison already knows the malformed line
+			for range 2 { // run twice: a malformed line must still prevent deletions once it isn't new
 				if !test.missing {
 					w.put("etc/client.keys", test.keys)
 				}

@@ -227,7 +227,7 @@ func (r *Reconciler) logRound(ctx context.Context, hinted bool, result Result, e
 	case ctx.Err() != nil:
 	case err != nil:
 		r.failing.Fail(r.log, slog.LevelError, "Can't update the agent database from client.keys and the group directories; retrying.", slog.Any("error", err))
-	case !hinted: // a partial comparison may have skipped the part that failed
+	case !hinted: // only a full comparison proves recovery; a partial one may skip the failing part
 		r.failing.Recovered(r.log, "Updating the agent database works again.")
 	}
 }

@@ -81,9 +81,9 @@ func latest(c *sqlitedb.Conn, agent int32) (t Task, err error) {
 	return t, err
 }
 
-// Status returns the status of the agent's newest upgrade task to a node that wants to
-// upgrade the agent, or "" if there is no task. If the task is pending on another node,
-// which the agent has left, Status deletes it and returns "".
+// Status returns the status of the agent's newest upgrade task, or "" if there is none.
+// node is the node that wants to upgrade the agent. If the task is pending on another node,
+// the agent has left that node, so Status deletes the task and returns "".
 func (db *DB) Status(ctx context.Context, agent int32, node string) (status string, err error) {
 	err = db.write(ctx, func(c *sqlitedb.Conn) error {
 		t, err := latest(c, agent)
@@ -99,9 +99,9 @@ func (db *DB) Status(ctx context.Context, agent int32, node string) (status stri
 	return status, err
 }
 
-// SetStatus gives the newest upgrade task of change.Agent the Status, Updated and Error
-// of change, on behalf of change.Node. It returns ErrStatus or ErrNoTask if the change
-// isn't allowed.
+// SetStatus copies Status, Updated and Error from change to the newest upgrade task of
+// change.Agent. change.Node is the node that requests this. SetStatus returns ErrStatus or
+// ErrNoTask if the change isn't allowed.
 //
 // Only a task's own node can start it or mark it as Legacy. Any node can end a task in
 // progress, because the upgraded agent may connect to another node.
@@ -141,9 +141,8 @@ func (db *DB) Cancel(ctx context.Context, node string, now int64) error {
 	})
 }
 
-// Expire marks the tasks as TimedOut that have been in progress for at least limit
-// seconds at the Unix time now. It returns the earliest time at which another task can
-// time out.
+// Expire sets tasks to TimedOut if they have been in progress for at least limit seconds at
+// the Unix time now. It returns the earliest time at which another task can time out.
 func (db *DB) Expire(ctx context.Context, now, limit int64) (next int64, err error) {
 	err = db.write(ctx, func(c *sqlitedb.Conn) error {
 		err := sqlitedb.Exec(c, `UPDATE TASKS SET STATUS = ?1, LAST_UPDATE_TIME = ?2, ERROR_MESSAGE = NULL
