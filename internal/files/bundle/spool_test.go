@@ -153,7 +153,7 @@ func TestSpool_CompressesInParallel(t *testing.T) {
 	}
 	_ = w.Close()
 	if p = <-done; p != nil {
-		checkContent(t, p, slow) // stored in two pieces, with the other file between them
+		checkContent(t, p, slow) // intact, although the other file was stored in the middle of it
 		p.Release()
 	}
 }

@@ -49,8 +49,8 @@ func (a *applier) placeAcross(list []placement) error {
 }
 
 // copyBeside moves a staged file to a temporary file in its destination directory, and
-// records the temporary file in p. The caller later syncs each file system through an
-// open directory on it, so copyBeside adds one to devices if there is none yet.
+// records the temporary file in p. It also makes sure that devices has an open directory on
+// the destination's file system, which the caller needs to sync that file system.
 func (a *applier) copyBeside(p *placement, devices map[uint64]*os.File) error {
 	parent, err := a.openParent(p.item, p.entry.Path, true)
 	if err != nil {

@@ -14,20 +14,22 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// This file handles synchronised files that are links or mounts. A rename can't replace
-// their content, and their changes cause no event in their directory.
+// This file handles synchronised files that are symbolic links or mount points. They need
+// special care: Apply can't replace their content by a rename, and Watch must poll them,
+// because their changes cause no event in their directory.
 
 // statTarget puts the metadata of a linked or mounted file into w.stat.
 func (w *walker) statTarget(dir *sharedFD, path string) error {
 	if err := fstatat(dir.fd, lastName(path), &w.stat, 0); err != nil {
 		return err
 	}
-	at, err := confine.Locate(w.root, path) // refuses some links
+	at, err := confine.Locate(w.root, path) // only to check that package confine allows this link
 	at.Close()
 	return err
 }
 
-// pollIfElsewhere makes changedElsewhere check a synchronised file that is a link or a mount.
+// pollIfElsewhere adds path to the files that changedElsewhere polls, if it is a
+// synchronised file and a link or a mount.
 func (w *watch) pollIfElsewhere(path string, kind fs.FileMode) {
 	if kind != fs.ModeSymlink && !w.mounted[lastName(path)] {
 		return
@@ -47,7 +49,8 @@ func (w *watch) changedElsewhere() (changed bool) {
 	return changed
 }
 
-// stampOfTarget returns the zero stamp for a missing file.
+// stampOfTarget returns the stamp of a file, following links. It returns the zero stamp if
+// the file is missing.
 func (t *Tree) stampOfTarget(path string) stamp {
 	var st unix.Stat_t
 	if fstatat(int(t.dir.Fd()), path, &st, 0) != nil {
@@ -60,7 +63,7 @@ func (t *Tree) stampOfTarget(path string) stamp {
 // the outcome. It returns false for any other destination.
 func (a *applier) writeElsewhere(p placement) bool {
 	path := p.entry.Path
-	parent, err := a.openParent(p.item, path, false) // refuses links to directories
+	parent, err := a.openParent(p.item, path, false) // fails if a parent directory is a link
 	var st unix.Stat_t
 	if err != nil || fstatat(parent.fd(), lastName(path), &st, unix.AT_SYMLINK_NOFOLLOW) != nil {
 		return false
@@ -90,9 +93,9 @@ func (a *applier) writeElsewhere(p placement) bool {
 	return true
 }
 
-// isContested reports whether a link shares its target with another synchronised path that
-// must get different content or be deleted. Writing through the link would undo that path's
-// update in every round.
+// isContested reports whether the target of a link is also reached by another synchronised
+// path, which must get different content or be deleted. Apply must not write through such a
+// link, or the two paths would overwrite each other in every round.
 func (a *applier) isContested(link string) bool {
 	if _, err := os.Stat(filepath.Join(a.home, link)); errors.Is(err, fs.ErrNotExist) {
 		return a.leadsInside(link)
@@ -103,7 +106,7 @@ func (a *applier) isContested(link string) bool {
 	return a.contested[link]
 }
 
-// leadsInside reports whether the missing target of a link would be a synchronised file.
+// leadsInside reports whether a dangling link points to a path that is synchronised.
 func (a *applier) leadsInside(link string) bool {
 	at, err := confine.Locate(a.root, link)
 	if err != nil {

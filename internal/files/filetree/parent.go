@@ -44,8 +44,8 @@ func openSubdir(parent *os.Root, name string) (*os.Root, error) {
 	if !entry.IsDir() {
 		return nil, syscall.ENOTDIR
 	}
-	// The name may have been replaced since Lstat. "/." keeps OpenRoot from blocking on
-	// a FIFO, and SameFile detects a link.
+	// Guard against the directory being replaced after Lstat: the suffix "/." keeps
+	// OpenRoot from blocking on a FIFO, and the SameFile check below detects a link.
 	dir, err := parent.OpenRoot(name + "/.")
 	if err != nil {
 		return nil, withoutPath(err)

@@ -38,7 +38,7 @@ func (a *applier) removeExtra(i int) {
 	case err == nil:
 		a.done.Removed++
 	case errors.Is(err, fs.ErrNotExist), isErrno(err, syscall.ENOTDIR, syscall.EISDIR):
-		// The file doesn't exist.
+		// The file is already gone, which isn't a problem.
 	default:
 		a.problem(ClassExtra, e.Path, err)
 	}

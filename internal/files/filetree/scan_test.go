@@ -333,7 +333,7 @@ func TestScan_EqualsAFreshScan(t *testing.T) {
 						f.Close()
 					}
 				case "remove":
-					if _, err := os.Lstat(path); err == nil { // RemoveAll would block if a parent is a FIFO
+					if _, err := os.Lstat(path); err == nil { // check first: RemoveAll would block if a parent is a FIFO
 						os.RemoveAll(path)
 					}
 				case "mkdir":

@@ -99,7 +99,7 @@ type Tree struct {
 	hashBuffers sync.Pool // reusable *hashBuffer values
 	windows     racyWindows
 	beneathOpener
-	// mounted holds the last element of each mount point. A file with such a name may be a
+	// mounted holds the base names of all mount points. A file with such a name may be a
 	// mount, and is treated like a link.
 	mounted map[string]bool
 

@@ -137,8 +137,8 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 		return true
 	}
 	if event.Op == fsnotify.Chmod {
-		// Only the attributes have changed, so the file may have become readable or
-		// unreadable. Record the change, but leave it to the next periodic scan.
+		// A change of attributes may make the file readable or unreadable. Record the
+		// change for Quiet, but don't notify: the next periodic scan will find it.
 		if _, err := w.opts.Items.Match(rel); err == nil || w.inside(rel) {
 			w.markChanged()
 		}

@@ -216,7 +216,8 @@ func TestWatch_FailureIsLoggedOnce(t *testing.T) {
 	}
 }
 
-// A directory that root creates is watched as soon as it becomes readable.
+// An unreadable directory, such as one that root has just created, is watched as soon as it
+// becomes readable.
 func TestWatch_DirectoryThatBecomesReadable(t *testing.T) {
 	h := newHome(t).write("etc/rules/dir/below/a", "1")
 	check.Must(h.t, os.Chmod(h.path("etc/rules/dir"), 0))
@@ -307,7 +308,7 @@ func TestWatch_QuietUntilChange(t *testing.T) {
 	if tree.Quiet(before) {
 		t.Error("quiet, but a file was written")
 	}
-	for !tree.Quiet(time.Now()) { // creating and writing the file are two events
+	for !tree.Quiet(time.Now()) { // wait for the last event: the creation and the write cause one each
 		<-tick.C
 	}
 	cancel()

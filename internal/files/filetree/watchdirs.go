@@ -46,7 +46,7 @@ func (w *watch) addRoots() {
 		if exists := w.addPath(item.Dir()); exists && item.Recursive {
 			w.addBelow(item.Dir())
 		} else if exists {
-			entries, _ := os.ReadDir(filepath.Join(w.home, item.Dir())) // a scan reports the error
+			entries, _ := os.ReadDir(filepath.Join(w.home, item.Dir())) // ignore the error: the next scan reports it
 			for _, e := range entries {
 				w.pollIfElsewhere(item.Dir()+"/"+e.Name(), e.Type())
 			}

@@ -87,8 +87,8 @@ func FuzzRead(f *testing.F) {
 		}
 		want, ok := oracle(data)
 		if err != nil {
-			// Read is stricter than the oracle about duplicates, invalid UTF-8, depth
-			// and length.
+			// Read may reject input that the oracle accepts, but only because of
+			// duplicates, invalid UTF-8, depth or length.
 			plain := bytes.IndexByte(data, '\\') < 0 && bytes.IndexFunc(data, func(r rune) bool { return r > 126 }) < 0
 			if ok && plain && len(data) < 4000 && !strings.Contains(err.Error(), "twice") && !strings.Contains(err.Error(), "deep") &&
 				!strings.Contains(err.Error(), "out of range") {
