@@ -44,7 +44,7 @@ func ParseAddress(text string) (Address, error) {
 		return Address{}, ErrAddress
 	case ip.Is4():
 		return address4(text, ip, mask, isNet)
-	case strings.ContainsAny(bare, ".%"), isNet && bare == "::": // Wazuh rejects ::/64 but accepts 0::/64
+	case strings.ContainsAny(bare, ".%"), isNet && bare == "::": // like Wazuh, reject ::/64 but accept 0::/64
 		return Address{}, ErrAddress
 	default:
 		return address6(ip, mask, isNet)
@@ -63,7 +63,7 @@ func address4(text string, ip netip.Addr, mask string, isNet bool) (Address, err
 			return Address{}, ErrAddress
 		}
 		if length, ok = maskLength(netmask.As4()); !ok {
-			return a, nil // Wazuh drops a mask that isn't contiguous
+			return a, nil // like Wazuh, ignore a netmask that isn't contiguous
 		}
 	}
 	if length < ip.BitLen() {
@@ -100,7 +100,7 @@ func address6(ip netip.Addr, mask string, isNet bool) (Address, error) {
 		return Address{}, ErrAddress
 	}
 	if length == 0 {
-		return a, nil // Wazuh drops a prefix length of 0
+		return a, nil // like Wazuh, ignore a prefix length of 0
 	}
 	a.Requested += "/" + strconv.Itoa(int(length))
 	if int(length) < ip.BitLen() {

@@ -25,11 +25,11 @@ type Answer struct {
 	Held    *HeldKey // may accompany a Refusal with CodeSuperseded
 }
 
-// HeldKey describes an unconfirmed key that a worker's request would replace
-// (docs/internals/extensions.md#the-order-of-requests).
+// HeldKey describes a key that a worker's request would replace, and whose delivery to its
+// agent isn't confirmed yet (docs/internals/extensions.md#the-order-of-requests).
 type HeldKey struct {
 	ID  string
-	Age time.Duration // the key's request is at least this old; sent in whole milliseconds
+	Age time.Duration // minimum age of the request for which the key was issued; sent in whole milliseconds
 	Own bool          // the key was issued to an earlier attempt of the same request
 }
 
@@ -64,7 +64,7 @@ type agentJSON struct {
 // JSON encodes the answer for the socket. The result contains the key in clear text.
 func (a Answer) JSON() []byte {
 	switch r := a.Refusal; {
-	case r != nil && r.Code == 0: // refusals meant for the enrolment port have no error code
+	case r != nil && r.Code == 0: // a refusal of the enrolment port has no error code, so send CodeInternal
 		return compact(refusedJSON{CodeInternal, r.Text})
 	case r != nil && a.Held != nil:
 		return compact(supersededJSON{refusedJSON{r.Code, r.Text}, heldJSON{a.Held.ID, a.Held.Age.Milliseconds(), a.Held.Own}})

@@ -89,7 +89,8 @@ func SplitGroups(text string) []string {
 }
 
 // IsPlainGroup reports whether a group's name has only letters, digits, '.', '_' and '-',
-// and isn't "." or "..". Later releases require that of the groups of a new agent.
+// and isn't "." or "..". Later Wazuh releases let a new agent request only groups with such
+// names.
 func IsPlainGroup(name string) bool {
 	return plainGroup.MatchString(name) && name != "." && name != ".."
 }

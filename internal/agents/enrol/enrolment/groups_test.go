@@ -62,7 +62,7 @@ func TestCheckGroups(t *testing.T) {
 	}
 }
 
-// Duplicates are removed among the first 127 names only.
+// SplitGroups removes duplicates only among the first 127 group names.
 func TestSplitGroups_ManyNames(t *testing.T) {
 	names := make([]string, 200)
 	for i := range names {

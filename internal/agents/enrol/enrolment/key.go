@@ -13,7 +13,8 @@ import (
 const (
 	// keyBytes is the number of random bytes in a key.
 	keyBytes = 32
-	// taggedDigits is the number of random digits, 192 bits, in a key of NewKeyFor.
+	// taggedDigits is the number of random hexadecimal digits (192 bits) in a key that
+	// NewKeyFor returns.
 	taggedDigits = 48
 )
 
@@ -37,7 +38,7 @@ func NewKeyFor(request string) (agent.Secret, error) {
 	return tagged(key.Reveal()[:taggedDigits], request), nil
 }
 
-// IssuedTo reports whether NewKeyFor has made key for the given request.
+// IssuedTo reports whether NewKeyFor generated key for the given request id.
 func IssuedTo(key agent.Secret, request string) bool {
 	text := key.Reveal()
 	return request != "" && len(text) > taggedDigits && key.Equal(tagged(text[:taggedDigits], request))

@@ -95,7 +95,7 @@ func (l *lineReader) part(prefix, word string, size int, ends string) (value str
 		}
 		value = value[:min(len(value), size)]
 	} else {
-		value = "" // no opening quote: like Wazuh, skip one byte in its place
+		value = "" // the opening quote is missing: like Wazuh, skip one byte and expect the closing quote
 	}
 	end := len(prefix) + 1 + len(value)
 	if end >= len(l.rest) || l.rest[end] != '\'' {
@@ -141,9 +141,9 @@ func (l *lineReader) address(peer netip.Addr, ofPeer bool) (string, error) {
 	return a.Requested, nil
 }
 
-// IsTooNew reports whether a manager of the given release refuses an agent's version, such
-// as "v4.8.0", unless allow_higher_versions is set. Only the first two numbers count; a
-// missing or malformed number is 0.
+// IsTooNew reports whether an agent's version, such as "v4.8.0", is too new for a manager
+// of the given release that doesn't set allow_higher_versions. It compares only the major
+// and minor numbers, and treats a missing or malformed number as 0.
 func IsTooNew(version string, own release.Release) bool {
 	major, minor := versionNumbers(version)
 	return own.ChecksAgentVersions() && !own.Since(major, minor, 0)

@@ -40,10 +40,11 @@ type Arguments struct {
 	Purge   bool
 	Held    bool // Testudo extension: the sender will confirm delivery of the key
 
-	// Testudo extension (docs/internals/extensions.md#the-order-of-requests).
+	// The fields below are a Testudo extension. They keep an old request from replacing a
+	// newer one's key (docs/internals/extensions.md#the-order-of-requests).
 	Request  string        // the Origin.ID of the agent's request
 	Age      time.Duration // how long ago the sender received that request; sent in whole milliseconds
-	Replaces []string      // ids of held keys that weren't issued to a later request
+	Replaces []string      // ids of agents whose unconfirmed keys this request may replace; see HeldKey
 }
 
 // messageJSON and its nested types list their members in the same order as Wazuh.

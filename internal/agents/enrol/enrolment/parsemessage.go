@@ -98,7 +98,8 @@ func (a *Arguments) readAddition(o object) *Refusal {
 	return a.readKeyFields(o)
 }
 
-// readOrder reads the arguments with which a master puts requests in order.
+// readOrder reads the arguments "request", "age" and "replaces". The master uses them to
+// tell which of two conflicting requests is newer.
 func (a *Arguments) readOrder(o object) {
 	request, _ := o.get("request")
 	a.Request, _ = text(request)

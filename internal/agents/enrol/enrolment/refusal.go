@@ -12,7 +12,7 @@ const (
 	// ErrorPrefix starts every reply that refuses an agent.
 	ErrorPrefix = "ERROR: "
 
-	// TextUnable follows each refusal
+	// TextUnable is the fixed message that an agent receives after the reason for a refusal
 	// (docs/internals/enrolment-messages.md#the-reply).
 	TextUnable = ErrorPrefix + unable
 	unable     = "Unable to add agent"
@@ -106,8 +106,9 @@ func (r *Refusal) Messages(own release.Release) [][]byte {
 	return [][]byte{r.Line(), []byte(TextUnable)}
 }
 
-// SplitRefusal returns the texts in one of the Messages, given without ErrorPrefix, so that
-// a client gets the same texts from every release.
+// SplitRefusal splits a refusal message into the reason and "Unable to add agent", if the
+// server has joined the two (see Refusal.Messages). A client thus gets the same texts from
+// every release. Pass message without ErrorPrefix.
 func SplitRefusal(message string) []string {
 	if reason, joined := strings.CutSuffix(message, ". "+unable); joined {
 		return []string{reason, unable}
@@ -140,7 +141,7 @@ func TooManyGroups() *Refusal {
 // UnknownGroup returns the refusal for a group that has no directory in etc/shared.
 func UnknownGroup(name string) *Refusal { return refusal("Invalid group: ", name) }
 
-// InvalidGroup returns the refusal for a group whose name later releases don't allow.
+// InvalidGroup returns the refusal for a group name that IsPlainGroup rejects.
 func InvalidGroup(name string) *Refusal { return refusal("Invalid group name: ", name) }
 
 // InternalError returns the refusal for a key that couldn't be stored.

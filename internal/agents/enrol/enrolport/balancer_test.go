@@ -38,8 +38,8 @@ func TestServer_BehindLoadBalancer(t *testing.T) {
 	}
 }
 
-// With few descriptors, many agents still enrol in turn, and silent connections are
-// evicted.
+// With very few file descriptors, the server evicts silent connections, and many agents can
+// still enrol one after another.
 func TestServer_FewDescriptors(t *testing.T) {
 	budget := descriptors.New(8, nil, slog.New(slog.DiscardHandler))
 	p := open(t, func(c *Config) { c.Descriptors = budget })

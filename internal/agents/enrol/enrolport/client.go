@@ -93,7 +93,8 @@ func NewClient(cfg ClientConfig) (*Client, error) {
 		// Offer the same curves as Wazuh agents, so that the server sees a realistic
 		// handshake.
 		CurvePreferences: []tls.CurveID{tls.X25519, tls.CurveP256, tls.CurveP384},
-		// Send the request as one TLS record: Wazuh servers read only the first record.
+		// Send the request as one TLS record, because Wazuh servers read only the first
+		// record.
 		DynamicRecordSizingDisabled: true,
 		// Skip Go's own check, which rejects certificates without subject alternative
 		// names. If a CA is configured, our function verify checks the certificate

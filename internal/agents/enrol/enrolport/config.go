@@ -76,8 +76,8 @@ type Config struct {
 	Log       *slog.Logger     // may be nil
 	Metrics   *status.Registry // may be nil
 
-	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
-	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
+	Descriptors *descriptors.Budget // may lower Connections if file descriptors are scarce; may be nil
+	Proxy       *proxy.Gate         // reads the client's address from a load balancer's PROXY header; may be nil
 }
 
 func (c Config) withDefaults() Config {

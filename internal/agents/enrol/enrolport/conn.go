@@ -199,7 +199,7 @@ func (s *Server) answer(ctx context.Context, c *conn, secured *tls.Conn, line []
 	var registration Registration
 	if err == nil {
 		request.Origin = enrolment.NewOrigin(c.accepted, func() bool {
-			return c.setDeadline(time.Now().Add(writeTime)) == nil && wire.peerGone() // the deadline for reading may have passed
+			return c.setDeadline(time.Now().Add(writeTime)) == nil && wire.peerGone() // renew the deadline first: the read deadline may have passed, and peerGone writes
 		})
 		s.report.requested(c.peer, request.Name)
 		registration, err = s.register(ctx, c, request)
@@ -244,7 +244,7 @@ func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (res
 	}
 	s.stats.refused.Add(1)
 	if err := s.write(c, secured, refusal.Messages(s.cfg.Line.Release.Get())...); err == nil {
-		_ = s.linger(c) // it doesn't matter whether a refusal arrives
+		_ = s.linger(c) // ignore the error: we don't track whether a refusal arrives
 	}
 	if !isRefusal {
 		return "error"
@@ -319,10 +319,10 @@ func (s *Server) noRequest(c *conn, err error) {
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		s.stats.silent.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "silent")
-		if c.heard.Load() { // not just a port probe
+		if c.heard.Load() { // log only if the peer sent data, so that port probes aren't logged
 			s.report.note(slog.LevelInfo, "incomplete", c.peer, "A connection to the enrolment port ended without a request; an agent will try again.")
 		}
-	default: // includes agents that reject our certificate after a TLS 1.3 handshake
+	default: // a TLS failure; in TLS 1.3, an agent may reject our certificate after the handshake
 		s.stats.noTLS.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "no tls")
 		s.report.noTLS(c.peer, err)

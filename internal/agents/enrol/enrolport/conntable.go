@@ -14,13 +14,13 @@ import (
 type connTable struct {
 	admit.Conns[*conn]
 	share    *descriptors.Share
-	entering sync.Mutex // locked by enter, so that a concurrent call can't take the slot it has just freed
+	entering sync.Mutex // serialises enter, so that no call takes the slot that another has just freed
 	stopping atomic.Bool
 }
 
-// If descriptors are short, a crowd of real agents can fill the table. A new connection
-// then waits until another one ends or has been idle for idleGrace. A connection that has
-// sent nothing is evicted sooner.
+// When file descriptors are scarce, legitimate agents alone can fill the table, so enter
+// doesn't evict at once. It polls every roomPoll until a connection ends or has been idle
+// for idleGrace. A connection that has sent nothing is evicted sooner.
 const (
 	idleGrace = time.Second
 	roomPoll  = 2 * time.Millisecond

@@ -1,16 +1,15 @@
 package enrolport
 
-// recordData is the first byte of a TLS record with application data, and so of every
-// answer.
+// recordData is the first byte of a TLS application-data record. Every answer to an agent
+// therefore starts with it.
 const recordData = 0x17
 
-// peerGone reports whether the peer has certainly disconnected. It must not be called
-// during or after the writing of the answer.
+// peerGone reports whether the peer has certainly disconnected. Call it only before the
+// answer is written.
 //
-// A peer that has closed the connection looks like a peer that has half-closed it and still
-// waits, until it receives data: then only the fully closed peer resets the connection. So
-// peerGone sends such a peer the first byte of the answer in advance. This call or a later
-// one sees the reset.
+// A closed connection looks the same as a half-closed one whose peer is still waiting. To
+// tell them apart, peerGone sends the first byte of the answer early: only a fully closed
+// peer responds with a reset. This call or a later one sees that reset.
 func (b *peekedConn) peerGone() bool {
 	if !peerEnded(b.TCPConn) {
 		return false

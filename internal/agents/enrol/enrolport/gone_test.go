@@ -31,7 +31,7 @@ func TestServer_NoticesThatAClientHasGone(t *testing.T) {
 	c := p.dialTLS(t)
 	io.WriteString(c, "OSSEC A:'web-01'\n")
 	<-inside
-	c.Close() // as after a timeout: this sends no reset
+	c.Close() // close without a TCP reset, like an agent that has timed out
 	p.registrar.wait(t, "lost web-01")
 }
 

@@ -37,7 +37,7 @@ func newReporter(log *slog.Logger, metrics *status.Registry) *reporter {
 	return &reporter{log: log, requests: rate.NewLimiter(linesPerSecond, linesAtOnce), dropped: dropped.New(log, metrics)}
 }
 
-// note reports a connection that ends without a whole request.
+// note logs a connection that ended without a complete request.
 func (r *reporter) note(level slog.Level, reason string, peer netip.AddrPort, line string, attrs ...slog.Attr) {
 	address := peer.Addr().String()
 	r.dropped.Note(level, "enrolment "+reason, address, line, append(attrs, slog.String("address", address))...)

@@ -203,7 +203,7 @@ func isTemporary(err error) bool {
 func (s *Server) admit(nc *net.TCPConn) *conn {
 	peer := withoutZone(proxy.Peer(nc))
 	c := &conn{net: nc, peer: peer}
-	if !s.cfg.Proxy.Trusts(peer.Addr()) && !s.allow(c) { // handshake checks the client of a load balancer
+	if !s.cfg.Proxy.Trusts(peer.Addr()) && !s.allow(c) { // behind a load balancer, Server.handshake applies the rate limit to the real client
 		return nil
 	}
 	evicted, ok := s.conns.enter(c)

@@ -121,8 +121,8 @@ func TestFile_ManyAtOnce(t *testing.T) {
 	}
 }
 
-// "7" and "007" are the same id, whether the other spelling is in the file or earlier
-// in the list.
+// Import treats "7" and "007" as the same id. It refuses an agent if the other spelling is
+// in client.keys or earlier in the imported list.
 func TestFile_ImportsNoIDTwice(t *testing.T) {
 	dir := newHome(t, "master", "007 web-01 any k7\n009 !old any k9\n")
 	keys := open(t, dir, keyadmin.File)

@@ -54,7 +54,7 @@ func (s socketKeys) explain(err error) error {
 func (s socketKeys) add(ctx context.Context, a Addition) (agent.Key, error) {
 	answer, err := s.ask(ctx, enrolment.Message{Function: enrolment.FunctionAdd, Arguments: enrolment.Arguments{
 		Name: a.Name, IP: a.Address, ID: a.ID, Key: a.Key, Groups: a.Groups,
-		Force: &enrolment.Force{Enabled: a.Replace}, // Force has no conditions, so Replace always removes a conflicting agent
+		Force: &enrolment.Force{Enabled: a.Replace}, // set no conditions, so that Replace always removes a conflicting agent
 	}})
 	if err != nil {
 		return agent.Key{}, err

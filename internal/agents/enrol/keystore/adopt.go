@@ -15,20 +15,21 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// takeover describes the keys that a store has adopted from an earlier term. It doesn't
-// change after Open.
+// takeover describes the keys that a newly elected master's store has loaded from the
+// ledger, where earlier masters committed them. It doesn't change after Open.
 type takeover struct {
 	at     time.Time // zero if the store has read its keys from client.keys
-	serial uint64    // the highest serial number among the adopted lines
+	serial uint64    // the highest line.serial among the lines loaded from the ledger
 
 	undelivered []Entry
 }
 
-// TookOver returns when Open adopted the keys of an earlier term from the ledger. It
-// returns false if the store has no ledger, or has imported client.keys into it.
+// TookOver returns the time at which Open loaded the earlier masters' keys from the ledger.
+// ok is false if the store has no ledger, or if Open filled the ledger from client.keys.
 func (s *Store) TookOver() (at time.Time, ok bool) { return s.takeover.at, !s.takeover.at.IsZero() }
 
-// Inherited reports whether the agent with the given id was added in an earlier term.
+// Inherited reports whether the agent with the given id was added before this master was
+// elected.
 func (s *Store) Inherited(id string) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -68,7 +69,7 @@ func (s *Store) adopt() error {
 	if err != nil {
 		return err
 	}
-	var parsing sync.WaitGroup // the cluster has no master meanwhile, so use a second core
+	var parsing sync.WaitGroup // parse in parallel, because the cluster has no master until this finishes
 	parsing.Go(func() { s.t, _ = parseTable(text) })
 	committed := s.committedLines()
 	parsing.Wait()
@@ -81,13 +82,13 @@ func (s *Store) adopt() error {
 		}
 	}
 	m, err := readMark(s.root)
-	if err != nil { // the ledger's data replaces a damaged state file
+	if err != nil { // delete a damaged state file; it is rewritten from the ledger's data below
 		if err := s.root.Remove(markPath); err != nil {
 			return err
 		}
 	}
-	// This node may have seen higher ids than the ledger if the ledger was restored from a
-	// backup.
+	// Also consider the ids that this node has seen, so that none is reused. They can
+	// exceed the ledger's highest id if the ledger was restored from a backup.
 	s.highest = min(max(agentrecord.Highest(s.o.Ledger), s.t.highest, m.Highest), maxID)
 	if err := s.writeMark(s.highest); err != nil {
 		return err
@@ -119,9 +120,9 @@ func (s *Store) committedLines() (lines []line) {
 	return lines
 }
 
-// replaceTable drops the lines of s.t that the ledger lacks, and appends the ledger's
-// lines that s.t lacks (absent). If that drops a key which no master can have issued, it
-// first saves text, the content of the file.
+// replaceTable makes s.t match the ledger. It drops the uncommitted lines and appends
+// absent, the ledger's lines that s.t lacks. If a dropped key was added by hand (see
+// hasOwnKey), it saves a backup of text, the content of client.keys.
 func (s *Store) replaceTable(text string, absent []line) error {
 	old, t := s.t, newTable(len(s.t.lines)+len(absent))
 	for _, l := range old.lines {
@@ -145,9 +146,10 @@ func (s *Store) replaceTable(text string, absent []line) error {
 	return nil
 }
 
-// hasOwnKey reports whether own has a key that the masters can't have issued: its id is
-// above highest, or has another key in their table. Any other key that they lack may have
-// been purged since own was written.
+// hasOwnKey reports whether the local table (own) has a key that no master can have issued.
+// That is so if the agent's id is above highest, or if the masters' table has a different
+// key for that id. Other keys that the masters' table lacks are ignored, because a master
+// may have purged them.
 func hasOwnKey(own, masters *table, highest int) bool {
 	return slices.ContainsFunc(own.lines, func(l line) bool {
 		if l.kind != live || !isUncommitted(l) {
@@ -178,15 +180,16 @@ func (l *line) takeRecord(committed *line) {
 	l.serial, l.added, l.undelivered = committed.serial, committed.added, committed.undelivered
 }
 
-// matchLines calls takeRecord on each of lines for which known has a line with the same
-// text. It returns the lines of known that are left over.
+// matchLines pairs the elements of lines with the committed lines (known) that have the
+// same text, and copies their ledger fields with takeRecord. It returns the committed lines
+// that found no match.
 func matchLines(lines, known []line) (left []line) {
 	same := 0
 	for ; same < min(len(lines), len(known)) && lines[same].text == known[same].text; same++ {
 		lines[same].takeRecord(&known[same])
 	}
 	lines, known = lines[same:], known[same:]
-	byText := make(map[string][]int, len(known)) // a file may repeat a line
+	byText := make(map[string][]int, len(known)) // maps a text to several positions, because a file may repeat a line
 	for i := range known {
 		byText[known[i].text] = append(byText[known[i].text], i)
 	}

@@ -93,7 +93,7 @@ func TestAdd_FullDisk(t *testing.T) {
 	wantFile(t, dir, layout.Keys, answered.String())
 	wantFile(t, dir, layout.AgentTimestamps, stampsOf(s))
 
-	// A removal needs space for a second copy of the file, so it fails.
+	// A removal must fail too, because it needs space for a second copy of the file.
 	first, _ := s.ByID("001")
 	if _, err := s.Remove(t.Context(), "001", true); !errors.Is(err, unix.ENOSPC) {
 		t.Fatal(err)

@@ -8,14 +8,15 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// The ledger marks a new key as undelivered until its agent is known to have it, so that
-// the next master knows which agents may ask again. A mark is cleared with the next commit,
-// or at the next periodic check.
+// The ledger marks a new key as undelivered until the agent is known to have received it.
+// After a failover, the new master lets the marked agents enrol again. A mark is cleared by
+// the next commit or the next periodic check.
 
-// maxDeliveries limits the marks that one commit clears.
+// maxDeliveries is the maximum number of "undelivered" marks that one commit clears.
 const maxDeliveries = 10_000
 
-// delivery is a key whose mark is to be cleared.
+// delivery is a request to clear an entry's "undelivered" mark in the ledger once the time
+// due has come.
 type delivery struct {
 	entry Entry
 	due   time.Time
@@ -49,20 +50,22 @@ func (q *deliveryQueue) takeDue() (due []Entry) {
 	return due
 }
 
-// Delivered clears the mark that Addition.Undelivered has set for e, once delay has
-// passed. It doesn't wait, and does nothing without a ledger.
+// Delivered records that e's agent has its key: after delay, the store clears the ledger's
+// "undelivered" mark (see Addition.Undelivered). Delivered doesn't block, and does nothing
+// without a ledger.
 func (s *Store) Delivered(e Entry, delay time.Duration) {
 	if s.o.Ledger != nil {
 		s.deliveries.add(delivery{e, time.Now().Add(delay)})
 	}
 }
 
-// Undelivered returns the entries that were marked as undelivered when Open adopted them
-// from an earlier term.
+// Undelivered returns the entries that earlier masters left marked as undelivered in the
+// ledger. The list doesn't change after Open.
 func (s *Store) Undelivered() []Entry { return s.takeover.undelivered }
 
-// deliveryChanges returns the changes that clear the marks which are due. They must come
-// first in their commit, because they would restore a line that the commit deletes.
+// deliveryChanges returns the ledger changes that clear the "undelivered" marks which are
+// due. Put them first in a commit: each rewrites a whole line, and so would undo an earlier
+// deletion of that line.
 func (s *Store) deliveryChanges() (changes []ledger.Change) {
 	for _, e := range s.deliveries.takeDue() {
 		if at := s.t.ids.find(s.t.lines, e.ID, nil); at >= 0 && s.t.lines[at].entry().Same(e) {
@@ -74,9 +77,9 @@ func (s *Store) deliveryChanges() (changes []ledger.Change) {
 	return changes
 }
 
-// commitDeliveries clears the marks that are due.
+// commitDeliveries clears the ledger's "undelivered" marks that are due.
 func (s *Store) commitDeliveries(ctx context.Context) {
 	if changes := s.deliveryChanges(); len(changes) > 0 {
-		_ = s.o.Ledger.Commit(ctx, changes...) // fails only at the end of the term
+		_ = s.o.Ledger.Commit(ctx, changes...) // ignore the error: it means that this node is no longer the master
 	}
 }

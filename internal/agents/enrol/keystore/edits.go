@@ -22,7 +22,8 @@ const (
 
 	textReplaced = "This node's client.keys had keys that the masters have removed or never got; it is replaced by the replicated keys."
 
-	// manyKeys is how many keys a damaged-looking file may lose and still be committed.
+	// manyKeys is a threshold of checkAccident: an edit that leaves client.keys cut off or
+	// malformed is still accepted if it loses at most this many keys.
 	manyKeys = 10
 )
 
@@ -30,11 +31,12 @@ const (
 // replicated. The store keeps its entries, and soon restores the file.
 var ErrRejected = errors.New("the edit of client.keys isn't replicated")
 
-// commitEdit commits t, the content of client.keys after another program has changed it.
-// It returns false if it rejects the edit as an accident, and then sets s.rejected.
+// commitEdit commits t to the ledger; t is client.keys as another program has edited it. If
+// the edit looks like an accident, commitEdit sets s.rejected and returns false.
 //
-// The groups of agents that lost their keys stay in the ledger until their database rows
-// are deleted, so that no agent loses its groups because of a half-saved file.
+// It doesn't delete the groups of agents that the edit removes, so that a half-saved file
+// can't cost an agent its groups. They stay in the ledger until the agent's database row is
+// deleted.
 func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err error) {
 	if s.rejected = s.checkAccident(t, s.t); errors.Is(s.rejected, ErrRejected) {
 		return false, nil
@@ -61,8 +63,9 @@ func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err er
 	return true, nil
 }
 
-// checkAccident returns an error that wraps ErrRejected if edit, which s.parse has just
-// read, seems to have lost the keys of committed by accident.
+// checkAccident compares an edited client.keys with the committed keys. It returns an error
+// that wraps ErrRejected if the edit seems to have lost keys by accident. edit must come
+// from the latest call of s.parse.
 func (s *Store) checkAccident(edit, committed *table) error {
 	switch lost := committed.live - edit.live; {
 	case edit.live == 0 && lost > 0:
@@ -92,8 +95,9 @@ func (s *Store) restore(ctx context.Context) error {
 	return s.overwrite(s.t)
 }
 
-// overwrite makes t, which is committed, the content of the store and of client.keys. It
-// keeps a new edit of the file if it can. Otherwise it saves a copy of the edit.
+// overwrite writes the committed table t to client.keys and makes it the store's table. If
+// another program has just edited the file, overwrite merges that edit, or saves a backup
+// of it if merging fails.
 func (s *Store) overwrite(t *table) error {
 	s.emptied.Store(t.live == 0) // set first, so that Emptied is right as soon as the new file is visible
 	err := errMoved
@@ -111,7 +115,7 @@ func (s *Store) overwrite(t *table) error {
 	return nil
 }
 
-// writeTable is one attempt of overwrite.
+// writeTable makes one attempt to write t to client.keys, for [Store.overwrite].
 func (s *Store) writeTable(t *table) error {
 	touched, err := s.file.modified()
 	if err != nil {
@@ -151,7 +155,7 @@ func (s *Store) undoEdit() error {
 // saveUndone saves a version of client.keys in layout.UndoneDir and returns the copy's
 // path. It deletes all but the newest maxUndone copies.
 func (o *Options) saveUndone(root confine.Dir, text string) (name string, err error) {
-	const unique = 4 // random characters that separate the copies of one second
+	const unique = 4 // number of random characters that distinguish copies made in the same second
 	name = path.Join(layout.UndoneDir, undonePrefix+o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])
 	if err = root.MkdirAll(layout.UndoneDir, 0o750); err == nil {
 		_, err = o.replace(root, name, strings.NewReader(text), true)
@@ -162,7 +166,7 @@ func (o *Options) saveUndone(root confine.Dir, text string) (name string, err er
 	copies, _ := fs.Glob(root.FS(), path.Join(layout.UndoneDir, undonePrefix+"*")) // sorted; fails only for a bad pattern
 	for _, old := range copies[:max(0, len(copies)-maxUndone)] {
 		if old != name {
-			_ = root.Remove(old) // the next copy tries again
+			_ = root.Remove(old) // if this fails, the next call of saveUndone tries again
 		}
 	}
 	return name, nil

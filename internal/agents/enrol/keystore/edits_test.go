@@ -137,7 +137,7 @@ func TestLedger_AnEditDuringACommit(t *testing.T) {
 				var l ledgertest.Ledger
 				root, dir := homeInMemory(t)
 				write(t, dir, layout.Keys, a+b)
-				check.Must(t, root.Chtimes(layout.Keys, time.Unix(1, 0), time.Unix(1, 0))) // so that the edit changes the time
+				check.Must(t, root.Chtimes(layout.Keys, time.Unix(1, 0), time.Unix(1, 0))) // backdate the file, so that the edit changes its modification time
 				lease := &busyLease{Lease: l.Elect()}
 				s, _ := start(t, root, Options{Ledger: lease})
 				lease.during = func() {

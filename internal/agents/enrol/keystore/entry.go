@@ -41,7 +41,8 @@ type Addition struct {
 	// them together with the key.
 	Groups []string
 
-	// Undelivered marks the key in the ledger until Store.Delivered is called.
+	// Undelivered marks the key in the ledger as not yet received by its agent, until
+	// Store.Delivered is called.
 	Undelivered bool
 }
 

@@ -75,7 +75,7 @@ func (s *Store) cleanTemporary() {
 	for _, name := range []string{layout.Keys, layout.AgentTimestamps} {
 		at, err := confine.Locate(s.root, name)
 		if err != nil {
-			continue // reading the file reports the link
+			continue // skip a bad link: the error is reported when the file is read
 		}
 		dir, base := path.Split(at.Name)
 		entries, err := fs.ReadDir(at.Dir.FS(), path.Clean(dir))
@@ -97,7 +97,7 @@ func (s *Store) cleanTemporary() {
 func (s *Store) parse(text string) *table {
 	t, bad := parseTable(text)
 	s.unreadable, s.untidy = nil, t.untidy
-	if t.untidy { // the table must match the file as it will be rewritten
+	if t.untidy { // parse the cleaned text instead, because the file will be rewritten that way
 		t, bad = parseTable(agent.CleanKeys(text))
 	}
 	if len(bad) > 0 {
@@ -196,7 +196,7 @@ func (s *Store) reload(ctx context.Context) error {
 //   - add a missing final newline, so that crash recovery doesn't remove the last key
 //   - record a new highest id in the state file, so that no id is reused after a crash
 func (s *Store) refresh(ctx context.Context) {
-	restore := s.needsRestoring() // noticed earlier, so an editor has had time to finish
+	restore := s.needsRestoring() // decide before checking the file again, so that an editor gets one interval to finish
 	touched, err := s.file.modified()
 	switch {
 	case restore && s.unreadable == nil:

@@ -89,7 +89,8 @@ func (l *Local) Forget(id string) {
 	delete(l.learned, id)
 }
 
-// Expected returns the agents whose keys the master's file may not have yet.
+// Expected returns the ids of the agents that Learn has added and the master's client.keys
+// may still lack.
 func (l *Local) Expected() map[agent.ID]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

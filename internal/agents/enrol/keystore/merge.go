@@ -11,8 +11,9 @@ import (
 
 var errEditConflict = errors.New("it concerns an agent that was added or removed at the same moment")
 
-// mergeEdit applies the difference between s.t and next, which is committed, to the edited
-// client.keys. It leaves the file alone and sets s.rejected if the edit can't be kept.
+// mergeEdit applies a committed batch to a client.keys that another program has edited
+// meanwhile. The batch is the difference between s.t and next. If the edit can't be kept,
+// mergeEdit sets s.rejected and leaves the file alone.
 func (s *Store) mergeEdit(next *table) error {
 	text, err := s.file.read()
 	if err != nil {
@@ -28,7 +29,7 @@ func (s *Store) mergeEdit(next *table) error {
 	defer s.file.forget() // so that the next check reads the edit
 	switch {
 	case len(deleted) == 0 && len(rest.lines) == len(edit.lines):
-		return s.file.append(textOf(added)) // an editor may still be writing to this file
+		return s.file.append(textOf(added)) // append instead of replacing the file, because an editor may still be writing to it
 	case s.file.unterminated:
 		s.rejected = fmt.Errorf("%w: the file was cut off while agents were added or removed", ErrRejected)
 		return nil
@@ -39,8 +40,9 @@ func (s *Store) mergeEdit(next *table) error {
 	return s.file.rewrite(rest)
 }
 
-// checkMerge returns the reason why an edit can't be kept, or nil. edit and committed both
-// lack changed, the lines that the batch has added or deleted.
+// checkMerge returns the reason why an edit of client.keys can't be merged with a batch, or
+// nil. changed holds the lines that the batch adds or deletes. The caller must have removed
+// those lines from edit and committed.
 func (s *Store) checkMerge(edit, committed *table, changed []line) error {
 	if s.unreadable != nil {
 		return fmt.Errorf("%w: %w", ErrRejected, s.unreadable)
@@ -56,7 +58,8 @@ func (s *Store) checkMerge(edit, committed *table, changed []line) error {
 	return s.checkAccident(edit, committed)
 }
 
-// linesNotIn returns the lines of t that other lacks. Both must be committed.
+// linesNotIn returns the lines of t that other lacks. It compares serial numbers, so both
+// tables must have been committed to the ledger.
 func linesNotIn(t, other *table) []line {
 	serials := make(map[uint64]bool, len(other.lines))
 	for i := range other.lines {
@@ -65,7 +68,7 @@ func linesNotIn(t, other *table) []line {
 	return slices.DeleteFunc(slices.Clone(t.lines), func(l line) bool { return serials[l.serial] })
 }
 
-// withoutLines returns a copy of t without the lines that have the text of one of lines.
+// withoutLines returns a copy of t without the given lines, which it compares by text.
 func withoutLines(t *table, lines []line) *table {
 	drop := make(map[string]bool, len(lines))
 	for i := range lines {

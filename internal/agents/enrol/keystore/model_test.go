@@ -214,7 +214,7 @@ func TestStore_ManyAtOnce(t *testing.T) {
 					t.Error(err)
 				}
 				mu.Lock()
-				want[e.ID] = "" // the id stays taken
+				want[e.ID] = "" // keep the removed agent's id in the map, to detect its reuse
 				names[e.Name]--
 				mu.Unlock()
 			}

@@ -14,7 +14,7 @@ type op struct {
 	remove  string // id to remove, if add is nil
 	purge   bool
 	refresh bool // only reload the file; the fields above are unused
-	confirm bool // only take part in a commit to the ledger; see Store.Confirm
+	confirm bool // change nothing, only check that this node is still the master; see Store.Confirm
 
 	result Entry
 	err    error

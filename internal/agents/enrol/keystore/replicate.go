@@ -15,17 +15,18 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// errTermOver is the ErrClosed of a store with a ledger, which is closed when its term
-// ends.
+// errTermOver replaces ErrClosed in a store with a ledger. It also wraps ledger.ErrDeposed,
+// because such a store is closed when the node stops being the master.
 var errTermOver = fmt.Errorf("%w: %w", ErrClosed, ledger.ErrDeposed)
 
 // Replicated reports whether the store commits its changes, and Addition.Groups, to a
 // ledger.
 func (s *Store) Replicated() bool { return s.o.Ledger != nil }
 
-// Confirm returns nil if the results of all earlier lookups were up to date, and
-// ledger.ErrDeposed if another node may have become the master. Call it before refusing
-// a request because of a lookup. Concurrent calls share one commit.
+// Confirm checks with a commit that this node is still the master, which proves that
+// earlier lookups were up to date. It returns ledger.ErrDeposed if another node may have
+// taken over. Call it before refusing a request because of a lookup. Concurrent calls share
+// one commit.
 func (s *Store) Confirm(ctx context.Context) error {
 	if s.o.Ledger == nil {
 		return nil
@@ -116,7 +117,7 @@ func (s *Store) writeCommitted(p *plan, next *table) error {
 		s.emptied.Store(false)
 		err = s.file.append(textOf(p.fresh.lines))
 		switch {
-		case err == nil && s.file.seen != nil: // no other program has interfered
+		case err == nil && s.file.seen != nil: // the append succeeded, and no other program has changed the file
 			s.addLines(p.fresh.lines)
 			return nil
 		case err != nil && !isReplaced(err):
@@ -130,16 +131,17 @@ func (s *Store) writeCommitted(p *plan, next *table) error {
 // deleted client.keys.
 func isReplaced(err error) bool { return errors.Is(err, errMoved) || errors.Is(err, fs.ErrNotExist) }
 
-// resign ends the term after a committed change couldn't be written. It returns the
-// error for the callers.
+// resign gives up the master role because a committed change couldn't be written to disk.
+// It returns the error for the batch's operations.
 func (s *Store) resign(cause error) error {
 	cause = fmt.Errorf("write %s: %w", layout.Keys, cause)
 	s.o.Ledger.Resign(cause)
 	return fmt.Errorf("%w (%w)", ledger.ErrDeposed, cause)
 }
 
-// syncReplicated syncs client.keys if the store has relied on the ledger instead. The
-// node may go on without a ledger.
+// syncReplicated syncs client.keys to disk if the store has a ledger. Such a store doesn't
+// sync each write, but the node may later run without a ledger and depend on the file
+// alone.
 func (s *Store) syncReplicated() error {
 	if s.o.Ledger == nil || s.o.NoSync {
 		return nil
@@ -155,7 +157,7 @@ func (s *Store) syncReplicated() error {
 }
 
 // numberLines gives a serial number to each line that has none, and returns the changes
-// that store these lines.
+// that store these lines in the ledger.
 func (s *Store) numberLines(lines []line) (changes []ledger.Change) {
 	for i := range lines {
 		if l := &lines[i]; isUncommitted(*l) {
@@ -167,8 +169,8 @@ func (s *Store) numberLines(lines []line) (changes []ledger.Change) {
 	return changes
 }
 
-// deletions returns the changes that delete the lines which p.rewritten leaves out or
-// marks as removed.
+// deletions returns the ledger changes that delete the lines of the agents that p removes.
+// With purge, they also delete the lines of agents that were removed earlier.
 func (p *plan) deletions(purge bool) (changes []ledger.Change) {
 	for at := range p.base.lines {
 		l := &p.base.lines[at]
@@ -197,7 +199,7 @@ func (s *Store) groupChanges(p *plan, batch []*op) (changes []ledger.Change) {
 			continue
 		}
 		names := storedGroups(o.add.Groups)
-		if len(names) > 0 || o.add.ID != "" { // an earlier agent with a chosen id may have left its groups
+		if len(names) > 0 || o.add.ID != "" { // for a requested id, store even an empty list, to clear a previous agent's groups
 			set(o.result.ID, agent.GroupsText(names))
 		}
 		for _, name := range names {
@@ -205,7 +207,7 @@ func (s *Store) groupChanges(p *plan, batch []*op) (changes []ledger.Change) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(named)) {
-		if _, exists := s.o.Ledger.Get(ledger.Groups, name); !exists { // its directory is new
+		if _, exists := s.o.Ledger.Get(ledger.Groups, name); !exists { // the group's directory is too new to be in the ledger, so add the group
 			changes = append(changes, agentrecord.PutGroup(name))
 		}
 	}
@@ -215,8 +217,8 @@ func (s *Store) groupChanges(p *plan, batch []*op) (changes []ledger.Change) {
 	return changes
 }
 
-// hasOtherSpelling reports whether an agent has the same id as a number but not as a
-// string, such as "7" for "007". The two share their groups.
+// hasOtherSpelling reports whether another agent's id differs from id only in leading
+// zeros, such as "7" and "007". Such agents share their groups.
 func (p *plan) hasOtherSpelling(id string) bool {
 	padded := fmt.Sprintf("%0*d", maxIDDigits, numericID(id))
 	for ; padded != ""; padded = padded[1:] {

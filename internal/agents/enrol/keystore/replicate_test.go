@@ -90,7 +90,7 @@ func TestLedger_MarksUndeliveredKeys(t *testing.T) {
 			return mustAdd(t, first.Store, a)
 		}
 		lost, removed, delivered, later := add("lost"), add("removed"), add("delivered"), add("later")
-		first.Delivered(removed, 0) // shares a commit with the removal, and must not undo it
+		first.Delivered(removed, 0) // is committed together with the removal below, and must not restore the key
 		_, err := first.Remove(t.Context(), removed.ID, true)
 		check.Must(t, err)
 		first.Delivered(delivered, 0)
@@ -207,8 +207,8 @@ func TestLedger_GroupsGoWithTheKey(t *testing.T) {
 	mustAdd(t, m.Store, successor)
 	write(t, m.dir, layout.Keys, strings.Replace(m.text(t), "004 d any dd\n", "", 1))
 	check.Must(t, m.Refresh(t.Context()))
-	// 003 is still in use. The groups of a key that was deleted by hand stay until the
-	// database deletes its row.
+	// Agent 3 keeps its groups, because the id 003 is still in use. So does agent 4: its
+	// key was deleted by hand, and the groups stay until its database row is deleted.
 	for id, want := range map[agent.ID]string{1: "", 2: "new", 3: "old", 4: "old"} {
 		if got := agentrecord.Groups(m.lease, id); got != want {
 			t.Errorf("agent %v has the groups %q, want %q", id, got, want)

@@ -12,7 +12,7 @@ import (
 
 func TestEntry_NeverShowsItsKey(t *testing.T) {
 	e := Entry{ID: "007", Name: "web-01", Address: "any", Secret: agent.NewSecret("topsecret")}
-	within := struct { // fmt can't call methods on unexported fields
+	within := struct { // the key must stay hidden in unexported fields too, where fmt can't call Format
 		entry Entry
 		list  []Entry
 		byID  map[string]Entry

@@ -14,16 +14,16 @@ import (
 // replacedPoll is how often KeepEdits checks whether client.keys has been replaced.
 const replacedPoll = time.Second
 
-// KeepEdits protects keys that were added by hand while a master-eligible node was stopped
-// or was losing its term. Call it before the node synchronises files as a standby: it reads
-// client.keys at once.
+// KeepEdits backs up keys that were added to client.keys by hand while this node was
+// stopped or was being deposed as master. It reads client.keys at once, so call it before
+// the node synchronises files as a standby.
 //
-// The returned task waits for the master's file. If that drops such keys, the task saves
-// the earlier file in backup/undone. It returns when ctx ends.
+// The returned task waits for the master's client.keys. If that lacks such keys, the task
+// saves the earlier file in backup/undone. The task returns when ctx ends.
 func KeepEdits(root confine.Dir, o Options) (task func(context.Context) error) {
 	o = o.withDefaults()
 	file := keysFile{root: root, o: o}
-	before, _ := file.read() // a file that can't be read has no keys to keep
+	before, _ := file.read() // ignore the error: an unreadable file has no keys to back up
 	seen := file.seen
 	return func(ctx context.Context) error {
 		for before != "" && lifecycle.Sleep(ctx, replacedPoll) {
@@ -31,7 +31,7 @@ func KeepEdits(root confine.Dir, o Options) (task func(context.Context) error) {
 				continue
 			}
 			now, err := file.read()
-			appended := os.SameFile(file.seen, seen) && strings.HasPrefix(now, before) // by an enrolment at this node
+			appended := os.SameFile(file.seen, seen) && strings.HasPrefix(now, before) // an enrolment at this node appended a key; keep waiting for the master's file
 			if err == nil && !file.missing && !appended {
 				o.saveIfEdited(root, before, now)
 				before = ""
@@ -42,8 +42,8 @@ func KeepEdits(root confine.Dir, o Options) (task func(context.Context) error) {
 	}
 }
 
-// saveIfEdited saves before, an earlier client.keys, if it has a key that the master's file
-// (now) can't have removed.
+// saveIfEdited saves a backup of this node's earlier client.keys (before) if that has a key
+// which was added by hand. now is the master's file; see hasOwnKey.
 func (o *Options) saveIfEdited(root confine.Dir, before, now string) {
 	own, _ := parseTable(before)
 	masters, _ := parseTable(now)

@@ -82,7 +82,7 @@ type Store struct {
 
 	// Only a store with a ledger uses these fields.
 	serial   uint64 // the last serial number given to a line
-	rejected error  // why the file's content isn't committed; see commitEdit
+	rejected error  // why an outside edit of client.keys was rejected; see commitEdit
 }
 
 // Open reads client.keys in the installation directory root, which must stay open as

@@ -23,10 +23,10 @@ const (
 type line struct {
 	text                                  string // without the newline
 	added                                 int64  // enrolment time in Unix seconds; 0 if unknown
-	serial                                uint64 // identifies the line in the ledger; 0 if it isn't there
+	serial                                uint64 // the line's key in the ledger; 0 if the line isn't committed
 	idEnd, nameEnd, addressEnd, secretEnd uint16
 	kind                                  kind
-	undelivered                           bool // the line was marked as undelivered when it was committed or adopted
+	undelivered                           bool // the ledger had marked the key as undelivered when the line was committed or loaded
 }
 
 // Format prints a placeholder, because the line contains a key.

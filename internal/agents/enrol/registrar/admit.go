@@ -31,20 +31,20 @@ type candidate struct {
 	fromWorker bool // a worker has forwarded the request for an agent
 	from       string
 
-	// origin.ID is "" if the sender gives none. For a worker's request, origin.Received is
-	// late by the message's transit time.
+	// origin identifies the request; its ID is "" if the sender gave none. For a request
+	// from a worker, origin.Received is too late by the message's transit time.
 	origin   enrolment.Origin
 	replaces []string // see enrolment.Arguments.Replaces
 }
 
-// isFromThisMachine reports whether the agent asks from the master's own machine. Such an
-// agent may take the master's host name, which is its default name.
+// isFromThisMachine reports whether the agent runs on the master's own machine. Only such
+// an agent may use the master's host name, which is its default name.
 func (w *candidate) isFromThisMachine() bool {
 	from := net.ParseIP(w.from)
 	if !w.fromPort || from == nil {
 		return false
 	}
-	own, _ := net.InterfaceAddrs() // after an error, only loopback counts
+	own, _ := net.InterfaceAddrs() // if this fails, only loopback addresses are treated as local
 	return from.IsLoopback() || slices.ContainsFunc(own, func(a net.Addr) bool {
 		network, ok := a.(*net.IPNet)
 		return ok && network.IP.Equal(from)
@@ -91,7 +91,7 @@ func (m *Master) admit(ctx context.Context, w candidate) (keystore.Entry, *denia
 	start := time.Now()
 	entry, replaced, denied := m.place(ctx, w)
 	if denied != nil && denied.held != nil {
-		return entry, denied // not a refusal yet: the worker decides
+		return entry, denied // don't log or count this as a refusal: the worker may ask again (see checkOrder)
 	}
 	if denied != nil {
 		denied = m.confirmDenial(ctx, w, denied)
@@ -193,7 +193,7 @@ func (m *Master) examine(ctx context.Context, w candidate, patient bool) (replac
 		if !exists || wait != nil || d != nil || contains(replace, old) {
 			return
 		}
-		h := m.holds.find(old) // before judge, because a confirmation may end the hold meanwhile
+		h := m.holds.find(old) // look up before calling judge, because a confirmation may remove the entry meanwhile
 		v := m.judge(ctx, old, w, patient)
 		if h != nil && v.replace {
 			if d = checkOrder(w, h); d != nil {
@@ -323,7 +323,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 	}
 	if w.held {
 		m.hold(entry, w.origin.Received)
-	} else if w.fromWorker { // a Wazuh 4.7.5 worker confirms nothing
+	} else if w.fromWorker { // this worker (Wazuh 4.7.5) sends no confirmation, so assume delivery after settleTime
 		m.cfg.Keys.Delivered(entry, settleTime)
 	}
 	return entry, nil, nil

@@ -177,14 +177,14 @@ func (m *Master) confirm(ctx context.Context, list string) enrolment.Answer {
 	return enrolment.Answer{Text: textConfirmed}
 }
 
-// recordDelivered ends the holds of the given agents. If it returns nil, the change has
-// been replicated to later masters.
+// recordDelivered records that the given agents have received their keys. If it returns
+// nil, the change has been replicated, so later masters know of it too.
 func (m *Master) recordDelivered(ctx context.Context, ids []string) error {
 	for _, id := range ids {
 		m.holds.end(id)
 	}
 	m.updateGauges()
-	return m.cfg.Keys.Confirm(ctx) // its commit clears the keys' marks
+	return m.cfg.Keys.Confirm(ctx) // force a commit, which clears the keys' "undelivered" marks in the ledger
 }
 
 // answerRenew handles a worker's request for more time to deliver a key to its agent.

@@ -29,9 +29,9 @@ const (
 )
 
 // Confirmations queues the ids of agents that have received their keys, until a master has
-// recorded that (docs/internals/extensions.md#held-registrations). It outlives a node's
-// roles: each Master or Worker takes over what the previous one has left. It is safe for
-// concurrent use.
+// recorded the delivery (docs/internals/extensions.md#held-registrations). The queue
+// survives a change of the node's role: the next Master or Worker sends the remaining ids.
+// It is safe for concurrent use.
 type Confirmations struct {
 	wake chan struct{}
 
@@ -94,13 +94,14 @@ func (w *Worker) sendConfirmation(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// noNextMaster is the WorkerConfig.NextMaster of a node that expects no other master.
+// noNextMaster is the default for WorkerConfig.NextMaster. Its nil channel never signals a
+// new master.
 func noNextMaster() <-chan struct{} { return nil }
 
 // run passes queued confirmations to send until ctx ends. After a failure it tries again
 // when the channel from nextMaster is closed, or after confirmPause.
 func (c *Confirmations) run(ctx context.Context, send func(context.Context, []string) error, nextMaster func() <-chan struct{}) {
-	defer wakeup.Notify(c.wake) // the next role sends the rest
+	defer wakeup.Notify(c.wake) // wake the node's next Master or Worker, which sends the remaining ids
 	for {
 		select {
 		case <-ctx.Done():

@@ -19,7 +19,7 @@ type denial struct {
 	conflictID string // id of the conflicting agent
 	why        string // reason for the log; not sent to the agent
 
-	held *enrolment.HeldKey // if set, only code is set too, and the worker may ask again; see checkOrder
+	held *enrolment.HeldKey // the conflicting unconfirmed key, if the worker may ask again (see checkOrder); then only code is set as well
 }
 
 var errQueueFull = errors.New("too many changes are queued for the agent database")

@@ -27,7 +27,7 @@ const (
 type hold struct {
 	entry     keystore.Entry
 	since     time.Time
-	requested time.Time     // upper bound on when the key's request reached its node
+	requested time.Time     // latest time at which a node can have received the request for this key
 	ended     chan struct{} // closed when the registration stops being tracked
 
 	waiters int // requests waiting for this registration to be confirmed; guarded by holdSet.mu

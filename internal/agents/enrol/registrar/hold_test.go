@@ -127,7 +127,7 @@ func TestHeld_AgentHasItsKey(t *testing.T) {
 		w.addUnconfirmed(t, line("web-03"))
 		advance(settleTime)
 		w.db.setError(errDown)
-		w.refused(t, line("web-03")) // with the database down, we can't rule out that it has connected
+		w.refused(t, line("web-03")) // refused, because without the database the master can't tell whether the agent has connected
 	}, noReplacing)
 }
 

@@ -68,7 +68,7 @@ func (m *Master) holdAfterCrash() {
 	settled := time.Now().Add(-settleTime)
 	m.cfg.Keys.Each(func(e keystore.Entry) bool {
 		if !e.Added.IsZero() && !e.Added.Before(modified.Add(-crashWindow)) && !e.Added.After(modified.Add(clockSlack)) {
-			m.holds.add(e, settled, earlier(e.Added.Add(time.Second), time.Now())) // Added is rounded down
+			m.holds.add(e, settled, earlier(e.Added.Add(time.Second), time.Now())) // add a second, because Added is rounded down to whole seconds
 		}
 		return true
 	})

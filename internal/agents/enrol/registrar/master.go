@@ -45,9 +45,9 @@ type MasterConfig struct {
 	Keys          Keys
 	Agents        Agents
 	Home          confine.Dir        // the installation directory, which contains etc/shared
-	HostName      string             // only an agent on this machine may use this name
+	HostName      string             // the master's host name; only an agent on this machine may use it as its name
 	Settings      enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
-	Release       *release.Current   // the release that the node presents
+	Release       *release.Current   // the Wazuh release that the node presents itself as
 	InCluster     bool               // clustering is enabled in the configuration
 	MaxQueued     int                // maximum number of changes queued for the database; default 10,000
 	Confirmations *Confirmations     // shared with the node's other roles; may be nil
@@ -87,7 +87,7 @@ func NewMaster(cfg MasterConfig) *Master {
 		m.loadHolds()
 		m.holdAfterCrash()
 	}
-	for _, id := range cfg.Confirmations.list() { // before any request can replace these keys
+	for _, id := range cfg.Confirmations.list() { // apply queued confirmations now, before a request can replace these delivered keys
 		m.holds.end(id)
 	}
 	m.updateGauges()
@@ -154,7 +154,7 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 			Entry: entry, Address: address.Requested,
 			delivered: func() {
 				m.holds.end(entry.ID)
-				if m.cfg.Keys.Replicated() { // the term may end before the next commit, or have ended
+				if m.cfg.Keys.Replicated() { // also queue a confirmation, in case this master is deposed before its next commit
 					m.cfg.Confirmations.enqueue(entry.ID)
 				}
 			},

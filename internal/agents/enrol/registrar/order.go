@@ -9,22 +9,26 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 )
 
-// An agent sends one request at a time, and uses the key of its last one. So a request may
-// replace a held key only if that key was issued to an earlier request, or to an earlier
-// attempt of the same request (docs/internals/extensions.md#the-order-of-requests).
+// This file keeps an old request from replacing the unconfirmed key of a newer one. An
+// agent sends one request at a time and uses the key from its last request. So a request
+// may replace an unconfirmed key only if that key was issued to an earlier request, or to
+// an earlier attempt of the same request
+// (docs/internals/extensions.md#the-order-of-requests).
 //
-// Nodes exchange only durations. A message may wait in a queue for any time, so the age
-// that a worker sends proves that its request is old, but never that it is new. The worker
-// decides that itself, from the age of the hold.
+// Nodes exchange ages, not timestamps. A message may be delayed for any time, so the age
+// that a worker sends can't prove that its request is the newer one. The master therefore
+// replies with the age of the unconfirmed key, and the worker compares the two.
 
-// maxOrderChecks limits how often a worker repeats one attempt with another held key in
-// Arguments.Replaces. A request can conflict by its name and by its address.
+// maxOrderChecks limits the messages that askForKey sends in one attempt. Each repetition
+// adds a conflicting agent to Arguments.Replaces. There can be several, because a request
+// can conflict by name and by address.
 const maxOrderChecks = 4
 
 var errAbandoned = errors.New("the client has disconnected, or its request has timed out")
 
-// checkOrder returns nil if the candidate may replace the held key as far as the order of
-// their requests is concerned.
+// checkOrder returns nil if the candidate's request is newer than the request behind the
+// unconfirmed key h, and so may replace that key. If only the worker can tell, it returns a
+// denial that carries the key's age.
 func checkOrder(w candidate, h *hold) *denial {
 	own := enrolment.IssuedTo(h.entry.Secret, w.origin.ID)
 	switch {
@@ -39,8 +43,8 @@ func checkOrder(w candidate, h *hold) *denial {
 }
 
 // askForKey sends an "add" message for the request with the given origin, and returns the
-// master's answer. If a held key is in the way, it asks again unless that key may belong
-// to a later request.
+// master's answer. If the master reports a conflicting unconfirmed key, askForKey asks
+// again with permission to replace it, unless that key may belong to a newer request.
 func (w *Worker) askForKey(ctx context.Context, m enrolment.Message, origin enrolment.Origin) (data []byte, err error) {
 	for range maxOrderChecks {
 		if w.cfg.MasterOrders() {

@@ -89,7 +89,8 @@ func TestOrder_WhoReplacesAHeldKey(t *testing.T) {
 	}
 }
 
-// The age in a message says nothing about the time that the message has spent in queues.
+// A worker's message is delayed on its way to the master, so the age in it is too low. It
+// must not replace the key of a request that arrived later.
 func TestOrder_ADelayedMessageReplacesNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		var later *Registration
@@ -109,6 +110,7 @@ func TestOrder_ADelayedMessageReplacesNothing(t *testing.T) {
 }
 
 // A message from a broken connection reaches the master after the worker has repeated it.
+// The late message must not replace the key that the repetition got.
 func TestOrder_ALostAttemptDoesNotReplaceTheNext(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		var first []byte
@@ -168,7 +170,7 @@ func TestAbandoned_AMasterReplacesNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		held := mustRegister(t, w.Register, arriving(t))
 		r := arriving(t)
-		r.Origin.Gone = func() bool { return time.Since(r.Origin.Received) > time.Second } // the client leaves while its request waits for the hold
+		r.Origin.Gone = func() bool { return time.Since(r.Origin.Received) > time.Second } // the client disconnects while its request waits for the first key to be confirmed
 		_, err := w.Register(t.Context(), r, "")
 		if _, kept := w.keys.ByID(held.Entry.ID); !kept || err == nil {
 			t.Errorf("error %v, held key kept = %v", err, kept)
@@ -176,8 +178,8 @@ func TestAbandoned_AMasterReplacesNothing(t *testing.T) {
 	})
 }
 
-// A key is delivered just when the master is deposed. The delivering node's next role
-// confirms it, and the confirmation survives the next change of master.
+// A node delivers a key just as the master is deposed. The node must confirm the delivery
+// in its next role, and the confirmation must survive another change of master.
 func TestConfirmations_OutliveMastersAndRoles(t *testing.T) {
 	for _, tt := range []struct{ before, after string }{{"worker", "worker"}, {"worker", "master"}, {"master", "worker"}, {"master", "master"}} {
 		t.Run(tt.before+" then "+tt.after, func(t *testing.T) {
@@ -197,7 +199,7 @@ func TestConfirmations_OutliveMastersAndRoles(t *testing.T) {
 				reg := mustRegister(t, register, arriving(t))
 				l.Elect()
 				reg.Delivered()
-				advance(2 * confirmDelay) // the deposed master fails to commit it
+				advance(2 * confirmDelay) // the deposed master fails to commit the confirmation
 				stop()
 				_, stop = begin(tt.after, 1)
 				advance(2 * confirmDelay)

@@ -25,7 +25,7 @@ type SocketConfig struct {
 	Connections int           // maximum number of open connections; default 1024
 	Log         *slog.Logger
 
-	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Descriptors *descriptors.Budget // may lower Connections if file descriptors are scarce; may be nil
 	Metrics     *status.Registry    // may be nil
 }
 

@@ -13,8 +13,9 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// reportTime is how long after a takeover the workers may need to connect and report their
-// agents. A Wazuh 4.7.5 worker waits 10 s before each of the two steps.
+// reportTime is how long the workers may need after a failover to connect to the new master
+// and report their agents. A Wazuh 4.7.5 worker waits 10 s before connecting and another 10
+// s before reporting.
 const reportTime = 30 * time.Second
 
 // discardSaved deletes the journal and the unconfirmed registrations that this node saved
@@ -27,9 +28,9 @@ func (m *Master) discardSaved() {
 	}
 }
 
-// holdUndelivered treats the registrations that earlier masters couldn't confirm as
-// unconfirmed, so that their agents can enrol again at once. Their enrolment times come
-// from other clocks, so we know only that their requests preceded the takeover.
+// holdUndelivered tracks the keys that earlier masters left marked as undelivered, so that
+// their agents can enrol again at once. It uses tookOver as the time of their requests,
+// because the recorded enrolment times come from other nodes' clocks.
 func (m *Master) holdUndelivered(tookOver time.Time) {
 	settled := time.Now().Add(-settleTime)
 	for _, e := range m.cfg.Keys.Undelivered() {
@@ -37,9 +38,10 @@ func (m *Master) holdUndelivered(tookOver time.Time) {
 	}
 }
 
-// sinceTakeover corrects the state of an agent that an earlier master added. A new master
-// knows only what happened at its own node, so the agent may have been connected elsewhere
-// until the takeover, and may still be until its worker reports.
+// sinceTakeover corrects the state of an agent that an earlier master added, because that
+// agent may have been connected to another node. For reportTime after the takeover, the
+// agent is treated as active. After that, an agent that isn't connected is treated as
+// disconnected since the takeover at the earliest.
 func (m *Master) sinceTakeover(e keystore.Entry, state enrolment.Existing) enrolment.Existing {
 	at, tookOver := m.cfg.Keys.TookOver()
 	switch {
@@ -52,16 +54,17 @@ func (m *Master) sinceTakeover(e keystore.Entry, state enrolment.Existing) enrol
 	return state
 }
 
-// awaitsReport reports whether an unconfirmed registration of an earlier term must not be
-// replaced yet. If it is old, probably only its confirmation was lost, and its agent is
-// connected to a worker that hasn't reported yet.
+// awaitsReport reports whether e, an unconfirmed registration from an earlier master, must
+// be kept until the workers have reported their agents. That applies if e was added long
+// before the takeover. Probably only its confirmation was lost, and its agent is connected
+// to a worker.
 func (m *Master) awaitsReport(e keystore.Entry) bool {
 	at, tookOver := m.cfg.Keys.TookOver()
 	return tookOver && time.Since(at) < reportTime && at.Sub(e.Added) > 2*crashWindow && m.cfg.Keys.Inherited(e.ID)
 }
 
-// confirmDenial returns d if this node is still the master. A deposed master may have
-// decided from old keys or groups.
+// confirmDenial returns d if this node is still the master, and an internal error
+// otherwise. A deposed master may have based the denial on outdated keys or groups.
 func (m *Master) confirmDenial(ctx context.Context, w candidate, d *denial) *denial {
 	if d.code == enrolment.CodeInternal && m.termEnded(ctx, nil) {
 		return internalError(w, ledger.ErrDeposed)
@@ -87,13 +90,15 @@ func (m *Master) unknownID(ctx context.Context) enrolment.Answer {
 	return refused(enrolment.CodeUnknownID)
 }
 
-// termEnded reports whether a request has failed with err because this master's term is
-// over. The end of a term also cancels the requests under way.
+// termEnded reports whether a request has failed with err because this master was deposed.
+// For an elected master a cancelled ctx means that too, because deposing it cancels its
+// running requests.
 func (m *Master) termEnded(ctx context.Context, err error) bool {
 	return errors.Is(err, ledger.ErrDeposed) || m.cfg.Keys.Replicated() && errors.Is(ctx.Err(), context.Canceled)
 }
 
-// isMasterChanged reports whether data is the answer of a deposed master.
+// isMasterChanged reports whether data is a refusal with CodeMasterChanged, which a deposed
+// master sends.
 func isMasterChanged(data []byte) bool {
 	answer, err := enrolment.ParseAnswer(data)
 	return err == nil && answer.Refusal != nil && answer.Refusal.Code == enrolment.CodeMasterChanged

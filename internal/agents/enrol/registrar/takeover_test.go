@@ -157,7 +157,7 @@ func TestElected_ReplacesOnlyKeysThatMayBeUndelivered(t *testing.T) {
 					}
 				}
 				time.Sleep(tt.before)      // simulated time
-				first.enrol(t, line("bb")) // its commit also clears the marks
+				first.enrol(t, line("bb")) // this commit also clears the "undelivered" marks that are due
 				first.stop()
 				next := elect(t, &l, 2)
 				time.Sleep(reportTime)

@@ -44,7 +44,7 @@ type WorkerConfig struct {
 	// Confirmations is shared with the node's other roles. It may be nil.
 	Confirmations *Confirmations
 	// NextMaster returns a channel that is closed when the worker next connects to a
-	// master. That cuts a pause between attempts short. It may be nil.
+	// master. The worker then retries at once instead of pausing. It may be nil.
 	NextMaster func() <-chan struct{}
 	// Learn installs a new key on this node before client.keys is synchronised. It may
 	// be nil.
@@ -173,8 +173,8 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 	message := r.Addition()
 	message.Arguments.Held = w.cfg.MasterHolds()
 	if message.Arguments.Held {
-		// Set a timeout only if the master holds registrations. Any other master might add
-		// the key after the timeout, and the agent couldn't replace it.
+		// Set a timeout only if the master tracks unconfirmed registrations. Any other
+		// master might add the key after the timeout, and the agent couldn't replace it.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadlineCause(ctx, r.Origin.Deadline(), errNoMaster)
 		defer cancel()
@@ -188,7 +188,7 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 	if err != nil {
 		return nil, err
 	}
-	// The answer may omit the name and the address
+	// Take the name and the address from the request, because the answer may omit them
 	// (docs/internals/enrolment-messages.md#from-a-worker-to-the-master).
 	entry := keystore.Entry{ID: answer.ID, Name: r.Name, Address: r.Address, Secret: answer.Key, Added: time.Now()}
 	if address, err := enrolment.ParseAddress(r.Address); err == nil {

@@ -49,7 +49,8 @@ type agents struct {
 	log   *slog.Logger
 	// removeInventory removes an agent's inventory database. A missing database is no error.
 	removeInventory func(ctx context.Context, id agent.ID) error
-	// removeOrphan is like removeInventory, but spares a registered agent. It may be nil.
+	// removeOrphan is like removeInventory, but does nothing if the agent is registered. It
+	// may be nil.
 	removeOrphan func(ctx context.Context, id agent.ID) (bool, error)
 }
 
@@ -114,7 +115,7 @@ func (e agents) Insert(ctx context.Context, a registrar.NewAgent) error {
 		}
 	}
 	if a.Committed {
-		a.Groups = nil // the database takes them from the ledger, without another commit
+		a.Groups = nil // skip the groups: the database copies them from the ledger, which saves a commit
 	}
 	secret := a.Key.Reveal()
 	row := agentdb.NewAgent{ID: a.ID, Name: a.Name, DateAdd: a.Added, RegisterIP: &a.RegisterIP, InternalKey: &secret}
