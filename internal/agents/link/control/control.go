@@ -82,7 +82,7 @@ type Events interface {
 	Submit(ctx context.Context, event []byte) error
 }
 
-// Config configures a Handler. The Line is set separately, with Attach.
+// Config configures a Handler. The Sender is set separately, with Attach.
 type Config struct {
 	Store  Store
 	Files  Files
@@ -162,14 +162,14 @@ func (h *Handler) syncStatus() string {
 	return "synced"
 }
 
-// Attach sets the [Line] through which replies are sent to agents.
+// Attach sets the [Sender] through which replies are sent to agents.
 func (h *Handler) Attach(sender Sender) { h.sender = sender }
 
 // Orphaned returns how many messages were dropped because the agent's connection had
 // ended before they could be written to the database.
 func (h *Handler) Orphaned() uint64 { return h.orphaned.Load() }
 
-// Queue counts the control messages on their way to the database.
+// Queue returns the counters of the control messages that are queued for the database.
 func (h *Handler) Queue() traffic.ControlQueue {
 	// Read processed first, so that it never exceeds inserted.
 	return traffic.ControlQueue{Processed: h.processed.Load(), Inserted: h.inserted.Load(), Replaced: h.replaced.Load()}
@@ -299,8 +299,8 @@ func (h *Handler) Run(ctx context.Context) error {
 	return nil
 }
 
-// reset marks this node's agents as disconnected, which they remain until their next
-// message. It retries while the database is unavailable; agents still get replies
+// reset marks this node's agents as disconnected in the database. Each stays so until its
+// next message. reset retries while the database is unavailable; agents still get replies
 // meanwhile.
 func (h *Handler) reset(ctx context.Context) {
 	for ctx.Err() == nil {

@@ -21,8 +21,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// scenario names a recording of a real manager's traffic: with its agents, its database
-// and its analysis daemon.
+// scenario names a recording of a real manager's traffic with its agents, its database and
+// its analysis daemon.
 type scenario struct {
 	name        string
 	node        string // the node to replay, if the recording has two

@@ -25,9 +25,9 @@ var (
 	noVersionMessage     = []byte(`#!-err {"message":"Couldn't retrieve version"}`)
 )
 
-// startup answers the first message on a connection. A refused agent isn't
-// disconnected, and its keep-alives would be handled normally, but real agents send
-// none after a refusal.
+// startup answers the first message on a connection. If it refuses the agent, it doesn't
+// close the connection or block later keep-alives, because real agents send none after a
+// refusal.
 func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 	h.log.Debug(fmt.Sprintf("Agent %s sent HC_STARTUP from '%s'", from.Name, from.Remote.Addr()))
 	h.c.Files.Stop(from.ID) // stop any file transfer: the agent expects our reply first

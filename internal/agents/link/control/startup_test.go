@@ -19,7 +19,8 @@ func TestStartup_FollowsTheRelease(t *testing.T) {
 	}
 }
 
-// Managers before 4.6 never ask for an agent's version, so their clusters may have newer agents.
+// A node that presents a release before 4.6 accepts newer agents, because those managers
+// never check an agent's version.
 func TestStartup_EarlyReleaseAdmitsNewerAgents(t *testing.T) {
 	h, sender, _ := newHandler(&fakeStore{})
 	h.c.Release = release.NewCurrent(release.Oldest)

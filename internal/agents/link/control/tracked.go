@@ -119,8 +119,9 @@ func (h *Handler) track(id agent.ID) *trackedAgent {
 	return m
 }
 
-// take removes and returns an agent's queued changes, and counts those of the previous
-// call as processed. If there are none, it marks the agent as no longer busy.
+// take removes and returns an agent's queued changes. If there are none, it marks the agent
+// as no longer busy. It also adds the changes that the previous call returned to
+// h.processed.
 func (h *Handler) take(m *trackedAgent) ([]change, listener.Peer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -147,7 +148,7 @@ func (h *Handler) putBack(m *trackedAgent, changes []change) {
 	h.processed.Add(m.taken + uint64(len(since)) - uint64(len(m.waiting)))
 	m.taken = 0
 	for i := range since {
-		h.waiting.Add(-int64(len(since[i].text))) // these were already counted before h.add counted them again
+		h.waiting.Add(-int64(len(since[i].text))) // h.add has counted these bytes a second time, so subtract them
 	}
 }
 

@@ -74,7 +74,7 @@ const maxMissing = 60
 // unwritten changes and the error.
 func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer, changes []change) (left []change, err error) {
 	defer func() {
-		if v := recover(); v != nil { // a bug loses only this agent's pending changes
+		if v := recover(); v != nil { // recover, so that a bug loses only this agent's pending changes
 			h.dropped.Note(slog.LevelError, "panic", "agent "+peer.ID, "Panic while writing the state of an agent; the update is lost. Please report this bug.",
 				slog.String("agent", m.id.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}

@@ -11,8 +11,9 @@ import (
 	"testudo/internal/installation/release"
 )
 
-// An agent of 4.13 or later sends a keep-alive every 20 s, and may wait as long for its
-// first. Each one must count at once, although the database delays writing them to the row.
+// An agent that sends a keep-alive every 20 s, as agents do since 4.13, must stay
+// connected. That holds for the 20 s before its first keep-alive too, and although the
+// database delays writing keep-alives to the agent's row.
 func TestKeepalive_Every20Seconds(t *testing.T) {
 	const interval = 20 * time.Second
 	synctest.Test(t, func(t *testing.T) {
@@ -55,7 +56,7 @@ func TestData_ServicePack(t *testing.T) {
 	}
 }
 
-// The counters of the queue add up, also when writes fail and are repeated.
+// The counters that Handler.Queue returns stay consistent when writes fail and are retried.
 func TestQueue_CountersAddUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeStore{}

@@ -50,8 +50,8 @@ var (
 // Cipher identifies the encryption algorithm of a message.
 type Cipher uint8
 
-// Agents use AES by default since Wazuh 3.5. Older agents use Blowfish, which newer
-// ones can still be configured to use.
+// The supported ciphers. Agents use AES by default since Wazuh 3.5. Older agents use
+// Blowfish, and newer ones can still be configured to use it.
 const (
 	AES Cipher = iota
 	Blowfish

@@ -63,7 +63,7 @@ func TestSubmit_WaitsForTheEngine(t *testing.T) {
 	path := filepath.Join(shortdir.New(t), "queue")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	text := logBuffer{then: cancel} // give up once the outage is logged
+	text := logBuffer{then: cancel} // cancel Submit as soon as the outage is logged
 	s := New(path, slog.New(slog.NewTextHandler(&text, nil)), nil)
 	defer s.Close()
 	if err := s.Submit(ctx, []byte("lost")); !errors.Is(err, context.Canceled) {

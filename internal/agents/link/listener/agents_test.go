@@ -29,7 +29,7 @@ func TestClaim_SecondAgentWithOneKey(t *testing.T) {
 	byUDP := n.dial("udp", threeKeys)
 	byUDP.send("#!-agent startup ")
 	byUDP.sendWire([]byte(envelope.Ping))
-	byUDP.expect(envelope.Pong) // an ack of the start-up message would have arrived before the pong
+	byUDP.expect(envelope.Pong) // getting the pong first proves that the start-up message wasn't acknowledged
 
 	first.send("1:a:still here")
 	if got := next(t, n.events); !strings.HasSuffix(got, "still here") {

@@ -148,7 +148,7 @@ func BenchmarkIdle(b *testing.B) {
 // inUse returns the bytes of heap and stack in use.
 func inUse() int64 {
 	runtime.GC()
-	runtime.GC() // a sync.Pool survives one collection
+	runtime.GC() // collect twice, because a sync.Pool survives one collection
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapInuse + m.StackInuse)

@@ -83,8 +83,8 @@ func lossRemedy(s *Statistics) string {
 	return "Switch these agents to TCP, which slows them down instead of dropping events. For UDP, raise <queue_size> in <remote> and the sysctl net.core.rmem_max."
 }
 
-// acceptFailed raises the condition that agents can't connect. updateConditions clears
-// it after a minute without a failure.
+// acceptFailed raises the health condition that says that agents can't connect.
+// updateConditions clears it after a minute without a failure.
 func (l *Listener) acceptFailed(err error) {
 	remedy := "See logs/cluster.log; agents retry automatically."
 	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {

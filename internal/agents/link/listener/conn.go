@@ -50,7 +50,7 @@ type conn struct {
 	tcp    *net.TCPConn
 	raw    syscall.RawConn
 	number uint64
-	remote netip.AddrPort // the agent's address, even behind a load balancer; final once heard is set
+	remote netip.AddrPort // the agent's real address, even behind a load balancer; doesn't change once heard is true
 
 	// The fields in this group belong to the reading goroutine.
 	sender       sender
@@ -175,7 +175,7 @@ func (c *conn) serve() {
 	c.heard.Store(true)
 	for c.backlog.Size() == 0 || c.drainBacklog() {
 		if c.replaced.Load() && c.l.serving.Load() {
-			c.replace() // already replaced: calling it again only extends the read deadline
+			c.replace() // extend the read deadline, so that the remaining messages are read
 		}
 		data, err := c.receive(c.backlog.Size() == 0)
 		if errors.Is(err, errWouldBlock) {

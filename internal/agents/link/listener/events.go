@@ -92,7 +92,7 @@ func (l *Listener) newWindow() *submitWindow {
 // keep up. A connection that exceeds its limit stops reading from the agent.
 const (
 	maxBacklog      = 64 << 10 // limit per connection, unless its share of maxBacklogTotal is smaller
-	maxBacklogTotal = 16 << 20 // the buffers take up to about twice as much
+	maxBacklogTotal = 16 << 20 // limit for all connections together; their buffers may use about twice this much memory
 )
 
 // isFull reports whether the connection's backlog has reached its limit.
@@ -188,7 +188,8 @@ func senderOf(event []byte) string {
 	return "agent " + string(id)
 }
 
-// noteStopped reports events that are lost because the node stops. first is one of them.
+// noteStopped counts and logs events that are lost because the node stops. It takes the
+// sender's name from first, one of those events.
 func (l *Listener) noteStopped(first []byte, events int) {
 	l.countLost(Stopped, events)
 	l.dropped.Note(slog.LevelWarn, "node stopping", senderOf(first), "The node is stopping while the analysis is behind; events are lost.", slog.Int("events", events))

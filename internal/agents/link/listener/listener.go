@@ -103,7 +103,7 @@ type Config struct {
 	UnknownKey func(query string)
 
 	Descriptors *descriptors.Budget // limits the TCP connections; may be nil
-	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
+	Proxy       *proxy.Gate         // reads the client's address from a load balancer's PROXY header; may be nil
 
 	Health  *status.Board    // may be nil
 	Metrics *status.Registry // may be nil

@@ -16,13 +16,13 @@ import (
 // need that long to read its start-up message.
 const evictionGrace = 2 * time.Second
 
-// pendingConns limits the connections that haven't authenticated yet, and keeps all
-// connections within the port's descriptors. There is no limit per address, because a
-// whole site may share one.
+// pendingConns limits the connections that haven't authenticated yet. It also keeps the
+// total number of connections within the port's share of file descriptors. There is no
+// limit per address, because all agents of a site may share one address.
 type pendingConns struct {
 	limit int
 	share *descriptors.Share
-	open  atomic.Int64 // connections that have entered and not ended, authenticated or not
+	open  atomic.Int64 // number of open connections, authenticated or not
 
 	mu    sync.Mutex
 	list  *list.List // elements are pendingConn, oldest first
@@ -66,8 +66,8 @@ const busyPause = 10 * time.Millisecond
 // noRoom is the result of tryEnter if waiting wouldn't help.
 const noRoom time.Duration = -1
 
-// tryEnter adds a connection and returns 0, or returns noRoom or how long to wait before
-// retrying.
+// tryEnter tries to add a connection. It returns 0 on success, noRoom if the connection
+// must be refused, and otherwise the time to wait before retrying.
 func (s *pendingConns) tryEnter(c *conn, now time.Time) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()

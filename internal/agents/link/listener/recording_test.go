@@ -90,7 +90,7 @@ func checkLog(t *testing.T, log string, want []string) {
 			t.Errorf("the log lacks %q:\n%s", text, log)
 		}
 	}
-	if len(want) == 0 && log != "" && !strings.Contains(log, `reason="zero byte"`) { // Wazuh truncates without logging
+	if len(want) == 0 && log != "" && !strings.Contains(log, `reason="zero byte"`) { // allow our line about a NUL byte, at which Wazuh truncates silently
 		t.Errorf("the log has\n%s", log)
 	}
 }
@@ -160,7 +160,7 @@ func replay(t *testing.T, keys, kind, file string) {
 			c.expect(envelope.Pong)
 			continue
 		}
-		if m.Prefix[0] != '!' { // the message has no agent id, and no key matches our address either
+		if m.Prefix[0] != '!' { // expect a refusal: the message has no agent id, and no key matches our address
 			c.expectClosed()
 			return
 		}

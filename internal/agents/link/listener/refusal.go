@@ -12,7 +12,7 @@ type refusal struct {
 	reason Reason
 	level  slog.Level
 	text   string // the log line
-	agent  string // the id of a registered agent that the message names; "" if none
+	agent  string // the message's agent id, if that agent is registered; otherwise ""
 	query  string // "id:…" or "ip:…" to pass to Config.UnknownKey; "" to skip the call
 	// undecrypted is set if decryption failed. Over TCP, a second log line then names
 	// the connection.
@@ -64,7 +64,7 @@ func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 		return
 	}
 	sender := from.Addr().String()
-	if r.agent != "" { // many agents may share an address
+	if r.agent != "" { // rate-limit the log per agent, because many agents may share an address
 		sender = "agent " + r.agent + " at " + sender
 	}
 	l.dropped.NoteEach(r.level, r.reason.String(), sender, r.text, slog.String("from", from.String()))

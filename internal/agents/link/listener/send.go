@@ -137,7 +137,7 @@ func (c *conn) write(frame []byte) error {
 // tryWrite writes as much of c.out.current as the socket accepts without blocking.
 func (c *conn) tryWrite(fd uintptr) bool {
 	c.out.n, _ = rawsock.Write(fd, c.out.current)
-	return true // the reading goroutine will notice any error
+	return true // ignore a write error: the reading goroutine will notice it too
 }
 
 // flush writes queued data until the outbox is empty.

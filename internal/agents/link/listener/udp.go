@@ -52,7 +52,8 @@ func (d *udpServer) read() {
 	}
 }
 
-// handleMessage handles a datagram. Answers go to from, which may be a load balancer.
+// handleMessage handles a datagram. Replies go to the address from, which may be that of a
+// load balancer.
 func (d *udpServer) handleMessage(wire []byte, from netip.AddrPort) {
 	defer d.l.recoverPanic(from)
 	client, wire, err := d.l.c.Proxy.Datagram(from, wire)
@@ -103,7 +104,7 @@ func (d *udpServer) submit() {
 		}
 		for !d.l.submit(event) {
 			if d.l.life.Err() != nil {
-				d.l.noteStopped(event, 1) // the remaining queued events are then reported one by one, with their senders
+				d.l.noteStopped(event, 1) // report each queued event separately, so that its sender is logged
 				break
 			}
 		}

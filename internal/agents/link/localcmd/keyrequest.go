@@ -67,7 +67,7 @@ func (k *KeyRequests) Run(ctx context.Context) error {
 				k.failing.Recovered(k.log, "Key requests can be sent again")
 				break
 			}
-			_ = k.socket.Close() // the daemon may have restarted
+			_ = k.socket.Close() // reconnect on the next attempt, in case the daemon has restarted
 			k.failing.Fail(k.log, slog.LevelWarn, "Could not communicate with key request queue. Is the module running?", slog.Any("err", err))
 			if !lifecycle.Sleep(ctx, pause) {
 				return nil

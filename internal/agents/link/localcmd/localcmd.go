@@ -73,7 +73,7 @@ type Config struct {
 
 	Log *slog.Logger
 
-	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Descriptors *descriptors.Budget // may lower the connection limit if file descriptors are scarce; may be nil
 	Metrics     *status.Registry    // may be nil
 }
 

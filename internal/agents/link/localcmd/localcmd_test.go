@@ -294,7 +294,7 @@ func TestDatagrams(t *testing.T) {
 			t.Errorf("%q sends %q, want %q", test.datagram, got, test.want)
 		}
 	}
-	w.stop() // a message is counted after it has been sent
+	w.stop() // stop first, because the server counts a message only after sending it
 	if got := w.c.Counts.Total(traffic.ActiveResponse); got != 2 {
 		t.Errorf("%d active responses counted, want 2", got)
 	}

@@ -87,7 +87,7 @@ func New(c Config) *Pusher {
 	return p
 }
 
-// Attach sets the Line used to send files.
+// Attach sets the [Sender] through which files are sent to agents.
 func (p *Pusher) Attach(sender Sender) { p.sender = sender }
 
 // Sum returns the MD5 of the merged.mg for a comma-separated list of groups. ok is

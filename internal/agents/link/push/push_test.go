@@ -202,7 +202,7 @@ func TestPush_Bounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, line, _ := start(t, map[string]string{defaultFile: strings.Repeat("x", 5000)}, func(c *Config) { c.Parallel = 2 })
 		const agents = 20
-		line.mu.Lock() // no push can end before its duplicate arrives
+		line.mu.Lock() // block sending, so that no push ends before its duplicate is queued
 		for id := range agents {
 			p.Push(peer(id), "default")
 			p.Push(peer(id), "default")
@@ -266,7 +266,7 @@ func TestStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, line, _ := start(t, map[string]string{defaultFile: strings.Repeat("x", 900*100)})
 		to := peer(1)
-		to.UDP = true // UDP pushes pause, so Stop can interrupt one
+		to.UDP = true // use UDP, whose pauses let Stop interrupt the push
 		p.Push(to, "default")
 		time.Sleep(50 * time.Millisecond)
 		p.Stop("001")

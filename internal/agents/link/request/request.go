@@ -100,7 +100,7 @@ func New(c Config) *Client {
 	}
 }
 
-// Attach sets the [Line] through which requests are sent to agents.
+// Attach sets the [Sender] through which requests are sent to agents.
 func (d *Client) Attach(sender Sender) { d.sender = sender }
 
 // Ask sends a request to an agent and waits for the answer. The first word of text

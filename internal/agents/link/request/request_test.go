@@ -13,7 +13,7 @@ import (
 	"testudo/internal/agents/link/listener"
 )
 
-// fakeAgent is a Line with one simulated agent.
+// fakeAgent is a Sender with one simulated agent.
 type fakeAgent struct {
 	mu       sync.Mutex
 	peer     listener.Peer

@@ -7,7 +7,8 @@ import (
 	"regexp"
 )
 
-// maxCountDigits bounds an octet count, so that a wrong one can't swallow gigabytes.
+// maxCountDigits limits the digits of an octet count (a message's length prefix), so that a
+// wrong count can't make us skip gigabytes of input.
 const maxCountDigits = 7
 
 // framing is how a connection separates its messages (RFC 6587, section 3.4).
@@ -41,7 +42,7 @@ func (f *framer) fill() bool {
 	if f.err != nil || have == len(f.buffer) {
 		return false
 	}
-	if cap(f.data) != cap(f.buffer) { // the data doesn't begin at the buffer's start
+	if cap(f.data) != cap(f.buffer) { // move the unread data to the start of the buffer
 		copy(f.buffer, f.data)
 	}
 	var n int
@@ -63,7 +64,7 @@ func (f *framer) run(deliver func(message []byte)) {
 		if f.framing == undecided {
 			f.framing = f.detect()
 		}
-		if f.framing != byCount || f.data[0] == '<' { // a sender may stop counting (section 3.4.3)
+		if f.framing != byCount || f.data[0] == '<' { // a sender may switch from octet counts to trailers (RFC 6587, 3.4.3)
 			f.untilTrailer(deliver)
 		} else if !f.counted(deliver) {
 			return
@@ -71,9 +72,9 @@ func (f *framer) run(deliver func(message []byte)) {
 	}
 }
 
-// detect returns the framing of the first message. A NUL counts as the trailer if it is
-// followed by another message or by nothing, unless an earlier line feed is followed by a
-// message.
+// detect infers the connection's framing from its first message. It picks byNUL if the
+// first NUL is followed by "<" or by nothing, and no earlier line feed is followed by "<".
+// A "<" marks the start of another message.
 func (f *framer) detect() framing {
 	if f.beginsWithCount() {
 		return byCount
@@ -92,10 +93,12 @@ var (
 	countStart = regexp.MustCompile(`^(\d+ |\d*$)`)
 )
 
-// beginsWithCount distinguishes an octet count from a line that merely starts with a
-// number. Normally "<PRI>" follows a count. rsyslog's templates for files omit it. In that
-// case a time stamp must follow, and the counted bytes must contain no line feed and end at
-// the next count or at the end of the data.
+// beginsWithCount reports whether the data starts with an octet count, as opposed to a line
+// that merely starts with a number.
+//
+// Normally "<PRI>" follows the count, but rsyslog's file templates omit it. Without
+// "<PRI>", a timestamp must follow the count. The counted bytes must also contain no line
+// feed, and end at the next count or at the end of the data.
 func (f *framer) beginsWithCount() bool {
 	count, width := f.count()
 	if width == 0 || !f.has(width+1) {
@@ -135,7 +138,7 @@ func (f *framer) count() (count, width int) {
 
 // counted consumes one message with an octet count. It returns false if the framing is lost.
 func (f *framer) counted(deliver func([]byte)) bool {
-	if c := f.data[0]; c == '\n' || c == '\r' || c == 0 { // some senders add a trailer that they don't count
+	if c := f.data[0]; c == '\n' || c == '\r' || c == 0 { // skip a trailer, which some senders add after the counted bytes
 		f.take(1)
 		return true
 	}
@@ -166,7 +169,7 @@ func (f *framer) counted(deliver func([]byte)) bool {
 
 // untilTrailer consumes one message that ends with a trailer, or with the stream.
 func (f *framer) untilTrailer(deliver func([]byte)) {
-	if f.data[0] == 0 { // padding, or the second half of "\n\x00"
+	if f.data[0] == 0 { // skip a NUL: it is padding, or the second half of "\n\x00"
 		f.take(1)
 		return
 	}
@@ -183,7 +186,7 @@ func (f *framer) untilTrailer(deliver func([]byte)) {
 		f.take(end + 1)
 	case errors.Is(f.err, io.EOF):
 		deliver(f.take(len(f.data)))
-	default: // a truncated message could name the wrong address or user
+	default: // drop the truncated message, because it could name the wrong address or user
 		f.data = nil
 		f.lose(Unfinished)
 	}
@@ -208,8 +211,9 @@ func (f *framer) findTrailer() int {
 	}
 }
 
-// trailerIndex returns the index of the first line feed or NUL, or -1. A NUL within a
-// complete line is text, unless a priority follows it.
+// trailerIndex returns the index of the line feed or NUL that ends the first message, or
+// -1. Within a complete line, a NUL ends the message only if "<", the start of a priority,
+// follows it.
 func trailerIndex(data []byte) int {
 	line, _, isComplete := bytes.Cut(data, []byte("\n"))
 	if !isComplete {

@@ -56,7 +56,8 @@ func TestFramer(t *testing.T) {
 	}
 }
 
-// The trailer of a first message with line feeds is found if the message arrives at once.
+// The framer detects from the first message whether NUL or line feed is the trailer, even
+// if the message contains both. The whole stream arrives in one read.
 func TestFramer_FirstMessage(t *testing.T) {
 	for stream, want := range map[string][]string{
 		"<1>a\n b\x00<1>c\x00":     {"<1>a\n b", "<1>c"},
@@ -79,8 +80,8 @@ func TestFramer_BrokenConnection(t *testing.T) {
 	}
 }
 
-// FuzzFramer checks that the messages of any stream are parts of it, in order, and that any
-// text survives octet counting.
+// FuzzFramer checks that the messages are substrings of the stream, in order. It also
+// checks that any text sent with an octet count comes out unchanged.
 func FuzzFramer(f *testing.F) {
 	for _, seed := range []string{"<1>a\nb\n", "<1>a\n\x00<1>b", "4 <1>a\n2 bc<1>d\n9", "404 not found\n"} {
 		f.Add(seed)

@@ -119,7 +119,7 @@ func TestLosses_Overload(t *testing.T) {
 	}
 	lines.expect(t, "from '127.0.0.1', because the analysis is behind")
 	stop()
-	if len(lines) != 2 { // the line about the full queue isn't repeated
+	if len(lines) != 2 { // expect two more lines; the line about the full queue must not be repeated
 		t.Errorf("%d more lines", len(lines))
 	}
 	lines.expect(t, "from '127.0.0.1', because the analysis rejected it")
@@ -148,7 +148,7 @@ func TestTLS_ClientCertificate(t *testing.T) {
 	events := make(sink, 10)
 	send := func(p *Port, text string) {
 		conn := tls.Client(dial(t, p, "127.0.0.1"), client)
-		_, _ = io.WriteString(conn, text) // a refusal may or may not show here
+		_, _ = io.WriteString(conn, text) // ignore the error: the write may succeed even if the port refuses us
 		conn.Close()
 	}
 	open, _ := start(t, Config{TLS: server}, events)
@@ -172,7 +172,7 @@ func TestProxy(t *testing.T) {
 			var lines logLines
 			lines, c.Log = newLog()
 			c.Allowed = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}
-			c.Proxy = &proxy.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix("127.0.0.9/32")}, Log: c.Log} // this address is denied
+			c.Proxy = &proxy.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix("127.0.0.9/32")}, Log: c.Log} // the load balancer's own address isn't in Allowed
 			events := make(sink, 10)
 			p, _ := start(t, c, events)
 			conn, text := dial(t, p, "127.0.0.9"), header("192.0.2.1")+"<1>a\n"
@@ -193,14 +193,15 @@ func TestProxy(t *testing.T) {
 	}
 }
 
-// A load balancer that is neither trusted nor allowed is also named in the log.
+// If a peer that is neither a trusted load balancer nor an allowed device sends a PROXY
+// header, the log mentions the header and the peer.
 func TestProxy_FromRefusedPeer(t *testing.T) {
 	lines, log := newLog()
 	p, err := New(Config{Address: "127.0.0.1:0", Allowed: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}, Proxy: &proxy.Gate{Log: log}, Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, dial(t, p, "127.0.0.1"), "PROXY TCP4 192.0.2.1 192.0.2.9 4000 514\r\n") // sent before the port accepts, so it arrives in time
+	write(t, dial(t, p, "127.0.0.1"), "PROXY TCP4 192.0.2.1 192.0.2.9 4000 514\r\n") // write before the port accepts, so that the header arrives within peekTime
 	p.tasks.Go(p.accept)
 	defer p.tasks.Wait()
 	defer p.Close()

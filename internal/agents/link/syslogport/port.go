@@ -45,7 +45,7 @@ type Config struct {
 
 	Allowed []netip.Prefix
 	Denied  []netip.Prefix // takes precedence over Allowed
-	Proxy   *proxy.Gate    // finds the device behind a load balancer; may be nil
+	Proxy   *proxy.Gate    // reads the device's address from a load balancer's PROXY header; may be nil
 
 	Descriptors *descriptors.Budget // may lower Connections; may be nil
 	Connections int                 // maximum number of open TCP connections; default 1024
@@ -85,7 +85,7 @@ type Port struct {
 	share   *descriptors.Share       // limits conns
 	mu      sync.Mutex               // guards stopped, and is held while a connection is added
 	stopped bool
-	peeking sync.Mutex // held while a refused connection is still open
+	peeking sync.Mutex // held by Port.refuse, so that it waits on only one refused connection at a time
 
 	waiting *eventqueue.Queue // UDP messages waiting for the analysis engine
 	losses  status.Losses
@@ -128,7 +128,7 @@ func New(c Config) (*Port, error) {
 	}
 	p.life, p.kill = context.WithCancel(context.Background())
 	for i, a := range c.Allowed {
-		if !slices.Contains(c.Allowed[:i], a) { // each section may repeat it
+		if !slices.Contains(c.Allowed[:i], a) { // log each network once, although several sections may list it
 			c.Log.Info(fmt.Sprintf("Remote syslog allowed from: '%s'", a))
 		}
 	}
@@ -237,9 +237,9 @@ func (p *Port) isAllowed(a netip.Addr) bool {
 	return false
 }
 
-// appendEvent appends the event for a syslog message to dst, which ends with the result of
-// appendOrigin. It strips the "<PRI>" prefix and a trailer. NUL bytes, at which the analysis
-// would stop reading, become spaces.
+// appendEvent appends the text of a syslog message to dst, which must end with the prefix
+// from appendOrigin. It strips "<PRI>" and the line end. It replaces NUL bytes with spaces,
+// because the analysis would stop reading at them.
 func appendEvent(dst, message []byte) []byte {
 	if bytes.IndexByte(message, 0) >= 0 {
 		message = bytes.ReplaceAll(bytes.Trim(message, "\x00\r\n"), []byte{0}, []byte(" "))
@@ -268,7 +268,7 @@ func senderOf(event []byte) netip.Addr {
 	for event[end] != ':' || event[end-1] == '|' {
 		end++
 	}
-	a, _ := netip.ParseAddr(strings.ReplaceAll(string(event[len("2:"):end]), "|", "")) // appendOrigin wrote a valid one
+	a, _ := netip.ParseAddr(strings.ReplaceAll(string(event[len("2:"):end]), "|", "")) // can't fail: appendOrigin wrote a valid address
 	return a
 }
 

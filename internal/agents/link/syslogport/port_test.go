@@ -124,14 +124,14 @@ func TestRecording(t *testing.T) {
 			write(t, byTCP, s.Text)
 		case "TCP closed":
 			byTCP.Close()
-			events.expect(t, "2:127.0.0.1:last without newline") // Wazuh drops it
+			events.expect(t, "2:127.0.0.1:last without newline") // we deliver the unterminated last line, which Wazuh drops
 		case "TCP from a denied address":
 			if b, err := io.ReadAll(dial(t, tcp, "127.0.0.9")); len(b) > 0 || err != nil && !strings.Contains(err.Error(), "reset") {
 				t.Errorf("a denied address got %q, %v", b, err)
 			}
 		}
 		if want := strings.TrimSuffix(s.Datagram, "\x00"); want == "2:127.0.0.1:a" {
-			events.expect(t, want+" b") // Wazuh cuts "a\x00b" at the NUL
+			events.expect(t, want+" b") // we keep all of "a\x00b", which Wazuh cuts at the NUL
 		} else if want != "" {
 			events.expect(t, want)
 		}

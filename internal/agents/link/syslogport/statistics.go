@@ -22,7 +22,7 @@ const (
 	Unfinished             // the connection broke within a message
 	BadCount               // the connection lost its framing and was closed
 
-	NotAllowed // this and later reasons are refusals, which count datagrams and connections
+	NotAllowed // from here on, the reasons count refused datagrams and connections, not messages
 	TooMany
 	Handshake
 	WantsTLS
@@ -30,8 +30,8 @@ const (
 	losses
 )
 
-// reasons holds the label of each Loss, and its log line for a sender. Operators search
-// for the beginning of Wazuh's line 1213.
+// reasons holds the metric label and the log line of each Loss; %s is the sender. The line
+// for NotAllowed must start like Wazuh's message 1213, because operators search for it.
 var reasons = [losses]struct{ label, line string }{
 	TooLong:    {"too long", "Cut a syslog message from '%s' after 64 KiB. Make the device send shorter messages."},
 	QueueFull:  {"queue full", "Dropped syslog from '%s', because the analysis is behind and the queue is full. Switch the device to TCP."},

@@ -17,7 +17,8 @@ import (
 // acceptPause is the delay after an accept error such as "too many open files".
 const acceptPause = 100 * time.Millisecond
 
-// peekTime is how long a refused peer has to send a PROXY header.
+// peekTime is how long Port.refuse waits for a PROXY header before it closes the
+// connection.
 const peekTime = 500 * time.Millisecond
 
 // maxClosing is how many evicted connections may exceed the limit while they close.
@@ -78,8 +79,9 @@ func (p *Port) accept() {
 	}
 }
 
-// refuse closes the connection of a peer that isn't allowed. The peer may be an unlisted
-// load balancer, so refuse first waits briefly for a PROXY header, which the gate logs.
+// refuse closes the connection of a peer that isn't allowed. It first waits briefly for a
+// PROXY header, so that the log can point out a load balancer that the operator forgot to
+// list.
 func (p *Port) refuse(conn *connection) {
 	if !p.peeking.TryLock() {
 		_ = conn.Close()
@@ -149,7 +151,7 @@ func (p *Port) serve(conn *connection) {
 	}
 	first := make([]byte, 1)
 	if _, err := conn.Read(first); err != nil {
-		return // no loss: health checks send nothing
+		return // don't count a loss: health checks connect and send nothing
 	}
 	conn.ahead = first
 	from := source(client)

@@ -28,8 +28,8 @@ func LoadTLS(home, cert, key, clientCA string) (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("<tls_certificate> and <tls_key>: %w", err)
 	}
-	// Many senders never read. An unread session ticket would turn their close into a TCP
-	// reset, which discards the last messages.
+	// Disable session tickets, because many senders never read. An unread ticket would turn
+	// their close into a TCP reset, which discards the last messages.
 	c := &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, SessionTicketsDisabled: true}
 	if clientCA == "" {
 		return c, nil

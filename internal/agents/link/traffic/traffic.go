@@ -111,8 +111,8 @@ func (c *Counts) Forget(id agent.ID) {
 // ControlQueue counts the control messages that a node has queued for the agent database.
 type ControlQueue struct {
 	Inserted  uint64
-	Replaced  uint64 // took the place of a waiting message of the same agent
-	Processed uint64 // have left the queue
+	Replaced  uint64 // messages that replaced a waiting message of the same agent
+	Processed uint64 // messages that have left the queue
 }
 
 // Usage returns the number of waiting messages.
