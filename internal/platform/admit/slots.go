@@ -14,8 +14,8 @@ type SlotsConfig struct {
 	PerKind   int           // maximum running requests per kind; 0 means no limit
 	MaxWait   time.Duration // longest wait for a slot; 0 means until the context ends
 
-	// OnWaiting, if set, receives the number of waiting requests whenever it changes.
-	// It runs under the lock of the Slots and must not use them.
+	// OnWaiting, if set, receives the number of waiting requests whenever it changes. It
+	// runs under the semaphore's lock and must not call its methods.
 	OnWaiting func(n int)
 }
 
@@ -102,11 +102,11 @@ func (s *Slots[K]) wait(ctx context.Context, granted <-chan struct{}) error {
 	}
 }
 
-// enqueue takes a slot at once and returns nil if the limits allow it. Otherwise it
-// queues the request and returns a channel that is closed when the request gets a slot.
+// enqueue takes a slot at once and returns nil if the limits allow it. Otherwise it queues
+// the request and returns a channel that is closed when the request gets a slot.
 //
-// Taking a slot at once is fair: release starts every waiting request that can run, so
-// none that could use this slot is still queued.
+// Taking a slot at once never overtakes a queued request: release starts every request that
+// can run, so no queued request could have used this slot.
 func (s *Slots[K]) enqueue(client K, kind string) (granted chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

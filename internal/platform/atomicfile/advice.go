@@ -18,9 +18,8 @@ type placeError struct {
 func (e *placeError) Error() string { return e.advice }
 func (e *placeError) Unwrap() error { return e.cause }
 
-// Explain takes err, a failure to change or delete the file name in root. If a mount or a
-// link is the cause, it returns an error that says so and what to do; otherwise it returns
-// err.
+// Explain adds the cause and a remedy to err if a mount or a symbolic link prevented
+// changing or deleting the file name in root. Otherwise it returns err unchanged.
 func Explain(root confine.Dir, name string, err error) error {
 	return explain(confine.Place{Dir: root, Name: name}, err)
 }
@@ -41,8 +40,8 @@ func explain(at confine.Place, err error) error {
 	return err
 }
 
-// Advice returns what the operator must do about the mount or link that caused err. For any
-// other cause it returns the argument otherwise.
+// Advice returns what the operator must do about the mount or symbolic link that caused
+// err. If err has another cause, Advice returns its second argument.
 func Advice(err error, otherwise any) any {
 	if e, ok := errors.AsType[*placeError](err); ok {
 		return e.advice

@@ -67,7 +67,8 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 	return n, nil
 }
 
-// fixedError says that a file can't be replaced by renaming. It holds the new content.
+// fixedError is returned for a file that can't be replaced by renaming. It carries the new
+// content, so that the caller can overwrite the file in place.
 type fixedError struct {
 	error
 	content []byte

@@ -17,7 +17,8 @@ import (
 
 const rule = "etc/rules/rule"
 
-// homeAndVolume returns a home, and another directory that holds "file".
+// homeAndVolume returns an installation directory, and a separate directory that contains a
+// file named "file".
 func homeAndVolume(t *testing.T) (home confine.Dir, volume string) {
 	t.Helper()
 	dir, volume := t.TempDir(), t.TempDir()

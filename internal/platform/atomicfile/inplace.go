@@ -25,7 +25,7 @@ const (
 	journalHeader = "testudo-rewrite 1 %q %d\n"
 )
 
-// Limits of waiting for the lock on a file that is overwritten in place.
+// The timeout and the polling interval for locking a file that is overwritten in place.
 const (
 	lockTimeout = 10 * time.Second
 	lockRetry   = 2 * time.Millisecond
@@ -50,14 +50,14 @@ func overwrite(root confine.Dir, name string, at confine.Place, data []byte) err
 	defer file.Close()
 	journal := path.Join(journalsIn(root), fmt.Sprintf("%s%.8x", journalPrefix, sha256.Sum256([]byte(name))))
 	content := io.MultiReader(bytes.NewReader(fmt.Appendf(nil, journalHeader, name, len(old))), bytes.NewReader(old), bytes.NewReader(data))
-	// The journal gets the file's owner, so that the node can read a journal that root left
-	// behind.
+	// Give the journal the same owner as the file, so that the node can read it even if
+	// root wrote it.
 	o := Options{Mode: info.Mode()&0o040 | 0o600, UID: Keep, GID: Keep, Sync: true}
 	if _, err := replace(confine.Place{Dir: root, Name: journal}, content, info, o); err != nil {
 		return fmt.Errorf("save a copy in %s first: %w", path.Dir(journal), err)
 	}
 	if err = setContent(file, data); err != nil && setContent(file, old) != nil {
-		return err // keep the journal: it has the only whole copy
+		return err // keep the journal, because it now has the only complete copy of the file
 	}
 	return errors.Join(err, removeJournal(root, journal))
 }
@@ -85,8 +85,8 @@ func openLocked(at confine.Place) (file *os.File, info fs.FileInfo, content []by
 // any such write in progress. Readers call it if a mix of two versions would do harm.
 func Hold(file *os.File) { lock(file, syscall.LOCK_SH) }
 
-// lock locks a file until it is closed. It goes on without the lock if the file system has
-// none, or if another program keeps it for lockTimeout.
+// lock locks a file until it is closed. It returns without the lock if the file system
+// doesn't support locks, or if another program holds the lock for lockTimeout.
 func lock(file *os.File, how int) {
 	for began := time.Now(); time.Since(began) < lockTimeout; time.Sleep(lockRetry) {
 		if !errors.Is(syscall.Flock(int(file.Fd()), how|syscall.LOCK_NB), syscall.EWOULDBLOCK) {
@@ -117,10 +117,10 @@ func removeJournal(root confine.Dir, journal string) error {
 func Recover(dir string) (notes []string, err error) {
 	root, err := confine.Open(dir)
 	if err != nil {
-		return nil, nil // the caller reports a missing home
+		return nil, nil // ignore the error: the caller reports a missing installation directory itself
 	}
 	defer root.Close()
-	journals, _ := fs.Glob(root.FS(), path.Join(journalsIn(root), journalPrefix+"????????????????")) // the pattern is valid
+	journals, _ := fs.Glob(root.FS(), path.Join(journalsIn(root), journalPrefix+"????????????????")) // can't fail: the pattern is valid
 	for _, journal := range journals {
 		note, err := recoverFrom(root, journal)
 		if err != nil {
@@ -136,7 +136,7 @@ func Recover(dir string) (notes []string, err error) {
 func recoverFrom(root confine.Dir, journal string) (note string, err error) {
 	saved, savedInfo, err := openfile.Regular(root.OpenFile, journal)
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil // a running writer has finished
+		return "", nil // nothing to recover: a concurrent writer has finished and removed its journal
 	} else if err != nil {
 		return "", err
 	}
@@ -162,7 +162,7 @@ func recoverFrom(root confine.Dir, journal string) (note string, err error) {
 	defer file.Close()
 	switch old, data := both[:size], both[size:]; {
 	case !openfile.HasName(saved, path.Join(root.Name(), journal)):
-		return "", nil // a running writer has finished
+		return "", nil // nothing to recover: a concurrent writer has finished and removed its journal
 	case bytes.Equal(now, old) || bytes.Equal(now, data):
 	case !isMix(now, old, data):
 		note = fmt.Sprintf("A crash interrupted a write of %q, and the file has changed since. Check it; both earlier versions are in %s.kept.", name, journal)
@@ -178,8 +178,8 @@ func recoverFrom(root confine.Dir, journal string) (note string, err error) {
 	return note, removeJournal(root, journal)
 }
 
-// isMix reports whether the content now could be the result of an interrupted setContent.
-// After a power failure any block may be old, new or zero.
+// isMix reports whether a file's current content (now) could result from an interrupted
+// overwrite of old with data. After a power failure, any block may be old, new or zeroed.
 func isMix(now, old, data []byte) bool {
 	for i, b := range now {
 		if b != 0 && (i >= len(old) || b != old[i]) && (i >= len(data) || b != data[i]) {

@@ -27,7 +27,7 @@ func Command(ctx context.Context, pipeTime time.Duration, program string, args .
 // also. It omits the rest, which may hold secrets.
 func Environment(also ...string) []string {
 	names := append([]string{"PATH", "HOME", "LANG", "LC_ALL", "TZ", "TMPDIR"}, also...)
-	kept := []string{} // not nil, which would mean all variables
+	kept := []string{} // must not be nil: exec.Cmd would then pass on all variables
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); slices.Contains(names, name) {
 			kept = append(kept, variable)

@@ -52,7 +52,7 @@ const bytesPerValue = 7
 // the estimate, so that a text full of commas doesn't cause a large allocation.
 func (d *Document) grow() {
 	text := d.parser.text
-	// Every value except the root follows one of these characters.
+	// Count these characters for an upper bound: every value but the root follows one.
 	most := 1 + strings.Count(text, ",") + strings.Count(text, "[") + strings.Count(text, "{")
 	room := min(most, max(2*len(d.nodes), 16+len(text)/bytesPerValue))
 	d.nodes = append(make([]node, 0, room), d.nodes...)
@@ -191,7 +191,8 @@ func (v Value) Get(name string) Value {
 	if v.IsObject() {
 		nodes := v.doc.nodes[:v.node().end]
 		for i := int(v.index) + 1; i < len(nodes); i = int(nodes[i].end) {
-			// Most names differ in their length or in their first letter.
+			// Compare the length and the first letter first, which rules out most names
+			// cheaply.
 			if other := nodes[i].name; len(other) == len(name) && (name == "" || other[0]|0x20 == name[0]|0x20) &&
 				(other == name || fold.EqualFold(other, name)) {
 				return Value{v.doc, int32(i)}

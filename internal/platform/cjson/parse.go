@@ -43,10 +43,11 @@ func (p *Parser) Reset(text string) {
 	}
 }
 
-// IsTooDeep reports, after a failure, whether the parser is at the limit of nesting.
+// IsTooDeep reports whether a failure occurred at the maximum nesting depth.
 func (p *Parser) IsTooDeep() bool { return p.depth == maxNesting }
 
-// HasCutString reports whether a string has lost the text after an escaped NUL character.
+// HasCutString reports whether the parser has truncated a string at an escaped NUL
+// character.
 func (p *Parser) HasCutString() bool { return p.cutString }
 
 // AtEnd reports whether all input has been read.
@@ -215,7 +216,7 @@ func (p *Parser) quoted() (string, bool) {
 			p.plain, raw = append(p.plain, 0), raw[length:]
 			p.badEscape = true
 		case raw[0] == '"' || raw == `\`:
-			raw = raw[1:] // leftover of an escape whose backslash an invalid \u consumed: skip it
+			raw = raw[1:] // skip this character: an invalid \u escape has swallowed the backslash before it
 		default:
 			return "", false
 		}

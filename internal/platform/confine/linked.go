@@ -76,8 +76,9 @@ func (d *linked) do(name string, op func(*os.Root, string) error) error {
 	return err
 }
 
-// follow is like get, but name may also be a link to a file anywhere. If op writes and the
-// process runs as root, follow also checks the owners of links within the tree.
+// follow is like get, but name itself may also be a symbolic link to a file outside the
+// tree. If op writes and the process runs as root, follow applies checkOwners even to a
+// link that stays within the tree.
 func follow[T any](d *linked, name string, writes bool, op func(*os.Root, string) (T, error)) (result T, err error) {
 	if err := d.refuseSecret(name); err != nil {
 		return result, err
@@ -101,7 +102,8 @@ func follow[T any](d *linked, name string, writes bool, op func(*os.Root, string
 	return result, err
 }
 
-// Sub opens the directory name in d. Only the files in it may be links to other places.
+// Sub opens the subdirectory name of d as a Dir. Files in it may be symbolic links to other
+// places, but directories may not.
 func Sub(d Dir, name string) (Dir, error) {
 	root, err := d.OpenRoot(name)
 	if err != nil {

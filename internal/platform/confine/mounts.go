@@ -16,7 +16,7 @@ func Mounts() map[string]bool {
 	mounts := map[string]bool{}
 	for line := range strings.Lines(string(text)) {
 		if fields := strings.Fields(line); len(fields) > 5 {
-			options := strings.Split(fields[5]+","+fields[len(fields)-1], ",") // of the mount and of its file system
+			options := strings.Split(fields[5]+","+fields[len(fields)-1], ",") // join the mount's options and its file system's options
 			mounts[mountEscapes.Replace(fields[4])] = slices.Contains(options, "ro")
 		}
 	}

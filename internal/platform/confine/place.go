@@ -21,9 +21,9 @@ type Place struct {
 	IsLink bool   // the file was reached through a link
 }
 
-// Locate returns the place of the file name in d. It follows a link to a regular file, or
-// to a missing file in an existing directory. It follows no link in a bare *os.Root. The
-// caller must close the Place.
+// Locate returns the real location of the file name in d. It follows a symbolic link to a
+// regular file, or to a missing file in an existing directory. If d is a plain *os.Root, it
+// follows no links. The caller must close the Place.
 func Locate(d Dir, name string) (Place, error) {
 	itself := Place{Dir: d, Name: name}
 	home, follows := d.(*linked)
@@ -34,7 +34,7 @@ func Locate(d Dir, name string) (Place, error) {
 		return itself, nil //nolint:nilerr // the caller's own operation reports the error
 	}
 	if info, err := os.Stat(filepath.Join(home.path, name)); err == nil && !info.Mode().IsRegular() || errors.Is(err, syscall.ELOOP) {
-		return itself, nil // don't report a link loop as a broken link: it has no target to wait for
+		return itself, nil // don't follow a link loop, or a link to anything but a regular file
 	}
 	if err := home.refuseSecret(name); err != nil {
 		return itself, err
@@ -62,9 +62,9 @@ func (p Place) Close() {
 	}
 }
 
-// openTarget resolves the symbolic link name. rest is the part of the path that follows
-// the link, and is empty for the link's target itself. openTarget returns an open root and
-// the path to use within it. Only a target in an existing directory may be missing.
+// openTarget resolves the symbolic link name, and returns an open root and the path to use
+// within it. rest is the part of the path after the link, or "" for the link's target
+// itself. The target may be missing, but its directory must exist.
 func (d *linked) openTarget(name, rest string) (root *os.Root, within string, err error) {
 	target, owners, err := resolve(d.path, name)
 	if err != nil {
@@ -103,8 +103,8 @@ func (d *linked) broken(name string, cause error) error {
 	return fmt.Errorf("%s is a %w (%s); mount its disk or correct the link", filepath.Join(d.path, name), ErrBrokenLink, cause.Error())
 }
 
-// checkOwners keeps root from following a link that an unprivileged user owns if the target
-// belongs to someone else. The user could be using the link to gain access to the target.
+// checkOwners prevents privilege escalation in a process that runs as root. It returns an
+// error if an unprivileged user owns one of the links but doesn't own the target.
 func checkOwners(links map[string]uint32, target fs.FileInfo) error {
 	for link, uid := range links {
 		if os.Geteuid() == 0 && uid != 0 && uid != owner(target) {

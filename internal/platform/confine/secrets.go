@@ -21,8 +21,8 @@ var served = regexp.MustCompile(`^(?:etc/(?:shared|rules|decoders|lists)|ruleset
 var secretFiles = strings.Fields(`etc/client.keys etc/ossec.conf etc/authd.pass etc/masters.key agentless/.passlist
 	api/configuration/security/rbac.db`)
 
-// refuseSecret returns an error if name is a served file and a link to one of secretFiles or
-// to a private key.
+// refuseSecret returns an error if name is a file that the node sends to others (see
+// served) and is a symbolic link to one of secretFiles or to a private key.
 func (d *linked) refuseSecret(name string) error {
 	link := filepath.Join(d.path, name)
 	if !served.MatchString(strings.TrimLeft(strings.TrimPrefix(link, d.home), "/")) {
@@ -55,6 +55,6 @@ func hasPrivateKey(path string) bool {
 		return false
 	}
 	defer file.Close()
-	head, _ := io.ReadAll(io.LimitReader(file, maxPEM)) // a file that can't be read can't be served
+	head, _ := io.ReadAll(io.LimitReader(file, maxPEM)) // ignore the error: an unreadable file can't be leaked either
 	return privateKey.Match(head)
 }

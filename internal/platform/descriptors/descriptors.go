@@ -23,7 +23,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Size is the largest part of the descriptors that a server may claim, as a divisor.
+// Size caps a server's share: the server gets at most 1/Size of the file descriptors.
 type Size int
 
 // The sizes of shares.
@@ -44,7 +44,8 @@ const (
 	// Local is the host name reported for a connection to a Unix socket.
 	Local = "a local program"
 
-	// Condition is raised while connections are refused for lack of descriptors.
+	// Condition is the name of the health condition that is raised while connections are
+	// refused for lack of descriptors.
 	Condition = "descriptors-short"
 	remedy    = "Raise the limit of open files (LimitNOFILE in the service, or 'ulimit -n' before starting), and restart the node."
 	quietTime = 10 * time.Minute // the condition ends after this long without a refusal
@@ -112,8 +113,8 @@ func (b *Budget) Claim(name string, size Size, wanted int) *Share {
 	return b.shares[name]
 }
 
-// Agents returns the share of the agents' port: all that isn't claimed. It shrinks with
-// each claim.
+// Agents returns the share of the agents' port, which gets all descriptors that no other
+// server has claimed. It shrinks with each call of Claim.
 func (b *Budget) Agents() *Share {
 	if b == nil {
 		return b.newShare("agents", math.MaxInt32, math.MaxInt32)
@@ -121,7 +122,8 @@ func (b *Budget) Agents() *Share {
 	return b.agents
 }
 
-// A node has at most this many shares of each size, and a large one for each syslog port.
+// The maximum number of shares of each size that a node's servers claim. Each syslog port
+// claims one more large share.
 const largeShares, mediumShares, smallShares = 1, 9, 10
 
 // MaxAgents returns how many agents can connect to a node with the given limit of open
@@ -143,7 +145,8 @@ func (s *Share) IsShort() bool { return s.Limit() < s.wanted }
 
 // SilentGrace returns how long a full server waits before it closes a connection that has
 // sent nothing. The time is shorter right after a refusal, so that a flood of silent
-// connections doesn't keep real clients in the listen backlog. It is 0 unless s is short.
+// connections doesn't keep real clients in the listen backlog. It returns 0 if the server
+// got all the descriptors that it wanted.
 func (s *Share) SilentGrace() time.Duration {
 	if !s.IsShort() {
 		return 0
@@ -156,9 +159,9 @@ func (s *Share) SilentGrace() time.Duration {
 	return 250 * time.Millisecond
 }
 
-// Refused reports that the server was at its limit, and has refused or closed a connection
-// from the given host. If more descriptors would have helped, Refused counts it, logs it and
-// raises the condition.
+// Refused records that the server was at its limit and has refused or closed a connection
+// from the given host. If the server got fewer descriptors than it wanted, Refused counts
+// and logs the refusal and raises the health condition.
 func (s *Share) Refused(host string) {
 	b := s.budget
 	if !s.IsShort() {

@@ -25,7 +25,7 @@ var (
 type Log struct {
 	log     *slog.Logger
 	metrics *status.Registry
-	reasons sync.Map // of *limits; reasons are constants of the program
+	reasons sync.Map // maps a reason to its *limits; bounded, because reasons are constants
 }
 
 type limits struct {

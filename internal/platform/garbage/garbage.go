@@ -34,7 +34,7 @@ func Tune() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	debug.SetGCPercent(percentFor(minGarbage)) // the initial heap is too small to be worth collecting
+	debug.SetGCPercent(percentFor(minGarbage)) // start as if minGarbage bytes were live, to skip collections of the small initial heap
 	adjustAfterCollections()
 }
 

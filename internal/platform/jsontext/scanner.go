@@ -138,7 +138,7 @@ func (s *Scanner[T]) take(c byte) bool {
 
 // accept is like take, but skips white space first.
 func (s *Scanner[T]) accept(c byte) bool {
-	if s.take(' ') && s.take(c) { // Python writes one space after a comma or colon
+	if s.take(' ') && s.take(c) { // fast path: Python writes exactly one space after a comma or colon
 		return true
 	}
 	return s.skipSpace() == c && s.take(c)

@@ -145,7 +145,7 @@ func (l *Log) writeLine(line []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.o.Stderr {
-		// Standard error may have been closed, and there is nowhere to report that.
+		// Ignore the error: if standard error is closed, there is nowhere to report that.
 		_, _ = os.Stderr.Write(line)
 	}
 	if l.file == nil {

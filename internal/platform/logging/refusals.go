@@ -63,7 +63,7 @@ func (r *Refusals) note(key, line string, now time.Time) (shown string, repeated
 			r.lines = make(map[string]*refusal)
 		}
 		known = new(refusal)
-		r.lines[strings.Clone(key)] = known // key may be a part of a large buffer
+		r.lines[strings.Clone(key)] = known // clone the key, so that the map doesn't keep a large buffer alive
 	default:
 		known, line = &r.overflow, "Too many different peer errors to log them all. One of them: "+line
 	}

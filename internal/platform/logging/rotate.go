@@ -101,7 +101,7 @@ func (l *Log) moveAsideLocked() error {
 		return err
 	}
 	if !openfile.HasName(l.file, l.o.Path) || open.Size() == 0 {
-		return l.reopenLocked() // another program has moved the file, or it is empty
+		return l.reopenLocked() // don't rotate a file that is empty or that another program has moved
 	}
 	day := l.boundary.AddDate(0, 0, -1)
 	if l.o.MaxSize > 0 {

@@ -20,7 +20,7 @@ func Setuid(uid int) error {
 		return err
 	}
 	_, _, errno := syscall.AllThreadsSyscall(unix.SYS_PRCTL, unix.PR_SET_KEEPCAPS, 1, 0)
-	keeps := errno == 0 // false in a build with cgo, where Go can't reach all threads
+	keeps := errno == 0 // false in a cgo build, where AllThreadsSyscall isn't supported
 	if err := syscall.Setuid(uid); err != nil || !keeps {
 		return err
 	}

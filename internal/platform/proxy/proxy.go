@@ -102,7 +102,7 @@ func (g *Gate) Client(conn *net.TCPConn) (netip.AddrPort, error) {
 		case size > len(buffer) && mayWait:
 			buffer = make([]byte, size)
 		case size > n && mayWait:
-			time.Sleep(restPoll) // rare; the socket stays readable, so there is no event to wait for
+			time.Sleep(restPoll) // poll for the rest of the header: the peeked bytes keep the socket readable, so we can't wait for an event
 		case !found:
 			return peer, nil
 		default:
@@ -166,7 +166,7 @@ func headerSize(data []byte) (size int, found bool) {
 	return min(len(data)+1, maxV1), true
 }
 
-// parse returns the client that a header from peer names.
+// parse parses a PROXY header that peer has sent, and returns the client's address in it.
 func (g *Gate) parse(peer netip.AddrPort, header []byte) (netip.AddrPort, error) {
 	if !g.Trusts(peer.Addr()) {
 		g.Metrics.Inc(headersTotal, g.Port, "unlisted")
@@ -185,7 +185,7 @@ func (g *Gate) parse(peer netip.AddrPort, header []byte) (netip.AddrPort, error)
 	if source, ok := h.SourceAddr.(interface{ AddrPort() netip.AddrPort }); ok && h.Command.IsProxy() {
 		return unmap(source.AddrPort()), nil
 	}
-	return peer, nil // a health check, or a client at a Unix socket
+	return peer, nil // the header has no client IP address: it is from a health check or a Unix socket
 }
 
 // Forwarded returns the client of an HTTP request from peer, given its X-Forwarded-For

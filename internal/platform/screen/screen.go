@@ -94,7 +94,7 @@ func (s *Screen) Live(text string) {
 	s.live, s.lines = text, s.height(text)
 }
 
-// clipped replaces the end of a live region that is taller than the window.
+// clipped is the line shown in place of the rows that don't fit in the window.
 const clipped = "Enlarge the window to see the rest.\n"
 
 // clip truncates text to the window's height, because rows that have scrolled out of
@@ -146,7 +146,7 @@ func (s *Screen) eraseLocked() string {
 }
 
 func (s *Screen) write(text string) {
-	// There is nowhere to report a write error.
+	// Ignore the error: there is nowhere to report it.
 	_, _ = io.WriteString(s.w, text)
 }
 

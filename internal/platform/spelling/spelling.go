@@ -15,7 +15,7 @@ const maxSuggestions = 3
 func Closest(word string, known []string) []string {
 	word = strings.ToLower(word)
 	allowed := min((len(word)+1)/3, 2)
-	best := allowed + 1 // start with the worst rank, that of a name that merely begins with word
+	best := allowed + 1 // start with the worst acceptable rank, which a mere prefix match gets
 	var found []string
 	for _, name := range known {
 		lower := strings.ToLower(name)

@@ -67,7 +67,7 @@ func (db *DB) backup(ctx context.Context, path string) (err error) {
 	if err := os.Rename(temporary, path); err != nil {
 		return err
 	}
-	// The copy is in place now, so a later error can't undo it.
+	// The backup is in place now, and stays there even if closing or syncing fails.
 	return errors.Join(f.Close(), syncDir(filepath.Dir(path)))
 }
 

@@ -24,7 +24,7 @@ type DB struct {
 	err     error // result of Close
 
 	writer  chan *Conn  // holds the write connection while it is idle
-	level   Synchronous // durability setting of the write connection; guarded by holding it
+	level   Synchronous // the write connection's durability setting; only the holder of that connection may use it
 	readers chan *Conn  // pool of read connections; a nil entry hasn't been opened yet
 
 	protector atomic.Pointer[protector] // nil unless Protect was called
@@ -242,7 +242,8 @@ func (db *DB) transact(ctx context.Context, c *Conn, begin string, fn func(*Conn
 	committed := false
 	defer func() {
 		c.SetInterrupt(nil)
-		// After some errors, SQLite has already rolled back.
+		// Roll back only if the transaction is still open: after some errors, SQLite has
+		// already rolled it back.
 		if !committed && !c.AutocommitEnabled() {
 			err = errors.Join(err, sqlitex.ExecuteTransient(c, "ROLLBACK", nil))
 		}
@@ -282,7 +283,7 @@ func (db *DB) openReader() (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.SetBusyTimeout(db.o.BusyTimeout) // the settings read the schema, and that wait can't be interrupted
+	c.SetBusyTimeout(db.o.BusyTimeout) // limit the wait for a lock: the pragmas below read the schema and can't be interrupted
 	err = harden(c, readerCacheKiB)
 	if err == nil {
 		err = pragma(c, "query_only", "ON")

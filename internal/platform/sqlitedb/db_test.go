@@ -223,7 +223,7 @@ func TestContext_StopsWaitingForAConnection(t *testing.T) {
 
 func TestWrite_WaitsForAnotherProcessButNotForEver(t *testing.T) {
 	o := testOptions(t)
-	o.BusyTimeout = 300 * time.Millisecond // also applies to Open, so allow for a busy machine
+	o.BusyTimeout = 300 * time.Millisecond // not shorter, because Open uses this timeout too and the machine may be busy
 	db := mustOpen(t, o)
 	o.Existing = true
 	other := mustOpen(t, o) // has its own connections and locks, like another process

@@ -162,7 +162,7 @@ func (s *fileSet) advance(to logPosition, restarted, checkpointed bool) *fileSet
 	} else {
 		accept(walFile, min(s.states[walFile].size, walKeepBytes))
 	}
-	if next.states[walFile].size > s.states[walFile].size { // the -shm file grows only when the log does
+	if next.states[walFile].size > s.states[walFile].size { // accept growth of the -shm file only if the log has grown too
 		accept(shmFile, s.states[shmFile].size)
 	}
 	return &next

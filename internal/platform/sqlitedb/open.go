@@ -61,7 +61,7 @@ func prepareFile(o Options) error {
 	if !o.Existing {
 		f, err := os.OpenFile(o.Path, os.O_RDWR|os.O_CREATE|os.O_EXCL, o.Mode)
 		if err == nil {
-			// The umask may have cleared some bits.
+			// Set the mode again, because the umask may have cleared some bits.
 			return errors.Join(f.Chmod(o.Mode), f.Close())
 		}
 		if !errors.Is(err, fs.ErrExist) {
@@ -75,7 +75,7 @@ func prepareFile(o Options) error {
 	if !info.Mode().IsRegular() {
 		return fmt.Errorf("%w: not a regular file", ErrNotDatabase)
 	}
-	if size := info.Size(); size > 0 && size < minPageBytes { // SQLite would treat a one-byte file as empty
+	if size := info.Size(); size > 0 && size < minPageBytes { // check the size ourselves, because SQLite would treat a one-byte file as empty
 		return ErrNotDatabase
 	}
 	return nil

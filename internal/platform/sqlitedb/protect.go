@@ -123,8 +123,8 @@ func (db *DB) checkFiles(ctx context.Context) error {
 		return nil
 	}
 	changes, found := p.files.Load().detectTampering()
-	// Our own write in progress changes the main file and the write-ahead log. That
-	// isn't tampering.
+	// Ignore changes to the main file and the write-ahead log while a write of our own is
+	// in progress.
 	ownWrite := len(db.writer) == 0 && changes[shmFile] == intact && !anyMoved(changes)
 	if !found || ownWrite {
 		return nil

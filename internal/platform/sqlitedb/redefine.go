@@ -30,7 +30,7 @@ func (db *DB) WriteWithoutForeignKeys(ctx context.Context, fn func(*Conn) error)
 // triggers, and the references to it. Unlike Reshape, it fails if a row doesn't fit. Call
 // it in a transaction without foreign keys.
 func Redefine(c *Conn, table, create string) (err error) {
-	if err := pragma(c, "legacy_alter_table", "ON"); err != nil { // see Reshape
+	if err := pragma(c, "legacy_alter_table", "ON"); err != nil { // keep the rename below from rewriting references to the table
 		return err
 	}
 	defer func() { err = errors.Join(err, pragma(c, "legacy_alter_table", "OFF")) }()

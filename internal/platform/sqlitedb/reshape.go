@@ -21,8 +21,8 @@ type Conversion func(column string, old []string) string
 // violating a new constraint. Tables that aren't in the new schema are kept, without
 // their indexes and triggers. Call it in a transaction, with Options.NoForeignKeys set.
 func Reshape(c *Conn, statements []string, convert Conversion) (dropped int, err error) {
-	// Without this, renaming a table would also rewrite the references and views that
-	// name it.
+	// Turn on legacy_alter_table, so that renaming a table doesn't rewrite the references
+	// and views that name it.
 	if err := pragma(c, "legacy_alter_table", "ON"); err != nil {
 		return 0, err
 	}

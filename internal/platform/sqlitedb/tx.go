@@ -50,8 +50,8 @@ func (tx *Tx) Active() bool { return !tx.c.AutocommitEnabled() }
 // CacheBytes returns the size of the pages that the transaction keeps in memory. They
 // are freed when it ends.
 func (tx *Tx) CacheBytes() int {
-	// SQLite writes two C integers, the current and the highest value. They must be
-	// outside Go's stack, which may move.
+	// Allocate C memory for SQLite's two results, the current and the highest value. They
+	// can't be on Go's stack, which may move.
 	const intSize = int(unsafe.Sizeof(int32(0)))
 	values := tx.tls.Alloc(2 * intSize)
 	defer tx.tls.Free(2 * intSize)
@@ -66,7 +66,7 @@ func (tx *Tx) Commit() error {
 	if err != nil {
 		err = fmt.Errorf("commit: %w", err)
 	}
-	return errors.Join(err, tx.Rollback()) // after a commit, there is nothing to roll back
+	return errors.Join(err, tx.Rollback()) // call Rollback even after a successful commit, to release the connection
 }
 
 // Rollback ends the transaction and discards its changes.

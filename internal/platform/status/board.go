@@ -88,7 +88,7 @@ func NewBoard() *Board {
 }
 
 // Scope returns another handle to the same board, for components that stop before the node
-// does. Calling ClearOwn on the handle removes the conditions that they leave behind.
+// does. When they stop, call ClearOwn on the handle to remove their conditions.
 func (b *Board) Scope() *Board {
 	if b == nil {
 		return nil

@@ -68,7 +68,7 @@ func (f *family) create(key labelValues) prometheus.Metric {
 			key[i] = overflowValue
 		}
 	}
-	// This fails only for invalid UTF-8 or a wrong number of values.
+	// Ignore the error: it occurs only for invalid UTF-8 or a wrong number of values.
 	f.series[key], _ = f.vec.GetMetricWithLabelValues(key[:len(f.labels)]...)
 	return f.series[key]
 }

@@ -24,7 +24,7 @@ func (l *Losses) Update(now time.Time, count uint64, describe func() (detail, re
 		detail, remedy := describe()
 		l.Health.Raise(l.Name, Warning, detail, remedy)
 	case !l.grown.IsZero() && now.Sub(l.grown) >= lossWarningTime:
-		l.grown = time.Time{} // clear it only once: a UDP and a TCP port may share the name
+		l.grown = time.Time{} // clear the warning only once, because another Losses may use the same name
 		l.Health.Clear(l.Name)
 	}
 }

@@ -81,7 +81,7 @@ func wantLines(t *testing.T, page string, lines ...string) {
 func TestRegistry_Records(t *testing.T) {
 	for _, c := range recordings {
 		t.Run(c.name, func(t *testing.T) {
-			c.record(nil) // a nil registry discards it
+			c.record(nil) // recording in a nil registry must not panic
 			r := NewRegistry("x")
 			c.record(r)
 			page := scrape(t, r)

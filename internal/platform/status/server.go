@@ -25,7 +25,7 @@ type Server struct {
 	Registry *Registry   // source of /metrics and /status
 	Health   *Board      // source of the conditions in /healthz and /readyz
 	Ready    func() bool // nil means always ready
-	Election func() any  // describes the election of the leader in /healthz and /readyz; it may return nil
+	Election func() any  // returns the election state to show in /healthz and /readyz, or nil
 	Conns    int         // limit of open connections; further clients wait in the listen backlog
 	Log      *slog.Logger
 }

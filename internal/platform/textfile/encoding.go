@@ -29,8 +29,8 @@ var wideEncodings = []*wideEncoding{
 // encoding and line ends.
 const sampleSize = 64 << 10
 
-// WideEncoding returns UTF-16 or UTF-32 if a text that begins with data is in one of them,
-// and otherwise nil. The encoding treats a byte-order mark as a character.
+// WideEncoding detects UTF-16 or UTF-32 from the first bytes of a text, and returns that
+// encoding or else nil. The encoding treats a byte-order mark as an ordinary character.
 func WideEncoding(data []byte) encoding.Encoding {
 	if e := detect(data); e != nil {
 		return e.codec

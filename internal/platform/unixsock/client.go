@@ -122,8 +122,8 @@ func (c *Client) exchange(ctx context.Context, request []byte) ([]byte, error) {
 	case err == nil:
 		return reply, nil
 	case errors.Is(err, syscall.ECONNRESET):
-		// A reset means that the server closed the socket before it had read the whole
-		// request.
+		// The request is safe to send again: a reset means that the server closed the
+		// socket before it had read the whole request.
 		return nil, &UnsentError{Err: err}
 	case errors.Is(err, io.EOF):
 		return nil, fmt.Errorf("wait for the reply: %w", io.ErrUnexpectedEOF)

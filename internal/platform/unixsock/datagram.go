@@ -52,7 +52,7 @@ func (d *Datagrams) Renew() error {
 // hold d.mu.
 func (d *Datagrams) retire() {
 	if len(d.sockets) > 0 {
-		// CloseRead and SetReadDeadline fail only on a closed socket.
+		// Ignore the errors: both calls fail only on a closed socket.
 		socket := d.sockets[len(d.sockets)-1]
 		_ = socket.CloseRead()
 		_ = socket.SetReadDeadline(time.Unix(1, 0))

@@ -59,7 +59,7 @@ func TestServer_EvictsIdleConnections(t *testing.T) {
 			t.Fatalf("%d connections are open, limit %d", open, limit)
 		}
 	}
-	// The oldest connections were evicted.
+	// The server must have evicted the oldest connections.
 	for _, c := range held[:comers] {
 		awaitClosed(t, c)
 	}

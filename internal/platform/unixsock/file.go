@@ -178,8 +178,8 @@ func checkFree(path, network string) error {
 	if errors.Is(err, syscall.EPROTOTYPE) { // a live socket of another type
 		return ErrInUse
 	}
-	// A refused connection means a stale file. A full backlog or a timeout means a live
-	// process.
+	// If the connection is refused, the file is stale and the path is free. A full backlog
+	// or a timeout means that a process is listening.
 	if errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -43,7 +43,7 @@ type Limits struct {
 	Write       time.Duration // timeout for sending a message
 	Grace       time.Duration // time that running requests get to finish at shutdown
 
-	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
+	Descriptors *descriptors.Budget // may lower Connections if file descriptors are scarce; may be nil
 	Share       descriptors.Size    // the socket's share of Descriptors
 	Metrics     *status.Registry    // counts dropped messages; may be nil
 }

@@ -42,12 +42,12 @@ func (c *OneWayClient) Connect() (err error) {
 // has gone.
 func (c *OneWayClient) IsConnected() bool { return c.conn != nil }
 
-// Send connects if necessary and writes one message. If the socket is full, it waits
-// until ctx ends, or fails with os.ErrDeadlineExceeded after timeout. A timeout that
-// isn't positive has already passed.
+// Send connects if necessary and writes one message. If the socket is full, it waits until
+// ctx ends, or fails with os.ErrDeadlineExceeded after timeout. A timeout of zero or less
+// makes it fail at once.
 //
-// A failed write keeps the connection, unless ctx has ended. Call Close to reach a
-// receiver that has restarted.
+// The connection stays open after a failed write, unless ctx has ended. To reach a receiver
+// that has restarted, call Close first.
 func (c *OneWayClient) Send(ctx context.Context, message []byte, timeout time.Duration) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -59,7 +59,7 @@ func (c *OneWayClient) Send(ctx context.Context, message []byte, timeout time.Du
 	if err := conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
-	unhook := context.AfterFunc(ctx, func() { _ = conn.Close() }) // ends a blocked write
+	unhook := context.AfterFunc(ctx, func() { _ = conn.Close() }) // closing the connection interrupts a blocked write
 	_, err := conn.Write(message)
 	if !unhook() {
 		c.conn = nil

@@ -75,7 +75,7 @@ func TestOneWayClient_ReconnectsOnlyAfterClose(t *testing.T) {
 func TestOneWayClient_Failures(t *testing.T) {
 	c := OneWayClient{Path: filepath.Join(shortdir.New(t), "s")}
 	defer c.Close()
-	newReceiver(t, c.Path) // never read
+	newReceiver(t, c.Path) // this receiver never reads
 	if err := c.Send(t.Context(), make([]byte, 64<<20), time.Hour); !errors.Is(err, syscall.EMSGSIZE) {
 		t.Errorf("oversized datagram: %v", err)
 	}
@@ -108,7 +108,7 @@ func TestOneWayClient_CancelEndsABlockedWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer server.Close()
-	if _, err := io.ReadFull(server, make([]byte, 1)); err != nil { // the write has begun
+	if _, err := io.ReadFull(server, make([]byte, 1)); err != nil { // wait until the client has begun to write
 		t.Fatal(err)
 	}
 	cancel()

@@ -22,7 +22,7 @@ type sender struct {
 	timeout time.Duration // timeout for sending a message
 
 	buf     []byte
-	data    []byte // bytes for s.attempt to write; it sets sent and failed
+	data    []byte // input of s.attempt, which stores its results in sent and failed
 	sent    int
 	failed  error
 	attempt func(fd uintptr) bool

@@ -119,7 +119,7 @@ func (s *Server) accept(ctx context.Context, ln *Listener, each func(*Conn)) err
 			nc.Close()
 			return
 		}
-		if s.conns.Len() <= limit/2 { // wait until well below the limit, or warnings and recoveries would alternate
+		if s.conns.Len() <= limit/2 { // log recovery only at half the limit, so that warnings and recoveries don't alternate
 			s.full.Recovered(s.log, "Accepting connections again.", slog.String("socket", ln.Path()))
 		}
 		number++
