@@ -5,9 +5,10 @@ import (
 	"testing"
 )
 
-// A parameter that no call receives would be accepted and then ignored.
+// Every parameter must be passed to a call. Otherwise the API would accept it and then
+// ignore it.
 func TestTable_BindsEveryParameter(t *testing.T) {
-	// The server reads these itself.
+	// These parameters are exempt, because the HTTP server handles them itself.
 	general := []string{"pretty", "wait_for_complete", "wait_for_sync", "raw", "force_query"}
 	for _, op := range All() {
 		var bound []string

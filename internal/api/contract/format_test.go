@@ -45,8 +45,8 @@ func TestFormat_SpecifiedExamples(t *testing.T) {
 	}
 }
 
-// An unknown format refuses everything, so every format of the table must accept one of
-// these values.
+// Format.Check must know every format in the table. An unknown format refuses all values,
+// so the test requires each format to accept at least one sample.
 func TestFormat_AllAreKnown(t *testing.T) {
 	samples := []string{"1", "", "a.xml", "2024-03-01", "4.7.5", "etc/rules", "/a.wpk"}
 	var check func(op *Operation, s Schema)

@@ -61,7 +61,8 @@ func Methods(decodedPath string) []string {
 	return slices.Compact(methods)
 }
 
-// maxSegments bounds the work for a path. No template comes near it.
+// maxSegments limits the segments into which a path is split, to bound the work. Every
+// template has far fewer.
 const maxSegments = 16
 
 // split returns the segments of an absolute path. It returns false if one is empty.

@@ -95,8 +95,9 @@ func TestTable_MatchesWazuh(t *testing.T) {
 	for _, s := range spec {
 		options := options
 		if strings.Contains(s.Path, "/syscollector/") {
-			// The specification lacks the filters with a dot, and Wazuh ignores three
-			// parameters. TestTable_BindsEveryParameter covers these filters.
+			// Don't compare the filters: the specification omits those with a dot in their
+			// name, and Wazuh ignores three parameters. TestTable_BindsEveryParameter
+			// covers them instead.
 			options = cmp.Options{options, cmpopts.IgnoreFields(Argument{}, "Members")}
 		}
 		if diff := cmp.Diff(withLaterChanges(s.operation()), Find(s.Method, s.Path), options); diff != "" {
@@ -206,7 +207,7 @@ func argumentsOf(spec map[string]specArgument) []Argument {
 			Wrapped: s.Wrapped != "", Prefix: s.Prefix, Replaced: s.Replaced, ClusterOnly: s.Only != "",
 		}
 		if json.Unmarshal(s.FromBody, &a.FromBody) != nil {
-			_ = json.Unmarshal(s.FromBody, &a.FromBodyMembers) // fails if the member is absent
+			_ = json.Unmarshal(s.FromBody, &a.FromBodyMembers) // an error only means that FromBody is absent
 		}
 		arguments = append(arguments, a)
 	}

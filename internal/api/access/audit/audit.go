@@ -42,7 +42,7 @@ type Entry struct {
 type line struct {
 	Time string `json:"time"`
 	Entry
-	Omitted int `json:"omitted,omitempty"` // the number of refusals that this line stands for
+	Omitted int `json:"omitted,omitempty"` // in a summary line, the number of refusals that weren't logged
 }
 
 // Config holds the arguments of Open.

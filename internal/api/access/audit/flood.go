@@ -19,8 +19,8 @@ const (
 // codeBlocked is the error number for a blocked address.
 const codeBlocked = 6000
 
-// canFlood reports whether e is a refusal that needs no valid credentials, or that isn't
-// subject to the limit of requests.
+// canFlood reports whether a client could cause unlimited refusals like e, because they
+// need no valid credentials or aren't subject to the request rate limit.
 func (e Entry) canFlood() bool {
 	switch e.Status {
 	case http.StatusUnauthorized, http.StatusRequestEntityTooLarge, http.StatusTooManyRequests:

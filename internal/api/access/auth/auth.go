@@ -87,7 +87,7 @@ type authority interface {
 // role is the part of a Service that SetUsers replaces.
 type role struct {
 	master  *master // nil on a worker
-	changes uint64  // sum of the final database versions of all earlier roles
+	changes uint64  // sum of the final database versions of earlier roles, so that version never decreases
 }
 
 // version returns a number that grows with each change of this node's users.
@@ -141,8 +141,9 @@ func (s *Service) SetUsers(users *userdb.Store, hasher *password.Hasher) {
 // master returns nil on a worker.
 func (s *Service) master() *master { return s.role.Load().master }
 
-// Offer implements member.Exchange. A master announces that it checks tokens itself. A
-// worker finds out which kind of master it has, for as long as the session lasts.
+// Offer implements member.Exchange. A master announces that it can check tokens. A worker
+// uses that announcement to choose the authority for the session: a Testudo master or a
+// Wazuh master.
 func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Context) {
 	if s.master() != nil {
 		mux.Offer(session.FeatureTokens)
@@ -154,7 +155,7 @@ func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Co
 			a = wazuhMaster{s.cfg.Calls, s.keys}
 		}
 		s.remote.Store(&a)
-		s.verdicts.expire() // this may be another master
+		s.verdicts.expire() // recheck all tokens, because the master may have changed
 		<-ctx.Done()
 		s.remote.CompareAndSwap(&a, nil)
 	}

@@ -72,8 +72,9 @@ func (c claims) isCurrent(set settings, clockLead int64) bool {
 	return c.NotBefore <= now+clockLead && now < c.Expires && c.Expires-c.NotBefore == set.Lifetime && c.Mode == set.Mode
 }
 
-// isEndedBy reports whether the token is older than a revocation. A token without
-// LastRevocation must be from a later second to count as newer.
+// isEndedBy reports whether a revocation at the given time invalidates the token. A token
+// without LastRevocation has only whole seconds, so it is also invalid if it was issued in
+// the same second.
 func (c claims) isEndedBy(revocation time.Time) bool {
 	if c.LastRevocation == nil {
 		return c.NotBefore <= revocation.Unix()

@@ -66,8 +66,9 @@ func TestFailover_KeepsTokensAndRevocations(t *testing.T) {
 	})
 }
 
-// Each bubble's clock starts at the same time, so the second master's clock is a minute
-// behind.
+// The second master's clock is a minute behind the first's. The test gets this by running
+// each master in its own synctest bubble, because every bubble's clock starts at the same
+// time.
 func TestFailover_ToAClockThatIsBehind(t *testing.T) {
 	var l ledgertest.Ledger
 	var good, revoked, early string

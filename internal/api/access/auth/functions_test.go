@@ -13,7 +13,8 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// The test's clock is at 946684801, and alice got her role a second earlier.
+// The master answers the functions that Wazuh workers call for logins and tokens. The fake
+// clock shows Unix time 946684801, one second after alice got her role.
 func TestFunctions_ForWazuhsWorkers(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.addUser("bob")
@@ -93,7 +94,7 @@ func TestFunctions_OnAWorker(t *testing.T) {
 func TestFunctions_OnlyRevocationsBelongToOperations(t *testing.T) {
 	for _, op := range contract.All() {
 		for _, c := range op.Calls {
-			isLogin := strings.HasPrefix(op.Path, "/security/user/authenticate") // a login calls NewToken instead
+			isLogin := strings.HasPrefix(op.Path, "/security/user/authenticate") // exempt: a login uses NewToken, not the contract's call
 			if slices.Contains([]string{moduleOwn, moduleAuthentication}, c.Module) || c.Module == modulePreprocessor && !isLogin {
 				t.Errorf("%s %s calls into %s", op.Method, op.Path, c.Module)
 			}

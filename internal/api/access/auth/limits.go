@@ -10,18 +10,20 @@ import (
 )
 
 const (
-	// maxCounters bounds each table of failed logins. Every entry costs an attacker a
-	// password hash, so pushing a count out of the table takes longer than a usual block time.
+	// maxCounters bounds each table of failed logins. It is large so that an attacker can't
+	// reset a counter by evicting it: each new entry costs a password hash, so filling the
+	// table takes longer than a typical block lasts.
 	maxCounters = 1 << 16
-	// maxFamiliar bounds the remembered pairs of user and address.
+	// maxFamiliar bounds loginLimits.familiar, the table of users and the addresses from
+	// which they have authenticated.
 	maxFamiliar = 1 << 14
 	// userFactor multiplies the limit of an address to give the limit of a user, so
 	// that one address alone can't get a user blocked.
 	userFactor = 2
 )
 
-// failures counts the failed logins of one address or user in a period that began with
-// the first of them.
+// failures counts the failed logins of one address or user. The period starts at the first
+// failure and ends at "until".
 type failures struct {
 	count int
 	until time.Time
@@ -38,7 +40,7 @@ func newCounters[K comparable](limit int) counters[K] {
 	return counters[K]{limit: limit, failed: newTable[K, failures](maxCounters), running: map[K]int{}}
 }
 
-// left returns how many more failed logins key is allowed.
+// left returns how many more failed logins it takes to block key.
 func (c *counters[K]) left(key K, now time.Time) int {
 	if f, _ := c.failed.get(key); now.Before(f.until) {
 		return c.limit - f.count
@@ -95,8 +97,9 @@ type attempt struct {
 	countsForUser bool
 }
 
-// begin admits an attempt, which the caller must pass to finish. It waits while the
-// running attempts could use up a limit, and fails with error 6000 once they have.
+// begin admits an attempt, which the caller must pass to finish. It fails with error 6000
+// if the address or user is blocked. It waits while so many attempts are running that their
+// failure would cause a block.
 func (l *loginLimits) begin(ctx context.Context, who login) (attempt, error) {
 	for {
 		a, finished, err := l.tryBegin(who)
@@ -147,7 +150,8 @@ func (l *loginLimits) finish(a attempt, failed bool) (address, user bool) {
 	return l.addresses.finish(a.client, failed, l.period), a.countsForUser && l.users.finish(a.user, failed, l.period)
 }
 
-// trust exempts a user at an address from the user's limit.
+// trust marks an address as familiar for a user, so that the per-user limit no longer
+// blocks that user's logins from it.
 func (l *loginLimits) trust(who login) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

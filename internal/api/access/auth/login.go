@@ -46,8 +46,9 @@ func (s *Service) checkWithinLimits(ctx context.Context, user, password string, 
 		return "", err
 	}
 
-	// A cached correct password is answered faster than a wrong one. So a guess must count
-	// even if its sender hangs up, or if the master can't finish it in time.
+	// Count a guess as failed even if the client hangs up or the master times out.
+	// Otherwise an attacker could guess without limit by abandoning slow attempts, because
+	// a cached correct password is answered faster than a wrong one.
 	receipt, err := s.askAboutPassword(context.WithoutCancel(ctx), user, password)
 	failed := errors.Is(err, ErrCredentials) || fault.Has(err, fault.APITimeout)
 	addressBlocked, userBlocked := s.limits.finish(try, failed)
@@ -66,7 +67,7 @@ func (s *Service) checkWithinLimits(ctx context.Context, user, password string, 
 
 func (s *Service) askAboutPassword(ctx context.Context, user, password string) (string, error) {
 	if len(user) > maxCredentialBytes || len(password) > maxCredentialBytes {
-		user, password = "", "" // no user has this name; the refusal must cost a hash (see maxCounters)
+		user, password = "", "" // check an unknown user instead, so that the refusal still costs a hash (see maxCounters)
 	}
 	a, err := s.currentAuthority()
 	if err != nil {

@@ -123,7 +123,7 @@ func TestNewToken_PasswordChangesDuringTheLogin(t *testing.T) {
 func TestNewToken_NeedsAPasswordCheckByThisMaster(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for node, s := range w.nodes() {
-			other := w.mixed // has the other kind of master
+			other := w.mixed // a node with the other kind of master (Testudo or Wazuh) than s
 			if s == w.mixed {
 				other = w.worker
 			}
@@ -182,7 +182,7 @@ func TestLimits_BlockAnAddress(t *testing.T) {
 		} {
 			guesser, same, other := netip.MustParseAddr(c.guesser), netip.MustParseAddr(c.same), netip.MustParseAddr(c.other)
 			for range attempts {
-				check.Must(w.t, w.try(w.worker, "wazuh", secret, guesser)) // a success doesn't end the count
+				check.Must(w.t, w.try(w.worker, "wazuh", secret, guesser)) // a successful login doesn't reset the failure count
 				if err := w.try(w.worker, "alice", "wrong", guesser); !errors.Is(err, ErrCredentials) {
 					w.t.Fatalf("a guess within the limit gives %v", err)
 				}
@@ -193,7 +193,7 @@ func TestLimits_BlockAnAddress(t *testing.T) {
 			if !w.worker.Blocked(same) || w.worker.Blocked(other) {
 				w.t.Errorf("Blocked is wrong for %s or %s", same, other)
 			}
-			passTime(blockTime - attempts*time.Second) // counted from the first failure
+			passTime(blockTime - attempts*time.Second) // the block time runs from the first failure
 			check.Must(w.t, w.try(w.worker, "alice", secret, same))
 		}
 	})
@@ -204,7 +204,7 @@ func TestLimits_StrangersCantLockAUserOut(t *testing.T) {
 		token, laptop := w.login(w.worker, "alice"), netip.MustParseAddr("192.0.2.2")
 		_, err := w.worker.CheckToken(w.t.Context(), token, laptop)
 		check.Must(w.t, err)
-		for _, user := range []string{"alice", "mallory"} { // an unknown user is blocked alike
+		for _, user := range []string{"alice", "mallory"} { // an unknown user name is blocked like a real one
 			for i := range attempts * userFactor {
 				if err := w.try(w.worker, user, "wrong", stranger(i)); !errors.Is(err, ErrCredentials) {
 					w.t.Fatalf("guess %d gives %v", i, err)
@@ -265,8 +265,8 @@ func TestLimits_WhatCounts(t *testing.T) {
 		}
 		w.link.refusal = nil
 
-		// If entries cost nothing, an attacker could push the victim's count out of the
-		// table.
+		// Even an over-long password must cost a hash. Otherwise an attacker could cheaply
+		// fill the table of failed logins and evict the victim's counter.
 		w.link.calls.Store(0)
 		_ = w.try(w.worker, "alice", strings.Repeat("x", maxCredentialBytes+1), stranger(1))
 		if w.link.calls.Load() != 1 {

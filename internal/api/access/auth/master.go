@@ -41,8 +41,8 @@ type master struct {
 	started uint64 // added to the database's version, which resets to 0 when the node restarts
 
 	mu          sync.Mutex
-	remembered  table[digest, time.Time]       // until when a password counts as checked
-	permissions table[digest, json.RawMessage] // by version of the database and roles
+	remembered  table[digest, time.Time]       // cache of correct passwords, with each entry's expiry time
+	permissions table[digest, json.RawMessage] // cache, keyed by database version and roles
 }
 
 func newMaster(users *userdb.Store, hasher *password.Hasher, keys *keyFiles, log *slog.Logger) *master {
@@ -86,9 +86,9 @@ func receiptOf(hash string) string {
 	return hex.EncodeToString(d[:])
 }
 
-// decoy returns the hash to verify for an unknown user name. It is the hash of a real user,
-// always the same one. The refusal then takes as long as for a wrong password, whichever
-// kinds of hashes the database holds.
+// decoy returns the hash to verify for an unknown user name. It picks a real user's hash,
+// always the same one for a given name. The refusal then takes as long as for a wrong
+// password, whichever kinds of hashes the database holds.
 func (m *master) decoy(db *userdb.Snapshot, name string) string {
 	ids := db.IDs(userdb.Users)
 	if len(ids) == 0 {
@@ -104,7 +104,7 @@ func (m *master) verify(ctx context.Context, hash, given string) error {
 	switch {
 	case ok:
 		return nil
-	case errors.Is(err, password.ErrBusy): // must count as a failed login, which fault.Busy doesn't
+	case errors.Is(err, password.ErrBusy): // report a timeout, because that counts as a failed login and fault.Busy doesn't
 		return fault.Wrap(fault.APITimeout, err.Error(), err)
 	case errors.Is(err, password.ErrFormat):
 		m.badHash.Fail(m.log, slog.LevelError, "A password hash in "+userdb.File+" is unusable, so its user can't log in; set a new password.")
@@ -114,8 +114,8 @@ func (m *master) verify(ctx context.Context, hash, given string) error {
 	return ErrCredentials
 }
 
-// upgrade replaces the outdated hash of a verified password, and returns the hash that the
-// user has afterwards. If it can't, the login goes on and a later one tries again.
+// upgrade rehashes a verified password whose hash is outdated, and returns the user's
+// current hash. If rehashing fails, the login still succeeds and a later login tries again.
 func (m *master) upgrade(ctx context.Context, u *userdb.User, given string) (string, error) {
 	var db *userdb.Snapshot
 	hash, err := m.hasher.Hash(ctx, given)
@@ -174,7 +174,7 @@ func (m *master) newToken(ctx context.Context, name, receipt string, authContext
 	if err != nil {
 		return "", err
 	}
-	if err := m.users.Sync(ctx); err != nil { // the key may be new, and the next master needs it
+	if err := m.users.Sync(ctx); err != nil { // replicate the signing key first: it may be new, and the next master needs it
 		return "", err
 	}
 	return key.sign(c)
@@ -213,8 +213,9 @@ func (m *master) checkToken(ctx context.Context, token string, client netip.Addr
 	if err != nil {
 		return verdict{}, err
 	}
-	// An earlier master's clock may have been ahead. Only a token with LastRevocation can be
-	// revoked regardless of clocks.
+	// Accept a token issued slightly in the future, because an earlier master's clock may
+	// have been ahead. Do so only for tokens with LastRevocation, whose revocation doesn't
+	// depend on clocks.
 	var clockLead int64
 	if m.users.IsReplicated() && c.LastRevocation != nil {
 		clockLead = int64(db.Settings.TokenSeconds)

@@ -41,9 +41,9 @@ type signingKey struct {
 	good, bad table[digest, struct{}]
 }
 
-// newSigningKey returns a key that replaces previous, which may be nil. It records the
-// valid tokens of previous as known to be invalid, so that their owners don't count as
-// forgers.
+// newSigningKey returns a key that replaces previous, which may be nil. The tokens known to
+// be valid under previous go into the new key's cache of invalid tokens. They are then
+// refused without counting against the limits on wrong signatures.
 func newSigningKey(private *ecdsa.PrivateKey, previous *signingKey) *signingKey {
 	k := &signingKey{
 		private:   private,
@@ -55,7 +55,7 @@ func newSigningKey(private *ecdsa.PrivateKey, previous *signingKey) *signingKey 
 	if previous != nil {
 		previous.mu.Lock()
 		defer previous.mu.Unlock()
-		k.bad, previous.good = previous.good, k.bad // both keys may be in use, so they can't share a table
+		k.bad, previous.good = previous.good, k.bad // swap rather than share the table: both keys may be in use
 	}
 	return k
 }

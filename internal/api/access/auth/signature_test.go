@@ -127,11 +127,11 @@ func TestContextHash(t *testing.T) {
 func TestCheckToken_ForgeriesAreRationed(t *testing.T) {
 	inWorld(t, func(w *world) {
 		old := w.login(w.master, "wazuh")
-		w.startMaster() // it has to verify the old token
+		w.startMaster() // a restart empties the cache, so the old token needs verifying
 		good := w.login(w.master, "alice")
 		forgeries := 0
 		try := func(from int) error {
-			forgeries++ // a signature with r = 0 is refused without any arithmetic
+			forgeries++ // make each forgery distinct; r stays 0, so verification fails quickly
 			signature := make([]byte, signatureBytes)
 			signature[signatureBytes-1], signature[signatureBytes-2] = byte(forgeries), byte(forgeries>>8)
 			_, err := w.worker.CheckToken(w.t.Context(), withSignatureOf(good, "."+tokenEncoding.EncodeToString(signature)), stranger(from))
@@ -151,7 +151,7 @@ func TestCheckToken_ForgeriesAreRationed(t *testing.T) {
 		_ = try(2)
 		wantCode(w.t, "too many from all addresses", try(3), fault.Busy)
 		_, err = w.worker.CheckToken(w.t.Context(), good, stranger(1))
-		check.Must(w.t, err) // the master has signed it, so the forger's address doesn't matter
+		check.Must(w.t, err) // a token that the master signed passes even from a rate-limited address
 		if n := len(w.worker.verdicts.good.recent); n != 2 {
 			w.t.Errorf("the worker keeps %d verdicts for 2 good tokens", n)
 		}
@@ -162,7 +162,8 @@ func TestCheckToken_ForgeriesAreRationed(t *testing.T) {
 	})
 }
 
-// Behind a load balancer, all clients of the old key come from one address.
+// Tokens signed with a replaced key must not count as forgeries. Behind a load balancer
+// they all come from one address, which would soon be rate-limited.
 func TestCheckToken_TokensOfAReplacedKeyAreNoForgeries(t *testing.T) {
 	inWorld(t, func(w *world) {
 		token := w.login(w.worker, "alice")
@@ -197,7 +198,7 @@ func TestKeyFiles(t *testing.T) {
 
 		check.Must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, append(private, '\n'), 0o640))
 		passTime(verdictTime)
-		w.accepts(w.master, token) // the key is the same
+		w.accepts(w.master, token) // the file has changed, but the key in it hasn't
 
 		check.Must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, private[:100], 0o640))
 		_, err := w.loginAs(w.worker, "alice", nil)

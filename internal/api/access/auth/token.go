@@ -56,8 +56,9 @@ type question struct {
 	abandoned bool // the caller who asked has gone, so others must not use err
 }
 
-// answers reports whether q is recent enough to answer a caller. The arguments are the
-// caller's arrival time and the number of changes that the node had seen by then.
+// answers reports whether q's result is fresh enough to reuse for a caller. "arrived" is
+// the time of the caller's request, and "changes" is the value of Service.changes at that
+// time.
 func (q *question) answers(arrived time.Time, changes uint64) bool {
 	return q.changes >= changes && arrived.Sub(q.asked) < verdictTime
 }
@@ -70,7 +71,7 @@ type verdicts struct {
 	good        table[digest, *question]
 	open        map[digest]*question
 	permissions table[digest, rbac.Permissions] // by their JSON, so that tokens share them
-	revision    uint64                          // of the latest verdict
+	revision    uint64                          // Revision of the most recent verdict
 	epoch       uint64                          // counts the changes of the authority
 }
 
@@ -111,7 +112,7 @@ func (s *Service) CheckToken(ctx context.Context, token string, from netip.Addr)
 
 func (q *question) wait(ctx context.Context) error {
 	select {
-	case <-q.done: // the usual case, which needn't check the context
+	case <-q.done: // fast path: the result is usually ready, so skip the context
 		return nil
 	default:
 	}
@@ -123,8 +124,8 @@ func (q *question) wait(ctx context.Context) error {
 	}
 }
 
-// find returns the recent verdict about a token or the open question about it. If there
-// is neither, it returns a new question, which the caller must ask and settle.
+// find returns the cached or running check of a token. If there is neither, it registers a
+// new question; the caller must then ask the authority and call settle.
 func (v *verdicts) find(token digest, arrived time.Time, changes uint64) (q *question, isNew bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -197,7 +198,7 @@ func (s *Service) askAboutToken(ctx context.Context, token string, asked time.Ti
 }
 
 func (v *verdicts) parsePermissions(text json.RawMessage) (rbac.Permissions, error) {
-	if len(text) == 0 || text[0] != '{' { // rbac.Parse would allow everything
+	if len(text) == 0 || text[0] != '{' { // require an object: for empty or null input, rbac.Parse would allow everything
 		return rbac.Permissions{}, fault.New(fault.Unspecified, "the master sent no permissions")
 	}
 	id := digestOf(string(text))
@@ -217,7 +218,8 @@ func (v *verdicts) parsePermissions(text json.RawMessage) (rbac.Permissions, err
 	return p, nil
 }
 
-// last returns the latest good verdict about a token, and the latest revision of any.
+// last returns the latest successful check of a token, and the revision of the most recent
+// verdict about any token.
 func (v *verdicts) last(token digest) (q *question, revision uint64, ok bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

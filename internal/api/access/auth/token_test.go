@@ -217,10 +217,11 @@ func TestWorkerWithoutItsMaster(t *testing.T) {
 	})
 }
 
-// The master runs in a bubble, whose clock starts in the year 2000, and the worker outside.
+// Tokens work although the master's and the worker's clocks differ. The master runs in a
+// synctest bubble, whose clock starts in the year 2000, and the worker uses the real clock.
 func TestCheckToken_ClocksDiffer(t *testing.T) {
 	w := newWorld(t)
-	w.user("wazuh") // opens the database outside the bubbles
+	w.user("wazuh") // open the database now, outside any synctest bubble
 	for _, start := range []time.Duration{0, 200 * 365 * 24 * time.Hour} {
 		masterClock := start
 		w.link.around = func(run func()) {
@@ -243,7 +244,7 @@ func TestCheckToken_ClocksDiffer(t *testing.T) {
 
 func TestCheckToken_RevokedWhileTheClockIsSetBack(t *testing.T) {
 	w := newWorld(t)
-	w.user("wazuh") // opens the database outside the bubbles
+	w.user("wazuh") // open the database now, outside any synctest bubble
 	masterClock := time.Hour
 	w.link.around = func(run func()) {
 		synctest.Test(t, func(*testing.T) { passTime(masterClock); run() })
@@ -289,7 +290,7 @@ func TestRenew(t *testing.T) {
 			passTime(lifetime / 2)
 			w.accepts(s, token)
 
-			w.run(logOutRequest("alice")) // a worker still has its verdict
+			w.run(logOutRequest("alice")) // Renew must refuse the token even if a worker still has it cached as valid
 			runAs, err := w.loginAs(w.master, "wazuh", json.RawMessage(`{"username": "nobody"}`))
 			check.Must(w.t, err)
 			for what, token := range map[string]string{"revoked": token, "run_as": runAs} {

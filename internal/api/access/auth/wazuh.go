@@ -32,7 +32,7 @@ type (
 		Roles     []int  `json:"roles" required:"true"`
 		NotBefore int64  `json:"token_nbf_time" required:"true"`
 		RunAs     bool   `json:"run_as" required:"true"`
-		Origin    string `json:"origin_node_type"` // Wazuh caches the answer for "master"
+		Origin    string `json:"origin_node_type"` // Wazuh caches its answer if this is "master"
 	}
 	claimsAnswer struct {
 		Valid    bool          `json:"valid"`
@@ -48,7 +48,8 @@ type wazuhMaster struct {
 	keys  *keyFiles
 }
 
-// loginSeconds is how many seconds a login may wait for a revocation's second to pass.
+// loginSeconds is the most seconds that a login waits to get past the second of a
+// revocation (see checkPassword).
 const loginSeconds = 3
 
 // checkPassword returns, as the receipt, the second from which the token will be valid. The
@@ -75,13 +76,14 @@ func (m wazuhMaster) checkPassword(ctx context.Context, user, password string) (
 	return "", fault.New(fault.Unspecified, "the master takes this user's new tokens for revoked; check that this node's clock isn't behind the master's")
 }
 
-// newToken treats an empty receipt as a renewal.
+// newToken signs a token that is valid from the second in the receipt. The receipt is empty
+// for a renewal, whose token is valid from now.
 func (m wazuhMaster) newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error) {
 	second := time.Now().Unix()
 	if receipt != "" {
 		var err error
 		if second, err = strconv.ParseInt(receipt, 10, 64); err != nil {
-			return "", ErrCredentials // a Testudo master checked the password, and has been replaced
+			return "", ErrCredentials // the receipt is from a previous master that ran Testudo
 		}
 	}
 	roles, err := m.roles(ctx, user, authContext)

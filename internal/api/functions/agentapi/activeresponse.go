@@ -100,8 +100,9 @@ func commandText(a commandArgs, node string) (string, error) {
 }
 
 // oldCommandText encodes the command for agents older than jsonSince: its name and
-// arguments, separated by spaces. commandsFile must list the command, unless it is custom.
-// Releases without the argument "custom" mark such a command with "!".
+// arguments, separated by spaces. The command must be listed in commandsFile unless it is
+// custom. In Wazuh releases whose API has no "custom" argument, a leading "!" marks a
+// custom command.
 func (x *Changes) oldCommandText(a commandArgs) (string, error) {
 	listed, err := x.commands()
 	if err != nil {

@@ -66,8 +66,7 @@ func benchAgents(b *testing.B, n int) *API {
 	return New(Config{Home: home, Database: Embedded{store}})
 }
 
-// BenchmarkAgents measures one request against 10,000 agents, including encoding the
-// reply.
+// BenchmarkAgents measures one request against 10,000 agents, including encoding the reply.
 func BenchmarkAgents(b *testing.B) {
 	api := benchAgents(b, 10000)
 	white, err := rbac.Parse(json.RawMessage(`{"rbac_mode":"white","agent:read":{"agent:id:*":"allow","agent:id:004":"deny"}}`))

@@ -161,7 +161,7 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	}
 	raw := args.Raw || strings.EqualFold(args.Format, "xml")
 	if !raw && args.Name == "merged.mg" && len(args.Type) == 0 && a.cfg.Release.Get().HasRawGroupFiles() {
-		return dataResult(splitMerged(string(text))) // dapi masks the parts; masking first would spoil their sizes
+		return dataResult(splitMerged(string(text))) // unmasked, because masking would change the parts' sizes; dapi masks them later
 	}
 	if text = visibleText(c, args.Groups[0], text); raw {
 		return dataResult(string(text))

@@ -75,7 +75,7 @@ func (x *Changes) ensureRow(ctx context.Context, db Memberships, name string) {
 }
 
 type deleteGroupsArgs struct {
-	Groups nameList `json:"group_list"` // the API leaves it out for "all"
+	Groups nameList `json:"group_list"` // absent if the request is for all groups
 }
 
 // deleteGroups implements delete_groups. It removes each directory and then its

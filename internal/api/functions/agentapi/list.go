@@ -72,7 +72,7 @@ func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing
 		w.Filled(fields)
 	}
 	if s := req.Sort; s != nil && s.Order == "asc" && slices.Equal(s.Fields, []string{"id"}) && !req.Distinct {
-		req.Sort = nil // the default order
+		req.Sort = nil // ascending ID is already the default order
 	}
 	if index, ok := a.cfg.Database.(indexed); ok && w.Plain(&req) && !p.isEmpty() {
 		if first, ok := index.IDAt(req.Offset); ok {
@@ -87,7 +87,7 @@ func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing
 			return r, err
 		}
 	}
-	if len(p.ids) == 1 { // there is nothing to sort, so save the query for the keys
+	if len(p.ids) == 1 { // a single agent needs no sorting, so skip page's extra query for primary keys
 		r.Items, r.Total, err = a.rowReader().rows(ctx, w, &req, fields, newRowWriter(fields).append, false)
 		return r, err
 	}

@@ -25,16 +25,17 @@ import (
 )
 
 // recordedQuery is a line of golden/api/query.jsonl: a data set, or a request with Wazuh's
-// answer. Package query checks the lines of the list engine.
+// answer. The lines for in-memory lists (see Engine) are tested in package query.
 type recordedQuery struct {
 	Engine, Dataset string
 	Rows            []map[string]any
 	Answer          map[string]any
-	MustBe          map[string]any `json:"must_be"` // set if Wazuh lets an "or" escape the filters
+	MustBe          map[string]any `json:"must_be"` // the correct answer, if Wazuh wrongly lets an "or" bypass the filters
 	Better          string         // set if Wazuh crashed
 }
 
-// storeOf returns a database with the given agents, whose members are named as in the API.
+// storeOf returns a database with one agent for each row. The rows' keys are API field
+// names.
 func storeOf(t *testing.T, rows []map[string]any) *agentdb.Store {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "global.db")
@@ -84,8 +85,9 @@ func recordedForm(t *testing.T, r result.Result, err error, whole bool) map[stri
 	return map[string]any{"total": float64(agents.Total), "ids": ids}
 }
 
-// otherAnswers holds our answers to the requests whose recorded answers depend on the
-// agents' keys, or on the order of a tie: 005 and 006 have the same major and minor version.
+// otherAnswers maps requests to our answers where these differ from Wazuh's. Either the
+// request sorts or searches agent keys, which we don't allow, or it sorts by OS version, in
+// which agents 005 and 006 tie.
 var otherAnswers = map[string]string{
 	`{"sort":{"fields":["os.version"],"order":"asc"}}`:               `{"total": 10, "ids": ["007", "010", "004", "006", "005", "003", "000", "002", "001", "012"]}`,
 	`{"sort":{"fields":["os.platform","os.version"],"order":"asc"}}`: `{"total": 10, "ids": ["007", "010", "004", "003", "000", "002", "001", "012", "006", "005"]}`,

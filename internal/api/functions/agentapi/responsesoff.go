@@ -16,8 +16,9 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// Limits on asking agents whether they run active responses. The timeout covers all agents
-// of a request together, so that silent agents don't delay an active response.
+// Limits for asking agents whether they have disabled active responses. One timeout covers
+// all agents of a request, so that agents that don't answer can't delay the command for
+// long.
 const (
 	askAtOnce = 32
 	askTime   = 2 * time.Second
@@ -37,7 +38,7 @@ func (x *Changes) keepResponding(ctx context.Context, r *result.Affected, all []
 			return nil
 		})
 	}
-	_ = asking.Wait() // no task fails
+	_ = asking.Wait() // the goroutines always return nil
 	kept := all[:0]
 	for i, a := range all {
 		if disabled[i] {

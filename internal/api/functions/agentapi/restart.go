@@ -101,7 +101,7 @@ func (x *Changes) restartByGroup(ctx context.Context, c *dapi.Call, a agentListA
 // restartListed restarts the listed agents on which the user may perform all the actions.
 // The user did not name them, so unknown and inactive agents are not reported as failures.
 func (x *Changes) restartListed(ctx context.Context, c *dapi.Call, a agentListArgs, actions ...string) (result.Result, error) {
-	if !a.Agents.given { // a missing list would select all agents
+	if !a.Agents.given { // require the list: without it, every agent would be restarted
 		return nil, &dapi.ArgumentError{Function: "restart_agents_by_group", Reason: "argument \"agent_list\" is missing"}
 	}
 	// Drop the manager before the permission check, so it is never reported as denied.

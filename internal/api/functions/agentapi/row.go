@@ -82,7 +82,7 @@ func (w *rowWriter) value(dst []byte, m *rowMember, r Row, column int) []byte {
 		start := len(dst) + 1
 		dst = r.AppendText(append(dst, '"'), column)
 		switch {
-		case len(dst) == start && r.Null(column): // NULL appends no text, so only empty values need the extra call
+		case len(dst) == start && r.Null(column): // NULL appends no text, so call r.Null only if nothing was appended
 			return w.appendNull(dst[:start-1])
 		case isPlain(dst[start:]):
 			return append(dst, '"')

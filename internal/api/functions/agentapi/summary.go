@@ -132,8 +132,8 @@ func (a *API) distinct(ctx context.Context, c *dapi.Call, args distinctArgs) (re
 	return r, err
 }
 
-// countField describes the "count" column, which grouped selects after the fields that
-// it groups by.
+// countField describes the "count" column. API.grouped selects it after the GROUP BY
+// fields.
 var countField = query.Field{Name: "count", Column: "count(*)", Kind: query.Number}
 
 // grouped counts agents by the values of the named fields, or of all fields if names is

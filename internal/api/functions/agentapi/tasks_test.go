@@ -57,7 +57,7 @@ func listed(r result.Result) string {
 	return fmt.Sprintf("%s of %d", strings.Join(items, " "), a.Total)
 }
 
-// fiveTasks is the SQL that creates the tasks that Wazuh had when the expected replies
+// fiveTasks is SQL that recreates Wazuh's task table as it was when the expected replies
 // were recorded.
 const fiveTasks = `CREATE TABLE TASKS (TASK_ID INTEGER PRIMARY KEY AUTOINCREMENT, AGENT_ID INT NOT NULL, NODE TEXT NOT NULL, MODULE TEXT NOT NULL,
 	COMMAND TEXT NOT NULL, CREATE_TIME INTEGER NOT NULL, LAST_UPDATE_TIME INTEGER, STATUS TEXT NOT NULL, ERROR_MESSAGE TEXT DEFAULT NULL);

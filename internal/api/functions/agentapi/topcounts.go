@@ -47,8 +47,9 @@ func (a *API) summary(ctx context.Context, c *dapi.Call, args namedArgs) (result
 	}{statuses, platforms, groups})
 }
 
-// top returns the most frequent values of a statement, with their counts. The statement has
-// the column "value" and the arguments of w.
+// top returns the maxTop most frequent values that an SQL query yields, with their counts.
+// The query, given in "values", must have a column named "value". Its arguments come from
+// w.
 func (a *API) top(ctx context.Context, values string, w *query.Where) (result.Object, error) {
 	statement := "SELECT value, count(*) FROM (" + values + ") WHERE value <> '' GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT " + strconv.Itoa(maxTop)
 	counts := result.Object{}

@@ -60,7 +60,7 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 		return nil, err
 	}
 	defer w.unlock()
-	if len(w.ids) == 0 { // a request broadcast to all nodes named an agent that the user may not change
+	if len(w.ids) == 0 { // the user may not change this agent; only a broadcast request gets this far
 		return nil, fault.New(fault.UnknownAgent, nil)
 	}
 	if !x.isGroup(group) {

@@ -66,7 +66,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 	if a.Name != nil && *a.Name != confFile {
 		return nil, fault.New(fault.AgentFileOnly, nil)
 	}
-	stored, _ := x.readRegular(path.Join(layout.SharedDir, group, confFile)) // replaceConf reports an unreadable file
+	stored, _ := x.readRegular(path.Join(layout.SharedDir, group, confFile)) // ignore the error: replaceConf reports it later
 	if a.Data, err = redact.Restore(a.Data, string(stored), func(text string) string { return text }); err != nil {
 		return nil, fault.New(fault.ConfigRejected, err.Error())
 	}

@@ -75,7 +75,8 @@ func TestUpload_Refused(t *testing.T) {
 	}
 }
 
-// An upload follows a link to a file, but not to a directory.
+// An upload follows a symbolic link to agent.conf, but refuses a group directory that is a
+// symbolic link.
 func TestUpload_Links(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.put("outside", "precious")

@@ -15,7 +15,8 @@ const (
 
 var errChanged = errors.New("it was changed while it was being searched")
 
-// blockID names the lines of a file that start in one range of Limits.BlockBytes.
+// blockID identifies a block. Each file is divided into ranges of Limits.BlockBytes bytes,
+// and a block covers the lines that start in one range.
 type blockID struct {
 	file  fileID
 	start int64
@@ -27,7 +28,7 @@ type block struct {
 	end      int64
 	source   fs.FileInfo // the plain file that was indexed; nil if it was compressed
 	fileSize int64       // size of the file when it was last indexed
-	next     int64       // offset of the first line that isn't indexed; 0 before the first
+	next     int64       // offset of the first line that isn't indexed yet; 0 until indexing starts
 	lastUsed uint64      // number of the last search that used the block
 
 	entries []entry
@@ -93,7 +94,8 @@ func (b *block) add(line []byte) {
 // offset returns the offset of an entry's line in the file.
 func (b *block) offset(e *entry) int64 { return b.start + int64(e.offset) }
 
-// matches records which of a block's first entries a matcher accepts.
+// matches is a bit set of the block's entries that a matcher accepts. It covers the first
+// "tested" entries.
 type matches struct {
 	tested int
 	bits   []uint64
@@ -134,7 +136,8 @@ func (b *block) row(f *file, e *entry) (Row, error) {
 	if err != nil {
 		return Row{}, err
 	}
-	// Permissions were checked against the entry, so the line must still be that alert.
+	// Check that the line still holds the indexed alert, because the user's permissions
+	// were checked against the index entry.
 	if again, ok := readEntry(line); !ok || again.time != e.time || again.agent != e.agent {
 		return Row{}, errChanged
 	}

@@ -89,7 +89,7 @@ func (c *Cluster) search(ctx context.Context, who User, r request, before map[st
 			delete(before, n.Name)
 		}
 	}
-	for name, at := range before { // the node has left since the previous page
+	for name, at := range before { // these nodes are in the cursor, but have left the cluster since the previous page
 		parts = append(parts, part{node: Node{Name: name}, before: at})
 	}
 	var wg sync.WaitGroup

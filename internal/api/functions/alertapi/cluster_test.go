@@ -33,7 +33,7 @@ func TestPagesShowEveryAlertOnce(t *testing.T) {
 	for i, n := range w.nodes {
 		for day := range 2 {
 			alerts := numbered(fmt.Sprint(n.Name, day, "-"), 5+10*i, time.Duration(day)*time.Hour)
-			alerts[1], alerts[3] = alerts[3], alerts[1] // several goroutines of the analysis write to one file
+			alerts[1], alerts[3] = alerts[3], alerts[1] // out of order, as when several goroutines write to one file
 			n.raise(daysAgo(day), alerts...)
 			for _, a := range alerts {
 				want = append(want, a.name)

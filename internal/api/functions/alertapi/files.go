@@ -23,12 +23,13 @@ import (
 const (
 	maxLine = 1 << 20 // longer lines are skipped
 
-	// A compressed file can only be read from its start, so large ones aren't searched.
+	// Size limits for searching a compressed file, before and after decompression. They are
+	// needed because such a file can only be read from its start.
 	maxCompressed   = 64 << 20
 	maxDecompressed = 256 << 20
 
-	// skipDiscount is the cost of indexing a byte, divided by the cost of only
-	// decompressing it.
+	// skipDiscount is how many times cheaper it is to skip a byte of a compressed file than
+	// to index it.
 	skipDiscount = 4
 )
 
@@ -101,7 +102,7 @@ type file struct {
 	size       int64 // uncompressed, when the file was opened
 
 	in     *bufio.Reader // nil before the first seek
-	offset int64         // of the next byte of in
+	offset int64         // position in the file of the next byte to be read
 	long   []byte        // holds a line that exceeds the buffer of in
 	cost   int64         // bytes read so far, with a discount for skipped ones
 }
@@ -130,9 +131,9 @@ func openFile(dir string, id fileID) (*file, error) {
 
 func (f *file) close() { _ = f.os.Close() } // nothing was written
 
-// tooLarge reports whether the file is compressed and too large to be read. A size below
-// the compressed one shows that the trailer has overflowed; the line method detects the
-// remaining overflows.
+// tooLarge reports whether the file is compressed and too large to be read. The gzip
+// trailer stores the uncompressed size modulo 4 GiB, so a size well below the compressed
+// size also means too large. file.line detects the overflows that this check misses.
 func (f *file) tooLarge() bool {
 	stored := f.info.Size()
 	return f.compressed && (stored > maxCompressed || f.size > maxDecompressed || f.size < stored-1024)
@@ -172,7 +173,7 @@ func (f *file) line() ([]byte, error) {
 		f.cost += int64(len(piece))
 		fits := f.offset-start <= maxLine
 		switch {
-		case f.offset > f.size: // the trailer of a compressed file has overflowed
+		case f.offset > f.size: // the size in the gzip trailer has overflowed
 			return nil, errTooLarge
 		case errors.Is(err, bufio.ErrBufferFull):
 			if fits {
@@ -201,8 +202,9 @@ func (f *file) seekLine(offset int64) error {
 	return err
 }
 
-// wholeLineAt returns the line that starts at offset, or nil if none starts there. The
-// middle of a line must not count: a log's own JSON could pose as another agent's alert.
+// wholeLineAt returns the line that starts at offset, or nil if none starts there. It
+// refuses an offset within a line, because JSON embedded in a log could pose as another
+// agent's alert.
 func (f *file) wholeLineAt(offset int64) ([]byte, error) {
 	if offset < 0 || offset >= f.size {
 		return nil, nil

@@ -34,12 +34,12 @@ type Cut struct {
 
 // Gap names a node whose alerts are missing.
 type Gap struct {
-	Node    string // empty for all nodes but this one
+	Node    string // empty means all other nodes
 	Partial bool   // only some of its alerts are missing
 	Reason  string // one or two sentences
 }
 
-// part is the share of one node in a search.
+// part holds one node's start position and reply in a search.
 type part struct {
 	node   Node
 	before Position

@@ -113,7 +113,7 @@ type Row struct {
 type Alert struct {
 	Row
 	Log      string  `json:"log"`
-	Earlier  string  `json:"earlier"` // the earlier logs that a frequency rule counted
+	Earlier  string  `json:"earlier"` // the previous logs that made a frequency rule fire
 	Location string  `json:"location"`
 	Fields   []Field `json:"fields"` // the decoded fields; at most maxShownFields
 	JSON     string  `json:"json"`   // the line of alerts.json
@@ -167,7 +167,7 @@ func (r *request) firstBar() (start time.Time, bars int) {
 
 // reply is a node's answer to a request.
 type reply struct {
-	Rows     []Row     `json:"rows"` // in reverse order of the files
+	Rows     []Row     `json:"rows"` // the last written alert comes first
 	Counts   Counts    `json:"counts"`
 	AnyLevel Counts    `json:"any_level"`
 	Bars     []Bar     `json:"bars"`

@@ -84,7 +84,7 @@ func (e *entry) readRule(in *jsontext.Scanner[[]byte]) {
 		case "level":
 			e.level = uint8(min(max(jsontext.Int32(string(in.Number())), 0), 255))
 		case "id":
-			id, _ := strconv.ParseInt(string(in.String()), 10, 32) // 0 matches no filter
+			id, _ := strconv.ParseInt(string(in.String()), 10, 32) // an invalid ID becomes 0, which matches no rule filter
 			e.rule = int32(id)
 		default:
 			in.Skip(maxDepth)
@@ -231,7 +231,7 @@ func (m *matcher) matches(line []byte) bool {
 	hasText := len(m.text) == 0
 	var hasField [MaxFields]bool
 	eachValue(line, func(path, value []byte) {
-		if !hasText && (m.allScripts || len(value) >= len(m.text)) { // cases of a letter can differ in length
+		if !hasText && (m.allScripts || len(value) >= len(m.text)) { // skip short values, unless lower-casing non-ASCII text may change their length
 			m.lower = appendLower(m.lower[:0], value, m.allScripts)
 			hasText = bytes.Contains(m.lower, m.text)
 		}

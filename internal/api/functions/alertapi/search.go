@@ -24,7 +24,7 @@ type search struct {
 
 	since, barStart, barStep int64 // in milliseconds
 
-	cost     int64 // bytes read from the files that are done
+	cost     int64 // bytes read from the files searched so far
 	examined int
 	done     bool
 	reply
@@ -57,7 +57,7 @@ func (s *search) run() {
 		if s.Before != (Position{}) && id.compare(s.Before.file()) > 0 {
 			continue
 		}
-		// A file that is gone was empty, or has reached the end of its retention.
+		// Ignore a missing file: it was deleted because it was empty or past its retention.
 		if err := s.searchFile(id); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			s.report(cantRead(id, err))
 		}
@@ -128,8 +128,9 @@ func (s *search) searchBlock(f *file, start, end int64) error {
 	}
 	s.examined += b.weight()
 	if len(b.entries) > 0 {
-		// Earlier blocks are older than this one's first alert. A later alert may be older
-		// still, if the clock was wrong for a while.
+		// Stop after this block if its first alert precedes the period, because earlier
+		// blocks are older still. Use the first alert, not the oldest: the clock may have
+		// been wrong for a while.
 		first := b.entries[0].time
 		s.Reached, s.done = time.UnixMilli(first).UTC(), first < s.since-disorder.Milliseconds()
 		if b.newest < s.since {
@@ -148,7 +149,7 @@ func (s *search) searchBlock(f *file, start, end int64) error {
 	count := sort.Search(len(b.entries), func(i int) bool { return b.offset(&b.entries[i]) >= end })
 	shown := s.count(b.entries[:count], found)
 	rows := make([]Row, len(shown))
-	for i, e := range slices.Backward(shown) { // forwards through the file
+	for i, e := range slices.Backward(shown) { // shown is newest first, so this reads the file forwards
 		if rows[i], err = b.row(f, e); err != nil {
 			return err
 		}
@@ -157,7 +158,7 @@ func (s *search) searchBlock(f *file, start, end int64) error {
 	return nil
 }
 
-// disorder is how far the timestamps of neighbouring alerts in a file may be out of order.
+// disorder is the largest expected amount by which timestamps in a file are out of order.
 const disorder = time.Minute
 
 // isOfAgent reports whether e passes Filter.Agent. An agent chooses its own name, so a name

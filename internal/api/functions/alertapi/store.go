@@ -48,13 +48,14 @@ type Store struct {
 	cfg     StoreConfig
 	visible cache[func(agent.ID) bool]
 
-	// decompressed holds the lines of opened alerts from compressed files, by position.
-	// Reaching one can take a second, and an open page asks for it at every update.
+	// decompressed caches, by position, the alerts that users have opened from compressed
+	// files. Decompressing up to an alert can take a second, and the browser requests the
+	// alert again at every refresh.
 	decompressed cache[[]byte]
 
-	// slowTurn lets only one slow job at a time wait for the lock turn, so that slow jobs
-	// don't starve fast ones. Searching for a text or a field is slow, and so is
-	// decompressing.
+	// slowTurn keeps slow jobs from starving fast ones. A slow job must take it before
+	// Store.turn, so at most one slow job competes for Store.turn. Slow jobs are searches
+	// for a text or a field, and decompression.
 	slowTurn mutex
 
 	turn     mutex // guards the fields below
@@ -74,7 +75,7 @@ func NewStore(cfg StoreConfig) *Store {
 	}
 }
 
-// mutex is a lock for which a caller can stop waiting. It needs a buffer of one.
+// mutex is a lock whose wait can be cancelled. Create it with a capacity of one.
 type mutex chan struct{}
 
 func (m mutex) lock(ctx context.Context) error {

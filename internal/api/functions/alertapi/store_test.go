@@ -69,7 +69,7 @@ func TestAlertWithWrongTimeDoesNotEndTheSearch(t *testing.T) {
 }
 
 func TestCountsAndBars(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // the time is midnight
+	synctest.Test(t, func(t *testing.T) { // the fake clock starts at midnight
 		w := newWorld(t, Limits{}, "master")
 		w.nodes[0].raise(daysAgo(0), testAlert{age: 90 * time.Minute, level: 7}, testAlert{level: 6}, testAlert{level: 11}, testAlert{level: 12})
 		r := w.find(admin, Filter{Level: Medium}, 1, "")
@@ -139,8 +139,8 @@ func TestOneAlert(t *testing.T) {
 	}
 }
 
-// An open page asks for its alert at every update. That must neither wait for searches nor
-// decompress a file again.
+// The browser requests an open alert again at every refresh. These requests must neither
+// wait for searches nor decompress the file again.
 func TestOpenAlertDoesNotWaitForSearches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, Limits{}, "master")
@@ -225,7 +225,7 @@ func TestProblemsAreNamed(t *testing.T) {
 			n.write(old, "its trailer says 1 GiB\x00\x00\x00\x40")
 			check.Must(n.t, os.Rename(n.path(old), n.path(old)+".gz"))
 		}},
-		{"too large", func(n *testNode, old fileID) { // as with a file above 4 GiB, the trailer holds only part of the size
+		{"too large", func(n *testNode, old fileID) { // the gzip trailer understates the size, as it does for a file above 4 GiB
 			var members []byte
 			for range 2 {
 				n.raise(old, testAlert{name: "old"})
@@ -306,7 +306,7 @@ func BenchmarkSearch(b *testing.B) {
 	n.write(daysAgo(0), strings.Repeat(a.line(), 300_000))
 	for name, f := range map[string]Filter{"level": {Level: Medium}, "text": {Text: "root"}} {
 		b.Run(name, func(b *testing.B) {
-			for range 4 { // each search reads a part
+			for range 4 { // warm up the index; one search indexes only part of the file
 				w.find(admin, f, 50, "")
 			}
 			for b.Loop() {

@@ -127,8 +127,8 @@ func (n *testNode) compress(id fileID) {
 	check.Must(n.t, os.Remove(n.path(id)))
 }
 
-// world is a cluster whose requests go straight to the functions of its nodes. The first
-// node is the master, and the one that is asked.
+// world is a test cluster that calls its nodes' functions directly, without a network. The
+// first node is the master and receives the searches.
 type world struct {
 	t     testing.TB
 	nodes []*testNode
@@ -180,7 +180,7 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 	return dapi.Answer{Outcome: result.Outcome{Result: answer}}
 }
 
-// find searches the last three days, without the answers that the Cluster remembers.
+// find searches the last three days, bypassing the Cluster's cache.
 func (w *world) find(who User, f Filter, rows int, cursor string) *Result {
 	w.t.Helper()
 	w.results.clear()

@@ -125,7 +125,8 @@ func (s *site) render(w http.ResponseWriter, status int, page string, v view) {
 func send(w http.ResponseWriter, status int, contentType, body string) {
 	w.Header().Set("Content-Type", contentType+"; charset=utf-8")
 	w.WriteHeader(status)
-	// Write in pieces, so that a slow reader doesn't hold a copy of the whole contract.
+	// Write in small pieces, so that a slow client doesn't keep a full copy of the body in
+	// memory.
 	for piece := make([]byte, 16<<10); body != ""; {
 		n := copy(piece, body)
 		if _, err := w.Write(piece[:n]); err != nil {

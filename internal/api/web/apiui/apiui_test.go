@@ -73,7 +73,7 @@ func TestEveryOperationHasAPage(t *testing.T) {
 	}
 }
 
-// The contract lists only error numbers that a node can send.
+// Every error number in the contract must have a message in package fault.
 func TestErrorNumbersHaveTexts(t *testing.T) {
 	s, err := loadSite()
 	if err != nil {

@@ -110,7 +110,7 @@ func errorsOf(numbers node) []outcome {
 	list := numbers.texts()
 	errs := make([]outcome, 0, len(list))
 	for _, number := range list {
-		code, _ := strconv.Atoi(number) // a test checks the contract's numbers
+		code, _ := strconv.Atoi(number) // can't fail: a test validates the contract's error numbers
 		errs = append(errs, outcome{number, fault.Code(code).Text()})
 	}
 	return errs
