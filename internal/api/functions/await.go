@@ -10,15 +10,16 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// The name of the function that waits until all nodes have a change of files. Only a
-// Testudo master has it.
+// Module and name of the API function that waits until changed files have reached all
+// nodes. Only a Testudo master has this function.
 const (
 	AwaitModule = "testudo.files"
 	AwaitName   = "await"
 )
 
-// maxAwait is how long the function waits. A Wazuh 4.7.5 worker checks its files every nine
-// seconds, and confirms a change only at the check after the one that fetched it.
+// maxAwait is the longest that the await function waits. It allows for a Wazuh 4.7.5
+// worker, which syncs every nine seconds and needs two rounds: one to fetch a change, and
+// one to confirm it.
 const maxAwait = 30 * time.Second
 
 // Files is the master's view of the workers' files.
@@ -35,8 +36,8 @@ const (
 	Disconnected = "disconnected"
 )
 
-// Arrival tells whether a node has a change. The function returns one for each node,
-// the master first.
+// Arrival tells whether a change has reached a node. The await function returns one Arrival
+// for each node, the master first.
 type Arrival struct {
 	Name   string `json:"name"` // result.UnknownNode if the user may not read the node
 	Status string `json:"status"`

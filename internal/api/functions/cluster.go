@@ -107,7 +107,7 @@ func (f *clusterFunctions) status(_ context.Context, c *dapi.Call, _ noArgs) (re
 		return nil, rbac.Denied("*:*")
 	}
 	yes := map[bool]string{true: "yes", false: "no"}
-	// The cluster daemon itself answers, so it is always running.
+	// Always report "running": the cluster daemon is the process that answers this request.
 	return result.NewPlain(json.RawMessage(`{"data": {"enabled": "` + yes[f.d.Enabled] + `", "running": "yes"}}`))
 }
 

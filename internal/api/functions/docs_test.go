@@ -126,8 +126,8 @@ func TestDocs(t *testing.T) {
 	docpage.Check(t, "../../../docs/internals/functions.md", "functions", presentTable(fullRegistry(t).Functions()))
 }
 
-// A function that only Testudo has says so in its module's name, so that no client
-// comes to depend on it by mistake.
+// Functions that only Testudo has must be in a module named "testudo.*", so that no client
+// mistakes them for Wazuh's.
 func TestTable_OwnFunctionsAreMarked(t *testing.T) {
 	for _, f := range fullRegistry(t).Functions() {
 		if !strings.HasPrefix(f.Module, "testudo.") && !slices.Contains(strings.Fields(wazuhFunctions[f.Module]), f.Name) {

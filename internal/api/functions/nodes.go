@@ -93,7 +93,7 @@ func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names [
 func (a *nodesArgs) filter(names []string) (nodeinfo.NodeFilter, error) {
 	var given result.Object
 	if n, err := strconv.ParseInt(string(a.Offset), 10, 0); errors.Is(err, strconv.ErrRange) {
-		a.Offset = strconv.AppendInt(nil, n, 10) // n is the nearest int
+		a.Offset = strconv.AppendInt(nil, n, 10) // clamp the offset: on overflow, ParseInt returns the nearest int
 	}
 	for _, m := range []result.Member{
 		{Name: "offset", Value: a.Offset}, {Name: "limit", Value: a.Limit}, {Name: "sort", Value: a.Sort},

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestTable_WritersWaitForTheLedger guards against a function that changes replicated
-// state but is answered before the commit.
+// Every function that changes replicated state must report Replicates. Otherwise the master
+// would answer before the change is committed.
 func TestTable_WritersWaitForTheLedger(t *testing.T) {
 	verbs := []string{"add", "assign", "create", "delete", "edit", "remove", "set", "update", "upload"}
 	others := map[string]bool{"wazuh.manager.update_ossec_conf": false, "wazuh.security.wrapper_revoke_tokens": true}

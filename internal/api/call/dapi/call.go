@@ -77,7 +77,7 @@ func (e *engine) relay(ctx context.Context, client, node string, request []byte,
 	r, err := DecodeRequest(request, e.cfg.RequestBytes)
 	if err == nil {
 		answer, err = l.call(ctx, local, r, request, &record.Hops[0].ID)
-	} else { // the peer may be able to decode the request; otherwise it returns the error
+	} else { // we can't decode it, so pass it on unchanged: the peer runs it or reports the error
 		answer, err = l.ask(ctx, local, request, &record.Hops[0].ID)
 	}
 	e.recordRelayed(record, answer, err)
@@ -281,9 +281,9 @@ func emptyResult(failed []result.Failure) *result.Affected {
 	}
 }
 
-// refuseCode replaces a reply with an error if a Wazuh node would run a part of it as
-// code. Results hold JSON from agents and files, and may come from a Wazuh worker, which
-// doesn't check them.
+// refuseCode replaces a reply with an error if it contains a type marker, which a Wazuh
+// node would run as code. Results can include JSON from agents and files, and a Wazuh
+// worker sends them unchecked.
 func (e *engine) refuseCode(j *job, r reply) reply {
 	if !r.outcome.HasCode() && (r.raw == nil || !result.AnswerHasCode(r.raw.Join(), e.limits())) {
 		return r
@@ -302,7 +302,7 @@ func (e *engine) encode(j *job, r reply) reply {
 		return r
 	}
 	raw := session.Pieces(r.outcome.Pieces())
-	r.done() // release the nodes' answers first: raw shares their bytes, which would count twice
+	r.done() // release the nodes' answers first: raw shares their bytes, so they would count twice
 	release, err := e.answers.hold(j.asker, raw.Len())
 	if err != nil {
 		busy := e.failed(j.Request, err)

@@ -31,7 +31,7 @@ func (f *Function) fits(r *Request) bool {
 // The result is r itself if nothing has to change.
 func (l *link) inPeerDialect(r *Request) (*Request, *fault.Error) {
 	if l.s.PeerIsTestudo() {
-		return withAsyncOf(release.Baseline, r), nil // earlier Testudo nodes accept only this form
+		return withAsyncOf(release.Baseline, r), nil // older Testudo versions accept only the baseline release's "is_async" value
 	}
 	if refusal := l.refuseMasks(r); refusal != nil {
 		return nil, refusal
@@ -62,7 +62,7 @@ func translate(peer release.Release, r *Request) (*Request, *fault.Error) {
 		}
 		switch why, value := peer.WhyNoCall(feature), string(m.Value); {
 		case why == "":
-		case value == "null" || value == "false": // the default, which the peer applies anyway
+		case value == "null" || value == "false": // drop an unsupported argument if it has its default value
 			removeMember(&args, m.Name)
 		default:
 			return nil, fault.New(fault.NotInRelease, r.Function.Name+" with"+strings.TrimPrefix(feature, key)+" "+why)
@@ -81,7 +81,7 @@ func translate(peer release.Release, r *Request) (*Request, *fault.Error) {
 func renameArgs(peer release.Release, function string, args result.Object) result.Object {
 	take := func(name string) json.RawMessage {
 		v, given := argument(args, name)
-		removeMember(&args, name) // args is a copy from here on
+		removeMember(&args, name) // copies args, so the caller's object stays unchanged
 		if !given {
 			return nil
 		}
@@ -90,12 +90,12 @@ func renameArgs(peer release.Release, function string, args result.Object) resul
 	put := func(name string, v any) { _ = args.Set(name, v) } // the values are valid JSON
 	switch {
 	case function == "wazuh.active_response.run_command" && !peer.HasCustomCommands():
-		take("custom") // the peer checks the command itself, unless it starts with "!"
+		take("custom") // drop it: this peer marks custom commands with a leading "!" instead
 	case function == "wazuh.agent.get_file_conf" && peer.HasRawGroupFiles():
 		if format := take("return_format"); format != nil {
 			put("raw", strings.EqualFold(string(format), `"xml"`))
 		}
-	case function == "wazuh.agent.get_file_conf" && string(args.Get("filename")) == `"agent.conf"`: // the peer parses all others
+	case function == "wazuh.agent.get_file_conf" && string(args.Get("filename")) == `"agent.conf"`: // this peer can return only agent.conf as raw text
 		if string(take("raw")) == "true" {
 			take("type_conf")
 			put("return_format", "xml")
@@ -118,9 +118,9 @@ func renameArgs(peer release.Release, function string, args result.Object) resul
 	return args
 }
 
-// refusedByPeer returns the answer to use in place of that of a peer that can't run r. The
-// error lists the request's agents, or else the node, so that merging turns it into a
-// failed item.
+// refusedByPeer builds the error reply for a request that the peer can't run. The error
+// lists the request's agents, or else the node, so that merging turns it into a failed
+// item.
 func (l *link) refusedByPeer(r *Request, why *fault.Error) reply {
 	why.IDs = fault.TextIDs(l.peer())
 	if t, err := targetsOf(r.Args); err == nil && len(t.agents) > 0 && !t.allAgents {
@@ -131,11 +131,11 @@ func (l *link) refusedByPeer(r *Request, why *fault.Error) reply {
 	return reply{outcome: o, raw: o.Pieces()}
 }
 
-// answeringNode returns the name of the node that runs a request which is sent to the peer.
+// answeringNode returns the name of the node that will run r when r is sent to the peer.
 func (l *link) answeringNode(r *Request) string {
 	if l.e.master {
 		return l.peer()
 	}
-	t, _ := targetsOf(r.Args) // the master refuses malformed arguments
+	t, _ := targetsOf(r.Args) // ignore the error: the master will report malformed arguments
 	return cmp.Or(t.node, masterName)
 }

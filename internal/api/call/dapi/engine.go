@@ -25,9 +25,9 @@ type Config struct {
 	Fallback Fallback  // runs functions that aren't in the registry; may be nil
 	Single   bool      // run every request on this node (distributed_api.enabled is false)
 	Alone    bool      // the cluster is disabled
-	// Settle returns once the master's files are replicated, or with an error if one of
-	// paths isn't. The master calls it before it answers a request that can change
-	// replicated state. It is nil in a cluster without elections.
+	// Settle waits until the master's files are replicated to the standbys. It fails if one
+	// of the given paths can't be replicated. The master calls it before it answers a
+	// request that can change replicated state. It is nil in a cluster without elections.
 	Settle func(ctx context.Context, paths ...string) error
 
 	Queue        QueueConfig
@@ -165,7 +165,7 @@ func (e *engine) origin(r *Request) result.Origin {
 // failed returns the outcome for an error on this node. It logs an error that has no
 // Wazuh error number, because the answer hides the text of such an error.
 func (e *engine) failed(r *Request, err error) result.Outcome {
-	if e.elected() && errors.Is(err, context.Canceled) { // the term has ended, or nobody will read the answer
+	if e.elected() && errors.Is(err, context.Canceled) { // report a lost mastership; after any other cancellation, nobody reads the answer
 		err = ledger.ErrDeposed
 	}
 	if _, numbered := fault.As(err); !numbered && !errors.Is(err, context.Canceled) && !errors.Is(err, errAskerGone) {

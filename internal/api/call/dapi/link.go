@@ -86,8 +86,9 @@ func (l *link) peer() string {
 	return masterName
 }
 
-// call is like ask, but sends r in the peer's dialect and masks the secrets in the answer.
-// encoded is r as a local program has sent it, or nil.
+// call is like ask, but translates r for the peer's release and masks the secrets in the
+// answer. If a local program sent r, "encoded" holds its original bytes; otherwise it is
+// nil.
 func (l *link) call(ctx context.Context, asker string, r *Request, encoded []byte, id *string) (reply, error) {
 	sent, refusal := l.inPeerDialect(r)
 	if refusal != nil {

@@ -118,7 +118,8 @@ func TestSlowFunctionDelaysNobody(t *testing.T) {
 	})
 }
 
-// A user of a worker's API waits for one call of another user to end, not for all of them.
+// Users of one worker's API take turns: a call waits for at most one of another user's
+// queued calls, not for all of them.
 func TestUsersOfOneWorkerTakeTurns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// A Wazuh node would run such a JSON member as code, whichever function or node it comes
-// from.
+// An answer must never contain a type marker such as "__unhandled_exc__", whichever
+// function or node produced it. A Wazuh node would run the marker as code.
 func TestAnswers_CarryNoCode(t *testing.T) {
 	forBothPeers(t, func(t *testing.T, plain bool) {
 		withMarker := func(cfg *Config) {
@@ -31,7 +31,8 @@ func TestAnswers_CarryNoCode(t *testing.T) {
 			}
 		}
 
-		// A Wazuh worker doesn't check its own answers.
+		// The master must also refuse a marker in a Wazuh worker's answer, because that
+		// worker doesn't check for markers.
 		unchecked := reply{raw: result.Outcome{Result: &result.Plain{Body: []byte(`{"__callable__": {}}`)}}.Pieces()}
 		if r := w.refuseCode(&job{Request: new(Request)}, unchecked); r.raw != nil || r.outcome.Err == nil {
 			t.Errorf("the master passes on %s", r.raw.Join())

@@ -15,7 +15,7 @@ import (
 // This file serves the node's own HTTP API. Its requests take the same steps as those in
 // call.go, but are encoded only if they leave the node.
 
-// ownID stands in Record.ID for requests of the node's own API.
+// ownID is the Record.ID of every request from the node's own HTTP API.
 const ownID = "api"
 
 // Caller runs requests of this node's own API. Master and Worker implement it.
@@ -43,17 +43,17 @@ func Callable(module, name string) result.Callable {
 	return result.Callable{Name: name[strings.LastIndexByte(name, '.')+1:], Module: module, Qualname: name, Type: "function"}
 }
 
-// Call runs a request of this node's own API. A LocalAny request runs here; a worker
-// passes the other types to the master. Unlike a request from a socket, one without
-// Permissions is allowed nothing. Every failure is reported in the answer's Err field.
+// Call runs a request of this node's own API. A LocalAny request runs here; a worker passes
+// the other types to the master. Unlike a request from a socket, a request without
+// Permissions is denied every action. Every failure is reported in the answer's Err field.
 func (e *engine) Call(ctx context.Context, request *Request) Answer {
-	r := *request // routing and running change the request
+	r := *request // copy it, because routing and running modify the request
 	r.Timeout = cmp.Or(r.Timeout, minTimeout)
 	size, err := checkArgs(r.Args, e.cfg.RequestBytes)
 	if err != nil {
 		return Answer{Outcome: e.failed(&r, err)}
 	}
-	asker := "API user " + r.User // no node has this name
+	asker := "API user " + r.User // the prefix keeps a user's name from colliding with a node's
 	leave, err := e.admit(asker, size)
 	if err != nil {
 		return Answer{Outcome: e.failed(&r, err)}
@@ -74,8 +74,8 @@ func (e *engine) Call(ctx context.Context, request *Request) Answer {
 	return Answer{Outcome: answer.outcome, release: answer.release}
 }
 
-// checkArgs returns the size of the arguments. It refuses those that a Wazuh node would
-// run as code.
+// checkArgs returns the size of the arguments in bytes. It refuses arguments that a Wazuh
+// node would run as code.
 func checkArgs(args result.Object, limit int) (size int, err error) {
 	for _, m := range args {
 		if size += len(m.Value); size > limit {

@@ -40,7 +40,7 @@ func TestCall_RunsWhereTheTypeSays(t *testing.T) {
 				}
 			}
 		}
-		synctest.Wait() // the master counts an answer until the worker has confirmed it
+		synctest.Wait() // let the worker acknowledge the answers, so that the master releases them
 		if held := w.Status().AnswerBytes + w3.Status().AnswerBytes; held != 0 {
 			t.Errorf("%d bytes of answers are still counted", held)
 		}

@@ -287,7 +287,7 @@ func (p planner) authorise(r *Request, out *plan, named bool) error {
 		}
 	}
 	known := r.Nodes
-	if len(known) == 0 { // the request doesn't list the cluster's nodes
+	if len(known) == 0 { // the request doesn't list the cluster's nodes, so assume the connected ones
 		known = connected
 	}
 	verdict, err := r.Permissions.Filter(rbac.Query{

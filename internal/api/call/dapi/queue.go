@@ -65,8 +65,8 @@ func (g *gate) enter(asker string, size int) (leave func(), err error) {
 	})
 }
 
-// turn identifies the requests that share one turn in the queue. Each user of a worker's
-// API has a turn, so that a user with slow requests doesn't hold up the worker's other users.
+// turn is the key for fair queueing: a sender and a user. It includes the user, so that one
+// user's slow requests don't hold up the other users of the same worker.
 type turn struct{ asker, user string }
 
 // newSlots returns the limiter for running functions. It applies three limits: in
@@ -88,17 +88,17 @@ func (e *engine) admit(asker string, size int) (leave func(), err error) {
 	return leave, err
 }
 
-// answers limits the total size of the answers held in memory. The answers for one
-// sender may together use half of the limit. A larger answer is allowed only if that
-// sender has no other answer in memory. A few small answers may go beyond the half, so
-// that one large answer for a worker doesn't fail the requests of its other users.
+// answers limits the total size of the answers held in memory. The answers for one sender
+// may together use half of the limit, with two exceptions. A sender with no other answer in
+// memory may have a larger one. A few small answers may also exceed the half, so that one
+// large answer for a worker doesn't fail its other users' requests.
 type answers struct {
 	admit.Quota[string]
 	limit int64
 }
 
-// smallAnswer is the ratio of the limit to the size of a small answer. With the default
-// limit, a page of 500 agents counts as small.
+// An answer counts as small if it takes at most 1/smallAnswer of the memory limit. With the
+// default limit, a page of 500 agents is small.
 const smallAnswer = 128
 
 // hold reserves size bytes of the memory limit for an answer to asker, until release is

@@ -212,7 +212,7 @@ func (r *Request) JSON() []byte {
 	put("broadcasting", r.Broadcasting)
 	put("nodes", append([]string{}, r.Nodes...))
 	put("api_timeout", r.Timeout.Seconds())
-	if r.RemoveDenied && !r.FromCluster { // only the master's routing reads it
+	if r.RemoveDenied && !r.FromCluster { // send it only before routing, which is the only step that reads it
 		put("remove_denied_nodes", true)
 	}
 	return o.JSON()

@@ -42,9 +42,9 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	return e.runWithTimeout(ctx, j, f, release)
 }
 
-// dropStar removes the agent_list argument if it is "*", because functions treat an
-// absent list as all agents. It does the same for node_list, which only a request that
-// was never routed still has.
+// dropStar removes the arguments agent_list and node_list if they are "*", because
+// functions treat an absent list as "all". Routing removes node_list, so only unrouted
+// requests still have it.
 func dropStar(r *Request) {
 	for _, name := range []string{argAgents, argNodes} {
 		if string(r.Args.Get(name)) == `"*"` {
@@ -79,7 +79,7 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 		defer release()
 		if f == nil {
 			o := e.fallBack(ctx, j)
-			if e.elected() && j.Type == LocalMaster { // an unknown function may have changed files
+			if e.elected() && j.Type == LocalMaster { // wait for replication, in case the fallback function changed files
 				o = e.settle(ctx, j, o, nil)
 			}
 			done <- o

@@ -49,8 +49,9 @@ func (l *link) refuseMasks(r *Request) *fault.Error {
 	return fault.New(fault.InvalidConfig, "a Wazuh node would store "+redact.Mask+" as a credential; write the credentials instead")
 }
 
-// maskOwn masks the secrets in a result of this node. Without a cluster, the permission
-// to change the configuration is manager:update_config.
+// maskOwn masks the secrets in a result of this node, unless the user may change the
+// configuration. If the cluster is disabled, the permission for that is
+// manager:update_config.
 func (e *engine) maskOwn(r *Request, res result.Result) {
 	managesNode := e.cfg.Alone && r.Permissions.Allows("manager:update_config", "*:*:*")
 	if !hidesSecrets(r, e.cfg.Node) || managesNode && slices.Contains(showsNodeSecrets, r.Function.Key()) {
@@ -66,8 +67,8 @@ func (e *engine) maskOwn(r *Request, res result.Result) {
 	}
 }
 
-// maskPeers masks the secrets in the peer's answer to r. Most Wazuh releases mask fewer
-// secrets, or none.
+// maskPeers masks the secrets in the peer's answer to r. It is needed because most Wazuh
+// releases mask fewer secrets than we do, or none.
 func (l *link) maskPeers(r *Request, answer session.Pieces) session.Pieces {
 	if answer == nil || !hidesSecrets(r, l.answeringNode(r)) {
 		return answer

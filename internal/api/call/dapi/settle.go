@@ -32,21 +32,21 @@ func (f Function) needsAny(actions ...string) bool {
 // replicated. path is relative to the home.
 func (c *Call) Wrote(path string) { c.written = append(c.written, path) }
 
-// elected reports whether this node is a master whose term can end.
+// elected reports whether this node is an elected master, as opposed to a configured one.
 func (e *engine) elected() bool { return e.master && e.cfg.Settle != nil }
 
-// mustSettle reports whether the outcome of f has to wait for Config.Settle. A successful
-// enrolment doesn't: it is committed already, and enrolments are too frequent to run a scan
-// for each.
+// mustSettle reports whether the answer of f must wait for replication (see Config.Settle).
+// A successful enrolment needn't wait: it is already committed, and scanning the files
+// after each enrolment would be too slow.
 func (e *engine) mustSettle(f *Function, o result.Outcome) bool {
 	return e.elected() && f.Replicates() && (o.Err != nil || !f.needsAny(actionAddAgent))
 }
 
-// settle returns o once the state that it depends on is replicated, and otherwise an error.
-// written lists the paths that the function has changed.
+// settle waits for replication and then returns o, or an error outcome if replication
+// fails. written lists the paths that the function has changed.
 func (e *engine) settle(ctx context.Context, j *job, o result.Outcome, written []string) result.Outcome {
 	err := e.cfg.Settle(ctx, written...)
-	if err == nil || len(written) == 0 && fault.Has(err, fault.NotReplicated) { // the unreplicated files were changed by somebody else
+	if err == nil || len(written) == 0 && fault.Has(err, fault.NotReplicated) { // if this request wrote no file, unreplicated files aren't its failure
 		return o
 	}
 	return e.failed(j.Request, causeOf(ctx, err))

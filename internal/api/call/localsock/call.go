@@ -172,7 +172,7 @@ func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 // finish completes the call. Only the first result counts.
 func (w *clientCall) finish(result []byte, err *fault.Error) {
 	if w.done || !w.deferred && !w.replied {
-		return // already finished, or a stale result that arrived before our reply
+		return // already finished, or a stale result that arrived before the node replied to our request
 	}
 	w.done, w.result = true, result
 	if err != nil {

@@ -70,7 +70,8 @@ func (g *generator) operation(method, template string, n *yaml.Node) string {
 	declared := items(get(n, "parameters"))
 	params := make([]string, 0, len(declared))
 	for _, param := range declared {
-		// Shared parameters are repeated: variables would be copied at every process start.
+		// Inline shared parameters in each operation. Go would copy a shared variable into
+		// the table at every process start.
 		params = append(params, g.param(g.resolve(param)))
 	}
 	l.slice("Params", "Param", params)
@@ -194,7 +195,7 @@ func (g *generator) arguments(n *yaml.Node) []string {
 	return arguments
 }
 
-// addSource adds the fields of an argument that is written in the long form.
+// addSource adds the fields of an argument that the document gives as a mapping.
 func (g *generator) addSource(l *literal, n *yaml.Node) {
 	g.allowKeys(n, "from from-body from-token from-first-call members value "+
 		"form default all-becomes wrapped prefix replaced cluster-only")

@@ -25,7 +25,8 @@ func TestTableIsCurrent(t *testing.T) {
 	}
 }
 
-// The generator refuses what the server would otherwise ignore.
+// The generator refuses keys and values that the server doesn't support, so that they
+// aren't silently ignored.
 func TestGenerate_Refuses(t *testing.T) {
 	for operation, want := range map[string]string{
 		`{x-call: []}`: `line 3: the server doesn't support "x-call"`,

@@ -84,7 +84,8 @@ func (g *generator) resolve(n *yaml.Node) *yaml.Node {
 	return target
 }
 
-// allowKeys reports keys that the generator would otherwise ignore.
+// allowKeys records an error for each key of n that isn't in the space-separated list
+// "allowed".
 func (g *generator) allowKeys(n *yaml.Node, allowed string) {
 	for key, value := range entries(n) {
 		if !slices.Contains(strings.Fields(allowed), key) {

@@ -120,7 +120,8 @@ func (l *accessLog) request(c *call, took time.Duration) {
 // fields that follow it.
 var plainWord = strings.NewReplacer(" ", "%20", `"`, "%22")
 
-// write writes one line to each file. The functions append the line's content.
+// write writes one line to each enabled log file. The callbacks plain and json append the
+// line's content in their format.
 func (l *accessLog) write(level slog.Level, kind string, plain, json func([]byte) []byte) {
 	now, name := time.Now(), logging.LevelName(level)
 	line := make([]byte, 0, 512)

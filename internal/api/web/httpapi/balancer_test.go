@@ -15,7 +15,7 @@ func TestServer_BehindLoadBalancer(t *testing.T) {
 	const header, forwarded = "PROXY TCP4 192.0.2.5 192.0.2.1 40000 55000\r\n", "X-Forwarded-For: 203.0.113.9, 198.51.100.7"
 	for _, c := range []struct{ trusted, header, want string }{
 		{"127.0.0.1/32", "", "198.51.100.7"},
-		{"127.0.0.1/32", header, "192.0.2.5"}, // the client has written X-Forwarded-For
+		{"127.0.0.1/32", header, "192.0.2.5"}, // the PROXY header wins, because the client could have forged X-Forwarded-For
 		{"192.0.2.1/32", "", "127.0.0.1"},
 		{"192.0.2.1/32", header, ""},
 	} {
@@ -28,7 +28,7 @@ func TestServer_BehindLoadBalancer(t *testing.T) {
 				_, _ = io.WriteString(w, "page")
 			})
 		})
-		f.dial("PROXY TCP4 ") // must delay nobody
+		f.dial("PROXY TCP4 ") // an unfinished PROXY header must not block other clients
 		statusOn(t, f.dial(c.header+head("GET /page/nodes", forwarded)))
 		status := statusOn(t, f.dial(c.header+head("GET /agents", asAnn, forwarded)))
 		if log := f.logged(layout.APILog); (status == http.StatusOK) != (c.want != "") || c.want != "" && !strings.Contains(log, "ann "+c.want+" ") {

@@ -15,8 +15,8 @@ import (
 const (
 	// largestBody is the hard limit on a body, regardless of max_upload_size.
 	largestBody = 256 << 20
-	// smallBody is how much of a body of unknown length is read before memory for the
-	// largest body is reserved.
+	// smallBody is the number of bytes read from a body of unknown length before the server
+	// reserves memory for the maximum body size.
 	smallBody = 64 << 10
 	// largestForm limits the body of a request to the web page, which is read before the
 	// sender is authenticated.
@@ -38,7 +38,7 @@ type pacedBody struct {
 func newPacedBody(c *call, limits *Limits) *pacedBody {
 	b := &pacedBody{ReadCloser: c.r.Body, control: c.w.control, limits: limits}
 	if c.r.ProtoMajor == 1 {
-		b.setDeadline(c.start.Add(limits.StallTime)) // net/http itself reads what a handler leaves
+		b.setDeadline(c.start.Add(limits.StallTime)) // set it now, because net/http drains an unread body without calling our Read
 	}
 	return b
 }
@@ -54,7 +54,7 @@ func (b *pacedBody) Read(p []byte) (n int, err error) {
 	n, b.err = b.ReadCloser.Read(p)
 	b.read += int64(n)
 	if b.complete() {
-		b.setDeadline(time.Time{}) // otherwise net/http would cancel a long request at the deadline
+		b.setDeadline(time.Time{}) // clear the deadline, or net/http would cancel a long-running request
 	}
 	return n, b.err
 }
@@ -62,7 +62,7 @@ func (b *pacedBody) Read(p []byte) (n int, err error) {
 func (b *pacedBody) complete() bool { return errors.Is(b.err, io.EOF) }
 
 func (b *pacedBody) setDeadline(t time.Time) {
-	_ = b.control.SetReadDeadline(t) // it fails only if the connection is closed, and so does the read
+	_ = b.control.SetReadDeadline(t) // fails only on a closed connection, which the next read reports
 }
 
 // maxBody returns the size of the largest accepted body.

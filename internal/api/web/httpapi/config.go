@@ -56,12 +56,12 @@ type Config struct {
 // Limits are the bounds that api.yaml doesn't set (docs/reference/api.md#limits).
 type Limits struct {
 	Connections int // open connections; at the limit a new one replaces an idle one
-	Streams     int // requests at once on an HTTP/2 connection
-	// Requests limits the running requests. Above it, a connection that hasn't shown valid
-	// credentials may run only one request. For other connections, the threshold is four
-	// times as high.
+	Streams     int // maximum concurrent requests on an HTTP/2 connection
+	// Requests is the number of running requests above which an unauthenticated connection
+	// may run only one request at a time. For connections that have shown valid
+	// credentials, the threshold is four times as high.
 	Requests    int
-	Clients     int // users, and addresses, whose requests per minute are counted
+	Clients     int // maximum users, and maximum addresses, that the rate limiter tracks
 	HeaderBytes int // request line and headers
 	// BodyBytes bounds the request bodies in memory. One user may have half of it. It is
 	// raised to twice max_upload_size if that is more.

@@ -20,8 +20,9 @@ import (
 // are the first to be evicted.
 const fairShare = 16
 
-// connections is the table of open connections. A connection is busy only while it runs an
-// operation, so refused and unfinished requests can't block a slot.
+// connections is the table of open connections. A connection is protected from eviction
+// only while it runs an operation, so refused or incomplete requests can't keep a slot
+// occupied.
 type connections struct {
 	share   *descriptors.Share
 	table   admit.Conns[*connection]
@@ -50,7 +51,7 @@ func (t *connections) add(raw net.Conn) *connection {
 			return nil
 		}
 		t.metrics.Inc(droppedConnections, "evicted")
-		_ = victim.Close() // it isn't used again
+		_ = victim.Close() // the error doesn't matter for an evicted connection
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -58,8 +59,8 @@ func (t *connections) add(raw net.Conn) *connection {
 	return c
 }
 
-// evict chooses the idle connection to close. Connections of an address that has many go
-// first, and then those that have shown no valid credentials.
+// evict chooses the idle connection to close. It prefers connections from an address with
+// many connections, and then connections that have shown no valid credentials.
 func (t *connections) evict() (*connection, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -80,7 +81,8 @@ func (t *connections) evict() (*connection, bool) {
 	return nil, false
 }
 
-// move gives c the address of the client behind a load balancer.
+// move changes c's address from the load balancer's to the real client's, and updates the
+// counts per address.
 func (t *connections) move(c *connection, to netip.Addr) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -121,7 +123,7 @@ type connection struct {
 	address netip.Addr   // the client's; the first Read may change it, under table.mu
 	closed  bool         // guarded by table.mu
 	trusted atomic.Bool  // a request on it had valid credentials
-	running atomic.Int32 // all of its running requests
+	running atomic.Int32 // number of running requests on this connection
 
 	mu         sync.Mutex
 	operations int // number of running operations
@@ -151,7 +153,7 @@ func (c *connection) Read(p []byte) (int, error) {
 		c.gate = nil
 		client, err := gate.Client(c.Conn.(*net.TCPConn))
 		if err != nil {
-			return 0, io.EOF // the gate has logged a refusal
+			return 0, io.EOF // the proxy gate has already logged why it refused the connection
 		}
 		c.table.move(c, client.Addr().WithZone(""))
 	}
@@ -171,12 +173,12 @@ func (c *connection) RemoteAddr() net.Addr {
 func (c *connection) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
 	if err != nil {
-		_ = c.Close() // err says more
+		_ = c.Close() // return the write error, not this one
 	}
 	return n, err
 }
 
-// Close closes the connection and frees its place.
+// Close closes the connection and removes it from the table.
 func (c *connection) Close() error {
 	t := c.table
 	t.table.Remove(c)
@@ -189,7 +191,7 @@ func (c *connection) Close() error {
 	return c.Conn.Close()
 }
 
-// admitting is a listener whose connections are in a table.
+// admitting is a listener that registers each accepted connection in the connection table.
 type admitting struct {
 	net.Listener
 	conns *connections
@@ -201,7 +203,7 @@ func (l *admitting) Accept() (net.Conn, error) {
 	for {
 		raw, err := l.Listener.Accept()
 		if err != nil {
-			return nil, err // not wrapped: net/http looks at its type
+			return nil, err // unwrapped, because net/http checks the error's type
 		}
 		if c := l.conns.add(raw); c != nil {
 			c.gate = l.gate

@@ -61,14 +61,14 @@ func (*fakeAuth) CheckToken(_ context.Context, token string, from netip.Addr) (a
 
 func (a *fakeAuth) Blocked(netip.Addr) bool { return a.blocked.Load() }
 
-// fixture is a running Server on a loopback port. Its operations describe the request,
-// unless the query is "panic", "large" or "hold".
+// fixture is a running Server on a loopback port. Its fake operations echo the request. The
+// query "panic" makes them panic, "large" send a large answer, and "hold" block.
 type fixture struct {
 	*Server
 	t       testing.TB
 	auth    fakeAuth
-	held    chan struct{} // receives from each operation that holds
-	release chan struct{} // closing it ends those operations
+	held    chan struct{} // signalled when a "hold" operation starts to block
+	release chan struct{} // closing it unblocks the "hold" operations
 	stop    func()
 }
 

@@ -34,10 +34,10 @@ type call struct {
 
 	source *pacedBody // nil if the request has no body
 	body   []byte
-	free   func() // stops counting body; nil if it isn't counted
+	free   func() // releases the memory reserved for body; nil if none is reserved
 
 	who      auth.Identity // has a User once the credentials are accepted
-	claimed  string        // the user name of a login, right or wrong
+	claimed  string        // the user name given in a login, even if the login fails
 	admitted bool          // the operation has been started
 	level    slog.Level    // of the line in the access log
 }
@@ -55,7 +55,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	defer s.finish(c)
 	if own > 1 && all > s.maxRunning(c.conn) {
 		s.cfg.Metrics.Inc(droppedConnections, "overloaded")
-		_ = c.conn.Close() // an answer would hold memory until the client reads it
+		_ = c.conn.Close() // close instead of answering: an unread error answer would use memory too
 		return
 	}
 	defer s.survivePanic(c)
@@ -74,7 +74,8 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// maxRunning returns the number of running requests above which conn may have only one.
+// maxRunning returns the server-wide number of running requests above which conn may run
+// only one request at a time.
 func (s *Server) maxRunning(conn *connection) int64 {
 	if conn.trusted.Load() {
 		return 4 * int64(s.cfg.Limits.Requests)
@@ -82,11 +83,11 @@ func (s *Server) maxRunning(conn *connection) int64 {
 	return int64(s.cfg.Limits.Requests)
 }
 
-// delegate passes a request to the page or the reference. These requests don't count
-// against the limit per minute, because an open page polls.
+// delegate passes a request to the web page or the API reference. These requests are exempt
+// from the rate limit, because an open page polls.
 func (s *Server) delegate(c *call, h http.Handler) {
 	c.level = slog.LevelDebug
-	r := c.r.WithContext(c.r.Context()) // a copy: net/http needs the original's body
+	r := c.r.WithContext(c.r.Context()) // copy the request, because net/http needs the original's Body unchanged
 	r.RemoteAddr = netip.AddrPortFrom(c.address, 0).String()
 	if c.source != nil {
 		r.Body = http.MaxBytesReader(c.w, c.source, largestForm)
@@ -102,7 +103,7 @@ func (s *Server) answer(c *call) *operation.Answer {
 	login := routeErr == nil && op.Credentials == contract.Basic
 	tokenErr := errNoToken
 	if !login {
-		tokenErr = s.checkToken(c) // first, because the limits count by user
+		tokenErr = s.checkToken(c) // authenticate before checkLimits, because rate limits are per user
 	}
 	if refusal := s.checkLimits(c); refusal != nil {
 		return s.audited(c, refusal)
@@ -120,7 +121,7 @@ func (s *Server) answer(c *call) *operation.Answer {
 		return notFound()
 	case login:
 		if refusal := s.checkPassword(c); refusal != nil {
-			return refusal // Auth has audited it
+			return refusal // Auth has already written the audit entry
 		}
 	case errors.Is(tokenErr, errNoToken):
 		return s.audited(c, operation.Refusal(http.StatusUnauthorized, "No authorization token provided"))
@@ -224,7 +225,7 @@ func (s *Server) checkLimits(c *call) *operation.Answer {
 			return c.tooMany(fault.New(fault.TooManyEvents, detail), excess, wait)
 		}
 	}
-	if c.who.User == "" && s.cfg.Auth.Blocked(c.address) { // an attacker may share an operator's address
+	if c.who.User == "" && s.cfg.Auth.Blocked(c.address) { // valid tokens bypass the block, because an operator may share the attacker's address
 		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.address.String())
 		return operation.Problem(fault.New(fault.LoginsBlocked, nil))
 	}

@@ -150,7 +150,7 @@ func TestCORS(t *testing.T) {
 		request string
 		headers []string
 		status  int
-		want    map[string]string // by the name after Access-Control-
+		want    map[string]string // expected headers, without the prefix "Access-Control-"
 	}{
 		"an answer":      {open, "GET /agents", []string{origin, asAnn}, 200, map[string]string{"Allow-Origin": "https://a.example", "Allow-Credentials": ""}},
 		"an error":       {open, "GET /agents", []string{origin}, 401, map[string]string{"Expose-Headers": "Content-Length,Content-Type"}},

@@ -60,7 +60,8 @@ func TestFormSize(t *testing.T) {
 	f.client(nil).do("POST /page/signin", unsized(largestForm+1)).want(t, 200, "65536 http: request body too large")
 }
 
-// Many clients send the whole body before they read the answer.
+// The server must read and discard a refused body, because many clients send the whole body
+// before they read the answer.
 func TestRefusedBodyIsDiscarded(t *testing.T) {
 	f := start(t, plainHTTP, nil)
 	conn := f.dial(head(upload, asAnn, "Content-Length: 12000000") + strings.Repeat("x", 12000000))
@@ -102,7 +103,7 @@ func TestSlowBody(t *testing.T) {
 			var sending sync.WaitGroup
 			defer sending.Wait()
 			defer never.Close()
-			sending.Go(func() { // a byte at a time, always before the stall time is over
+			sending.Go(func() { // send one byte at a time: too slow for MinRate, but never stalling for StallTime
 				for tick := time.Tick(moment / 10); ; <-tick {
 					if _, err := never.Write([]byte("x")); err != nil {
 						return
@@ -110,7 +111,8 @@ func TestSlowBody(t *testing.T) {
 				}
 			})
 			begin := time.Now()
-			// On a busy machine the answer itself may miss its deadline.
+			// Accept a connection error as well as status 408: on a busy machine, the
+			// answer may miss its own deadline.
 			if r := f.client(change).do(upload, body, asAnn); r.err == nil && r.status != http.StatusRequestTimeout || time.Since(begin) >= patience {
 				t.Errorf("got %+v", r)
 			}
@@ -165,7 +167,8 @@ func TestIdleConnectionIsClosed(t *testing.T) {
 	f := start(t, "", func(c *Config) { c.Limits.IdleTime = moment })
 	for proto, change := range protocols {
 		c := f.client(change)
-		// On a busy machine a new HTTP/2 connection may be idle for too long before its first request.
+		// Retry, because on a busy machine the server may close a new HTTP/2 connection as
+		// idle before its first request.
 		f.wait("a request over "+proto+" succeeds", func() bool { return c.do("GET /agents", nil, asAnn).status == http.StatusOK })
 		f.wait("the connection is closed", func() bool { return f.Status().Connections == 0 })
 	}
@@ -267,7 +270,8 @@ func TestStreamLimit(t *testing.T) {
 	calls.Wait()
 }
 
-// A stranger opens streams and reads no answer.
+// An unauthenticated client opens HTTP/2 streams without reading the answers. The server
+// closes the connection once Limits.Requests is exceeded.
 func TestRequestLimit(t *testing.T) {
 	f := start(t, "", func(c *Config) { c.Limits.Requests = 2 })
 	c := f.client(func(t *http.Transport) { t.HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerStream: 1} })

@@ -9,8 +9,8 @@ import (
 // eventsPerMinute limits each user's calls of /events, unless requests are unlimited.
 const eventsPerMinute = 30
 
-// rates holds the limits per minute. Unauthenticated clients have a table of their own, so
-// they can neither use up nor displace the count of a user.
+// rates holds the per-minute rate limiters. Unauthenticated clients are counted in a
+// separate table, so they can't use up a user's quota or evict a user's counter.
 type rates struct {
 	users, events *counter[string]
 	strangers     *counter[netip.Addr] // requests without a valid token
@@ -45,8 +45,8 @@ func newCounter[K comparable](limit, clients int) *counter[K] {
 	return &counter[K]{limit: limit, clients: clients, windows: map[K]window{}}
 }
 
-// take counts a request. excess is its position beyond the limit, or 0 if it is allowed;
-// wait is the rest of the client's minute.
+// take counts a request. It returns by how many requests the client now exceeds the limit,
+// or 0 if the request is allowed. wait is the time until the client's count resets.
 func (c *counter[K]) take(client K) (excess int, wait time.Duration) {
 	if c == nil {
 		return 0, 0

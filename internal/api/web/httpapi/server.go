@@ -170,7 +170,8 @@ func (s *Server) newHTTPServer() *http.Server {
 		ReadHeaderTimeout: limits.HeaderTime, IdleTimeout: limits.IdleTime, MaxHeaderBytes: limits.HeaderBytes,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: limits.Streams, WriteByteTimeout: limits.StallTime,
-			// Each connection can make the server buffer this much, without credentials.
+			// Keep these buffers small, because any unauthenticated connection can fill
+			// them.
 			MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 128 << 10, MaxReceiveBufferPerStream: 128 << 10,
 		},
 		BaseContext: func(net.Listener) context.Context { return s.life },
@@ -213,7 +214,7 @@ func (c connectionErrors) Write(line []byte) (int, error) {
 	if strings.HasSuffix(text, "EOF") || strings.Contains(text, "read tcp") {
 		level = slog.LevelDebug // the client hung up, as a port check does
 	}
-	reason := logging.Quote(peerAddress.ReplaceAllString(text, "a client")) // the same for all clients
+	reason := logging.Quote(peerAddress.ReplaceAllString(text, "a client")) // remove the address, so that repeats from different clients are logged as one
 	c.s.refusals.Log(c.s.cfg.Log, level, "A connection to the API failed: "+reason, slog.String("address", peerAddress.FindString(text)))
 	return len(line), nil
 }

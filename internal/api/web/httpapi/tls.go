@@ -96,7 +96,7 @@ const RenewalAdvice = "Replace the certificate and its key in " + config.APITLSD
 type tlsFiles struct {
 	cfg     *Config
 	current atomic.Pointer[tls.Config]
-	stamp   string // of the files from which current was read
+	stamp   string // stampOf the files when "current" was loaded
 	failing logging.Recurring
 }
 
@@ -159,8 +159,9 @@ func (f *tlsFiles) leaf() *x509.Certificate {
 	return nil
 }
 
-// configFor returns the configuration for a new connection. HTTP/2 forbids versions below
-// TLS 1.2 and many of its ciphers, so a client that might get one is offered only HTTP/1.1.
+// configFor returns the TLS configuration for a new connection. It offers only HTTP/1.1 if
+// the handshake might select a TLS version or cipher that HTTP/2 forbids: any version below
+// 1.2, and many ciphers of 1.2.
 func (f *tlsFiles) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	c := f.current.Load()
 	offers := func(version uint16) bool { return slices.Contains(hello.SupportedVersions, version) }

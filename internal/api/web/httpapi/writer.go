@@ -53,8 +53,8 @@ func (s *Server) send(c *call, a *operation.Answer) {
 	}
 }
 
-// writer is a response that the client must keep reading, because an unsent answer holds
-// memory; see Limits.MinRate.
+// writer is a ResponseWriter that fails if the client reads more slowly than
+// Limits.MinRate. Otherwise a slow client could keep an answer in memory indefinitely.
 type writer struct {
 	http.ResponseWriter
 	control *http.ResponseController
@@ -96,11 +96,12 @@ func (w *writer) Write(p []byte) (n int, err error) {
 
 func (w *writer) renew() {
 	w.renewed = w.written
-	_ = w.control.SetWriteDeadline(w.limits.deadline(w.start, w.written)) // it fails only if the write fails too
+	_ = w.control.SetWriteDeadline(w.limits.deadline(w.start, w.written)) // fails only on a closed connection, which the next write reports
 }
 
-// flush sends what is buffered. If an HTTP/2 client doesn't read, it then blocks the
-// handler rather than a goroutine of net/http, and so counts against Limits.Requests.
+// flush sends the buffered output. An HTTP/2 client that doesn't read then blocks the
+// handler, not a goroutine of net/http, so the request keeps counting against
+// Limits.Requests.
 func (w *writer) flush() {
 	w.WriteHeader(http.StatusOK)
 	_ = w.control.Flush() // the client may be gone
