@@ -112,7 +112,7 @@ func (h *Handler) agents(r *request) (content, error) {
 		return content{}, denied("agents", agentRead)
 	}
 	p := &agentsPage{Query: filled(r.URL.Query(), "q", "state", "config", "group", "node", "version", "sort")}
-	page, _ := strconv.ParseInt(strings.NewReplacer(",", "", " ", "").Replace(r.URL.Query().Get("page")), 10, 24) // anything else means the first or the last page
+	page, _ := strconv.ParseInt(strings.NewReplacer(",", "", " ", "").Replace(r.URL.Query().Get("page")), 10, 24) // invalid input gives the first page, and an overflow the last
 	p.Page = max(int(page), 1)
 	if _, ok := sortFields[strings.TrimPrefix(p.order(), "-")]; !ok {
 		return content{}, badFilter("The list can be sorted by name, state, seen, node or id.")
@@ -135,8 +135,8 @@ func (h *Handler) agents(r *request) (content, error) {
 
 // findAgents fills in p.Agents and p.Total. It leaves out agent 000.
 func (h *Handler) findAgents(r *request, p *agentsPage) error {
-	// Without a condition or an order, the API reads only one page instead of every agent.
-	// Agent 000 is then the first item, and can be skipped.
+	// If possible, send no filter and no sort order, so that the API reads one page instead
+	// of every agent. Agent 000 is then the first item, and an offset of 1 skips it.
 	query, skipped := url.Values{}, 1
 	if p.IsFiltered() || p.order() != "id" || !r.who.Permissions.AllowsAll(agentRead, "agent:id") {
 		var err error
@@ -190,7 +190,7 @@ func (p *agentsPage) apiQuery() (url.Values, error) {
 
 // containing returns a query for agents that have text in their name or address, or as their ID.
 func containing(text string) string {
-	if text == "all" { // the query language drops a clause with this value; case doesn't matter
+	if text == "all" { // the API ignores a clause with the value "all", but "ALL" matches the same names
 		return "name~ALL"
 	}
 	q := "name~" + text

@@ -22,7 +22,8 @@ type alertPage struct {
 	AgentPath        string
 	Source           string // the address that the event came from, if the decoder found one
 
-	// A live update contains only the list, and leaves the fields below nil.
+	// IsUpdate marks a live update, which refreshes only the list of alerts. The fields
+	// below are then nil.
 	IsUpdate                    bool
 	Rule                        *ruleFacts // also nil if the rule is gone or the user may not read it
 	OfRule, FromSource, OfAgent *alertList

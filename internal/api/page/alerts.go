@@ -24,7 +24,7 @@ type alertList struct {
 	Filter *alertFilter
 	Rows   []alertapi.Row // a copy of Result.Rows, which other requests share
 
-	// The optional columns.
+	// These select the optional columns of the table.
 	ShowAgent, ShowRuleAndGroups bool
 
 	brief  bool          // a few rows in another view, without hints

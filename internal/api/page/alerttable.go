@@ -66,7 +66,7 @@ func (l *alertList) TableRows() template.HTML {
 		a := &l.Rows[i]
 		place := escape(url.PathEscape(a.Node)) + "/" + a.Position.String()
 		out.WriteString("\n<tr")
-		if !l.brief { // an alert can be in several brief lists of one page
+		if !l.brief { // brief lists get no IDs, because one alert may appear in several of them
 			fmt.Fprintf(&out, ` id="alert/%s"`, place)
 		}
 		if l.opened != nil && sameAlert(a, l.opened) {

@@ -31,7 +31,8 @@ func TestRowsOfAlertsEscapeEveryText(t *testing.T) {
 	}
 }
 
-// Every link of a list repeats the filters, so a long URL would make a huge page.
+// An over-long URL is refused. Every link in the list repeats the filters, so it would make
+// a huge page.
 func TestAddressOfAlertsIsBounded(t *testing.T) {
 	long := strings.Repeat("0", maxAlertsAddress)
 	for name, query := range map[string]url.Values{

@@ -158,7 +158,7 @@ func (c *cluster) software(n *survey.Node) string {
 		return "Testudo"
 	case n.State != why.Well:
 		return ""
-	case c.Basic: // it may be Testudo, which reports a Wazuh version to its master
+	case c.Basic: // omit the product: to a Wazuh master, Testudo also reports a Wazuh version
 		return n.Version
 	}
 	return "Wazuh " + n.Version

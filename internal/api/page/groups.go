@@ -59,7 +59,7 @@ func splitGroupFile(file string) (group, rest string) {
 
 func (h *Handler) groups(r *request) (content, error) {
 	data := groupsData{Search: strings.TrimSpace(r.FormValue("q"))}
-	offset, _ := strconv.ParseUint(r.FormValue("offset"), 10, 30) // anything else is the first page
+	offset, _ := strconv.ParseUint(r.FormValue("offset"), 10, 30) // invalid input gives offset 0, the first page
 	found, err := h.findGroups(r, data.Search, int(offset))
 	if err != nil {
 		return content{}, err
@@ -88,7 +88,7 @@ func (h *Handler) findGroups(r *request, search string, offset int) (groupPage, 
 		return groupPage{}, nil
 	}
 	if search != "" {
-		query.Set("q", "name~"+search) // the parameter "search" would look at the files' hashes too
+		query.Set("q", "name~"+search) // use "q", because "search" would also match the files' hashes
 	}
 	target := "/groups?" + query.Encode()
 	return h.groupPages.get(r.Context(), target+r.permissionsKey(), func(ctx context.Context) (found groupPage, err error) {
@@ -120,7 +120,8 @@ func (h *Handler) addGroupFiles(r *request, data *groupsData) error {
 	for _, f := range files.List {
 		group, name := splitGroupFile(f.Path)
 		row := c.fileRow(f, name, files.Local)
-		// The master builds merged.mg from the other files. It matters only if it is late.
+		// Hide merged.mg unless it has an error or a node lacks it, because the master
+		// generates it from the other files.
 		if g := byName[group]; g != nil && (name != "merged.mg" || row.Fault != nil || len(row.Lacking) > 0) {
 			g.Files, all = append(g.Files, row), append(all, row)
 		}

@@ -83,7 +83,7 @@ func (h *Handler) node(r *request) (content, error) {
 	if c.NoMaster != nil && (n.Master || n.Name == c.Here) {
 		data.Tasks = append(c.noMasterTasks(), data.Tasks...)
 	}
-	for i := range data.Tasks { // they are all about this node
+	for i := range data.Tasks { // drop the node names and links, which would only refer to this page
 		t := &data.Tasks[i]
 		if t.Nodes = nil; t.Link != nil && t.Link.Path == nodePath(name) {
 			t.Link = nil
@@ -151,12 +151,12 @@ func syncRows(syncs []survey.Sync) []syncRow {
 	return rows
 }
 
-// filesBehind returns the first files that a node lacks, and whether it lacks more. That
-// includes files that the user may not see.
+// filesBehind returns up to maxFilesBehind files that a node lacks. "more" reports whether
+// it lacks other files too, including those that the user may not see.
 func (h *Handler) filesBehind(r *request, node string) (list []survey.File, more bool) {
 	files, err := h.files(r, survey.FileQuery{Prefixes: []string{""}, Behind: node}, false)
 	if err != nil {
-		return nil, false // the node's tasks still give their number
+		return nil, false // omit the list; the node's tasks still show how many files it lacks
 	}
 	for _, f := range files.List {
 		if len(list) < maxFilesBehind && r.mayKnowFile(f.Path) {

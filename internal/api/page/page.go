@@ -44,9 +44,9 @@ type Config struct {
 	Node    string // the name of this node
 	Cluster string // the name of the cluster
 	Version string // Testudo's version
-	// Secret must be the same on all nodes. The key that encrypts cookies is derived from
-	// it. If it is empty, sessions are valid only in this process. API users may be able to
-	// read it; see session.
+	// Secret is the source of the key that encrypts cookies, and must be the same on all
+	// nodes. If it is empty, sessions are valid only in this process. Some API users can
+	// read it; the type session explains why that is safe.
 	Secret string
 
 	Survey Survey
@@ -80,7 +80,7 @@ type Handler struct {
 func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieCipher(cfg.Secret)}
 	h.updates.keep = time.Second      // short, because the script sets its clock from each update
-	h.agentChoices.keep = time.Minute // finding them reads every agent
+	h.agentChoices.keep = time.Minute // cache for long, because listing the choices reads every agent
 	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)
 	h.mux.Handle("GET "+prefix+"{$}", http.RedirectHandler("/", http.StatusSeeOther))
 	h.mux.HandleFunc("GET "+signInPath, h.showSignIn)
@@ -153,7 +153,7 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 		h.showProblem(w, r, v, err)
 		return
 	}
-	h.renew(w, r) // after the limit check, because a replayed cookie makes the master sign a token each time
+	h.renew(w, r) // only after the limit check: each replay of an old cookie makes the master sign a token
 	if v.sharesUpdates && r.isUpdate() {
 		h.serveSharedUpdate(w, r, v)
 		return

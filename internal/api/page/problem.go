@@ -64,7 +64,7 @@ func (h *Handler) explain(err error) *problem {
 func (h *Handler) showProblem(w http.ResponseWriter, r *request, v view, err error) {
 	p := h.explain(err)
 	refused := p.Status == http.StatusForbidden
-	if _, own := errors.AsType[*problem](err); own && refused { // operations audit their refusals themselves
+	if _, own := errors.AsType[*problem](err); own && refused { // audit only the page's own refusals; API operations audit theirs
 		h.cfg.Audit.Record(audit.Entry{User: r.who.User, Address: clientAddress(r.Request), Action: r.Method + " " + r.URL.Path, Status: p.Status})
 	}
 	h.render(w, r, v, p.Status, content{template: "problem", title: p.Title, data: p, still: refused || r.Method == http.MethodPost})

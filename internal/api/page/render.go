@@ -114,7 +114,8 @@ func serveStatic(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	// During an upgrade, a load balancer may ask this node for another node's version.
+	// Allow caching only if the URL names this node's version. During an upgrade, a load
+	// balancer may send this node the requests for another version.
 	if r.URL.Query().Get("v") == staticVersion() {
 		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 	}

@@ -88,8 +88,8 @@ func (h *Handler) rules(r *request) (content, error) {
 	return content{template: "rules", title: "Rules", data: data}, nil
 }
 
-// addRulesets adds the ruleset of each node. In the summary, only a broken file takes
-// precedence over a node that can't load its files.
+// addRulesets adds a row for the ruleset of each node. If a node can't load its ruleset,
+// the summary says so, unless it already reports a broken file.
 func (c *cluster) addRulesets(data *rulesData) {
 	var failing []string
 	for i := range c.Nodes {

@@ -152,7 +152,8 @@ func (h *Handler) renew(w http.ResponseWriter, r *request) {
 	if err != nil {
 		return
 	}
-	// LastKnown must have the new token if the master fails before the next request.
+	// Check the new token now to cache it. Auth.LastKnown then accepts it even if the
+	// master fails before the next request.
 	if _, err := h.cfg.Auth.CheckToken(r.Context(), token, r.who.Address); err != nil {
 		return
 	}

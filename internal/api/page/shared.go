@@ -44,7 +44,8 @@ func (s *shared[V]) get(ctx context.Context, key string, load func(context.Conte
 	if r == nil {
 		r = new(sharedResult[V])
 		r.load = sync.OnceValues(func() (V, error) {
-			// Others wait for this result, so it doesn't end with the first caller's request.
+			// Don't cancel the load when the first caller's request ends, because other
+			// callers wait for the result.
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loadTimeout)
 			defer cancel()
 			defer s.finish(r)

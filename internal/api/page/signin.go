@@ -63,7 +63,7 @@ func returnAddress(next string) string {
 
 func (h *Handler) showSignIn(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
-	_, hasSession := h.readSession(r) // any link can claim a sign-out, so check the cookie
+	_, hasSession := h.readSession(r) // show "signed out" only if the cookie is gone, because any link can set the parameter
 	form := signInForm{Next: query.Get("next"), Ended: query.Has("ended"), SignedOut: query.Has("out") && !hasSession}
 	h.renderSignIn(w, r, http.StatusOK, form)
 }
@@ -122,7 +122,7 @@ func (h *Handler) explainSignIn(err error) (status int, message string) {
 // other sessions and API tokens alone.
 func (h *Handler) signOut(w http.ResponseWriter, r *http.Request) {
 	switch s, ok := h.readSession(r); {
-	case !ok: // browsers omit the cookie if another site posts; that must not delete it
+	case !ok: // a cross-site POST arrives without the cookie, and must not delete it
 		http.Redirect(w, r, signedOutPath, http.StatusSeeOther)
 	case !checkForm(w, r, s.CSRF):
 		h.showProblem(w, &request{Request: r, session: s}, view{}, errStaleForm)

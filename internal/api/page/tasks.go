@@ -218,7 +218,7 @@ func (c *cluster) faultTask(f *survey.Fault, v *survey.Vitals) task {
 		t.Tone, t.Link, t.Text = bad, nil, append(t.Text, sentence(f.Reason))
 	case v.Ruleset != nil && v.Ruleset.Rules == 0:
 		t.Tone, t.Text = bad, []string{"There is no good ruleset to fall back on, so no events are analysed."}
-	case kindOf(f.Path) == nil: // the view of the rules doesn't list it
+	case kindOf(f.Path) == nil: // no link, because the rules view doesn't list this file
 		t.Link, t.Text = nil, append(t.Text, sentence(f.Reason))
 	}
 	return t

@@ -16,7 +16,8 @@ type verdict struct {
 	Title string // one sentence
 	Short string // for the window's title, and for the badge on other pages
 
-	// The explanation is Lead, Time and Text. Lead and Time are optional.
+	// The explanation consists of Lead, Time and Text, shown in that order. Lead and Time
+	// are optional.
 	Lead string
 	Time time.Time
 	Text string

@@ -61,7 +61,7 @@ func (a *API) activeConf(ctx context.Context, c *dapi.Call, args activeArgs) (re
 		case len(conf) == 0:
 			return nil
 		case args.Config == "cluster" && a.hidesKey(c):
-			text, _ := a.confText() // without the file, the key in use is still masked
+			text, _ := a.confText() // ignore the error: keyHider still masks the running node's key
 			return r.Add(json.RawMessage(a.keyHider(string(text)).Replace(string(conf.JSON()))))
 		}
 		return r.Add(conf)
@@ -123,7 +123,8 @@ func (a *API) queryActiveConfig(ctx context.Context, args activeArgs) (result.Ob
 	return a.fromText(args, answer)
 }
 
-// encodeSection converts a result of Config.Section.
+// encodeSection converts a section returned by Config.Section to a JSON object. A nil
+// section gives fault.ConfigUnknown.
 func encodeSection(section any, args activeArgs) (result.Object, error) {
 	if section == nil {
 		return nil, unknownConfig(fault.ConfigUnknown, args)

@@ -102,8 +102,9 @@ func (a *API) askLogtest(ctx context.Context, command string, parameters map[str
 	return &result.Plain{Body: answer}, nil
 }
 
-// timeInUTC converts the alert timestamp that the names lead to into the API's format.
-// It returns value unchanged if there is no such member.
+// timeInUTC converts an alert's timestamp to UTC in the API's format. names is the path to
+// the timestamp within the JSON value. If there is no such member, it returns value
+// unchanged.
 func timeInUTC(value json.RawMessage, names ...string) (json.RawMessage, error) {
 	if len(names) == 0 {
 		at, err := time.Parse(`"2006-01-02T15:04:05-0700"`, string(value))

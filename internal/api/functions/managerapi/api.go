@@ -53,11 +53,11 @@ type Config struct {
 	Check func(ctx context.Context, conf []byte) []config.Problem
 
 	// Section returns a section of a component's active configuration, or nil for an
-	// unknown section, if this process replaces the component without serving its socket.
-	// Section may be nil.
+	// unknown section. It answers only for components that this process replaces without
+	// serving their socket; for others, "replaced" is false. Section may be nil.
 	Section func(component, name string) (section any, replaced bool)
 
-	VirusTotalURL string // where uploaded keys of VirusTotal are checked; the default is that service
+	VirusTotalURL string // URL for checking the VirusTotal keys in an upload; defaults to the real service
 
 	UID, GID int // owner of a written ossec.conf; a negative value keeps the owner
 

@@ -34,7 +34,7 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 			text = []byte(a.keyHider(string(text)).Replace(string(text)))
 		}
 		if !c.MaySeeClusterKey() && (!a.cfg.Alone || !c.Permissions.Allows("manager:update_config", "*:*:*")) {
-			text = []byte(redact.XML(string(text))) // before parsing, because a syntax error quotes the text
+			text = []byte(redact.XML(string(text))) // mask before parsing, because a syntax error would quote the secrets
 		}
 		if a.cfg.HideKey {
 			text = passwordOption.ReplaceAll(text, []byte("${1}"+keyMask+"${3}"))

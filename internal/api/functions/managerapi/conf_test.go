@@ -201,7 +201,7 @@ func TestPermissions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range h.api.Functions() {
-		if f.Name == "get_update_information" { // like GET /, it only tells the version
+		if f.Name == "get_update_information" { // needs no permission: like GET /, it reveals only the version
 			continue
 		}
 		kwargs := map[string]string{

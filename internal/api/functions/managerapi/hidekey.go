@@ -70,7 +70,7 @@ func (a *API) restoreSecrets(text, before []byte) ([]byte, error) {
 // messageHider returns a function that masks this node's credentials in an error or a line of
 // a log.
 func (a *API) messageHider() func(string) string {
-	stored, _ := a.confText() // an unreadable file has no credentials that a message could quote
+	stored, _ := a.confText() // ignore the error: no message can quote an unreadable file
 	saved, _ := readFile(a.path(layout.EnrolPassword), maxPasswordBytes)
 	password, _ := textfile.FirstLine(saved)
 	return redact.MessageMasker(string(stored), password, a.cfg.Key.Reveal())

@@ -49,7 +49,7 @@ func (a *API) logs(ctx context.Context, c *dapi.Call, args logArgs) (result.Resu
 			return err
 		}
 		items := make([]json.RawMessage, len(lines))
-		hide := a.messageHider() // before the query, which could otherwise guess a credential
+		hide := a.messageHider() // mask before filtering, or a user could guess a credential by searching for it
 		for i, line := range lines {
 			line.Description = hide(line.Description)
 			if items[i], err = line.json(); err != nil {

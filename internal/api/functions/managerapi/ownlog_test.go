@@ -6,7 +6,7 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// A node writes no ossec.log, so the API must show its own log.
+// The API's log must include Testudo's own log, because Testudo writes no ossec.log.
 func TestLogs_IncludeTheNodesOwn(t *testing.T) {
 	const (
 		text   = `{"timestamp":"2026-11-22T12:00:01Z","tag":"wazuh-clusterd","level":"warning","description":" [Master] [Main] Careful."}`

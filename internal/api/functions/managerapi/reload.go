@@ -69,7 +69,7 @@ func (a *API) ReloadRuleset(ctx context.Context) (warnings []string, err error) 
 		return nil, fault.Wrap(fault.ReloadFailed, "the analysis hasn't confirmed the reload: "+fault.From(err).Message(), err)
 	}
 	var messages []string
-	_ = json.Unmarshal(reply.Data, &messages) // a daemon that lacks the command sends an object
+	_ = json.Unmarshal(reply.Data, &messages) // ignore the error: a daemon without this command sends an object, not a list
 	if *reply.Error != 0 {
 		return nil, fault.New(fault.ReloadFailed, cmp.Or(strings.Join(messages, ", "), reply.Message))
 	}

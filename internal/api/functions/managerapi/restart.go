@@ -46,7 +46,8 @@ func (a *API) askRestart(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
-	// "testudo execd" serves the socket too, but can't restart the node.
+	// The socket alone doesn't prove that a restart is possible: "testudo execd" also
+	// serves it, but can't restart the node.
 	canRestart := a.hasExecutor() || slices.Contains(a.cfg.Embedded, executorDaemon)
 	if !canRestart || !exists(a.path(layout.ExecSocket)) {
 		return fault.New(fault.ExecQueueMissing, nil)

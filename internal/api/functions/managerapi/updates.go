@@ -62,7 +62,7 @@ func (a *API) updateInformation(_ context.Context, c *dapi.Call, args updatesArg
 		return result.NewPlain(map[string]any{"data": data})
 	}
 	if args.ID == nil {
-		args.ID = a.installationID(c, false) // anybody may call this function, so it must not write
+		args.ID = a.installationID(c, false) // don't create an ID: this function needs no permission, so it must not write
 	}
 	return result.NewPlain(map[string]any{"data": struct {
 		ID      *string  `json:"uuid"`

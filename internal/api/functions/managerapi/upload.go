@@ -49,9 +49,9 @@ func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*oss
 	return a.checkVirusTotal(ctx, added, rules.VirusTotal.MinimumQuota)
 }
 
-// checkForDaemons refuses a text that Wazuh's daemons would parse differently from us. If
-// they parse the current file differently too, it instead checks the restrictions against
-// the text as they read it.
+// checkForDaemons refuses an upload that Wazuh's daemons would parse differently from
+// Testudo, because it could evade the restrictions. If the current file is already
+// ambiguous in that way, it instead checks the restrictions using the daemons' parser.
 func (a *API) checkForDaemons(rules *config.APIConfUpload, before, text []byte) error {
 	limits := ossecxml.Limits{Bytes: maxConfBytes}
 	ambiguity := ossecxml.CheckUnambiguous(bytes.NewReader(text), limits)
@@ -66,9 +66,9 @@ func (a *API) checkForDaemons(rules *config.APIConfUpload, before, text []byte) 
 	return a.checkChanges(rules, ossecjson.FromDaemon(old), ossecjson.FromDaemon(roots))
 }
 
-// checkChanges refuses the changes from old to roots that the restrictions forbid. In
-// releases that don't compare uploads with the current file, the user may always remove a
-// command or turn off higher agent versions.
+// checkChanges compares the current configuration (old) with the uploaded one (roots), and
+// refuses changes that the upload restrictions forbid. If the release lacks
+// ComparesUploads, the user may always remove a command or disallow higher agent versions.
 func (a *API) checkChanges(rules *config.APIConfUpload, old, roots []*ossecxml.Element) error {
 	old, strict := effective(old), a.cfg.Release.Get().ComparesUploads()
 	differs := func(path ...string) bool {
@@ -98,7 +98,8 @@ func (a *API) checkChanges(rules *config.APIConfUpload, old, roots []*ossecxml.E
 	return nil
 }
 
-// detailIf returns the extra message of an error, which earlier releases lack.
+// detailIf returns detail as an error's extra message if "given" is true, and nil
+// otherwise. Earlier Wazuh releases send these errors without one.
 func detailIf(given bool, detail string) any {
 	if given {
 		return detail
@@ -106,7 +107,7 @@ func detailIf(given bool, detail string) any {
 	return nil
 }
 
-// hasMore reports whether a text occurs more often in a than in b.
+// hasMore reports whether any string occurs more often in a than in b.
 func hasMore(a, b []string) bool {
 	left := map[string]int{}
 	for _, text := range b {
@@ -118,7 +119,8 @@ func hasMore(a, b []string) bool {
 	})
 }
 
-// effective returns the roots whose sections take effect.
+// effective returns only the <ossec_config> roots, because other root elements have no
+// effect.
 func effective(roots []*ossecxml.Element) []*ossecxml.Element {
 	return slices.DeleteFunc(slices.Clone(roots), func(root *ossecxml.Element) bool { return root.Name != "ossec_config" })
 }
@@ -185,7 +187,7 @@ func (a *API) checkVirusTotal(ctx context.Context, keys []string, public int) er
 	for _, key := range keys {
 		quota, err := hourlyQuota(ctx, cmp.Or(a.cfg.VirusTotalURL, virusTotalURL), key)
 		if withURL, ok := errors.AsType[*url.Error](err); ok {
-			err = withURL.Err // the URL contains the key
+			err = withURL.Err // strip the URL from the error, because it contains the key
 		}
 		if err != nil {
 			return fault.New(fault.VirusTotalCheck, err.Error())

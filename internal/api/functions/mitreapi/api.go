@@ -72,7 +72,7 @@ func (a *API) list(ctx context.Context, k *kind, args *listArgs) (result.Result,
 		return nil, err
 	}
 	if request.Sort != nil && len(request.Sort.Fields) == 0 {
-		request.Sort = nil // Wazuh's API sends a direction even if the user asks for no order
+		request.Sort = nil // no fields means no sorting: Wazuh's API sends a direction even then
 	}
 	names := k.fieldNames()
 	for name := range args.Filters {

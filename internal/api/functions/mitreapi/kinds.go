@@ -9,7 +9,8 @@ type kind struct {
 	columns string // separated by spaces; the first identifies an item
 	order   string // terms of ORDER BY
 
-	// relations lists the IDs of related items. Items with relations also have references.
+	// relations describes the members that list related items. A kind that has relations
+	// also has external references.
 	relations []relation
 
 	allMsg, noneMsg string
@@ -21,8 +22,9 @@ type relation struct {
 	sql  string // selects the ID of an item and the ID of a related item
 }
 
-// use returns a statement on the table that says which group or software uses which
-// software or technique.
+// use returns a SELECT statement on the table "use", which records the software and
+// techniques that each group or software uses. source and target are the types of the two
+// items.
 func use(columns, source, target string) string {
 	return "SELECT " + columns + " FROM use WHERE source_type = '" + source + "' AND target_type = '" + target + "' ORDER BY source_id, rowid"
 }

@@ -106,8 +106,8 @@ func function[A interface{ named() []string }](a *API, module, name, verb string
 		if err != nil {
 			return nil, err
 		}
-		// A request for all agents doesn't report the agents whose version is too new for
-		// clearing.
+		// In a request for all agents, hide the failures of agents whose version is unknown
+		// or too new to be cleared.
 		s.Finish(r, fault.AgentVersion, fault.NoAgentVersion)
 		return r, nil
 	})

@@ -26,7 +26,7 @@ func scanView(table, names string, aliases map[string]string) *view {
 		if f := &v.fields[i]; f.Kind == query.Timestamp {
 			f.Seconds, v.formats[f.Name] = strings.ReplaceAll(secondsOfText, "$", f.Column), fromDateText
 		} else if f.Name == "architecture" {
-			f.HasAll = true // Debian's name for packages that run on every processor
+			f.HasAll = true // "all" is a real value here: Debian uses it for architecture-independent packages
 		}
 	}
 	return v
@@ -129,7 +129,8 @@ func (a *API) inventory(ctx context.Context, s *agentapi.Selection, args invento
 	if kind != "os" || l.request.Select != nil {
 		return r, a.addAgents(ctx, r, s, l, nil)
 	}
-	// The default fields of "os" depend on each agent's system.
+	// Choose the default fields of "os" for each agent, because Windows agents lack the
+	// Unix ones.
 	all := l.fields
 	windows := slices.DeleteFunc(slices.Clone(all), func(f *query.Field) bool { return slices.Contains(unixFields, f.Name) })
 	return r, a.addAgents(ctx, r, s, l, func(id agent.ID) ([]*query.Field, error) {
@@ -175,7 +176,7 @@ func (a *API) addAgents(ctx context.Context, r *result.Affected, s *agentapi.Sel
 		switch err := add(id); {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case errors.Is(err, errNoDatabase) && !s.Named: // the agent has reported nothing
+		case errors.Is(err, errNoDatabase) && !s.Named: // skip an agent that has reported nothing, unless the user named it
 		case fault.Has(err, fault.UnknownAgent), errors.Is(err, errNoTable):
 			r.Fail(fault.From(err), fault.TextID(id.String()))
 		case err != nil:
@@ -203,7 +204,7 @@ func (l *listing) sortItems(r *result.Affected) error {
 	if r.Sort() == nil {
 		return nil
 	}
-	// An agent has stored text in a numeric column.
+	// Sorting fails if an agent has stored text in a numeric column. Sort by text instead.
 	r.SortCasting = slices.Repeat([]string{"str"}, len(by.Fields))
 	return r.Sort()
 }

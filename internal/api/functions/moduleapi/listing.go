@@ -18,8 +18,8 @@ import (
 const (
 	// defaultLimit is the page size if the request has no limit.
 	defaultLimit = 500
-	// rowsAtOnce is the number of rows that one statement asks for by key. Rows of a
-	// typical size then fit into one reply.
+	// rowsAtOnce is the number of rows that one statement fetches by primary key. It is
+	// chosen so that rows of typical size fit into one reply.
 	rowsAtOnce = 60
 )
 
@@ -126,8 +126,8 @@ func (l *listing) each(ctx context.Context, db query.SQLQuerier, f func(result.O
 	case total <= rowsAtOnce:
 		return total, query.EachRow(ctx, db, l.page(columns, len(l.fields)), row)
 	}
-	// The database sorts the whole list again for each reply. Only a few rows fit into a
-	// reply, but many keys do. So sort only the keys, and then fetch their rows.
+	// Fetch the sorted keys first, and then the rows by key. Paging through whole rows
+	// would take many replies, and the database sorts the entire list again for each.
 	keys, err := numbers(ctx, db, l.page(l.view.key, 1))
 	if err != nil {
 		return 0, err

@@ -24,8 +24,8 @@ var checkFields = append(
 	fields("policy_id id# title description rationale remediation file process directory registry command references result reason"),
 	query.Field{Name: "condition", Column: "condition", HasAll: true})
 
-// checkList describes a list that belongs to a check. It has a table of its own, with
-// two columns besides the check's ID.
+// checkList describes a list inside an SCA check: its compliance entries or its rules. Each
+// list has its own table, with the check's ID and two more columns.
 type checkList struct {
 	name, table string
 	fields      []query.Field
@@ -49,7 +49,8 @@ var (
 	}
 )
 
-// newSCAResult returns an empty result whose messages name the subject "sca" and a suffix.
+// newSCAResult returns an empty result with Wazuh's messages about "sca" followed by
+// suffix.
 func (a *API) newSCAResult(suffix string) *result.Affected {
 	subject := "sca" + suffix
 	if a.cfg.Release.Get().CapitalisesSCA() {

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/api/call/result"
 )
 
-// scan holds the stored Unix times at which a module's last scan started and at which a
-// scan last ended. A time that is nil or 0 is unknown.
+// scan holds the start and end of a module's latest scan, as stored Unix times. While a
+// scan runs, end still belongs to the previous one. nil or 0 means unknown.
 type scan struct{ start, end json.RawMessage }
 
 // readScan runs a statement that selects the start and the end of a scan.

@@ -97,13 +97,15 @@ func (a *API) clearFiles(ctx context.Context, s *agentapi.Selection, _ agentArgs
 		case synchronisesFiles(info.Version):
 			return fault.New(fault.AgentVersion, "Agent version should be < v3.12.0.")
 		}
-		// Unlike "sql DELETE", this command doesn't need the setting agentdb.sql_writes.
+		// Use integrity_clear rather than an SQL DELETE, which would need the setting
+		// agentdb.sql_writes.
 		return a.clear(ctx, id, fmt.Sprintf(`syscheck integrity_clear {"id":%d}`, a.cfg.Now().Unix()))
 	})
 }
 
-// synchronisesFiles reports whether an agent of a version such as "Wazuh v4.7.5" keeps
-// the node's file table equal to its own. If the version is malformed, it assumes so.
+// synchronisesFiles reports whether an agent synchronises its file table with the manager,
+// as versions from 3.12 on do. version has the form "Wazuh v4.7.5"; a malformed one gives
+// true.
 func synchronisesFiles(version string) bool {
 	number, ok := dotted.Version(version)
 	return !ok || number.Compare(dotted.Number{3, 12}) >= 0

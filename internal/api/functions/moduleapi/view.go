@@ -23,7 +23,7 @@ type view struct {
 	aliases    map[string]string // other names of fields in filters
 	formats    map[string]format // by field; other fields are returned as stored
 	flat       bool              // return a field "a.b" under that name, not as member b of an object a
-	loneFlat   bool              // like flat, but only if the item has no other member of a, and a isn't "scan"
+	loneFlat   bool              // like flat, but only if "a.b" is the item's sole field under "a", and "a" isn't "scan"
 	optional   bool              // databases of earlier releases lack the table
 	keepEmpty  bool              // a distinct list also has the rows in which a selected field is empty
 }

@@ -37,8 +37,8 @@ var adjustments = map[string]func(b *binder, args *result.Object) error{
 const keyField = "internal_key"
 
 // guardAgentQuery works around two defects of a Wazuh master: it lets clients query the
-// agents' keys, and it lets an "or" escape the filters and the user's permissions. A
-// Testudo master has neither.
+// agents' keys, and it lets an "or" bypass the filters and the user's permissions. A
+// Testudo master has neither defect.
 func guardAgentQuery(b *binder, args *result.Object) error {
 	q := unquote(args.Get("q"))
 	switch {
@@ -59,8 +59,9 @@ func guardAgentQuery(b *binder, args *result.Object) error {
 // bareVersion matches a clause that excludes a version without the word "Wazuh".
 var bareVersion = regexp.MustCompile(`(?:^|[(;,])version!=[vV]?(\d[\d.]*)`)
 
-// guardAgentChange is like guardAgentQuery. It also refuses the clauses with which a Wazuh
-// node would change the very agents that the user wants to spare.
+// guardAgentChange is like guardAgentQuery, for requests that change agents. It also
+// refuses "!=" clauses that a Wazuh node would misread, and so change the agents that the
+// user meant to exclude.
 func guardAgentChange(b *binder, args *result.Object) error {
 	q := unquote(args.Get("q"))
 	if err := query.CheckForChange(q); err != nil {
@@ -72,8 +73,9 @@ func guardAgentChange(b *binder, args *result.Object) error {
 	return guardAgentQuery(b, args)
 }
 
-// completeNewAgent renames the ID argument for the function, and fills in the default rules
-// for replacing an agent. Only POST /agents/insert replaces agents without being asked to.
+// completeNewAgent renames the argument "id" to "agent_id", and fills in the defaults of
+// "force", the conditions for replacing an existing agent. If "force" is absent, only POST
+// /agents/insert replaces agents.
 func completeNewAgent(b *binder, args *result.Object) error {
 	insert := contract.Find(http.MethodPost, "/agents/insert")
 	if id := args.Get("id"); id != nil {
@@ -108,8 +110,8 @@ func memberSchema(op *contract.Operation, name string) *contract.Schema {
 	return &members[slices.IndexFunc(members, func(m contract.Member) bool { return m.Name == name })].Schema
 }
 
-// withDefaults returns v with the defaults of its absent members, at any depth. It refuses
-// unknown members. v is nil if it is absent itself.
+// withDefaults returns v with its absent members set to their defaults, at any depth. It
+// refuses unknown members. Pass nil for a value that is absent altogether.
 func withDefaults(s *contract.Schema, v json.RawMessage) (json.RawMessage, error) {
 	if s.Type != contract.Object {
 		if v == nil {
@@ -119,7 +121,7 @@ func withDefaults(s *contract.Schema, v json.RawMessage) (json.RawMessage, error
 	}
 	var given, complete result.Object
 	if v != nil {
-		given, _ = result.SplitObject(v) // the schema has accepted it
+		given, _ = result.SplitObject(v) // can't fail: v has been validated against the schema
 	}
 	if err := checkKnown(s, given); err != nil {
 		return nil, err

@@ -21,8 +21,8 @@ import (
 	"testudo/internal/testkit/sample"
 )
 
-// allFunctions returns the functions of a node by their keys. They have no dependencies,
-// so they can only read their arguments.
+// allFunctions returns the functions of a node by their keys. They are built without their
+// dependencies, so they can parse their arguments but not run.
 func allFunctions() map[string]dapi.Function {
 	agents := agentapi.New(agentapi.Config{})
 	byKey := map[string]dapi.Function{}
@@ -44,7 +44,7 @@ func argumentError(ctx context.Context, f dapi.Function, r *dapi.Request) (refus
 	if string(args.Get("agent_list")) == everything {
 		set(&args, "agent_list", nil)
 	}
-	defer func() { _ = recover() }() // the function has accepted its arguments, and misses a dependency
+	defer func() { _ = recover() }() // a panic means that f accepted its arguments and then hit a nil dependency
 	_, err := f.Run(ctx, &dapi.Call{}, args.JSON())
 	refused, _ = errors.AsType[*dapi.ArgumentError](err)
 	return refused
@@ -100,8 +100,9 @@ func TestEveryOperation_UsesItsParameters(t *testing.T) {
 	}
 }
 
-// Only the revocation of all tokens runs with other permissions, after the user's have been
-// checked.
+// Every call must carry the user's own name and permissions. The one exception, revoking
+// all tokens, runs only after a permission check, so a user without permissions must never
+// reach it.
 func TestEveryOperation_SendsTheUsersPermissions(t *testing.T) {
 	nobody, c := userWith(t), newFakeCluster()
 	c.outcomes["update_security_config"] = denied

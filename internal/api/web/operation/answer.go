@@ -76,8 +76,9 @@ func (a *Answer) Done() {
 	}
 }
 
-// maxKept is the size of a result up to which its formatted copy is kept. A larger one is
-// formatted twice instead: once for its length, and once to write it.
+// maxKept is the size in bytes of the largest result whose formatted body is kept in
+// memory. A larger result is formatted twice instead: once to measure its length, and once
+// to write it.
 const maxKept = 1 << 20
 
 // jsonAnswer returns a successful answer whose body comes from the function body. size

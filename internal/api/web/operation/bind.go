@@ -47,7 +47,7 @@ func (b *binder) bind(call *contract.Call) (result.Object, error) {
 var broadcastLists = map[contract.Broadcast]string{
 	contract.BroadcastAllAgents: "agent_list",
 	contract.BroadcastAllNodes:  "node_list",
-	// Without a list of nodes, the master would report only its own outcome.
+	// Send a node list here too. Without one, the master would report only its own outcome.
 	contract.BroadcastCluster: "node_list",
 }
 
@@ -75,7 +75,7 @@ func (b *binder) argument(a *contract.Argument) (json.RawMessage, error) {
 	case a.FromBody != "":
 		return withoutNull(b.members.Get(a.FromBody)), nil
 	case a.FromBodyMembers != nil:
-		return b.members.JSON(), nil // it has no other members
+		return b.members.JSON(), nil // pass the whole body: validation has refused any other members
 	case a.FromToken == "*":
 		return b.claims().JSON(), nil
 	case a.FromToken != "":
@@ -167,14 +167,14 @@ func dateArgument(date string) (json.RawMessage, error) {
 	return day.MarshalJSON()
 }
 
-// plainValue matches a value in a query that has no parentheses, or only words in and
-// around them.
+// plainValue matches the query values that Wazuh's parser reads reliably: values without
+// parentheses, and values of ordinary characters with balanced, unnested parentheses.
 var plainValue = regexp.MustCompile(`^(?:[^()]*|(?:[\pL\pN_ .:/\\-]|\([\pL\pN_ .:/\\-]*\))*)$`)
 
-// enclose puts a query in parentheses if it has an "or", which would otherwise escape the
-// conditions that are joined to it. It returns error 1407 for a query that could close
-// those parentheses. Wazuh's parser skips text that it can't read, so it may take a
-// parenthesis in an unusual value for the end of a group.
+// enclose puts a query in parentheses if it has an "or", so that it can't bypass the
+// conditions that are added to it. It returns error 1407 for a value that doesn't match
+// plainValue. Wazuh's parser skips text that it can't read, so a parenthesis in such a
+// value could close the added parentheses early.
 func enclose(q string) (string, error) {
 	if !strings.Contains(q, ",") {
 		return q, nil

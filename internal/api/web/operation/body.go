@@ -56,7 +56,8 @@ func checkUpload(want *contract.Body, body []byte) error {
 	case len(body) > 0:
 		return nil
 	case want.ContentType == "application/xml":
-		// For a group's configuration, Wazuh uses the number of a database error.
+		// For an empty group configuration, return a database error's number, as Wazuh
+		// does.
 		return &fault.Error{Code: fault.DatabaseRead, Class: fault.ClassBadRequest, Extra: fault.EmptyUpload.Text(), CommandError: true}
 	}
 	return fault.New(fault.EmptyUpload, nil)

@@ -20,7 +20,8 @@ var dateAndTime = regexp.MustCompile(`(\d{4}-\d\d-\d\d)T(\d\d)`)
 func withSpace(text []byte) []byte { return dateAndTime.ReplaceAll(text, []byte("$1 $2")) }
 
 // TestRender_AsRecorded renders the recorded results of Wazuh nodes, and compares them with
-// what Wazuh's API made of them. The advice is our own.
+// the responses of Wazuh's API. The "remediation" texts aren't compared, because we write
+// our own.
 func TestRender_AsRecorded(t *testing.T) {
 	type exchange struct {
 		Reply    json.RawMessage
@@ -31,7 +32,7 @@ func TestRender_AsRecorded(t *testing.T) {
 		for i, x := range recording.Lines[exchange](t, name) {
 			o, err := result.Decode(x.Reply, result.Limits{})
 			if err != nil || o.Result == nil || x.Rendered == nil || bytes.Count(x.Reply, []byte(`"HOME/queue/sockets/remote"`)) > 1 {
-				continue // the last case: removing the home paths made two nodes' errors equal
+				continue // also skips a reply in which replacing the home paths made two nodes' errors identical
 			}
 			checked++
 			a, err := r.render(o.Result, false)

@@ -44,7 +44,7 @@ func problem(err error, paths pathCutter) *Answer {
 	if !ok {
 		e = fault.Wrap(fault.Unspecified, nil, err)
 	}
-	if extra, ok := e.Extra.(string); ok { // Do returns the error itself
+	if extra, ok := e.Extra.(string); ok { // shorten the paths in the error value too, because Runner.Do returns it
 		relative := *e
 		relative.Extra = paths.cut(extra)
 		e = &relative

@@ -42,8 +42,8 @@ type Config struct {
 	// Nodes returns the names of the master and the connected workers. It is only called
 	// if Cluster is set.
 	Nodes func(context.Context) ([]string, error)
-	// TestudoMaster reports whether this worker's master is a Testudo node, which needs
-	// no list of nodes for the functions that it runs itself. It may be nil.
+	// TestudoMaster reports whether this worker's master is a Testudo node. Requests that a
+	// Testudo master runs itself don't need the list of nodes. It may be nil.
 	TestudoMaster func() bool
 	// IsMaster reports whether this node is the master itself; TestudoMaster isn't called
 	// then. It may be nil.
@@ -85,10 +85,9 @@ type request struct {
 	members result.Object // of a JSON body
 }
 
-// Run runs an operation for an authenticated caller, and audits changes and refusals for
-// lack of permission. For a login, the identity who needs only the fields User and Address,
-// and the caller must have checked the password. The caller must call the answer's Done
-// method.
+// Run runs an operation for an authenticated caller. It audits changes, and refusals for
+// lack of permission. For a login, the caller must have checked the password, and only
+// who.User and who.Address need to be set. The caller must call the answer's Done method.
 func (r *Runner) Run(ctx context.Context, who auth.Identity, op *contract.Operation, in Input) *Answer {
 	q, err := r.check(op, in)
 	if err != nil {
@@ -132,7 +131,7 @@ func (r *Runner) run(ctx context.Context, q *request) (*Answer, error) {
 	switch {
 	case q.op.Experimental && !r.cfg.Experimental:
 		return nil, fault.New(fault.Experimental, nil)
-	case q.who.Stale && (q.op.Method != http.MethodGet || q.op.Path == "/agents/uninstall"): // the master may have revoked the token
+	case q.who.Stale && (q.op.Method != http.MethodGet || q.op.Path == "/agents/uninstall"): // an unconfirmed token may have been revoked, so allow only reads
 		return nil, fault.New(fault.NotConnected, nil)
 	}
 	if special := specials[q.op.String()]; special != nil {

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// maxDepth limits the nesting of a JSON body. The request that carries the body to another
-// node may be twice as deep.
+// maxDepth limits the nesting of a JSON body. It is half the limit for requests between
+// nodes, which leaves room to wrap the body in a request.
 const maxDepth = 32
 
 // Limits that the contract doesn't state. No function needs more.
@@ -81,7 +81,7 @@ func (c checker) text(s *contract.Schema, name string, v json.RawMessage) error 
 		return violation(name, v, "is too long")
 	case !s.Format.Check(text, c.home):
 		return violation(name, v, "is not a '"+string(s.Format)+"'")
-	case slices.Contains(numericFormats, s.Format) && len(text) != length: // functions read only ASCII digits
+	case slices.Contains(numericFormats, s.Format) && len(text) != length: // refuse non-ASCII digits, which the functions can't parse
 		return violation(name, v, "is not a '"+string(s.Format)+"'")
 	case slices.Contains(numericFormats, s.Format) && length > maxNumeric:
 		return violation(name, v, "is too long")
@@ -98,7 +98,7 @@ func checkNumber(s *contract.Schema, name string, v json.RawMessage) error {
 		return violation(name, v, "is less than the minimum of "+strconv.Itoa(s.Minimum.Value))
 	case s.Maximum.Set && n > float64(s.Maximum.Value):
 		return violation(name, v, "is greater than the maximum of "+strconv.Itoa(s.Maximum.Value))
-	case s.Type == contract.Integer && math.Abs(n) >= math.MaxInt64 && name != "offset": // clients send any offset
+	case s.Type == contract.Integer && math.Abs(n) >= math.MaxInt64 && name != "offset": // "offset" is exempt, because clients send arbitrarily large ones
 		return violation(name, v, "is out of range")
 	}
 	return nil

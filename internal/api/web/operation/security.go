@@ -62,7 +62,8 @@ func (r *Runner) changeSecurity(ctx context.Context, q *request) (*Answer, error
 	return a, nil
 }
 
-// reachAllNodes is the only permission that a revocation needs.
+// reachAllNodes holds the permissions with which a revocation is sent. They allow only
+// cluster:read, which is needed to route it to every node.
 const reachAllNodes = `{"rbac_mode": "white", "cluster:read": {"node:id:*": "allow"}}`
 
 // revokeEverywhere makes every node revoke all tokens. The function checks no permission,

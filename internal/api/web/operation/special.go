@@ -121,8 +121,8 @@ func (r *Runner) compareRulesets(ctx context.Context, q *request) (*Answer, erro
 	if err != nil {
 		return nil, err
 	}
-	// The first function checks no permission, so skip it if every node is going to refuse
-	// the user.
+	// Fetch the master's hashes only if the user may read at least one node, because the
+	// function that returns them checks no permission.
 	if slices.ContainsFunc(compare.Nodes, func(node string) bool { return q.who.Permissions.Allows("cluster:read", "node:id:"+node) }) {
 		master := r.call(ctx, q, &q.op.Calls[0], nil)
 		if master.err != nil {

@@ -62,8 +62,9 @@ func writtenPaths(q *request, res result.Result) (paths []string) {
 	return paths
 }
 
-// await asks the master which nodes have paths. The change is stored by now, so a failure
-// to find out must not look like a failed write: it is reported as a pending node.
+// await asks the master which nodes have received the given paths. If it can't find out, it
+// reports a pending node rather than an error, because the write itself has already
+// succeeded.
 func (r *Runner) await(ctx context.Context, q *request, paths []string) []functions.Arrival {
 	request := &dapi.Request{
 		Function: dapi.Callable(functions.AwaitModule, functions.AwaitName), Type: dapi.LocalMaster,
