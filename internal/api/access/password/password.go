@@ -44,8 +44,8 @@ type Config struct {
 	Parallel int  // hashes computed at once; the default is half of the processors, 1 to 4
 	Waiting  int  // callers that may wait for their turn; the default is 256
 
-	// Shared reports whether Wazuh's own API reads the same database. All its releases
-	// understand PBKDF2, so new hashes then have that form. Nil means false.
+	// Shared reports whether Wazuh's own API reads the same database. If so, new hashes use
+	// PBKDF2, which all Wazuh releases understand. Nil means false.
 	Shared func() bool
 }
 
@@ -54,7 +54,7 @@ type Config struct {
 type Hasher struct {
 	cfg     Config
 	running chan struct{}
-	callers atomic.Int64 // running and waiting
+	callers atomic.Int64 // number of callers that are hashing or waiting
 }
 
 // New returns a Hasher with the given settings.
@@ -87,8 +87,9 @@ func (h *Hasher) Verify(ctx context.Context, hash, password string) (bool, error
 	return err == nil && subtle.ConstantTimeCompare(got, want) == 1, err
 }
 
-// Outdated reports whether a hash should be replaced when its password is next known:
-// it has a lower cost than Hash would use, or its form doesn't fit Config.Shared.
+// Outdated reports whether a hash should be recomputed at the user's next login. That is
+// the case if its cost is below the configured one, or if its algorithm isn't the one that
+// Config.Shared calls for.
 func (h *Hasher) Outdated(hash string) bool {
 	s, _, err := parse(hash)
 	if err != nil {

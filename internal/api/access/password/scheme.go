@@ -55,7 +55,7 @@ func parse(hash string) (scheme, []byte, error) {
 	case len(parts) == 6:
 		s, key = parseArgon2id(parts[3], parts[4], parts[5])
 	}
-	// Encoding the hash again checks its fixed parts and rejects unusual spellings.
+	// Accept only the canonical form: encoding the parsed hash must reproduce the input.
 	if len(key) != size || s.encode(key) != hash {
 		return nil, nil, ErrFormat
 	}

@@ -14,12 +14,13 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// replacedSuffix marks the last version of a file that the ledger has replaced.
+// replacedSuffix is appended to the name of the backup that is kept when the ledger's
+// content overwrites a file.
 const replacedSuffix = ".replaced"
 
-// Adopt runs at the start of a term. It makes the files equal to the ledger, or imports
-// them into the ledger if no master has done so yet. It creates no database unless the
-// ledger has users. Without a ledger it does nothing.
+// Adopt runs when this node is elected master. It rewrites the local files to match the
+// ledger. If no master has filled the ledger yet, it first imports the files into it. It
+// creates no database unless the ledger has users. Without a ledger it does nothing.
 func (s *Store) Adopt(ctx context.Context) error {
 	if !s.IsReplicated() {
 		return nil
@@ -58,7 +59,7 @@ func (s *Store) importFiles(ctx context.Context) error {
 		content, err = s.readFiles(ctx)
 	}
 	if err == nil {
-		_, err = content.image() // the next master must be able to adopt it
+		_, err = content.image() // check that the next master could rebuild a database from this content
 	}
 	if err != nil {
 		failure := failureOf(err)
@@ -92,15 +93,16 @@ func (s *Store) rewriteFiles(ctx context.Context) error {
 	if err := s.refreshSettings(); err != nil {
 		return err
 	}
-	content.Settings = s.settings // decides how long the revocations of deleted objects stay
+	content.Settings = s.settings // needed because the token lifetime decides when revocations expire
 	committed := content.records()
 	own, err := s.readFiles(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	if err != nil || !maps.Equal(own.records(), committed) {
-		// During a term this happens only if the file is missing, and its passwords are
-		// still valid.
+		// Withdraw the initial passwords if they belong to an unrelated database. Don't do
+		// so while leading: the database file has then merely gone missing, and the
+		// passwords are still valid.
 		if err == nil && !s.leading && !own.hasOriginOf(content) {
 			if err := s.withdrawPasswords(); err != nil {
 				return err
@@ -116,7 +118,7 @@ func (s *Store) rewriteFiles(ctx context.Context) error {
 
 // restoreMissing writes the files again after the database has vanished during a term.
 func (s *Store) restoreMissing(ctx context.Context) error {
-	if err := s.commit(ctx); err != nil { // only a master may rewrite its files
+	if err := s.commit(ctx); err != nil { // an empty commit confirms that this node is still the master
 		return err
 	}
 	if err := s.rewriteFiles(ctx); err != nil {
@@ -133,7 +135,8 @@ func (s *Snapshot) hasOriginOf(other *Snapshot) bool {
 	return a != nil && b != nil && a.created == b.created
 }
 
-// withdrawPasswords renames PasswordsFile, because it may not belong to the ledger's users.
+// withdrawPasswords renames PasswordsFile and logs a warning. It is called when the initial
+// passwords in that file may not match the users in the ledger.
 func (s *Store) withdrawPasswords() error {
 	if s.isMissing(PasswordsFile) {
 		return nil
@@ -169,8 +172,8 @@ func (s *Store) rewriteSmallFile(name string) error {
 	return s.writeFile(name, committed.Value, fileMode)
 }
 
-// rewriteDatabase sets this node's database aside, and writes one with the given content
-// unless that is empty.
+// rewriteDatabase backs up this node's database and replaces it with one that has the given
+// content. If isEmpty is set, it removes the database instead.
 func (s *Store) rewriteDatabase(content *Snapshot, isEmpty bool) error {
 	if err := s.makeDir(); err != nil {
 		return err
@@ -202,5 +205,5 @@ func removeIfExists(path string) error {
 	return nil
 }
 
-// errDeposed returns the error of every operation outside a term.
+// errDeposed returns the error for any operation while this node isn't the elected master.
 func errDeposed() error { return fault.Wrap(fault.MasterChanged, nil, ledger.ErrDeposed) }

@@ -289,7 +289,7 @@ func TestUpdate_ResignsIfItCannotWrite(t *testing.T) {
 		var l ledgertest.Ledger
 		s, lease := elect(t, &l, newStore(t))
 		size := len(read(t, s).Users)
-		limit(int64(len(content(t, s.path(File)))), func() { // leaves room for the journal, but not for a new page
+		limit(int64(len(content(t, s.path(File)))), func() { // this file size limit allows the journal, but stops the database from growing
 			_, err := s.Update(t.Context(), addUser(strings.Repeat("a", 10000)))
 			wantDeposed(t, err)
 		})

@@ -25,16 +25,16 @@ func fileKey(name string) string { return filePrefix + path.Base(name) }
 // have written its content and issued tokens.
 func (s *Store) IsReplicated() bool { return s.cfg.Ledger != nil }
 
-// Watch commits the changes that other programs make to the files, until ctx ends. Read
-// commits them too, so Watch matters while the API gets no requests. It needs a ledger.
+// Watch polls the files until ctx ends, and commits other programs' changes to the ledger.
+// Read does the same, but only runs when the API gets requests. Watch needs a ledger.
 func (s *Store) Watch(ctx context.Context) {
 	for lifecycle.Sleep(ctx, watchInterval) {
-		_ = s.Sync(ctx) // the Store reports its failures
+		_ = s.Sync(ctx) // the Store logs its own failures
 	}
 }
 
-// Sync returns when the ledger has the content of the files. Unlike Read, it never creates
-// the default users. Without a ledger it does nothing.
+// Sync commits the current content of the files to the ledger. Unlike Read, it never
+// creates the default users. Without a ledger it does nothing.
 func (s *Store) Sync(ctx context.Context) error {
 	if !s.IsReplicated() {
 		return nil
@@ -61,8 +61,8 @@ func (s *Store) commit(ctx context.Context, changes ...ledger.Change) error {
 	return err
 }
 
-// resign ends the term, because a committed change couldn't be written. It returns
-// ledger.ErrDeposed; without a ledger it returns err.
+// resign gives up the mastership after a change was committed to the ledger but couldn't be
+// written to the files. It returns ledger.ErrDeposed; without a ledger it returns err.
 func (s *Store) resign(err error) error {
 	if !s.IsReplicated() {
 		return err
@@ -72,7 +72,8 @@ func (s *Store) resign(err error) error {
 	return ledger.ErrDeposed
 }
 
-// commitUpdate commits the content that a transaction is about to give the database.
+// commitUpdate commits an open transaction's result to the ledger, before the database gets
+// it.
 func (s *Store) commitUpdate(ctx context.Context, content *Snapshot) error {
 	if !s.IsReplicated() {
 		return nil
@@ -85,18 +86,18 @@ func (s *Store) commitUpdate(ctx context.Context, content *Snapshot) error {
 	return nil
 }
 
-// commitLoaded commits what another program has written to the database, or the default
-// users of a new one.
+// commitLoaded commits content that was loaded from the database to the ledger: another
+// program's changes, or the default users of a new database.
 func (s *Store) commitLoaded(ctx context.Context, content *Snapshot) error {
 	if !s.IsReplicated() || len(s.committed.changesTo(content.records())) == 0 {
 		return nil
 	}
-	if _, err := content.image(); err != nil { // the next master couldn't adopt it
+	if _, err := content.image(); err != nil { // refuse content from which the next master couldn't rebuild a database
 		return err
 	}
 	err := s.commitUpdate(ctx, content)
 	if errors.Is(err, ledger.ErrDeposed) && len(s.committed) == 0 {
-		return errors.Join(err, s.withdrawPasswords()) // the next master may create other users
+		return errors.Join(err, s.withdrawPasswords()) // our new users may never reach the ledger, so their passwords may be wrong
 	}
 	return err
 }

@@ -79,8 +79,8 @@ func (s *Store) create(ctx context.Context, keep func([]Credential) error) ([]Cr
 	return credentials, nil
 }
 
-// removeJournals deletes the journal of a deleted database, which SQLite would apply to a
-// new one.
+// removeJournals deletes the journal files that a deleted database left behind. SQLite
+// would otherwise apply them to the new database.
 func (s *Store) removeJournals() error {
 	for _, suffix := range []string{"-journal", "-wal", "-shm"} {
 		if err := removeIfExists(sqlitedb.FollowLink(s.path(File)) + suffix); err != nil {

@@ -83,7 +83,7 @@ var (
 	}
 )
 
-// The first default policy, which allows agent:uninstall in later releases.
+// agentsPolicy is the id of the default policy to which later releases add agent:uninstall.
 const agentsPolicy = 1
 
 var (
@@ -144,9 +144,9 @@ func (s *Snapshot) lacksUninstall() bool {
 	return true
 }
 
-// completeDefaults adds agent:uninstall to a database that was created before the master's
-// version had that action (docs/reference/access.md#defaults-by-release). It returns the content after
-// the change, or before if the change fails. Tokens stay valid, because no user loses a right.
+// completeDefaults adds agent:uninstall to a database that predates that action
+// (docs/reference/access.md#defaults-by-release). It returns the new content, or the
+// argument "before" if the change fails. Tokens stay valid, because no user loses a right.
 func (s *Store) completeDefaults(ctx context.Context, before *Snapshot) *Snapshot {
 	if !s.cfg.Presented.Get().HasUninstallRight() || !before.lacksUninstall() || s.incomplete.Swap(true) {
 		return before

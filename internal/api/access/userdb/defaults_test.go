@@ -87,15 +87,16 @@ func TestStore_UpgradesOldDatabase(t *testing.T) {
 	s := newStore(t)
 	update(t, s, addTeam)
 	s.Close()
-	// Make it look like an earlier release's, which had other defaults under other ids.
+	// Make the database look like that of an earlier release, which had different defaults
+	// with different ids.
 	execSQL(t, s.path(File),
 		"PRAGMA user_version = 0", "DROP TABLE runas_token_blacklist", "DROP TABLE testudo_revocations",
 		"UPDATE users SET password = 'old', allow_run_as = 1 WHERE id IN (1, 101)",
 		"INSERT INTO users VALUES (99, 'cloud', 'hash', 0, NULL)",
 		"UPDATE roles SET name = 'gone' WHERE id = 7",
-		"UPDATE roles SET name = 'cluster_admin' WHERE id = 100", // a later default has this name
+		"UPDATE roles SET name = 'cluster_admin' WHERE id = 100", // collides with the name of a current default role
 		"UPDATE policies SET id = 50 WHERE id = 4",
-		"UPDATE policies SET id = 101, name = 'my_events' WHERE id = 37", // and this definition
+		"UPDATE policies SET id = 101, name = 'my_events' WHERE id = 37", // collides with the definition of a current default policy
 		"INSERT INTO roles_policies (role_id, policy_id, level) VALUES (100, 50, -1), (100, 101, 5)",
 		"INSERT INTO user_roles (user_id, role_id, level) VALUES (99, 2, 0), (100, 7, 1)")
 	old := content(t, s.path(File))

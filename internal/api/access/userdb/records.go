@@ -28,8 +28,8 @@ const (
 	filePrefix    = "files/"
 )
 
-// unknownCreation stands for a missing creation time, which every master would otherwise
-// fill in from its own clock.
+// unknownCreation is stored in place of a missing creation time. Otherwise each master
+// would fill in a different time from its own clock.
 const unknownCreation = "1970-01-01 00:00:00.000000"
 
 // entry is the JSON value of a record about the database.
@@ -88,8 +88,9 @@ func (r records) changesTo(next records) []ledger.Change {
 	return changes
 }
 
-// parseRecords returns the database that a table describes. The result is only for
-// Snapshot.save and Snapshot.records: its members don't list their owners.
+// parseRecords builds a Snapshot from the ledger's records. Use the result only with
+// Snapshot.save and Snapshot.records, because it lacks the reverse links, such as
+// Role.Users.
 func parseRecords(table iter.Seq[ledger.Record]) (*Snapshot, error) {
 	s := newSnapshot()
 	for r := range table {
@@ -111,7 +112,7 @@ func (s *Snapshot) addRecord(r ledger.Record) error {
 	var e entry
 	id, err := strconv.Atoi(number)
 	if err != nil || json.Unmarshal(r.Value, &e) != nil {
-		return errors.New("invalid id or value") // a parser's error might quote a hash
+		return errors.New("invalid id or value") // omit the parser's error, which might quote a password hash
 	}
 	switch {
 	case isRevocation:

@@ -20,8 +20,9 @@ const (
 	scopeRunAs = "run_as"
 )
 
-// exactTimes is the only table that Wazuh doesn't have. Wazuh's tables hold whole
-// seconds, which would also reject a login in the second of a logout.
+// exactTimes creates our table of revocation times in microseconds, the only table that
+// Wazuh lacks. With Wazuh's whole seconds alone, a token issued just after a logout in the
+// same second would be rejected.
 const exactTimes = `CREATE TABLE IF NOT EXISTS testudo_revocations (
 	scope TEXT NOT NULL, id INTEGER NOT NULL, microseconds INTEGER NOT NULL, PRIMARY KEY (scope, id))`
 
@@ -108,8 +109,9 @@ func (tx *Tx) revokeUntil(who subject, at time.Time) error {
 	return sqlitedb.Exec(tx.c, "REPLACE INTO testudo_revocations VALUES (?, ?, ?)", who.scope, who.id, at.UnixMicro())
 }
 
-// prepareRevocations creates our table and deletes the expired revocations of deleted
-// users and roles, once per transaction. The others stay, at most one for each object.
+// prepareRevocations creates the table testudo_revocations, and deletes the expired
+// revocations of deleted users and roles. It runs once per transaction. Existing users and
+// roles keep their revocation; each has at most one.
 func (tx *Tx) prepareRevocations() error {
 	if tx.prepared {
 		return nil

@@ -23,7 +23,7 @@ func TestTx_Revokes(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func(*Tx) error
-		ended  string // tokens: alice's, bob's, and one of wazuh that has role 100 through run_as
+		ended  string // whose tokens are revoked: alice, bob, or wazuh (who has role 100 through run_as)
 	}{
 		{"logout without a role", func(tx *Tx) error { return tx.RevokeUser(101) }, "bob"},
 		{"password", func(tx *Tx) error { return tx.SetPassword(101, "new") }, "bob"},
@@ -79,7 +79,8 @@ func TestRevokedUntil_Precision(t *testing.T) {
 		t.Errorf("a logout after %v revokes until %v", start, got)
 	}
 
-	// Wazuh records whole seconds. This one is ahead, as if the clock had been set back.
+	// Simulate a logout by Wazuh, which records whole seconds. Date it an hour ahead, as if
+	// the clock had since been set back.
 	second := start.Unix() + 3600
 	execSQL(t, s.path(File), fmt.Sprintf("REPLACE INTO users_token_blacklist VALUES (1, %d, %d)", second, second+900))
 	foreign := until()
@@ -116,8 +117,9 @@ func TestRevocations_OfDeletedObjectsExpire(t *testing.T) {
 	}
 }
 
-// "testudo api password" picks the time of its revocation. A node that could still read the
-// old password after that time would issue a token that survives the reset.
+// Other processes must not read the database during an update. Otherwise a node could
+// accept the old password after "testudo api password" has chosen the revocation time, and
+// issue a token that survives the reset.
 func TestUpdate_HidesOldContentFromOtherProcesses(t *testing.T) {
 	node := newStore(t)
 	read(t, node)

@@ -14,15 +14,15 @@ import (
 // API. Lower ids are reserved.
 const FirstID = 100
 
-// maxPolicyBytes limits the JSON that is decoded for one user. Many roles can share a
-// policy, so the size of the database is no bound.
+// maxPolicyBytes limits the policy JSON that is decoded for one user. The database's size
+// doesn't bound it, because many roles can share one policy.
 const maxPolicyBytes = 16 << 20
 
 // User is a user of the API.
 type User struct {
 	ID    int
 	Name  string
-	Hash  string `json:"-"` // of the password
+	Hash  string `json:"-"` // password hash
 	RunAs bool   // may log in with an authorization context
 	Roles []int  // in the order in which they apply
 

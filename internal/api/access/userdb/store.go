@@ -41,8 +41,8 @@ const (
 
 	// lockTimeout bounds one operation, which may wait for another process's lock.
 	lockTimeout = 30 * time.Second
-	// readTimeout is below the timeout of a request, so that a lock that another process
-	// never releases is reported as such.
+	// readTimeout bounds a Read. It is shorter than the request timeout, so that a database
+	// locked by another process is reported as locked, not as a request timeout.
 	readTimeout = 5 * time.Second
 )
 
@@ -63,8 +63,8 @@ type Config struct {
 	// it.
 	Presented *release.Current
 
-	// Ledger, if not nil, gets every change before the files do. The Store then lasts for
-	// one term, and Adopt must succeed before any other use.
+	// Ledger, if not nil, receives every change before the files do. The Store is then
+	// valid for one term as elected master, and Adopt must succeed before any other use.
 	Ledger ledger.Lease
 
 	Log    *slog.Logger  // may be nil
@@ -106,7 +106,7 @@ func (s *Store) Close() {
 	defer func() { <-s.lock }()
 	s.closed = true
 	s.closeDB()
-	s.cfg.Health.Clear(condition) // the node may go on as a worker
+	s.cfg.Health.Clear(condition) // the node may keep running as a worker, which needs no user database
 }
 
 // Read returns the current content. It is cheap unless a file has changed, and includes
@@ -162,8 +162,8 @@ func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot
 			return err
 		}
 		var loaded *Snapshot // set once the ledger has the change
-		// Another process that could still read the old content would issue tokens that
-		// are younger than this transaction's revocations.
+		// Lock out readers too. Otherwise another process could read the old content and
+		// issue a token that escapes this transaction's revocations.
 		err := s.db.WriteExclusive(ctx, func(c *sqlitedb.Conn) (err error) {
 			if changed, err := s.changed(c); err != nil {
 				return err
@@ -206,7 +206,7 @@ func (s *Store) prepareCommit(ctx context.Context, c *sqlitedb.Conn) (*Snapshot,
 		return nil, err
 	}
 	if s.IsReplicated() {
-		c.SetInterrupt(nil) // a caller that hangs up must not stop a committed change from reaching the file
+		c.SetInterrupt(nil) // ignore cancellation: once the ledger has the change, the file must get it too
 	}
 	if err := s.commitUpdate(ctx, loaded); err != nil {
 		return nil, err
@@ -288,11 +288,11 @@ func Remedy(code fault.Code) string {
 	}
 }
 
-// open reads the settings, and opens the database unless the open one is still the file
-// at its path. It also reopens a file that another program has written, because SQLite
-// may not notice a backup that was copied over it.
+// open reads the settings and opens the database if necessary. It reopens the database if
+// the file has been replaced or modified, because SQLite may not notice that a backup was
+// copied over it.
 func (s *Store) open(ctx context.Context) error {
-	if len(s.committed) > 0 && s.isMissing(File) { // default users must not replace the ledger's
+	if len(s.committed) > 0 && s.isMissing(File) { // restore it from the ledger instead of creating default users
 		if err := s.restoreMissing(ctx); err != nil {
 			return err
 		}
@@ -341,8 +341,9 @@ func openFile(ctx context.Context, path string, check func(*sqlitedb.Conn) error
 	return sqlitedb.Open(ctx, sqlitedb.Options{
 		Path: path, Existing: true, Readers: 1, NoForeignKeys: true, Synchronous: sqlitedb.SyncFull,
 		Setup: func(c *sqlitedb.Conn) error {
-			// A commit deletes the journal, and only EXTRA makes that deletion durable.
-			// secure_delete overwrites replaced hashes.
+			// Use synchronous = EXTRA: a commit deletes the journal, and only EXTRA makes
+			// that deletion durable. Use secure_delete to erase replaced password hashes
+			// from the file.
 			if err := sqlitedb.ExecAll(c, "PRAGMA synchronous = EXTRA", "PRAGMA secure_delete = ON"); err != nil {
 				return err
 			}

@@ -175,8 +175,8 @@ func TestStore_NoticesOtherWriters(t *testing.T) {
 	}
 }
 
-// Wazuh's API may open the file at any time, as a user who can't create the files of a
-// write-ahead log.
+// The database must not use WAL mode: Wazuh's API may open it at any time, as a user who
+// can't create the -wal file.
 func TestStore_KeepsRollbackJournal(t *testing.T) {
 	s := newStore(t)
 	update(t, s, func(tx *Tx) error {
@@ -312,7 +312,7 @@ func TestRolesFor(t *testing.T) {
 	}{
 		{"wazuh", `{}`, []int{1}},
 		{"wazuh", `{"team": "ops"}`, []int{4, 7}},
-		{"wazuh", `{"username": "elastic"}`, nil}, // the reserved rules count only for wazuh-wui
+		{"wazuh", `{"username": "elastic"}`, nil}, // the default rules apply only to wazuh-wui
 		{"wazuh-wui", `{"username": "elastic", "user_name": "admin", "team": "ops"}`, []int{1, 4, 7}},
 	} {
 		context, err := rbac.ParseContext([]byte(test.context))

@@ -74,7 +74,7 @@ func (tx *Tx) add(k Kind, insert func(id int) error) (int, error) {
 		return 0, err
 	}
 	id := max(highest+1, FirstID)
-	if err := tx.deleteLinks(k, id); err != nil { // ids are reused, and Wazuh enforces no foreign keys
+	if err := tx.deleteLinks(k, id); err != nil { // remove stale links: ids are reused, and Wazuh enforces no foreign keys
 		return 0, err
 	}
 	return id, insert(id)
@@ -98,8 +98,8 @@ func (tx *Tx) SetPassword(id int, hash string) error {
 	return tx.RevokeUser(id)
 }
 
-// UpgradeHash replaces a user's hash with another hash of the same password, and keeps
-// the user's tokens valid. It does nothing if the stored hash is no longer old.
+// UpgradeHash replaces a user's hash with another hash of the same password, and keeps the
+// user's tokens valid. It does nothing unless the stored hash still equals "old".
 func (tx *Tx) UpgradeHash(id int, old, hash string) error {
 	return sqlitedb.Exec(tx.c, "UPDATE users SET password = ? WHERE id = ? AND password = ?", hash, id, old)
 }

@@ -11,7 +11,7 @@ func TestRead_AddsUninstallWhenTheReleaseRises(t *testing.T) {
 	l := new(ledgertest.Ledger)
 	s, _ := elect(t, l, storeOf(t, release.Baseline))
 	before := update(t, s, addUser("alice"))
-	s.cfg.Presented.Set(release.Newest) // the installed release stays older
+	s.cfg.Presented.Set(release.Newest) // only the presented release rises, not the installed one
 	after := read(t, s)
 	if allowsUninstall(before) || !allowsUninstall(after) || len(after.Policies) != len(before.Policies) || after.User("alice") == nil {
 		t.Fatalf("%d policies, the first is %s", len(after.Policies), after.Policies[agentsPolicy].JSON)
@@ -36,7 +36,8 @@ func TestRead_LeavesAnOwnUninstallPolicyAlone(t *testing.T) {
 	}
 }
 
-// A command such as "testudo api password" has no log for the change.
+// Only a running master adds agent:uninstall. A command such as "testudo api password" must
+// not, because it couldn't log the change.
 func TestRead_OnlyAMasterAddsUninstall(t *testing.T) {
 	s := storeOf(t, release.Baseline)
 	read(t, s)

@@ -22,7 +22,7 @@ func (s *Store) upgrade(ctx context.Context) error {
 		return err
 	}
 	defer unlock()
-	if version, err := s.openDB(ctx); err != nil || version != 0 { // another process may have been faster
+	if version, err := s.openDB(ctx); err != nil || version != 0 { // another process may have upgraded it already
 		return err
 	}
 	var old *Snapshot
@@ -59,7 +59,7 @@ func (s *Store) upgraded(ctx context.Context, old *Snapshot) (*Snapshot, error) 
 			u.Hash, u.RunAs, u.created = kept.Hash, kept.RunAs, kept.created
 			continue
 		}
-		var err error // nobody learns this password; an operator can set another one
+		var err error // the new password is discarded; an operator can set another one
 		if _, u.Hash, err = s.cfg.NewPassword(ctx, u.Name); err != nil {
 			return nil, err
 		}
@@ -80,7 +80,8 @@ func (s *Store) upgraded(ctx context.Context, old *Snapshot) (*Snapshot, error) 
 						slog.String(r.Owner.Singular(), old.name(r.Owner, owner)), slog.String(r.Member.Singular(), old.name(r.Member, member)))
 					continue
 				}
-				// If two policies have been merged into one, the later position wins.
+				// Remove a duplicate link before appending. If two old policies became one,
+				// the later position wins.
 				members := next.members(r, newOwner)
 				*members = append(slices.DeleteFunc(slices.Clone(*members), func(id int) bool { return id == newMember }), newMember)
 			}

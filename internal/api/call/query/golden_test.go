@@ -12,7 +12,7 @@ import (
 )
 
 // recordedList is a line of golden/api/query.jsonl: a data set, or a request with Wazuh's
-// answer. Package agentapi checks the lines of the table engine.
+// answer. The lines for SQL tables (see Engine) are tested in package agentapi.
 type recordedList struct {
 	Engine, Dataset, Data string
 	Rows                  []json.RawMessage
@@ -80,8 +80,8 @@ func TestItems_AsRecorded(t *testing.T) {
 	sets := map[string][]json.RawMessage{}
 	checked := 0
 	for i, line := range recording.Lines[json.RawMessage](t, "golden/api/query.jsonl") {
-		// Wazuh compares versions as text. Renaming the field makes us compare it as text
-		// too.
+		// Rename the field "version" to "release", so that we compare it as text, as Wazuh
+		// does.
 		var l recordedList
 		decodeInto(t, bytes.ReplaceAll(line, []byte("version"), []byte("release")), &l)
 		if l.Dataset != "" {

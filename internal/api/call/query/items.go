@@ -66,8 +66,8 @@ func (r *Request) paginate(items []json.RawMessage) (page []json.RawMessage, tot
 	return page[:min(r.Limit, len(page))], len(items)
 }
 
-// sortable returns the members of an item, and those of the wanted fields that lie inside
-// them. It returns nil if the item isn't an object.
+// sortable returns the field names that items may be sorted by: the item's own members, and
+// the wanted fields that are nested in them. It returns nil if the item isn't an object.
 func sortable(item json.RawMessage, wanted []string) (names []string) {
 	object, _ := result.SplitObject(item) // empty for other values
 	for _, m := range object {

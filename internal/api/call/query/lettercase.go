@@ -8,7 +8,7 @@ import (
 	"testudo/internal/platform/fold"
 )
 
-// folded returns a text that is the same for all texts that differ only in letter case.
+// folded returns the case-folded form of text, for case-insensitive comparison.
 func folded(text string) string {
 	if fold.IsASCII(text) {
 		return strings.ToLower(text)
@@ -19,13 +19,13 @@ func folded(text string) string {
 // maxGlob is SQLite's limit on the bytes of a pattern, less four for wildcards and commas.
 const maxGlob = 50_000 - 4
 
-// caseless returns a GLOB pattern that matches lower(column) if the column equals text,
-// ignoring case. SQLite itself knows only the cases of ASCII letters, and an external
-// wazuh-db has none of our functions, so the pattern lists the cases: [жЖ][уУ][кК]. With
-// wildcards, "%" and "_" mean the same as in LIKE.
+// caseless returns a GLOB pattern for comparing lower(column) with text, ignoring case. The
+// pattern lists both cases of each letter, as in [жЖ][уУ][кК], because SQLite folds only
+// ASCII and an external wazuh-db lacks our SQL functions. If wildcards is set, "%" and "_"
+// mean the same as in LIKE.
 //
-// It returns false if text is too long, or if it has no cased letter beyond ASCII, so that
-// faster SQL will do.
+// It returns false if text is too long, or has no non-ASCII letter with cases. The caller
+// then uses ordinary, faster SQL.
 func caseless(text string, wildcards bool) (pattern string, ok bool) {
 	if fold.IsASCII(text) || strings.ContainsRune(text, 0) {
 		return "", false

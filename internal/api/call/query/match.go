@@ -74,7 +74,7 @@ func matchesAt(v any, path string, c *Clause) (match, found bool) {
 		}
 		return false, found
 	case map[string]any:
-		if path == "" { // an object equals no text, and "~" tests whether it has a member of that name
+		if path == "" { // for an object, "=" never matches, "!=" always does, and "~" looks for a member name
 			_, has := v[c.Value]
 			return has && c.Op == Contains || c.Op == Unequal, true
 		}

@@ -180,9 +180,10 @@ func (w *Where) Q(text string) error {
 	return err
 }
 
-// CheckForChange checks a query that selects the rows to change or delete. As in Wazuh,
-// [Where.Q] ignores the operator in front of "null" and "all", so "!=" would select the
-// very rows that the user wants to spare. Such a clause gives fault.BadQuery.
+// CheckForChange validates a query that selects rows to change or delete. It returns
+// fault.BadQuery if "null" or "all" follows an operator other than "=". As in Wazuh,
+// [Where.Q] ignores the operator before these values, so "!=" would select the rows that
+// the user meant to exclude.
 func CheckForChange(text string) error {
 	if text == "" {
 		return nil

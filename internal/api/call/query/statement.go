@@ -16,7 +16,7 @@ func (w *Where) Search(s *Search) {
 	if s == nil {
 		return
 	}
-	term, others := "", []string{"char(31)"} // separator, so that a match can't span two values
+	term, others := "", []string{"char(31)"} // char(31) separates the columns, so that a match can't span two values
 	for i := range w.t.Fields {
 		f := &w.t.Fields[i]
 		if f.Name != w.t.Key || f.Kind != Number {
@@ -31,7 +31,7 @@ func (w *Where) Search(s *Search) {
 	case beyondASCII:
 		term += "coalesce(lower(" + strings.Join(others[1:], ") GLOB ? OR lower(") + ") GLOB ?, 0)"
 		w.args = append(w.args, slices.Repeat([]any{"*" + pattern + "*"}, len(others)-1)...)
-	case strings.ContainsAny(s.Value, "%_"): // a wildcard would match the separator too
+	case strings.ContainsAny(s.Value, "%_"): // test each column separately: a wildcard could match across the separator
 		term += "coalesce(" + strings.Join(others[1:], " LIKE ? OR ") + " LIKE ?, 0)"
 		w.args = append(w.args, slices.Repeat([]any{"%" + s.Value + "%"}, len(others)-1)...)
 	default:

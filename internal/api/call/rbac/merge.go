@@ -35,7 +35,7 @@ func Merge(mode Mode, policies []Policy) (Permissions, error) {
 		if pairs > maxJoined {
 			return Permissions{}, fault.New(fault.BadResources, "the policies have too many pairs of resources")
 		}
-		if size > maxBytes/2 { // the other half is for names and punctuation
+		if size > maxBytes/2 { // leave half of the limit for action names and JSON punctuation
 			return Permissions{}, fault.New(fault.BadResources, "the policies are too large")
 		}
 		for _, name := range p.Actions {
@@ -91,7 +91,7 @@ func (a *mergedAction) add(resource, effect string) {
 	kind, value := split(resource)
 	if value == "*" {
 		delete(a.singles, kind)
-		delete(a.singles, typeGroup) // whatever the wildcard's type, as in Wazuh
+		delete(a.singles, typeGroup) // as in Wazuh, a wildcard of any type also replaces the group entries
 	}
 	if a.singles[kind] == nil {
 		a.singles[kind] = map[string]int{}
@@ -99,7 +99,8 @@ func (a *mergedAction) add(resource, effect string) {
 	a.singles[kind][value] = index
 }
 
-// replaces reports whether one half of a pair replaces that half of an earlier pair.
+// replaces reports whether one half of a resource pair ("a&b") overrides the same half of
+// an earlier pair: it is equal or a wildcard.
 func replaces(half, earlier string) bool { return half == earlier || strings.HasSuffix(half, ":*") }
 
 // remaining returns the entries that haven't been replaced, in order.

@@ -128,7 +128,7 @@ func readAction(m result.Member, limit int) (action, error) {
 }
 
 func readEffect(value json.RawMessage) (string, error) {
-	if string(value) == `"allow"` { // most entries; see BenchmarkPermissions_RoundTrip
+	if string(value) == `"allow"` { // fast path for the usual value; see BenchmarkPermissions_RoundTrip
 		return "allow", nil
 	}
 	var effect string

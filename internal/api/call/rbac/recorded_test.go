@@ -149,8 +149,8 @@ type outcome struct {
 func (s system) check(t *testing.T, p Permissions, d decision) outcome {
 	o := outcome{Called: map[string][]string{}}
 	for _, n := range d.Needs {
-		// No function of the API declares several actions at once. The recording has a few
-		// such declarations, and the last action gives Wazuh's answer to each of them.
+		// Check only the last action. No real API function declares several, and for the
+		// few recorded cases that do, the last one reproduces Wazuh's answer.
 		action := n.Actions[len(n.Actions)-1]
 		for _, resource := range n.Resources {
 			kind, value := split(resource)
@@ -194,8 +194,9 @@ func TestAccess_Recorded(t *testing.T) {
 			Refused map[string][]fault.ID
 			IDs     []fault.ID
 		}](t, d.Answer)
-		// If the call names nothing, Wazuh also passes allowed ids that don't exist, and
-		// then hides their errors. Filter leaves them out, which gives the same answer.
+		// Remove nonexistent IDs from the recorded arguments. If a call names no IDs, Wazuh
+		// passes these too and later hides their errors. Filter omits them, which gives the
+		// same answer.
 		for _, resource := range d.Needs[len(d.Needs)-1].Resources {
 			kind, value := split(resource)
 			if argument := strings.Trim(value, "{}"); d.Arguments[argument] == nil && answer.Called[argument] != nil {

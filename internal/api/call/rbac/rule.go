@@ -90,7 +90,7 @@ func (v *value) compile() {
 	if v.kind != stringKind || !strings.HasPrefix(v.text, "r'") {
 		return
 	}
-	// Wazuh cuts off two final characters, normally "$'", and anchors only the start.
+	// Like Wazuh, drop the last two characters (normally "$'") and anchor only the start.
 	characters := []rune(v.text[2:])
 	source := string(characters[:max(0, len(characters)-2)])
 	anchored, cost := `\A(?:`+source+`)`, 1+len(source)/16
@@ -98,7 +98,7 @@ func (v *value) compile() {
 		if re, err := regexp.Compile(anchored); err == nil {
 			v.regex = &pattern{func(text string) (bool, int, bool) { return re.MatchString(text), 0, false }, cost}
 		}
-	} else if _, err := pcre.Compile(source); err == nil { // look-around and back references
+	} else if _, err := pcre.Compile(source); err == nil { // fall back to PCRE for look-around and back references
 		if re, err := pcre.Compile(anchored); err == nil {
 			v.regex = &pattern{re.Try, 16 * cost}
 		}

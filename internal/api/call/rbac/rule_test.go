@@ -23,7 +23,7 @@ func ruleMatches(t *testing.T, rule, context string) bool {
 
 func TestRule_Matches(t *testing.T) {
 	long := `{"a": "` + strings.Repeat("x", 200<<10) + `"}`
-	const slow = `{"MATCH": {"u": "r'(?!x)(?:(a+)+\\1[bc]|a+$)$'"}}` // tries every way to split the letters
+	const slow = `{"MATCH": {"u": "r'(?!x)(?:(a+)+\\1[bc]|a+$)$'"}}` // causes catastrophic backtracking
 	tests := []struct {
 		name, rule, context string
 		want                bool

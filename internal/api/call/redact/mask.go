@@ -76,7 +76,7 @@ func maskGroup(pattern *regexp.Regexp, text string) string {
 
 // XML masks the credentials in a configuration, or in any other text.
 func XML(text string) string {
-	if strings.Contains(text, "\x00") { // UTF-16, which a reader could decode
+	if strings.Contains(text, "\x00") { // probably UTF-16: drop the NUL bytes, so that its credentials are found too
 		narrow := strings.ReplaceAll(text, "\x00", "")
 		if masked := XML(narrow); masked != narrow {
 			return masked

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// harmless lists the options that don't affect where the credentials of the same entry are
-// sent.
+// harmless lists the options that a user may edit in an entry whose credential is masked.
+// None of them affects where the credential is sent.
 var harmless = strings.Fields(`
 	level rule_id group event_location alert_format max_log timeout retries frequency state alias
 	disabled enabled interval run_on_start day wday time only_future_events only_logs_after remove_from_bucket
@@ -16,17 +16,17 @@ var harmless = strings.Fields(`
 	haproxy_backend haproxy_resolver excluded_nodes agent_chunk_size agent_reconnection_time
 	agent_reconnection_stability_time imbalance_tolerance remove_disconnected_node_after`)
 
-// Limits of the structure that Restore follows.
+// Nesting depths of XML elements, as Restore sees them.
 const (
 	maxDepth     = 64
-	sectionDepth = 2 // a section lies in a root element
+	sectionDepth = 2 // depth of a section, which is a child of a root element
 )
 
 // element is an XML element or a comment, as found by a lenient parser.
 type element struct {
 	name, tag string
 	parent    *element
-	depth     int  // without comments
+	depth     int  // nesting depth; comments don't count as a level
 	commented bool // is a comment or lies in one
 	text      strings.Builder
 	children  []*element
@@ -34,10 +34,10 @@ type element struct {
 	values    []*value
 }
 
-// value is a token whose masked text has a Mask. It belongs to an entry, such as an
-// <integration>, an <api_auth> or a <bucket>.
+// value is a token that contains a Mask after masking. It belongs to an entry, which is an
+// element such as <integration>, <api_auth> or <bucket>.
 type value struct {
-	index        int // among the tokens
+	index        int // position in the list of tokens
 	line         int
 	option       string
 	text, masked string
@@ -54,7 +54,7 @@ func (t token) isMask() bool {
 	if t.kind == secretToken {
 		return t.text == Mask
 	}
-	const probe = "x*x" // a credential for every pattern
+	const probe = "x*x" // a stand-in that every pattern in "inline" accepts as a credential
 	probed := strings.ReplaceAll(t.text, Mask, probe)
 	return strings.Contains(t.text, Mask) && strings.Count(Text(probed), probe) < strings.Count(probed, probe)
 }
@@ -72,7 +72,7 @@ func Restore(uploaded, stored string, hide func(string) string) (string, error) 
 	sent := entriesOf(tokens, func(t token) string { return t.text })
 	kept := entriesOf(split(stored), func(t token) string { return hide(t.masked()) })
 	for _, e := range kept {
-		if e.name == "cluster" && e.depth != sectionDepth { // the upload may mend a stored file with a missing tag
+		if e.name == "cluster" && e.depth != sectionDepth { // treat a misplaced <cluster> as a section: the upload may be fixing a missing tag
 			e.parent = new(element).add("ossec_config", "<ossec_config>")
 		}
 	}
@@ -87,7 +87,7 @@ func Restore(uploaded, stored string, hide func(string) string) (string, error) 
 			key := valueKey{v.option, v.masked, v.commented}
 			same, candidates := sentValues[key], keptValues[key]
 			if key.commented = !key.commented; len(candidates) == 0 && v.isCredential && len(sentValues[key]) == 0 {
-				candidates = keptValues[key] // the user has added or removed a comment around it
+				candidates = keptValues[key] // the user has commented the value out, or uncommented it
 			}
 			if len(candidates) == len(same) {
 				tokens[v.index].text = strings.Replace(v.text, v.masked, strings.TrimSpace(candidates[slices.Index(same, v)].text), 1)
@@ -180,8 +180,8 @@ func (e *element) closedBy(name string) *element {
 	return nil
 }
 
-// entry returns the entry to which the text of e belongs. Outside sections that is the
-// document.
+// entry returns the entry that e's text belongs to: e's parent, skipping a comment. For
+// text outside any section it returns document.
 func (e *element) entry(document *element) *element {
 	if e.parent != nil {
 		e = e.parent
@@ -201,9 +201,9 @@ type likeness struct {
 	digest [sha256.Size]byte
 }
 
-// likenesses returns the four keys of an entry, the strictest first. The first two cover
-// all options, and the last two only the destination. The first of each pair also
-// distinguishes a commented-out entry from an active one.
+// likenesses returns four keys for matching an uploaded entry with a stored one, the
+// strictest first. The first two cover all options; the last two omit the harmless ones.
+// The first key of each pair also distinguishes a commented-out entry from an active one.
 func (e *element) likenesses() (keys [4]likeness) {
 	path := ""
 	for above := e; above != nil; above = above.parent {
@@ -214,7 +214,7 @@ func (e *element) likenesses() (keys [4]likeness) {
 	all, destination := e.describe(false), e.describe(true)
 	if e.parent == nil {
 		all, destination = "", ""
-	} else if e.name == "cluster" { // its key is never sent
+	} else if e.name == "cluster" { // any option may change, because the cluster key is never sent anywhere
 		destination = ""
 	}
 	state := fmt.Sprint(e.commented)

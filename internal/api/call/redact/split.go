@@ -95,7 +95,7 @@ func findSecrets(text string) (found [][2]int) {
 		}
 		if before, _, endsComment := strings.Cut(value, "-->"); endsComment && !isClosed {
 			if value = before; strings.TrimLeft(value, " \t\r\n") != value {
-				continue // a comment that mentions the option
+				continue // the comment only mentions the option, and holds no value
 			}
 		}
 		if trimmed := strings.TrimSpace(value); trimmed != "" {

@@ -97,7 +97,7 @@ func (d decoder) sorting(a *Affected, o Object) (err error) {
 	if a.SortCasting, err = d.texts(o, "sort_casting"); err != nil {
 		return err
 	}
-	if string(o.Get("sort_ascending")) == `"True"` { // Wazuh's result for upgrades has no list here
+	if string(o.Get("sort_ascending")) == `"True"` { // Wazuh's upgrade_agents sends this string instead of a list
 		a.SortAscending = []bool{true}
 		return nil
 	}

@@ -55,7 +55,8 @@ func TestDecode_Affected(t *testing.T) {
 	}
 }
 
-// Wazuh's upgrade_agents has a string in place of the list of sort directions.
+// Decode accepts a string as "sort_ascending", which Wazuh's upgrade_agents sends instead
+// of a list.
 func TestDecode_UpgradeResult(t *testing.T) {
 	o, err := Decode([]byte(listed(map[string]string{"sort_ascending": `"True"`})), Limits{})
 	if a, ok := o.Result.(*Affected); err != nil || !ok || !slices.Equal(a.SortAscending, []bool{true}) {

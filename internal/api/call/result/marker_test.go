@@ -32,7 +32,8 @@ func TestMarkers(t *testing.T) {
 	}
 }
 
-// Wazuh's nodes put exceptions into the extra message of an error.
+// A code marker inside an error must be accepted, because Wazuh nodes put exceptions into
+// an error's extra message.
 func TestAnswerHasCode_AcceptsErrors(t *testing.T) {
 	err := fault.New(fault.Unspecified, map[string]any{"__unhandled_exc__": map[string]any{"__class__": "OSError"}})
 	failed := new(Affected)

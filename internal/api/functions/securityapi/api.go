@@ -63,8 +63,9 @@ func (a *API) Functions() []dapi.Function {
 	})
 }
 
-// onMaster returns a function that needs the database. The function checks the permissions
-// that have no resource; run must check the others.
+// onMaster wraps run in an API function that fails on a worker, which has no user database.
+// The wrapper checks the needed permissions that have no resource; run must check the
+// others.
 func onMaster[A any](a *API, name string, needed []dapi.Permission, run func(context.Context, *dapi.Call, A) (result.Result, error)) dapi.Function {
 	f := dapi.Function{Module: module, Name: name, Type: dapi.LocalMaster, Needs: needed}
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args A) (result.Result, error) {

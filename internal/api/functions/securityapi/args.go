@@ -29,8 +29,8 @@ func (n *name) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// objectID is an id from a request. Numbers have no leading zeros, so that "007" can't
-// evade a policy about 7.
+// objectID is an id from a request. Leading zeros are stripped from numbers, so that "007"
+// can't evade a policy about id 7.
 type objectID string
 
 // number returns the id in the database. For anything but a 64-bit integer, it returns an

@@ -55,7 +55,7 @@ func getActions(_ context.Context, _ *dapi.Call, args actionsArgs) (result.Resul
 // example returns a policy that allows the action.
 func example(action contract.Action) rbac.Policy {
 	resources := slices.Clone(action.Resources)
-	if action.Name == "cluster:read_api_config" { // listed without a resource, but enforced for each node
+	if action.Name == "cluster:read_api_config" { // the catalogue lists no resource for this action, but it is checked per node
 		resources = []string{"node:id"}
 	}
 	for i, kind := range resources {

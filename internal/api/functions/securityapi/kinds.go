@@ -12,8 +12,8 @@ type kind struct {
 	userdb.Kind
 	one, many string     // nouns for messages
 	fields    []string   // an item's fields; a list can be sorted by the first two
-	absent    fault.Code // for an id that doesn't exist
-	reserved  fault.Code // for an id that can't be deleted
+	absent    fault.Code // error for an id that doesn't exist
+	reserved  fault.Code // error for a reserved id, which can't be deleted
 
 	// item returns an existing object as it appears in answers.
 	item func(s *userdb.Snapshot, id int) any

@@ -49,7 +49,7 @@ type (
 	}
 	linkRulesArgs struct {
 		roleRulesArgs
-		Caller json.RawMessage `json:"run_as"` // Wazuh's API sends it, and Wazuh ignores it too
+		Caller json.RawMessage `json:"run_as"` // accepted because Wazuh's API sends it; ignored, as in Wazuh
 	}
 )
 
@@ -151,7 +151,8 @@ func (a *API) relink(ctx context.Context, rel relation, owner objectID, change f
 func (rel relation) each(s *userdb.Snapshot, r *result.Affected, owner objectID, chosen selection, change func(member int) error) error {
 	refusals := codes{userdb.ErrExists: rel.linked, userdb.ErrNoLink: rel.notLinked, userdb.ErrNotFound: rel.member.absent}
 	for _, member := range chosen.allowed {
-		// If both are missing, Wazuh names the owner, except for rules.
+		// If both owner and member are missing, report the owner, as Wazuh does. If the
+		// member is a rule, report the rule instead.
 		ownerAbsent := !s.Has(rel.Owner, owner.number()) && (rel.member != rules || s.Has(rel.Member, member.number()))
 		switch err := change(member.number()); {
 		case err == nil:

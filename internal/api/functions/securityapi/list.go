@@ -76,7 +76,7 @@ func (a *API) list(ctx context.Context, c *dapi.Call, k *kind, named idList, arg
 	}
 	allowed := query.Rules{Sort: k.fields[:2], Select: k.fields, Always: []string{"id"}}
 	if slices.ContainsFunc(request.Select, func(field string) bool { return slices.Contains(k.fields, field) }) {
-		allowed.Select = nil // Wazuh ignores unknown fields beside a known one
+		allowed.Select = nil // like Wazuh, ignore unknown fields if at least one selected field is known
 	}
 	r.Items, r.Total, err = query.Items(&request, r.Items, allowed)
 	if err != nil {

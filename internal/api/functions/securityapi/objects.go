@@ -16,7 +16,8 @@ func messages(noun, verb string) *result.Affected {
 	return &result.Affected{AllMsg: noun + " was successfully " + verb, NoneMsg: noun + " was not " + verb}
 }
 
-// addOne runs add, which creates an object. taken is the code for a duplicate.
+// addOne runs add, which creates an object. "taken" is the error code to report if the
+// object already exists.
 func (a *API) addOne(ctx context.Context, r *result.Affected, k *kind, n name, taken fault.Code, add func(*userdb.Tx) (int, error)) (result.Result, error) {
 	if n == "" {
 		return nil, &dapi.ArgumentError{Function: module, Reason: "the new " + k.one + " has no name"}
@@ -24,8 +25,8 @@ func (a *API) addOne(ctx context.Context, r *result.Affected, k *kind, n name, t
 	return a.changeOne(ctx, r, k, result.TextID(string(n)), codes{userdb.ErrExists: taken}, add)
 }
 
-// updateCodes returns the error codes for a refused update. taken is the code for a
-// duplicate.
+// updateCodes returns the error codes for a refused update. "taken" is the code to report
+// if the update would duplicate another object.
 func updateCodes(k *kind, taken fault.Code) codes {
 	return codes{userdb.ErrNotFound: k.absent, userdb.ErrReserved: k.reserved, userdb.ErrExists: taken}
 }
@@ -143,7 +144,8 @@ func (a *API) updateDefinition(ctx context.Context, c *dapi.Call, d definitionKi
 	}
 	refusals := updateCodes(d.kind, d.takenOnUpdate)
 	return a.changeOne(ctx, messages(d.noun, "updated"), d.kind, id.failed(), refusals, func(tx *userdb.Tx) (int, error) {
-		// Redefine reports a missing or reserved object, which takes precedence.
+		// Report invalid JSON only for an existing object that isn't reserved. Otherwise
+		// let Redefine report its error, which takes precedence.
 		if invalid != nil && id.number() >= userdb.FirstID && tx.Before.Has(d.Kind, id.number()) {
 			return 0, invalid
 		}

@@ -25,11 +25,13 @@ const (
 type Cluster struct {
 	At    time.Time `json:"at"`
 	Nodes []Node    `json:"nodes"` // the master first, then by name
-	// Strangers describes peers whose hello the master can't decrypt.
+	// Strangers describes peers whose first message the master can't decrypt, for example
+	// because their cluster key differs.
 	Strangers []why.Finding `json:"strangers,omitempty"`
 
-	// Basic means that the master doesn't support surveys, as with Wazuh 4.7.5. Nodes then
-	// lacks lost workers, the state of files, and the vitals of other nodes.
+	// Basic means that the master doesn't support surveys, as with Wazuh 4.7.5. The Nodes
+	// field then omits disconnected workers, the state of files, and the vitals of other
+	// nodes.
 	Basic bool `json:"-"`
 	// NoMaster is set if this worker can't reach its master. The other nodes are then
 	// those of the last survey, if there was one, in the state why.Unknown.
@@ -106,7 +108,8 @@ func (s *Service) Cluster(ctx context.Context) (*Cluster, error) {
 		return s.fromMaster(ctx), nil
 	}
 	if s.last == nil || time.Since(s.last.At) > reuseFor {
-		// Others wait for this result, so it doesn't end with the caller's request.
+		// Don't cancel the survey when the caller's request ends, because other callers
+		// wait for the result.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), surveyTimeout)
 		defer cancel()
 		c, err := s.surveyWorkers(ctx)
@@ -187,7 +190,7 @@ func (n *Node) addSnapshot(w *nodeinfo.Snapshot) {
 
 // addReport adds the problems in one of the master's reports.
 func (c *Cluster) addReport(r why.Report, master string) {
-	if r.Node == master { // its own problems are among its vitals
+	if r.Node == master { // keep only undecryptable peers; the master's other problems are in its vitals
 		c.Strangers = slices.DeleteFunc(r.Findings, func(f why.Finding) bool { return f.Kind != why.UndecryptablePeer })
 		return
 	}
@@ -221,7 +224,7 @@ func (s *Service) askWorkers(ctx context.Context, c *Cluster) {
 			continue
 		}
 		group.Go(func() error {
-			if ctx.Err() == nil { // a worker that wasn't asked doesn't count as silent
+			if ctx.Err() == nil { // after the timeout, skip the remaining workers without marking them as silent
 				vitals, err := ask[*Vitals](ctx, s, n.Name, "vitals", struct{}{})
 				n.Vitals, n.Silent = vitals, err != nil && ctx.Err() != nil
 			}
@@ -271,7 +274,7 @@ func (s *Service) withoutMaster(outage Outage) *Cluster {
 	c.sort()
 	s.addOwnVitals(c)
 	own := c.Find(s.cfg.Node)
-	if e := own.Vitals.Election; e != nil { // the master of the last survey may be deposed
+	if e := own.Vitals.Election; e != nil { // take the master from the election: it may have changed since the last survey
 		for i := range c.Nodes {
 			c.Nodes[i].Master = c.Nodes[i].Name == e.Master
 		}

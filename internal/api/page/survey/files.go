@@ -169,7 +169,8 @@ func (s *Service) collect(ctx context.Context, q FileQuery, set *fileSet) error 
 			continue
 		}
 		err := s.walk(ctx, node, q.Prefixes, func(r filestate.Row) error {
-			// A file that the master withholds doesn't count as missing on a worker.
+			// When listing the files that a node lacks, skip those that the master holds
+			// back.
 			if r.State == filestate.Synchronized || q.Behind != "" && strings.HasPrefix(r.Reason, "held back") {
 				return nil
 			}

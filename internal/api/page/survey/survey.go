@@ -28,7 +28,8 @@ import (
 
 const module = "testudo.survey"
 
-// Timeouts for another node's answer. They are short, because a page waits just as long.
+// Timeouts for another node's answer. They are short, because the user's browser waits for
+// the answer too.
 const (
 	workerTimeout = 2 * time.Second
 	masterTimeout = 2 * workerTimeout
@@ -135,8 +136,8 @@ func function[A, R any](name string, kind dapi.RequestType, run func(context.Con
 
 // ask calls one of the functions on the named node, or on the master if node is empty.
 func ask[R any](ctx context.Context, s *Service, node, name string, args any) (answer R, err error) {
-	// Services names only this process, because the page must work while other daemons are
-	// down.
+	// Require only wazuh-clusterd (this process), because the page must work while other
+	// daemons are down.
 	r := &dapi.Request{Function: dapi.Callable(module, name), Type: dapi.LocalMaster, Services: []string{"wazuh-clusterd"}}
 	if r.Permissions, err = reader(); err != nil {
 		return answer, err
@@ -160,7 +161,7 @@ func ask[R any](ctx context.Context, s *Service, node, name string, args any) (a
 		return answer, reply.Err
 	}
 	plain, ok := reply.Result.(*result.Plain)
-	if !ok { // the planner lists a node that has just left as a failed item
+	if !ok { // a node that has just left yields a list of failed items instead
 		return answer, fault.New(fault.UnknownNode, node)
 	}
 	if err := json.Unmarshal(plain.Body, &answer); err != nil {

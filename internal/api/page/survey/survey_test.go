@@ -166,7 +166,7 @@ func TestFunctions_NeedPermissionsForEverything(t *testing.T) {
 func TestRun_MeasuresAnHourOfEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := newService(t, nil)
-		// 10 events a second for 90 minutes, then 30.
+		// Simulate 10 events a second for 90 minutes, and 30 a second afterwards.
 		s.cfg.Events = func() uint64 {
 			age := time.Since(s.started).Seconds()
 			return uint64(10*age + 20*max(age-90*60, 0))

@@ -22,7 +22,7 @@ const (
 
 // Vitals is the state that a Testudo node reports about itself.
 type Vitals struct {
-	// Config.Own provides these.
+	// The fields in this first group come from Config.Own.
 	Conditions  status.Conditions `json:"conditions,omitempty"`
 	Agents      int               `json:"agents"`               // connected to the embedded listener
 	Certificate time.Time         `json:"certificate,omitzero"` // when the enrolment port's certificate expires
