@@ -129,8 +129,8 @@ type Body struct {
 	Required    bool
 	Schema
 
-	// FreeForm accepts members that the schema doesn't list. Without it they are
-	// refused at the top level. Nested objects always accept them.
+	// FreeForm allows top-level members that the schema doesn't list. Nested objects always
+	// allow unlisted members.
 	FreeForm bool
 }
 

@@ -147,7 +147,7 @@ func (f *alertFilter) Adding(parameter string, field alertapi.Field) string {
 // fieldFilter is a condition on a field, as the form shows it.
 type fieldFilter struct {
 	alertapi.Condition
-	Parameter, Text string // its form in a URL
+	Parameter, Text string // the condition's query parameter and value
 	Remove          string // URL of the list without this condition
 }
 

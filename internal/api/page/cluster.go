@@ -98,7 +98,7 @@ func isSettling(n *survey.Node) bool {
 // isBehind reports whether a connected worker has lacked files for too long.
 func isBehind(n *survey.Node) bool { return !n.BehindSince.IsZero() && !isSettling(n) }
 
-// behindText completes the sentence "The node is".
+// behindText returns "3 files behind", or just "behind" if the number is unknown.
 func behindText(n *survey.Node) string {
 	if n.FilesBehind == 0 {
 		return "behind"

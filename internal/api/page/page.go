@@ -79,7 +79,7 @@ type Handler struct {
 // New returns a Handler for the requests that [Wants] accepts.
 func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieCipher(cfg.Secret)}
-	h.updates.keep = time.Second      // short, because the script sets its clock from each update
+	h.updates.keep = time.Second      // cache briefly: the browser's script takes the current time from each update
 	h.agentChoices.keep = time.Minute // cache for long, because listing the choices reads every agent
 	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)
 	h.mux.Handle("GET "+prefix+"{$}", http.RedirectHandler("/", http.StatusSeeOther))
@@ -120,7 +120,7 @@ type view struct {
 	// because the master is unreachable; see [auth.Service.LastKnown].
 	withoutMaster bool
 	// sharesUpdates lets users with the same permissions share the view's rendered updates.
-	// The view must not redirect, or have a form that posts in a part marked data-live.
+	// Such a view must not redirect, and its data-live parts must not contain a POST form.
 	sharesUpdates bool
 	// serve returns the content. An error is shown as a page of its own; see explain.
 	serve func(*request) (content, error)

@@ -70,7 +70,7 @@ func (h *Handler) showSignIn(w http.ResponseWriter, r *http.Request) {
 
 func (h *Handler) renderSignIn(w http.ResponseWriter, r *http.Request, status int, form signInForm) {
 	form.Node, form.Cluster, form.Next = h.cfg.Node, h.cfg.Cluster, returnAddress(form.Next)
-	// An existing token is kept, because the form may be open in another tab too.
+	// Reuse an existing CSRF token, because the form may also be open in another tab.
 	if form.CSRF = cookieValue(r, signInCookie); form.CSRF == "" {
 		form.CSRF = rand.Text()
 		setCookie(w, r, signInCookie, form.CSRF)

@@ -22,7 +22,7 @@ const (
 type task struct {
 	Tone  tone
 	Title string   // what is wrong
-	Text  []string // its consequences
+	Text  []string // the consequences of the problem
 	Steps []step   // what to do
 	Nodes []string // the nodes that report it, if Title doesn't name them
 	Since time.Time

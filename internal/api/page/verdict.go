@@ -53,7 +53,8 @@ func (c *cluster) verdict(tasks []task) verdict {
 	return v
 }
 
-// allNodes returns the beginning of a sentence about all connected nodes.
+// allNodes starts a sentence about the connected nodes, such as "Both nodes are". one and
+// many are the verb phrase in the singular and the plural.
 func (c *cluster) allNodes(one, many string) string {
 	switch names := c.names(why.Well); len(names) {
 	case 1:

@@ -47,7 +47,7 @@ type Identity struct {
 	ContextHash string // digest of the authorization context of a run_as login
 	Roles       []int  // shared between callers: read only
 	Permissions rbac.Permissions
-	Expires     time.Time // by this node's clock
+	Expires     time.Time // when the token expires, by this node's clock
 	Stale       bool      // from LastKnown: the master hasn't confirmed it
 
 	// Receipt is a secret from CheckPassword that proves the login to NewToken and Renew.
@@ -193,7 +193,7 @@ func publicError(err error) error {
 	return fault.Wrap(fault.Unspecified, nil, err)
 }
 
-// Limits of a gate.
+// The maximum numbers of running and of waiting callers in a gate.
 const (
 	gateSlots   = 6
 	gateWaiting = 4096

@@ -25,7 +25,7 @@ const (
 const (
 	forgeriesPerClient = 5
 	forgeriesInAll     = 50
-	forgeryBurst       = 20 // burst size, in seconds at the rates above
+	forgeryBurst       = 20 // the burst size is this many seconds' worth of the rates above
 )
 
 // signingKey signs and verifies tokens. It verifies each signature at most once, and

@@ -246,8 +246,9 @@ func (s *Service) changes() uint64 {
 	return s.verdicts.forgotten.Load() + s.role.Load().version()
 }
 
-// Watch returns a Caller that passes requests on to calls. After a request that may have
-// revoked tokens, this node asks the master again at once instead of within half a second.
+// Watch wraps calls in a Caller that invalidates this node's cached verdicts after any
+// request that may have revoked tokens. The revocation then takes effect here at once, not
+// within half a second.
 func (s *Service) Watch(calls dapi.Caller) dapi.Caller { return watcher{s.verdicts, calls} }
 
 type watcher struct {

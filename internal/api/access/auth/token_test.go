@@ -59,7 +59,7 @@ func revocations() map[string]func(w *world, bob, role int) {
 			return tx.Link(userdb.RolePolicies, role, 1, -1)
 		}),
 		"deleted and created again": func(w *world, bob, _ int) {
-			w.addUser("carol") // so that the new bob has another id
+			w.addUser("carol") // add a user first, so that bob's id isn't reused
 			w.update(func(tx *userdb.Tx) error { return tx.Delete(userdb.Users, bob) })
 			w.addUser("bob")
 		},
@@ -85,7 +85,7 @@ func TestCheckToken_Revoked(t *testing.T) {
 				w.accepts(w.worker, token)
 				w.accepts(w.mixed, mixed)
 
-				revoke(w, w.user("bob").ID, userdb.FirstID) // in the same microsecond as the login
+				revoke(w, w.user("bob").ID, userdb.FirstID) // the fake clock hasn't moved since the login
 				w.refuses(w.master, token, "at once on the master")
 				again := w.login(w.worker, "bob")
 				w.accepts(w.worker, again)

@@ -40,7 +40,7 @@ var office = netip.MustParseAddr("192.0.2.1")
 // link that encodes requests and answers as the cluster does.
 type world struct {
 	t      *testing.T
-	home   string // of the master
+	home   string // the master's home directory
 	users  *userdb.Store
 	hasher *password.Hasher
 	link   *link
@@ -266,5 +266,5 @@ func wantCode(t *testing.T, what string, err error, code fault.Code) {
 	}
 }
 
-// stranger returns the nth of many addresses.
+// stranger returns a distinct client address for each n.
 func stranger(n int) netip.Addr { return netip.AddrFrom4([4]byte{198, 18, byte(n >> 8), byte(n)}) }

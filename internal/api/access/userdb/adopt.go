@@ -128,8 +128,8 @@ func (s *Store) restoreMissing(ctx context.Context) error {
 	return nil
 }
 
-// hasOriginOf reports whether two databases descend from the same one, and so began with
-// the same passwords.
+// hasOriginOf reports whether two databases descend from the same original, and so had the
+// same initial passwords. It compares the creation time of a default user.
 func (s *Snapshot) hasOriginOf(other *Snapshot) bool {
 	a, b := s.Users[dashboardUser], other.Users[dashboardUser]
 	return a != nil && b != nil && a.created == b.created

@@ -11,8 +11,9 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// This file changes the files in Dir. A file that is a link or a mount must stay in its
-// place, so it is copied instead of renamed, and emptied instead of deleted.
+// This file has the helpers that write, back up and remove the files in Dir. A file that is
+// a symbolic link or a mount point must stay in place, so it is copied instead of renamed,
+// and emptied instead of deleted.
 
 // writeFile atomically and durably replaces a file in Dir.
 func (s *Store) writeFile(name string, data []byte, mode fs.FileMode) error {
@@ -31,7 +32,7 @@ func (s *Store) writeFile(name string, data []byte, mode fs.FileMode) error {
 	return atomicfile.Write(home, name, data, atomicfile.Options{Mode: mode, UID: s.cfg.UID, GID: s.cfg.GID, Sync: true})
 }
 
-// isElsewhere reports whether a file is a link or a mount.
+// isElsewhere reports whether a file is a symbolic link or a mount point.
 func (s *Store) isElsewhere(name string) bool {
 	dir, err := confine.Open(s.path(Dir))
 	if err != nil {

@@ -78,7 +78,7 @@ type Store struct {
 
 	incomplete atomic.Bool // completeDefaults is running, or has failed and isn't tried again
 
-	lock         chan struct{} // holds a value while the fields below are in use
+	lock         chan struct{} // a mutex that guards the fields below
 	closed       bool
 	db           *sqlitedb.DB // nil until first use, and after a failure
 	file         fs.FileInfo  // the database file when it was opened or last written

@@ -13,7 +13,7 @@ import (
 
 // Limits on what the API may add. A larger database that Wazuh has written stays usable.
 const (
-	maxObjects   = 10000    // of each kind
+	maxObjects   = 10000    // maximum number of objects of each kind
 	maxMembers   = 1000     // roles of a user; policies or rules of a role
 	maxFileBytes = 32 << 20 // the whole content is held in memory
 )
@@ -240,7 +240,8 @@ func (tx *Tx) linked(r Relation, owner, member int) (members []int, err error) {
 	return members, err
 }
 
-// relinked renumbers an owner's members, and revokes the affected tokens.
+// relinked runs after an owner's links have changed. It stores the members' new positions,
+// and revokes the affected tokens.
 func (tx *Tx) relinked(r Relation, owner int, members []int) error {
 	if !r.ordered {
 		return tx.revoke(scopeRunAs, 0)

@@ -22,7 +22,8 @@ var becameAsync = []string{
 	"wazuh.agent.restart_agents_by_node",
 }
 
-// fits reports whether the request calls f in the way that f expects.
+// fits reports whether the request's "local_client_arg" and "is_async" fields have the
+// values that f expects.
 func (f *Function) fits(r *Request) bool {
 	return f.Client == r.ClientArg && (f.Async == r.Async || slices.Contains(becameAsync, f.Key()))
 }

@@ -72,7 +72,7 @@ func TestWhere_Q(t *testing.T) {
 		"name!=ant":                 "0 2 3 4",
 		"name~A":                    "1 3",
 		"name=o'duck":               "4",
-		"name~%":                    "", // only a search has wildcards
+		"name~%":                    "", // "%" and "_" are wildcards only in a search, not in a query
 		"name~a_t":                  "",
 		"name=o'%":                  "",
 		"name!=-":                   "0 1 2 3 4",
@@ -197,7 +197,7 @@ func TestWhere_Search(t *testing.T) {
 		{Search{Value: "a_t"}, "1"},
 		{Search{Value: "cat%red"}, ""}, // a wildcard stays within one field
 		{Search{Value: "c_t", Negated: true}, "0 1 2 4"},
-		{Search{Value: "k", Negated: true}, "1 2 3"}, // a column that isn't a field isn't searched
+		{Search{Value: "k", Negated: true}, "1 2 3"}, // only the columns in Table.Fields are searched
 		{Search{Value: "' or '1'='1"}, ""},
 	} {
 		w := animals.Where()

@@ -123,7 +123,7 @@ func checkAgainstReference(t *rapid.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := Parse(merged.JSON()) // as the node that runs the function sees them
+	p, err := Parse(merged.JSON()) // round-trip them, as when they are sent to another node
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -127,7 +127,7 @@ func (e *evaluation) spend(steps int) bool {
 	return !e.failed
 }
 
-// rule tries the operators of an object in order.
+// rule reports whether the context satisfies r. It tries the operators of r in order.
 func (e *evaluation) rule(r value) bool {
 	e.failed = e.failed || r.kind != objectKind
 	for i, key := range r.keys {

@@ -261,7 +261,7 @@ func index(entries []*element) alike {
 }
 
 // originOf returns the stored entry that corresponds to an uploaded one, or nil. Entries
-// that differ only in their credentials keep their order.
+// that differ only in their credentials are matched by position.
 func originOf(e *element, sent, kept alike) *element {
 	for way, key := range sent.keys[e] {
 		same, candidates := sent.entries[key], kept.entries[key]

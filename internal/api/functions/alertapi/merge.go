@@ -107,8 +107,9 @@ func (r *Result) add(p *part) {
 	}
 }
 
-// next returns where the following page starts on this node, or false if nothing is left.
-// A node that has failed keeps its place, so that the following page asks it again.
+// next returns the position at which the following page starts on this node, or false if
+// nothing is left. For a node that failed, it returns the unchanged position, so that the
+// following page retries it.
 func (p *part) next() (Position, bool) {
 	switch {
 	case p.err != nil:

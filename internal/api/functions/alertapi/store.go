@@ -139,8 +139,8 @@ func (s *Store) block(f *file, start int64) (*block, error) {
 	return b, b.update(f)
 }
 
-// weight returns how much a block counts against Limits.Alerts. Even an empty one costs
-// memory and a system call.
+// weight returns how much a block counts against Limits.Alerts: its number of entries, but
+// at least a minimum, because even an empty block costs memory and a system call.
 func (b *block) weight() int { return max(len(b.entries), min(int(b.end-b.start)/1024, 256)) }
 
 // trim drops the least recently used blocks above the limit, and restarts the idle timer

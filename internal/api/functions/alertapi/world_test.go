@@ -37,7 +37,7 @@ type testAlert struct {
 
 func (a testAlert) line() string {
 	log, _ := json.Marshal(a.log)
-	log = []byte(strings.NewReplacer(`\u003c`, "<", `\u003e`, ">").Replace(string(log))) // as the analysis writes them
+	log = []byte(strings.NewReplacer(`\u003c`, "<", `\u003e`, ">").Replace(string(log))) // the analysis doesn't escape < and >
 	line := fmt.Sprintf(`{"timestamp":%q,"rule":{"level":%d,"description":%q,"id":"%d","firedtimes":1,"mail":false,"groups":["syslog","sshd"]},`+
 		`"agent":{"id":"%s","name":"Web-%[5]s"},"manager":{"name":"m"},"id":"1.0","full_log":%s,"decoder":{}`,
 		time.Now().Add(-a.age).Format(timeLayout), a.level, a.name, a.rule, a.agent, log)

@@ -24,8 +24,8 @@ func TestConf_HiddenKey(t *testing.T) {
 			}
 		}
 	}
-	// These lines are not strict XML, but the node can read them, so an upload may
-	// contain them.
+	// Restoring the key must also work in an upload that isn't strict XML, as long as the
+	// node can read it.
 	const added = "<!-- -- a & b -- -->\n<ossec_config><localfile><command>df 2>&1</command></localfile></ossec_config>"
 	masked := strings.NewReplacer(key, keyMask, inUse, keyMask).Replace(stored)
 	if got := h.items(h.update(masked + added)); got != `["w3"]` || h.read(config.ConfPath) != stored+added {

@@ -136,7 +136,8 @@ func TestPermissions(t *testing.T) {
 	}
 }
 
-// Odd values that an agent has stored neither fail the answer nor become typed objects.
+// Malformed values from an agent must not fail the request. Stored JSON with a type marker,
+// such as "__callable__", must stay a string.
 func TestOddValues(t *testing.T) {
 	deep := strings.Repeat("[", 70) + strings.Repeat("]", 70)
 	f := newFixture(t, `DELETE FROM fim_entry`, `INSERT INTO fim_entry (full_path, file, type, mtime, perm) VALUES

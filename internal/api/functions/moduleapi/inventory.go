@@ -74,8 +74,8 @@ var inventoryViews = map[string]*view{
 		"process.group_name process.working_directory process.root_directory file.path log_file.path error_log_file.path"),
 }
 
-// laterView returns a view of a table that Wazuh 4.14 has added. It has the fields of the
-// scan and the checksum besides the named ones.
+// laterView returns a view of a table that was added in Wazuh 4.14. It has the named
+// fields, plus scan.id, scan.time and checksum.
 func laterView(table, names string) *view {
 	v := scanView(table, "scan.id# scan.time@ "+names+" checksum", nil)
 	v.loneFlat, v.optional = true, true

@@ -98,7 +98,7 @@ func (a *API) changeOne(ctx context.Context, r *result.Affected, k *kind, subjec
 	return r, r.Add(k.item(after, id))
 }
 
-// codes gives the error number for each refusal of userdb.Tx.
+// codes maps the errors of userdb.Tx to the API's error codes.
 type codes map[error]fault.Code
 
 // of converts err to the error of a failed item. It returns nil if err is nil, or if err

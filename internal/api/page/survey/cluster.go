@@ -61,14 +61,14 @@ type Node struct {
 	Findings []why.Finding `json:"findings,omitempty"`
 	Agents   int           `json:"agents"` // connected agents
 
-	InStep      bool      `json:"in_step"` // it had the master's files at the last check
+	InStep      bool      `json:"in_step"` // the node's files matched the master's at the last check
 	LastCheck   time.Time `json:"last_check,omitzero"`
 	BehindSince time.Time `json:"behind_since,omitzero"`
 	FilesBehind int       `json:"files_behind"` // 0 if the number isn't known
 	Syncs       []Sync    `json:"syncs,omitempty"`
 
 	Vitals *Vitals `json:"vitals,omitempty"` // nil if the node doesn't report them
-	Silent bool    `json:"silent"`           // it is connected, but didn't answer in time
+	Silent bool    `json:"silent"`           // the node is connected, but didn't answer in time
 }
 
 // Sync is the latest run of one exchange between the master and a worker.

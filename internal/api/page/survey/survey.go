@@ -79,7 +79,7 @@ type Service struct {
 func New(cfg Config) *Service { return &Service{cfg: cfg, started: time.Now(), meter: new(meter)} }
 
 // With returns a Service for another role of the same node. It shares the start time and
-// the samples of s, whose Run serves both.
+// the samples of s, so only s needs to be run.
 func (s *Service) With(cfg Config) *Service {
 	return &Service{cfg: cfg, started: s.started, meter: s.meter}
 }
@@ -101,8 +101,8 @@ func (s *Service) Functions() []dapi.Function {
 
 var errNotMaster = fault.New(fault.Unspecified, "only the master knows all nodes")
 
-// needs lists the permissions for each of the functions. They are needed for all
-// resources, because the results aren't filtered.
+// needs lists the permissions that every survey function requires. The caller must have
+// them for all resources, because the results aren't filtered.
 var needs = []dapi.Permission{
 	{Action: "cluster:read", Resource: "node:id"}, {Action: "group:read", Resource: "group:id"},
 	{Action: "rules:read", Resource: "rule:file"}, {Action: "decoders:read", Resource: "decoder:file"},

@@ -30,7 +30,7 @@ type pacedBody struct {
 	io.ReadCloser
 	control *http.ResponseController
 	limits  *Limits
-	start   time.Time // of the first read
+	start   time.Time // time of the first read
 	read    int64
 	err     error // the result of the last read; io.EOF if the body is complete
 }

@@ -67,14 +67,14 @@ type Limits struct {
 	// raised to twice max_upload_size if that is more.
 	BodyBytes int64
 
-	HeaderTime time.Duration // for the TLS handshake, and for a request's headers
-	IdleTime   time.Duration // between two requests
-	StallTime  time.Duration // for a body or an answer to make any progress
+	HeaderTime time.Duration // time limit for the TLS handshake, and for a request's headers
+	IdleTime   time.Duration // longest idle time between two requests
+	StallTime  time.Duration // longest time that a body or an answer may make no progress
 	// MinRate is the lowest average speed of a body or an answer in bytes per second, not
 	// counting the first StallTime.
 	MinRate int64
 
-	StopTime  time.Duration // for running requests to finish when the server stops
+	StopTime  time.Duration // time that running requests get to finish when the server stops
 	CheckTime time.Duration // how often to retry opening the port, and to check the certificate
 }
 
@@ -87,8 +87,9 @@ func DefaultLimits() Limits {
 	}
 }
 
-// deadline returns the time by which a transfer that began at start, and has moved done
-// bytes since, must make progress.
+// deadline returns the next I/O deadline for a transfer that began at start and has moved
+// "done" bytes. It is at most StallTime from now, and earlier if the transfer has been
+// slower than MinRate.
 func (l *Limits) deadline(start time.Time, done int64) time.Time {
 	earned := time.Duration(float64(done) / float64(l.MinRate) * float64(time.Second))
 	return start.Add(min(earned, time.Since(start)) + l.StallTime)

@@ -39,7 +39,7 @@ type call struct {
 	who      auth.Identity // has a User once the credentials are accepted
 	claimed  string        // the user name given in a login, even if the login fails
 	admitted bool          // the operation has been started
-	level    slog.Level    // of the line in the access log
+	level    slog.Level    // log level of the request's line in the access log
 }
 
 var errNoToken = errors.New("no token")

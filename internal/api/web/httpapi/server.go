@@ -44,7 +44,7 @@ type Server struct {
 	bodies admit.Quota[string] // by user
 
 	listeners []net.Listener         // one for each address; nil while the port isn't open
-	address   atomic.Pointer[string] // of the first listener
+	address   atomic.Pointer[string] // address of the first listener
 	unserved  logging.Recurring
 	refusals  logging.Refusals
 

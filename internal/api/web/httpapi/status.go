@@ -21,7 +21,7 @@ var (
 // Status is the state of the server, as /status shows it.
 type Status struct {
 	Serving     bool      `json:"serving"`
-	Address     string    `json:"address,omitempty"` // of the open port
+	Address     string    `json:"address,omitempty"` // listening address; empty while the port is closed
 	HTTPS       bool      `json:"https"`
 	Fingerprint string    `json:"certificate_fingerprint,omitempty"`
 	Expires     time.Time `json:"certificate_expires,omitzero"`

@@ -45,9 +45,9 @@ func (r *Runner) prepare(ctx context.Context, q *request, call *contract.Call, f
 	return request, nil
 }
 
-// nodesFor returns the names of the nodes that a call carries, or nil. A Wazuh node needs
-// them to expand "node:id:*" in permissions. The error is 3013 if the call makes no sense
-// without a cluster.
+// nodesFor returns the list of node names to send with a call, or nil if it needs none. A
+// Wazuh node uses the list to expand "node:id:*" in permissions. It returns error 3013 if
+// the call needs a cluster and the cluster is disabled.
 func (r *Runner) nodesFor(ctx context.Context, call *contract.Call) ([]string, error) {
 	switch kind := dapi.RequestType(call.RequestType); {
 	case !call.NodeList:

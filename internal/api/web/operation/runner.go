@@ -82,7 +82,7 @@ type request struct {
 	op      *contract.Operation
 	params  params
 	body    []byte
-	members result.Object // of a JSON body
+	members result.Object // the top-level members, if the body is JSON
 }
 
 // Run runs an operation for an authenticated caller. It audits changes, and refusals for

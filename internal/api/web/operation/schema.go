@@ -18,10 +18,10 @@ import (
 // nodes, which leaves room to wrap the body in a request.
 const maxDepth = 32
 
-// Limits that the contract doesn't state. No function needs more.
+// Limits on top of the contract's. They are large enough for every function.
 const (
-	maxNumeric = 64 // characters in a text of one of the numericFormats
-	maxChoices = 64 // items in a list of choices, which may repeat them
+	maxNumeric = 64 // maximum length of a value in one of the numericFormats
+	maxChoices = 64 // maximum items in a list of enum values, counting repeats
 )
 
 var numericFormats = []contract.Format{"numbers", "numbers_or_all", "range", "timeframe", "wazuh_version"}
