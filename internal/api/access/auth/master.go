@@ -213,9 +213,9 @@ func (m *master) checkToken(ctx context.Context, token string, client netip.Addr
 	if err != nil {
 		return verdict{}, err
 	}
-	// Accept a token issued slightly in the future, because an earlier master's clock may
-	// have been ahead. Do so only for tokens with LastRevocation, whose revocation doesn't
-	// depend on clocks.
+	// Accept a token issued up to one lifetime in the future, because an earlier master's
+	// clock may have been ahead. Do so only for tokens with LastRevocation, whose
+	// revocation doesn't depend on clocks.
 	var clockLead int64
 	if m.users.IsReplicated() && c.LastRevocation != nil {
 		clockLead = int64(db.Settings.TokenSeconds)
