@@ -95,13 +95,14 @@ func TestInvite(t *testing.T) {
 			}
 		}
 		answers <- nil
-		want("w1", "") // while the worker is still connecting
+		// The worker is still connecting, so Invite must wait for it.
+		want("w1", "")
 		if i := <-got; !reflect.DeepEqual(i, Invitation{Address: "w1:1517", Masters: three}) {
 			w.Errorf("the invitation is %+v", i)
 		}
 		answers <- errors.New("etc/masters.key is missing;\ncopy it")
 		want("w1", "etc/masters.key is missing; copy it")
-		want("w1", "send the invitation") // times out
+		want("w1", "send the invitation") // no answer is queued, so the request times out
 		want("w1", "the previous request is still running")
 		answers <- nil
 		want("w2", "it isn't connected")

@@ -69,7 +69,7 @@ func (w *Worker) search(ctx context.Context, all targets, changed <-chan struct{
 		select {
 		case t := <-results:
 			if t.Role == masterport.Master {
-				return t.route(), nil // if it was just deposed, Watch finds the higher term
+				return t.route(), nil // if this master was just deposed, Watch finds its successor
 			}
 			all[all.index(t.Address)] = t
 			if t.Role == masterport.Plain && !slices.ContainsFunc(all, mayElect) {
@@ -90,9 +90,9 @@ func mayElect(t target) bool {
 	return t.Role != masterport.Plain && t.Role != masterport.Foreign && !t.unreachable()
 }
 
-// fallBack chooses a route if no node says that it is the master: a relay, or else a master
-// without failover. If no node answers at all, it tries those whose probes timed out,
-// because a connection gets more time than a probe.
+// fallBack chooses a route if no node says that it is the master. It prefers a standby that
+// relays, and then a master without failover. If no node answers at all, it tries the nodes
+// whose probes timed out, because a connection gets more time than a probe.
 func (w *Worker) fallBack(all targets) (member.Route, error) {
 	if relay, found := all.best(masterport.Standby); found {
 		return relay.route(), nil

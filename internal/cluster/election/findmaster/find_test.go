@@ -31,7 +31,7 @@ func TestFailover(t *testing.T) {
 				c.fail(w)
 				time.Sleep(min(c.election, time.Second)) // the standbys still name the old master
 				w.nodes["b"].port.Follow(2, "")
-				w.announce(2, "b", "c") // the new one isn't ready yet
+				w.announce(2, "b", "c") // the new master isn't ready yet
 				if c.election > time.Second {
 					time.Sleep(200 * time.Millisecond)
 					w.nodes["c"].port.Follow(2, "")

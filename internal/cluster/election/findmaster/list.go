@@ -31,7 +31,7 @@ const (
 const (
 	maxMasters = 32
 	maxText    = 300       // bytes in a name or an address
-	maxMessage = 128 << 10 // holds the longest list, even if JSON escapes every byte
+	maxMessage = 128 << 10 // bytes; enough for the longest list, even if JSON escapes every byte
 )
 
 // message is the payload of commandList and commandInvite, and the content of the saved

@@ -19,7 +19,7 @@ import (
 
 const (
 	resendTime       = 5 * time.Second // pause after a request that the peer didn't confirm
-	introductionTime = 5 * time.Second // how long a new worker may take to name its features
+	introductionTime = 5 * time.Second // how long a new worker may take to announce its features
 )
 
 // Announcer is the master's end of the exchange. It is safe for concurrent use.
@@ -107,8 +107,8 @@ func (a *Announcer) announce(ctx context.Context, s *session.Session) {
 }
 
 // Invite asks a connected worker to become a master-eligible node with the given address.
-// If the worker's WorkerConfig.Invited fails, the error has the same text. The errors leave
-// it to the caller to name the worker.
+// If the worker's WorkerConfig.Invited fails, Invite returns the text of that error. The
+// errors don't name the worker; the caller should add the name.
 func (a *Announcer) Invite(ctx context.Context, worker, address string) error {
 	s, list, err := a.invitee(ctx, worker)
 	if err != nil {
@@ -124,13 +124,15 @@ func (a *Announcer) Invite(ctx context.Context, worker, address string) error {
 	return nil
 }
 
-// CheckWorker returns the error that Invite would return without asking the worker.
+// CheckWorker checks, without sending an invitation, that the worker is connected and
+// understands invitations.
 func (a *Announcer) CheckWorker(ctx context.Context, worker string) error {
 	_, _, err := a.invitee(ctx, worker)
 	return err
 }
 
-// invitee returns the session of a worker that understands invitations, and the list.
+// invitee returns the session of a worker that understands invitations, and the list of
+// master-eligible nodes.
 func (a *Announcer) invitee(ctx context.Context, worker string) (*session.Session, []Master, error) {
 	s, list := a.awaitWorker(ctx, worker)
 	switch {
@@ -144,8 +146,9 @@ func (a *Announcer) invitee(ctx context.Context, worker string) (*session.Sessio
 	return s, list, nil
 }
 
-// awaitWorker returns a worker's session, or nil, and the list. The master lists a worker a
-// moment before it knows its features, so awaitWorker waits up to introductionTime for them.
+// awaitWorker returns a worker's session, or nil, and the list of master-eligible nodes. A
+// worker counts as connected a moment before it announces its features, so awaitWorker
+// waits up to introductionTime for them.
 func (a *Announcer) awaitWorker(ctx context.Context, name string) (*session.Session, []Master) {
 	ctx, cancel := context.WithTimeout(ctx, introductionTime)
 	defer cancel()

@@ -26,7 +26,9 @@ func (w *Worker) Watch(ctx context.Context, route member.Route, learn func(membe
 		}
 		changed := w.changed.Next()
 		w.mu.Unlock()
-		if route.Term == 0 && v.session == nil { // probably a master without failover
+		// A route without a term probably leads to a master without failover, which may log
+		// probes as errors. Don't probe that node yet.
+		if route.Term == 0 && v.session == nil {
 			v.all = v.all.filter(func(t target) bool { return t.Address != route.Address })
 		}
 		if err := w.watch(ctx, &v, changed, learn); !errors.Is(err, errChanged) {
@@ -51,7 +53,7 @@ func (w *Worker) watch(ctx context.Context, v *view, changed <-chan struct{}, le
 				v.noteOwn(t)
 				learn(v.route)
 				if t.err != nil && v.session != nil {
-					pings.Go(func() { _ = ping(ctx, v.session) }) // the answer shows in LastHeard
+					pings.Go(func() { _ = ping(ctx, v.session) }) // an answer updates the session's LastHeard
 				}
 			}
 			if better, reason := v.choose(); reason != nil && ctx.Err() == nil {
@@ -66,8 +68,9 @@ func (w *Worker) watch(ctx context.Context, v *view, changed <-chan struct{}, le
 	}
 }
 
-// ping makes the master send something. An idle session is silent even if it works, and a
-// firewall may block new connections but keep the old ones.
+// ping provokes an answer from the master, to test the session. Silence alone proves
+// nothing, because an idle session is silent too. Nor do failed probes: a firewall may
+// block new connections but keep the old ones.
 func ping(ctx context.Context, s *session.Session) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -94,7 +97,7 @@ type view struct {
 	doubtSince time.Time // when a relay began to look better than the route
 }
 
-// noteOwn records a probe of the node that the route leads to.
+// noteOwn records the result of probing the node that the current route leads to.
 func (v *view) noteOwn(t target) {
 	relays := t.Role == masterport.Standby
 	if v.route.Term == 0 && (relays || t.Role == masterport.Master) || v.route.Through != "" && relays {
@@ -121,7 +124,9 @@ func (v *view) lost() bool {
 func (v *view) choose() (target, error) {
 	own := v.all.index(v.route.Address)
 	if v.route.Term == 0 && own >= 0 && v.all[own].Role == "" && v.all[own].err == nil {
-		return target{}, nil // before the first probe, any master found may be the one that the route leads to
+		// Stay until the current node has been probed: a master found at another address
+		// might be this same node.
+		return target{}, nil
 	}
 	lost := v.lost()
 	master, found := v.all.best(masterport.Master)

@@ -32,13 +32,14 @@ type Invitation struct {
 
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
-	Home    confine.Dir // where ListPath is; nil saves nothing
+	Home    confine.Dir // ListPath is relative to it; if nil, the list isn't saved
 	Cluster string      // the cluster's name
 	Name    string      // this node's name; the worker doesn't probe itself
 	Seeds   []Master    // nodes to probe in addition to the list
 
-	// Invited handles an invitation; nil refuses all. Its error goes back to the master.
-	// The answer needs the session, so Invited must not wait for the session to end.
+	// Invited handles an invitation; if it is nil, all invitations are refused. Its error
+	// is sent to the master over the session, so Invited must not wait for the session to
+	// end.
 	Invited func(ctx context.Context, invitation Invitation) error
 
 	Dial masterport.DialFunc // nil means the real network
@@ -64,7 +65,7 @@ type Worker struct {
 	// Only Find and Watch use the following fields, and they never run at the same time.
 	configured  string        // the master's address in the node's configuration
 	better      *member.Route // a better route, found by Watch for the next Find
-	searchBegan time.Time     // when Find began its fruitless search
+	searchBegan time.Time     // when Find began searching without finding a master
 	turn        int           // rotates the attempts among nodes that might be the master
 }
 

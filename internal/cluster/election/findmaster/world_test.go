@@ -29,8 +29,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var three = []Master{{Name: "a", Address: "a:1516"}, {Name: "b", Address: "b:1516"}, {Name: "c", Address: "c:1516", Witness: true}}
 
-// world has the nodes a, b and c, and the home of a worker, in memory and in virtual time.
-// The test plays the election.
+// world is a simulated cluster in memory and in virtual time: the nodes a, b and c, and a
+// worker's home. No real election runs; the test chooses the master.
 type world struct {
 	*testing.T
 	network *memnet.Network
@@ -104,7 +104,8 @@ func (w *world) open(names ...string) {
 	}
 }
 
-// serve runs a master on l. With a nil announcer, it is an older Testudo.
+// serve runs a master on l. With a nil announcer, it acts as an older Testudo that sends no
+// list of masters.
 func (w *world) serve(name string, l net.Listener, announcer *Announcer) *node {
 	n := w.nodes[name]
 	var exchanges []member.Exchange
@@ -186,7 +187,7 @@ func (w *world) startCluster() worker {
 	return worker
 }
 
-// wantRoute fails unless the worker has a session by the route within limit.
+// wantRoute fails the test unless the worker connects through the route want within limit.
 func (w *world) wantRoute(worker worker, limit time.Duration, want member.Route) {
 	w.Helper()
 	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
@@ -200,7 +201,8 @@ func (w *world) wantRoute(worker worker, limit time.Duration, want member.Route)
 	}
 }
 
-// wantSessions fails unless the worker has had exactly n sessions a minute from now.
+// wantSessions waits a minute, and fails the test unless the worker has had exactly n
+// sessions.
 func (w *world) wantSessions(worker worker, n int) {
 	w.Helper()
 	time.Sleep(time.Minute)

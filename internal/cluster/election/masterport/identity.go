@@ -34,7 +34,8 @@ func newTLSConfig(key Key, cluster, name string) (*tls.Config, error) {
 		MinVersion:   tls.VersionTLS13,
 		Certificates: []tls.Certificate{own},
 		ClientAuth:   tls.RequireAnyClientCert,
-		// The standard verification checks dates and host names. VerifyConnection replaces it.
+		// Skip the standard verification, which checks dates and host names.
+		// VerifyConnection checks the certificate instead.
 		InsecureSkipVerify: true, //nolint:gosec // see above
 		VerifyConnection: func(state tls.ConnectionState) error {
 			peer := state.PeerCertificates
@@ -44,14 +45,15 @@ func newTLSConfig(key Key, cluster, name string) (*tls.Config, error) {
 			return nil
 		},
 		SessionTicketsDisabled: true,
-		// A relay passes on one record at a time, and a 4.7.5 worker fails if a frame's
-		// header arrives alone. With full-size records, no record ends right after a
-		// header.
+		// Use full-size TLS records, so that no record ends right after a frame's header. A
+		// relay passes on one record at a time, and a Wazuh 4.7.5 worker fails if a header
+		// arrives without payload.
 		DynamicRecordSizingDisabled: true,
 	}, nil
 }
 
-// issue returns a certificate for a new private key. Nobody checks its dates.
+// issue generates a private key and returns its certificate, signed by authority. The
+// validity dates are never checked.
 func issue(authority ed25519.PrivateKey, name string) (tls.Certificate, error) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {

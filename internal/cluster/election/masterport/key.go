@@ -16,7 +16,7 @@ import (
 const (
 	keySize    = 32
 	keyMode    = 0o640
-	maxKeyFile = 1024 // bytes that ReadKey reads at most
+	maxKeyFile = 1024 // maximum number of bytes that ReadKey reads
 )
 
 // Key is the secret that the master-eligible nodes and witnesses of one cluster share.
@@ -49,7 +49,9 @@ func createFile(path, text string) error {
 	defer func() { _ = os.Remove(f.Name()) }()
 	if info, err := os.Stat(dir); err == nil {
 		if owner, ok := info.Sys().(*syscall.Stat_t); ok {
-			_ = f.Chown(-1, int(owner.Gid)) // without the permission, the key keeps the group of its creator
+			// Ignore a failure: without the permission to change the group, the file keeps
+			// its creator's group.
+			_ = f.Chown(-1, int(owner.Gid))
 		}
 	}
 	_, err = f.WriteString(text)
@@ -57,7 +59,7 @@ func createFile(path, text string) error {
 		return err
 	}
 	if err := os.Link(f.Name(), path); err != nil {
-		return errors.Unwrap(err) // without the name of the temporary file
+		return errors.Unwrap(err) // unwrap to omit the temporary file's name
 	}
 	d, err := os.Open(filepath.Clean(dir))
 	if err != nil {

@@ -12,7 +12,7 @@ type listener struct {
 	addr   net.Addr
 	offers chan offer
 	closed chan struct{}
-	shut   func() // closes the channel above; safe to call twice
+	shut   func() // closes the listener's channel; safe to call twice
 
 	onAccept func() // if set, runs at each call of Accept
 	onClose  func() // if set, runs at each call of Close
@@ -21,7 +21,7 @@ type listener struct {
 // offer is a connection on its way to Accept.
 type offer struct {
 	conn   net.Conn
-	detach func() bool // see visitor
+	detach func() bool // see visitor.detach
 	taken  chan<- bool
 }
 

@@ -101,7 +101,8 @@ func (p *Port) handshake(ctx context.Context, raw net.Conn) (_ *secureConn, prot
 }
 
 func (p *Port) refuseHandshake(v *visitor, err error) {
-	// The client verifies first, so a different key usually arrives as its alert.
+	// The client verifies certificates first, so a wrong key usually shows up here as a TLS
+	// alert from the client ("remote error").
 	alert, isNetwork := errors.AsType[*net.OpError](err)
 	switch {
 	case v.ctx.Err() != nil:

@@ -72,7 +72,8 @@ func TestOnlyHoldersOfTheKeyConnect(t *testing.T) {
 				if _, err := b.Dial(w.Context(), "a:1516", "raft"); !errors.Is(err, ErrWrongKey) {
 					w.Errorf("Dial: %v", err)
 				}
-				// The server must refuse by itself, also if the client doesn't check.
+				// The server must refuse a wrong or missing certificate, even if the client
+				// skips its own check.
 				for _, certificates := range [][]tls.Certificate{b.tls.Certificates, nil} {
 					careless := b.tls.Clone()
 					careless.VerifyConnection, careless.NextProtos, careless.Certificates = nil, []string{"raft"}, certificates

@@ -34,8 +34,8 @@ const (
 	maxMasters   = 256  // authenticated connections of other masters, without relayed ones
 	maxRelayed   = 4096 // workers' connections that this node relays
 
-	holdTime      = 3 * time.Second        // how long a connection waits for a master or a listener
-	handshakeTime = 10 * time.Second       // timeout of a TLS handshake, with the dial
+	holdTime      = 3 * time.Second        // how long a connection may wait for a master or a listener to appear
+	handshakeTime = 10 * time.Second       // timeout for dialling plus the TLS handshake
 	retryTime     = 100 * time.Millisecond // pause after a failed accept or relay
 )
 
@@ -68,14 +68,16 @@ type Port struct {
 	relayed   *semaphore.Weighted
 	refusals  logging.Refusals
 
-	strangerShare, relayShare *descriptors.Share // a relayed connection takes two descriptors
+	// The shares of the file descriptor budget for unauthenticated and for relayed
+	// connections. A relayed connection takes two descriptors.
+	strangerShare, relayShare *descriptors.Share
 
 	mu        sync.Mutex
 	stopped   bool
 	protocols map[string]*listener
-	workers   *listener // from the latest call of Lead; nil once it is closed
+	workers   *listener // the listener that Lead last returned; nil once it is closed
 	current   *route
-	followed  struct { // from the latest call of Follow
+	followed  struct { // the arguments of the latest call of Follow
 		term    uint64
 		address string
 	}
@@ -159,7 +161,9 @@ func (p *Port) serve(v *visitor) {
 		if isTimeout(err) {
 			p.refuse(v, "silent", slog.LevelWarn, "Closed a connection that sent no hello in time")
 		}
-		return // load balancers and testudo doctor connect and close
+		// Don't log other errors: load balancers and "testudo doctor" connect and close at
+		// once.
+		return
 	}
 	_ = v.conn.SetReadDeadline(time.Time{})
 	conn := &replayConn{Conn: v.conn, head: head}
@@ -173,9 +177,9 @@ func (p *Port) serve(v *visitor) {
 	}
 }
 
-// isTLS reports whether head begins a ClientHello. The first bytes alone are ambiguous,
-// because a worker's frame begins with a random counter. But where a ClientHello has its
-// version, the frame has its command.
+// isTLS reports whether head begins a TLS ClientHello. A worker's frame begins with a
+// random counter, which may look like a TLS header. So isTLS also checks byte 9, which
+// holds the version in a ClientHello and part of the command in a frame.
 func isTLS(head []byte) bool {
 	return bytes.HasPrefix(head, []byte{0x16, 3}) && head[9] == 3
 }

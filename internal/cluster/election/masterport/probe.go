@@ -22,7 +22,7 @@ type Role string
 // The roles that Probe returns.
 const (
 	Master  Role = "master"  // it accepts workers
-	Standby Role = "standby" // it relays workers to the master; a witness says so too
+	Standby Role = "standby" // it relays workers to the master; a witness also reports this role
 	Waiting Role = "waiting" // it knows no master that is ready
 	Foreign Role = "foreign" // it belongs to a cluster of another name
 
@@ -62,7 +62,7 @@ func (p *Port) answerProbe(conn net.Conn, head []byte) {
 		answer = Answer{Standby, r.term}
 	}
 	_ = conn.SetWriteDeadline(time.Now().Add(holdTime))
-	_, _ = fmt.Fprintf(conn, "%s %s %d\n", answerPrefix, answer.Role, answer.Term) // the prober notices a failure
+	_, _ = fmt.Fprintf(conn, "%s %s %d\n", answerPrefix, answer.Role, answer.Term) // on failure, the probing node gets no answer
 }
 
 // Probe asks the node at address for its role in the named cluster. It needs no key, and
@@ -85,8 +85,8 @@ func Probe(ctx context.Context, dial DialFunc, address, cluster string) (Answer,
 	return parseAnswer(line), nil
 }
 
-// parseAnswer parses "testudo ROLE TERM\n". For the sake of later releases, it ignores
-// further fields, and takes an unknown role for Waiting.
+// parseAnswer parses "testudo ROLE TERM\n". For compatibility with later releases, it
+// ignores extra fields and treats an unknown role as Waiting.
 func parseAnswer(line string) Answer {
 	fields := strings.Fields(line)
 	if len(fields) < 3 || fields[0] != answerPrefix || !strings.HasSuffix(line, "\n") {

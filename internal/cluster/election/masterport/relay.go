@@ -41,7 +41,7 @@ func (p *Port) relay(ctx context.Context, r *route, v *visitor, worker net.Conn)
 	defer copies.Wait()
 	for _, ends := range [][2]net.Conn{{master, worker}, {worker, master}} {
 		copies.Go(func() {
-			_, _ = io.Copy(ends[0], ends[1]) // the two nodes log why their session ended
+			_, _ = io.Copy(ends[0], ends[1]) // worker and master log the errors themselves
 			cancel()
 		})
 	}
@@ -86,7 +86,7 @@ func (p *Port) serveRelayed(v *visitor, conn net.Conn) {
 		select {
 		case <-r.ctx.Done():
 		case <-ctx.Done():
-			return // the relay logs it
+			return // the relaying node logs the failure
 		}
 	}
 	if _, err := conn.Write([]byte{relayAccepted}); err == nil {

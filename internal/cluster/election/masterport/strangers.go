@@ -15,13 +15,14 @@ type visitor struct {
 	strangers *strangers
 	serial    uint64 // order of arrival
 
-	ctx    context.Context // ends with an eviction or with Serve, which closes conn
+	ctx    context.Context // ends on eviction or when Serve stops; conn is then closed
 	cancel context.CancelFunc
 	detach func() bool // keeps conn open when ctx ends; false if it is too late
 }
 
-// admit adds a new connection to the strangers. It never refuses one, because it might
-// come from a master. At the limit it evicts another stranger.
+// admit registers a new, unauthenticated connection. At the limit it evicts another
+// unauthenticated connection instead of refusing the new one, which might come from a
+// master.
 func (p *Port) admit(ctx context.Context, conn net.Conn) *visitor {
 	v := &visitor{conn: conn, host: conn.RemoteAddr().String(), strangers: &p.strangers}
 	if host, _, err := net.SplitHostPort(v.host); err == nil {

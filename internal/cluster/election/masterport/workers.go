@@ -12,7 +12,7 @@ import (
 // is no master. A route never changes: the port replaces it.
 type route struct {
 	term    uint64
-	address string    // the master's, if it is another node
+	address string    // the master's address, if it is another node
 	local   *listener // set if this node is the master
 
 	ctx    context.Context // ends when the route is replaced
@@ -68,7 +68,9 @@ func (p *Port) Lead(term uint64) net.Listener {
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.followed.term <= term { // otherwise this node has been deposed already
+	// Forget the master given to Follow, unless it has a higher term and so has already
+	// replaced this node.
+	if p.followed.term <= term {
 		p.followed.address = ""
 	}
 	p.stopLeading()

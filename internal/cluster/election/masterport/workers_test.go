@@ -21,11 +21,11 @@ func TestWorkersReachTheMaster(t *testing.T) {
 				master, _ := w.lead(a, 1)
 				b.Follow(1, "a:1516")
 				worker := w.worker("w1", via)
-				worker.Send(0x16030100, "hello", hello("w1")) // this counter looks like TLS
+				worker.Send(0x16030100, "hello", hello("w1")) // this frame counter looks like a TLS header
 				if reply := worker.Next(); string(reply.Payload) != "Client w1 added" {
 					w.Fatalf("the reply is %q", reply.Payload)
 				}
-				worker.Quiet(time.Minute) // no timeout of the port applies to a session
+				worker.Quiet(time.Minute) // the port's timeouts must not end an idle session
 				worker.OK("echo", "still there")
 				if members := master.Members(); len(members) != 1 || members[0].Address != "w1" {
 					w.Errorf("the master has %+v", members)
@@ -224,7 +224,7 @@ func TestProbe(t *testing.T) {
 		_, stop = w.lead(a, 7)
 		stop()
 		want("a", "wazuh", Answer{Role: Waiting})
-		a.Follow(9, "c:1516") // deposed before it has begun to lead
+		a.Follow(9, "c:1516") // a learns of term 9 before it starts to lead term 8
 		_, stop = w.lead(a, 8)
 		stop()
 		want("a", "wazuh", Answer{Standby, 9})
@@ -257,7 +257,7 @@ func TestParseAnswer(t *testing.T) {
 		"testudo standby 3 more later\n": {Standby, 3},
 		"testudo observer 3\n":           {Role: Waiting},
 		"testudo master -1\n":            {Role: Waiting},
-		"testudo master 1":               {Role: Plain}, // the term may be cut off
+		"testudo master 1":               {Role: Plain}, // no newline, so the term may be truncated
 		"HTTP/1.1 400 Bad Request\r\n":   {Role: Plain},
 		"":                               {Role: Plain},
 	} {

@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is a network in memory and in virtual time. Each node is a host of its name.
+// world is a network in memory and in virtual time. A node's name is also its host name.
 type world struct {
 	*testing.T
 	network *memnet.Network
@@ -109,7 +109,7 @@ func (w world) dial(from, to string) net.Conn {
 	return conn
 }
 
-// worker connects a scripted worker, which speaks as one of Wazuh 4.7.5 does.
+// worker connects a scripted worker that speaks the protocol of Wazuh 4.7.5.
 func (w world) worker(from, to string) *peertest.Peer {
 	w.Helper()
 	return peertest.New(w.T, w.dial(from, to))

@@ -31,12 +31,12 @@ type backupHeader struct {
 	Version int     `json:"version"`
 	Lineage lineage `json:"lineage"`
 	Term    uint64  `json:"term"`
-	Tables  string  `json:"tables"` // their digest
+	Tables  string  `json:"tables"` // digest of the tables
 }
 
-// Backup writes the tables and the contents that they refer to. The backup holds secrets. A
-// backup of the master has every acknowledged change; that of another node has the changes
-// which that node has received.
+// Backup writes an archive of the tables and the files that they refer to. The archive
+// contains secrets. On the master it includes every acknowledged change; on another node,
+// only the changes received so far.
 func (r *Replica) Backup(ctx context.Context, w io.Writer) error {
 	id, in := r.current()
 	if in == nil || len(in.servers()) == 0 {
@@ -79,7 +79,8 @@ func (r *Replica) writeBackup(w io.Writer, header backupHeader, t *tables) error
 		return err
 	}
 	for _, d := range digests(t.all()) {
-		// The first pass finds the size, which comes first in the archive.
+		// Encode the tables once just to measure them: the archive needs the size before
+		// the data.
 		var size int64
 		err := r.readContent(d, func(f io.Reader) (err error) {
 			size, err = io.Copy(io.Discard, f)
@@ -162,9 +163,9 @@ func (r *Replica) storeContents(ctx context.Context, archive *tar.Reader) error 
 	return ctx.Err()
 }
 
-// Restore replaces the ledger with a backup, atomically. The members stay as they are. On
-// the master it ends the term, so that the owners of the tables adopt them again. On a node
-// without a copy of the ledger it founds a cluster, unless a master answers.
+// Restore atomically replaces the ledger with a backup. The members stay as they are. On
+// the master it ends the term, so that the services which own the tables reload them. On a
+// node without a copy of the ledger it founds a cluster, unless a master answers.
 func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	id, in := r.current()
 	lease := in.leading().currentLease()
@@ -193,7 +194,8 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 		if id.Lineage.supersedes(header.Lineage) {
 			header.Lineage = id.Lineage
 		}
-		s := peers.survivors(header.Lineage) // their lineage must yield, even to an old backup
+		// The new lineage must supersede that of the peers, even if the backup is older.
+		s := peers.survivors(header.Lineage)
 		delete(t.records, tableRemoved)
 		t.change(newEpoch())
 		r.reason = reason
@@ -201,7 +203,8 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	})
 }
 
-// restore stages the tables in many entries, and switches to them in one.
+// restore replicates the tables to a staging area in many log entries, and then activates
+// them atomically with one entry.
 func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
 	l := s.l
 	if err := l.acquire(ctx, l.turn); err != nil {
@@ -220,7 +223,8 @@ func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
 	}
 	s.end(errors.New(reason))
 	defer l.callElection(reason)
-	// Changes that were based on the old tables must not be committed after the switch.
+	// Wait for the commits under way. They are based on the old tables, so they must not be
+	// applied after the switch.
 	if err := l.waitFor(l.ctx, checkInterval, l.isIdle); err != nil {
 		return ledger.ErrDeposed
 	}

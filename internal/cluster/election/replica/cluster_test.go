@@ -36,7 +36,7 @@ type cluster struct {
 	links map[[2]string]*faultnet.Control // by the names of the dialling and the listening node
 }
 
-// node is one process. Like the real one, it reports each lease as ready.
+// node simulates one process. Like a real node, it calls Ready on each lease.
 type node struct {
 	*Replica
 	c      *cluster

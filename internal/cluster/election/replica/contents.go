@@ -44,8 +44,8 @@ func (r *Replica) withContents(ctx context.Context, s server, digests []digest, 
 	return nil
 }
 
-// spreadAndLock returns when a majority of the voters has the contents on disk. After a
-// success the caller holds l.voters.
+// spreadAndLock returns when a majority of the voters has the contents on disk. On success
+// the caller holds the lock l.voters.
 func (l *leadership) spreadAndLock(ctx context.Context, digests []digest) error {
 	for {
 		voters, start := votersOf(l.in.servers()), time.Now()
@@ -58,7 +58,8 @@ func (l *leadership) spreadAndLock(ctx context.Context, digests []digest) error 
 		if err := l.acquire(ctx, l.voters); err != nil {
 			return err
 		}
-		// During a long transfer, a node may have garbage-collected the first contents.
+		// Start over if the voters have changed, or if the transfer took so long that a
+		// node may have garbage-collected the first contents.
 		if slices.Equal(voters, votersOf(l.in.servers())) && time.Since(start) < collectInterval/2 {
 			return nil
 		}
@@ -99,8 +100,8 @@ func (in *instance) fetch(ctx context.Context, digests []digest) error {
 	return in.r.fetchFrom(ctx, in.sources(), digests)
 }
 
-// fetchFrom is fetch with given sources. Its error matches content.ErrMissing only if all
-// of them have answered.
+// fetchFrom is like fetch, but copies from the given sources. The error matches
+// content.ErrMissing only if all sources have answered.
 func (r *Replica) fetchFrom(ctx context.Context, sources []server, digests []digest) error {
 	lacking := slices.DeleteFunc(slices.Clone(digests), r.contents.Has)
 	if len(lacking) == 0 {
@@ -164,8 +165,8 @@ func (in *instance) keepContents() {
 			fetching.Recovered(in.cfg.Log, "This node has all replicated files again")
 			continue
 		}
-		// The first failures are normal: a replay refers to files that were replaced long
-		// ago.
+		// Don't log the first failures. They are normal while the log is replayed, because
+		// old entries refer to files that were replaced long ago.
 		failures++
 		retry = time.After(min(time.Duration(failures)*retryDelay, 5*time.Second))
 		if failures > 5 && in.ctx.Err() == nil {
@@ -195,8 +196,8 @@ func (in *instance) fetchWanted() error {
 }
 
 func (in *instance) collect() error {
-	// Entries that aren't applied yet may refer to contents too. Without a leader, that can
-	// be most of the log.
+	// Delete nothing while there is no leader or this node lags behind. Many entries may
+	// then be unapplied, and they may refer to contents too.
 	applied, _ := in.machine.progress()
 	if _, ok := in.leader(); !ok || applied+trailingEntries < in.raft.LastIndex() {
 		return nil

@@ -11,11 +11,12 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// The operations of ProtocolControl. All but the first three are for the leader.
+// The operations of ProtocolControl. Any node answers the first three; only the leader
+// answers the rest.
 const (
 	opReport   = "report"
 	opExport   = "export"  // stores the tables in the content store
-	opRemoved  = "removed" // tells Node that it was removed
+	opRemoved  = "removed" // tells the node in the request that it was removed
 	opJoin     = "join"
 	opAllow    = "allow"
 	opRemove   = "remove"
@@ -42,8 +43,8 @@ type controlResponse struct {
 	Tables digest // the result of opExport
 
 	Error     string
-	NotLeader bool // ask the leader, which may have changed
-	Pending   bool // the error may go away
+	NotLeader bool // this node isn't the leader; retry at the current one
+	Pending   bool // the error is temporary
 	Removed   bool // the joining node was removed
 }
 

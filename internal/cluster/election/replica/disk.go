@@ -15,8 +15,9 @@ import (
 )
 
 const (
-	// firstIndex is the index of the snapshot with which a lineage begins. Raft would send
-	// entry 1 without checking its predecessor, so that index stays unused.
+	// firstIndex is the index of a lineage's initial snapshot. Index 1 stays unused,
+	// because raft would send that entry to a follower without checking that the logs
+	// match.
 	firstIndex = 2
 	// entryOverhead is what an entry costs on disk and in a replay, in bytes besides its data.
 	entryOverhead = 256
@@ -94,8 +95,8 @@ func openDisk(cfg Config, id identity) (*disk, error) {
 	return d, nil
 }
 
-// alignLog deletes a log that the snapshot has replaced. A crash leaves one behind if it
-// comes right after the master's snapshot has arrived.
+// alignLog deletes a log that the snapshot has made obsolete. Such a log remains if the
+// node crashes right after receiving the master's snapshot.
 func (d *disk) alignLog() error {
 	snapshot := d.snapshots.latest()
 	first, errFirst := d.store.FirstIndex()
@@ -149,7 +150,7 @@ type guardedLog struct {
 	*logstore.Store
 	snapshots *snapshots
 	fail      func(error)
-	running   atomic.Bool  // raft's own goroutines are the only callers
+	running   atomic.Bool  // raft has started, so all calls come from its goroutines
 	growth    atomic.Int64 // bytes appended since the last snapshot
 }
 
@@ -166,7 +167,9 @@ func (g *guardedLog) GetLog(index uint64, e *raft.Log) error {
 	if err != nil {
 		g.fail(err)
 		if g.running.Load() {
-			runtime.Goexit() // raft would panic, and take the agents' connections with it
+			// End only this goroutine. Given the error, raft would panic and bring down the
+			// whole node with its agents' connections.
+			runtime.Goexit()
 		}
 	}
 	return err
@@ -186,12 +189,13 @@ func (g *guardedLog) StoreLogs(entries []*raft.Log) error {
 // DeleteRange implements raft.LogStore.
 func (g *guardedLog) DeleteRange(first, last uint64) error {
 	if first == 0 {
-		return nil // raft clears an empty log
+		return nil // raft passes 0 if the log is already empty
 	}
 	return g.check(g.Store.DeleteRange(first, last))
 }
 
-// GetUint64 implements raft.StableStore. A new lineage has its term only in its snapshot.
+// GetUint64 implements raft.StableStore. For the current term it also consults the
+// snapshot, because a new lineage has saved its term only there.
 func (g *guardedLog) GetUint64(key []byte) (uint64, error) {
 	if string(key) == string(keyCurrentTerm) {
 		return (&disk{store: g.Store, snapshots: g.snapshots}).term()

@@ -36,8 +36,8 @@ func TestElection_KeepsAcknowledgedChanges(t *testing.T) {
 			c.start(old.name)
 			c.converge(three, keys...)
 		}
-		// Timeouts are random, and split votes can repeat, so only the median is
-		// predictable.
+		// Check only the median: timeouts are random and split votes can repeat, so single
+		// elections may be slow.
 		slices.Sort(took)
 		if median := took[len(took)/2]; median > 5*defaultTimeout {
 			t.Errorf("elections took %v", took)
@@ -93,7 +93,8 @@ func TestCommit_SurvivesASilentConnection(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
 		c.kill("c")
-		// The next request to b gets a dead connection; heartbeats use other connections.
+		// Put a dead connection into the pool right after a heartbeat, so that the next
+		// request to b gets it. Heartbeats then use other connections.
 		c.eventually("a heartbeat has just been answered", time.Second, func() bool {
 			m, _ := a.Status().Member("b")
 			return time.Since(m.LastContact) < heartbeatInterval/2
@@ -204,7 +205,8 @@ func TestWitness_BringsTheStandbyUpToDate(t *testing.T) {
 		check.Must(c.t, c.putFile(lease, "file"))
 		c.kill("a")
 		c.start("b")
-		b, next := c.master() // only the witness can win, because b's log is older
+		// b's log is older, so the witness wins the election and then hands over to b.
+		b, next := c.master()
 		if s := b.Status(); b.name != "b" || s.Reason != "lost contact with a" || len(s.Changes) != 2 || len(b.keys()) != 1 {
 			t.Errorf("the next master has keys %v: %+v", b.keys(), s)
 		}

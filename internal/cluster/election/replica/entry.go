@@ -14,9 +14,9 @@ type entryKind byte
 
 const (
 	kindChange  entryKind = iota + 1 // applies its changes
-	kindStage                        // applies its changes to the tables of a restore under way
+	kindStage                        // applies its changes to the staged tables of a restore
 	kindDiscard                      // forgets the staged tables
-	kindRestore                      // replaces the owners' tables with the staged ones, then applies its changes
+	kindRestore                      // activates the staged tables, then applies its changes
 )
 
 // The flags of an encoded change.
@@ -87,7 +87,8 @@ func decodeEntry(data []byte) (entry, error) {
 	return e, nil
 }
 
-// decoder reads the fields of entries and snapshots. After a failure it has no more input.
+// decoder reads the fields of entries and snapshots. After an error it discards the
+// remaining input.
 type decoder struct {
 	rest   []byte
 	failed bool

@@ -22,9 +22,9 @@ const (
 
 var errNoSuccessor = errors.New("no other master-eligible node is reachable and healthy")
 
-// handOver makes another node the leader: the one with the given name, or the most suitable
-// one. The lease goes on while that node catches up. If the hand-over fails after that, this
-// node calls an election, so that the next lease has a new term.
+// handOver makes another node the leader: the node with the given name, or else the most
+// suitable one. This node stays the master while the successor catches up. If the hand-over
+// fails after that, this node calls an election, so that the next lease has a new term.
 func (l *leadership) handOver(ctx context.Context, name, reason string) error {
 	if err := l.acquire(ctx, l.turn); err != nil {
 		return err
@@ -34,7 +34,7 @@ func (l *leadership) handOver(ctx context.Context, name, reason string) error {
 	if err != nil {
 		return err
 	}
-	if !target.Voter { // the second of two members
+	if !target.Voter { // in a cluster of two, the standby isn't a voter yet
 		if err := l.makeVoter(ctx, target); err != nil {
 			return err
 		}
@@ -58,8 +58,8 @@ func (l *leadership) handOverSoon(reason string) error {
 	return l.handOver(ctx, "", reason)
 }
 
-// chooseSuccessor returns a healthy node that has caught up. Among several, the first to
-// catch up wins. Non-voters count only if no other voter could become the master.
+// chooseSuccessor returns the first healthy node that catches up with the leader. It
+// considers non-voters only if no other voter could become the master.
 func (l *leadership) chooseSuccessor(ctx context.Context, name string) (server, error) {
 	var voters, others []server
 	for _, s := range l.in.servers() {
@@ -182,7 +182,9 @@ func (r *Replica) Yield(ctx context.Context, cause error) error {
 	err := l.handOver(ctx, "", "the stores of "+in.id.Name+" failed: "+cause.Error())
 	otherVoter := func(s server) bool { return s.Voter && s.ID != in.id.serverID() && !isWitness(s.ID) }
 	if err != nil && (errors.Is(cause, syscall.EMFILE) || errors.Is(cause, syscall.ENFILE)) && slices.ContainsFunc(in.servers(), otherVoter) {
-		in.stop(cause) // out of descriptors, it can't reach a successor; stopping forces an election
+		// Without free file descriptors this node can't reach a successor. Stop raft
+		// instead, which forces an election.
+		in.stop(cause)
 		return nil
 	}
 	return err
@@ -199,7 +201,7 @@ func (r *Replica) leave(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
 	defer cancel()
-	// The hand-over may hang on this node's disk.
+	// Stop raft at the timeout, in case the hand-over hangs on this node's disk.
 	defer context.AfterFunc(ctx, func() { in.stop(ErrClosed) })()
 	if err := l.handOver(ctx, "", in.id.Name+" was stopped"); err != nil {
 		r.cfg.Log.Info("Stopping without a hand-over", "reason", err)

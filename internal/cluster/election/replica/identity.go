@@ -44,7 +44,7 @@ const (
 type lineage struct {
 	Origin string `json:"origin"` // random, chosen when the cluster was founded
 	Number uint64 `json:"number"` // grows with each forced promotion
-	Token  string `json:"token"`  // random; decides between two promotions with one number
+	Token  string `json:"token"`  // random; breaks the tie between two promotions with the same Number
 }
 
 func (l lineage) exists() bool { return l.Number > 0 }
@@ -57,8 +57,8 @@ func (l lineage) next() lineage {
 	return lineage{Origin: l.Origin, Number: l.Number + 1, Token: randomText()}
 }
 
-// supersedes reports whether nodes of the other lineage must give way to l. Separately
-// founded clusters never supersede each other.
+// supersedes reports whether nodes of the other lineage must abandon it and join l.
+// Separately founded clusters never supersede each other.
 func (l lineage) supersedes(other lineage) bool {
 	return l.Origin == other.Origin && (l.Number > other.Number || l.Number == other.Number && l.Token > other.Token)
 }
@@ -142,7 +142,7 @@ func isOnlyVoter(servers []server, id raft.ServerID) bool {
 	return self.Voter && len(votersOf(servers)) == 1
 }
 
-// successor returns the identity of the same node with an empty log, in lineage l.
+// successor returns a new identity for the same node, with an empty log in lineage l.
 func (id identity) successor(l lineage) identity {
 	next := id
 	next.Serial, next.Lineage, next.Removed, next.Members = randomText(), l, false, nil

@@ -22,8 +22,8 @@ import (
 const (
 	// defaultTimeout is the default of Config.Timeout.
 	defaultTimeout = 500 * time.Millisecond
-	// commitNotice is how soon an idle leader tells the followers of a commit. Raft
-	// stretches it to up to twice as long.
+	// commitNotice is how soon an idle leader tells the followers of a commit. Raft adds
+	// random jitter, which can double it.
 	commitNotice = 250 * time.Millisecond
 	// stallTimeouts is how many times Config.Timeout one write may take before the disk
 	// counts as hung.
@@ -48,7 +48,7 @@ var errStalled = errors.New("the disk has stalled")
 type instance struct {
 	r   *Replica
 	cfg Config
-	id  identity // Members and Former aren't kept up to date
+	id  identity // a copy from the start; its Members and Former may be stale
 
 	ctx     context.Context
 	stop    context.CancelCauseFunc
@@ -62,11 +62,12 @@ type instance struct {
 	transport *transport
 	raft      *raft.Raft
 
-	leadership atomic.Pointer[leadership] // the last one; it may have ended
+	leadership atomic.Pointer[leadership] // the most recent leadership; it may have ended
 	invitation atomic.Pointer[takeOver]   // why this node last called an election
 }
 
-// startInstance takes over d. reason, if not empty, explains the node's first election.
+// startInstance starts raft on d, which it then owns. reason, if not empty, says why the
+// node calls its first election.
 func (r *Replica) startInstance(ctx context.Context, id identity, d *disk, reason string) (*instance, error) {
 	in := &instance{r: r, cfg: r.cfg, id: id, disk: d, started: make(chan struct{}), wake: make(chan struct{}, 1)}
 	in.ctx, in.stop = context.WithCancelCause(ctx)
@@ -109,7 +110,8 @@ func (in *instance) raftConfig() *raft.Config {
 	c.BatchApplyCh = true
 	c.ShutdownOnRemove = false
 	c.NoLegacyTelemetry = true
-	c.SnapshotInterval, c.SnapshotThreshold = time.Hour, 1<<62 // compact decides when to take a snapshot
+	// Disable raft's automatic snapshots; instance.compact takes them.
+	c.SnapshotInterval, c.SnapshotThreshold = time.Hour, 1<<62
 	c.Logger = hclog.NewNullLogger()
 	if in.cfg.Log.Enabled(in.ctx, logging.LevelDebug2) {
 		c.Logger = hclog.New(&hclog.LoggerOptions{Name: "raft", Level: hclog.Info, DisableTime: true, Output: debugWriter{in.cfg.Log}})
@@ -125,7 +127,8 @@ func (w debugWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// close stops the instance and waits for it. It returns the first reason to stop.
+// close stops the instance and waits for it. It returns the first cause for which the
+// instance was stopped.
 func (in *instance) close() error {
 	in.stop(ErrClosed)
 	in.tasks.Wait()
@@ -149,7 +152,8 @@ func (in *instance) watch() {
 			in.stop(in.disk.store.Problem())
 		case <-in.ctx.Done():
 		}
-		// A leader goes on sending heartbeats while its disk hangs, so nobody replaces it.
+		// Stop a leader whose disk hangs. It would go on sending heartbeats, so no other
+		// node would replace it.
 		if in.isStalled() && in.leadingTerm() != 0 && !isOnlyVoter(in.servers(), in.id.serverID()) {
 			in.stop(errStalled)
 		}
@@ -266,8 +270,8 @@ func (in *instance) snapshot() error {
 	return in.raft.Snapshot().Error()
 }
 
-// measureTail returns how many of the newest entries above floor fit into limit bytes, and
-// the bytes of those entries and of the one that no longer fits.
+// measureTail counts how many of the newest entries, with an index above floor, fit into
+// limit bytes. size is their total size, including the first entry that doesn't fit.
 func (in *instance) measureTail(floor uint64, limit int64) (entries uint64, size int64) {
 	for index := in.raft.LastIndex(); index > floor; index-- {
 		var e raft.Log

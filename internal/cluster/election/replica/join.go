@@ -18,7 +18,8 @@ const (
 	// pollInterval is how often a leader, or a node without a leader, asks the other nodes
 	// for their state.
 	pollInterval = time.Second
-	// strangersEvery is how many rounds pass before a leader also asks the non-members.
+	// strangersEvery is the number of polling rounds after which a leader also polls the
+	// seeds and former members.
 	strangersEvery = 3
 )
 
@@ -67,7 +68,8 @@ func (r *Replica) gather(ctx context.Context, addresses []string) answers {
 	return a
 }
 
-// leaderAddress returns the newest leader that the answers name and that id may follow.
+// leaderAddress returns the address of the newest leader named in the answers, among those
+// that the node id may follow.
 func leaderAddress(id identity, a answers) string {
 	var best report
 	for _, peer := range a.reports {
@@ -91,7 +93,8 @@ func (r *Replica) poll(ctx context.Context) {
 		leads, delay := in.leading() != nil, pollInterval
 		var a answers
 		problem := ""
-		// A removed witness keeps asking, because no master can invite it.
+		// A removed node stops polling until a master invites it again. A witness can't be
+		// invited, so it keeps polling.
 		retired := id.Removed && !id.Witness
 		if !retired && (leads || !following) && !r.disbanded.Load() {
 			a = r.gather(ctx, r.contacts(!leads || round%strangersEvery == 0))
@@ -234,7 +237,8 @@ func (r *Replica) join(ctx context.Context, id identity, address string) error {
 	})
 }
 
-// becomeRemoved deletes the node's copy of the ledger, if it still has the given ID.
+// becomeRemoved marks this node as removed and deletes its copy of the ledger. It does
+// nothing if the node's ID is no longer target.
 func (r *Replica) becomeRemoved(ctx context.Context, target raft.ServerID) error {
 	return r.do(ctx, func(id identity) error {
 		if id.serverID() != target || id.Removed {

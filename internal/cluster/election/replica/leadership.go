@@ -55,9 +55,9 @@ func newLeadership(in *instance, term uint64) *leadership {
 	return l
 }
 
-// propose appends an entry, unless ctx has ended. The channel is closed when the entry is
-// applied. If that doesn't happen, the leadership ends. Raft's futures are of no use here,
-// because they can hang at shutdown.
+// propose appends an entry to the log, unless ctx has ended. The returned channel is closed
+// when the entry is applied; if it never is, the leadership ends. propose doesn't use
+// raft's futures, because they can hang at shutdown.
 func (l *leadership) propose(ctx context.Context, kind entryKind, changes []ledger.Change) (<-chan struct{}, error) {
 	l.mu.Lock()
 	if ctx.Err() != nil {
@@ -111,9 +111,9 @@ func (l *leadership) commit(kind entryKind, changes ...ledger.Change) error {
 	return l.await(applied)
 }
 
-// announce tells the followers at once what is committed, with an empty entry.
+// announce appends an empty entry, so that the followers learn the commit index at once.
 func (l *leadership) announce() {
-	_, _ = l.propose(l.ctx, kindChange, nil) // fails only if there are no followers to tell
+	_, _ = l.propose(l.ctx, kindChange, nil) // fails only if the leadership has ended
 }
 
 func (l *leadership) isIdle() bool {
@@ -205,7 +205,7 @@ func (l *leadership) reason() string {
 func (l *leadership) passOn(reason string) bool {
 	if l.in.id.Witness {
 		for l.handOver(l.ctx, "", reason) != nil && lifecycle.Sleep(l.ctx, retryDelay) {
-			continue // until a standby is back
+			continue // a witness can't be the master, so retry until a standby takes over
 		}
 		return false
 	}

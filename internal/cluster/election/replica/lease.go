@@ -21,14 +21,15 @@ type Lease struct {
 	end context.CancelCauseFunc
 
 	mu sync.Mutex
-	// Empty commits share entries: at most one is under way, and the callers that arrive
-	// meanwhile wait for the next.
+	// Empty commits are batched: at most one empty entry is in flight (confirming), and
+	// callers that arrive meanwhile share the following one (next).
 	confirming, next *confirmation
 }
 
 var _ ledger.Lease = (*Lease)(nil)
 
-// confirmation is the result of an empty entry.
+// confirmation is the result of committing an empty entry, which proves that this node
+// still leads.
 type confirmation struct {
 	done chan struct{}
 	err  error
@@ -74,8 +75,8 @@ type termEnded struct{ error }
 
 func (e termEnded) Unwrap() []error { return []error{e.error, ledger.ErrDeposed} }
 
-// Ready tells the Replica that the caller has adopted all tables. No node can join before
-// the first master has called it.
+// Ready tells the Replica that the caller has loaded or imported all tables. No node can
+// join before the cluster's first master has called it.
 func (s *Lease) Ready() {
 	s.l.ready.Store(true)
 	wakeup.Notify(s.l.wake)

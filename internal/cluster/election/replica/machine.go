@@ -23,14 +23,14 @@ type machine struct {
 	onEntry  func(term, sequence uint64) // called after an entry has taken effect
 	onError  func(error)                 // called for an entry that can't be read
 	notable  chan<- struct{}             // woken when the members or this package's tables change
-	newWants chan struct{}               // woken when wanted grows
+	newWants chan struct{}               // woken when the set "wanted" grows
 
 	mu         sync.RWMutex
 	tables     *tables
 	configured uint64                   // the index of the last change of members applied
 	wanted     map[manifest.Digest]bool // contents that this node may lack
-	changes    []Change                 // tableChanges, decoded and sorted
-	err        error                    // stops the machine at an entry that it can't read
+	changes    []Change                 // the records of tableChanges, decoded and sorted
+	err        error                    // set at an unreadable entry; no later entry is applied
 }
 
 // Apply implements raft.FSM.
@@ -166,7 +166,8 @@ func (m *machine) history() []Change {
 	return m.changes
 }
 
-// named returns the contents that records refer to, and drops all others from m.wanted.
+// named returns the digests of all contents that a record refers to, and removes all other
+// digests from m.wanted.
 func (m *machine) named() map[manifest.Digest]bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

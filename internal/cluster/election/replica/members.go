@@ -17,8 +17,9 @@ import (
 
 const (
 	maxMembers = 9
-	// fewestVoters is the smallest number of voters, above one, that survives a failure.
-	// Two voters would stop whenever either of them does.
+	// fewestVoters is the smallest number of voters that survives the failure of one.
+	// Smaller clusters have a single voter, because with two the failure of either would
+	// stop the cluster.
 	fewestVoters = 3
 	// spreadTimeout limits how long a change of the voters holds up commits with contents.
 	// The members normally have all contents already.
@@ -31,7 +32,7 @@ var (
 )
 
 // changeMembers makes one change of raft's configuration, and waits until it is applied.
-// The caller holds the turn.
+// The caller holds the lock l.turn.
 func (l *leadership) changeMembers(submit func(*raft.Raft)) error {
 	if l.ctx.Err() != nil {
 		return ledger.ErrDeposed
@@ -41,15 +42,14 @@ func (l *leadership) changeMembers(submit func(*raft.Raft)) error {
 	ctx, cancel := context.WithTimeout(l.ctx, writeTimeout)
 	defer cancel()
 	if l.waitFor(ctx, checkInterval, func() bool { return l.in.machine.lastConfigured() > before }) != nil {
-		l.callElection("a change of the members timed out") // the next term settles the outcome
+		l.callElection("a change of the members timed out") // the next leader commits or discards the change
 		return ledger.ErrDeposed
 	}
 	return nil
 }
 
-// changeVoters is changeMembers for a change after which the contents may no longer be on a
-// majority. It first copies them to a majority of the given holders, one of which is this
-// node.
+// changeVoters is like changeMembers, but keeps the contents on a majority of the voters:
+// it first copies them to a majority of holders, which must include this node.
 func (l *leadership) changeVoters(ctx context.Context, holders []server, submit func(*raft.Raft)) error {
 	if err := l.acquire(ctx, l.voters); err != nil {
 		return err
@@ -79,7 +79,9 @@ func (l *leadership) makeVoter(ctx context.Context, s server) error {
 
 func (l *leadership) drop(ctx context.Context, s server) error {
 	holders := slices.DeleteFunc(votersOf(l.in.servers()), withID(s.ID))
-	if !s.Voter || len(holders) < fewestVoters { // with two voters, each is part of every majority
+	// This node's own copy suffices if the voters don't change, or if at most two remain,
+	// because every majority then includes this node.
+	if !s.Voter || len(holders) < fewestVoters {
 		holders = []server{{ID: l.in.id.serverID()}}
 	}
 	return l.changeVoters(ctx, holders, func(r *raft.Raft) { r.RemoveServer(s.ID, 0, writeTimeout) })
@@ -109,8 +111,8 @@ func (l *leadership) admit(ctx context.Context, node report) (err error) {
 	case old.ID == node.ID && old.Address == node.Address:
 		return nil
 	case old.ID != node.ID && l.in.machine.has(tableRemoved, name):
-		// The node will delete its log, so its removal from the configuration must be
-		// committed first.
+		// A removed node deletes its log when it gets errRemoved. First commit an empty
+		// entry, to be sure that the configuration without that node is committed.
 		return cmp.Or(l.commit(kindChange), errRemoved)
 	case !l.in.machine.has(tableCluster, keyReady):
 		return errNotReady
@@ -127,7 +129,7 @@ func (l *leadership) admit(ctx context.Context, node report) (err error) {
 			return err
 		}
 	}
-	// A voter keeps its vote.
+	// If the node is a voter already, AddNonvoter only updates its address.
 	if err := l.changeMembers(func(r *raft.Raft) { r.AddNonvoter(node.ID, raft.ServerAddress(node.Address), 0, writeTimeout) }); err != nil {
 		return err
 	}
@@ -231,7 +233,7 @@ func (l *leadership) remove(ctx context.Context, name string) error {
 	l.in.cfg.Log.Info(fmt.Sprintf("Node %s was removed from the masters", name))
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	// A node that misses this learns it when it asks to join.
+	// Ignore a failure: the node then learns of its removal when it next asks to join.
 	_, _ = l.in.r.ask(ctx, s.Address, controlRequest{Op: opRemoved, Node: report{ID: s.ID}})
 	l.adjustMembers(ctx)
 	return nil
@@ -246,7 +248,8 @@ func (l *leadership) expel(ctx context.Context, s server) error {
 	if !known {
 		return ledger.ErrDeposed // the members have changed meanwhile, so the caller retries
 	}
-	// A new leader has yet to hear from the others.
+	// Wait briefly before refusing: a new leader may not have heard from the other members
+	// yet.
 	waiting, cancel := context.WithTimeout(ctx, l.in.cfg.Timeout)
 	defer cancel()
 	if l.waitFor(waiting, 10*checkInterval, func() bool { return l.checkMajorityWithout(s) == nil }) != nil {

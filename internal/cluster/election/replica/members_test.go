@@ -123,7 +123,7 @@ func TestRemove_LastsUntilRejoin(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		_, lease := c.master()
 		c.put(lease, "1")
-		check.Must(c.t, c.nodes["b"].Remove(t.Context(), "a")) // the master
+		check.Must(c.t, c.nodes["b"].Remove(t.Context(), "a")) // a is the master
 		if s := c.nodes["a"].Status(); !s.Removed || len(c.nodes["a"].keys()) > 0 {
 			t.Errorf("the removed node: %+v", s)
 		}
@@ -178,7 +178,8 @@ func TestCommand_WithoutAMaster(t *testing.T) {
 	})
 }
 
-// The master may die between recording a removal and changing the members.
+// A removal is recorded in the ledger before raft's configuration changes, and the master
+// may die in between. The removed node must keep its log while it is still a voter.
 func TestRemove_NodeKeepsItsLogWhileItVotes(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
@@ -200,7 +201,8 @@ func TestHandOver_SecondOfTwoGetsTheContentsOfCommitsUnderWay(t *testing.T) {
 		a, lease := c.master()
 		b := c.nodes["b"]
 		check.Must(c.t, b.WaitMember(t.Context(), "b"))
-		// The commit comes after the master has seen that b has caught up.
+		// Simulate a race: the master has found b up to date, but commits a file before it
+		// makes b a voter.
 		c.preventFetches([]string{"b"}, one)
 		check.Must(c.t, c.putFile(lease, "file"))
 		target, _ := findServer(a.instance().servers(), withName("b"))
@@ -217,7 +219,8 @@ func TestHandOver_SecondOfTwoGetsTheContentsOfCommitsUnderWay(t *testing.T) {
 func TestCommit_SpreadsContentsAgainForNewVoters(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
-		// The commit begins with three voters, and ends with five.
+		// Block the commit on b's disk, so that it begins with three voters and ends with
+		// five.
 		joined := make(chan struct{})
 		c.nodes["b"].setFault(func(op string) error {
 			if op == content.OpSync {

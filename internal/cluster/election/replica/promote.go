@@ -13,16 +13,16 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// termGap is how far a new lineage skips ahead. Workers follow the highest term, and the
-// old lineage may hold more elections before the two meet.
+// termGap is how many terms a new lineage skips. Workers follow the master with the highest
+// term, so the new lineage must stay ahead even if the old one holds more elections.
 const termGap = 1000
 
 var errNoLedger = errors.New("no node that answers has a copy of the ledger; start one that has, or restore a backup")
 
 // survivors describes the nodes that answer while there is no master.
 type survivors struct {
-	lineage lineage  // the highest
-	term    uint64   // the highest
+	lineage lineage  // the highest lineage among the answers
+	term    uint64   // the highest term among the answers
 	others  []server // the other nodes of that lineage
 	newest  report   // the one of them with the newest log; LastIndex is 0 if none has a log
 }
@@ -104,7 +104,8 @@ func (r *Replica) Promote(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// If no node has a content, the first master replaces it with its own copy of the file.
+	// Tolerate contents that no node has: the first master replaces them with its own
+	// copies of the files.
 	if err := r.fetchFrom(ctx, s.others, digests(t.all())); err != nil && !errors.Is(err, content.ErrMissing) {
 		return fmt.Errorf("copy replicated files from %w; try again, or stop that node to do without them", err)
 	}
@@ -170,7 +171,7 @@ func (r *Replica) exportTables() (digest, error) {
 	return d, r.contents.Put(d, &encoded)
 }
 
-// importTables asks another node for exportTables, and fetches the result.
+// importTables makes another node run exportTables, and fetches the exported tables.
 func (r *Replica) importTables(ctx context.Context, from server) (t *tables, err error) {
 	asking, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()

@@ -33,8 +33,8 @@ const (
 	ConditionMemberDown = "masters-member-down"
 )
 
-// patience is how long a state must last before it counts as a problem. An election, a
-// restart of a member or the first start of a cluster takes less.
+// patience is how long a bad state must last before it is reported as a problem. It is
+// longer than an election, a member's restart or a cluster's first start.
 const patience = 5 * time.Second
 
 // shown is the state that the node has last published.
@@ -43,7 +43,7 @@ type shown struct {
 	announced  uint64    // the last term whose master was logged
 	lost       time.Time // since when the node has had no master
 	lostReason string
-	warned     bool // about the missing master
+	warned     bool // the missing master has been logged
 	problem    string
 	down       []string // the members that were last reported as silent
 }
@@ -107,7 +107,9 @@ func (r *Replica) raiseConditions(now *shown) {
 	s, board := now.status, r.cfg.Health
 	active := !s.Removed && !r.disbanded.Load() && !isClosed(r.stopped)
 	orphaned := active && s.Master == "" && time.Since(now.lost) >= patience
-	if orphaned && (s.Problem == "" || !s.IsLeftOut()) { // a left-out node can't tell whether the others have a master
+	// Don't warn if this node's own problem keeps it out: the other nodes may well have a
+	// master.
+	if orphaned && (s.Problem == "" || !s.IsLeftOut()) {
 		const detail = "No master is elected: agents connect and events become alerts, but nobody can enrol or change anything"
 		const remedy = "Start the other master-eligible nodes; if a majority is lost for good, see 'testudo ctl masters promote --help'"
 		board.Raise(ConditionNoMaster, status.Warning, detail+".", remedy+".")

@@ -83,7 +83,8 @@ func TestSnapshot_ReplacesALogOfTheSameLength(t *testing.T) {
 	})
 }
 
-// The node would otherwise accept the entries after it, and raft would panic at the gap.
+// A node must stop raft if it can't load a snapshot. Otherwise it would accept the entries
+// after the snapshot, and raft would panic at the gap.
 func TestSnapshot_ThatCantBeLoadedStopsRaft(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, b := c.nodes["a"], c.nodes["b"]
@@ -97,7 +98,9 @@ func TestSnapshot_ThatCantBeLoadedStopsRaft(t *testing.T) {
 	})
 }
 
-// Raft saves a vote in two writes, and repeats a saved vote without comparing the logs.
+// Raft saves a vote's term and its candidate in two writes. A crash in between must not
+// turn into a vote for the previous candidate, which raft would grant without comparing the
+// logs.
 func TestVote_InterruptedOneIsNotForTheLastCandidate(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, b := c.nodes["a"], c.nodes["b"]

@@ -40,7 +40,9 @@ func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Re
 // deliver passes a request to raft's main goroutine and waits for the response.
 func (in *instance) deliver(command any, body io.Reader) raftResponse {
 	ctx := in.ctx
-	if body == nil { // raft must finish reading a body before the connection is used again
+	// Use a timeout only without a body: raft must finish reading a body before the
+	// connection is reused.
+	if body == nil {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, writeTimeout)
 		defer cancel()
@@ -52,7 +54,9 @@ func (in *instance) deliver(command any, body io.Reader) raftResponse {
 	}
 	select {
 	case response := <-responses:
-		if in.ctx.Err() == nil { // a stopping instance saves no more terms
+		// Drop the response if the instance is stopping, because its term may not have been
+		// saved.
+		if in.ctx.Err() == nil {
 			return flatten(response)
 		}
 	case <-ctx.Done():
@@ -94,13 +98,14 @@ func (in *instance) answerHeartbeat(a *raft.AppendEntriesRequest) bool {
 
 // fitAppend rewrites a request into an equivalent one that raft handles correctly.
 func (in *instance) fitAppend(a *raft.AppendEntriesRequest) {
-	// Otherwise raft would also apply this node's entries beyond the request, which haven't
-	// been compared with the leader's.
+	// Cap the commit index at the request's last entry. Otherwise raft would also apply
+	// this node's later entries, which haven't been compared with the leader's.
 	last := a.PrevLogEntry + uint64(len(a.Entries))
 	a.LeaderCommitIndex = min(a.LeaderCommitIndex, last)
 
-	// Raft would reject a request that begins inside the snapshot, because it can't compare
-	// the entries. They are committed, so they match. Index 0 makes raft skip the comparison.
+	// Drop the entries that the snapshot covers: raft can't compare them and would reject
+	// the request. They are committed, so they are known to match. A previous index of 0
+	// makes raft skip the comparison.
 	if snapshot := in.disk.snapshots.latest(); a.PrevLogEntry <= snapshot.Index {
 		a.Entries = a.Entries[min(snapshot.Index, last)-a.PrevLogEntry:]
 		a.PrevLogEntry, a.PrevLogTerm = 0, 0
@@ -108,8 +113,9 @@ func (in *instance) fitAppend(a *raft.AppendEntriesRequest) {
 }
 
 func (in *instance) receiveSnapshot(s *raft.InstallSnapshotRequest, body *io.LimitedReader) raftResponse {
-	// Installing a snapshot deletes the log. If the log reaches further, that would lose
-	// entries which this node has acknowledged.
+	// Acknowledge the snapshot without installing it if this node already has its last
+	// entry. Installing would delete the log, including later entries that this node has
+	// acknowledged.
 	if s.LastLogIndex <= in.disk.snapshots.latest().Index || in.disk.hasEntry(s.LastLogIndex, s.LastLogTerm) {
 		if _, err := io.Copy(io.Discard, body); err != nil {
 			return raftResponse{Error: err.Error()}
@@ -120,12 +126,12 @@ func (in *instance) receiveSnapshot(s *raft.InstallSnapshotRequest, body *io.Lim
 	switch {
 	case in.ctx.Err() != nil: // raft may still be reading the body
 	case response.Error != "" && body.N == 0:
-		// All bytes have arrived, so the fault is this node's. If it has saved the snapshot
-		// but not loaded it, raft would panic at the next entry.
+		// All bytes have arrived, so the fault is local. Stop raft: if the snapshot was
+		// saved but not loaded, raft would panic at the next entry.
 		in.stop(fmt.Errorf("can't install the master's snapshot: %s", response.Error))
 	case response.Success && in.lastLogged("index") >= s.LastLogIndex:
-		// Raft still counts the uncommitted entries that it has just deleted, and would
-		// reject their replacements for ever.
+		// Restart raft. It still remembers the uncommitted entries that it has just
+		// deleted, and would reject their replacements for ever.
 		in.stop(errReload)
 	}
 	return response

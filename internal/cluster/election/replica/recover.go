@@ -63,8 +63,8 @@ func (r *Replica) readNewest(id identity) (t *tables, term uint64, err error) {
 	return t, term, err
 }
 
-// giveWay ends this node's lineage in favour of the peer's. It saves the old state as a
-// backup, because that may hold changes which the new lineage lacks.
+// giveWay abandons this node's lineage for the peer's. It first saves the old state as a
+// backup, because that state may hold changes which the new lineage lacks.
 func (r *Replica) giveWay(ctx context.Context, met identity, peer report) error {
 	return r.do(ctx, func(id identity) error {
 		if id.Serial != met.Serial {
@@ -92,7 +92,8 @@ func (r *Replica) giveWay(ctx context.Context, met identity, peer report) error 
 	})
 }
 
-// stayOut keeps a superseded lineage from running again while the node can't leave it.
+// stayOut handles a failure of giveWay. It keeps raft from restarting in the superseded
+// lineage, and returns err with an explanation.
 func (r *Replica) stayOut(err error) error {
 	id, _ := r.current()
 	r.superseded = id.Serial
@@ -139,7 +140,9 @@ func (r *Replica) Disband() error {
 		r.id = id.successor(lineage{})
 		r.mu.Unlock()
 		r.refresh()
-		entries, err := os.ReadDir(r.cfg.Dir) // the node's account may lack permission to remove the directory itself
+		// Empty the directory first: the node's account may lack permission to remove the
+		// directory itself.
+		entries, err := os.ReadDir(r.cfg.Dir)
 		for _, entry := range entries {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(r.cfg.Dir, entry.Name())))
 		}

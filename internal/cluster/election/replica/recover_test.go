@@ -297,7 +297,8 @@ func TestCompaction_OldMasterGetsASnapshot(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
 		check.Must(c.t, c.putFile(lease, "file"))
-		// Its log ends up longer than the new master's, with entries that were never committed.
+		// Isolate a and fill its log with uncommitted entries, so that it gets longer than
+		// the new master's.
 		c.isolate("a", true)
 		for range 50 {
 			go lease.Commit(t.Context(), ledger.Put(ledger.Keys, "lost", nil))

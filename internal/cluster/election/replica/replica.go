@@ -36,7 +36,7 @@ type Replica struct {
 	control  *client
 
 	jobs       chan func()   // for the goroutine of Run, which alone changes the identity
-	saveNow    chan struct{} // the members differ from the identity's copy
+	saveNow    chan struct{} // signalled when raft's members differ from the copy in the identity
 	pollNow    chan struct{}
 	stopped    chan struct{} // closed when Run returns
 	hasRun     atomic.Bool
@@ -44,7 +44,7 @@ type Replica struct {
 	ailing     atomic.Bool // see SetStoresFailing
 	refreshing sync.Mutex  // orders the calls of refresh
 
-	// These belong to the goroutine of Run.
+	// Only the goroutine of Run uses these fields.
 	reason     string // why the next instance calls an election
 	superseded string // the serial of an identity that must not run again
 
@@ -55,7 +55,7 @@ type Replica struct {
 	id          identity
 	in          *instance // nil while raft isn't running
 	seeds       []string
-	answers     answers // of the last round of poll
+	answers     answers // results of the last polling round
 	joinProblem string
 	diskProblem string
 	unfit       string
@@ -103,7 +103,8 @@ func Open(cfg Config) (*Replica, error) {
 			err = r.setAside(err)
 		}
 	}
-	// Run retries after other errors, such as a full disk.
+	// Fail only for errors that need an operator. Run retries after the others, such as a
+	// full disk.
 	if errors.Is(err, errNoCopy) || errors.Is(err, os.ErrPermission) {
 		return nil, err
 	}
@@ -254,7 +255,8 @@ func (r *Replica) stopInstance() (cause error) {
 	return cause
 }
 
-// noteStop shows why raft isn't running. A hung disk can delay its shutdown for long.
+// noteStop logs and publishes why raft stopped. It doesn't wait for raft's shutdown, which
+// a hung disk can delay for a long time.
 func (r *Replica) noteStop(cause error) {
 	if isFailure(cause) && !errors.Is(cause, logstore.ErrDamaged) {
 		r.mu.Lock()
@@ -347,8 +349,9 @@ func (r *Replica) replace(next identity, t *tables, term uint64) error {
 	return nil
 }
 
-// halt closes the node's log. Unless the identity changes, supervise reopens it. If the
-// stopped instance had failed, the same failure then shows again.
+// halt stops raft and closes the node's log. Unless the identity changes, supervise reopens
+// the log. halt ignores an earlier failure of the instance, because reopening runs into it
+// again.
 func (r *Replica) halt() error {
 	_ = r.stopInstance()
 	return r.closeOpened()

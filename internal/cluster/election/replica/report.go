@@ -20,9 +20,9 @@ type report struct {
 	Ailing   bool // see Replica.SetStoresFailing
 
 	Term                         uint64
-	Leader                       string // its address, if one is known
+	Leader                       string // the leader's address, if known
 	LastTerm, LastIndex, Applied uint64
-	Missing                      int // contents that it lacks
+	Missing                      int // number of contents that the node lacks
 	LastContact, Now             time.Time
 }
 
@@ -87,8 +87,9 @@ func (r *Replica) Survey(ctx context.Context) Status {
 	return r.status(r.gather(ctx, r.contacts(false)))
 }
 
-// Changed returns a channel that is closed when the node's state, lineage, term or problem,
-// the master, the majority or the list of members next changes. Call it before Status.
+// Changed returns a channel that is closed at the next change of Status: of its state,
+// lineage, term, problem, master, majority or members. Call it before Status, so that no
+// change is missed.
 func (r *Replica) Changed() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -144,7 +145,7 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 		if leader, _ := in.leader(); leader.ID == s.ID {
 			m.Reachable = true
 		}
-		if l != nil && s.ID != self.ID { // the leader knows more recent figures
+		if l != nil && s.ID != self.ID { // the leader has fresher figures from its own requests
 			f := in.transport.follower(s.ID, l.term)
 			m.Reachable = in.transport.isReachable(s.ID, l.term) || answered && peer.Problem != ""
 			if !f.contact.IsZero() {

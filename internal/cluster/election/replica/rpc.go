@@ -58,7 +58,8 @@ func (s *stream) Read(p []byte) (int, error) {
 	return s.reader.Read(p)
 }
 
-// close ignores the error, because all data that matters was acknowledged or is sent again.
+// close closes the connection. It ignores the error, because unacknowledged data is sent
+// again anyway.
 func (s *stream) close() { _ = s.conn.Close() }
 
 // client sends requests of one protocol, and keeps its connections for reuse.
@@ -78,7 +79,9 @@ func newClient(network Network, protocol string) *client {
 // call sends a request, followed by body unless that is nil, and waits for the response.
 // The request may arrive twice.
 func (c *client) call(ctx context.Context, address string, request, response any, body io.Reader) error {
-	// An unused connection may be from before the peer's restart. A body can't be sent twice.
+	// Try a pooled connection first, and dial anew if it fails: the peer may have
+	// restarted. A request with a body can't be retried, so it always gets a new
+	// connection.
 	if body == nil {
 		if s := c.take(address); s != nil {
 			err := c.exchange(ctx, address, s, request, response, nil)

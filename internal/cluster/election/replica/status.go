@@ -42,8 +42,8 @@ type Status struct {
 	Removed bool   `json:"removed,omitempty"` // the node stays a plain worker until Replica.Rejoin
 }
 
-// IsLeftOut reports whether the node lacks a master because of its own state: it hasn't
-// joined, or a problem keeps it from following a master that is reachable.
+// IsLeftOut reports whether this node has no master for a local reason: it hasn't joined
+// yet, or a problem keeps it from following a reachable master.
 func (s Status) IsLeftOut() bool {
 	leads := func(m Member) bool { return m.State == StateMaster }
 	return s.Master == "" && (s.State == StateJoining || s.Problem != "" && slices.ContainsFunc(s.Members, leads))
@@ -64,8 +64,8 @@ type Member struct {
 	Voter   bool   `json:"voter"`
 	Witness bool   `json:"witness,omitempty"`
 
-	// The other fields are known for the node itself, at the master, and after
-	// Replica.Survey. State is empty if they aren't known or the member doesn't answer.
+	// The remaining fields are filled in only for this node itself, on the master, and by
+	// Replica.Survey. State is empty if they are unknown or the member doesn't answer.
 	State       State     `json:"state,omitempty"`
 	Reachable   bool      `json:"reachable"`
 	Lineage     uint64    `json:"lineage,omitempty"`

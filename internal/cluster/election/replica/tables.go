@@ -41,7 +41,7 @@ var errTables = errors.New("the tables are malformed or come from a later releas
 // tables is the replicated state. It isn't safe for concurrent use.
 type tables struct {
 	lineage uint64
-	index   uint64 // of the last entry applied
+	index   uint64 // index of the last entry applied
 	records map[ledger.Table]map[string]ledger.Record
 }
 
@@ -158,7 +158,7 @@ func (t *tables) all() iter.Seq[ledger.Change] {
 	}
 }
 
-// digests returns the contents that changes name, each once.
+// digests returns the distinct digests of the contents that the changes refer to.
 func digests(changes iter.Seq[ledger.Change]) []manifest.Digest {
 	var set map[manifest.Digest]bool
 	for c := range changes {
@@ -173,8 +173,9 @@ func digests(changes iter.Seq[ledger.Change]) []manifest.Digest {
 	return slices.Collect(maps.Keys(set))
 }
 
-// dropIncomplete empties each table that refers to a content that this node lacks, so that
-// a backup is complete. The master that restores it imports such a table from its files.
+// dropIncomplete empties each table that refers to a content missing on this node, so that
+// a backup has no dangling references. The master that restores the backup imports those
+// tables from its own files.
 func (t *tables) dropIncomplete(has func(manifest.Digest) bool) {
 	t.discardStaged()
 	var dropped []ledger.Table

@@ -15,8 +15,8 @@ import (
 const (
 	// maxBatch limits the bytes of the entries in one request, unless it has only one.
 	maxBatch = 4 << 20
-	// heartbeatInterval is the time between two heartbeats to one follower. Raft would send
-	// twice as many, and they are most of what an idle cluster costs.
+	// heartbeatInterval is the time between two heartbeats to one follower. It halves
+	// raft's own rate, because heartbeats are the main cost of an idle cluster.
 	heartbeatInterval = 120 * time.Millisecond
 	// callTimeout limits a heartbeat, a vote or a question about a node's state.
 	callTimeout = 2 * time.Second
@@ -28,8 +28,8 @@ const (
 
 // raftRequest carries one of raft's requests.
 type raftRequest struct {
-	// Only the node with this ID and lineage may answer. Another one at the same address
-	// has a different log.
+	// Only the node with this ID and lineage may answer. A different node at the same
+	// address would have a different log.
 	To      raft.ServerID
 	Lineage lineage
 
@@ -42,7 +42,7 @@ type raftRequest struct {
 
 // takeOver asks a node to call an election at once.
 type takeOver struct {
-	Term   uint64 // the sender's; a late request has no effect
+	Term   uint64 // the sender's term; the request is ignored in any other term
 	Reason string
 }
 
@@ -69,7 +69,7 @@ type transport struct {
 // follower is what a leader knows of another member.
 type follower struct {
 	term    uint64
-	contact time.Time // of its last answer to a heartbeat
+	contact time.Time // time of its last answer to a heartbeat
 	match   uint64    // its log equals the leader's up to this index
 
 	// ctx ends when a heartbeat fails, so that a long request doesn't wait for a dead peer.
@@ -167,8 +167,8 @@ func (t *transport) sendEntries(id raft.ServerID, address raft.ServerAddress, ar
 		}
 		size += len(e.Data)
 	}
-	// The first attempt is short, because one connection can die silently while the
-	// heartbeats use another. The later ones allow for a slow disk.
+	// The first attempt has a short timeout, because its connection may have died silently
+	// while heartbeats use another. Later attempts wait longer, to allow for a slow disk.
 	for timeout := callTimeout; ; timeout = min(2*timeout, writeTimeout) {
 		ctx := t.follower(id, args.Term).ctx
 		response, err := t.call(ctx, timeout+transferTime(int64(size)), address, raftRequest{To: id, Append: args}, nil)
@@ -181,9 +181,9 @@ func (t *transport) sendEntries(id raft.ServerID, address raft.ServerAddress, ar
 	}
 }
 
-// awaitContact waits until a follower answers a heartbeat after since. If requests to a
-// dead follower failed instead, raft would pause for up to 10 s when it returns.
-// awaitContact returns false if the term or the membership ends first.
+// awaitContact waits until a follower answers a heartbeat after since. It returns false if
+// the term or the follower's membership ends first. Requests to a dead follower wait here
+// instead of failing, because raft would back off for up to 10 s after failures.
 func (t *transport) awaitContact(id raft.ServerID, address raft.ServerAddress, term uint64, since time.Time) bool {
 	for !t.follower(id, term).contact.After(since) {
 		if !lifecycle.Sleep(t.in.ctx, retryDelay/2) {

@@ -103,7 +103,7 @@ func TestMaster_WithoutWorkers(t *testing.T) {
 	})
 }
 
-// A change counts as sent when every worker has it.
+// The master marks a change as sent only when every worker has stored it.
 func TestMaster_WaitsForAllWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, good, bad := newSource(), newSink(1), newSink(1)

@@ -69,7 +69,7 @@ type Master struct {
 // message.
 type message struct {
 	number       uint64
-	changes      *assignments      // with the checksum
+	changes      *assignments      // the changed assignments and the checksum
 	checksumOnly *assignments      // the message without its changes; nil if it has no checksum
 	digest       [sha256.Size]byte // hash of the changes; zero if there are none
 }
@@ -150,7 +150,9 @@ func (m *Master) arrived(c *workerLink) {
 	had, known := m.away[c.s.Name()]
 	c.setHistory(known, had < m.settled || !known && m.cfg.TookOver)
 	delete(m.away, c.s.Name())
-	for i := range m.open { // this worker must confirm them too; the next message repeats their changes
+	// The new worker must confirm the open messages too. It gets their changes with the
+	// next message.
+	for i := range m.open {
 		m.open[i].workers = append(slices.Clip(m.open[i].workers), c)
 	}
 }
@@ -195,7 +197,8 @@ func (m *Master) Run(ctx context.Context) error {
 	defer turn.Stop()
 	defer early.Stop()
 	early.Stop()
-	last, due := time.Now(), false // time of the last message; whether the timer "early" is running
+	// last is the time of the last message. due is true while the timer "early" runs.
+	last, due := time.Now(), false
 	var late lateRound
 	for {
 		select {
@@ -237,7 +240,9 @@ func (l *lateRound) record(done, early bool) {
 	switch {
 	case !done:
 		l.waits, l.early = true, early && (l.early || !l.waits)
-	case early && !l.early: // keep waiting: an extra message skips 4.7.5 workers, so the periodic one is still due
+	// Keep waiting: the postponed periodic message is still due, because an extra message
+	// skips 4.7.5 workers.
+	case early && !l.early:
 	default:
 		l.waits = false
 	}

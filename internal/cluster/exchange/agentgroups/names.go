@@ -12,11 +12,12 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// namedChunkBytes is the size at which a chunk with names is closed. The worker passes a
-// chunk to its database in one request of at most 64 KiB, and one agent can take 33 KiB.
+// namedChunkBytes is the size at which addNames starts a new chunk. The worker passes a
+// chunk to its database in one request of at most 64 KiB, and the last agent can add 33
+// KiB.
 const namedChunkBytes = 28 << 10
 
-// encoded is a list of chunks, encoded as the upload that a worker gets.
+// encoded is a list of chunks, encoded and ready for upload to a worker.
 type encoded struct {
 	text   []byte
 	chunks int
@@ -33,12 +34,13 @@ type assignments struct {
 	plain encoded
 
 	mu    sync.Mutex
-	named *encoded // nil until a worker has needed it
+	named *encoded // with the agents' names; built when a worker first needs it
 }
 
 func newAssignments(list [][]byte) *assignments { return &assignments{list: list, plain: encode(list)} }
 
-// formOf returns the assignments in the form that the worker needs.
+// formOf returns the encoded assignments for this worker. They include the agents' names
+// only for Wazuh releases that require them.
 func (c *workerLink) formOf(ctx context.Context, a *assignments) (encoded, error) {
 	if c.s.PeerIsTestudo() || !c.s.Release().HasNamesWithGroups() {
 		return a.plain, nil
@@ -55,8 +57,8 @@ func (c *workerLink) formOf(ctx context.Context, a *assignments) (encoded, error
 	return *a.named, nil
 }
 
-// addNames returns the chunks with each agent's name, in more chunks if necessary. It
-// leaves out agents that the database has lost meanwhile.
+// addNames adds each agent's name to the chunks, splitting them if they grow too large. It
+// leaves out agents that have been removed from the database meanwhile.
 func addNames(ctx context.Context, src Source, list [][]byte) (named [][]byte, err error) {
 	var data []byte
 	var last chunks.Groups
@@ -94,8 +96,8 @@ type namedEntry struct {
 	Groups []string `json:"groups"`
 }
 
-// chunkOf returns a chunk with the comma-separated entries, and with the checksum of sum
-// if that has one.
+// chunkOf builds a chunk from comma-separated JSON entries. If sum has a checksum, the
+// chunk includes it.
 func chunkOf(entries []byte, sum chunks.Groups) []byte {
 	hash := ""
 	switch {

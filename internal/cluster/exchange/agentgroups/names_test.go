@@ -37,7 +37,7 @@ func TestMaster_NamesAgentsForLaterWorkers(t *testing.T) {
 			m, _ := runMaster(t, src, delayed)
 			pairtest.ConnectAs(t, tt.version, "w1", tt.wazuh, pairtest.Of(m.Offer), pairtest.Of(NewWorker(WorkerConfig{}, dst).Offer))
 			pairtest.Quiet(5 * time.Second)
-			dst.set(1, "db") // only a full sync repairs this
+			dst.set(1, "db") // a local change, which only a full sync repairs
 			pairtest.Quiet(2 * time.Minute)
 			dst.same(t, src)
 			if src.left() > 0 || len(dst.lists) != 2 {

@@ -181,7 +181,9 @@ func (c *workerLink) send(ctx context.Context, msg *message) {
 	if ctx.Err() != nil {
 		return
 	}
-	missed := ok && c.m.settledAfter(c.newest()) && c.isBehind() // the master has moved on without this failing worker, which needs a full sync
+	// A worker that recovers from repeated failures needs a full sync if the master has
+	// marked changes as sent without it.
+	missed := ok && c.m.settledAfter(c.newest()) && c.isBehind()
 	c.mu.Lock()
 	c.last.Ended, c.last.Chunks = time.Now(), r.Chunks
 	if ok {
@@ -210,7 +212,7 @@ func (c *workerLink) transfer(ctx context.Context, log *slog.Logger, box *chunks
 		}
 		return r, false
 	}
-	box.Forget() // only one transfer runs at a time
+	box.Forget() // transfers run one at a time, so any unanswered upload is stale
 	sent, err := box.Send(ctx, c.s, form.text)
 	if err == nil {
 		r, err = sent.Wait(ctx, c.m.cfg.Patience)

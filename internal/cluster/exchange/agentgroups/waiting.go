@@ -105,8 +105,9 @@ func (r *waitingRoom) dropLocked(id agent.ID) {
 	}
 }
 
-// storeKnown stores the assignments whose agent and groups the database has, and returns
-// the others. It tries again if that fails: an agent or group may just have been removed.
+// storeKnown stores the assignments whose agent and groups exist in the database, and
+// returns the others. It makes up to three attempts, because an agent or group may be
+// removed between the lookup and the write.
 func (r *waitingRoom) storeKnown(ctx context.Context, all []entry) (early []entry, err error) {
 	for range 3 {
 		var ready []entry

@@ -145,7 +145,9 @@ func (c *masterLink) compare(ctx context.Context, log *slog.Logger, began time.T
 		log.Debug(fmt.Sprintf("The checksum of master (%s) and worker (%s) are different.", formatHash(c.masterSum.Hash), formatHash(ours)))
 	}
 	c.noteMismatch(ours)
-	if refused := c.inbox.Refused(); refused > c.refused { // a 4.7.5 master does not resend messages that we refused
+	// If we have refused a message, ask for a full sync at once: a 4.7.5 master doesn't
+	// resend it.
+	if refused := c.inbox.Refused(); refused > c.refused {
 		c.refused, c.mismatches = refused, max(c.mismatches, c.w.cfg.Mismatches)
 	}
 	log.Debug(fmt.Sprintf("Checksum comparison failed (%d/%d).", c.mismatches, c.w.cfg.Mismatches))
@@ -188,8 +190,8 @@ func (c *masterLink) ask(ctx context.Context, log *slog.Logger) {
 	log.Info("Sent request to obtain all agent-groups information from the master node.")
 }
 
-// resultPause delays the result of a full sync for a master that notes the start only after
-// it has read our reply.
+// resultPause delays our result of a full sync. Some Wazuh masters record the start of the
+// sync only after reading our first reply, and fail if the result arrives sooner.
 const resultPause = 100 * time.Millisecond
 
 // storeAll stores a full sync, and records which agents had different groups.
@@ -214,8 +216,8 @@ func (c *masterLink) explain(ctx context.Context, log *slog.Logger, began time.T
 	if c.diff.incomplete || len(r.Errors) > 0 && c.diff.count == 0 {
 		return
 	}
-	// Differences are normal after a start or a disconnection, and while agents are
-	// added or removed.
+	// Warn only about differences that persist. Others are normal after a start or a
+	// disconnection, and while agents are added or removed.
 	level := slog.LevelInfo
 	unexplained := c.diff.count > 0 && c.stableMismatches >= c.w.cfg.Mismatches
 	if c.asked && (unexplained || time.Since(c.unchanged) > fileDelay) {

@@ -16,21 +16,21 @@ import (
 
 const (
 	maxBacklog    = 64 << 20        // bytes
-	stateOverhead = 256             // bytes that a heldState costs beside its texts
+	stateOverhead = 256             // memory of a heldState in bytes, apart from its strings
 	retryPause    = 2 * time.Second // between two attempts to store the backlog
 	storeBatch    = 1000            // agents that are looked up at once
-	listBytes     = 60_000          // a request to an external wazuh-db holds 64 KiB
-	maxRefusals   = 8               // rows of one list that may fail before the database counts as failing
+	listBytes     = 60_000          // maximum size of one list; an external wazuh-db accepts 64 KiB per request
+	maxRefusals   = 8               // after this many failed rows of one list, assume that the database is down
 
-	// unknownTime is how long a complete row waits for the database to get its agent. After
-	// that the agent counts as removed.
+	// unknownTime is how long a complete row is kept for an agent that isn't in the
+	// database yet. After that the agent is assumed to be removed.
 	unknownTime = 3 * time.Minute
-	// failureTime is how long a state waits for a database that fails.
+	// failureTime is how long a state is kept for retries while the database fails.
 	failureTime = time.Hour
 )
 
-// backlog stores the states that workers report only once. It keeps those that the
-// database can't take yet, because it fails or doesn't have the agent, and retries them.
+// backlog writes agent states that a worker won't send again (Wazuh 4.13 and later). If the
+// database fails or doesn't have the agent yet, it keeps the state in memory and retries.
 type backlog struct {
 	sink     Sink
 	maxBytes int
@@ -42,12 +42,13 @@ type backlog struct {
 	tried time.Time
 }
 
-// heldState is an agent's newest complete row, and the newest update after it.
+// heldState is an agent's state that waits in the backlog: its newest complete row, and the
+// newest update after that row.
 type heldState struct {
 	id        agent.ID
 	row       *agentreport.Row
 	update    *agentreport.Update
-	isApplied bool      // the update is stored, and must be repeated only after the row
+	isApplied bool      // the update is stored, but must be reapplied once the row is
 	since     time.Time // when the row arrived, or the update if there is no row
 }
 
@@ -69,7 +70,9 @@ func (b *backlog) store(ctx context.Context, log *slog.Logger, rows []agentrepor
 	now := time.Now()
 	for batch := range slices.Chunk(rows, storeBatch) {
 		states := make([]heldState, len(batch))
-		for i, row := range batch { // copies, so that a held state doesn't keep the upload in memory
+		// Point to a copy of each row, so that a state in the backlog doesn't keep the
+		// whole upload in memory.
+		for i, row := range batch {
 			states[i] = heldState{id: row.ID, row: &row, since: now}
 		}
 		first = cmp.Or(first, b.storeNew(ctx, log, states))
@@ -84,7 +87,8 @@ func (b *backlog) store(ctx context.Context, log *slog.Logger, rows []agentrepor
 	return first
 }
 
-// storeNew writes states in place of the held ones. An update joins its agent's held row.
+// storeNew writes new states, which replace the same agents' states in the backlog. If the
+// new state is only an update, the agent's waiting row is kept.
 func (b *backlog) storeNew(ctx context.Context, log *slog.Logger, states []heldState) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -114,10 +118,12 @@ func (b *backlog) retry(ctx context.Context, log *slog.Logger) {
 	}
 }
 
-// storeLocked writes states to the database. Only states that need a retry stay in the backlog.
+// storeLocked writes states to the database. Only states that need a retry stay in the
+// backlog.
 //
-// It drops an unknown agent's update unless a row precedes it. The next keep-alive repeats
-// it, and it must not reach a new agent that gets the id of a removed one.
+// An update for an unknown agent is dropped, unless a complete row is waiting too. The next
+// keep-alive repeats the update anyway, and a kept one might be applied to a new agent that
+// reuses a removed agent's id.
 func (b *backlog) storeLocked(ctx context.Context, log *slog.Logger, states []heldState) error {
 	missing, failed, err := b.write(ctx, states)
 	expired := 0
@@ -180,8 +186,8 @@ func (b *backlog) write(ctx context.Context, states []heldState) (missing, faile
 	return missing, failed, cmp.Or(err, updateErr)
 }
 
-// writeRows returns the agents whose rows it couldn't store, and the first error. A database
-// stops at a row that it refuses, so the rows of a failed list are tried one by one.
+// writeRows stores rows, and returns the agents whose rows failed and the first error. It
+// retries a failed list row by row, because the database stops at the first bad row.
 func (b *backlog) writeRows(ctx context.Context, rows []agentreport.Row) (failed map[agent.ID]bool, first error) {
 	failed = make(map[agent.ID]bool)
 	for len(rows) > 0 {

@@ -22,7 +22,7 @@ import (
 // scripted is a Wazuh master whose answers a test chooses.
 type scripted struct {
 	mu       sync.Mutex
-	command  string // reports the result; "" for no report
+	command  string // the command that reports the result; "" sends no report
 	result   string
 	database func(ids []string) (string, error) // answers a lookup
 	uploads  []string
@@ -218,7 +218,8 @@ func TestMaster_ConvertsTheTimesOfObjects(t *testing.T) {
 	})
 }
 
-// A worker of 4.13 or later reports a complete row only once.
+// The master must keep a row that it can't store yet, because a worker of Wazuh 4.13 or
+// later sends each complete row only once.
 func TestMaster_KeepsWhatItCantStoreYet(t *testing.T) {
 	for _, c := range []struct {
 		name   string

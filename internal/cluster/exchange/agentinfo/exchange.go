@@ -47,8 +47,8 @@ type Source interface {
 	// ReportAll marks all agents of the node as pending, so that they are sent to the
 	// master.
 	ReportAll(ctx context.Context, node string) error
-	// ReportAgain keeps agents pending that the master couldn't store. Call it before the
-	// confirm function of their rows.
+	// ReportAgain marks agents that the master couldn't store, so that they stay pending.
+	// Call it before the confirm function that came with their rows.
 	ReportAgain(ctx context.Context, ids []agent.ID) error
 	// PendingInfo returns the rows of at most max pending agents, as JSON lists of
 	// about 64 kB. Call confirm when the master has stored them; agents that have

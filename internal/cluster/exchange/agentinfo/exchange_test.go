@@ -278,7 +278,8 @@ func TestMaster_Bounds(t *testing.T) {
 	})
 }
 
-// A 4.7.5 worker sends all agents in one upload, which may reach 60 MB.
+// The master must accept a very large upload: a 4.7.5 worker sends all agents at once,
+// which may reach 60 MB.
 func TestMaster_LargeString(t *testing.T) {
 	done := make(chan string, 1)
 	dst := new(collected)

@@ -22,13 +22,15 @@ const (
 
 // unknownAtMaster returns the agents in lists that a Wazuh master's database doesn't have.
 // Such a master may drop their rows silently
-// (docs/internals/agent-sync.md#when-a-row-counts-as-stored). An agent is looked up each
-// time, until the database has it. A Testudo master names such agents in its result.
+// (docs/internals/agent-sync.md#when-a-row-counts-as-stored). Agents that were found once
+// aren't looked up again. A Testudo master needs no lookup, because its result names the
+// unknown agents.
 func (c *masterLink) unknownAtMaster(ctx context.Context, log *slog.Logger, lists [][]byte) ([]agent.ID, error) {
 	if c.s.PeerIsTestudo() || c.w.cfg.Ask == nil {
 		return nil, nil
 	}
-	// In a list, a label of an unknown agent makes its chunk fail.
+	// Some releases fail a whole chunk if it has a label of an unknown agent. That failure
+	// is reported, so agents with labels then need no lookup.
 	labelsFail := !c.sendsObjects() && c.s.Release().RefusesOrphanLabels()
 	var doubtful []agent.ID
 	for _, list := range lists {

@@ -134,8 +134,8 @@ func (c *workerLink) storeBrief(ctx context.Context, log *slog.Logger, sink Brie
 	return r, err
 }
 
-// run keeps c in the master's map of connected workers until the session ends.
-// Meanwhile it retries the backlog.
+// run keeps c in the master's map of connected workers until the session ends. Meanwhile it
+// retries storing the agent states in the backlog.
 func (c *workerLink) run(ctx context.Context) {
 	name := c.s.Name()
 	c.m.mu.Lock()
@@ -187,7 +187,7 @@ func (c *workerLink) store(ctx context.Context, log *slog.Logger, list [][]byte)
 	var missing []agent.ID
 	r, err := c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
 		if c.s.PeerHas(session.FeatureAgents) {
-			rows, _ := agentreport.Split(chunk) // SetSyncInfo reports a malformed chunk
+			rows, _ := agentreport.Split(chunk) // ignore the error; SetSyncInfo reports a malformed chunk
 			some, err := c.m.sink.Missing(ctx, agentreport.IDs(rows))
 			if err != nil {
 				return err

@@ -12,9 +12,9 @@ import (
 // firstWindow is the assumed age of the updates in a session's first upload.
 const firstWindow = time.Minute
 
-// storeObject stores an upload in the form of Wazuh 4.13 and later
-// (docs/internals/agent-sync.md#the-object-of-413-and-later). Such a worker never repeats
-// a report, so the states that can't be stored yet go to the backlog.
+// storeObject stores an upload in the format of Wazuh 4.13 and later
+// (docs/internals/agent-sync.md#the-object-of-413-and-later). Such a worker never repeats a
+// report, so states that can't be stored yet are kept in the backlog for a retry.
 func (c *workerLink) storeObject(ctx context.Context, log *slog.Logger, text []byte) (chunks.Result, error) {
 	release, err := c.m.takeTurn(ctx)
 	if err != nil {
@@ -37,10 +37,10 @@ func (c *workerLink) storeObject(ctx context.Context, log *slog.Logger, text []b
 	return r, err
 }
 
-// stamp converts the times in object to our clock, and gives each update its node and time.
-// The worker reads its database after each permission, so an update is newer than the
-// second-last permission. stamp uses that earliest possible time, so that a late update
-// never looks newer than another node's report.
+// stamp converts the times in object to our clock, and sets each update's node and time.
+// Updates carry no time of their own, so stamp uses the earliest possible one: when the
+// worker got its second-last permission to send. That way a delayed update never looks
+// newer than another node's report.
 func (c *workerLink) stamp(object agentreport.Object) {
 	lead, now := c.lead(), time.Now()
 	c.mu.Lock()
@@ -56,7 +56,7 @@ func (c *workerLink) stamp(object agentreport.Object) {
 		u := &object.Updates[i]
 		u.Node = c.s.Name()
 		if u.IsConnected() {
-			u.Seen = now.Add(seen.Sub(now)).Unix() // by the monotonic clock, in case the wall clock was set
+			u.Seen = now.Add(seen.Sub(now)).Unix() // use the monotonic clock, in case the wall clock has jumped
 		}
 		if u.DisconnectedAt > 0 && lead != 0 {
 			u.DisconnectedAt = toOwnTime(u.DisconnectedAt, lead, now.Unix())

@@ -42,8 +42,8 @@ const (
 	// rest.
 	maxAhead = 16
 
-	// After sending a result, a 4.7.5 master may need a moment before it gives
-	// permission again.
+	// The worker asks for permission to send up to permissionTries times, permissionPause
+	// apart. A 4.7.5 master may still refuse for a moment after it has sent a result.
 	permissionTries = 20
 	permissionPause = 100 * time.Millisecond
 )
@@ -145,7 +145,9 @@ func (c *masterLink) round(ctx context.Context) {
 		}
 		return
 	}
-	c.outbox.Forget() // the master permits sending only after all earlier uploads, so no result is due
+	// Drop unanswered uploads. The master has given permission, so it has finished them all
+	// and will send no more results.
+	c.outbox.Forget()
 	log.Info("Starting.")
 	began := time.Now()
 	c.w.set(func(s *Status) { s.Free = false })
@@ -270,7 +272,9 @@ func (c *masterLink) sendAll(ctx context.Context, log *slog.Logger) (total chunk
 		if err := c.confirmExcept(ctx, log, confirm, missing); err != nil {
 			return total, fmt.Errorf("mark agents as sent: %w", err)
 		}
-		if left && 2*len(missing) >= c.w.cfg.Agents*c.w.ahead { // the missing agents would fill the next batch too
+		// If agents unknown to the master fill half the batch, they would crowd out the
+		// others again. Stop, and use a larger batch in the next exchange.
+		if left && 2*len(missing) >= c.w.cfg.Agents*c.w.ahead {
 			c.w.ahead = min(c.w.ahead*2, maxAhead)
 			return total, nil
 		}
@@ -291,13 +295,14 @@ func (c *masterLink) confirmExcept(ctx context.Context, log *slog.Logger, confir
 	return confirm(ctx)
 }
 
-// sendsObjects reports whether the master takes an object in place of a list of chunks.
+// sendsObjects reports whether the master expects a JSON object (Wazuh 4.13 and later)
+// instead of a list of chunks.
 func (c *masterLink) sendsObjects() bool {
 	return !c.s.PeerIsTestudo() && c.s.Release().HasStatesObject()
 }
 
-// encode returns an upload with the given chunks, and the count that the master reports
-// if it stores all of them. For an object that is the number of its members.
+// encode returns an upload with the given chunks, and the count that the master reports on
+// full success: the number of chunks or, if the upload is a JSON object, of its members.
 func (c *masterLink) encode(list [][]byte) (text []byte, count int) {
 	if c.sendsObjects() {
 		return chunks.EncodeObject(setCommand, payload, agentreport.ToObject(list)), 1

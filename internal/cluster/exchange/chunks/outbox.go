@@ -137,7 +137,7 @@ func (o *Outbox) take(fits func(*Sent) bool) *Sent {
 func (o *Outbox) HandleDone(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	r, err := ParseResult(payload)
 	if err != nil {
-		o.settle(s, Result{}, err) // no other result will follow
+		o.settle(s, Result{}, err) // fail the upload now, because no other result will follow
 		return session.Reply{}, err
 	}
 	o.settle(s, r, nil)

@@ -138,7 +138,7 @@ func FuzzDecode(f *testing.F) {
 		otherErr := json.Unmarshal(data, &other)
 		got, err := Decode(bytes.Clone(data))
 		if otherErr != nil || !utf8.Valid(data) {
-			return // Decode doesn't validate skipped numbers or UTF-8
+			return // skip invalid input: Decode doesn't validate UTF-8 or numbers that it ignores
 		}
 		var texts []*string
 		strictErr := json.Unmarshal(other["chunks"], &texts)

@@ -45,7 +45,9 @@ func (k *cursor) readPage(c *sqlitedb.Conn) error {
 	}
 	state := k.filter.State
 	if source != "" {
-		state = "" // read rows in any state, because each overrides the inherited row for its file
+		// Read the node's own rows in every state: even one that the filter rejects hides
+		// the inherited row for its file.
+		state = ""
 	}
 	if k.own, err = k.readRows(c, k.own[:0], k.filter.Node, state); err != nil {
 		return err
@@ -94,7 +96,8 @@ func (k *cursor) readInherited(c *sqlitedb.Conn) (source string, batches map[int
 	if k.filter.State != "" && k.filter.State != Synchronized {
 		return "", nil, nil
 	}
-	// Version 1 of the schema lacks this table, and readers don't migrate the database.
+	// Check that the table exists: version 1 of the schema lacks it, and readers don't
+	// migrate the database.
 	if found, err := hasRows(c, `SELECT 1 FROM sqlite_schema WHERE name = 'inherited'`); !found {
 		return "", nil, err
 	}

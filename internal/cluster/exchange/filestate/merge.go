@@ -31,7 +31,7 @@ var errDeferred = errors.New("snapshot is deferred")
 func (s *Store) mergeSnapshot(ctx context.Context, node string, rows iter.Seq[Row], young bool) error {
 	k := s.nodes[node]
 	if k == nil {
-		return nil // the node limit was reached
+		return nil // the node wasn't added, because the node limit was reached
 	}
 	sum, err := summarise(s.seed, rows)
 	if err != nil {

@@ -112,7 +112,8 @@ func TestStore_ReplacesAFileDamagedWhileItRuns(t *testing.T) {
 	s := mustOpenLogged(t, path, log)
 	s.Set("w1", tree(3000, Pending, "a"))
 	mustFlush(t, s)
-	// Closing moves the write-ahead log into the file, which the test then damages.
+	// Close the database first, so that the write-ahead log is merged into the file that
+	// the test damages.
 	if err := s.database().Close(); err != nil {
 		t.Fatal(err)
 	}

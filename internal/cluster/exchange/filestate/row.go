@@ -95,7 +95,9 @@ func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 		if r.State != ToBeDeleted {
 			sum.names += maphash.String(seed, r.File)
 		}
-		var head [9]byte // both lengths, so that fields can't run together; the state's first letter
+		// head holds two lengths, which keep the hashed fields apart, and the state's first
+		// letter.
+		var head [9]byte
 		binary.BigEndian.PutUint32(head[0:], uint32(len(r.File)))
 		binary.BigEndian.PutUint32(head[4:], uint32(len(r.Reason)))
 		head[8] = r.State[0]

@@ -53,14 +53,14 @@ func (s *Store) Fetch(ctx context.Context, conn net.Conn, digests []Digest) erro
 		return errors.Join(result, err)
 	})
 	if err == nil && notFound != nil {
-		_ = conn.Close() // as after any other failure
+		_ = conn.Close() // Fetch promises to close conn on any failure
 		return notFound
 	}
 	return err
 }
 
-// lacking returns the digests of the files that the store doesn't have, and syncs the
-// others.
+// lacking returns the digests of the files that the store doesn't have. It syncs the files
+// that it has to disk.
 func (s *Store) lacking(digests []Digest) ([]Digest, error) {
 	var present, lacking []Digest
 	for _, digest := range digests {
@@ -89,7 +89,7 @@ func inBatches(ctx context.Context, conn net.Conn, digests []Digest, f func(*lin
 	l := newLink(conn)
 	for batch := range slices.Chunk(distinct, maxDigests) {
 		if err := f(l, batch); err != nil {
-			_ = conn.Close() // err says more
+			_ = conn.Close() // report err, not a failure to close
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}

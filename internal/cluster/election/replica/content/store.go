@@ -29,9 +29,9 @@ const (
 )
 
 const (
-	// graceRounds is how many calls of Collect spare a file after its last use. A grace
-	// period in seconds would also run out while the process is frozen, or while it can't
-	// tell which files it needs.
+	// graceRounds is how many calls of Collect a file survives after its last use. Calls
+	// are counted instead of seconds, because seconds would also pass while the process is
+	// frozen or can't tell which files it needs.
 	graceRounds = 2
 	// DefaultMaxSize is the default of Options.MaxSize.
 	DefaultMaxSize = 16 << 30
@@ -151,7 +151,7 @@ func (s *Store) put(digest Digest, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	// After the rename there is nothing to remove; Open removes what is left otherwise.
+	// Remove the temporary file on failure. If that fails too, the next Open removes it.
 	defer func() { _ = os.Remove(temporary.Name()) }()
 	if err := errors.Join(s.copyChecked(temporary, r, digest), temporary.Close()); err != nil {
 		return err

@@ -118,7 +118,8 @@ func TestOpen_DropsADamagedFile(t *testing.T) {
 		if r, err := s.Open(digest); damaged == "" {
 			wantError(t, err, ErrMissing)
 		} else {
-			// A caller that knows the size never reads up to io.EOF.
+			// Read exactly the file's size: the damage must be reported even to a caller
+			// that never reaches io.EOF.
 			_, err = io.CopyN(new(bytes.Buffer), r, int64(len(damaged)))
 			wantError(t, err, ledger.ErrMismatch)
 			check.Must(t, r.Close())

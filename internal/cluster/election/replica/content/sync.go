@@ -85,7 +85,8 @@ func (s *Store) syncFile(digest Digest, f *file) error {
 	case f.renamed && (err == nil || errors.Is(err, fs.ErrNotExist)):
 		return nil
 	case err != nil:
-		// The kernel reports a failed write only once, so a second sync would prove nothing.
+		// Delete the file instead of retrying: the kernel reports a failed write only once,
+		// so a second sync would falsely succeed.
 		return errors.Join(err, s.remove(digest, f))
 	}
 	if err := os.Rename(s.path(digest, false), s.path(digest, true)); err != nil {

@@ -95,7 +95,7 @@ func TestSend_ReportsTheOtherNodesFullDisk(t *testing.T) {
 			return nil
 		}})
 		digests := put(t, p.local, large, "lists")
-		for range 2 { // a file that wasn't synced must not count the second time
+		for range 2 { // the retry must fail too: an unsynced file doesn't count as stored
 			if err := p.local.Send(t.Context(), p.dial(), digests); err == nil || !strings.Contains(err.Error(), "no space left") {
 				t.Errorf("%s fails: got %v", failing, err)
 			}

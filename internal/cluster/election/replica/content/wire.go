@@ -31,7 +31,7 @@ const (
 )
 
 const (
-	maxDigests = 1024 // in one request
+	maxDigests = 1024 // maximum number of digests in one request
 	maxText    = 1024 // bytes of an error text
 
 	// progressTimeout limits the wait for the next bytes of a request or file.
@@ -159,7 +159,7 @@ func (s *Store) writeFile(l *link, digest Digest) error {
 }
 
 // readFiles receives a file for each digest, and syncs the files that it could store.
-// result is the first reason why a file isn't on disk. err is a failure of the connection.
+// result is the first error in storing a file. err is a failure of the connection.
 func (s *Store) readFiles(l *link, digests []Digest) (result, err error) {
 	stored := make([]Digest, 0, len(digests))
 	for _, digest := range digests {

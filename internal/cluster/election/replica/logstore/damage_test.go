@@ -49,7 +49,8 @@ func flip(t *testing.T, path string, offset int, mask byte) {
 	check.Must(t, errors.Join(err, f.Close()))
 }
 
-// The start of each page holds the structure of the tree; the rest is sampled.
+// This test flips bits densely at the start of each page, which holds the tree's structure,
+// and only samples the rest.
 func TestOpen_FlippedBitsAreHarmlessOrDetected(t *testing.T) {
 	dir := filled(t)
 	path := filepath.Join(dir, logstore.LogFile)
@@ -116,7 +117,8 @@ func TestOpen_ReportsDamage(t *testing.T) {
 	}
 }
 
-// A crash during an append leaves any of its pages on disk, but the old meta pages.
+// A crash during an append can leave some new pages on disk while the meta pages are still
+// the old ones. Open must drop the unfinished append.
 func TestOpen_DropsATornTail(t *testing.T) {
 	dir := filled(t)
 	path := filepath.Join(dir, logstore.LogFile)

@@ -83,8 +83,8 @@ func decodeEntry(index uint64, value []byte, entry *raft.Log) error {
 
 // span is a range of indexes, including both ends. The zero value is empty.
 //
-// The log stores its own span with a checksum, so that it notices missing entries at
-// either end. The key sorts last: an append rewrites that page anyway.
+// The log stores its own span with a checksum, so that it notices missing entries at either
+// end. The span's key sorts last, so it lies on the page that an append rewrites anyway.
 type span struct{ first, last uint64 }
 
 var spanKey = entryKey(math.MaxUint64)

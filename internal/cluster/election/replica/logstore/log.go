@@ -202,7 +202,7 @@ func (s *Store) StoreLogs(entries []*raft.Log) error {
 	}
 	return s.write(OpAppend, LogFile, func() error {
 		return transact(s.db.Update, func(b *bbolt.Bucket, held span) error {
-			b.FillPercent = 1 // nothing is ever inserted into an earlier page
+			b.FillPercent = 1 // fill pages completely, because entries are only appended
 			kept, dropped := added, held
 			if held.has(added.first - 1) {
 				kept.first, dropped.first = held.first, added.first

@@ -90,7 +90,7 @@ func TestStore_KeepsEverythingAcrossARestart(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("entry (-want +got):\n%s", diff)
 	}
-	// Raft compares this error with ==.
+	// GetLog must return the error unwrapped, because raft compares it with ==.
 	if err := s.GetLog(2, got); !errors.Is(err, raft.ErrLogNotFound) || errors.Unwrap(err) != nil {
 		t.Errorf("entry 2: %v, want raft.ErrLogNotFound itself", err)
 	}

@@ -40,7 +40,7 @@ func checkPages(path string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // the file was only read
 	info, err := f.Stat()
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func checkPages(path string) error {
 
 type pageChecker struct {
 	file *os.File
-	seen []bool // by page
+	seen []bool // indexed by page number
 }
 
 func badPage(id uint64) error { return fmt.Errorf("%w: page %d is invalid", ErrDamaged, id) }
@@ -180,7 +180,8 @@ func (c *pageChecker) checkValue(id uint64, element []byte) error {
 	return c.checkNode(id, value[16:])
 }
 
-// checkFreelist claims the free pages, which must be all that checkTree has left.
+// checkFreelist marks the free pages as seen, and checks that they are exactly the pages
+// that checkTree hasn't visited.
 func (c *pageChecker) checkFreelist(id uint64) error {
 	page, err := c.load(id)
 	if err != nil {

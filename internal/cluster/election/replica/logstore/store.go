@@ -28,7 +28,7 @@ const (
 const (
 	OpAppend = "log.append"
 	OpDelete = "log.delete"
-	OpVote   = "vote.write" // needs no free space
+	OpVote   = "vote.write" // overwrites in place, so it works on a full disk
 )
 
 // retryInterval is the pause before another attempt at writing the vote.
@@ -90,7 +90,8 @@ func Open(dir string, opts Options) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", logPath, err)
 	}
-	// An empty log without a vote file is new, or its creation was interrupted.
+	// Allow a missing vote file only if the log is empty: the store is then new, or its
+	// creation was interrupted.
 	vote, err := openVote(votePath, held.last == 0, opts.NoSync)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", votePath, err), db.Close())

@@ -98,8 +98,9 @@ func (s *voteState) with(key string, value []byte) *voteState {
 	next := &voteState{Serial: s.Serial + 1, Values: map[string][]byte{}}
 	maps.Copy(next.Values, s.Values)
 	next.Values[key] = bytes.Clone(value)
-	// Raft saves a vote's term first and its candidate second. After a crash in between, it
-	// would vote for the previous candidate in the new term, without comparing the logs.
+	// Forget the old candidate when a vote's term is saved. Raft saves the term first and
+	// the candidate second; after a crash in between, it would vote for the old candidate
+	// in the new term, without comparing the logs.
 	if key == voteTermKey {
 		delete(next.Values, candidateKey)
 	}
