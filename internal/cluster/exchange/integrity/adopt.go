@@ -44,7 +44,8 @@ func (m *Master) Adopt(ctx context.Context) error {
 	return nil
 }
 
-// importFiles fills the ledger with the files that pass the gate.
+// importFiles fills the ledger with the scanned files, except those held back as broken or
+// lost (see gate).
 func (c *committer) importFiles(ctx context.Context, scan *filetree.Scan) error {
 	g := c.local.gate.pass(ctx, scan)
 	if g == nil {
@@ -66,8 +67,8 @@ func (c *committer) importFiles(ctx context.Context, scan *filetree.Scan) error 
 	return nil
 }
 
-// restore makes the home equal to the ledger. It leaves unreadable files alone: the gate
-// reports them, and workers get their committed version.
+// restore makes this node's files equal to the ledger's. It leaves unreadable files alone:
+// they are reported to the operator, and workers get their committed version.
 func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 	l := c.local
 	files, err := readCommitted(c.lease, l.cfg.Items)
@@ -94,19 +95,19 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 	return nil
 }
 
-// replaceLost finds the files whose content no master has, and commits this node's own
-// versions, listed in own, in their place. That can happen only to the first master of an
-// epoch, which could otherwise never begin its term.
+// replaceLost repairs the ledger's files whose content no master-eligible node has, by
+// committing this node's versions (listed in own) instead. Contents can be missing only
+// after a forced promotion or a restore, and the term couldn't begin without them.
 func (c *committer) replaceLost(ctx context.Context, files *committedFiles, own *manifest.Manifest) (*committedFiles, error) {
 	lost, replacements := edits{}, edits{}
 	var older []string
 	for _, e := range files.manifest.Entries() {
 		content, err := files.open(ctx, e)
 		if err == nil {
-			_ = content.Close() // nothing was read
+			_ = content.Close() // opened only to check that it exists
 			continue
 		}
-		if !errors.Is(err, fs.ErrNotExist) { // a master that has it may be unreachable
+		if !errors.Is(err, fs.ErrNotExist) { // the content may still exist on an unreachable node
 			return nil, fmt.Errorf("open %s in the ledger: %w", logging.Quote(e.Path), err)
 		}
 		lost[e.Path], replacements[e.Path] = &manifest.Entry{Path: e.Path}, nil
@@ -121,7 +122,8 @@ func (c *committer) replaceLost(ctx context.Context, files *committedFiles, own 
 		return files, nil
 	}
 	base := *files
-	base.manifest = lost.apply(files.manifest) // without their digests, so that each counts as changed
+	// Clear the lost files' digests, so that propose treats each as changed.
+	base.manifest = lost.apply(files.manifest)
 	p, err := c.local.propose(ctx, &base, &generation{manifest: replacements.apply(files.manifest)})
 	if err == nil {
 		err = c.lease.Commit(ctx, p.changes...)
@@ -135,7 +137,8 @@ func (c *committer) replaceLost(ctx context.Context, files *committedFiles, own 
 	return files.after(p), nil
 }
 
-// install applies d to the home, which has the files in own.
+// install applies the changes in d to this node's files. own lists the files as they are
+// now.
 func (c *committer) install(ctx context.Context, files *committedFiles, own *manifest.Manifest, d manifest.Difference) error {
 	l := c.local
 	stage, err := l.tree.NewStage(adoptStage + rand.Text())
@@ -173,9 +176,9 @@ func stageCommitted(ctx context.Context, stage *filetree.Stage, files *committed
 	return err
 }
 
-// inherit makes the committed files the last accepted state, so that the gate doesn't hold
-// back files that an earlier master has already released. It forgets client.keys, which the
-// key store is about to rewrite from the ledger.
+// inherit makes the ledger's files the gate's last accepted state, so that it doesn't hold
+// back files that an earlier master has already sent to workers. It also resets the state
+// of client.keys, which the key store is about to rewrite from the ledger.
 func (g *gate) inherit(files *committedFiles) {
 	g.guard.accepted, g.guard.keysLost = files.manifest, false
 	selected := func(string) bool { return false }

@@ -42,7 +42,7 @@ func startStandby(c *clustertest.Cluster, name string) *clustertest.Node {
 	return c.StartWorker(name)
 }
 
-// removeOnPurpose deletes files as the API does.
+// removeOnPurpose deletes files as the API does, marking the deletion as deliberate.
 func removeOnPurpose(t *testing.T, n *clustertest.Node, paths ...string) {
 	t.Helper()
 	home, err := confine.Open(n.Home)
@@ -130,7 +130,8 @@ func TestAdopt_TheGateContinuesFromTheLedger(t *testing.T) {
 		has(t, second, map[string]string{"queue/db/testudo-released/" + ruleA: "good"})
 		settles(t, c.StartWorker("3"), map[string]string{ruleA: "good", "etc/decoders/a": "good", "etc/decoders/b": "good"})
 
-		// All agents were removed during the other term, so the key store empties the file.
+		// Simulate the key store emptying client.keys, because another master removed all
+		// agents. That must not be reported as an accidental loss.
 		first.Write(keys, "")
 		commit(t, c.Elect("1", l.Elect()))
 		if conditions := first.Health.All(); len(conditions) > 0 {
@@ -149,7 +150,9 @@ func TestAdopt_WorkersSaveFilesOnlyForAnotherEpoch(t *testing.T) {
 			worker := c.StartWorker("3")
 			c.WaitEqual(inStep)
 			worker.Stop()
-			c.StartWorker("3") // a connection on which only digests are compared must not lose the history
+			// This connection transfers no files, only digests. The worker must still keep
+			// its saved history (see historyFile).
+			c.StartWorker("3")
 			synctest.Wait()
 			worker.Stop()
 			first.Write(ruleA, "new")

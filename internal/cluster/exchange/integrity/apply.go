@@ -158,10 +158,12 @@ func (c *workerSession) move(ctx context.Context, log *slog.Logger, stage *filet
 		c.w.rescued, c.w.undone = manifest.Digest{}, manifest.Digest{}
 		c.w.cfg.Health.Clear(condApply)
 		if taken > 0 && diff.Empty() {
-			c.w.ready.Store(true) // this worker has all files; only the master's digests for them are wrong
+			c.w.ready.Store(true) // ready: the worker has all files, although the master's digests are wrong
 		}
 		if diff.Len() == 1 && len(diff.Shared) == 1 && diff.Shared[0].Path == layout.Keys {
-			c.w.ready.Store(true) // while agents keep enrolling, the keys may differ at every check
+			// Count as ready if only client.keys differed: while agents keep enrolling, it
+			// may differ at every check.
+			c.w.ready.Store(true)
 		}
 		return taken == 0, nil
 	}

@@ -57,9 +57,9 @@ func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
 	}
 }
 
-// lacks returns "" if the worker has the versions of paths from g or a later generation,
-// and otherwise the reason why it doesn't. Other files may differ: client.keys can change
-// all the time.
+// lacks returns "" if the worker has the given paths as of generation g or later, and
+// otherwise the reason why it doesn't. It ignores other files, because client.keys can
+// change all the time.
 func (c *masterSession) lacks(g *generation, paths []string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,7 +83,7 @@ func (c *masterSession) lacks(g *generation, paths []string) string {
 // scanned is the result of a scan that Await or Commit requested.
 type scanned struct {
 	scan    *filetree.Scan
-	offered *generation // what the workers are offered after it
+	offered *generation // the files that workers are offered after the scan
 	err     error       // why the scan, or the commit of its changes, failed
 }
 
@@ -111,8 +111,8 @@ func (l *localTree) rescan(ctx context.Context) scanned {
 	}
 }
 
-// checkOffered returns an error unless the workers are offered the versions of paths that
-// the scan found.
+// checkOffered returns an error if the last scan failed, or if its version of one of paths
+// isn't offered to the workers.
 func (l *localTree) checkOffered(last scanned, paths []string) error {
 	if last.err != nil {
 		return last.err
@@ -138,15 +138,15 @@ func (l *localTree) checkOffered(last scanned, paths []string) error {
 // because of its extension.
 func (l *localTree) checkCovered(g *generation, path string) error {
 	if _, err := l.cfg.Home.Lstat(path); l.committer != nil && errors.Is(err, fs.ErrNotExist) {
-		return nil // a deletion is complete if the ledger doesn't have the path
+		return nil // the path was deleted, so there is nothing to check
 	}
 	file, err := l.tree.OpenFile(path)
 	if err == nil {
-		_ = file.Close() // nothing was read
+		_ = file.Close() // opened only to check the path
 	}
 	refusal, refused := errors.AsType[*manifest.PathError](err)
 	if !refused || slices.ContainsFunc(g.manifest.Entries(), func(e manifest.Entry) bool { return isBelow(e.Path, []string{path}) }) {
-		return nil // the rules for files don't apply to a directory
+		return nil // path is readable, or is a directory with synchronised files
 	}
 	return errors.New(path + " is excluded from synchronisation: " + refusal.Reason)
 }

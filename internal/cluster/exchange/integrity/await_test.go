@@ -64,7 +64,7 @@ func TestAwait_SaysWhyAChangeIsPending(t *testing.T) {
 			t.Errorf("a file that no worker ever gets: %s", got)
 		}
 		master.Remove(excluded)
-		if c.Plain { // the worker checks only every few seconds
+		if c.Plain { // a plain worker checks only every few seconds, so Await times out
 			master.Write(ruleB, "newer")
 			if got := await(t, master, time.Millisecond, ruleB); !strings.Contains(got, "hasn't confirmed") {
 				t.Errorf("out of time: %s", got)

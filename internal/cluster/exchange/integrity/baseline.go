@@ -19,9 +19,10 @@ import (
 // baselineFile stores a baseline, in the format of files_metadata.json.
 const baselineFile = "queue/db/testudo-committed.json"
 
-// baseline lists the last committed version that each file of a master-eligible node had. A
-// file that differs from the master's but equals the baseline is merely out of date; any
-// other difference is a local edit. The baseline survives restarts and changes of role.
+// baseline records, for each file of a master-eligible node, the last committed version
+// that the node had. A file that differs from the master's but equals the baseline is
+// merely out of date; any other difference is a local edit. The baseline survives restarts
+// and changes of role.
 type baseline struct {
 	home    confine.Dir
 	log     *slog.Logger
@@ -52,8 +53,8 @@ func (b *baseline) get() *manifest.Manifest {
 	return b.files
 }
 
-// set makes m the baseline; nil deletes it. It isn't synced to disk: an old baseline only
-// makes the node save a file needlessly.
+// set saves m as the baseline; nil deletes it. It doesn't fsync, because a stale baseline
+// only causes a needless backup of a file.
 func (b *baseline) set(m *manifest.Manifest) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -70,7 +70,7 @@ func describe(reasons map[string]string) (paths, texts []string) {
 // name NAME:PATH.
 type brokenCondition struct {
 	name, detail, remedy string
-	ofKeys               status.Severity // severity if the file is client.keys; other files get status.Warning
+	ofKeys               status.Severity // the severity for client.keys; other files get status.Warning
 }
 
 // update raises the condition for each file that is broken now, and clears it for files

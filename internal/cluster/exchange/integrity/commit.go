@@ -24,7 +24,8 @@ const (
 
 	// commitPause is the delay before a failed commit is repeated.
 	commitPause = 2 * time.Second
-	// maxCommitScans is how often Commit scans while the files in question keep changing.
+	// maxCommitScans limits how many times Commit rescans while the requested files keep
+	// changing.
 	maxCommitScans = 10
 )
 
@@ -58,8 +59,8 @@ func (m *Master) Commit(ctx context.Context, paths ...string) error {
 	}
 }
 
-// isUnsettled reports whether g lacks a change to one of paths because the file changed
-// while it was read. Without paths, any file but client.keys counts.
+// isUnsettled reports whether g omits one of paths because the file changed while it was
+// being read. With no paths it checks all files except client.keys.
 func (g *generation) isUnsettled(paths []string) bool {
 	for file, reason := range g.withheld {
 		changing := reason == reasonChanged || reason == reasonUnreadable+filetree.ErrChanging.Error()
@@ -70,14 +71,14 @@ func (g *generation) isUnsettled(paths []string) bool {
 	return false
 }
 
-// committer sits between the gate and the workers of an elected master. It commits each
-// generation to the ledger and only then publishes it. Commits run in a goroutine of their
-// own, so that client.keys reaches the workers during a long transfer.
+// committer makes an elected master commit each version of its files (a generation) to the
+// ledger before the workers get it. Commits run in their own goroutine, so that a long one
+// doesn't delay client.keys.
 type committer struct {
 	local    *localTree
 	lease    ledger.Lease
 	work     chan struct{} // signalled when the ledger lacks a change
-	asked    chan struct{} // signalled when waiting has grown
+	asked    chan struct{} // signalled when a caller is added to the field "waiting"
 	failed   logging.Recurring
 	received baseline
 
@@ -90,7 +91,9 @@ type committer struct {
 	unsettled map[string]string // the files that the last commit had to leave out
 	scan      *filetree.Scan    // the latest scan
 	passed    *generation       // that scan after the gate's checks; nil before the first
-	waiting   []chan<- scanned  // answered when passed, or a later generation, is committed
+	// waiting holds the callers to notify once the generation in "passed", or a later one,
+	// is committed.
+	waiting []chan<- scanned
 }
 
 func newCommitter(l *localTree) *committer {
@@ -100,8 +103,8 @@ func newCommitter(l *localTree) *committer {
 	}
 }
 
-// offer takes a generation that has passed the gate. It publishes client.keys at once, and
-// leaves the other files for the run goroutine to commit.
+// offer takes a generation that has passed the gate's checks. It publishes client.keys at
+// once, and leaves the other files for the run goroutine to commit.
 func (c *committer) offer(ctx context.Context, scan *filetree.Scan, g *generation) {
 	c.confirmKeys(ctx, g)
 	c.mu.Lock()
@@ -113,7 +116,7 @@ func (c *committer) offer(ctx context.Context, scan *filetree.Scan, g *generatio
 }
 
 // confirmKeys asks the key store to commit the version of client.keys in g, in case it was
-// edited by hand. If that fails, it withholds the version.
+// edited by hand. If that fails, workers don't get that version.
 func (c *committer) confirmKeys(ctx context.Context, g *generation) {
 	l := c.local
 	var keys *manifest.Entry
@@ -217,8 +220,8 @@ func (c *committer) commitLatest(ctx context.Context) (askers []chan<- scanned, 
 	}
 }
 
-// isPartial reports whether p leaves out a file. It ignores files that the last commit had
-// to leave out too, so that one busy file can't delay every commit.
+// isPartial reports whether p leaves out a file that changed after the scan. It ignores
+// files that the last commit left out too, so that one busy file can't delay every commit.
 func (c *committer) isPartial(p *proposal) bool {
 	for path := range p.unsettled {
 		if _, before := c.unsettled[path]; !before {
@@ -240,7 +243,7 @@ func (c *committer) awaitScan(ctx context.Context) bool {
 		return false
 	}
 	select {
-	case <-c.asked: // a stale signal only costs an extra round
+	case <-c.asked: // a stale signal is harmless; it only causes one more attempt
 	case <-failed:
 	case <-ctx.Done():
 		return false
@@ -262,7 +265,8 @@ func (c *committer) commit(ctx context.Context, g *generation, p *proposal) (*ge
 	c.files, c.unsettled = files, p.unsettled
 	published, _ := c.publishLocked()
 	c.mu.Unlock()
-	// The waiting callers asked about g, but a later generation may have been published.
+	// Build the result from g instead of returning published: the callers wait for g, and a
+	// later generation may have been published meanwhile.
 	outcome := generation{number: published.number, manifest: files.manifest, withheld: maps.Clone(g.withheld)}
 	maps.Copy(outcome.withheld, p.unsettled)
 	if keys, ok := g.manifest.Lookup(layout.Keys); ok {
@@ -280,7 +284,7 @@ func (c *committer) report(err error) {
 		return
 	}
 	if errors.Is(err, ledger.ErrDeposed) {
-		return // the node logs the end of its term
+		return // not logged here: the node logs the end of its term
 	}
 	remedy := "check the free disk space of the master-eligible nodes, and 'testudo ctl masters'"
 	if errors.Is(err, ledger.ErrTooLarge) {

@@ -213,7 +213,7 @@ func TestCommit_TwoEditsDoNotMix(t *testing.T) {
 		}
 		edit("1")
 		lease.beforePut.Store(new(func() { edit("2") }))
-		// The master dies after its next commit of files.
+		// Simulate a master that dies after one more commit: all later commits fail.
 		var commits atomic.Int32
 		lease.beforeCommit.Store(new(func(context.Context) error {
 			if commits.Add(1) > 1 {

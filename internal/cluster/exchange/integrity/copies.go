@@ -29,8 +29,8 @@ type copies struct {
 
 	mu    sync.Mutex
 	files map[string]released
-	// A new master doesn't copy the files that an earlier one has released. inherited lists
-	// those files, which are read from the ledger instead.
+	// inherited lists the files whose last good version is read from the ledger instead of
+	// a copy, because an earlier master approved them.
 	inherited map[string]bool
 	ledger    *committedFiles
 }

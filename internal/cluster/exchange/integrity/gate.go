@@ -31,7 +31,9 @@ func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 		log.Warn("Can't read the last accepted state of the files; starting without it", "error", err)
 	}
 	g.copies.load(g.guard.accepted)
-	if keys, ok := g.copies.lookup(layout.Keys); ok { // the saved manifest lacks sizes; get that of client.keys from its saved copy
+	// The saved manifest has no file sizes, so take the size of client.keys from its saved
+	// copy.
+	if keys, ok := g.copies.lookup(layout.Keys); ok {
 		g.guard.accepted = edits{layout.Keys: &keys.Entry}.apply(g.guard.accepted)
 	}
 	return g
@@ -142,7 +144,8 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 }
 
 // awaitsKeys reports whether client.keys is empty or missing although the ledger has keys.
-// The operator can't release such a loss, because the key store undoes it.
+// The key store is then about to restore the file, so even the operator can't have it sent
+// to the workers.
 func (g *gate) awaitsKeys(files *manifest.Manifest, in *inspection) bool {
 	isEmpty := !hasKeys(files) || in.versions[layout.Keys].Digest == emptyDigest
 	return isEmpty && g.cfg.HasKeys != nil && g.cfg.HasKeys()

@@ -64,8 +64,8 @@ func (c *masterSession) tellHistory(ctx context.Context) {
 	})
 }
 
-// changed handles the master's announcement of changed files, which may carry its
-// history.
+// changed handles the master's announcement of changed files. The payload may be the
+// master's history, the ID of its ledger and epoch.
 func (c *workerSession) changed(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	if len(payload) > 0 && len(payload) <= maxHistory {
 		c.mu.Lock()
@@ -83,8 +83,9 @@ func (c *workerSession) masterHistory() string {
 	return c.history
 }
 
-// mayHaveLostData reports whether the master may lack data that this worker got from an
-// earlier one. That ends when the worker has caught up with it.
+// mayHaveLostData reports whether the current master may lack data that this worker got
+// from an earlier master. It returns false once the worker has synchronised with the
+// current one.
 func (c *workerSession) mayHaveLostData() bool {
 	if c.caughtUp.Load() {
 		return false

@@ -28,8 +28,10 @@ type generation struct {
 	number   uint64
 	manifest *manifest.Manifest
 	withheld map[string]string // reason for each path that is unreadable or held back; workers keep their copies
-	standIns edits             // saved copies that manifest lists for held-back or converted files; nil omits a file
-	at       time.Time         // when the master noticed that its files had changed
+	// standIns has the manifest entries of the saved copies that replace held-back or
+	// converted files. A nil entry omits the file.
+	standIns edits
+	at       time.Time // when the master noticed that its files had changed
 
 	committed *committedFiles // the contents of all files but client.keys; nil without a ledger
 }
@@ -125,14 +127,15 @@ func (l *localTree) moreAskers(first chan<- scanned) []chan<- scanned {
 	}
 }
 
-// answer sends askers the outcome of a scan, which is nil if it failed.
+// answer sends the result of a scan to the callers that requested it. scan is nil if the
+// scan failed.
 func (l *localTree) answer(ctx context.Context, askers []chan<- scanned, scan *filetree.Scan) {
 	if len(askers) > 0 && scan != nil && l.committer != nil {
 		l.committer.answerWhenCommitted(askers)
 		return
 	}
 	if len(askers) > 0 && l.committer != nil && ctx.Err() != nil {
-		return // the term has ended, which the askers learn from l.stopped
+		return // the term has ended; closing l.stopped will wake the askers
 	}
 	for _, asker := range askers {
 		if scan == nil {

@@ -313,7 +313,9 @@ func (c *masterSession) digest(ctx context.Context, _ *session.Session, payload 
 	if err != nil {
 		return session.Reply{}, fmt.Errorf("digest: %w", err)
 	}
-	c.tellHistory(ctx) // a worker that is in step without a history deletes its saved one
+	// Send the history (the ledger's ID) first. A worker that is found in step before it
+	// has received the history would delete its saved one.
+	c.tellHistory(ctx)
 	began := time.Now()
 	g := c.m.local.latest()
 	c.mu.Lock()
@@ -386,7 +388,7 @@ func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.D
 	log.Info(fmt.Sprintf("Finished in %.3fs.", time.Since(began).Seconds()))
 }
 
-// room returns the size of the next package for this worker.
+// room returns the size limits of the next package for this worker.
 func (c *masterSession) room() packageRoom {
 	room := packageRoom{packed: c.limit.current, large: c.s.PeerHas(session.FeatureLarge)}
 	if !c.s.PeerIsTestudo() && c.s.Release().LimitsInflation() {

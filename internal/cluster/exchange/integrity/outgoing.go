@@ -41,12 +41,12 @@ type packer struct {
 	committed *committedFiles // the source of all files but client.keys; nil without a ledger
 }
 
-// packageRoom is the size of the packages that one worker accepts
+// packageRoom holds the size limits of a package of files for one worker
 // (docs/internals/integrity-exchange.md#size-limit).
 type packageRoom struct {
-	packed   int64 // compressed bytes of all files
-	large    bool  // a file above packed is accepted, if it is sent on its own
-	inflated int64 // bytes of all files and the metadata after decompression; 0 for no limit
+	packed   int64 // limit on the compressed bytes of all files
+	large    bool  // a single file may exceed that limit if it is sent alone
+	inflated int64 // limit on the decompressed bytes of files and metadata; 0 for none
 }
 
 // outgoing is a package of files to be sent to a worker. It holds the worker's changed
@@ -59,7 +59,7 @@ type outgoing struct {
 	ready      map[string]*bundle.Packed // files above largeFile, compressed in advance and not yet written, by path
 
 	// The remaining fields track the progress of writeTo.
-	remaining int64 // of room.packed
+	remaining int64 // bytes of room.packed not used yet
 	inflated  int64 // bytes after decompression, with the metadata
 	files     int
 	shared    int  // number of entries of difference.Shared written or left out so far
@@ -287,8 +287,8 @@ func (p *packer) compressAll(ctx context.Context, b *batch) error {
 func (p *packer) get(ctx context.Context, e *manifest.Entry) (*bundle.Packed, error) {
 	return p.spool.Get(ctx, e.Digest, func() (io.ReadCloser, error) {
 		if p.committed != nil && e.Path != layout.Keys {
-			// If no master has the content, try the file on disk. The spool verifies the
-			// digest.
+			// Prefer the ledger's content, and fall back on the file on disk. That is safe
+			// because the spool verifies the digest.
 			if f, err := p.committed.open(ctx, *e); err == nil {
 				return f, nil
 			}

@@ -146,7 +146,8 @@ func TestOutgoing_EndsAtTheLimit(t *testing.T) {
 	}
 }
 
-// A worker of 4.14.7 counts the files and the metadata after decompression.
+// A package must stay within the limit of a Wazuh 4.14.7 worker, which applies to the
+// decompressed size of the files and the metadata.
 func TestOutgoing_FitsAfterDecompression(t *testing.T) {
 	const limit = 5000
 	pack, f := newPacker(t)

@@ -16,7 +16,7 @@ type ownState struct {
 
 	mu      sync.Mutex
 	node    filestate.NodeState
-	session *session.Session // the latest; it has the worker's version, which may change
+	session *session.Session // the latest session; the worker's current version is read from it
 }
 
 func (l *ownState) update(change func(*filestate.NodeState)) {

@@ -9,7 +9,8 @@ import (
 	"testudo/internal/testkit/faultnet"
 )
 
-// While agents keep enrolling, client.keys may differ at every check.
+// A worker is ready once it has received a newer client.keys, without another check. While
+// agents keep enrolling, that file may differ at every check.
 func TestWorker_IsReadyOnceItHasGotNewerKeys(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Faults.Script(func(int) []faultnet.Fault { // keeps the next check from finishing

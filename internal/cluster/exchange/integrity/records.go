@@ -48,8 +48,8 @@ func encodeHeader(e manifest.Entry) []byte {
 	return binary.BigEndian.AppendUint64(value, math.Float64bits(e.ModTime))
 }
 
-// decodeRecord returns the entry of a file, without its ItemKey, and the content that the
-// record holds.
+// decodeRecord returns a file's manifest entry, without its ItemKey, and its content if the
+// record holds that inline.
 func decodeRecord(r *ledger.Record) (e manifest.Entry, content []byte, err error) {
 	if len(r.Value) == 0 || r.Value[0] < recordHeader || len(r.Value) <= int(r.Value[0]) {
 		return e, nil, fmt.Errorf("the ledger's record of %q is cut off", r.Key)
@@ -77,7 +77,7 @@ type committedFiles struct {
 // readCommitted returns the ledger's files. It skips those that items doesn't
 // synchronise; they stay in the ledger for a master that does.
 func readCommitted(lease ledger.Lease, items manifest.Items) (*committedFiles, error) {
-	var records []*ledger.Record // pointers are much faster to sort
+	var records []*ledger.Record // sort pointers, which is much faster than sorting records
 	for r := range lease.All(ledger.Files) {
 		records = append(records, &r)
 	}
@@ -161,7 +161,7 @@ func (l *localTree) propose(ctx context.Context, base *committedFiles, g *genera
 				err = p.add(e, f, base.contents)
 				_ = f.Close() // the file was only read
 			} else {
-				err = errUnsettled // the next scan reports the file if it is unreadable
+				err = errUnsettled // skip the file for now; the next scan reports it if it is unreadable
 			}
 			if errors.Is(err, errUnsettled) {
 				p.unsettled[e.Path] = reasonChanged

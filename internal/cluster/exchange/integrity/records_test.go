@@ -88,7 +88,7 @@ func BenchmarkAdopt(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	adopt() // imports
+	adopt() // the first call imports the files and isn't measured
 	for b.Loop() {
 		adopt()
 	}

@@ -18,7 +18,8 @@ func TestCluster_PackagesThatCannotBeStoredAreLoggedOnce(t *testing.T) {
 		time.Sleep(inStep) // fake time
 		worker.Remove("queue/cluster/1")
 		worker.Write("queue/cluster/1", "in the way")
-		for i := range 6 { // the names descend, so each package of files starts with a new one
+		// Use descending names, so that each package fails at a different first file.
+		for i := range 6 {
 			master.Write(fmt.Sprintf("etc/lists/%d", 9-i), incompressible(300_000))
 			time.Sleep(10 * time.Second) // fake time
 		}

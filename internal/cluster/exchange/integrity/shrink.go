@@ -99,7 +99,7 @@ func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 	g.accepted = removed.apply(g.accepted)
 	for _, note := range notes {
 		if done[note.Path] || time.Since(note.Time).Abs() > noteAge {
-			_ = note.Discard(g.home) // the next scan tries again
+			_ = note.Discard(g.home) // on failure, the next scan tries again
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff ma
 	received := w.received.get()
 	if received == nil { // this node has only just become a standby
 		if received = w.recorded.Load(); received == nil {
-			return nil // it has never been in sync, so rescue saves its files
+			return nil // no baseline to compare with; rescue archives the files instead
 		}
 		w.received.set(received)
 	}
@@ -40,7 +40,7 @@ func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff ma
 	if replacesKeys && len(changes) == 1 && !w.ahead.isEdited(own) {
 		return nil
 	}
-	scan, err := w.tree.Scan(ctx) // a file may have been edited since the check
+	scan, err := w.tree.Scan(ctx) // rescan: a file may have been edited since the last check
 	if err != nil {
 		return err
 	}
@@ -77,8 +77,9 @@ func (w *Worker) recordReceived(diff manifest.Difference, problems []filetree.Pr
 	}
 }
 
-// recordBaseline updates the baseline once own equals the master's files. A plain worker
-// deletes the baseline from its time as a standby, which would soon be out of date.
+// recordBaseline updates the baseline once own equals the master's files. On a plain worker
+// it deletes any baseline left from an earlier role as a standby, because that would go
+// stale.
 func (w *Worker) recordBaseline(own *manifest.Manifest) {
 	if w.cfg.Standby == nil || w.cfg.Home == nil {
 		return

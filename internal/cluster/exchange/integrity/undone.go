@@ -34,8 +34,9 @@ type undoer struct {
 	log  *slog.Logger
 }
 
-// save copies edited files to a new directory and logs them. A file that can't be copied
-// is logged as lost: the edit was never acknowledged, and must not stop the update.
+// save copies locally edited files to a new directory and logs them. A file that can't be
+// copied is logged as lost. That doesn't stop the update, because the cluster never
+// acknowledged the edit.
 func (u undoer) save(found localEdits, master string) {
 	master = cmp.Or(logging.Quote(master), "which 'testudo ctl masters' names")
 	lines := 0
@@ -72,8 +73,8 @@ func (u undoer) save(found localEdits, master string) {
 	}
 }
 
-// copy saves a file and syncs the copy to disk, because the update that replaces the file
-// won't sync it.
+// copy saves a file and fsyncs the copy, so that it is on disk before the update replaces
+// the original.
 func (u undoer) copy(e manifest.Entry, to string) error {
 	f, err := u.tree.OpenFile(e.Path)
 	if err != nil {

@@ -75,7 +75,9 @@ type Worker struct {
 
 	history  atomic.Pointer[string] // the content of historyFile, once catchUp has written it
 	received baseline               // kept only on a standby
-	undone   manifest.Digest        // sum of the files when edits were last saved, so that a retry doesn't save them again; guarded by apply
+	// undone is the digest of the files when local edits were last saved, so that a retry
+	// doesn't save them again. It is guarded by apply.
+	undone manifest.Digest
 }
 
 // NewWorker returns a Worker for the tree.
@@ -96,8 +98,8 @@ func (w *Worker) Run(ctx context.Context) error {
 	return follow(ctx, w.tree, &w.throttle, w.wake)
 }
 
-// Ready reports whether the worker has been in step with its master at least once since
-// it started, or has needed only a newer client.keys and has got it.
+// Ready reports whether the worker has been in step with its master at least once since it
+// started. Applying an update of only client.keys counts too.
 func (w *Worker) Ready() bool { return w.ready.Load() }
 
 // workerSession is the worker's state for one connection to a master.

@@ -38,7 +38,7 @@ func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]by
 		return nil, fault.New(fault.NotConnected, nil)
 	}
 	q := requestKey{s, command, string(argument)}
-	if len(argument) > maxCachedArgument { // a long argument is unlikely to be repeated, so don't share
+	if len(argument) > maxCachedArgument { // a long argument is unlikely to repeat, so send it as its own request
 		return q.request(ctx)
 	}
 	return w.requests.ask(ctx, q)

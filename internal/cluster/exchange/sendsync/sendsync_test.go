@@ -296,8 +296,7 @@ func TestWorker_SeveralQuestions(t *testing.T) {
 	}
 }
 
-// A payload without a valid client name gets an error. In Wazuh it would crash the
-// daemon.
+// A payload without a valid client name gets an error. In Wazuh it would crash the daemon.
 func TestMaster_NoClient(t *testing.T) {
 	m, _ := master(newHome(t))
 	_, w, _ := pairtest.Connect(t, "w1", true, pairtest.Of(m.Offer), pairtest.ByHand(make(chan string, 9)))

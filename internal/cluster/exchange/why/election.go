@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// What a node can and can't do while it has no master. An agent that enrols needs a new
-// key, and a login needs the master's users.
+// Texts that say what works and what doesn't while there is no master. Enrolment fails
+// because it needs a new key, and logins because they need the master's users.
 const (
 	StillWorks  = "Still works: agents that have a key connect, and their events become alerts."
 	DoesNotWork = "Doesn't work: enrolling agents; changing keys, groups, rules or users; signing in to the API."
@@ -20,7 +20,8 @@ const (
 // Election says who the master is, since when and why, as one master-eligible node sees it.
 // The commands, /readyz and the web page all show these texts.
 type Election struct {
-	// Summary is one or two sentences. It leaves out Since, which each reader formats.
+	// Summary is one or two sentences. It omits the time in Since, so that each caller can
+	// format that itself.
 	Summary string    `json:"summary"`
 	Master  string    `json:"master,omitempty"` // empty if there is none
 	Term    uint64    `json:"term"`
@@ -110,8 +111,9 @@ func countAnswering(members []replica.Member) int {
 	return countVoters(slices.DeleteFunc(slices.Clone(members), func(m replica.Member) bool { return !m.Reachable }))
 }
 
-// memberWarnings returns a finding for each member that doesn't answer the master or has
-// a problem. Other nodes don't know the members' health.
+// memberWarnings returns a finding for each member that doesn't answer the master or has a
+// problem. Only the master has such findings, because other nodes don't track the members'
+// health.
 func memberWarnings(s *replica.Status) (warnings []Finding) {
 	if s.State != replica.StateMaster {
 		return nil
@@ -123,7 +125,7 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 			kind = "The witness"
 		}
 		switch {
-		case m.Name == s.Name: // this node reports its own problems as health conditions
+		case m.Name == s.Name: // skip this node: it reports its own problems as health conditions
 		case !m.Reachable:
 			f := Finding{
 				Severity: Warning, Node: m.Name, Since: optionalTime(m.LastContact),
@@ -170,8 +172,9 @@ func IsPartOfElection(c status.Condition) bool {
 	return c.Name == replica.ConditionNoMaster || c.Name == replica.ConditionMemberDown
 }
 
-// CheckMemberCount returns a warning if this many members, witnesses included, tolerate
-// fewer failures than an operator may expect. ok is true if the number is good.
+// CheckMemberCount returns a warning if a cluster with this number of members, witnesses
+// included, tolerates fewer failures than an operator may expect. ok is true if there is
+// nothing to warn about.
 func CheckMemberCount(members int) (f Finding, ok bool) {
 	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME' on the master, or a witness on another machine; see 'testudo witness --help'."
 	f.Severity, f.Remedy = Warning, addOne

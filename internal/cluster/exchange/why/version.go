@@ -49,7 +49,7 @@ func (s VersionSnapshot) findings() (list []Finding) {
 		}
 		list = append(list, f)
 	}
-	// A refusal is already reported by the finding about the connection.
+	// Don't mention a refusal here: the finding about the connection already reports it.
 	if c.Refused = false; c.RefusedName == c.Worker {
 		c.Worker = ""
 	}

@@ -129,7 +129,7 @@ func (r *Report) add(f Finding) {
 func (r *Report) addConditions(board *status.Board, of string) {
 	for _, c := range board.All() {
 		if IsPartOfElection(c) {
-			continue // see addComponents
+			continue // addComponents reports these conditions
 		}
 		severity := Warning
 		if c.Severity == status.Critical {

@@ -132,7 +132,9 @@ func (w *Worker) reportWithoutMaster(name string, err error) Report {
 func (w *Worker) Report() Report {
 	r := Report{Node: w.cfg.Name, ToldBy: w.cfg.Name, State: Well, Since: optionalTime(w.cfg.Link().Connected())}
 	if e := FindElection(w.cfg.Components); e.IsVacant() && r.Since == nil {
-		r.State, r.Since = Gone, optionalTime(e.Since) // the election's finding says why, and that no agent can enrol
+		// Only set the state. The election's finding already gives the reason, and says
+		// that no agent can enrol.
+		r.State, r.Since = Gone, optionalTime(e.Since)
 	} else {
 		w.addLink(&r)
 		if r.State == Well && !w.cfg.InStep() {

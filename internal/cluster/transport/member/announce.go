@@ -13,16 +13,16 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// cmdVersion carries the sender's version between a Testudo master and a worker that
-// follows it. The reply carries the receiver's version
+// cmdVersion tells the peer the sender's Wazuh version; the reply carries the receiver's.
+// It is used between a Testudo master and a worker that adopts the master's version
 // (docs/internals/extensions.md#the-clusters-version).
 const cmdVersion = "t_version"
 
 // resendTime is the pause after an announcement that the worker didn't confirm.
 const resendTime = 5 * time.Second
 
-// offerVersion lets the worker of s follow the master's version. The returned task announces
-// each change.
+// offerVersion registers the command that lets the worker of s adopt the master's version.
+// The returned task announces each change of that version.
 func (m *Master) offerVersion(s *session.Session, mux *session.Mux) func(context.Context) {
 	follows := make(chan struct{})
 	follow := sync.OnceFunc(func() {
@@ -47,7 +47,8 @@ func (m *Master) offerVersion(s *session.Session, mux *session.Mux) func(context
 	}
 }
 
-// announce tells a worker the master's version whenever theirs differ, until ctx ends.
+// announce sends the master's version to a worker whenever the two versions differ, until
+// ctx ends.
 func (m *Master) announce(ctx context.Context, s *session.Session) {
 	var failures logging.Recurring
 	for ctx.Err() == nil {
@@ -83,7 +84,8 @@ func sendVersion(ctx context.Context, s *session.Session, own release.Release) e
 	return err
 }
 
-// offerVersion makes a worker without a fixed version follow that of a Testudo master.
+// offerVersion registers the command by which a Testudo master announces its version. A
+// worker without a fixed version adopts it.
 func (w *Worker) offerVersion(mux *session.Mux) {
 	if !w.cfg.Chooser.IsAuto() {
 		return

@@ -33,7 +33,7 @@ type Departure struct {
 	Connected, Ended       time.Time
 	Reason                 string       // short text for operators
 	Fault                  *fault.Error // nil if the cause has no error number
-	BeforeStart            bool         // it left before this master started; Ended is its last contact, Reason is empty
+	BeforeStart            bool         // the worker left before this master started; Ended is its last contact, Reason is empty
 }
 
 // Refusal describes a hello that the master refused.
@@ -105,7 +105,8 @@ func (m *history) departures() map[string]Departure {
 	return maps.Clone(m.departed)
 }
 
-// knewOlder reports whether the worker had an older release when it left.
+// knewOlder reports whether the worker that sent h had an older release when it last
+// disconnected.
 func (m *history) knewOlder(h session.Hello) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

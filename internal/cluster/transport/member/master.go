@@ -27,7 +27,7 @@ import (
 type MasterConfig struct {
 	NodeName string
 	Cluster  string
-	Release  *release.Current // the master's own; workers may have any supported one
+	Release  *release.Current // the master's own release; workers may have any supported release
 	Session  session.Config
 	Limits   AdmissionLimits
 
@@ -35,8 +35,9 @@ type MasterConfig struct {
 	MaxSilence   time.Duration // a worker that is silent for longer is disconnected; 0 means two minutes
 	ProbeTimeout time.Duration // when a worker reconnects, how long its old connection has to answer; 0 means 5 s
 
-	// Chooser, if set, takes the place of Release. Workers may then follow the master's
-	// version, and the master follows theirs unless its own is fixed.
+	// Chooser, if set, replaces Release with a version that can change. Workers may then
+	// adopt the master's version, and the master adapts to its workers' versions unless its
+	// own is fixed.
 	Chooser *release.Chooser
 	Settle  time.Duration // how long a new master waits for workers before it raises its version; 0 means 30 s
 	// Commit, if set, must succeed before the master presents a new version.
@@ -192,7 +193,8 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 		return
 	}
 	if isClosed(err) {
-		// This is normal for health checks of load balancers and of testudo doctor.
+		// Log only at debug level: load balancers and "testudo doctor" connect and close to
+		// check the port.
 		stranger.Debug("A connection was closed before it sent a hello.", address(conn))
 		return
 	}
