@@ -96,7 +96,9 @@ func TestProbe_ManyNewcomers(t *testing.T) {
 						switch f.Command {
 						case "ok":
 							welcomed.Add(1)
-						case "echo-m": // once accepted, we are probed too, since others still claim the name
+						// Answer the keep-alive: the master probes the accepted newcomer too,
+						// because others still claim the name.
+						case "echo-m":
 							newcomer.Send(f.Counter, "ok-c", "keepalive")
 						}
 					}

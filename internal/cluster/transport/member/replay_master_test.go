@@ -115,7 +115,7 @@ func playErrors(r *replay, base string) {
 		}
 		r.wantEnd()
 		return
-	case strings.Contains(base, "wrong-version"): // 4.7.4, which our master accepts
+	case strings.Contains(base, "wrong-version"): // the recorded version is 4.7.4, which our master accepts
 		if got := r.play(first); got.Command != "ok" {
 			r.t.Errorf("%q was answered %s %q", first.Payload, got.Command, got.Payload)
 		}

@@ -19,20 +19,22 @@ import (
 const (
 	// riseEvery is how often a master compares its version with those of its workers.
 	riseEvery = time.Second
-	// introductionTime is how long a new worker may take to say that it follows the master.
+	// introductionTime is how long a new worker may take to say that it adopts the master's
+	// version.
 	introductionTime = 5 * time.Second
-	// probation is how long an unknown worker must stay connected before it raises the
-	// master's version, because the databases can't be downgraded. It doesn't apply to an
-	// installation younger than that, which has no data to lose.
+	// probation is how long a new worker must stay connected before it raises the master's
+	// version. The delay is a safeguard, because the databases can't be downgraded again.
+	// It doesn't apply to an installation younger than probation, which has no data to
+	// lose.
 	probation = 24 * time.Hour
 )
 
 // rise holds the state that a master needs to derive its version from those of its workers
 // (docs/reference/wazuh.md#the-version-that-a-node-presents).
 type rise struct {
-	raising  sync.Mutex // held from a decision until it is in effect
+	raising  sync.Mutex // held while a new version is chosen and put into effect
 	failures logging.Recurring
-	warned   release.Release // the last release for which a pending rise was logged
+	warned   release.Release // the last pending version that was logged
 	older    []Peer          // the result of olderWorkers at the last check
 
 	mu        sync.Mutex
@@ -45,14 +47,14 @@ func (r *rise) addFollower(name string) {
 	r.followers[name] = true
 }
 
-// Peer is a worker that doesn't follow the master's version.
+// Peer is a worker with a version of its own: it doesn't adopt the master's.
 type Peer struct {
 	Name    string          `json:"name"`
 	Version release.Release `json:"version"`
 	Absent  bool            `json:"absent,omitempty"`
 
-	unsure bool      // it has just connected, and may yet turn out to follow the master
-	counts time.Time // when it starts to count towards a rise, if it is connected
+	unsure bool      // it has just connected, and may still say that it adopts the master's version
+	counts time.Time // if connected, when it may begin to raise the master's version
 }
 
 // peers returns the known workers that don't follow the master's version, the oldest
@@ -70,8 +72,8 @@ func (m *Master) peers() (peers []Peer, followers []string) {
 			peers = append(peers, p)
 		}
 	}
-	// A worker that connects or leaves while the two lists are read must appear in one of
-	// them.
+	// Read the departures both before and after the members, so that a worker that connects
+	// or leaves meanwhile isn't missed.
 	departed, connected := m.history.departures(), m.members.all()
 	maps.Copy(departed, m.history.departures())
 	for _, w := range connected {
@@ -100,11 +102,12 @@ func (m *Master) hasNewHome() bool {
 	return age >= 0 && age < probation
 }
 
-// Rise is an increase of the master's version that the workers' releases call for.
+// Rise is a pending increase of the master's version, due because its workers run newer
+// releases.
 type Rise struct {
 	To     release.Release `json:"to"`
 	Worker string          `json:"worker"`
-	At     time.Time       `json:"at,omitzero"` // zero if the rise needs the operator
+	At     time.Time       `json:"at,omitzero"` // when it happens; zero if the operator must make the change
 }
 
 // Describe returns the pending change and the operator's options, each in lower case and
@@ -118,7 +121,8 @@ func (r Rise) Describe() (text, remedy string) {
 		"to rise at once or never, set version in the master's etc/testudo.yaml and restart it; or stop the worker"
 }
 
-// PendingRise returns the rise that the workers' releases call for, or the zero value.
+// PendingRise returns the pending increase of the master's version, or the zero value if
+// there is none.
 func (m *Master) PendingRise() Rise {
 	if !m.cfg.Chooser.IsAuto() {
 		return Rise{}
@@ -127,8 +131,9 @@ func (m *Master) PendingRise() Rise {
 	return m.nextRise(peers)
 }
 
-// nextRise returns the rise to the lowest release among peers, or the zero value. Its time
-// is the earliest at which a connected worker starts to count.
+// nextRise returns the pending increase of the master's version to the lowest release among
+// peers, or the zero value. It is due when the first connected worker has passed its
+// probation.
 func (m *Master) nextRise(peers []Peer) (next Rise) {
 	if !m.cfg.Chooser.IsAuto() || len(peers) == 0 || peers[0].Version.Compare(m.cfg.Release.Get()) <= 0 {
 		return next
@@ -144,8 +149,9 @@ func (m *Master) nextRise(peers []Peer) (next Rise) {
 	return next
 }
 
-// HeldBackBy returns the workers that keep a master without a fixed version from rising to
-// the release of a newer worker, the oldest release first.
+// HeldBackBy returns the workers whose old releases keep the master from raising its
+// version to that of a newer worker, the oldest release first. A master with a fixed
+// version has none.
 func (m *Master) HeldBackBy() []Peer {
 	if !m.cfg.Chooser.IsAuto() {
 		return nil
@@ -158,9 +164,10 @@ func (m *Master) HeldBackBy() []Peer {
 	return slices.DeleteFunc(peers, func(p Peer) bool { return p.unsure || p.Version.Compare(own) > 0 })
 }
 
-// followWorkers raises the master's version to the lowest of its workers, until ctx ends. A
-// master that has inherited its version first waits for its predecessor's workers, which it
-// may not know yet.
+// followWorkers keeps raising the master's version to the lowest version among its workers,
+// until ctx ends. Unless the master still has its initial version, it first waits
+// MasterConfig.Settle, because older workers that it doesn't know yet may be about to
+// connect.
 func (m *Master) followWorkers(ctx context.Context) {
 	settled := time.Now()
 	if !m.cfg.Chooser.Choice().IsInitial() {
@@ -171,7 +178,7 @@ func (m *Master) followWorkers(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case <-tick.C:
-		case <-ctx.Done(): // save the followers once more
+		case <-ctx.Done(): // on shutdown, run once more to save the list of followers
 		}
 		m.rise.raising.Lock()
 		peers, followers := m.peers()

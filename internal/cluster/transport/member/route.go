@@ -111,5 +111,5 @@ func (w *Worker) wait(ctx context.Context, pause time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, pause)
 	defer cancel()
-	_ = w.cfg.Finder.Watch(ctx, w.Route(), func(Route) {}) // the next attempt logs its route
+	_ = w.cfg.Finder.Watch(ctx, w.Route(), func(Route) {}) // ignore the reason to switch; the next attempt logs the new route
 }

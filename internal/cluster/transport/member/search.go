@@ -12,15 +12,17 @@ import (
 	"testudo/internal/installation/release"
 )
 
-// search finds the version of a master that accepts only its own: a Wazuh node or an
-// earlier Testudo (docs/reference/wazuh.md#the-version-that-a-node-presents). The zero value isn't searching.
+// search is a worker's state while it guesses the master's version. Wazuh and earlier
+// Testudo masters accept only workers of their own version
+// (docs/reference/wazuh.md#the-version-that-a-node-presents). The zero value means that no
+// search is running.
 type search struct {
-	next     release.Release   // for the next hello
-	untried  []release.Release // in this round
+	next     release.Release   // the version to send in the next hello
+	untried  []release.Release // the versions not yet tried in this round
 	refusals int
-	quick    int  // how many refusals get only a short pause: those of the first round
+	quick    int  // number of refusals in the first round, which get only a short pause
 	hurry    bool // the next pause is short
-	ask      bool // the master may name its version after the next refusal
+	ask      bool // after the next refusal, ask the master for its version
 }
 
 // hello returns the hello of the next attempt. Trying a version doesn't change the node's
@@ -39,8 +41,9 @@ func (w *Worker) hello() session.Hello {
 // askTime is how long a master that has refused the hello gets to name its version.
 const askTime = 5 * time.Second
 
-// askVersion returns the version of a master that has refused the hello, or the zero value.
-// A Wazuh master keeps the connection open and lists the nodes (docs/internals/wire.md#hello).
+// askVersion asks a master that has refused the hello for its version, and returns the zero
+// value on failure. This works because a Wazuh master keeps the connection open and still
+// answers get_nodes (docs/internals/wire.md#hello).
 func (w *Worker) askVersion(ctx context.Context, s *session.Session) release.Release {
 	if w.cfg.Chooser == nil || w.search.refusals > 0 && !w.search.ask {
 		return release.Release{}

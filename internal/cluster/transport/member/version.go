@@ -37,9 +37,9 @@ func (m *Master) warnOfUntested(h session.Hello) {
 	}
 }
 
-// OlderWorkers returns the connected workers whose older release makes them refuse some
-// agents that the master admits, unless their settings allow those agents. The oldest
-// release comes first.
+// OlderWorkers returns the connected workers whose release is so old that they may refuse
+// agents which the master admits. A worker's settings can still allow those agents. The
+// oldest release comes first.
 func (m *Master) OlderWorkers() []Peer {
 	if m.cfg.Chooser == nil {
 		return nil

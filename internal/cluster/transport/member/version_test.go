@@ -152,7 +152,7 @@ func TestMaster_RisesWithItsLastWorker(t *testing.T) {
 	})
 }
 
-// A Testudo worker counts only if its version is fixed.
+// A Testudo worker raises the master's version only if the worker's own version is fixed.
 func TestMaster_IgnoresItsFollowers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w, c := autoWorld(t, t.TempDir())
@@ -235,7 +235,8 @@ func TestMaster_AfterARestart(t *testing.T) {
 		w.startChoosing("follower", release.Auto)
 		synctest.Wait()
 	})
-	inBubble(t, func(t *testing.T) { // it has lost the list of its workers, as after an election
+	// Restart the master without its full list of workers, as after an election.
+	inBubble(t, func(t *testing.T) {
 		w, c := autoWorld(t, dir)
 		w.Expect([]Departure{{Name: "follower", Version: "4.9.2"}})
 		w.joinAs("new", "4.14.7")
@@ -243,7 +244,7 @@ func TestMaster_AfterARestart(t *testing.T) {
 		w.joinAs("old", "4.11.2")
 		wantPresented(t, c, "4.9.2")
 		pass(time.Minute)
-		wantPresented(t, c, "4.11.2") // the absent follower doesn't count
+		wantPresented(t, c, "4.11.2") // the absent follower's old version is ignored
 	})
 }
 

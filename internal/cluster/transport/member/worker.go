@@ -149,8 +149,9 @@ func (a *attempt) isRefused(code fault.Code) bool {
 	return ok && remote.Fault.Code == code
 }
 
-// heldTime distinguishes two reasons for an unanswered hello. A master that can't decrypt
-// it closes the connection at once. A standby first waits 3 s for a master.
+// heldTime distinguishes two reasons for an unanswered hello. A connection closed sooner
+// points to a master that can't decrypt the hello. One closed later points to a standby,
+// which first waits 3 s for a master.
 const heldTime = 2 * time.Second
 
 // connect makes one attempt and returns when its session has ended. It reports whether
@@ -212,8 +213,8 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	return try.welcome
 }
 
-// introduce sends the hello, finds out whether the master is a Testudo node, and takes its
-// version.
+// introduce sends the hello, finds out whether the master is a Testudo node, and adopts the
+// master's version.
 func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt) error {
 	if err := s.SayHello(ctx, try.hello); err != nil {
 		if !errors.Is(err, session.ErrClosed) {
@@ -268,7 +269,8 @@ func (w *Worker) keepAlive(ctx context.Context, s *session.Session) {
 	}
 }
 
-// addressLimit is a reason for an unanswered hello (docs/internals/wire.md#limits-of-later-releases).
+// addressLimit is a hint for the operator: one possible cause of an unanswered hello
+// (docs/internals/wire.md#limits-of-later-releases).
 const addressLimit = "a Wazuh 4.14.7 master accepts only 10 connections from one address"
 
 // explain logs why a session ended, with a hint for the operator.
@@ -276,7 +278,7 @@ func (w *Worker) explain(err error, try *attempt) {
 	log := w.cfg.Log
 	var remote *session.RemoteError
 	switch {
-	case try.hopeful: // chooseNext has logged it
+	case try.hopeful: // chooseNext has already logged the refusal
 	case errors.As(try.refused, &remote):
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(remote.Error())+".", w.hint(remote.Fault, try)...)
 	case try.refused != nil:
@@ -308,7 +310,9 @@ const restartRetries = 3
 // unreachable logs a failed attempt to reach the master. While the master may still be
 // restarting, it logs at info level instead of as an error.
 func (w *Worker) unreachable(line string, detail slog.Attr) {
-	if w.Route().Term != 0 { // the next attempt follows at once, so the log line would be misleading and frequent
+	// With an elected master, don't log the usual line: it announces a pause, but the next
+	// attempt follows at once.
+	if w.Route().Term != 0 {
 		w.trouble.Fail(w.cfg.Log, slog.LevelInfo, "Can't connect to the elected master; looking for it again.", detail)
 		return
 	}

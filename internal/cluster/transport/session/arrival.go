@@ -73,8 +73,8 @@ func (a *Arrival) Read(p []byte) (int, error) {
 	}
 }
 
-// afterLocked returns the first open upload that started after the first begun uploads
-// of the session, or nil if there is none.
+// afterLocked returns the oldest open upload whose sequence number is above begun, or nil
+// if there is none.
 func (st *uploadStore) afterLocked(begun uint64) *Upload {
 	var first *Upload
 	for _, u := range st.files {

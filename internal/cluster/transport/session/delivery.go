@@ -28,7 +28,7 @@ type Delivery struct {
 	session *Session
 	kind    string
 	task    string
-	begun   uint64        // the session's upload count at the announcement; Follow skips those
+	begun   uint64        // number of uploads begun before the announcement; Follow skips them
 	settled chan struct{} // closed when upload and err are final
 
 	// The following fields are guarded by deliveries.mu.

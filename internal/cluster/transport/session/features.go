@@ -9,7 +9,7 @@ const FeatureCalls = "calls"
 const (
 	FeatureReplies = "replies" // the reply to a distributed API request may carry the result
 	FeatureEnrol   = "enrol"   // the master enrols agents and lets workers confirm each key's delivery
-	FeatureOrder   = "order"   // the master uses the id and age of an enrolment request to protect later requests' keys
+	FeatureOrder   = "order"   // a late enrolment request can't replace the key of a newer one
 	FeatureTokens  = "tokens"  // the master signs and checks the tokens of the HTTP API
 	FeatureVersion = "version" // the worker takes its version from the master
 	FeatureAnswers = "answers" // the worker accepts a master daemon's answer in one frame, without upload

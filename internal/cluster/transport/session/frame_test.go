@@ -22,7 +22,7 @@ func TestRun_FrameTimeout(t *testing.T) {
 		inBubble(t, func(t *testing.T) {
 			fx := newFixture(t, Config{}).run()
 			fx.p.OK("echo", "first")
-			time.Sleep(time.Hour) // silence between frames has no limit
+			time.Sleep(time.Hour) // the timeout doesn't apply between frames
 			fx.p.OK("echo", "second")
 			began := time.Now()
 			fx.p.Raw(fx.p.Frame(5, "echo", "third")[:cut])

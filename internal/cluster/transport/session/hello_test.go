@@ -132,7 +132,8 @@ func TestRefuse_AnswersAndCloses(t *testing.T) {
 		if f := fx.p.Next(); f.Counter != 7 || f.Command != "err" || !fault.Has(fault.Parse(f.Payload), fault.WrongVersion) {
 			t.Errorf("answer %d %s %s", f.Counter, f.Command, f.Payload)
 		}
-		// The peer keeps sending and does not close.
+		// Even if the peer keeps sending, the session must close the connection after
+		// lingerTime.
 		fx.p.Raw(make([]byte, 700))
 		fx.p.WantClosed()
 		if took := time.Since(began); took != lingerTime {

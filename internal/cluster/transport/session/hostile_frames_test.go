@@ -152,7 +152,8 @@ func TestHostile_Row06_OneHello(t *testing.T) {
 
 func TestHostile_Row21_TokensPlayedBack(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		// Replay detection is off by default, because it needs synchronised clocks.
+		// By default a replayed frame is accepted, because detecting replays needs
+		// synchronised clocks.
 		fx := newFixture(t, Config{}).run()
 		recording := fx.p.Frame(1, "echo", "recorded")
 		time.Sleep(365 * 24 * time.Hour)

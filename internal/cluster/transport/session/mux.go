@@ -10,7 +10,7 @@ import (
 const (
 	replyOK     = "ok"
 	replyErr    = "err"
-	replyError  = "error" // later releases refuse a long string with it
+	replyError  = "error" // later Wazuh releases use it to refuse an oversized payload
 	replyMaster = "ok-m"
 	replyWorker = "ok-c"
 )

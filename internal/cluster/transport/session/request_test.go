@@ -62,7 +62,8 @@ func TestRequest_ErrorReplies(t *testing.T) {
 	}
 }
 
-// Since 4.14.5, Wazuh refuses a long string above 256 MiB with the reply "error".
+// The reply "error" must be treated like "err". Since 4.14.5, Wazuh uses it to refuse a
+// payload above 256 MiB.
 func TestRequest_ReplyCalledError(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	got := ask(fx, "new_str", "268435457")
@@ -73,7 +74,8 @@ func TestRequest_ReplyCalledError(t *testing.T) {
 	}
 }
 
-// A later Wazuh release would close the connection, which would end all other requests too.
+// An oversized request must fail without being sent. A later Wazuh release would close the
+// connection, which would end all other requests too.
 func TestRequest_TooLargeForLaterRelease(t *testing.T) {
 	fx := newFixture(t, Config{})
 	fx.as.Version = "4.14.5"

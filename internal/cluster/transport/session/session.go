@@ -79,7 +79,7 @@ type Session struct {
 	opened    time.Time
 	lastHeard monotime.Time // when the last complete frame arrived
 	peer      atomic.Pointer[Capabilities]
-	version   atomic.Pointer[string] // the worker's, if it has changed since the hello
+	version   atomic.Pointer[string] // the worker's version, if it has changed since the hello
 }
 
 // New wraps a connection. Nothing is read before AcceptHello or Run.
@@ -161,10 +161,10 @@ func (s *Session) ChangedVersion() string {
 // SetWorkerVersion records that a Testudo worker has changed its version since its hello.
 func (s *Session) SetWorkerVersion(r release.Release) { s.version.Store(new(r.String())) }
 
-// Release returns the release in the worker's hello. A Wazuh peer has this release in
-// either role, because a Wazuh master accepts no other.
+// Release returns the release in the worker's hello. It is also the release of a Wazuh
+// master, because such a master accepts only workers of its own release.
 func (s *Session) Release() release.Release {
-	r, _ := release.Parse(s.hello.Version) // the zero value has the traits of 4.7.5
+	r, _ := release.Parse(s.hello.Version) // on an error r is zero, which behaves like 4.7.5
 	return r
 }
 
@@ -207,8 +207,9 @@ func (s *Session) Close(cause error) {
 		cause = ErrClosed
 	}
 	s.cancel(cause)
-	// An explicit shutdown reaches the peer even where a child process
-	// inherited the socket (docs/internals/wire.md#disconnecting-and-reconnecting).
+	// Shut the socket down explicitly: Close alone wouldn't reach the peer if a child
+	// process has inherited the socket
+	// (docs/internals/wire.md#disconnecting-and-reconnecting).
 	if c, ok := s.conn.(interface{ CloseWrite() error }); ok {
 		_ = c.CloseWrite()
 	}

@@ -126,7 +126,7 @@ func (st *uploadStore) create(wirePath string) error {
 	if len(st.files) >= st.limits.Uploads && !st.evictLocked() {
 		return fmt.Errorf("%d uploads open: %w", len(st.files), ErrTooMuch)
 	}
-	if err := st.prepare(); err != nil { // the directory may have been deleted
+	if err := st.prepare(); err != nil { // recreate the directory in case it was deleted
 		return st.failed("begin upload", err)
 	}
 	f, err := st.home.OpenFile(p, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o640)

@@ -180,8 +180,8 @@ func (s *Session) writeFrames(buf []byte, frames int) {
 			s.cfg.Metrics.Inc(framesTotal, "out")
 		}
 	case errors.Is(err, syscall.EPIPE):
-		// The peer has closed. The reader still gets its last frames, and then ends the
-		// session.
+		// The peer has closed the connection. Leave it to the reading goroutine to end the
+		// session, so that the peer's last frames are still handled.
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		s.Close(fmt.Errorf("%w for %v", ErrSlowPeer, s.cfg.Limits.FrameTimeout))
 	default:

@@ -57,7 +57,8 @@ func (b *Buffers) grown(buf []byte, n int) []byte {
 	}
 	want := min(len(buf)+n, max(firstRead, growth*len(buf)))
 	if len(buf) > MaxFrame {
-		// Avoid a new allocation for each piece of a divided message.
+		// Grow by at least half, so that a message of many frames doesn't need a new
+		// allocation for each.
 		want = max(want, len(buf)+len(buf)/2)
 	}
 	bigger := append(b.Get(want), buf...)

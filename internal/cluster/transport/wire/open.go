@@ -41,9 +41,9 @@ func rawSize(token []byte) (int, bool) {
 	if len(token) < minToken || len(token)%tokenUnit != 0 {
 		return 0, false
 	}
-	// These characters aren't canonical base64, but the decoder would accept them. The
-	// assembly code of segmentio/asm reads '/' as '_', and the standard library skips
-	// newlines.
+	// Reject these characters here, because the decoder would accept them although they
+	// aren't canonical base64. The assembly code of segmentio/asm reads '/' as '_', and the
+	// standard library skips newlines.
 	for _, odd := range []byte{'/', '\n', '\r'} {
 		if bytes.IndexByte(token, odd) >= 0 {
 			return 0, false

@@ -103,7 +103,7 @@ func (k *Key) stampOf(token []byte) (s stamp, ok bool) {
 // refuses returns the reason to refuse a token. If there is none, it remembers the
 // token and returns "".
 func (p *TokenPolicy) refuses(s stamp, now time.Time) string {
-	// Token timestamps are truncated to seconds.
+	// Compare in whole seconds, because token timestamps are truncated.
 	if off := now.Truncate(time.Second).Sub(s.at); off > p.age || off < -p.age {
 		return ReasonTokenAge
 	}
