@@ -200,7 +200,7 @@ func (e *env) print(text string) error {
 	return nil
 }
 
-var errNotRunning = errors.New("Cluster is not running.") //nolint:staticcheck // the original's line
+var errNotRunning = errors.New("Cluster is not running.") //nolint:staticcheck // Wazuh's wording
 
 // controlFailed prints err in cluster_control's format and sets exit code 1.
 func (e *env) controlFailed(err error) error {

@@ -168,7 +168,7 @@ func (w *walker) file(name string, link bool) error {
 		if info, err = w.shared.Stat(path.Join(w.group, name)); errors.Is(err, confine.ErrBrokenLink) && name == agentConf {
 			return err
 		} else if err != nil {
-			return nil //nolint:nilerr // the scan of the synchronised files reports the link
+			return nil //nolint:nilerr // skip the broken link; the scan of the synchronised files logs it
 		}
 	} else if info, err = w.root.Lstat(name); err != nil {
 		return err

@@ -143,7 +143,7 @@ func TestFinishDays_CutShortByAnotherProgram(t *testing.T) {
 
 // stopAfter is a context that ends after some calls of Err.
 type stopAfter struct {
-	context.Context //nolint:containedctx // it is a context itself
+	context.Context //nolint:containedctx // this type implements context.Context
 	calls           int
 }
 

@@ -154,7 +154,7 @@ func rewrite(path string, change *strings.Replacer) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(path, []byte(change.Replace(string(text))), 0o660) //nolint:gosec // a home that we have made
+	return os.WriteFile(path, []byte(change.Replace(string(text))), 0o660) //nolint:gosec // the path is in the benchmark's own home
 }
 
 // measureAll runs every load against every server and stores the results in the report.

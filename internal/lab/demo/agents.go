@@ -232,13 +232,13 @@ func (s *show) keepAgents(ctx context.Context) {
 // moveRandomAgent moves a random agent to the next of the nodes that began as workers.
 func (s *show) moveRandomAgent(ctx context.Context) {
 	workers := s.fleet.Nodes()[1:]
-	from := rand.IntN(len(workers)) //nolint:gosec // no secret
+	from := rand.IntN(len(workers)) //nolint:gosec // the value needn't be unpredictable
 	to := (from + 1) % len(workers)
 	ids := s.agents.Agents(workers[from].Name)
 	if len(ids) == 0 {
 		return
 	}
-	id := ids[rand.IntN(len(ids))] //nolint:gosec // no secret
+	id := ids[rand.IntN(len(ids))] //nolint:gosec // the value needn't be unpredictable
 	if took, err := s.agents.Move(ctx, id, workers[to].Name); err == nil {
 		s.out.Linef("%s  agent %s has moved from %s to %s; the master knew after %.0f ms",
 			clock(time.Now()), id, workers[from].Name, workers[to].Name, stats.Milliseconds(took))

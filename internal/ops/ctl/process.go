@@ -60,7 +60,7 @@ func lockHolder(path string) (int, error) {
 		}
 		// On btrfs and overlayfs, stat and /proc/locks report different device numbers,
 		// so also accept a process that has the file open.
-		if unix.Mkdev(major, minor) == uint64(file.Dev) || hasOpen(pid, &file) { //nolint:unconvert // not the same type everywhere
+		if unix.Mkdev(major, minor) == uint64(file.Dev) || hasOpen(pid, &file) { //nolint:unconvert // the type differs between systems
 			return pid, nil
 		}
 	}

@@ -12,6 +12,6 @@ func spaceOf(path string) (device uint64, s space, err error) {
 	if err := unix.Statfs(path, &fs); err != nil {
 		return 0, s, err
 	}
-	size := int64(fs.Bsize) //nolint:unconvert // not the same type everywhere
+	size := int64(fs.Bsize) //nolint:unconvert // the type differs between systems
 	return stat.Dev, space{int64(fs.Bavail) * size, int64(fs.Blocks) * size, int64(fs.Ffree), int64(fs.Files)}, nil
 }

@@ -58,5 +58,5 @@ func ownOpenFiles() uint64 {
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &l) != nil {
 		return 0
 	}
-	return uint64(l.Max) //nolint:unconvert // not the same type everywhere
+	return uint64(l.Max) //nolint:unconvert // the type differs between systems
 }

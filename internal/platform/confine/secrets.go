@@ -33,7 +33,7 @@ func (d *linked) refuseSecret(name string) error {
 	}
 	target, err := os.Stat(link)
 	if err != nil || !target.Mode().IsRegular() {
-		return nil //nolint:nilerr // likewise
+		return nil //nolint:nilerr // the caller's own operation reports the error
 	}
 	isTarget := func(secret string) bool {
 		info, err := os.Stat(filepath.Join(d.home, secret))

@@ -62,7 +62,7 @@ func diskSpace(dir string) (free, total int64) {
 	if unix.Statfs(dir, &info) != nil {
 		return 0, 0
 	}
-	size := int64(info.Bsize) //nolint:unconvert // not the same type everywhere
+	size := int64(info.Bsize) //nolint:unconvert // the type differs between systems
 	return int64(info.Bavail) * size, int64(info.Blocks) * size
 }
 

@@ -171,7 +171,7 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 	more = n == before+readBytes
 	used := t.split(s, string(buffer[before:n]), more)
 	if s.err != nil {
-		return false, nil //nolint:nilerr // Saved stays, so the next start reads these lines again
+		return false, nil //nolint:nilerr // the saved position is unchanged, so the next start reads these lines again
 	}
 	next := positionAfter(buffer[:before+used], start+int64(used))
 	next.InLongLine, next.Sent = t.at.InLongLine, t.at.Sent

@@ -168,7 +168,7 @@ func (s *Server) enter(c *conn) bool {
 		return false
 	}
 	for {
-		c.id = rand.Uint32N(idSpace) //nolint:gosec // names are no secrets
+		c.id = rand.Uint32N(idSpace) //nolint:gosec // the names needn't be unpredictable
 		if s.conns[c.id] == nil {
 			break
 		}

@@ -265,7 +265,7 @@ func pick(out *result.Object, from result.Object, name string) error {
 	}
 	inner, err := result.ReadObject(from.Get(first), result.Limits{})
 	if err != nil {
-		return nil //nolint:nilerr // it is no object: there is no such member
+		return nil //nolint:nilerr // a value that isn't an object has no members
 	}
 	var part result.Object
 	if out.Has(first) {

@@ -2,8 +2,8 @@ package agentapi
 
 import (
 	"context"
-	"crypto/md5"  //nolint:gosec // what users of the API ask for
-	"crypto/sha1" //nolint:gosec // the same
+	"crypto/md5"  //nolint:gosec // the API offers this hash
+	"crypto/sha1" //nolint:gosec // the API offers this hash
 	"crypto/sha256"
 	"crypto/sha3"
 	"crypto/sha512"

@@ -33,7 +33,7 @@ var inherited = []string{"PATH", "LANG", "LC_ALL", "TZ", "TMPDIR"}
 // start starts a process and passes each line of its standard error to logLine. The
 // goroutines that watch the process are added to jobs.
 func start(cfg Config, jobs *sync.WaitGroup, logLine func(line string)) (*process, error) {
-	cmd := exec.Command(cfg.Program) //nolint:gosec // the operator has named it
+	cmd := exec.Command(cfg.Program) //nolint:gosec // the operator configures this program
 	cmd.Dir = cfg.Home
 	cmd.Env = []string{"TESTUDO_HOME=" + cfg.Home}
 	for _, name := range inherited {

@@ -132,7 +132,7 @@ func (w *Worker) fill(ctx context.Context) bool {
 func (w *Worker) next() batch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	b, room := batch{id: rand.Uint64()}, maxBatchBytes //nolint:gosec // the id is no secret
+	b, room := batch{id: rand.Uint64()}, maxBatchBytes //nolint:gosec // the id needn't be unpredictable
 	for len(w.queue) > 0 && len(w.queue[0]) <= room && len(b.records) < maxBatchRecords {
 		room -= len(w.queue[0])
 		b.records = append(b.records, w.pop())

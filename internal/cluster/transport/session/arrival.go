@@ -13,7 +13,7 @@ var ErrGivenUp = errors.New("the upload was abandoned")
 // its end. The bytes are unverified: only Delivery.Wait confirms that the file is
 // complete and is the announced one.
 type Arrival struct {
-	ctx   context.Context //nolint:containedctx // Read has none
+	ctx   context.Context //nolint:containedctx // Read has no context parameter
 	store *uploadStore
 	u     *Upload
 	at    int64
