@@ -36,8 +36,9 @@ func TestFinishDays_RetentionCountsQuietDays(t *testing.T) {
 	wantFiles(t, w, files{d + "18.json.sum": "", d + "19.json.sum": ""})
 }
 
-// TestFinishSeries_ClockSetBackDuringARound lets the analysis return to a file that the
-// round has already listed as finished.
+// TestFinishSeries_ClockSetBackDuringARound simulates a race: after the round has listed a
+// past day's file, the clock is set back and the analysis reopens that file. The file must
+// stay in place.
 func TestFinishSeries_ClockSetBackDuringARound(t *testing.T) {
 	const name = december + "17.log"
 	w := newWorker(t, files{name: "a"})

@@ -49,9 +49,9 @@ func (w *worker) compress(ctx context.Context, s series, name string) error {
 		return err
 	}
 	if !os.SameFile(before, after) || before.Size() != after.Size() {
-		return errChanged // the next round replaces the compressed file
+		return errChanged // keep the original; the next round compresses it again
 	}
-	if os.SameFile(after, w.linked(s)) { // the clock was set back during this round
+	if os.SameFile(after, w.linked(s)) { // the analysis has reopened the file, because the clock was set back
 		return errStillOpen
 	}
 	return w.remove(name)
@@ -76,9 +76,9 @@ func gzipped(r io.Reader) io.Reader {
 	})
 }
 
-// resolveConflicts handles files that exist in both forms, so that compressing them loses
-// nothing. After a crash the compressed form holds the start or all of the plain one, and
-// may be replaced. If it holds anything else, the plain file gets the day's next number.
+// resolveConflicts handles files that exist both as NAME and as NAME.gz, so that
+// compressing NAME loses nothing. If NAME.gz holds only a prefix or all of NAME, as after a
+// crash, it may be overwritten. Otherwise NAME is renamed to the day's next file number.
 func (w *worker) resolveConflicts(ctx context.Context, d *day) error {
 	for i, p := range d.parts {
 		if !p.plain || !p.compressed {
@@ -103,7 +103,8 @@ func (w *worker) resolveConflicts(ctx context.Context, d *day) error {
 	return nil
 }
 
-// isCopy reports whether the named file begins with everything that NAME.gz holds.
+// isCopy reports whether the uncompressed content of NAME.gz is a prefix, or all, of the
+// named file.
 func (w *worker) isCopy(ctx context.Context, name string) (bool, error) {
 	compressed, plain := sha256.New(), sha256.New()
 	size, err := copyCompressed(ctx, &w.pacer, compressed, w.path(name)+".gz")

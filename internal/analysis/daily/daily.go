@@ -30,8 +30,9 @@ type Options struct {
 	Home      string
 	Settings  config.DailyOptions
 	Retention config.RetentionSettings
-	// Unused names the links that the analysis is known not to write, such as
-	// "archives.json". The target of any other link counts as still being written.
+	// Unused lists the output files that the analysis is configured not to write, such as
+	// "archives.json". For all others, the day file that the name is hard-linked to is
+	// treated as still being written.
 	Unused []string
 
 	Reports []config.Report
@@ -45,8 +46,8 @@ type Options struct {
 
 const (
 	checkInterval = 5 * time.Second  // how often the date and the size of ossec.log are checked
-	openInterval  = time.Minute      // pause while the analysis still writes an earlier day's file
-	retryInterval = 10 * time.Minute // pause after a failure; an attempt can fill the disk for a moment
+	openInterval  = time.Minute      // retry interval while the analysis is still writing a past day's file
+	retryInterval = 10 * time.Minute // pause after a failure; long, because each attempt can briefly fill the disk
 )
 
 // worker holds the state of one job.

@@ -45,7 +45,7 @@ func TestRun_WaitsForTheJournal(t *testing.T) {
 		defer start(t, w)()
 		text := appendAlert(j, 1)
 		advance(untilMidnight() + 5*time.Minute)
-		text += appendAlert(j, 2) // the journal hasn't been rotated yet
+		text += appendAlert(j, 2) // still goes to the old day's file: the journal hasn't been rotated yet
 		j.Rotate(time.Now())
 		advance(2 * openInterval)
 		if got := read(t, w, name+".gz"); got != text {
@@ -55,7 +55,7 @@ func TestRun_WaitsForTheJournal(t *testing.T) {
 			t.Error(got)
 		}
 
-		j.Rotate(evening) // the clock was set back
+		j.Rotate(evening) // simulate a clock that was set back to the previous day
 		late := appendAlert(j, 3)
 		if got := read(t, w, journalSeries[0].name(dateOf(evening), 1)); got != late {
 			t.Errorf("got %q, want %q", got, late)

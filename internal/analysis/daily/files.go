@@ -77,8 +77,8 @@ func (w *worker) expire(ctx context.Context, days []*day, firstKept time.Time) (
 	return days, failed.first
 }
 
-// removeDay deletes a day's files. It deletes the checksum first, so that a crash doesn't
-// leave one that fails to verify.
+// removeDay deletes a day's files. It deletes the checksum file first, so that a crash
+// can't leave a checksum file without its logs, which would fail verification.
 func (w *worker) removeDay(d *day) error {
 	if err := w.remove(d.sumName(d.date)); err != nil {
 		return err
@@ -102,8 +102,8 @@ func (w *worker) removePart(d *day, p part) error {
 	return nil
 }
 
-// failures keeps the first of a round's errors, so that one bad file doesn't hold up the
-// others.
+// failures keeps the first error of a round. It lets the round go on with the other files
+// after one has failed.
 type failures struct{ first error }
 
 func (f *failures) add(err error) {

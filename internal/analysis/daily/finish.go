@@ -30,7 +30,8 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 			end, waiting = open, errStillOpen
 		}
 		days = slices.DeleteFunc(days, func(d *day) bool { return !d.date.Before(end) })
-		// Like Wazuh, record that yesterday had no file.
+		// If yesterday has no log file, add an empty day, so that it still gets a checksum
+		// file, as in Wazuh.
 		if yesterday := today.AddDate(0, 0, -1); end.Equal(today) && len(days) > 0 && days[len(days)-1].date.Before(yesterday) {
 			days = append(days, &day{series: s, date: yesterday})
 		}
@@ -54,9 +55,9 @@ func (w *worker) keepDays(s series) int {
 }
 
 // firstKept returns the oldest date to keep under a retention of keep days. If checksums
-// are enabled, each day on which the node runs has a file, so firstKept counts those days
-// instead of trusting the date. If the clock jumps far ahead, only one day is then deleted,
-// not all of them.
+// are enabled, every day on which the node ran has a file, so firstKept keeps the newest
+// keep entries of days and ignores today's date. A clock that jumps far ahead then deletes
+// only one day, not all of them.
 func (w *worker) firstKept(days []*day, today time.Time, keep int) time.Time {
 	if w.Settings.Sign {
 		return days[max(len(days)-keep, 0)].date
@@ -75,9 +76,10 @@ func (w *worker) linked(s series) fs.FileInfo {
 
 func (w *worker) isUnused(s series) bool { return slices.Contains(w.Unused, path.Base(s.current)) }
 
-// openDay returns the day to which the analysis may still append. The analysis completes
-// a file before it points the link at the next one. If the link leads to none of the
-// files, the newest one counts as open.
+// openDay returns the day to which the analysis may still append: the day whose file the
+// hard link s.current points at. Earlier files are complete, because the analysis finishes
+// a file before it moves the link. If the link matches no file, openDay returns the newest
+// day, unless that is already compressed.
 func (w *worker) openDay(s series, days []*day) (date time.Time, ok bool) {
 	if len(days) == 0 || w.isUnused(s) {
 		return date, false
@@ -96,8 +98,8 @@ func (w *worker) openDay(s series, days []*day) (date time.Time, ok bool) {
 }
 
 // finishSeries signs and compresses days, oldest first. It skips a day that fails. On a
-// full disk it stops compressing. If there isn't even space for a checksum file, it
-// returns, so that the days are still chained in order.
+// full disk it stops compressing. If there isn't even space for a checksum file, it returns
+// at once, because each checksum file must be written after the previous day's.
 func (w *worker) finishSeries(ctx context.Context, days []*day) error {
 	var (
 		failed   failures
@@ -106,8 +108,8 @@ func (w *worker) finishSeries(ctx context.Context, days []*day) error {
 	compress := w.Settings.Compress
 	for _, d := range days {
 		err := w.resolveConflicts(ctx, d)
-		// A day that was compressed without a checksum stays that way: signing it afterwards
-		// would cover up a change.
+		// Don't sign a day that was already compressed without a checksum: a late checksum
+		// would hide any change made in the meantime.
 		if err == nil && w.Settings.Sign && !d.signed && (d.hasPlain() || len(d.parts) == 0) {
 			if err = w.sign(ctx, d, previous); err != nil {
 				err = fmt.Errorf("sign %s: %w", d.name(d.date, 0), err)

@@ -30,7 +30,7 @@ const december = "logs/alerts/2026/Dec/ossec-alerts-"
 type files map[string]string
 
 // newWorker returns a worker with the default settings in a home that has the given files.
-// The analysis doesn't write alerts.json there.
+// It marks alerts.json as unused (see Options.Unused).
 func newWorker(t *testing.T, content files) *worker {
 	t.Helper()
 	w := &worker{Options: Options{

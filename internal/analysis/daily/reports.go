@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	// sentFile holds a JSON object with the last day that was sent to each recipient of each
-	// report. Unlike the other work, a sent mail leaves no trace in the logs directory.
+	// sentFile holds a JSON object with the last day that was sent to each recipient of
+	// each report. The other jobs need no such file, because they can tell their progress
+	// from the logs directory.
 	sentFile = "queue/db/testudo-reports.json"
 	// maxCatchUp is the number of past days for which a report is still sent.
 	maxCatchUp = 7
@@ -114,7 +115,7 @@ func (w *worker) sendReport(ctx context.Context, i int, d *day, sent *sentDays) 
 	text, err := w.reportText(ctx, c, d)
 	if err != nil {
 		for _, address := range to {
-			sent.failing[w.sentKey(i, address)] = true // otherwise a later day would mark this one as sent
+			sent.failing[w.sentKey(i, address)] = true // skip later days too, or they would advance the last sent day past this one
 		}
 		return fmt.Errorf("report %q of %s: %w", c.Title, date, err)
 	}

@@ -18,8 +18,8 @@ import (
 
 const (
 	logMode = 0o660
-	// writerGrace is how long a rotated file stays untouched. Wazuh's daemons open the log
-	// for each line, so only a line that is being written can still reach it.
+	// writerGrace is how long a rotated log is left alone, so that a write in progress can
+	// finish. A second is enough, because Wazuh's daemons reopen the log for each line.
 	writerGrace = time.Second
 )
 
@@ -93,8 +93,8 @@ func (w *worker) rotate(ctx context.Context, s series, today time.Time) error {
 
 var lineDate = regexp.MustCompile(`(?m)^(?:\{"timestamp":")?(\d{4}/\d\d/\d\d) `)
 
-// firstDate returns the date of a log's first line. If the first lines have none, it
-// returns the date of the last change.
+// firstDate returns the date of the first dated line of a log. If the log's beginning has
+// no such line, it returns the date of the file's modification time.
 func firstDate(path string) (time.Time, fs.FileInfo, error) {
 	file, info, err := openfile.Regular(os.OpenFile, path)
 	if err != nil {

@@ -73,7 +73,8 @@ func (d *day) hasPlain() bool {
 	return slices.ContainsFunc(d.parts, func(p part) bool { return p.plain })
 }
 
-// suffixes returns what follows series.name in the names of the part's files.
+// suffixes returns the file name suffixes under which the part exists: "" for the plain
+// file, ".gz" for the compressed one.
 func (p part) suffixes() (list []string) {
 	if p.plain {
 		list = append(list, "")
@@ -137,7 +138,7 @@ func (s series) add(byDate map[time.Time]*day, month time.Time, name string) {
 		d.signed = true
 		return
 	}
-	if len(d.parts) == 0 || d.parts[len(d.parts)-1].number != number { // the two forms are adjacent in a sorted directory
+	if len(d.parts) == 0 || d.parts[len(d.parts)-1].number != number { // NAME and NAME.gz share a part; they are adjacent in the sorted directory
 		d.parts = append(d.parts, part{number: number})
 	}
 	if p := &d.parts[len(d.parts)-1]; suffix == ".gz" {

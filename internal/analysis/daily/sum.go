@@ -47,7 +47,7 @@ func (d *day) names() []string {
 
 // sumFile is the content of a .sum file.
 type sumFile struct {
-	current section // covers all of a day's files, and names the first without its extension
+	current section // checksums of all of the day's files; named after the first file, without its extension
 	chained section // covers the previous .sum file
 }
 
@@ -109,7 +109,8 @@ func (s section) matches(actual sums) bool {
 	return true
 }
 
-// sign writes the checksum file of d, and chains it to that of previous, which may be nil.
+// sign writes the checksum file of d. The file also holds the checksums of the previous
+// day's checksum file, which chains the days together. previous may be nil.
 func (w *worker) sign(ctx context.Context, d, previous *day) (err error) {
 	f := sumFile{section{d.stem(d.date), noSums}, section{d.sumName(d.date.AddDate(0, 0, -1)), noSums}}
 	if len(d.parts) > 0 {

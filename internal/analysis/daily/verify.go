@@ -84,14 +84,14 @@ func (c *Chain) verifyDay(ctx context.Context, home string, d *day, earlier []*d
 	default:
 		c.fail("%s doesn't match the checksum in %s", strings.Join(d.names(), " + "), filepath.Base(name))
 	}
-	if len(earlier) == 0 { // the oldest days may have been deleted on purpose
+	if len(earlier) == 0 { // don't check the chain for the first day: older days may have been deleted on purpose
 		return
 	}
 	if f.chained.matches(noSums) {
 		c.Restarts = append(c.Restarts, name)
 		return
 	}
-	// Old Wazuh versions wrote absolute paths.
+	// Compare only the end of the name, because old Wazuh versions wrote absolute paths.
 	i := slices.IndexFunc(earlier, func(e *day) bool { return strings.HasSuffix(f.chained.name, e.sumName(e.date)) })
 	if i < 0 {
 		c.fail("%s is chained to %q, which is missing", name, f.chained.name)

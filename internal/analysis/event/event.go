@@ -27,7 +27,8 @@ type Event struct {
 	// 29 10:00:01 fw : %ASA-6-302013".
 	HasProgram bool
 
-	// Reparsed is set by UseHeader. Sender is then the host in the header, "" if none.
+	// Reparsed is true if UseHeader has replaced the syslog header that Parse found. Sender
+	// is then the host name in the new header, or "" if it has none.
 	Reparsed bool
 	Sender   string
 

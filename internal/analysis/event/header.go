@@ -28,19 +28,19 @@ func (e *Event) ParseHeader(h *Header) bool {
 	}
 	*h = Header{}
 	s := scanner{text: e.Full}
-	isSyslog := e.Kind == syslogKind || s.priority() // a syslog port has removed the priority
+	isSyslog := e.Kind == syslogKind || s.priority() // messages from the syslog port arrive with <PRI> already removed
 	text := s.rest()
 	if h.read5424(text) {
 		return true
 	}
-	s.accept(" ") // some devices send it after the priority, and some locales pad the month
+	s.accept(" ") // skip a space: some devices send one after <PRI>, and some locales pad the month
 	start := s.at
 	kind := s.stamp()
 	switch {
 	case kind != noStamp && s.accept(" "):
 		h.Stamp = e.Full[start : s.at-1]
 		h.read3164(strings.TrimPrefix(s.rest(), " "), kind)
-	case isSyslog: // Python's SysLogHandler, for one, sends no time stamp
+	case isSyslog: // syslog without a time stamp, as sent by Python's SysLogHandler
 		if h.read3164(text, noStamp); h.Program == "" || h.Host != "" && !h.IsCertain {
 			*h = Header{Log: text}
 		}
@@ -105,7 +105,7 @@ func isHost(word string) bool {
 		return word != ""
 	}
 	if !strings.Contains(word, "::") && strings.Count(word, ":") != 7 {
-		return false // avoids the cost of ParseAddr's error
+		return false // can't be IPv6; skip ParseAddr, whose errors are expensive
 	}
 	_, err := netip.ParseAddr(strings.Trim(word, "[]"))
 	return err == nil

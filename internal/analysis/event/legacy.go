@@ -2,8 +2,9 @@ package event
 
 import "strings"
 
-// readLegacy splits a text as Wazuh does, at the fixed offsets of the table stamps. That
-// garbles some lines, but existing decoders are written for the result.
+// readLegacy splits off the syslog header as Wazuh does, at the fixed offsets listed in the
+// variable stamps. This garbles some lines, but existing decoders expect exactly that
+// result.
 func (h *Header) readLegacy(text string) {
 	h.Log = text
 	if len(text) < shortestStamp {
@@ -14,7 +15,7 @@ func (h *Header) readLegacy(text string) {
 		shown = text[1:]
 	}
 	candidates := stamps
-	if shown[2] != '/' && shown[3] != ' ' && shown[4] != ' ' && shown[4] != '-' { // each format has one of these
+	if shown[2] != '/' && shown[3] != ' ' && shown[4] != ' ' && shown[4] != '-' { // fast path: every timestamp format has one of these characters
 		candidates = nil
 	}
 	for i := range candidates {

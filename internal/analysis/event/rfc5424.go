@@ -2,7 +2,8 @@ package event
 
 import "strings"
 
-// maxDataName bounds the names in structured data. RFC 5424 allows only 32 bytes.
+// maxDataName is the maximum length in bytes of a name in structured data. It is more
+// lenient than RFC 5424, which allows only 32.
 const maxDataName = 128
 
 // read5424 parses "1 TIME HOST PROGRAM PID MSGID DATA LOG", in which "-" stands for a
@@ -26,13 +27,14 @@ func (h *Header) read5424(text string) bool {
 	log, isWellFormed := strings.CutPrefix(rest[len(data):], " ")
 	if data == "" || log != "" && !isWellFormed {
 		if words[0] == "" {
-			return false // "1 - " alone proves nothing
+			return false // without a time stamp or valid structured data, the line may not be RFC 5424 at all
 		}
 		data, log = "", rest
 	}
-	// rsyslog keeps the space after the colon when it converts from RFC 3164.
+	// Strip the byte-order mark and a leading space. rsyslog leaves that space when it
+	// converts "PROGRAM: LOG" from RFC 3164.
 	log = strings.TrimPrefix(strings.TrimPrefix(log, "\ufeff"), " ")
-	program, _, _ := strings.Cut(strings.TrimSuffix(words[2], ":"), "[") // some relays pass on a whole tag, "sshd[41]:"
+	program, _, _ := strings.Cut(strings.TrimSuffix(words[2], ":"), "[") // drop the PID and colon: some relays send "sshd[41]:" as the program
 	*h = Header{
 		Stamp: words[0], Host: words[1], Program: program, HasProgram: program != "", Log: log, IsCertain: true,
 		messageID: words[4], structuredData: strings.TrimPrefix(data, "-"),

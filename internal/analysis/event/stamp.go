@@ -7,7 +7,7 @@ type stampKind uint8
 
 const (
 	noStamp     stampKind = iota
-	commonStamp           // programs write it into their own logs, too
+	commonStamp           // a format that programs also use in their own logs, so only weak evidence of syslog
 	syslogStamp
 	fullStamp // printed by `journalctl -o short-full` and `-o with-unit`
 )
@@ -65,7 +65,8 @@ func (s *scanner) priority() bool {
 	return strings.HasPrefix(s.rest(), "<") && (s.accept("<##>") || s.accept("<###>") || s.accept("<#>"))
 }
 
-// stamp advances over a time stamp. After noStamp the position is undefined.
+// stamp advances over a time stamp and returns its kind. If it returns noStamp, the
+// scanner's position is undefined.
 func (s *scanner) stamp() stampKind {
 	kind, ok := syslogStamp, false
 	switch n := digitsLength(s.rest()); {
@@ -127,8 +128,9 @@ func (s *scanner) dayAndTime() bool {
 	return s.timeAndWords()
 }
 
-// stampWords are the zones and years that may follow a time as separate words. Other names
-// of zones could be hosts, unless a year follows.
+// stampWords lists the time zones and years that may follow a time as separate words, as
+// patterns for scanner.accept. Zone names other than UTC and GMT are accepted only before a
+// year, because they could be host names.
 var stampWords = []string{" UTC ", " GMT ", " +#### ", " -#### ", " +##:## ", " -##:## ", " @@T 20## ", " @@@T 20## ", " 20## "}
 
 // timeAndWords is like zonedTime, but also accepts stampWords.

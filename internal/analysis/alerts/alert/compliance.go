@@ -13,15 +13,18 @@ import (
 // a security configuration assessment (SCA) check.
 const complianceField = "sca.check.compliance."
 
-// ruleMembers lists the members of an alert's rule that aren't compliance standards. A
-// standard can't have one of these names, or an agent could override the rule's level
-// for readers that take the last of two equal keys.
+// ruleMembers lists the JSON keys of an alert's "rule" object that aren't compliance
+// standards. These names are reserved. Otherwise an agent could report a standard called
+// "level" and override the rule's level, because many JSON readers take the last of two
+// equal keys.
 var ruleMembers = []string{"level", "description", "id", "mitre", "cve", "info", "frequency", "firedtimes", "mail", "groups"}
 
 // appendGroups appends the arrays that an alert derives from its rule's groups, and one
-// for each compliance standard that the event lists. If the rule has the standard too,
-// an SCA check adds to the rule's requirements, and a rootcheck finding replaces them.
-// Wazuh writes the key twice in that case, and JSON readers take the last one or fail.
+// array for each compliance standard that the event lists.
+//
+// If both the rule and the event list a standard, it still gets one array: an SCA check
+// adds to the rule's requirements, and a rootcheck finding replaces them. (Wazuh writes the
+// key twice, and JSON readers then take the last one or fail.)
 func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck bool) []byte {
 	var few [16]event.DynamicField
 	standards := appendStandards(few[:0], e.Dynamic)
@@ -65,8 +68,9 @@ func appendStandards(standards, fields []event.DynamicField) []event.DynamicFiel
 	return standards
 }
 
-// appendStandard appends a standard with its comma-separated requirements, unless it has
-// none, is there already or has a reserved name.
+// appendStandard appends a compliance standard with its comma-separated requirements. It
+// skips a standard without requirements, a duplicate, and a reserved name (see
+// ruleMembers).
 func appendStandard(standards []event.DynamicField, name, requirements string) []event.DynamicField {
 	isReserved := slices.ContainsFunc(ruleMembers, func(member string) bool { return fold.Equal(name, member) })
 	if requirements == "" || isReserved || indexFold(standards, name) >= 0 {

@@ -47,11 +47,10 @@ type node struct {
 
 // appendNested appends fields as members of the unclosed JSON object at the end of dst.
 // Dots in names create nested objects. If two names are equal, ignoring case, only the
-// first field is written. The parameter static holds the fields that the caller has
-// already written, so their names are taken too.
+// first field is written. That includes the names in static, the fields that the caller has
+// already written.
 //
-// Fields with an empty value are omitted, unless static is nil, as it is for agent
-// labels.
+// Fields with an empty value are omitted, unless static is nil, as it is for agent labels.
 func appendNested(dst []byte, fields []event.DynamicField, static *event.Fields) []byte {
 	var few [48]node
 	t := append(tree(few[:0]), node{})

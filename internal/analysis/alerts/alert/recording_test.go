@@ -363,7 +363,7 @@ func TestLive_Recorded(t *testing.T) {
 			if got, want := r.json(Alert), rewrite(t, want.AlertsJSON[0]); got != want {
 				t.Errorf("alerts.json\n%s\nwant\n%s", got, want)
 			}
-			if archive.get("agentless") != nil { // the JSON of agentless events omits agent 000's labels
+			if archive.get("agentless") != nil { // add agent 000's label by hand: alerts.log shows it, but an agentless event's JSON doesn't
 				r.labels = NewLabels([]Label{{Key: "site", Value: "hq"}}, false)
 			}
 			if slices.ContainsFunc(r.event.Dynamic, func(f event.DynamicField) bool { return f.Value[0] == '[' }) {

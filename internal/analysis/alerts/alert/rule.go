@@ -113,7 +113,8 @@ func (a *arrays) render() []groupArray {
 	return rendered
 }
 
-// Groups returns the member "groups" of a rule's alerts, which lacks the compliance groups.
+// Groups returns the rule's groups as its alerts show them in rule.groups, that is, without
+// the compliance groups.
 func Groups(rule *event.Rule) []string { return splitGroups(rule.Groups).values["groups"] }
 
 // splitGroups sorts a rule's comma-separated groups into arrays: "groups", and one for

@@ -76,7 +76,8 @@ func (r *Renderer) appendSyscheck(dst []byte, e *event.Event) []byte {
 	return append(appendAudit(dst, &f), '}')
 }
 
-// appendAttribute appends one value of an attribute. The suffix ends the member's name.
+// appendAttribute appends one file attribute as a JSON member. The member's name is the
+// attribute's name followed by suffix, as in size_before.
 func (r *Renderer) appendAttribute(dst []byte, a titledField, suffix, value string) []byte {
 	if a.field == event.FIMPerm && strings.Contains(value, "|") {
 		if accounts := parseACL(value); len(accounts) > 0 {
@@ -106,8 +107,9 @@ func (r *Renderer) fileTime(seconds string) time.Time {
 	return time.Unix(unix, 0).In(r.options.Zone)
 }
 
-// inodeNumber returns the number of an inode, or 0 if the text is none. Wazuh keeps only the
-// low 32 bits. Some agents send the high bit as a sign.
+// inodeNumber parses an inode number, and returns 0 if it is invalid. It keeps all 64 bits,
+// whereas Wazuh keeps only the low 32. It accepts a negative number, because some agents
+// send inodes as signed integers.
 func inodeNumber(inode string) uint64 {
 	digits, negative := strings.CutPrefix(inode, "-")
 	n, _ := strconv.ParseUint(digits, 10, 64) // clamps a number that is out of range
@@ -150,8 +152,9 @@ func appendAudit(dst []byte, f *event.FIM) []byte {
 	return closeObject(dst, audit, audit+len(open))
 }
 
-// closeObject ends the object whose name begins at index start and whose members begin
-// at index members, each with a comma. It removes the object if it is empty.
+// closeObject closes the JSON object at the end of dst, or removes it if it is empty. start
+// is the index of the object's name, and members is the index of the comma before its first
+// member.
 func closeObject(dst []byte, start, members int) []byte {
 	if len(dst) == members {
 		return dst[:start]
@@ -224,7 +227,7 @@ func (r *Renderer) appendAttributeLine(dst []byte, f *event.FIM, line titledFiel
 		dst = append(append(append(dst, line.name...), value...), " ("...)
 		return append(append(dst, f.Get(id)...), ")\n"...)
 	case event.FIMMD5, event.FIMSHA1, event.FIMSHA256:
-		if value == "xxx" { // what old agents send for a hash that they don't compute
+		if value == "xxx" { // old agents send "xxx" for a hash that they don't compute
 			return dst
 		}
 	}

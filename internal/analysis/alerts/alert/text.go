@@ -53,11 +53,11 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 	return append(indentLines(dst, gap, "\n** Alert "), '\n'), gap
 }
 
-// indentLines inserts a space into each line of text[from:] that begins with marker,
-// whose first byte is the preceding newline. Readers of alerts.log recognise an alert
-// and its rule by such markers, so an agent could otherwise forge alerts.
+// indentLines inserts a leading space into each line of text[from:] that matches marker,
+// which is a newline followed by the start of a line. Readers of alerts.log recognise an
+// alert and its rule by such markers, so an agent could otherwise forge alerts.
 func indentLines(text []byte, from int, marker string) []byte {
-	if !bytes.Contains(text[from:], []byte(marker[1:])) { // newlines are too frequent for a fast search
+	if !bytes.Contains(text[from:], []byte(marker[1:])) { // fast path; searching is faster without the marker's newline, a frequent byte
 		return text
 	}
 	return append(text[:from], bytes.ReplaceAll(text[from:], []byte(marker), []byte("\n "+marker[1:]))...)

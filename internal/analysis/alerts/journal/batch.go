@@ -20,7 +20,7 @@ const (
 type Batch struct {
 	Text        []byte
 	OldestAlert time.Time // arrival time of the first alert's event, for Options.Metrics
-	Position    int64     // set by Journal.Append: the position of the last alert up to the end of this batch
+	Position    int64     // set by Journal.Append: file offset of the last alert in this or an earlier batch
 	records     []record
 }
 

@@ -38,7 +38,7 @@ type file struct {
 	folder        *folder
 	tag, ext      string // name parts: "alerts" and "json" in ossec-alerts-18.json
 	link          string // name of the hard link to the current file, such as "alerts.json"
-	counts        bool   // records are counted for the folder; set for one of its files only
+	counts        bool   // this file's records go into the folder's counters; true for only one file per folder
 	givesPosition bool   // alert ids are built from the alert's byte offset in this file
 
 	// Guarded by Journal.io.
@@ -87,9 +87,8 @@ func (f *file) added(n int) {
 	f.size += int64(n)
 }
 
-// arrange returns all folders, and the files to open. It includes the files that the
-// argument selects, and also every .log file, because those must exist even if nothing
-// is written to them.
+// arrange returns all log folders, and the files to open. These are the files in use, plus
+// every .log file, because the .log files must exist even if nothing is written to them.
 func arrange(use Files) ([]*folder, []*file) {
 	alerts, archives, firewall := &folder{name: "alerts"}, &folder{name: "archives"}, &folder{name: "firewall"}
 	files := []*file{
@@ -184,7 +183,7 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 		}
 	}
 	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
-	if missing != "" { // end a partial record through the buffer, since the disk may still be full
+	if missing != "" { // buffer the newlines that end a partial record; a direct write could fail on a full disk
 		f.append(missing)
 		wakeup.Notify(j.wake)
 	}

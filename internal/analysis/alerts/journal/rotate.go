@@ -20,8 +20,8 @@ func (j *Journal) Rotate(now time.Time) {
 	j.io.Lock()
 	deleted := j.deleted()
 	j.mu.Lock()
-	// Hold the lock across all files, because alerts.json contains offsets into
-	// alerts.log.
+	// Rotate all files under one lock, so that they switch at the same record: the ids in
+	// alerts.json contain offsets into alerts.log.
 	for i, f := range j.files {
 		var err error
 		if due, newDay := j.isDue(f, now); due {

@@ -73,7 +73,8 @@ func (j *Journal) flush() (waiting, ok bool) {
 // Flush returns when the alerts of all earlier calls of Append are in their files. While
 // they can't be written, it retries until ctx ends.
 func (j *Journal) Flush(ctx context.Context) error {
-	// After a failed write, one flush writes only the rest of that write.
+	// Wait for two successful flushes in a row. After a failed write, the first flush only
+	// completes that write, and the second one writes the newer records.
 	for good := 0; good < 2; {
 		j.flush()
 		j.mu.Lock()

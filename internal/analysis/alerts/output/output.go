@@ -121,7 +121,7 @@ func (o *Output) rotationTime() time.Time {
 	if clock.IsZero() {
 		clock = o.opened
 	}
-	if time.Until(clock) > quietDelay { // the clock was set back, and an idle worker hasn't had an event since
+	if time.Until(clock) > quietDelay { // the latest event is in the future, so the system clock was set back
 		return time.Now()
 	}
 	now := time.Now().Add(-quietDelay)

@@ -145,8 +145,8 @@ func TestDayChange_Quiet(t *testing.T) {
 	}
 }
 
-// TestDayChange_ClockSetBack checks that an idle worker's last event doesn't keep the files
-// at a future date.
+// TestDayChange_ClockSetBack simulates a clock that was set back after a worker's last
+// event. The files must get today's date, not the future date of that event.
 func TestDayChange_ClockSetBack(t *testing.T) {
 	home := t.TempDir()
 	synctest.Test(t, func(t *testing.T) { // starts at midnight UTC on 1 January 2000

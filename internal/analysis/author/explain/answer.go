@@ -56,7 +56,7 @@ type obstacle struct {
 	rule     *rule.Rule
 	distance int          // levels from here down to the rule being explained; 0 if it is that rule
 	step     *engine.Step // nil if the rule wasn't tried
-	taker    *rule.Rule   // the sibling that matched before this rule could be tried; nil if tried, or if a root rule of another category
+	taker    *rule.Rule   // the earlier sibling that matched instead; nil if rule was tried, or is a root of another category
 }
 
 // whyNot returns why a rule didn't fire: its nearest obstacles, and any other

@@ -129,8 +129,8 @@ func (t *inquiry) step(s *engine.Step) (step Step) {
 	switch {
 	case s.Held < len(r.Conditions):
 		step.Condition, step.Reason = t.failure(&r.Conditions[s.Held])
-		// Hundreds of rules share a decoder, so meeting only decoded_as isn't a near
-		// miss.
+		// A near miss needs at least one met condition other than <decoded_as>, which
+		// hundreds of rules share.
 		step.Near = s.Held > 1 || s.Held == 1 && r.Conditions[0].Test != rule.DecodedAs
 	case r.Counts != nil:
 		step.Condition, step.Reason = t.count(r, s.Counted)

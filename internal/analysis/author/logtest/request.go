@@ -241,7 +241,7 @@ func (s *Server) processing(parameters fields, d *data) error {
 		d.info("(7202): Session initialized with token '%s'", opened.token) //nolint:misspell // Wazuh's text
 		current = opened
 		if *d.Code < 0 {
-			return nil // the ruleset has errors that a node tolerates but logtest doesn't
+			return nil // skip the line: logtest rejects some ruleset errors that a node tolerates
 		}
 	}
 	d.Token = current.token

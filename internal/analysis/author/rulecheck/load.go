@@ -184,7 +184,7 @@ func (c *checker) reportMissingRule(name Name, d *definition, at Place, id int) 
 		c.report(name, at, "Rule %d depends on itself.", id).advise("Name another rule.")
 	case slices.Index(c.rules, other) > slices.Index(c.rules, d):
 		c.report(name, at, needs+"which is defined at %s and loads later.", d.id, id, other.place()).advise("%s", loadAfter(d, other))
-	case !c.inRefusedFile(""): // no file was rejected; otherwise that might be the real cause
+	case !c.inRefusedFile(""): // report this only if all files loaded; otherwise a rejected file may be the real cause
 		c.report(name, at, needs+"which is skipped.", d.id, id).advise("Correct rule %d at %s first.", id, other.place())
 	}
 }

@@ -74,7 +74,7 @@ func combine(heads, tails []string) []string {
 		for _, tail := range tails {
 			if strings.Trim(head, marks) == "" && strings.HasPrefix(tail, textStart) && head != "" ||
 				strings.HasSuffix(head, textEnd) && tail != "" {
-				tail = gap + tail // insert a wildcard, or a misplaced anchor, as in ^^, would count as literal text
+				tail = gap + tail // without this wildcard, a misplaced anchor (as in ^^) would be compared as literal text
 			}
 			all = append(all, head+tail)
 		}

@@ -102,7 +102,7 @@ func (k patternKey) alternatives() (all []string) {
 // text, anchors and gaps; see shape.
 func outline(language match.Language, text string) string {
 	if language == match.OSRegex && text == "$" {
-		return gap // a lone "$" matches every text in the other languages, but not here
+		return gap // in OS_Regex, unlike the other languages, a lone "$" doesn't match every text
 	}
 	var o strings.Builder
 	for i := 0; i < len(text); i++ {

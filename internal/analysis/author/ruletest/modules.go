@@ -15,7 +15,8 @@ type source struct {
 	location string
 }
 
-// logLines is the source of a case's logs unless the key "module" names another.
+// logLines is the default message source, for plain log lines. A test case selects another
+// source with the key "module".
 var logLines = source{'1', "/var/log/test"}
 
 // sources holds the allowed values of the key "module".

@@ -127,7 +127,8 @@ func (j *job) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// As in Wazuh, the exit status doesn't matter if the script has delivered something.
+	// As in Wazuh, ignore a non-zero exit status if the script has printed an event or a
+	// STORE line.
 	if runErr != nil && (!hasExited(runErr) || result.events == 0 && !result.isStoring) {
 		return runErr
 	}

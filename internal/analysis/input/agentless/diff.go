@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	maxDiff     = 65024 // bytes of a difference in an event
+	maxDiff     = 65024 // maximum size in bytes of the diff in an event
 	moreChanges = "More changes..."
-	keptChanges = 1000 // state.TIME files of one host, and as many diff.TIME files
+	keptChanges = 1000 // number of state.TIME files kept per host; the same for diff.TIME files
 )
 
-// compare compares a script's stored lines with those of the last run, and submits an
-// event if they differ. The last run's lines are replaced only after that, so a crash can
-// repeat the event.
+// compare compares the lines that a script printed after STORE with those of its last run,
+// and submits an event if they differ. It saves the new lines only after submitting, so a
+// crash can repeat the event.
 func (j *job) compare(ctx context.Context, current []byte) error {
 	dir := layout.DiffDir + "/" + j.host.Name + "->" + j.check.Script
 	last, next := dir+"/last-entry", dir+"/new-entry"

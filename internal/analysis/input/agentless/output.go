@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// maxLine is the length at which Wazuh breaks a line. Breaking it elsewhere would make
-	// the output differ from one that Wazuh has stored.
+	// maxLine is the length in bytes at which long lines of output are split. It must equal
+	// Wazuh's limit, or output that Wazuh has stored would appear to have changed.
 	maxLine = 2047
-	maxInfo = 50 // INFO lines of one run that are logged
+	maxInfo = 50 // maximum number of INFO lines logged per run
 
 	logQueue           = '1'
 	fileIntegrityQueue = '8'
@@ -30,7 +30,7 @@ const (
 type result struct {
 	events    int
 	isStoring bool   // the script has printed STORE
-	stored    []byte // the lines after that
+	stored    []byte // the lines that followed STORE
 }
 
 // interpret acts on each line of a script's output, up to the first ERROR line, whose text

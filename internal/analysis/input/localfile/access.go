@@ -33,7 +33,7 @@ func obstacleAt(path string, err error) obstacle {
 	if !errors.Is(err, fs.ErrPermission) {
 		return o
 	}
-	// The deepest visible directory in the path is the one that denies access.
+	// Find the file or directory that denies access: walk up the path until Stat succeeds.
 	info, err := os.Stat(path)
 	for ; err != nil && path != filepath.Dir(path); info, err = os.Stat(path) {
 		path = filepath.Dir(path)
@@ -61,8 +61,9 @@ func obstacleAt(path string, err error) obstacle {
 // journalDirs are the directories in which journald stores the journal.
 var journalDirs = []string{"/run/log/journal", "/var/log/journal"}
 
-// journalObstacles returns why the caller can't read the system's journal. journalctl
-// doesn't report this: it shows an unprivileged account only its own entries, and succeeds.
+// journalObstacles returns the reasons why this process can't read the system's journal. It
+// tries the journal's files itself, because journalctl reports no error: it just shows an
+// unprivileged account its own entries.
 func journalObstacles() []obstacle {
 	if _, err := exec.LookPath(journalProgram); err != nil {
 		return []obstacle{{detail: "Can't read the journal, because the program journalctl isn't installed.",
@@ -137,8 +138,8 @@ func Check(f *config.LocalFile, home string) (problems []string) {
 	return problems
 }
 
-// look returns the obstacles to reading a section's log. If there is no such log, the
-// result absence says so.
+// look returns the obstacles to reading a section's log. If the log doesn't exist, absence
+// is a message that says so.
 func (s *section) look() (obstacles []obstacle, absence string) {
 	switch now := time.Now(); {
 	case s.IsFile():

@@ -32,9 +32,10 @@ func (c *Collector) configSection(name string) *jsontext.Object {
 			list[i] = describe(s.LocalFile)
 		}
 		answer.Add(name, list)
-	case "socket": // a node's only target is its own analysis
+	case "socket": // empty answer: a node sends logs only to its own analysis, not to other sockets
 	case "internal":
-		// Clients expect all of these. An option without a counterpart here is 0.
+		// Clients expect all of wazuh-logcollector's options, so report 0 for those that
+		// Testudo doesn't have.
 		answer.Add(name, members{"logcollector": members{
 			"max_files": maxFiles, "rlimit_nofile": c.o.MaxOpen, "state_interval": intervalTime.Seconds(), "input_threads": 1,
 			"remote_commands": 0, "loop_timeout": 0, "open_attempts": 0, "vcheck_files": 0, "max_lines": 0, "sock_fail_time": 0, "debug": 0,

@@ -16,8 +16,8 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// commandTime is the minimum timeout of a command. It applies if the command's frequency is
-// shorter.
+// commandTime is the minimum timeout of a command. The timeout is the longer of commandTime
+// and the section's <frequency>.
 const commandTime = 10 * time.Minute
 
 // repeat runs the section's command now, and then at its frequency.
@@ -50,12 +50,13 @@ func (s *section) runCommand(ctx context.Context, to *sender, out *outlet) {
 		hasOutput = true
 	}, "/bin/sh", "-c", s.Command)
 	if ctx.Err() != nil {
-		return // half of the output would look like a change
+		return // send nothing: rules that compare outputs would take a partial one for a change
 	}
 	if len(all.text) > 0 {
 		to.send(s, out, header+string(all.text))
 	}
-	// A non-zero exit status alone isn't a failure: grep returns one when it finds nothing.
+	// Don't treat a non-zero exit status alone as a failure: grep exits with 1 when it
+	// finds nothing.
 	if exit, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || !exit.Exited() || complaint != "") || complaint != "" && !hasOutput {
 		to.c.note(out, badCommand, slog.Any("error", cmp.Or(limited.Err(), err)), slog.String("stderr", complaint))
 	}
@@ -75,7 +76,7 @@ func runProgram(ctx context.Context, s *sender, dir string, limit int, use func(
 	if err != nil {
 		return "", err
 	}
-	defer context.AfterFunc(ctx, func() { _ = output.Close() })() // a process outside its group may hold the pipe
+	defer context.AfterFunc(ctx, func() { _ = output.Close() })() // unblock the read: a child that left the process group may keep the pipe open
 	in, line := bufio.NewReaderSize(output, 64<<10), &prefixWriter{limit: limit}
 	for s.err == nil && (err == nil || errors.Is(err, bufio.ErrBufferFull)) {
 		var part []byte
@@ -88,7 +89,7 @@ func runProgram(ctx context.Context, s *sender, dir string, limit int, use func(
 	if s.err != nil {
 		cancel()
 	}
-	if err = cmd.Wait(); errors.Is(err, exec.ErrWaitDelay) { // it has left a process in the background
+	if err = cmd.Wait(); errors.Is(err, exec.ErrWaitDelay) { // not an error: the program exited, but left a background process
 		err = nil
 	}
 	return strings.TrimSpace(string(stderr.text)), err

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	maxFiles = 10_000 // files that are followed
+	maxFiles = 10_000 // maximum number of followed files
 
 	pollTime      = 250 * time.Millisecond
 	saveTime      = time.Second // minimum time between two saves of the positions
 	readsPerRound = 16          // reads of one file before the other files get their turn
 
-	// How long a rotated file is followed after its last change. A program writes to it
-	// until it reopens its log.
+	// rotatedTime is how long a rotated file is still followed after its last change,
+	// because a program keeps writing to it until it reopens its log.
 	rotatedTime = 24 * time.Hour
 	deletedTime = time.Minute
 )
@@ -82,7 +82,7 @@ func (f *follower) run(ctx context.Context, s *sender) {
 // round reads the known files and looks for new ones. It reports whether there is more to read.
 func (f *follower) round(now time.Time) (more bool) {
 	f.now, f.obstacles, f.dirs = now, nil, map[string]directory{}
-	behind := map[string]bool{}                           // paths whose older file must be finished first
+	behind := map[string]bool{}                           // paths with unread lines in an older rotated file; their newer files must wait
 	for i := 0; i < len(f.Files) && f.s.err == nil; i++ { // poll may append files
 		if t := f.Files[i]; t.section != nil && f.poll(t, behind[t.Path]) {
 			behind[t.Path] = true
@@ -101,7 +101,8 @@ func (f *follower) round(now time.Time) (more bool) {
 }
 
 // poll reads the new lines of one file, and reports whether there are more. If mustWait is
-// set, it only follows the file's rotation, so that scan sees no outdated inode.
+// set, it reads no lines. It still checks whether the file was rotated, so that scan
+// doesn't work with an outdated inode.
 func (f *follower) poll(t *tail, mustWait bool) (more bool) {
 	saved := t.Saved
 	defer func() { f.isDirty = f.isDirty || t.Saved != saved }()
@@ -113,7 +114,7 @@ func (f *follower) poll(t *tail, mustWait bool) (more bool) {
 	case errors.Is(err, errTruncated):
 		f.truncated(t)
 		return !t.isDone
-	case errors.Is(err, fs.ErrNotExist): // it has just been moved; the next round looks for it
+	case errors.Is(err, fs.ErrNotExist): // the file has just been moved; the next round looks for it
 	case err != nil:
 		f.obstacles = append(f.obstacles, obstacleAt(t.Name, err))
 		return false
@@ -135,7 +136,9 @@ func (f *follower) drain(t *tail, info fs.FileInfo, mustWait bool) (more bool, e
 	if err := f.reopen(t); err != nil {
 		return false, err
 	}
-	// The checksum can miss a truncation: at offset 0, or if each generation has the same header.
+	// Look for rotated files that were missed. A matching checksum doesn't rule out a
+	// rotation if nothing has been read yet, or if every file of the log starts with the
+	// same header.
 	if (t.isBacklog || t.at.Offset == 0) && !t.Rotated && t.at.isIn(t.file) {
 		f.adoptMissed(t, "")
 	}
@@ -162,8 +165,8 @@ func (f *follower) drain(t *tail, info fs.FileInfo, mustWait bool) (more bool, e
 	return more, nil
 }
 
-// reopen opens a tail's file if it is closed. It returns fs.ErrNotExist if t.Name has become
-// another file.
+// reopen opens a tail's file if it is closed. It returns fs.ErrNotExist if t.Name now
+// refers to a different file.
 func (f *follower) reopen(t *tail) error {
 	if t.file != nil {
 		return nil

@@ -146,7 +146,8 @@ func TestRotation_SeveralTimesWhileDown(t *testing.T) {
 	}
 }
 
-// logrotate's option "extension", log4j and logback put the number before the extension.
+// Rotated files such as a.1.log must be found too. log4j, logback and logrotate's option
+// "extension" produce such names.
 func TestRotation_NumberInTheMiddle(t *testing.T) {
 	r := following(t, "a.log")
 	r.stop()
@@ -160,7 +161,9 @@ func TestRotation_NumberInTheMiddle(t *testing.T) {
 	r.expectLines("two", "three", "four")
 }
 
-// Compression frees a file's inode, and the next new file often gets it.
+// A saved inode number may belong to a different file after a restart, and the collector
+// must notice. This is common: compressing a log frees its inode, and the next new file
+// often gets it.
 func TestRotation_InodeReusedWhileDown(t *testing.T) {
 	for _, owner := range []string{"a.log", "b.log"} {
 		r := newRig(t, fileSection("syslog", "a.log"), fileSection("syslog", "b.log"))
@@ -176,7 +179,7 @@ func TestRotation_InodeReusedWhileDown(t *testing.T) {
 		r.write("a.log.1", "three\n")
 		r.write("a.log", "four\n")
 		r.start()
-		files := r.c.files.Files // a.log.3, b.log, a.log
+		files := r.c.files.Files // in this order: a.log.3, b.log, a.log
 		files[1], files[2] = files[2], files[1]
 		info, err := os.Stat(r.path("a.log.1"))
 		check.Must(r, err)

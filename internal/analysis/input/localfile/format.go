@@ -76,8 +76,8 @@ func hostAddress() string {
 
 const maxJSONDepth = 1000
 
-// formatJSON returns an object without white space, as rules expect it, and with the labels.
-// For any other line it returns the line and false.
+// formatJSON removes the white space from a line that is a JSON object, as rules expect,
+// and adds the labels. It returns any other line unchanged, with ok == false.
 func formatJSON(line string, labels []config.Label) (text string, ok bool) {
 	if !isObject(line) {
 		return line, false
@@ -117,8 +117,9 @@ func isObject(line string) bool {
 	return strings.HasPrefix(strings.TrimLeft(line, " \t"), "{") && jsontext.Validate(line, maxJSONDepth) == nil
 }
 
-// addLabel adds a value at a path of names to a compact object. The object's own members
-// win. A value that is a JSON array stays one.
+// addLabel adds value to a compact JSON object, at the nested member that path names. It
+// never overwrites an existing member. A value that is a JSON array is added as an array,
+// not as a string.
 func addLabel(object string, path []string, value string) string {
 	s := jsontext.NewScanner(object, jsontext.Shallow)
 	for s.Enter('{'); s.More('}'); {

@@ -35,13 +35,13 @@ type journal struct {
 	c        *Collector
 	sections []*section
 	out      *outlet
-	at       atomic.Pointer[cursor] // all entries up to it have been submitted
+	at       atomic.Pointer[cursor] // all entries up to this cursor have been submitted
 	entry    cjson.Document
 	reported reporter
 }
 
-// newJournal returns nil if no section reads the journal. Then it removes the saved cursor,
-// unless keepUnknown is set.
+// newJournal returns a reader for the journal. If no section reads the journal, it returns
+// nil and, unless keepUnknown is set, removes the saved cursor.
 func newJournal(c *Collector, keepUnknown bool) *journal {
 	j := &journal{c: c, sections: slices.DeleteFunc(slices.Clone(c.sections), func(s *section) bool { return s.Format != config.FormatJournal })}
 	if len(j.sections) == 0 {
@@ -93,7 +93,8 @@ func (j *journal) run(ctx context.Context, s *sender) {
 
 // follow sends entries until journalctl ends, and returns the reason.
 func (j *journal) follow(ctx context.Context, s *sender) error {
-	// Some releases of journalctl follow only the current boot, so catch up first.
+	// Catch up without --follow first: with that flag, some releases of journalctl show
+	// only the current boot.
 	if err := j.read(ctx, s); err != nil {
 		return err
 	}
@@ -106,8 +107,8 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 	from := j.at.Load()
 	args = append(args, "--output=json", "--all", "--no-tail", "--no-pager")
 	if from.Cursor != "" {
-		// With --after-cursor, journalctl skips one entry even if the cursor's own entry is
-		// gone.
+		// Use --cursor and skip the cursor's own entry below. --after-cursor would skip an
+		// unread entry if the cursor's entry has been deleted.
 		args = append(args, "--cursor="+from.Cursor)
 	} else if from.Since > 0 {
 		args = append(args, fmt.Sprintf("--since=@%d.%06d", from.Since/1e6, from.Since%1e6))
@@ -117,7 +118,7 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 		entry, ok := j.entry.Parse(line)
 		at := entry.Get("__CURSOR").Text()
 		switch {
-		case !strings.HasPrefix(line, "{"): // such as "-- No entries --"
+		case !strings.HasPrefix(line, "{"): // ignore journalctl's own messages, such as "-- No entries --"
 		case !ok || at == "":
 			j.c.note(j.out, badEntry)
 		case at == from.Cursor:

@@ -62,9 +62,11 @@ type Collector struct {
 	interval time.Time          // when the current interval of the statistics began
 }
 
-// New loads the saved positions, and saves the current ends of the logs that have none. So
-// Run reads everything that is written after New has returned. New must be called before the
-// home's analysis starts. Problems become conditions on o.Health.
+// New returns a Collector. It loads the saved read positions; a log without one starts at
+// its current end, which is saved at once. So Run reads everything that is written after
+// New has returned.
+//
+// Call New before the analysis starts. Problems are reported as conditions on o.Health.
 func New(o Options) *Collector {
 	now := time.Now()
 	c := &Collector{o: o, started: now, interval: now, outlets: map[string]*outlet{}}
@@ -92,8 +94,8 @@ func New(o Options) *Collector {
 	return c
 }
 
-// stopTime is how long a stopping collector waits for the analysis, in order to save its
-// positions.
+// stopTime is how long a stopping collector waits for the analysis to finish the submitted
+// lines, so that their positions can be saved.
 const stopTime = 3 * time.Second
 
 // Run reads the logs until ctx ends. It returns an error only if the analysis stops first.
@@ -128,9 +130,9 @@ func (c *Collector) Run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// flaw is a reason why input didn't reach the analysis as it was written.
+// flaw is a reason why a log line was dropped or altered on its way to the analysis.
 type flaw struct {
-	reason string // for the metric
+	reason string // label value in the metric
 	isLoss bool
 	text   string
 }

@@ -100,8 +100,8 @@ func (r *rig) kill() {
 // stop saves the positions.
 func (r *rig) stop() { r.c.files.checkpoint(); r.kill() }
 
-// read runs rounds until nothing is left and returns the events. The clock is ahead by the
-// duration "later".
+// read runs rounds until nothing is left to read, and returns the events. The rounds see
+// the current time plus the duration "later".
 func (r *rig) read(later time.Duration) (events []string) {
 	for r.c.files.round(time.Now().Add(later)) {
 	}

@@ -61,14 +61,15 @@ func newFollower(c *Collector, keepUnknown bool) *follower {
 		return !keepUnknown && !slices.ContainsFunc(sections, func(s *section) bool { return s.Location == location })
 	})
 	f.scan(slices.DeleteFunc(sections, func(s *section) bool { return f.Hidden[s.Location] != nil }))
-	for len(f.open) > 0 { // Run may never be called
+	for len(f.open) > 0 { // close the files again, because Run may never be called
 		f.close(f.open[0])
 	}
 	f.isDirty = !c.save(positionsFile, &f.positions)
 	return f
 }
 
-// checkpoint saves the positions once the analysis has finished the lines before them.
+// checkpoint waits until the analysis has processed all submitted lines, and then saves the
+// read positions.
 func (f *follower) checkpoint() {
 	f.isDirty = !f.c.flush(f.s.ctx) || !f.c.save(positionsFile, &f.positions)
 }

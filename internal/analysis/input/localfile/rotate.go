@@ -37,12 +37,15 @@ func (f *follower) stat(t *tail) (fs.FileInfo, error) {
 	return t.file.Stat()
 }
 
-// truncated moves a tail to the copy of its file, and reads the file from its start.
+// truncated handles a file that was truncated, as by logrotate's copytruncate. It moves t
+// to the copy of the old content, if there is one, and adds a new tail that reads the
+// truncated file from its start.
 func (f *follower) truncated(t *tail) {
 	name, wasRotated, began := t.Name, t.Rotated, time.Now()
 	f.close(t)
-	// Lines that arrive between the copy and the truncation take t past the end of the copy.
-	// Then relocate doesn't recognise the copy, but nothing in it is unread.
+	// Advance t.Seen, so that a copy made before the last read isn't read again as a missed
+	// file. This matters if lines arrived between the copy and the truncation: t is then
+	// past the end of the copy, so relocate doesn't recognise it.
 	if t.at.Offset > 0 && t.readAt.After(t.Seen) {
 		t.Seen = t.readAt.Add(clockTick)
 	}
@@ -57,7 +60,7 @@ func (f *follower) truncated(t *tail) {
 	if info, err := os.Stat(name); err == nil && !wasRotated {
 		f.s.announce("File size reduced (inode remained)", t.Path)
 		if fresh := f.add(t.section, t.Path, found{name, info}); fresh != nil {
-			fresh.Seen = began.Add(clockTick) // relocate has dealt with the earlier copies
+			fresh.Seen = began.Add(clockTick) // ignore copies made before now: relocate has handled them
 		}
 	}
 }
@@ -68,7 +71,7 @@ func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
 	old := *t
 	files := f.neighbours(t)
 	at := -1
-	for _, wants := range []func(found) bool{ // compressed before its first read, renamed, copied, or restored from a backup
+	for _, wants := range []func(found) bool{ // tried in order: compressed before its first read, renamed, copied, restored from a backup
 		func(file found) bool {
 			return t.Rotated && t.at.Offset == 0 && isCompressed(file.name) && file.info.ModTime().Equal(t.Modified)
 		},
@@ -155,7 +158,7 @@ func (f *follower) readDir(name string) []dirEntry {
 			return 0
 		})}
 	}
-	if now.Sub(info.ModTime()) > clockTick { // otherwise the next change might get the same timestamp
+	if now.Sub(info.ModTime()) > clockTick { // don't cache a directory that just changed: its next change might get the same timestamp
 		f.dirs[name] = directory{info.ModTime(), entries}
 	}
 	return entries
@@ -164,11 +167,11 @@ func (f *follower) readDir(name string) []dirEntry {
 // has reports whether a file contains the bytes that a tail read last.
 func (f *follower) has(candidate found, t *tail) bool {
 	if isCompressed(candidate.name) && candidate.info.ModTime().Before(t.Modified.Truncate(time.Second)) {
-		return false // an older generation; don't unpack it
+		return false // too old to be the tail's file, so don't bother to decompress it
 	}
 	file, _, err := openfile.Regular(os.OpenFile, candidate.name)
 	if err != nil {
-		return idOf(candidate.info) == t.ID // reopen reports the error
+		return idOf(candidate.info) == t.ID // unreadable, so go by the inode; reopen reports the error later
 	}
 	if file, _, err = f.unpack(file); err != nil {
 		return false
@@ -197,13 +200,13 @@ func namePattern(name string) string {
 // clockTick is how far the time of a file's change may lag behind the clock.
 const clockTick = 10 * time.Millisecond
 
-// adoptMissed follows the generations of a log that were written and rotated since it was
-// last seen, such as while the node was down. rotatedTo is the new name of t's file, if
-// that is known; the other generations may be named like it.
+// adoptMissed adds tails for rotated files that were never read: those written and rotated
+// since t.Seen, for instance while the node was down. rotatedTo is the new name of t's
+// file, if known. Files with names like it also count as rotated files of this log.
 func (f *follower) adoptMissed(t *tail, rotatedTo string) {
 	files, pattern := f.neighbours(t), namePattern(rotatedTo)
 	if pattern == namePattern(t.Name) {
-		pattern = "" // web1.log and web2.log are different logs
+		pattern = "" // don't match by pattern: names such as web1.log and web2.log are different logs
 	}
 	for _, file := range files {
 		isGeneration := isRotated(file.name, t.Name) || namePattern(file.name) == pattern
@@ -212,7 +215,8 @@ func (f *follower) adoptMissed(t *tail, rotatedTo string) {
 			continue
 		}
 		isKnown := slices.ContainsFunc(f.Files, func(other *tail) bool {
-			// An inode alone proves nothing: a new file may have got that of a deleted one.
+			// Don't rely on the inode alone: a new file may have reused the inode of a
+			// deleted one.
 			hasInode := other.ID == idOf(file.info) && (!other.isDone || other.Name == file.name)
 			if other.at.hasSum() {
 				return (hasInode || other.Path == t.Path) && f.has(file, other)
@@ -228,8 +232,9 @@ func (f *follower) adoptMissed(t *tail, rotatedTo string) {
 	}
 }
 
-// isCopy reports whether a new file is the copy made while a followed file is rotated by
-// copy and truncate. That file's tail moves to the copy after the truncation.
+// isCopy reports whether a new file is the copy that logrotate's copytruncate has made of a
+// followed file. Such a copy needs no tail of its own: the existing tail moves to it after
+// the truncation.
 func (f *follower) isCopy(file found) bool {
 	for _, t := range f.Files {
 		if t.isDone || t.at.Offset == 0 || !isRotated(file.name, t.Name) {

@@ -33,7 +33,8 @@ const wildcards = "*?["
 // maxDateGap limits how far back the date pattern of a location is expanded.
 const maxDateGap = 90 * 24 * time.Hour
 
-// list returns the files that the section's location has named between since and now.
+// list returns the files that match the section's location. If the location has a date
+// pattern, it is expanded for all times between since and now.
 func (s *section) list(since, now time.Time) (l listing) {
 	patterns := []string{inHome(s.home, s.Location)}
 	if strings.Contains(s.Location, "%") {
@@ -115,8 +116,9 @@ func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
 
-// scan starts to follow the new files of the sections, and marks the files that none of them
-// names as rotated. A file belongs to the first section that names it.
+// scan starts to follow the new files that match the sections' locations. It marks followed
+// files that no longer match any location as rotated. A file belongs to the first section
+// that matches it.
 func (f *follower) scan(sections []*section) {
 	byID, byPath, named := map[fileID]*tail{}, map[string]*tail{}, map[*tail]bool{}
 	for _, t := range f.Files {
@@ -171,8 +173,8 @@ func (f *follower) noteHidden(s *section, obstacles []obstacle) {
 	f.Hidden[s.Location], f.isDirty = hidden, f.isDirty || !isKnown || len(hidden) != len(before)
 }
 
-// adopt starts to follow a file that a section names. It returns nil for a copy, and if too
-// many files are followed.
+// adopt starts to follow a file that matches a section's location. It returns nil if the
+// file is a copy of a followed file (see isCopy), or if too many files are followed.
 func (f *follower) adopt(s *section, file found) *tail {
 	hidden, isKnown := f.Hidden[s.Location]
 	wasThere := !isKnown || slices.ContainsFunc(hidden, func(path string) bool { return strings.HasPrefix(file.name, path) })
@@ -200,8 +202,8 @@ func (f *follower) skipToEnd(t *tail, size int64) {
 	}
 }
 
-// add appends a tail at the start of a file, whose events have path as their location. It
-// returns nil if too many files are followed.
+// add starts to follow a file from its beginning, and returns the new tail. The events get
+// path as their location. It returns nil if too many files are followed.
 func (f *follower) add(s *section, path string, file found) *tail {
 	if len(f.Files) >= maxFiles {
 		detail := fmt.Sprintf("Can't read %q, because the node follows %d files already.", file.name, maxFiles)

@@ -76,7 +76,7 @@ type outlet struct {
 
 func newOutlet(location string) *outlet {
 	escaped := event.EscapeLocation(location)
-	if strings.HasPrefix(escaped, "[") { // the analysis would take that for an agent's id
+	if strings.HasPrefix(escaped, "[") { // the analysis would parse a leading "[" as the start of an agent id
 		escaped = " " + escaped
 	}
 	return &outlet{location: location, prefix: "1:" + escaped + ":"}
