@@ -98,7 +98,7 @@ const maxMessage = 65535
 // sender passes the events of one goroutine to the analysis.
 type sender struct {
 	c       *Collector
-	ctx     context.Context // outlasts the context of Run by stopTime
+	ctx     context.Context // ends stopTime after Run's context
 	err     error           // why the analysis takes no more events; nothing is sent afterwards
 	message []byte
 }
@@ -130,14 +130,15 @@ func (s *sender) send(from *section, o *outlet, text string) {
 		o.events.Add(1)
 		o.bytes.Add(int64(len(text) + 1))
 		s.c.o.Metrics.Inc(eventsTotal)
-	case errors.Is(err, syscall.EMSGSIZE): // the socket of an external analysis has a small buffer
+	case errors.Is(err, syscall.EMSGSIZE): // too long for wazuh-analysisd's socket, which has a small buffer
 		s.c.note(o, tooLong)
 	default:
 		s.err = err
 	}
 }
 
-// announce submits one of wazuh-logcollector's own events, for which there are rules.
+// announce submits a status event such as "File size reduced", in wazuh-logcollector's
+// wording so that existing rules match it.
 func (s *sender) announce(what, path string) {
 	s.send(&section{LocalFile: &config.LocalFile{}}, newOutlet("logcollector"), "ossec: "+what+": '"+path+"'.")
 }

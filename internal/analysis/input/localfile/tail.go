@@ -18,22 +18,22 @@ import (
 )
 
 const (
-	sumBytes = 1024 // bytes before a position that its checksum covers
-	// readBytes is the size of one read. It holds more than maxMessage characters in every
-	// encoding, so the sender notices a line that fills it.
+	sumBytes = 1024 // number of bytes before a position that its checksum covers
+	// readBytes is the size of one read. It is more than maxMessage characters in every
+	// encoding, so a line that fills a whole read is always reported as too long.
 	readBytes = 4 * (maxMessage + 1)
 	// unfinishedTime is how long a file's last line may wait for its line end.
 	unfinishedTime = 10 * time.Second
 )
 
-// position is a place in a file. Its checksum shows whether a file still has the same
-// content there, and identifies copies.
+// position is an offset in a file, with a checksum of the bytes before it. The checksum
+// reveals whether the file's content has changed, and identifies copies of the file.
 type position struct {
 	Offset     int64  `json:"offset"`
 	Sum        uint32 `json:"sum"`
 	Unchecked  bool   `json:"unchecked,omitempty"`    // the file couldn't be read, so Sum is unknown
 	InLongLine bool   `json:"in_long_line,omitempty"` // the next bytes are the rest of a line that was cut
-	Sent       int    `json:"sent,omitempty"`         // length of the next line, if it was sent without its line end
+	Sent       int    `json:"sent,omitempty"`         // bytes of the next line that were already sent, although it had no line end
 }
 
 // positionAfter returns the position at offset. data holds the file's bytes before it.
@@ -59,8 +59,8 @@ type tail struct {
 	ID       fileID    `json:"id"`
 	Rotated  bool      `json:"rotated,omitempty"` // the file is no longer at Path
 	Modified time.Time `json:"modified"`          // the file's modification time at the last read
-	Seen     time.Time `json:"seen"`              // when the file was last known not to have been rotated
-	Saved    position  `json:"position"`          // all events before it have been submitted
+	Seen     time.Time `json:"seen"`              // last time at which the file was known to be at Path; later rotations may have been missed
+	Saved    position  `json:"position"`          // all events before this position have been submitted
 
 	section *section
 	out     *outlet
@@ -130,7 +130,7 @@ func (f *form) decode(line string) string {
 // line before offset counts as sent.
 func (t *tail) seek(offset int64) {
 	t.form = detectForm(t.file)
-	start := max(0, offset-maxMessage) &^ 3 // a multiple of the size of any character
+	start := max(0, offset-maxMessage) &^ 3 // align to 4 bytes, so that a UTF-16 or UTF-32 code unit isn't split
 	data := make([]byte, offset-start)
 	n, _ := t.file.ReadAt(data, start)
 	line := string(data[:n])
@@ -139,7 +139,7 @@ func (t *tail) seek(offset int64) {
 	}
 	offset = start + int64(n-len(line))
 	data = make([]byte, min(offset, sumBytes))
-	_, _ = t.file.ReadAt(data, offset-int64(len(data))) // after an error the next read finds a wrong checksum
+	_, _ = t.file.ReadAt(data, offset-int64(len(data))) // ignore errors: they give a wrong checksum, which the next read detects
 	t.at = positionAfter(data, offset)
 	t.at.Sent, t.at.InLongLine = len(t.form.decode(line)), offset == start && start > 0
 	t.Saved = t.at
@@ -189,7 +189,8 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 func (t *tail) split(s *sender, text string, isFull bool) (used int) {
 	for t.partial = ""; used < len(text) && s.err == nil; {
 		rest := text[used:]
-		// A program that doesn't append leaves a hole of NULs when its log is truncated.
+		// Skip a run of NULs. It appears when a log is truncated while a program has it
+		// open without O_APPEND.
 		if rest[0] == 0 && t.form.decoder == nil {
 			if rest = strings.TrimLeft(rest, "\x00"); rest == "" && !isFull {
 				break
@@ -225,7 +226,8 @@ func (t *tail) sendWaiting(s *sender, now time.Time) {
 	if limit := t.section.groupTime(); t.group.lines > 0 && (t.isDone || limit > 0 && idle >= limit) {
 		t.sendGroup(s)
 	}
-	// The position stays before the line, because a program may have written only half of it.
+	// Send a last line that has waited too long for its line end. Keep the position before
+	// the line, because the program may still write the rest of it.
 	if t.partial != "" && len(t.partial) != t.at.Sent && (t.isDone || idle >= unfinishedTime) {
 		if t.isDone || t.section.Format != config.FormatJSON || isObject(t.partial) {
 			s.c.note(t.out, unfinished, slog.Int64("offset", t.at.Offset))

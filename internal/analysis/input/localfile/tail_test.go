@@ -61,7 +61,7 @@ func TestFormats(t *testing.T) {
 			for i := range got {
 				got[i] = strings.TrimPrefix(got[i], "1:a.log:")
 			}
-			if test.flaw == tooLong { // the directory's name counts towards the length
+			if test.flaw == tooLong { // the size limit includes the log's path, so shorten the expected text
 				test.want[0] = cut[:len(cut)-len(r.dir)-1]
 			}
 			if !slices.Equal(got, test.want) {
@@ -101,8 +101,8 @@ func TestGroup_SurvivesARestart(t *testing.T) {
 	r.expect("1:a.log:d e f")
 }
 
-// FuzzRead checks that every event is well formed, and that a pause of the writer and a
-// restart at any byte change nothing.
+// FuzzRead checks that every event is well formed, and that the events are the same if the
+// writer pauses and the collector restarts at any byte.
 func FuzzRead(f *testing.F) {
 	sections := []string{
 		fileSection("syslog", "1"), fileSection("json", "2", `<label key="a.b">c</label>`), fileSection("audit", "3"), fileSection("multi-line: 2", "4"),
@@ -142,7 +142,8 @@ func FuzzRead(f *testing.F) {
 				t.Fatalf("event %q", event)
 			}
 		}
-		// The start of a file can suggest a different encoding than the whole file.
+		// Compare the events only if the first part and the whole text are detected as the
+		// same encoding.
 		first, all := detectForm(strings.NewReader(text[:cut])), detectForm(strings.NewReader(text))
 		if parts := events(text[:cut], text[cut:]); first.newline == all.newline && first.endsAtCR == all.endsAtCR && !slices.Equal(parts, whole) {
 			t.Fatalf("in two parts %q, at once %q", parts, whole)

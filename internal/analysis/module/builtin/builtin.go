@@ -64,7 +64,7 @@ func (k byKind) Decode(ctx context.Context, e *event.Event) (toRules bool, err e
 	switch {
 	case d == nil:
 		return true, nil
-	case e.AgentID == "" || strings.Trim(e.AgentID, "0123456789") != "": // decoders put the id into requests as it is
+	case e.AgentID == "" || strings.Trim(e.AgentID, "0123456789") != "": // prevent injection: decoders put the id into database requests unescaped
 		return false, errors.New("the agent id is not a number")
 	}
 	return d.Decode(ctx, e)

@@ -53,8 +53,8 @@ func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err
 	return true, nil
 }
 
-// save stores the summary of a scan. It waits for the reply, because a refusal ends the
-// event.
+// save stores the summary of a scan. It waits for the database's reply, because the event
+// must not reach the rules if the database refuses it.
 func (d *Decoder) save(ctx context.Context, agentID string, message cjson.Value) error {
 	summary := message.Get("cis")
 	if !summary.IsObject() {

@@ -20,9 +20,9 @@ import (
 // maxMessage is the size in bytes of the largest database request or reply to an agent.
 const maxMessage = 65535
 
-// components lists the tables that an agent may synchronise, each with the socket of the
-// module that keeps the table on this node ("" if none does). A component becomes the verb
-// of a database request, so no other name may be accepted.
+// components maps each table that an agent may synchronise to the socket of the module that
+// keeps this node's own table ("" if there is none). It is also an allow list: the name is
+// used as the command of a database request, so no other name may be accepted.
 var components = map[string]module.Socket{
 	"syscheck":                      module.SyscheckSocket,
 	"fim_file":                      module.SyscheckSocket,
@@ -129,8 +129,8 @@ func verbOf(kind string) string {
 	case "integrity_clear":
 		return kind
 	}
-	// Agents send "global", "left" and "right". For any other word, the database only
-	// compares the checksums.
+	// Accept any lower-case word after the prefix. Agents send "global", "left" or "right";
+	// for other words the database only compares the checksums, which is harmless.
 	if word, ok := strings.CutPrefix(kind, checkPrefix); ok && strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == "" {
 		return kind
 	}
@@ -146,7 +146,7 @@ func (d *Decoder) check(ctx context.Context, m message, request string) error {
 	}
 	switch status, result, _ := strings.Cut(answer, " "); {
 	case strings.HasPrefix(answer, lacksTable):
-		return nil // any reply would make the agent send rows that can't be stored
+		return nil // don't reply, or the agent would send rows that can't be stored
 	case status != "ok":
 		return fmt.Errorf("dbsync: Bad response from database: %.128s", result)
 	case result == "":

@@ -14,7 +14,8 @@ type comparison struct {
 	changed uint16 // bit n is set if part n of the sum differs
 }
 
-// changedNames lists the parts of a sum as the field changed_fields names and orders them.
+// changedNames gives each part of a sum its name in the field changed_fields, in that
+// field's order.
 var changedNames = [...]struct {
 	part int
 	name string
@@ -23,8 +24,8 @@ var changedNames = [...]struct {
 	{partSHA256, "sha256"}, {partModTime, "mtime"}, {partInode, "inode"}, {partAttributes, "attributes"},
 }
 
-// compare adds a line to the summary and sets the field with the previous value for each
-// part that differs. It reports whether any does. Times are shown in zone.
+// compare reports whether two sums differ. For each part that differs, it adds a line to
+// the summary and stores the old value in the event's fields. Times are shown in zone.
 func (c *comparison) compare(old, current *sum, zone *time.Location) bool {
 	differs := func(part int) bool {
 		return old.has(part) && current.has(part) && old.parts[part] != current.parts[part]

@@ -104,8 +104,8 @@ func decoderFor(entryType, eventType string) *event.Decoder {
 	return nil
 }
 
-// keep returns text as a string. Consecutive calls share one allocation, because most
-// texts are short numbers.
+// keep copies text into a string. To save allocations, consecutive strings share one
+// buffer; most are short numbers.
 func (d *Decoder) keep(text []byte) string {
 	const chunk = 1024
 	if d.texts.Cap()-d.texts.Len() < len(text) {

@@ -147,8 +147,9 @@ type source struct {
 	isNumber bool
 }
 
-// attributeSource returns the source for a member of attributes or old_attributes. A map
-// would make decoding a tenth slower (BenchmarkModified).
+// attributeSource returns the field and type for a member of "attributes" or
+// "old_attributes". It uses a switch because a map makes decoding 10 % slower
+// (BenchmarkModified).
 func attributeSource(name string) (source, bool) {
 	switch name {
 	case "size":
@@ -202,7 +203,7 @@ func (d *Decoder) readAttributes(attributes cjson.Value, isBefore bool) {
 			}
 		case ok:
 			d.set(s, m)
-		case m.Name() == "value_type": // there is only one field, so the old type wins, as in Wazuh
+		case m.Name() == "value_type": // old and new type share one field; as in Wazuh, the old one wins
 			d.set(source{field: event.FIMValueType}, m)
 		case m.Name() == "symlink_path" && !isBefore:
 			d.set(source{field: event.FIMSymbolicPath}, m)
@@ -223,7 +224,7 @@ func (d *Decoder) set(s source, v cjson.Value) {
 	switch {
 	case s.isNumber && v.IsNumber():
 		d.fields.Set(s.field, d.number(v))
-	case v.IsString() && (!s.isNumber || isInode(s.field)): // agents since 4.13 send strings, to keep all 64 bits
+	case v.IsString() && (!s.isNumber || isInode(s.field)): // agents since 4.13 send inodes as strings, to keep all 64 bits
 		d.fields.Set(s.field, v.Text())
 	}
 }
@@ -232,8 +233,8 @@ func isInode(field event.FIMField) bool {
 	return field == event.FIMInode || field == event.FIMInode.Before()
 }
 
-// number formats a number without its fraction. As in Wazuh, a number that doesn't fit
-// into 64 bits becomes the smallest one that does.
+// number formats a number without its fraction. As in Wazuh, a number outside the range of
+// int64 becomes math.MinInt64.
 func (d *Decoder) number(v cjson.Value) string {
 	n := int64(math.MinInt64)
 	if value := v.Float(); math.Abs(value) < 1<<63 {
@@ -321,9 +322,9 @@ func isStored(name string) bool {
 
 var keyEscaper = strings.NewReplacer(`\`, `\\`, `:`, `\:`)
 
-// rowKey returns the primary key of an entry in the table fim_entry. For a registry
-// entry without an index, it builds the key that the database made when it stored the
-// entry.
+// rowKey returns the primary key of an entry in the table fim_entry. If a registry entry
+// has no index, rowKey builds the key the way the database does: from the architecture, the
+// path and the value's name.
 func rowKey(f *event.FIM, version int) string {
 	path, entryType := f.Get(event.FIMFile), f.Get(event.FIMEntryType)
 	switch {

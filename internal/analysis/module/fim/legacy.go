@@ -68,7 +68,7 @@ func (d *Decoder) decodeLegacy(ctx context.Context, e *event.Event) (toRules boo
 // its sum. It returns false if the message is malformed.
 func (d *Decoder) readReport(state, rest string) (r report, ok bool) {
 	path, diff, hasDiff := strings.Cut(rest, "\n")
-	if hasDriveLetter(path) { // agents before 3.4 send slashes
+	if hasDriveLetter(path) { // agents before 3.4 send Windows paths with forward slashes
 		path = strings.ReplaceAll(path, "/", `\`)
 	}
 	r.path = path
@@ -91,8 +91,8 @@ func hasDriveLetter(path string) bool {
 	return len(path) >= 2 && path[1] == ':' && 'a' <= path[0]|0x20 && path[0]|0x20 <= 'z'
 }
 
-// auditParts lists the parts of AUDIT. The last two are optional, and so is the "+" of a
-// silent report after them.
+// auditParts lists the fields in the AUDIT part of a message (see report), in order. The
+// last two are optional. A "+" may follow them to mark a silent report.
 var auditParts = [...]event.FIMField{
 	event.FIMUserID, event.FIMUserName, event.FIMGroupID, event.FIMGroupName, event.FIMProcessName,
 	event.FIMLoginID, event.FIMLoginName, event.FIMEffectiveID, event.FIMEffectiveName, event.FIMParentID, event.FIMProcessID,
@@ -136,7 +136,7 @@ func (d *Decoder) load(ctx context.Context, e *event.Event, path string) (record
 		changes, date, _ := strings.Cut(text[i+1:], ":")
 		text, r.changes, r.date = text[:i], toNumber(changes), toNumber(date)
 	}
-	r.sum, _ = parseSum(text) // a damaged row merely differs from the report, and is replaced
+	r.sum, _ = parseSum(text) // ignore errors: a damaged row just differs from the report, and gets replaced
 	return r, nil
 }
 

@@ -95,7 +95,8 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// The master renders the alert of a cluster-wide rule from what the other node has sent.
+// The alert of a cluster-wide rule must include the file's details, although the master has
+// only the record that another node sent.
 func TestRules_ClusterWide(t *testing.T) {
 	rules := loadRules(t, `<rule id="103" level="9" frequency="2" timeframe="60"><if_matched_sid>102</if_matched_sid><same_field>md5</same_field>`+
 		`<global_frequency/><group>cluster_frequency,</group><description>spreading</description></rule>`)

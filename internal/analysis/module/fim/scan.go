@@ -45,8 +45,8 @@ func (d *Decoder) decodeScanMark(ctx context.Context, e *event.Event) error {
 	return update("end_scan")
 }
 
-// reportsNewFiles reports whether an old agent's new file raises an event. It doesn't until
-// the agent's first scan has ended, because that scan finds only new files.
+// reportsNewFiles reports whether a new file of an old agent raises an event. That requires
+// the agent's first scan to have ended, because in that scan every file is new.
 func (d *Decoder) reportsNewFiles(ctx context.Context, e *event.Event) (bool, error) {
 	end, ok := d.scanEnds[e.AgentID]
 	if !ok {
@@ -62,7 +62,7 @@ func (d *Decoder) reportsNewFiles(ctx context.Context, e *event.Event) (bool, er
 
 func (d *Decoder) cacheScanEnd(agent string, end int64) {
 	if len(d.scanEnds) >= maxScanEnds {
-		clear(d.scanEnds) // the database has the times too
+		clear(d.scanEnds) // safe: this is only a cache of the times in the database
 	}
 	d.scanEnds[strings.Clone(agent)] = end
 }

@@ -64,7 +64,7 @@ func (s *sum) escaped() string {
 }
 
 func toNumber(text string) int64 {
-	n, _ := strconv.ParseInt(text, 10, 64) // 0 stands for "unknown" in all numbers of this format
+	n, _ := strconv.ParseInt(text, 10, 64) // an invalid number becomes 0, which means "unknown" in this format
 	return n
 }
 

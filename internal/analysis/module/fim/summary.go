@@ -5,8 +5,8 @@ import (
 	"testudo/internal/platform/cjson"
 )
 
-// Wazuh's limits for the parts of a summary, in bytes. The limit of a line includes its
-// newline, so a line that is cut runs into the next one.
+// Wazuh's limits for the parts of a summary, in bytes. A line's limit includes its newline,
+// so a truncated line loses the newline and is joined to the next line.
 const (
 	maxPath       = 756
 	maxListLine   = 255
@@ -84,8 +84,8 @@ func appendSummary(dst []byte, f *event.FIM, hardLinks cjson.Value) []byte {
 	return dst
 }
 
-// appendSubject appends the type of the entry, a quote and the entry's name. It shortens
-// a long name at the same places as Wazuh.
+// appendSubject appends the start of a summary, such as "Registry Key 'NAME" (without the
+// closing quote). It shortens a long name exactly as Wazuh does.
 func appendSubject(dst []byte, f *event.FIM) []byte {
 	const (
 		gap      = " [...] "

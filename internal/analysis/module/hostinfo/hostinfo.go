@@ -20,11 +20,12 @@ import (
 )
 
 const (
-	// File has a line "ADDRESS PORTS" for each change. The last line of an address counts.
+	// File gets a line "ADDRESS PORTS" for each change. An address's last line holds its
+	// current ports.
 	File     = "queue/fts/hostinfo"
 	fileMode = 0o640
-	// maxBytes limits the current lines of all hosts. Outdated lines can make the file
-	// twice as large.
+	// maxBytes limits the total size of the latest line of each host. Superseded lines can
+	// make the file up to twice as large.
 	maxBytes = 4 << 20
 )
 
@@ -38,7 +39,7 @@ type Decoder struct {
 
 	mu       sync.Mutex
 	ports    map[string]string // by address; nil until the file has been read
-	size     int               // bytes of the current lines
+	size     int               // total size of each host's latest line, in bytes
 	fileSize int64             // file size after the last write; if it differs, the file is rewritten
 }
 

@@ -31,7 +31,7 @@ func decode(t *testing.T, d *Decoder, message string) (string, error) {
 }
 
 func TestDecode(t *testing.T) {
-	// Wazuh wrote the file and crashed in its last line.
+	// The file's last line is incomplete, as if Wazuh had crashed while writing it.
 	home := newHome(t, "10.0.0.1 ports: 21\n10.0.0.1 ports: 22\n10.0.0.12 por")
 	d := New(home, -1, -1)
 	for _, step := range []struct{ message, want string }{

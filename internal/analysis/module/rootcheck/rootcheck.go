@@ -90,7 +90,7 @@ func quotedFile(text string) int {
 	return -1
 }
 
-// upTo returns the text before the first mark that ends a word.
+// upTo returns the text before the first mark that is followed by a space or ends the text.
 func upTo(text, mark string) (string, bool) {
 	if before, _, found := strings.Cut(text, mark+" "); found {
 		return before, true

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/platform/cjson"
 )
 
-// The numbers of compliance standards and rules that are read from one check. They bound
-// its requests and fields.
+// The maximum numbers of compliance standards and rules that are read from one check. They
+// limit how many database requests and event fields a check can cause.
 const (
 	maxStandards = 128
 	maxRules     = 512
@@ -68,7 +68,8 @@ func (c *check) read(message cjson.Value) error {
 	return m.err
 }
 
-// check stores the result of a check. The event gets fields if the result has changed.
+// check stores the result of a check. It adds the check's fields to the event only if the
+// result is new or has changed.
 func (d *Decoder) check(ctx context.Context, e *event.Event, message cjson.Value) error {
 	var c check
 	if err := c.read(message); err != nil {
@@ -91,14 +92,14 @@ func (d *Decoder) check(ctx context.Context, e *event.Event, message cjson.Value
 	return d.insert(ctx, e.AgentID, &c)
 }
 
-// ruleTypes maps the first letter of a rule to its type. As in Wazuh, this makes a
-// negated rule, "not f:/etc/x", numeric.
+// ruleTypes maps the first letter of an SCA rule to its type. As in Wazuh, a negated rule
+// such as "not f:/etc/x" therefore gets the type "numeric".
 var ruleTypes = [256]string{
 	'f': "file", 'd': "directory", 'r': "registry", 'c': "command", 'p': "process", 'n': "numeric",
 }
 
 // insert stores a new check with its compliance standards and rules. It skips rules of
-// unknown type and whatever exceeds the limits, and reports that afterwards.
+// unknown type and items beyond the limits; it then stores the rest and returns an error.
 func (d *Decoder) insert(ctx context.Context, agentID string, c *check) (skipped error) {
 	if err := d.request.Start(agentID, "sca insert").Append(c.appendMessage).Post(ctx, d.database); err != nil {
 		return err

@@ -49,8 +49,8 @@ func (m *members) optionalText(object cjson.Value, name string) cjson.Value {
 	return value
 }
 
-// id returns a required number. Agents since Wazuh 4.14.1 accept policies with a check
-// whose id is 0.
+// id returns a required numeric member. 0 is valid, because agents since Wazuh 4.14.1 allow
+// checks with that id.
 func (m *members) id(object cjson.Value, name string) int {
 	id := m.value(object, name)
 	if id.Int() == 0 && !id.IsNumber() {

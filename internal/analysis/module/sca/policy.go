@@ -12,7 +12,8 @@ import (
 // requestDump asks an agent to send all checks of a policy. If first is set, the agent
 // follows them with its summary, marked to raise an alert.
 func (d *Decoder) requestDump(agentID, policyID string, first bool) error {
-	// The agent would end the id at the colon, and dump another policy or none.
+	// Reject an id with a colon. The agent splits the request at colons, so it would dump
+	// the wrong policy or none.
 	if strings.Contains(policyID, ":") {
 		return fmt.Errorf("can't request the results of policy %q; remove the colon from its id", policyID)
 	}

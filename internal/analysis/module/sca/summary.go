@@ -27,8 +27,8 @@ type summary struct {
 	forceAlert bool
 }
 
-// counts lists the members of a summary that count checks or rate them, in the order of
-// both fields and requests.
+// counts lists the numeric members of a summary, in the order in which they appear in the
+// event's fields and in database requests.
 var counts = [...]string{"passed", "failed", "invalid", "total_checks", "score"}
 
 func (s *summary) read(message cjson.Value) error {
@@ -72,8 +72,9 @@ func (d *Decoder) summary(ctx context.Context, e *event.Event, message cjson.Val
 	if err != nil {
 		return err
 	}
-	// Like Wazuh, this function can ask twice. After a dump of a first scan the agent
-	// sends the summary again, which then restores an outdated policy.
+	// Request a dump marked as a first scan. The agent then sends its summary again, which
+	// stores an outdated (and so deleted) policy anew. The hash check below may request a
+	// second dump, as in Wazuh.
 	if outdated || s.first && !known {
 		err = d.requestDump(e.AgentID, s.policyID, true)
 	}

@@ -20,8 +20,8 @@ const (
 	firstDump = "send queue/alerts/cfgarq 001:sca-dump:p1:1"
 )
 
-// upToDate returns the answers of a database that agrees with summaryMessage, except for
-// one answer.
+// upToDate returns the answers of a database that matches summaryMessage, with the answer
+// to one request overridden.
 func upToDate(request, answer string) map[string]string {
 	answers := map[string]string{
 		"sca query_scan p1": "ok found h1 10", "sca query_policy p1": "ok found p1",

@@ -53,7 +53,8 @@ var deltaColumns = map[string][]column{
 	"network_address":  columns("netinfo.addr.", "iface proto address netmask broadcast"),
 	"hwinfo": columns("hardware.", `board_serial=serial cpu_name cpu_cores cpu_mhz
 		ram_total ram_free ram_usage`),
-	// As in Wazuh, two members have the field os.version. Rules see only the first.
+	// As in Wazuh, the members "os_version" and "version" both become the field os.version.
+	// Rules see only the first.
 	"osinfo": columns("os.", `hostname architecture os_name=name os_version=version
 		os_codename=codename os_major=major os_minor=minor os_patch=patch os_build=build
 		os_platform=platform sysname release version os_release

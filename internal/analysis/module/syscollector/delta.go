@@ -17,7 +17,8 @@ func (d *Decoder) delta(ctx context.Context, e *event.Event, table string, messa
 	if !ok {
 		return false, fmt.Errorf("(1287): Incorrect/unknown type value %s", table)
 	}
-	// The database checks the operation, but a blank in it would start the row early.
+	// Reject an operation with a space, because the database would read the text after the
+	// space as the row. The database does all other validation of the operation.
 	operation, row := message.Get("operation").Text(), message.Get("data")
 	if operation == "" || strings.Contains(operation, " ") || !row.IsObject() {
 		return false, fmt.Errorf("(1284): Incorrect/unknown operation, type: %s", table)
@@ -57,8 +58,8 @@ func protocolName(number cjson.Value) string {
 	return "ipv6"
 }
 
-// appendRow appends a row as JSON. If protocol exists, it is a member of the row whose
-// number is replaced with a name.
+// appendRow appends a row as JSON. protocol is the row's member "proto", or the zero Value;
+// its number is replaced with the protocol's name.
 func appendRow(dst []byte, row, protocol cjson.Value) []byte {
 	if !protocol.Exists() {
 		return row.Append(dst)

@@ -21,8 +21,8 @@ type scanKind struct {
 	save    string // the command that stores a row
 	end     string // the command that deletes the rows of other scans; "" if the table has one row
 
-	// stopsAtFailure skips the rest of a scan after a failed request. That includes its
-	// end, so the table keeps the rows of the previous scan.
+	// stopsAtFailure makes the decoder ignore the rest of a scan after a failed request.
+	// The scan's end message is ignored too, so the previous scan's rows aren't deleted.
 	stopsAtFailure bool
 }
 
@@ -45,8 +45,8 @@ type scanKey struct {
 // maxFailed is the number of failed scans that a decoder remembers.
 const maxFailed = 4096
 
-// scan stores a row of an old agent's scan, or ends the scan. The requests wait for
-// their replies, because a refusal ends the event.
+// scan stores a row of an old agent's scan, or ends the scan. It waits for the database's
+// replies, because the event must not reach the rules if the database refuses it.
 func (d *Decoder) scan(ctx context.Context, e *event.Event, messageType string, message cjson.Value) error {
 	base, isEnd := strings.CutSuffix(messageType, "_end")
 	kind := scanKinds[base]
@@ -116,7 +116,8 @@ func (d *Decoder) saveRow(ctx context.Context, e *event.Event, kind *scanKind, m
 	return d.saveProtocols(ctx, e, message, row)
 }
 
-// start begins a request with the id of the message's scan and a string.
+// start begins a request whose first argument is the message's scan id and whose second is
+// the string "second". A missing value is sent as NULL.
 func (d *Decoder) start(e *event.Event, command string, message, second cjson.Value) *module.Request {
 	request := d.request.Start(e.AgentID, command)
 	if id := message.Get("ID"); id.IsNumber() {

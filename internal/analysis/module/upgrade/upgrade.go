@@ -14,8 +14,9 @@ import (
 	"testudo/internal/platform/fold"
 )
 
-// reportCommand is the only command that agents send. The module's socket also accepts the
-// API's commands, such as one that installs any file of this node on an agent.
+// reportCommand is the only command that is accepted from agents. Others must not be passed
+// on: the upgrade socket also takes the API's commands, which can install any file of this
+// node on an agent.
 const reportCommand = "upgrade_update_status"
 
 // Decoder implements module.Decoder.

@@ -103,7 +103,7 @@ func number(text string) int {
 	if digits == 0 {
 		return 0
 	}
-	n, _ := strconv.Atoi(text[:digits]) // a number that is too large has no name either
+	n, _ := strconv.Atoi(text[:digits]) // ignore overflow: the result is then too large to match any name
 	return n
 }
 

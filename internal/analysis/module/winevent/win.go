@@ -95,7 +95,7 @@ func (w *win) readData(e *rulexml.Element) {
 			w.addNamed(lowerFirst(a.Value), text)
 			return
 		}
-		if len(w.eventData) < maxEventData { // Wazuh also treats the value of each attribute before Name as a name
+		if len(w.eventData) < maxEventData { // like Wazuh, also add the text under the value of each attribute that precedes Name
 			w.eventData.add(lowerFirst(a.Value), text)
 		}
 	}
@@ -126,8 +126,9 @@ func (w *win) readOther(e *rulexml.Element) {
 	}
 }
 
-// textOf returns an element's text without trailing white space, but at least its first
-// character. It returns false for the texts with which Windows marks a missing value.
+// textOf returns an element's text without trailing white space; the first character is
+// never trimmed. It returns false for "", "-" and "(NULL)", which Windows uses for a
+// missing value.
 func textOf(e *rulexml.Element) (string, bool) {
 	if e.Text == "" || e.Text == "-" || e.Text == "(NULL)" {
 		return "", false

@@ -31,8 +31,9 @@ func New(maxFields int) *Decoder {
 	return &Decoder{info: event.Decoder{Name: "windows_eventchannel", Type: module.Type}, fields: decoder.NewJSONFields(maxFields)}
 }
 
-// Decode reads {"Message":TEXT,"Event":XML} and replaces the event's texts by the object
-// "win". If the XML is unreadable, the event goes to the rules with only its message.
+// Decode parses {"Message":TEXT,"Event":XML} and replaces the event's log with the JSON
+// object "win". If the XML is unreadable, the event still goes to the rules, but only with
+// TEXT.
 func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err error) {
 	root, _ := d.doc.Parse(e.Log)
 	xml := root.Get("Event")
@@ -69,7 +70,7 @@ var unescape = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\b`, "\b", `\f`, "\f",
 // messageText returns the value of win.system.message, which includes the quotes.
 func messageText(message cjson.Value) string {
 	if text := message.Text(); message.IsString() && !needsUnicodeEscape(text) {
-		return `"` + text + `"` // the same result, several times faster
+		return `"` + text + `"` // fast path: the same result as below, several times faster
 	}
 	return unescape.Replace(string(message.Append(nil)))
 }

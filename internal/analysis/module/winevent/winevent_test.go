@@ -60,7 +60,7 @@ func TestDecode_UnreadableXML(t *testing.T) {
 
 func TestDecode_RepeatedTextIsLimited(t *testing.T) {
 	var attributes strings.Builder
-	for i := range 256 { // the most that an element may have
+	for i := range 256 { // the maximum number of attributes per element
 		fmt.Fprintf(&attributes, " a%d='n'", i)
 	}
 	e, err := decode(t, "<EventData><Data"+attributes.String()+">"+strings.Repeat("x", 20000)+"</Data></EventData>")

@@ -31,8 +31,8 @@ type Destination struct {
 	// may contain secrets, because only a hash of it is used.
 	Settings string
 
-	// WantsRule rules out most alerts before they are parsed. Wants decides about the
-	// others.
+	// WantsRule is a cheap first filter, applied before an alert is parsed. Wants then
+	// filters the remaining alerts.
 	WantsRule func(id, level int, mail bool) bool
 	Wants     func(*Alert) bool
 
@@ -47,9 +47,9 @@ type Destination struct {
 	PerHour int           // deliveries in one clock hour; 0 means no limit
 }
 
-// Unavailable marks an error of Send that has nothing to do with the alerts, such as a
-// refused connection. Send is called again until the alerts are too old, the next time
-// after at least the given pause.
+// Unavailable marks an error of Send as a problem of the destination, not of the alerts,
+// such as a refused connection. Send is then retried until the alerts exceed
+// Options.MaxAge. pause is the minimum delay before the next attempt.
 func Unavailable(err error, pause time.Duration) error { return &unavailableError{err, pause} }
 
 type unavailableError struct {
@@ -79,9 +79,11 @@ type Options struct {
 type Forwarders []*Forwarder
 
 // New prepares the delivery to each destination. A destination without a saved position
-// starts after the existing alerts. New deletes the positions of all other destinations, so
-// that one which is configured again later gets no old alerts. An error only concerns that
-// deletion; the Forwarders are usable.
+// starts after the existing alerts.
+//
+// New deletes the saved positions of destinations that are no longer configured, so that
+// they get no old alerts if they are configured again. An error means only that this
+// deletion failed; the Forwarders are still usable.
 func New(o Options, destinations []Destination) (Forwarders, error) {
 	all := make(Forwarders, 0, len(destinations))
 	byName, bySettings := map[string]int{}, map[[2]string]int{}

@@ -323,10 +323,10 @@ func TestForwarder_SurvivesAccidents(t *testing.T) {
 
 func TestForwarder_WaitsForAnUnreadableDirectory(t *testing.T) {
 	forBothSources(t, func(s *testHome) {
-		// A link to itself can't be listed, even by root.
+		// Make a directory unreadable with a symlink to itself, which works even for root.
 		breakDir := func(dir string) { check.Must(s.t, os.Symlink(dir, dir)) }
 		february := filepath.Dir(s.path("2000/Feb/x"))
-		breakDir(filepath.Dir(s.path("1999/x"))) // before the position
+		breakDir(filepath.Dir(s.path("1999/x"))) // older than the saved position
 		breakDir(filepath.Dir(s.path("2001/x"))) // after the newest file
 		s.start(Destination{})
 		s.stop()
@@ -347,8 +347,8 @@ func TestForwarder_WaitsForAnUnreadableDirectory(t *testing.T) {
 	})
 }
 
-// Finding a position in a large compressed file takes minutes. It must delay neither the
-// start of the node nor its stop.
+// Seeking to the saved position in a large compressed file can take minutes. So New must
+// not do it, and it must stop when the node stops.
 func TestReader_DecompressesOnlyWhileRunning(t *testing.T) {
 	forBothSources(t, func(s *testHome) {
 		s.start(Destination{})

@@ -41,7 +41,7 @@ type Forwarder struct {
 	held     bool // alerts have waited for the hourly limit, so they are sent in groups
 
 	stateFile string
-	state     state // its position is after all alerts that were sent or dropped
+	state     state // current state; its position follows the last alert that was sent or dropped
 	saved     state // what stateFile holds
 	savedAt   time.Time
 	hasSent   bool // there was a delivery since the last save
@@ -56,7 +56,8 @@ type Forwarder struct {
 }
 
 func (f *Forwarder) run(ctx context.Context) {
-	// Interrupting a delivery that is almost done would repeat it after the next start.
+	// Let a running delivery continue for stopGrace after ctx ends. If it were interrupted,
+	// it would be repeated after the next start.
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })()
@@ -122,7 +123,8 @@ func (f *Forwarder) skipIfOld(a *Alert) bool {
 	return isOld
 }
 
-// gather waits until first may be sent, and returns it with the alerts that join it.
+// gather waits until the alert "first" may be sent. It returns that alert and any later
+// ones that go into the same delivery.
 func (f *Forwarder) gather(ctx context.Context, first *Alert) []*Alert {
 	f.setOldest(first.Time)
 	if f.d.Delay > 0 {
@@ -162,7 +164,7 @@ func (f *Forwarder) waitForQuota(ctx context.Context) {
 				"If that is too late, raise <email_maxperhour> or <email_alert_level>.")
 		}
 		f.held = true
-		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), maxPause)) // check again in case the clock is set
+		f.wait(ctx, min(time.Until(hour.Add(time.Hour)), maxPause)) // wake up regularly, in case the system clock changes
 	}
 }
 

@@ -117,7 +117,8 @@ func TestForwarder_HoldsAlertsBeyondTheHourlyLimit(t *testing.T) {
 	})
 }
 
-// Sections of ossec.conf have no identity, and several can have the same name.
+// Each destination must keep its own position when others are removed, edited or reordered.
+// That is hard because sections of ossec.conf have no id, and can share a name.
 func TestForwarders_KeepTheirPositionsWhenSettingsChange(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
 		down := func(context.Context, []*Alert) error { return Unavailable(errTest, 0) }

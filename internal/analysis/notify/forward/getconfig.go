@@ -82,8 +82,8 @@ func (s *section) addText(name, value string) {
 	}
 }
 
-// addPattern adds the alternatives of an OS_Match pattern, in the form in which Wazuh
-// keeps them.
+// addPattern adds an OS_Match pattern as Wazuh shows it: as a list of its alternatives, in
+// lower case and without anchors or negation.
 func (s *section) addPattern(name, pattern string) {
 	if pattern == "" {
 		return
@@ -133,7 +133,9 @@ func mailRuleSections(rules []config.MailRule) []*section {
 	return list
 }
 
-// integrationSections includes the secrets, as the API does when it returns ossec.conf.
+// integrationSections returns the reply objects for the <integration> sections. They
+// include the hook URL and the API key, which the API also shows when it returns
+// ossec.conf.
 func integrationSections(integrations []config.Integration) []*section {
 	list := make([]*section, len(integrations))
 	for n := range integrations {

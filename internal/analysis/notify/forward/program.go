@@ -25,9 +25,9 @@ type Program struct {
 
 const (
 	outputBytes = 32 << 10 // how much of the end of a program's output is kept
-	quotedBytes = 250      // how much of it an error quotes
+	quotedBytes = 250      // how much of the output an error quotes
 
-	pipeTime = 100 * time.Millisecond // a child in the background may keep the output open
+	pipeTime = 100 * time.Millisecond // wait after exit for a background child to close the output
 )
 
 // Run runs the program in a process group of its own, and kills that group when the

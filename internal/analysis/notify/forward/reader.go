@@ -168,7 +168,8 @@ func (r *reader) next(ctx context.Context) ([]byte, error) {
 		names, unreadable := listFiles(r.dir, r.source)
 		current := findCurrent(r.dir, r.source, names)
 		if err == nil && r.file != nil {
-			// The analysis may have written more before it switched to another file.
+			// Read once more: the analysis may have appended to this file just before it
+			// switched to the next one.
 			if record, err = r.nextInFile(ctx); record != nil {
 				return record, nil
 			}
@@ -188,8 +189,9 @@ func (r *reader) isBeingWritten() bool {
 	return err == nil && r.file != nil && os.SameFile(link, r.info) && link.Size() >= r.at.Offset
 }
 
-// moveOn leaves a file that has been read to its end, or whose reading failed with
-// cause. It reports false if there is nothing more to read yet.
+// moveOn advances to the next file after the open one has been read to its end, or reading
+// it has failed with the error cause. It reports false if there is nothing more to read
+// yet.
 func (r *reader) moveOn(ctx context.Context, names []string, current string, cause error) (moved bool, err error) {
 	switch order := compareFiles(r.at.File, current); {
 	case current == "":
@@ -200,12 +202,12 @@ func (r *reader) moveOn(ctx context.Context, names []string, current string, cau
 	case order == 0:
 		info, err := os.Stat(filepath.Join(r.dir, current))
 		if err == nil && r.file != nil && (!os.SameFile(info, r.info) || info.Size() < r.at.Offset) {
-			r.close() // it was replaced or truncated; open finds out where to go on
+			r.close() // the file was replaced or truncated; open decides where to resume
 			return true, nil
 		}
 		return false, nil
 	}
-	if cause != nil && (r.at.Offset > 0 || !isMissing(cause)) { // the analysis deletes empty files
+	if cause != nil && (r.at.Offset > 0 || !isMissing(cause)) { // a missing, unread file is no loss: the analysis deletes empty files
 		r.lost(r.at.File, cause)
 	}
 	r.close()

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	saveAfterSend = time.Second      // bounds the deliveries that a crash repeats
-	saveAfterRead = 30 * time.Second // a crash only makes the destination read these records again
+	saveAfterSend = time.Second      // interval between saves after deliveries; a crash repeats at most this much
+	saveAfterRead = 30 * time.Second // interval if nothing was sent; a crash then only causes rereading
 )
 
 // state is the content of a destination's file in layout.NotifyPositions.
@@ -50,9 +50,10 @@ func (f *Forwarder) restore() {
 	}
 	if err == nil && f.state.Offset >= 0 && (f.state.File == "" || dayFile.MatchString(f.state.File)) {
 		f.saved, f.in.at = f.state, f.state.position
-		// After a power cut the file may be shorter than the saved offset. Find that out
-		// before the analysis appends to it. run reports any error. A compressed file
-		// doesn't grow, and reading it here would delay the node's start.
+		// Check the saved offset now, before the analysis appends to the file: after a
+		// power cut the file may be shorter than the offset. Errors are left for run to
+		// report. Skip a compressed file, because it can't grow and reading it would delay
+		// the node's start.
 		if f.in.hasPlainFile() && f.in.open(context.Background()) == nil {
 			f.state.position = f.in.at
 		}

@@ -24,7 +24,8 @@ const (
 del sys.argv[0]
 sys.argv[2:4] = os.environ.pop("` + keyVariable + `"), os.environ.pop("` + hookVariable + `")
 `
-	// pythonSplit does what a launcher's $@ without quotes does: empty arguments vanish.
+	// pythonSplit imitates a launcher that passes $@ without quotes: it splits the
+	// arguments at white space and drops empty ones.
 	pythonSplit = `sys.argv[1:] = " ".join(sys.argv[1:]).split()
 `
 	pythonRun = `if sys.path[0] == "": sys.path[0] = os.path.dirname(os.path.realpath(sys.argv[0]))

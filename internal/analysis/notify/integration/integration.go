@@ -42,7 +42,7 @@ type integration struct {
 // Destination returns the destination for an <integration> section.
 func Destination(c *config.Integration, o Options) (forward.Destination, error) {
 	conditions := c.AlertFilter
-	conditions.Group = "" // a list of names here, not a pattern
+	conditions.Group = "" // an integration's <group> is a list of names, not a pattern; it is checked below
 	filter, err := forward.NewFilter(conditions)
 	if err != nil {
 		return forward.Destination{}, fmt.Errorf("integration %s: %w", c.Name, err)
@@ -70,8 +70,8 @@ func Check(c *config.Integration, home string) error {
 	return err
 }
 
-// send looks for the program each time, so that an operator can install or repair it
-// without a restart.
+// send delivers an alert to the integration's program or webhook. It looks the program up
+// each time, so that an operator can install or repair it without a restart.
 func (i *integration) send(ctx context.Context, alerts []*forward.Alert) error {
 	switch command, err := i.findProgram(); {
 	case err != nil:
@@ -128,6 +128,6 @@ func secretsOf(c *config.Integration) []string {
 			secrets = append(secrets, text)
 		}
 	}
-	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may contain another
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // longest first, because one secret may contain another
 	return secrets
 }

@@ -28,7 +28,7 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 	}
 	base := fmt.Sprintf("%s/%s-%d-%d", layout.NotifyPositions, i.Name, time.Now().Unix(), rand.Int32()) //nolint:gosec // in a private directory
 	defer func() {
-		// The next start of the node deletes any file that is left.
+		// Ignore errors: the node deletes leftover files at its next start.
 		_ = i.o.Home.Remove(base + ".alert")
 		_ = i.o.Home.Remove(base + ".options")
 	}()

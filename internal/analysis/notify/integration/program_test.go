@@ -60,8 +60,8 @@ func send(t *testing.T, c config.Integration, programs map[string]string) (out s
 	return string(text), err
 }
 
-// The scripts write their arguments, the files, and how often a secret occurs in their
-// command line and environment.
+// Test scripts. Each records its arguments, the content of the files that they name, and
+// how often the API key occurs in its command line and environment.
 const (
 	shellScript = `#!/bin/sh -e
 { echo "$#|$2|$3|$4|$6"; cat "$1" "$5"; ls -l "$1" | cut -c1-10
@@ -119,7 +119,8 @@ func TestProgram_GetsLimitsInLaterReleases(t *testing.T) {
 	}
 }
 
-// Some copies of the launcher lack the quotes around $@, and their scripts count on that.
+// If a launcher passes $@ without quotes, empty arguments must be dropped, because its
+// script expects the shifted positions.
 func TestProgram_LauncherWithoutQuotes(t *testing.T) {
 	need.Python.Require(t)
 	got, err := send(t, config.Integration{Name: "custom-x", HookURL: hook, Format: "json"}, map[string]string{

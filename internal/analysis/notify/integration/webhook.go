@@ -26,13 +26,13 @@ const maxReply = 64 << 10
 func newClient() *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxReply},
-		// Following a redirection would turn the POST into a GET and lose the alert.
+		// Don't follow redirects: that would turn the POST into a GET and lose the alert.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
 
-// checkWebhook validates the settings that a webhook needs. A program would interpret them
-// itself.
+// checkWebhook validates <hook_url> and <options> for a built-in webhook. They aren't
+// validated for a program, which interprets them itself.
 func (i *integration) checkWebhook() error {
 	if u, err := url.Parse(i.HookURL.Reveal()); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return errors.New("<hook_url> must be a URL that begins with https:// or http://")
@@ -69,7 +69,7 @@ func (i *integration) post(ctx context.Context, a *forward.Alert) error {
 		}
 		err = errors.New(logging.Quote(forward.Redact(err.Error(), i.secrets)))
 		if isSent.Load() {
-			return err // the server may have acted on it, so don't repeat it without limit
+			return err // allow only limited retries: the server may already have acted on the request
 		}
 		return forward.Unavailable(err, 0)
 	}

@@ -44,7 +44,8 @@ func encode(c *config.Mail, r recipient, subject, body string, identity []byte, 
 		header("X-IDS-OSSEC", headerText(c.IDSName))
 	}
 	header("Subject", headerText(subject))
-	// A repeated delivery has the same id, so a mailbox can drop it.
+	// Derive the Message-ID from the content, so that a mailbox can recognise a repeated
+	// delivery as a duplicate.
 	id := sha256.Sum256(identity)
 	header("Message-ID", fmt.Sprintf("<%x@%s>", id[:16], c.From[strings.LastIndexByte(c.From, '@')+1:]))
 	if isPlain(body) {

@@ -53,7 +53,7 @@ func (s *server) serve(conn net.Conn) {
 		if other, ok := s.replies[command]; ok {
 			standard = other
 		}
-		_ = text.PrintfLine("%s", standard) // the next read fails too
+		_ = text.PrintfLine("%s", standard) // ignore the error: the next read fails too
 	}
 	reply("", "220 test")
 	for {

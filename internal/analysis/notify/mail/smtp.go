@@ -41,7 +41,7 @@ func sendSMTP(ctx context.Context, c *config.Mail, to, message string) error {
 	case ctx.Err() != nil:
 		err = fmt.Errorf("%s didn't answer in time", c.Server)
 	default:
-		err = errors.New(logging.Quote(err.Error())) // the server's text may be long and have several lines
+		err = errors.New(logging.Quote(err.Error())) // sanitise the server's text, which may be long and have several lines
 	}
 	if isReply && t.isSent && reply.Code >= 500 {
 		return forward.Rejected(err)
@@ -78,7 +78,8 @@ func (t *transaction) run(ctx context.Context) error {
 		return fmt.Errorf("(1763): Hello not accepted by server: %w", err)
 	}
 	if offered, _ := client.Extension("STARTTLS"); offered && t.encrypt {
-		// Relays commonly have self-signed certificates, and the alternative is plain text.
+		// Don't verify the certificate. Relays often have self-signed ones, and unverified
+		// TLS is still better than falling back to plain text.
 		if err := client.StartTLS(&tls.Config{ServerName: host, InsecureSkipVerify: true}); err != nil { //nolint:gosec // see above
 			return errTLS
 		}

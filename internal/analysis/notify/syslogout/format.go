@@ -75,12 +75,13 @@ func (f formatter) append(dst []byte, a *forward.Alert) []byte {
 func stamp(a *forward.Alert) string {
 	t, err := time.Parse("2006 Jan 02 15:04:05", a.Stamp)
 	if err != nil {
-		t = a.Time // alerts.json includes the zone
+		t = a.Time // a.Stamp is in the format of alerts.json, so a.Time already has the right zone
 	}
 	return t.Format(time.Stamp)
 }
 
-// changedFile returns the file that an alert about an agent before 3.11 names, or "".
+// changedFile returns the path in a file integrity alert from an agent older than 3.11, or
+// "" for any other alert.
 func changedFile(a *forward.Alert) string {
 	name, ok := strings.CutPrefix(a.Lines[0], "Integrity checksum changed for: '")
 	if !ok || !strings.Contains(a.Groups[0], "syscheck") {
@@ -97,8 +98,8 @@ func (m *message) head(format string, args ...any) {
 	*m = (*m)[:min(len(*m), headLimit-1)]
 }
 
-// field appends a value between two texts as far as there is room. It reports false if
-// the value is missing.
+// field appends before, value and after, and truncates the message to headLimit. If the
+// value is missing, it appends nothing and reports false.
 func (m *message) field(before, value, after string) bool {
 	if value == "" || value == placeholder {
 		return false

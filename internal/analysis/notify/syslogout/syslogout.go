@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// UDP has no flow control. Without a limit, a backlog would overflow the server's
-	// buffer.
+	// perSecond limits the datagrams sent per second. UDP has no flow control, so a backlog
+	// would otherwise overflow the server's buffer.
 	perSecond = 20_000
 	burst     = 100
 

@@ -104,7 +104,8 @@ func TestFormatter_Limits(t *testing.T) {
 }
 
 func TestDestination_NoticesThatNoServerListens(t *testing.T) {
-	// A socket that is connected to another peer refuses datagrams, but keeps its port.
+	// Simulate a server that is down without freeing its port: a UDP socket that is
+	// connected to another peer refuses our datagrams.
 	peer := listen(t, "127.0.0.1:0")
 	server, err := net.DialUDP("udp", nil, peer.LocalAddr().(*net.UDPAddr))
 	if err != nil {

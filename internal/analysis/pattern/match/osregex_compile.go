@@ -7,7 +7,7 @@ type stepKind uint8
 
 const (
 	stepEnd    stepKind = iota // past the last item
-	stepMark                   // a group's parenthesis; when compared with text, either one acts as '('
+	stepMark                   // a group's parenthesis; if compared with the text, both kinds match '('
 	stepLetter                 // a literal character
 	stepOne                    // a class without a quantifier
 	stepPlus                   // a class with +
@@ -128,7 +128,7 @@ func (s *step) setRepeat(a *alternative, at int, mark int16) {
 	}
 	s.to = int16(next)
 	if next+1 == len(a.items) || !a.items[next+1].isQuantifier() {
-		s.to++ // an unquantified item is done after one character
+		s.to++ // skip the next item: it has no quantifier, so it has already matched
 	}
 	s.setUntil()
 }

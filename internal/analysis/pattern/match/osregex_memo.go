@@ -7,9 +7,9 @@ const (
 	maxReread  = 20_000_000 // above this, the search gives up
 )
 
-// deadEnds lets a search skip a repetition (* or +) at a position from which it has failed
-// before. Until its next failure, the search's path depends only on the step, the position
-// and the number of backtrack points.
+// deadEnds memoises the text positions at which a repetition (* or +) has already failed,
+// so that the search can skip them. This is valid because, until its next failure, the
+// search depends only on the step, the position and the number of backtrack points.
 type deadEnds struct {
 	visits   map[level][]int32        // by position: 1 + index in failures, or 0
 	failures []failure                // shared by all visits that ended in the same failure
@@ -26,8 +26,9 @@ type failure struct {
 	restarts  bool // the attempt has a position to restart from
 }
 
-// has reports whether the repetition at l fails from position s. If that is unknown, it
-// assumes that the search goes on from there.
+// has reports whether the repetition at l is known to fail from position s. On a first
+// visit it returns false, and marks the positions that the repetition consumes, so that the
+// next call of fail records them as dead ends.
 func (d *deadEnds) has(a *alternative, l level, text string, s int, restarts bool) bool {
 	if d.visits[l] == nil {
 		d.visits[l] = make([]int32, len(text))
@@ -35,7 +36,8 @@ func (d *deadEnds) has(a *alternative, l level, text string, s int, restarts boo
 	visits := d.visits[l]
 	if visits[s] != 0 {
 		d.known = d.failures[visits[s]-1]
-		// Without a position to restart from, the skipped steps decide where the search goes on.
+		// Skip the repetition only if it is clear where the search resumes. If the attempt
+		// has no restart position yet, the skipped steps could set one.
 		return restarts || a.start || l.backs > 0 && !d.known.restarts
 	}
 	if d.pending[l.backs] == 0 {

@@ -26,8 +26,9 @@ type history struct {
 	deadEnds   *deadEnds // nil until reread exceeds freeReread
 }
 
-// goBack moves the search back from position s, where it has failed with backs backtrack
-// points, to position at. ok is false if the search has to give up.
+// goBack is called when the search has failed at position s and returns to position at. It
+// counts the characters that will be read again, and returns at. backs is the number of
+// backtrack points. ok is false if the search has to give up.
 func (h *history) goBack(s, at, backs int, f failure) (position int, ok bool) {
 	h.reread += s - at
 	return at, h.reread <= freeReread || h.limit(backs, f)

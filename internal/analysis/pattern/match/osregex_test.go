@@ -118,8 +118,8 @@ func TestFind_GroupThatEndsBeforeItBegins(t *testing.T) {
 	}
 }
 
-// Padding in the text doesn't hide a match, although each repetition in it starts a new
-// attempt.
+// A match must still be found after 65,000 bytes of filler, although each copy of the
+// filler makes the search start a new attempt.
 func TestOSRegex_BehindFiller(t *testing.T) {
 	for _, test := range []struct{ pattern, filler, end, group string }{
 		{`\S+,\S+,(\S+),(\S+),(LOGIN),\d+,(\S+),`, "b,", " ,LOGIN, b,b,b,b,LOGIN,7,bob,", "bob"},
@@ -139,7 +139,7 @@ func TestOSRegex_BehindFiller(t *testing.T) {
 	}
 }
 
-// A search that remembers dead ends finds the same match.
+// A search must give the same result with and without memoising (see deadEnds).
 func TestOSRegex_DeadEnds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, err := compileOSRegex(somePattern().Draw(t, "pattern"))

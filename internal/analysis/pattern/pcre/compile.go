@@ -35,7 +35,7 @@ type instruction struct {
 	negative  bool
 	fold      bool
 	join      bool  // several paths can reach the instruction at the same position
-	loop      int32 // slot of the innermost loop around the instruction within its opLook or opAtomic; else -1
+	loop      int32 // slot of the innermost enclosing loop, not looking beyond an opLook or opAtomic; -1 if none
 	to        int32
 	slot      int32 // index of a saved position; a group's start is even, its end is the next
 	max       int32

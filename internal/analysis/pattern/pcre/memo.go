@@ -21,9 +21,10 @@ type memo struct {
 	bytes    int // size of the rows and outcomes in use
 }
 
-// row holds the states of one instruction. Each part is filled when first needed.
+// row holds the known results for one instruction, by text position. Each field is
+// allocated when first needed.
 type row struct {
-	failed    bitset  // by matcher.index
+	failed    bitset  // positions that are known to fail, indexed by matcher.index
 	succeeded []int32 // by position: 1 + index in memo.outcomes, or 0
 	members   bitset  // for opRun: the positions whose character is in the set
 }
@@ -49,8 +50,9 @@ func markJoins(program []instruction) {
 	}
 }
 
-// firstReferenced returns the first instruction after which a group that a back-reference
-// uses can be set. It returns len(program) if there is no back-reference.
+// firstReferenced returns the index of the first instruction after which a back-referenced
+// group may have been captured. It returns len(program) if the pattern has no
+// back-reference.
 func firstReferenced(program []instruction) int32 {
 	referenced := make(map[int32]bool)
 	for _, in := range program {
@@ -82,9 +84,9 @@ func (m *matcher) startMemoising() {
 	m.outcomes, m.bytes, m.memoising = m.outcomes[:0], 0, true
 }
 
-// index returns the index of a state in row.failed. After a greedy repetition the order is
-// reversed, so that the next position to try always has the next index. The function is its
-// own inverse.
+// index converts a text position to its index in row.failed, or back again. After a greedy
+// repetition the order is reversed, because the search tries those positions from right to
+// left, and bitset.nextMissing scans upwards.
 func (m *matcher) index(pc int32, pos int) int {
 	if before := &m.regexp.program[max(pc-1, 0)]; before.op == opRun && before.greed == greedy {
 		return len(m.text) - pos
@@ -107,14 +109,15 @@ func (m *matcher) allocate(s *bitset) {
 	m.steps += len(s.words)
 }
 
-// recall looks up a state. If it is known to succeed, recall sets the slots as before and
-// returns the end of the match. Otherwise end is -1, and ok is true if the state must be explored.
+// recall looks up a state in the memo. If the state is known to succeed, recall restores
+// the slots that it set and returns the end of the match. Otherwise end is -1, and ok is
+// false for a known failure and true if the state must be explored.
 func (m *matcher) recall(in *instruction, pc int32, pos int) (end int, ok bool) {
 	if m.steps++; m.failed(pc).has(m.index(pc, pos)) {
 		return -1, false
 	}
 	if in.loop >= 0 && int(m.slots[in.loop]) == pos {
-		return -1, true // a loop iteration that is still empty has fewer continuations than others
+		return -1, true // don't memoise: while a loop iteration is empty, the loop can't repeat, so results differ
 	}
 	succeeded := m.rows[pc].succeeded
 	if len(succeeded) == 0 || succeeded[pos] == 0 {
@@ -180,8 +183,9 @@ func (m *matcher) stretchEnd(in *instruction, pc int32, pos int) int {
 	return s.nextMissing(pos)
 }
 
-// takeUntried ends the opRun at pc at the first position between pos and last that isn't
-// known to fail for the rest of the pattern. kind gives the direction of the search.
+// takeUntried chooses where the repetition (opRun) at pc ends: at the first position
+// between pos and last from which the rest of the pattern isn't known to fail. kind gives
+// the direction of the search.
 func (m *matcher) takeUntried(kind frameKind, pc int32, pos, last int) (int, bool) {
 	failed, follow := m.failed(pc+1), m.regexp.program[pc].follow
 	for i, limit := m.index(pc+1, pos), m.index(pc+1, last); i <= limit; failed.add(i) {

@@ -97,7 +97,7 @@ func nestedPattern(t *rapid.T, depth int) string {
 	return text.String()
 }
 
-// A search finds the same match wherever it starts to memoise.
+// A search must find the same match, no matter at which step it starts to memoise.
 func TestSearch_Memoising(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pattern := rapid.SampledFrom([]string{"(a|b)?", "(.*)", ".*?(b)?"}).Draw(t, "start") + nestedPattern(t, 2)

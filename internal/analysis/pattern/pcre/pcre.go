@@ -36,7 +36,7 @@ type Regexp struct {
 	pure      bool // no back-references
 	pool      sync.Pool
 
-	firstReferenced int32 // up to this instruction, all groups with a back-reference are unset
+	firstReferenced int32 // up to this instruction, no back-referenced group has been captured
 }
 
 // GaveUp is the end that End and Find return, with ok == false, if the search has reached

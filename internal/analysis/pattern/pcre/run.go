@@ -41,7 +41,7 @@ const (
 	frameSlot                   // restore slot frame.at to the value frame.pos
 	frameFewer                  // retry a greedy repetition (opRun) with fewer characters, from pos down to end
 	frameMore                   // retry a lazy opRun with more characters, from pos up to end
-	frameState                  // when memoising: instruction frame.at is being tried at frame.pos; frame.end is matcher.references then
+	frameState                  // memoising: instruction at is being tried at pos; end holds matcher.references at that time
 )
 
 // Limits of a search.
@@ -141,7 +141,7 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 	switch in.op {
 	case opBackreference:
 		m.references++
-		m.steps += len(m.regexp.program) / 16 // count extra steps: the path to here may be repeated many times
+		m.steps += len(m.regexp.program) / 16 // charge extra steps: the path here can't be memoised, so it may run many times
 		from, to := m.slots[in.slot], m.slots[in.slot+1]
 		return pc + 1, pos + int(to-from), to >= 0 && m.repeats(m.text[pos:], m.text[from:to], in.fold)
 	case opBack:

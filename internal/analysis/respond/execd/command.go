@@ -38,7 +38,7 @@ type command struct {
 	program string        // path below layout.ResponseProgramsDir
 	timeout time.Duration // time until the response is undone; 0 for never
 
-	before, after string // the program's input, around the value of "command"
+	before, after string // the program's JSON input, split at the value of its "command" member
 }
 
 // input returns the line that tells the program to add, continue, abort or delete.
@@ -98,7 +98,8 @@ func (s *Service) lookUp(name string) (program string, timeout time.Duration, er
 		if len(parts) < 3 || parts[0] != name {
 			continue
 		}
-		// A name can have several lines, for the programs of different systems.
+		// Use the first line whose program is usable here. A name can have several lines,
+		// with programs for different operating systems.
 		if err = s.checkProgram(parts[1]); err == nil {
 			seconds, _ := strconv.Atoi(strings.TrimSpace(parts[2])) // anything but a number means no timeout
 			return parts[1], time.Duration(min(max(seconds, 0), maxTimeout)) * time.Second, nil
@@ -126,14 +127,15 @@ func (s *Service) checkProgram(program string) error {
 	return nil
 }
 
-// programInput returns the message as wazuh-execd passes it on, split at the value of
-// "command". It has wazuh-execd as its origin, and the program among its parameters.
+// programInput builds a program's JSON input from a message, as wazuh-execd does: it sets
+// origin.module to "wazuh-execd" and parameters.program to program. It returns the text
+// before and after the value of "command", so that the caller can insert the action.
 func programInput(root cjson.Value, program string) (before, after string) {
 	text := []byte{'{'}
 	for member := range root.All() {
 		name := strings.ToLower(member.Name())
 		if name == "command" && before != "" {
-			continue // a second command could contradict ours
+			continue // drop a duplicate "command" member, which could override our action
 		}
 		if len(text) != 1 {
 			text = append(text, ',')

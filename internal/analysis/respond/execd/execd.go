@@ -143,9 +143,9 @@ func (s *Service) accept(datagram []byte) (c command, ok bool) {
 	return c, false
 }
 
-// leftovers returns runners for the responses in the store. They are due at once: after
-// a crash or a reboot it is unknown whether they are in force, and until they are undone,
-// new responses to the same offenders would be skipped.
+// leftovers returns runners that immediately undo the responses left in the store by an
+// earlier process. After a crash or reboot it is unknown whether these are still in force,
+// and until they are undone, new responses to the same offenders would be skipped.
 func (s *Service) leftovers() map[string]*runner {
 	runners := map[string]*runner{}
 	records, err := s.store.load()

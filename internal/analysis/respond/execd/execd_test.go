@@ -209,7 +209,8 @@ func TestRun_AbortsAResponseThatItCannotRecord(t *testing.T) {
 	f.expectRuns(input("block", "add", "a"), input("block", "abort", "a"))
 }
 
-// A program that prints nothing is never undone, and neither is one named with "!".
+// A response isn't undone if its program prints nothing, or if the command names the
+// program directly, as "!PROGRAM".
 func TestRun_WithoutUndoing(t *testing.T) {
 	f := newFixture(t)
 	stop := f.start()
@@ -285,7 +286,8 @@ func TestExecute_KillsTheProcessGroup(t *testing.T) {
 	f.service = s
 	ctx, kill := context.WithCancel(t.Context())
 	ended := make(chan error)
-	// The program never reads its input, which is more than a pipe holds.
+	// Make the write to stdin block: the input exceeds the pipe's buffer, and the program
+	// never reads it.
 	go func() { ended <- s.execute(ctx, "hanging", strings.Repeat("x", 1<<20), nil) }()
 	f.eventually("the program's child", func() bool { return f.read("child") != "" })
 	kill()

@@ -28,7 +28,7 @@ func CheckRootOnly(name string) error {
 		switch stat, ok := info.Sys().(*syscall.Stat_t); {
 		case !ok || stat.Uid != 0:
 			return fmt.Errorf("%s doesn't belong to root, so root won't use it", next)
-		case shared != "" && !mode.IsDir(): // others could have made a hard link here
+		case shared != "" && !mode.IsDir(): // even a root-owned file here could be a hard link that another user made
 			return errWritable(shared)
 		case mode&fs.ModeSymlink != 0:
 			target, err := os.Readlink(next)
@@ -41,7 +41,7 @@ func CheckRootOnly(name string) error {
 			rest = append(strings.Split(target, "/"), rest...)
 		case mode.Perm()&0o022 == 0:
 			at, shared = next, ""
-		case mode&fs.ModeSticky != 0 && len(rest) > 0: // as in /tmp, others can't replace root's entries
+		case mode&fs.ModeSticky != 0 && len(rest) > 0: // a sticky directory such as /tmp is safe: others can't replace root's entries
 			at, shared = next, next
 		default:
 			return errWritable(next)

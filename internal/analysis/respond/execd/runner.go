@@ -109,8 +109,9 @@ func (r *runner) earliest() (key string, first *pending) {
 	return key, first
 }
 
-// respond runs the program for a command. A program that names its offender is told
-// whether to continue.
+// respond runs the program for a command. If the program prints the keys that identify the
+// offender, respond answers "continue". It answers "abort" instead if the same response is
+// already in force, or if its undoing can't be scheduled.
 func (r *runner) respond(ctx context.Context, c command) {
 	var (
 		repeated bool

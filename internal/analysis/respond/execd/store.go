@@ -14,8 +14,9 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// The directories for the responses in force, relative to the home. Root needs its own,
-// because the node's account can write to queue/alerts and can't write to var.
+// The directories that record the responses in force, relative to the home. A service
+// running as root uses one in var, because the node's account could forge records in
+// queue/alerts.
 const (
 	stateDir     = "queue/alerts/testudo-responses"
 	rootStateDir = "var/testudo-responses"
@@ -88,7 +89,7 @@ func (s store) load() (map[string]record, error) {
 	}
 	records := make(map[string]record, len(files))
 	for _, file := range files {
-		if atomicfile.IsTemporary(file.Name()) { // its program was never told to continue
+		if atomicfile.IsTemporary(file.Name()) { // an interrupted save: the response never ran, so there is nothing to undo
 			err = cmp.Or(err, s.remove(file.Name()))
 		} else if r, readErr := s.read(file.Name()); readErr != nil {
 			err = cmp.Or(err, readErr)

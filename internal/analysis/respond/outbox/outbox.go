@@ -40,7 +40,7 @@ type target struct {
 	failures logging.Recurring
 
 	mu     sync.Mutex
-	socket unixsock.OneWayClient // a stream takes one length-prefixed message per connection
+	socket unixsock.OneWayClient // for a stream socket, each connection carries one length-prefixed message
 	stuck  bool
 	frame  []byte
 }
@@ -99,7 +99,7 @@ func (t *target) send(message string) error {
 	}
 	wasConnected := t.socket.IsConnected()
 	err := t.write()
-	if err != nil && wasConnected && !t.stuck { // the receiver may have restarted
+	if err != nil && wasConnected && !t.stuck { // retry on a new connection: the receiver may have restarted
 		err = t.write()
 	}
 	return err

@@ -165,7 +165,7 @@ func (r *Responder) broadcast(ctx context.Context, m *message) error {
 func (r *Responder) activeAgents(ctx context.Context, last int) ([]agentRow, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
-	// The agent chooses its version, so limit its length.
+	// Truncate the version, because an agent can report one of any length.
 	request := fmt.Sprintf("global sql SELECT id, substr(version, 1, 40) AS version FROM agent "+
 		"WHERE id > %d AND connection_status = 'active' AND node_name = '%s' ORDER BY id LIMIT %d",
 		last, strings.ReplaceAll(r.c.Node, "'", "''"), pageSize)

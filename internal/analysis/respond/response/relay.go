@@ -20,8 +20,8 @@ type Command struct {
 	Alert     json.RawMessage
 }
 
-// forRelay returns the command for an agent of another node. That node passes the alert
-// on unchanged, so the alert must already be safe for both the node and the agent.
+// forRelay returns the command for an agent of another node. It sanitises the alert for
+// both that node and the agent, because the node passes it on unchanged.
 func (m *message) forRelay(agent agentRow) (Command, error) {
 	version, isKnown := dotted.Version(agent.Version)
 	if isKnown && version.Compare(jsonSince) < 0 {
@@ -33,7 +33,7 @@ func (m *message) forRelay(agent agentRow) (Command, error) {
 		return Command{}, errors.New("the alert is nested too deeply")
 	}
 	alert := string(appendWithoutMarkers(nil, root))
-	if !isKnown || version.Compare(shellSafeSince) < 0 { // a worker knows only the versions of its own agents
+	if !isKnown || version.Compare(shellSafeSince) < 0 { // assume an unknown version is old; a worker knows only its own agents' versions
 		alert = shellCharacters.Replace(alert)
 	}
 	return Command{Agent: agent.ID, Name: m.name, Arguments: m.extraArgs(), Alert: []byte(alert)}, nil

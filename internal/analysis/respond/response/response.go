@@ -104,7 +104,8 @@ func (r *Responder) Stats() Stats {
 // Selects reports whether a rule triggers any response. The rule may be nil.
 func (r *Responder) Selects(rule *event.Rule) bool { return len(r.table.Load().of(rule)) > 0 }
 
-// Respond sends the responses to an alert. It retains nothing of the alert.
+// Respond sends the responses to an alert. It keeps no reference to the alert after it
+// returns.
 func (r *Responder) Respond(ctx context.Context, a *Alert) {
 	t := r.table.Load()
 	definitions := t.of(a.Verdict.Rule)

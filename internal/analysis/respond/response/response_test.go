@@ -71,7 +71,8 @@ func (n *fakeNode) responder(r config.ActiveResponse, whiteList ...string) *Resp
 	})
 }
 
-// at returns a response to every alert.
+// at returns the settings of a response that every alert triggers and that runs at the
+// given locations.
 func at(locations ...string) config.ActiveResponse {
 	return config.ActiveResponse{Locations: locations, AgentID: "002", Level: 1, Timeout: 60}
 }
@@ -217,7 +218,8 @@ func TestRespond_UsersAndSources(t *testing.T) {
 	}
 }
 
-// Wazuh cuts a long command in the middle of its JSON, so the response doesn't run.
+// A long alert must be shortened field by field, so that the command stays valid JSON.
+// Wazuh just truncates the command, and the response then doesn't run.
 func TestRespond_ShortensALongAlert(t *testing.T) {
 	n, a := nodeWith(), alertOf("000", strings.Repeat("x", 40000))
 	a.Event.Static.Set(event.URL, strings.Repeat("y", 40000))
@@ -255,11 +257,11 @@ func start(t *testing.T, r *Responder) (stop func()) {
 func TestRespond_AllAgents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const agents = 5*pageSize + 1
-		n := nodeWith(strings.Split(strings.Repeat("Wazuh v4.7.5,", agents), ",")...) // the last one has no version
+		n := nodeWith(strings.Split(strings.Repeat("Wazuh v4.7.5,", agents), ",")...) // the trailing comma adds an agent without a version
 		n.gate = make(chan struct{})
 		r := n.responder(at(all))
 		defer start(t, r)()
-		r.Respond(t.Context(), alertOf("001", "x")) // returns although the listener is stuck
+		r.Respond(t.Context(), alertOf("001", "x")) // must return although the listener is blocked
 		close(n.gate)
 		synctest.Wait()
 		if s := r.Stats(); s != (Stats{Sent: agents, Failed: 1}) {

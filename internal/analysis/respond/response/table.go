@@ -75,8 +75,9 @@ func newTable(a *config.Analysis, log *slog.Logger) *table {
 	return t
 }
 
-// allow adds an entry to the white list. Wazuh treats everything but IPv4 as a pattern,
-// so an IPv6 address or network counts both as a network and as a pattern.
+// allow adds an entry to the white list. An IPv6 address or network is added both as a
+// network and as a host name pattern, because Wazuh treats everything but IPv4 as a
+// pattern.
 func (t *table) allow(entry string) error {
 	networks, err := match.ParseNetworks(entry)
 	if err == nil && entry != "any" {
