@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// The health warning analysisBehind is raised after senders were blocked for long
-// periods in two minutes. It is cleared after two minutes with almost no blocking.
+// The health warning analysisBehind is raised after two minutes in each of which senders
+// were blocked for a long time. It is cleared after two minutes with almost no blocking.
 func TestWatch_AnalysisBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &Service{c: Config{Settings: &config.Analysis{}, Health: status.NewBoard()}}

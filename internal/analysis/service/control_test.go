@@ -80,7 +80,7 @@ func TestState_Recorded(t *testing.T) {
 			}
 		}
 	}
-	stop() // stopping the service waits for the goroutine that writes the state file
+	stop() // stop waits for the goroutine that writes the state file
 	if _, err := os.Stat(filepath.Join(home, "var/run/wazuh-analysisd.state")); err != nil {
 		t.Error(err)
 	}

@@ -9,7 +9,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// cuts holds the reason and the log line for each way in which an event can be cut.
+// cuts holds the reason and the log line for each way in which part of an event can be lost
+// (see event.Cut).
 var cuts = []struct {
 	cut          event.Cut
 	reason, line string
@@ -42,7 +43,7 @@ func (s *Service) noteDropped(level slog.Level, reason, line, message string, at
 	s.dropped.Note(level, reason, sourceOf(message), line, append(attrs, slog.String("message", logging.Cut(message)))...)
 }
 
-// noteCuts reports the parts that an analysed event has lost.
+// noteCuts counts and logs each loss that e.Cut records.
 func (s *Service) noteCuts(e *event.Event, message string) {
 	for _, c := range cuts {
 		if e.Cut&c.cut != 0 {

@@ -2,8 +2,8 @@ package service
 
 import "context"
 
-// Flush returns when all messages of earlier calls of Submit have been analysed, and
-// their alerts are in the files. It returns an error only if ctx ends or the service stops.
+// Flush waits until all messages submitted so far have been analysed, and their alerts are
+// in the files. It returns an error only if ctx ends or the service stops.
 func (s *Service) Flush(ctx context.Context) error {
 	for _, w := range s.workers {
 		if err := w.inbox.flush(ctx); err != nil {

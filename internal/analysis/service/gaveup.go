@@ -9,16 +9,16 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// gaveUpRule is the rule of the alert about a search that reached its limit. It is built
-// in, so that it works with every ruleset. Neither Wazuh's ruleset nor Testudo's uses its
-// id.
+// gaveUpRule is the rule of the alert that is raised when a pattern search gives up at its
+// limit (see match.GaveUp). It is built in, so that it works with every ruleset. Neither
+// Wazuh's ruleset nor Testudo's uses its id.
 var gaveUpRule = &event.Rule{
 	ID: 12, Level: 10, Groups: "testudo,search_limit,", AlwaysLog: true, NoCounter: true,
 	Description: "A pattern gave up on an event, which may hide an attack.",
 }
 
-// reportGaveUp counts and logs an event on which patterns gave up, and writes an
-// additional alert about it.
+// reportGaveUp counts and logs an event for which a pattern search reached its limit, and
+// writes an additional alert about it.
 func (w *worker) reportGaveUp(e *event.Event) {
 	s, names := w.service, strings.Join(e.GaveUp, ", ")
 	s.gaveUp.Add(uint64(len(e.GaveUp)))
@@ -30,7 +30,8 @@ func (w *worker) reportGaveUp(e *event.Event) {
 	})
 }
 
-// OwnRules returns the rules of the alerts that no ruleset defines.
+// OwnRules returns the built-in rules, which raise alerts without being part of any
+// ruleset.
 func OwnRules(statsLevel int) []*event.Rule {
 	return []*event.Rule{output.ExcessiveRule(statsLevel), gaveUpRule}
 }

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// A search that gives up raises an alert beside the event's ordinary one. Filler alone
-// doesn't make it give up.
+// A pattern search that reaches its limit raises a second alert, besides the event's
+// ordinary one. A line that is merely padded to 60,000 bytes must not reach the limit.
 func TestService_GaveUp(t *testing.T) {
 	const costly = `(a+)+\1b`
 	c := newConfig(newHome(t))

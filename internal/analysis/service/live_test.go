@@ -58,7 +58,7 @@ func liveHome(t *testing.T) Config {
 	if err := json.Unmarshal(recording.Read(t, "golden/analysis/live-config.json"), &files); err != nil {
 		t.Fatal(err)
 	}
-	// Testudo requires the cluster to be enabled.
+	// Enable the cluster in the recorded ossec.conf, because Testudo requires that.
 	conf := strings.NewReplacer("<key></key>", "<key>"+strings.Repeat("k", 32)+"</key>", "<disabled>yes</disabled>", "").Replace(files["ossec.conf"])
 	rules := filepath.Join(c.Home, "etc/rules")
 	if err := errors.Join(os.MkdirAll(rules, 0o750),
@@ -98,7 +98,7 @@ func TestService_LiveRecording(t *testing.T) {
 	want := map[string]string{}
 	for _, l := range lines {
 		if l.Message == "" || kinds[l.Message[0]].isModule {
-			continue // package replay compares the messages of modules
+			continue // skip modules' messages; package replay tests those
 		}
 		// Restore the invalid UTF-8 bytes that were sent; the recording stores them as
 		// "ÿþ".

@@ -30,7 +30,7 @@ type loader struct {
 	log     *slog.Logger
 	quiet   time.Duration // how long files must stay unchanged; settleTime, except in tests
 	changed chan struct{} // signalled by Config.Watch
-	asked   chan *reload  // passes the next reload to the callers that request one
+	asked   chan *reload  // hands the pending reload to each caller of reloadRuleset
 	reload  *reload
 
 	settings  ruleset.Settings

@@ -25,7 +25,7 @@ func TestControl_ReloadRuleset(t *testing.T) {
 
 	before = f.rules.Load()
 	writeFile(t, f.c.Home, testRuleFile, broken)
-	for range 2 { // the second request finds no change, and must fail too
+	for range 2 { // the second request must fail too, although the files haven't changed since the first
 		if got := reload(); !strings.HasPrefix(got, `{"error":1,`) || !strings.Contains(got, "0001-test.xml:2") || f.rules.Load() != before {
 			t.Errorf("a broken file: %s", got)
 		}

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// respond sends the active responses to an event that has just been written to out.
+// respond triggers the active responses for an event that has just been written to out.
 // ofCluster is set for the alert of a cluster-wide rule.
 func (s *Service) respond(ctx context.Context, out *output.Worker, e *event.Event, v *event.Verdict, ofCluster bool) {
 	if r := s.c.Responses; r != nil && !v.Dropped && r.Selects(v.Rule) {

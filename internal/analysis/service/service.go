@@ -99,7 +99,7 @@ type Service struct {
 	host      string // host name of this machine, including any domain
 	shortHost string
 	started   time.Time
-	storeTime time.Duration // stopTime, except in tests
+	storeTime time.Duration // time allowed at shutdown for storing events; stopTime, except in tests
 
 	workers   []*worker
 	cluster   clusterCounter
@@ -199,7 +199,9 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	defer s.running.Store(false)
 	storing, stopStoring := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopStoring()
-	// The timeout can't start after serveQueue, which may itself wait for a blocked worker.
+	// Start the timeout for database requests as soon as the stop begins, not when
+	// serveQueue returns. serveQueue may be waiting for a worker that is blocked on the
+	// database.
 	context.AfterFunc(running, func() { time.AfterFunc(s.storeTime, stopStoring) })
 	for _, w := range s.workers {
 		w.storing = storing

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// maxMessage is the maximum size of a datagram in bytes. A receiver reads one byte more,
-// which reveals a longer one.
+// maxMessage is the maximum size of a datagram in bytes. A receiver reads one extra byte to
+// detect oversized datagrams.
 const maxMessage = 64 << 10
 
 // fewDatagrams is the smallest socket queue length that performs well. With a shorter

@@ -42,8 +42,8 @@ func workerOf[Text string | []byte](agent Text, workers int) int {
 // thisNode is the sender of the node's own events.
 var thisNode = []byte(event.NodeID)
 
-// senderOf returns the id of the agent or the address of the syslog device that has sent a
-// message, or else thisNode.
+// senderOf returns a message's sender: the agent's id, the syslog device's address, or
+// thisNode for any other message.
 func senderOf(message []byte) []byte {
 	switch {
 	case len(message) <= 3:
@@ -53,7 +53,7 @@ func senderOf(message []byte) []byte {
 		}
 	case kinds[message[0]].from == fromSyslog:
 		for i := 2; i < len(message); i++ {
-			if message[i] == ':' && message[i-1] != '|' { // the colons of an IPv6 address are escaped
+			if message[i] == ':' && message[i-1] != '|' { // the first unescaped colon ends the address; IPv6 colons arrive as "|:"
 				return message[2:i]
 			}
 		}

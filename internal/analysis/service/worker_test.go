@@ -69,8 +69,8 @@ func TestService_OtherMessages(t *testing.T) {
 	}
 }
 
-// modules decodes every message as if it came from "app", and passes only syscheck
-// events on to the rules. It refuses SCA messages.
+// modules is a fake module.Decoder. It decodes every message as if it came from "app",
+// passes only syscheck events on to the rules, and refuses SCA messages.
 type modules struct{}
 
 func (modules) Decode(_ context.Context, e *event.Event) (bool, error) {
@@ -195,8 +195,8 @@ func (hungModules) Decode(ctx context.Context, _ *event.Event) (bool, error) {
 	return false, ctx.Err()
 }
 
-// The service stops even if the socket's reader waits for a worker that waits for the
-// database. The messages that it couldn't store are counted.
+// The service must stop even if the database hangs, which blocks a worker and in turn the
+// socket's reader. The messages that couldn't be stored are counted.
 func TestService_StopsWhileDatabaseHangs(t *testing.T) {
 	c := newConfig(newHome(t))
 	c.Modules = func() module.Decoder { return hungModules{} }

@@ -12,12 +12,13 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// policyRules is the file of Wazuh's ruleset that Wazuh's default configuration excludes. A
-// new home excludes it too, before it has that file.
+// policyRules is the rule file that Wazuh's default configuration excludes. A new home
+// excludes it too, although it doesn't have the file, so that exclusion gets no warning.
 const policyRules = "0215-policy_rules.xml"
 
-// Files returns a warning for each entry of <ruleset> that selects nothing, and for each entry
-// that the loaded rules lack. set holds the <ruleset> of cfg.
+// Files returns a warning for each entry of <ruleset> that has no effect, and for each
+// entry that is missing, such as a list that the loaded rules use. set holds the <ruleset>
+// of cfg.
 func Files(cfg *config.Config, set ruleset.Settings, tree *rule.Tree) []config.Problem {
 	f := &finder{cfg: cfg}
 	f.entries("decoder", set.DecoderDirs, set.DecoderIncludes, set.DecoderExcludes)
@@ -37,18 +38,18 @@ func Files(cfg *config.Config, set ruleset.Settings, tree *rule.Tree) []config.P
 		used[name] = true
 	}
 	for i, name := range named {
-		if _, err := os.Stat(ruleset.InHome(cfg.Home, name)); err == nil && !used[name] { // the loader reports a missing file
+		if _, err := os.Stat(ruleset.InHome(cfg.Home, name)); err == nil && !used[name] { // don't warn about a missing file: the loader already reports it
 			f.warn("ruleset.list="+set.Lists[i], "the list %.200q has no effect, because no rule uses it; remove its <list>", name)
 		}
 	}
 	return f.problems
 }
 
-// entries checks the directories and excludes for one kind of files, "rule" or "decoder". It
-// returns the files in the directories.
+// entries warns about the directories and excludes in <ruleset> that have no effect. kind
+// is "rule" or "decoder". It returns the files in the directories.
 func (f *finder) entries(kind string, dirs []ruleset.Dir, includes, excludes []string) (all []string) {
 	for _, dir := range dirs {
-		files, _ := dir.Files(f.cfg.Home) // the ruleset has loaded, so the directory can be listed
+		files, _ := dir.Files(f.cfg.Home) // ignore the error: the ruleset has loaded, so the directory can be listed
 		all = append(all, files...)
 		source := "ruleset." + kind + "_dir=" + dir.Path
 		switch entries, err := os.ReadDir(ruleset.InHome(f.cfg.Home, dir.Path)); {

@@ -18,16 +18,18 @@ import (
 // gate is one condition that a rule must meet to reach a response or a destination.
 type gate struct {
 	passes func(r *rule.Rule) bool
-	reason string // completes "rule 100 …" for a rule that doesn't pass, and says what to do
+	reason string // why a rule fails and what to do, worded to follow "rule 100 "
 }
 
-// selector is a part of a section that names rules, such as one id or one group.
+// selector is a part of an ossec.conf section that selects rules, such as one rule id or
+// one group.
 type selector struct {
 	name    string
 	selects func(r *rule.Rule) bool
 }
 
-// blocked returns why none of the rules that s selects passes all gates, or "" if one does.
+// blocked returns "" if at least one rule that s selects meets all conditions in gates.
+// Otherwise it returns an explanation for the operator.
 func (s selector) blocked(rules []*rule.Rule, gates []gate) string {
 	var example *rule.Rule // the rule that passes the most gates
 	furthest, count := -1, 0
@@ -60,8 +62,9 @@ func withLevel(level int) selector {
 	return selector{fmt.Sprintf("rule of level %d or more", max(level, 1)), func(r *rule.Rule) bool { return r.Level >= level }}
 }
 
-// inGroups returns a selector for each alternative of a pattern, so that one misspelt group
-// among several is found. groups returns the texts that the pattern is tried on.
+// inGroups returns a selector for each alternative of a group pattern, so that a single
+// misspelt group among several is reported. The function groups returns a rule's groups in
+// the form that the pattern is matched against.
 func inGroups(language match.Language, pattern string, groups func(r *rule.Rule) []string) (selectors []selector) {
 	alternatives := strings.FieldsFunc(pattern, func(c rune) bool { return c == '|' })
 	if strings.ContainsAny(pattern, `\(!`) || len(alternatives) != strings.Count(pattern, "|")+1 && pattern != "" {
@@ -194,8 +197,9 @@ func (f *finder) mail(logged []gate, groups func(*rule.Rule) []string) {
 	}
 }
 
-// filter checks a destination. An alert must have one of its ids, one of its groups and its
-// level.
+// filter warns about the parts of a destination's filter that no alert can match. To pass
+// the filter, an alert must have one of the listed rule ids, one of the listed groups, and
+// at least the given level.
 func (f *finder) filter(source, what string, c config.AlertFilter, groups []selector, gates []gate) {
 	check := func(s selector, conditions ...gate) {
 		if reason := s.blocked(f.rules, slices.Concat(conditions, gates)); reason != "" {

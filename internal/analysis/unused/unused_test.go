@@ -25,7 +25,8 @@ const rules = `<group name="app,">
 <rule id="16" level="1"><if_sid>1</if_sid><match>g</match><description>Loud.</description><options>log_alert</options><options>alert_by_email</options></rule>
 </group>`
 
-// findings returns the warnings about a home with rules, more sections and more files.
+// findings returns the warnings for a home with the test rules. sections is added to its
+// ossec.conf, and more maps the paths of extra files to their content.
 func findings(t *testing.T, sections string, more map[string]string) (texts []string) {
 	t.Helper()
 	home := t.TempDir()
@@ -88,7 +89,7 @@ func TestReach(t *testing.T) {
 		{mail("<rule_id>13</rule_id><group>login</group>"), "rule 13 isn't in the section's <group>"},
 		{hook("<group>login,stats,search_limit</group>"), ""},
 		{hook("<group>log</group>"), `no rule in the group "log"`},
-		{hook("<group>pci_dss_10.2</group>"), "no rule in the group"}, // alerts.json lists this group in a separate member
+		{hook("<group>pci_dss_10.2</group>"), "no rule in the group"}, // alerts.json lists compliance groups outside rule.groups
 		{hook("<rule_id>17</rule_id>"), "rule 17 is below <log_alert_level>, 3"},
 		{hook("<rule_id>15</rule_id>"), "no_log"},
 		{hook("<rule_id>18</rule_id><level>6</level>"), "below the section's <level>"},

@@ -8,15 +8,16 @@ import (
 	"testudo/internal/analysis/pattern/match"
 )
 
-// SyslogPrefix begins the names of the fields from structured data, which an event of any
-// decoder can have.
+// SyslogPrefix is the prefix of the fields that come from RFC 5424 structured data. An
+// event can have these fields whichever decoder matched it.
 const SyslogPrefix = "syslog."
 
-// maxNames is the size of a worker's cache of names for structured data.
+// maxNames is the size of a worker's cache of field names for RFC 5424 structured data.
 const maxNames = 1024
 
 // DecodeLine is like Decode, but first decides where the line's syslog header ends, and
-// adds its structured data as fields. It leaves the literals of the log in found.
+// adds any RFC 5424 structured data as fields. It scans the log itself, and stores the
+// literals that it finds in found.
 func (w *Worker) DecodeLine(e *event.Event, scanner *match.Scanner, found *match.Set) {
 	scanner.Scan(e.Log, found)
 	var h event.Header
@@ -38,8 +39,9 @@ func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner
 		return true // only the time stamp and the host differ
 	}
 	before, _ := w.find(e, e.HasProgram, e.Program, e.Log, found)
-	// The new header may take the line away from a shipped decoder, which may have matched
-	// text that an attacker chose.
+	// If a decoder already matches, keep the old header. The exception is a shipped decoder
+	// on a line that is certainly syslog, because that decoder may have matched text that
+	// an attacker chose.
 	if before != nil && (!h.IsCertain || !strings.HasPrefix(before.file, "ruleset/")) {
 		return false
 	}

@@ -145,8 +145,8 @@ func (r *jsonReader) field(m *member, value string) {
 	}
 }
 
-// isUserAlias reports whether the top-level key "user" stands for dstuser. It does with
-// Options.UserAlias, unless the event has that field already.
+// isUserAlias reports whether the top-level key "user" is to be stored as dstuser. That
+// requires Options.UserAlias, and an event whose dstuser is still empty.
 func (r *jsonReader) isUserAlias() bool {
 	user, _ := r.event.Static.Get(event.DstUser)
 	return user == "" && r.decoders.userAlias

@@ -104,8 +104,8 @@ func TestWorker_KeepsNoGroups(t *testing.T) {
 	}
 }
 
-// TestRead_Faults covers mistakes in a decoder file that a node tolerates, but that
-// keep a logtest session from starting.
+// TestRead_Faults covers errors in a decoder file that a node tolerates, but that keep a
+// logtest session from starting.
 func TestRead_Faults(t *testing.T) {
 	tests := []struct{ name, text, want string }{
 		{"unknown offset of a prematch", `<decoder name="x"><prematch offset="later">a</prematch></decoder>`, "f.xml:1: (7601): Invalid value for attribute 'offset' in 'prematch' option (decoder `x`). Default value will be used."},

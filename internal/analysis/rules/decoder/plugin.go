@@ -104,7 +104,7 @@ func (d *decoding) readSymantec() {
 			d.setFirst(event.SrcIP, value, 128)
 		case "60=":
 			d.setFirst(event.URL, value, 1024)
-		case "2=", "3=": // the id is always the nine bytes that start at the key
+		case "2=", "3=": // the event's id is the next nine bytes, including this key
 			d.setFirst(event.ID, rest[:min(9, len(rest))], 9)
 			rest = rest[min(9, len(rest)):]
 		}

@@ -105,8 +105,8 @@ func (p *pattern) possible(found *match.Set) bool {
 	return false
 }
 
-// noteMiss records in e that a search with one of n's patterns gave up, if its result end
-// says so.
+// noteMiss is called with the result "end" of a failed search. If that is match.GaveUp, it
+// adds decoder n to e.GaveUp.
 func (n *node) noteMiss(e *event.Event, end int) {
 	if end == match.GaveUp {
 		e.NoteGaveUp("decoder " + n.name)

@@ -60,8 +60,9 @@ func (w *Worker) Decode(e *event.Event, found *match.Set) {
 	}
 }
 
-// find returns the first top-level decoder that matches a program and a log of e, and the
-// log after its prematch. It returns nil if none matches.
+// find returns the first top-level decoder that matches the given program and log, and the
+// rest of the log after its prematch. It returns nil if none matches. e is used only to
+// record searches that gave up.
 func (w *Worker) find(e *event.Event, hasProgram bool, program, log string, found *match.Set) (top *node, rest string) {
 	var candidates []*node
 	if hasProgram {

@@ -77,7 +77,8 @@ func correlate(t *testing.T, rules, nodes string) string {
 	return strings.Join(alerts, " ")
 }
 
-// After an outage the master receives one node's whole backlog before the next node's.
+// Events must still be counted together when they reach the master far out of order. After
+// an outage, it receives one node's whole backlog before the next node's.
 func TestCorrelator_QueuesAfterAnOutage(t *testing.T) {
 	const rules = loginRule + `<rule id="11" level="10" frequency="4" timeframe="5"><if_matched_sid>10</if_matched_sid><same_srcip/>
 <group>cluster_frequency,</group><description>many</description></rule>`
@@ -111,7 +112,7 @@ func TestSighting_RoundTrip(t *testing.T) {
 	if got, err := parseSighting(record); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v %+v, %v", got, got.Event, err)
 	}
-	older := len(record) - len("\x02\x04fw") // an older node sends no sender
+	older := len(record) - len("\x02\x04fw") // length of a record from an older release, which lacks Event.Sender
 	for size := range record {
 		if _, err := parseSighting(record[:size]); (err == nil) != (size == older) {
 			t.Errorf("the first %d bytes: %v", size, err)

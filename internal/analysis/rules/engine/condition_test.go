@@ -6,7 +6,8 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 )
 
-// Wazuh 4.7.5 drops, adds or misreads a condition in each of these rules.
+// Every condition must apply exactly as written. In each of these rules, Wazuh 4.7.5 drops,
+// adds or misreads a condition.
 func TestProcess_ConditionsCountAsWritten(t *testing.T) {
 	const counts = `<match>^login</match><description>d</description></rule>
 <rule id="11" level="5" frequency="2" timeframe="60"><if_matched_sid>10</if_matched_sid>`

@@ -18,7 +18,7 @@ type counter struct {
 	own, global []frequency.Place // buckets to store the event in: this worker's, and those shared by all
 	values      []uint64
 	texts       []string
-	seen        int  // total of the last lookBack, with this event; 0 if it lacks a same_* field
+	seen        int  // events that the last lookBack counted, plus this one; 0 if this one lacks a same_* field
 	locked      bool // this worker has locked the shared events; see lockGlobal
 
 	sighting  sighting
@@ -52,7 +52,7 @@ func (w *Worker) place(c *rule.Counts) (frequency.Place, bool) {
 
 // differing appends the hashes of the rule's different_* fields.
 func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
-	if c.DifferentDynamic { // 1 if the event has no dynamic fields, so two such events compare equal
+	if c.DifferentDynamic { // extra value: two events that both lack dynamic fields must not count as different
 		values = append(values, uint64(1-min(1, len(w.event.Dynamic))))
 	}
 	for _, s := range c.Different {
@@ -82,7 +82,7 @@ func (w *Worker) count(c *rule.Counts) bool {
 	if c.Regex {
 		shown = min(shown, c.Earlier)
 	}
-	if len(w.earlier) < shown { // append only beyond the logs that a parent frequency rule has added
+	if len(w.earlier) < shown { // keep the logs that a parent frequency rule has added, and fill up to shown
 		w.earlier = append(w.earlier, k.texts[len(w.earlier):shown]...)
 	}
 	return true

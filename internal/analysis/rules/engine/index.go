@@ -166,7 +166,8 @@ func (w *Worker) find(x *index, candidates bitmap) {
 func (w *Worker) findByText(s *subjectIndex, text string, candidates bitmap) {
 	candidates.add(s.present...)
 	if s.values != nil {
-		// In PCRE2, $ also matches before a trailing newline.
+		// Look the value up without a trailing newline, because in PCRE2, $ also matches
+		// before one.
 		w.lower = fold.Append(w.lower[:0], strings.TrimSuffix(text, "\n"))
 		candidates.add(s.values[string(w.lower)]...)
 	}

@@ -83,7 +83,7 @@ func possibleKeys(r *rule.Rule) (choices [][]key) {
 		case rule.Matches, rule.Equals, rule.InNetworks, rule.InList:
 			choices = append(choices, keysOf(c))
 		case rule.Diff, rule.FirstSeen:
-			return choices // has side effects, so it must run even if a later condition fails
+			return choices // don't index by later conditions: this one has side effects, so it must still run
 		}
 	}
 	return choices

@@ -11,14 +11,13 @@ import (
 // countsX is a rule that counts three events of rule 10.
 const countsX = `<rule id="11" level="5" frequency="3" timeframe="60"><if_matched_sid>10</if_matched_sid><description>c</description></rule>`
 
-// What a rule remembers of earlier events, such as their count, survives a change of
-// ruleset.
+// A rule's state, such as the events that it has counted, must survive a change of ruleset.
 func TestUse_Remembers(t *testing.T) {
 	const one = `<rule id="10" level="3"><match>x</match><description>x</description></rule>
 `
 	tests := []struct {
 		name, before, after string
-		logs                []string // the ruleset changes after the first half
+		logs                []string // the ruleset is switched after the first half of the logs
 		want                string
 	}{
 		{

@@ -86,7 +86,7 @@ func parseSighting(record []byte) (sighting, error) {
 	for range r.length() {
 		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: r.text(), Value: r.text()})
 	}
-	if len(r.rest) > 0 && r.flag() { // the records of older nodes end before the flag
+	if len(r.rest) > 0 && r.flag() { // optional: records from older releases end before this flag
 		e.Reparsed, e.Sender = true, r.text()
 	}
 	return s, r.err

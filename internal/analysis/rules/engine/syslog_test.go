@@ -20,7 +20,8 @@ func processMessage(t *testing.T, w *Worker, message string) (*event.Event, even
 	return e, w.Process(e)
 }
 
-// Decoders that were written for unparsed or wrongly split headers still match their lines.
+// Better header parsing must not break decoders that were written for the lines as Wazuh
+// splits them, that is, with the header unparsed or cut in the wrong place.
 func TestProcess_ChoosesHeader(t *testing.T) {
 	w := session(t, load(t, map[string]string{
 		"ruleset/decoders/a.xml": `<decoder name="sshd"><program_name>^sshd</program_name></decoder>

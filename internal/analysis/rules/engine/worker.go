@@ -93,8 +93,9 @@ func (w *Worker) accumulate(e *event.Event) {
 	a.Complete(e)
 }
 
-// Evaluate applies the rules to an event that is already decoded. It scans the log only if
-// an index needs its literals, because the rules for modules' messages mostly test fields.
+// Evaluate applies the rules to an event that is already decoded. It scans the log for
+// literals only on demand, because the rules for modules' messages mostly test fields, not
+// the log.
 func (w *Worker) Evaluate(e *event.Event) event.Verdict {
 	w.scanned = false
 	return w.evaluate(e)

@@ -75,9 +75,9 @@ func (m *Memory) prune(w *window, c *chain, r *Rule, now int64) {
 			m.release(w, e.record)
 			continue
 		}
-		// An entry is dropped once a rule would find enough newer entries to fire
-		// without it. Don't rely on an event that arrived out of order for this,
-		// because it may expire before the dropped entry would have.
+		// Count this entry as a newer one that can make older entries unnecessary (see
+		// pruner). Don't count an event that arrived out of order, because it may expire
+		// before those older entries would have.
 		if !e.late {
 			m.pruner.add(values)
 		}

@@ -26,7 +26,7 @@ func (f *file) attributes(d *draft, position int, attrs []rulexml.Attr) error {
 	if d.accuracy != 0 {
 		d.rank *= 100
 	} else {
-		d.shown.NoAR = true // Wazuh treats such a rule as level 0 when it assigns responses
+		d.shown.NoAR = true // accuracy="0" never triggers an active response, as in Wazuh
 	}
 	return nil
 }

@@ -10,9 +10,9 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 )
 
-// maxText is the maximum length in bytes of an element's text. The texts of repeated
-// elements are concatenated. In that case we do as Wazuh does: the earlier text and the
-// new text may each have maxText+1 bytes, and their sum isn't checked.
+// maxText is the maximum length in bytes of an element's text. When the texts of repeated
+// elements are concatenated, the check follows Wazuh: the earlier text and the new text may
+// each have maxText+1 bytes, and their sum isn't limited.
 const maxText = 2047
 
 // textElements lists the elements that hold a pattern, in the order in which Wazuh

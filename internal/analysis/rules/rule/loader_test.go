@@ -142,8 +142,8 @@ func TestRead_Messages(t *testing.T) {
 	}
 }
 
-// Wazuh temporarily changes level 0 to 99 while it sorts rules. A rule with
-// accuracy="0" never gets its level changed back, so it stays at 99.
+// A rule with level 0 and accuracy="0" must report level 99, as in Wazuh. Wazuh changes
+// level 0 to 99 while it sorts rules, and fails to change it back for such a rule.
 func TestTree_NoAccuracy(t *testing.T) {
 	l, _ := read(t, `<group name="g,"><rule id="100" level="0" accuracy="0"><description>d</description></rule><rule id="101" level="4" accuracy="0"><description>d</description></rule></group>`)
 	rules := l.Tree().Rules[2:]

@@ -28,7 +28,7 @@ func (f *file) overwrite(old, d *draft) {
 	d.countedBySID, d.countedInGroup = old.countedBySID, old.countedInGroup
 	d.places = old.places
 	*old = *d
-	clear(f.inGroups) // the rule's groups may have changed
+	clear(f.inGroups) // invalidate the cache: the rule's groups may have changed
 }
 
 func equal(a, b *string) bool { return a != nil && b != nil && *a == *b }

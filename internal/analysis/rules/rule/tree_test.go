@@ -45,7 +45,7 @@ func TestTree_Places(t *testing.T) {
 		{"20 5", "<if_sid>10, 11</if_sid>", "1(11(20) 10(20)) 2", ""},
 		{"20 5", "<if_sid>99 10</if_sid>", "1(11 10(20)) 2", "'99' was not found"},
 		{"20 5", "<if_sid>11</if_sid><if_group>tills</if_group>", "1(11(20) 10) 2", ""},
-		{"20 5", "<if_level>7</if_level>", "1(11(20) 20 10) 2(20)", ""}, // the roots count as level 99
+		{"20 5", "<if_level>7</if_level>", "1(11(20) 20 10) 2(20)", ""}, // also under the roots, whose level 0 counts as 99
 		{"20 5", "<if_group>ill</if_group>", "1(11 10(20)) 2", ""},
 		{"20 5", "<if_matched_sid>11</if_matched_sid>", "1(11(20) 10) 2", ""},
 		{"20 5", "<if_matched_group>tills</if_matched_group>", "1(11 10(20)) 2", ""},
@@ -72,8 +72,9 @@ func TestTree_Places(t *testing.T) {
 	}
 }
 
-// A child goes below each place of its parent, but the search of a list of siblings ends
-// at the first hit.
+// Rule 20 occurs three times in the tree, but its child 30 is attached to only two of them.
+// As in Wazuh, the search of a list of siblings ends at the first occurrence of the parent
+// (see searched), so it never reaches the one below rule 11.
 func TestTree_ParentInSeveralPlaces(t *testing.T) {
 	tree, _ := load(t, ruleXML("10 7", ""), ruleXML("11 3", ""), ruleXML("20 5", "<if_sid>1,10,11</if_sid>"), ruleXML("30 5", "<if_sid>20</if_sid>"))
 	if got, want := outline(tree.Roots), "1(10(20(30)) 20(30) 11(20)) 2"; got != want {
@@ -89,7 +90,8 @@ func TestTree_Overwrite(t *testing.T) {
 	}
 }
 
-// Only earlier rules are watched, and if_matched_sid takes a rule's events from the groups.
+// An <if_matched_group> rule counts only rules that were loaded before it, so not rule 12.
+// It also doesn't count a rule that an <if_matched_sid> refers to, so not rule 10.
 func TestTree_Counters(t *testing.T) {
 	const till = "<group>tills,</group>"
 	tree, _ := load(t, ruleXML("10 3", till), ruleXML("11 3", till),

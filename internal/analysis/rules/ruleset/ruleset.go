@@ -174,8 +174,9 @@ func (l *loading) rules(decoders *decoder.Set, lists map[string]*list.List) (*ru
 	return loader.Tree(), nil
 }
 
-// isEmptiedExample reports whether f is an example file without a rule or decoder. Any
-// other such file is refused, because it has probably lost its content by accident.
+// isEmptiedExample reports whether f is one of the installation's example files, with all
+// its rules or decoders removed. Only these files may be empty; any other empty file is
+// refused, because it has probably lost its content by accident.
 func (f File) isEmptiedExample() bool {
 	if name := path.Base(f.Name); name != path.Base(homes.ExampleRules) && name != path.Base(homes.ExampleDecoders) {
 		return false

@@ -16,7 +16,7 @@ type Source struct {
 
 	DefaultTimeframe int // see Settings
 	DecoderOrderSize int
-	Dialect          Dialect // isn't saved
+	Dialect          Dialect // not stored by Save
 }
 
 // File is one file of a Source.

@@ -174,7 +174,8 @@ func (p *parser) element(depth int) (*Element, error) {
 	}
 }
 
-// plainText moves text that needs no attention to p.buffer, faster than markup would.
+// plainText is a fast path for markup: it copies text to p.buffer up to the next '<',
+// backslash or line end.
 func (p *parser) plainText() {
 	start, limit := p.pos, min(len(p.text), p.pos+maxText-len(p.buffer))
 	for ; p.pos < limit; p.pos++ {
@@ -219,7 +220,7 @@ func (p *parser) endTag(name string) error {
 // comments.
 func (p *parser) tagName(blankEnds bool) (name string, end byte, err error) {
 	start := p.pos
-	for p.pos < len(p.text) && p.pos-start < maxText-1 && p.text[p.pos] > '>' { // letters; a fast path
+	for p.pos < len(p.text) && p.pos-start < maxText-1 && p.text[p.pos] > '>' { // fast path over bytes above '>', which include all letters
 		p.pos++
 	}
 	if name := p.text[start:p.pos]; p.accept('>') {
