@@ -33,8 +33,8 @@ func (w *worker) compressDay(ctx context.Context, d *day) error {
 
 var errChanged = errors.New("another program is writing to the file")
 
-// compress replaces a file of s by NAME.gz. It deletes the file only after the compressed
-// one is on disk.
+// compress replaces the named file with NAME.gz. It deletes the original only after NAME.gz
+// is on disk.
 func (w *worker) compress(ctx context.Context, s series, name string) error {
 	file, before, err := openfile.Regular(os.OpenFile, w.path(name))
 	if err != nil {
@@ -123,8 +123,8 @@ func (w *worker) isCopy(ctx context.Context, name string) (bool, error) {
 	return bytes.Equal(compressed.Sum(nil), plain.Sum(nil)), err
 }
 
-// copyContent writes the content of the file at path, or else of its compressed form, to
-// dst.
+// copyContent writes the content of the file at path to dst. If that file doesn't exist, it
+// decompresses PATH.gz instead.
 func copyContent(ctx context.Context, p *pacer, dst io.Writer, path string) error {
 	file, _, err := openfile.Regular(os.OpenFile, path)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -59,7 +59,7 @@ type worker struct {
 // job is work that is due once a day.
 type job struct {
 	round    func(w *worker, ctx context.Context, today time.Time) error
-	isUrgent func(w *worker) bool // reports that another round is due on the same day; may be nil
+	isUrgent func(w *worker) bool // if true, run the job again although it has already run today; may be nil
 
 	condition                 string // name of the health condition that a failure raises
 	failure, remedy, recovery string // texts for the log and the condition
@@ -95,8 +95,8 @@ func Run(ctx context.Context, o Options) error {
 	return nil
 }
 
-// errStillOpen means that a round left a past day alone, because the analysis may still
-// write to it.
+// errStillOpen means that a round skipped a past day, because the analysis may still write
+// to that day's file.
 var errStillOpen = errors.New("a past day's file is still open")
 
 // repeat runs j until a round succeeds for the current day, and starts again whenever the

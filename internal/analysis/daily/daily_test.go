@@ -99,8 +99,9 @@ func TestRun_RotatesBySizeDuringTheDay(t *testing.T) {
 	})
 }
 
-// TestRun_DestinationContinuesInCompressedFile stops a destination of alerts in the middle
-// of a file, which is compressed before the destination starts again.
+// TestRun_DestinationContinuesInCompressedFile checks that an alert destination (package
+// forward) resumes at its saved position, although the file was compressed while the
+// destination was stopped.
 func TestRun_DestinationContinuesInCompressedFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		advance(untilMidnight() + 23*time.Hour)

@@ -35,7 +35,8 @@ func (w *worker) write(name string, content io.Reader) error {
 	return err
 }
 
-// makeMonth creates the directory of a month, and the two above it.
+// makeMonth creates a month's directory, such as logs/alerts/2026/Dec, with its parent and
+// grandparent.
 func (w *worker) makeMonth(month string) error {
 	year := path.Dir(month)
 	for _, name := range []string{path.Dir(year), year, month} {

@@ -65,7 +65,8 @@ func (w *worker) firstKept(days []*day, today time.Time, keep int) time.Time {
 	return today.AddDate(0, 0, -keep)
 }
 
-// linked returns the file that the analysis is writing, or nil if that isn't known.
+// linked returns the day file that the analysis is writing, by way of the hard link
+// s.current. It returns nil if the link is missing or unused.
 func (w *worker) linked(s series) fs.FileInfo {
 	info, err := os.Stat(w.path(s.current))
 	if err != nil || w.isUnused(s) {

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	maxEntries = 5000    // different values in one table; further ones are counted as others
-	maxRelated = 20      // values of one field that are shown below an entry
-	maxValue   = 256     // bytes of a value
-	maxDump    = 2 << 20 // bytes of logs
+	maxEntries = 5000    // maximum rows per table; further values share one row (see others)
+	maxRelated = 20      // maximum values of each related field shown below a row
+	maxValue   = 256     // maximum length of a value, in bytes
+	maxDump    = 2 << 20 // maximum size of the logs included in a report, in bytes
 
 	others    = "(others)"
 	tableRule = "------------------------------------------------\n"
@@ -31,14 +31,14 @@ var tables = []struct{ field, title string }{
 // relatedOrder is the order of the fields below an entry.
 var relatedOrder = []string{"location", "srcip", "user", "rule", "group", "level", "filename"}
 
-// report summarises the alerts of one day in the text of Wazuh's daily reports
+// report summarises the alerts of one day, in the format of Wazuh's daily reports
 // (docs/reference/alerts.md#daily-reports).
 type report struct {
 	c      *config.Report
 	filter forward.Filter
 
 	processed, matched int
-	first, last        string                          // times of the matching alerts
+	first, last        string                          // times of the first and the last matching alert
 	entries            map[string]map[string]*tableRow // by field and value
 	dump               strings.Builder
 	dumped             int
@@ -108,7 +108,7 @@ func valueOf(a *forward.Alert, field string) string {
 	return ""
 }
 
-// count adds the alert to the entry for value in the table of field.
+// count counts the alert in the table for field, in the row for value.
 func (r *report) count(a *forward.Alert, field, value string) {
 	if value == "" || value == "(none)" {
 		return

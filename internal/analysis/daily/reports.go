@@ -20,9 +20,9 @@ const (
 	// each report. The other jobs need no such file, because they can tell their progress
 	// from the logs directory.
 	sentFile = "queue/db/testudo-reports.json"
-	// maxCatchUp is the number of past days for which a report is still sent.
+	// maxCatchUp is how many days back missed reports are still sent.
 	maxCatchUp = 7
-	maxAlert   = 1 << 20 // bytes of one alert that a report reads
+	maxAlert   = 1 << 20 // maximum size of one alert that a report reads, in bytes
 )
 
 var textAlerts = journalSeries[1]
@@ -38,8 +38,8 @@ func (w *worker) sentKey(i int, address string) string {
 	return fmt.Sprintf("%s #%d to %s", title, earlier+1, address)
 }
 
-// sendReports mails the reports of the finished days that haven't been sent
-// yet. A new recipient starts with the current day.
+// sendReports mails the reports that are still unsent for past days. A new recipient gets
+// no reports for the days before it was added.
 func (w *worker) sendReports(ctx context.Context, today time.Time) error {
 	sent, err := w.loadSent(today)
 	if err != nil {
@@ -86,7 +86,7 @@ func (w *worker) loadSent(today time.Time) (*sentDays, error) {
 	for i := range w.Reports {
 		for _, address := range w.Reports[i].To {
 			key := w.sentKey(i, address)
-			if sent.last[key] = saved[key]; saved[key] == "" || saved[key] > yesterday { // a new recipient, or the clock was set back
+			if sent.last[key] = saved[key]; saved[key] == "" || saved[key] > yesterday { // start from today for a new recipient, or after the clock was set back
 				sent.last[key] = yesterday
 			}
 		}

@@ -35,8 +35,8 @@ func (w *worker) isFull(info fs.FileInfo) bool {
 	return w.Settings.RotateMiB > 0 && info.Size() >= int64(w.Settings.RotateMiB)<<20
 }
 
-// rotateLogs rotates ossec.log and ossec.json if that is due, and deletes and compresses
-// the rotated files.
+// rotateLogs rotates ossec.log and ossec.json if that is due. It then deletes the rotated
+// files that have expired, and compresses the rest.
 func (w *worker) rotateLogs(ctx context.Context, today time.Time) error {
 	var failed failures
 	for _, s := range daemonSeries {
@@ -57,8 +57,8 @@ func (w *worker) rotateLogs(ctx context.Context, today time.Time) error {
 	return failed.first
 }
 
-// rotate moves the current file of s to logs/wazuh if it has lines of an earlier day, or
-// is too large.
+// rotate moves the log s.current to logs/wazuh if it has lines from an earlier day, or is
+// too large.
 func (w *worker) rotate(ctx context.Context, s series, today time.Time) error {
 	first, info, err := firstDate(w.path(s.current))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {

@@ -63,7 +63,8 @@ type day struct {
 	signed bool   // the checksum file exists
 }
 
-// part is one file of a day. It can exist in both forms, for example after a crash.
+// part is one numbered file of a day. It can exist both plain and compressed, for example
+// after a crash.
 type part struct {
 	number            int
 	plain, compressed bool
@@ -126,7 +127,7 @@ func (s series) add(byDate map[time.Time]*day, month time.Time, name string) {
 	dayOfMonth, _ := strconv.Atoi(match[2])
 	number, _ := strconv.Atoi(match[3]) // the first file of a day has no number
 	date, suffix := month.AddDate(0, 0, dayOfMonth-1), match[5]
-	if name != s.name(date, number)+suffix || suffix == ".sum" && number > 0 { // an invalid name, such as one for 31 February
+	if name != s.name(date, number)+suffix || suffix == ".sum" && number > 0 { // ignore invalid names, such as one for 31 February
 		return
 	}
 	d := byDate[date]

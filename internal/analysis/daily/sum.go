@@ -15,7 +15,7 @@ import (
 	"strings"
 )
 
-// sums holds the checksums of some files, in hexadecimal and in the order of labels.
+// sums holds the MD5, SHA-1 and SHA-256 checksums of some files, in hexadecimal.
 type sums [3]string
 
 var (
@@ -78,7 +78,8 @@ var (
 	errNotSums = errors.New("it isn't a checksum file")
 )
 
-// parseSumFile parses a .sum file. Those of old Wazuh versions have no SHA-256.
+// parseSumFile parses a .sum file. It accepts files without SHA-256, which old Wazuh
+// versions wrote.
 func parseSumFile(text string) (f sumFile, err error) {
 	current, chained, _ := strings.Cut(text, chainedTitle)
 	f = sumFile{parseSection(current), parseSection(chained)}

@@ -24,9 +24,10 @@ type Chain struct {
 	Problems []string `json:"problems"`
 }
 
-// Verify compares the alerts, archives and firewall logs of a home with their checksums,
-// and each checksum file with the next one. It skips the days before since, and the kinds
-// of files that the home doesn't have. A node may be running.
+// Verify checks the alerts, archives and firewall logs of a home against their checksums,
+// and checks the chain that links each checksum file to the previous one. It skips the days
+// before since, and the kinds of files that the home doesn't have. It is safe to call while
+// a node is running.
 func Verify(ctx context.Context, home string, since time.Time) ([]Chain, error) {
 	chains := []Chain{}
 	for _, s := range journalSeries {

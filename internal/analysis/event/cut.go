@@ -16,7 +16,8 @@ const (
 	CutBadJSON                  // the JSON was invalid, and so yielded no fields
 )
 
-// beforeZero returns text up to its first zero byte, and records any loss.
+// beforeZero returns text up to its first zero byte. If that drops more than zero bytes and
+// line ends, it sets CutAtZero in e.Cut.
 func (e *Event) beforeZero(text string) string {
 	end := strings.IndexByte(text, 0)
 	if end < 0 {
@@ -28,7 +29,8 @@ func (e *Event) beforeZero(text string) string {
 	return text[:end]
 }
 
-// Shorten returns at most limit bytes of a value, and records any loss.
+// Shorten returns at most limit bytes of a value. If it truncates the value, it adds why to
+// e.Cut.
 func (e *Event) Shorten(value string, limit int, why Cut) string {
 	if len(value) <= limit {
 		return value

@@ -50,9 +50,9 @@ func (e *Event) ParseHeader(h *Header) bool {
 	return h.Log != e.Log || h.Stamp != e.Stamp
 }
 
-// offsetsFit reports whether Parse has found the whole header, as it does for most lines. A
-// whole header has a program, a time stamp that is neither too long nor cut, and a host
-// that isn't a year.
+// offsetsFit reports whether Parse, which uses Wazuh's fixed offsets, has split the header
+// correctly, as it does for most lines. The result looks correct if it has a program, a
+// time stamp that is neither too long nor cut off, and a host that isn't really the year.
 func (e *Event) offsetsFit() bool {
 	if !e.HasProgram || strings.IndexByte(e.Stamp[min(len(e.Stamp), timeEnd):], ' ') >= 0 {
 		return false
@@ -112,7 +112,7 @@ func isHost(word string) bool {
 }
 
 // readUnit parses "UNIT.service[PID]: LOG", which `journalctl -o with-unit` prints. The
-// unit's name, without its instance, stands in for the program's.
+// unit's name, without any "@instance" suffix, becomes the program name.
 func (h *Header) readUnit(text string) bool {
 	tag, log, _ := strings.Cut(text, " ")
 	unit, _, ok := strings.Cut(tag, ".service[")

@@ -12,7 +12,8 @@ const (
 	fullStamp // printed by `journalctl -o short-full` and `-o with-unit`
 )
 
-// timeEnd is the length of the longest date and time with spaces that Parse knows.
+// timeEnd is the length of the longest time stamp with spaces that Parse knows. A space
+// beyond this offset means that Parse took too much text as the time stamp.
 const timeEnd = len("2015 Dec 29 10:00:01")
 
 // maxName is the length in bytes of the longest abbreviated month or weekday of any locale.

@@ -8,7 +8,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// CheckPlace returns an error unless the event's location, without its agent, is place.
+// CheckPlace returns an error unless the event's location equals place, ignoring the agent
+// prefix "(NAME) ADDRESS->".
 func CheckPlace(e *event.Event, place string) error {
 	got := e.Location
 	if strings.HasPrefix(got, "(") {

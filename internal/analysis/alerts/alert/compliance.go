@@ -56,9 +56,9 @@ func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck b
 	return dst
 }
 
-// appendStandards appends the compliance fields of an SCA check, without their prefix.
-// Like Wazuh, it takes the first of two equal names, and skips names with a dot, which
-// are nested objects in the alert's data.
+// appendStandards appends the compliance fields of an SCA check, without their prefix. Like
+// Wazuh, it keeps only the first of two equal names. It skips names that contain a dot,
+// because those are nested objects, not standards.
 func appendStandards(standards, fields []event.DynamicField) []event.DynamicField {
 	for _, field := range fields {
 		if name, ok := strings.CutPrefix(field.Name, complianceField); ok && !strings.Contains(name, ".") {

@@ -79,8 +79,8 @@ func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 	} else {
 		old = &cachedLabels{}
 	}
-	// After a database error, don't query again until retryAt. But if the remaining
-	// wait is implausibly long, the clock must have been set back, so query anyway.
+	// After a database error, return the cached labels until retryAt. If retryAt is
+	// implausibly far away, the clock was set back, so query anyway.
 	if left := time.Duration(c.retryAt.Load() - now.UnixNano()); left > 0 && left <= 2*timeoutRetryTime {
 		return old.labels
 	}

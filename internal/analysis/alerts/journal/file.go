@@ -45,7 +45,7 @@ type file struct {
 	open    *os.File
 	id      fs.FileInfo // identity of the open file
 	path    string
-	opened  time.Time // when the file was opened, going by event arrival times; decides rotation
+	opened  time.Time // event time at which the file was opened; used to decide when to rotate it
 	number  int       // number of the current file within its day, starting at 0
 	openErr error     // why the last attempt to rotate or reopen the file failed, or nil
 	writing []byte    // data that is being written to the file; new data goes to waiting
@@ -125,9 +125,9 @@ func (f *file) name(day time.Time, number int) string {
 		fmt.Sprintf("ossec-%s-%02d%s.%s", f.tag, day.Day(), suffix, f.ext))
 }
 
-// openDay opens f's file for the day on which now falls. It continues the day's
-// highest-numbered file. It starts the next one if that file exceeds Options.MaxSize, or
-// has been signed or compressed, which is the case after the clock was set back.
+// openDay opens f's file for the day on which now falls. Normally it appends to that day's
+// highest-numbered file. It starts a new file if the existing one exceeds Options.MaxSize,
+// or is already signed or compressed, as happens after the clock was set back.
 func (j *Journal) openDay(f *file, now time.Time) error {
 	number := 0
 	for exists(j.path(f, now, number+1)) || exists(j.path(f, now, number+1)+".gz") {

@@ -70,8 +70,8 @@ func (j *Journal) flush() (waiting, ok bool) {
 	return waiting, ok
 }
 
-// Flush returns when the alerts of all earlier calls of Append are in their files. While
-// they can't be written, it retries until ctx ends.
+// Flush waits until all alerts appended so far are in their files. If writing fails, it
+// retries until ctx ends.
 func (j *Journal) Flush(ctx context.Context) error {
 	// Wait for two successful flushes in a row. After a failed write, the first flush only
 	// completes that write, and the second one writes the newer records.

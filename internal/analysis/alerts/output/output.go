@@ -110,8 +110,9 @@ func (o *Output) Run(ctx context.Context) error {
 	}
 }
 
-// quietDelay is how long after midnight the files are rotated if no event of the new day
-// has triggered the rotation. Until then package daily can't sign and compress them.
+// quietDelay is how long after midnight the files are rotated if no new event arrives to
+// trigger the rotation. Package daily can sign and compress a day's files only after they
+// are rotated.
 const quietDelay = time.Minute
 
 // rotationTime returns the arrival time of the latest event, or the current time if that

@@ -23,9 +23,9 @@ const (
 	hourlyDir = "hourly-average"
 	weeklyDir = "weekly-average"
 
-	// daysFile is the name of the file that stores the number of days that the averages
-	// are based on. The files "0" to "23" beside it store the hourly averages. In the
-	// weekly directories it always holds 0, because Wazuh never updates it there.
+	// daysFile is the file that stores how many days the averages are based on. The files
+	// "0" to "23" beside it store the hourly averages. In the weekly directories daysFile
+	// always holds 0, because Wazuh never updates it there.
 	daysFile = "24"
 
 	maxWeight = 7 // the old average counts at most this many times as much as a new day

@@ -51,7 +51,7 @@ func (d *data) note(level string, code int, format string, args ...any) {
 func (d *data) problems(problems []*ruleset.Problem) {
 	for _, p := range problems {
 		switch {
-		case d.Explanation != nil && p.Warning: // a warning doesn't stop a node from starting, so it doesn't fail the session
+		case d.Explanation != nil && p.Warning: // with the explain option, as on a node, a warning doesn't reject the ruleset
 			d.Explanation.Warnings = append(d.Explanation.Warnings, p.Error())
 		case d.Explanation != nil:
 			d.Explanation.Errors = append(d.Explanation.Errors, p.Error())

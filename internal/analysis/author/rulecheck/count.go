@@ -91,9 +91,8 @@ func (t *tree) checkCountedRule(e *entry) {
 	case counted.isRemembered():
 		t.checkLeaks(e, counted)
 	case slices.ContainsFunc(counted.children, func(child *entry) bool { return child.Ignore > 0 && child.Counts == nil }):
-		// Nothing to report. After a child rule with an "ignore" attribute has fired,
-		// it is suppressed for a while. Its events then count for the parent rule, so e
-		// can still reach its frequency.
+		// Nothing to report: the counted rule has a child with an "ignore" attribute. While
+		// that child is suppressed, its events count for the parent, so e can still fire.
 	case counted.Level == 0 || counted.NoAlert:
 		t.report(countsLevelZero, at, never+"and events of a rule with level 0 or noalert aren't remembered.", e.ID, counted).
 			advise("Give rule %d level 1 or more, without noalert. <options>no_log</options> keeps it out of the alerts.", counted.ID).causedBy(counted.place())
@@ -200,7 +199,8 @@ func (t *tree) checkRivals(e *entry) {
 	}
 }
 
-// countsAllOf reports whether e counts every series of events that other counts.
+// countsAllOf reports whether the frequency rule e counts at least all the events that the
+// frequency rule other counts together.
 func (e *entry) countsAllOf(other *entry) bool {
 	a, b := e.Counts, other.Counts
 	return a != nil && a.Of == b.Of && e.Level > 0 && !e.NoAlert && a.Timeframe >= b.Timeframe && (a.Global || !b.Global) &&

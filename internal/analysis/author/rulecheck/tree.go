@@ -27,7 +27,7 @@ type entry struct {
 	children []*entry // child rules, without those that can never match
 	decoders []string // decoder names that its events can have; "" means any decoder
 	reached  bool     // the rule can match in at least one position in the tree
-	wins     bool     // the rule can fire: in at least one position, no child always fires instead
+	wins     bool     // the rule can fire: somewhere in the tree, its children don't take all its events
 	obstacle func()   // reports why the rule can't match; nil if only an ancestor is at fault
 	depth    int      // number of conditions on the path to obstacle; the shortest path is reported
 	taker    *entry   // a sibling or child rule that always fires instead of this one

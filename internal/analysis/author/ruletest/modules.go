@@ -25,7 +25,7 @@ var sources = map[string]source{
 	"ciscat": {'e', "wodle_cis-cat"}, "eventchannel": {'f', "EventChannel"}, "hostinfo": {'3', "/var/log/nmap"},
 }
 
-// Database holds the agents' tables of one case.
+// Database is the agent database of one test case.
 type Database interface {
 	module.Database
 	io.Closer
@@ -37,7 +37,7 @@ func newModules(settings *config.Analysis, db Database) module.Decoder {
 	return builtin.New(builtin.Options{Env: env, Settings: settings}).Worker()
 }
 
-// nowhere drops the messages that decoders send to agents.
+// nowhere is a module.Sender that discards all messages.
 type nowhere struct{}
 
 func (nowhere) Send(module.Socket, string) {}

@@ -39,12 +39,12 @@ type Options struct {
 }
 
 const (
-	startDelay  = 10 * time.Second // keeps a node that restarts in a loop from flooding the devices
+	startDelay  = 10 * time.Second // before the first check, so that a restart loop doesn't flood the devices
 	minInterval = time.Minute
 	retestDelay = 10 * time.Minute // longest pause after a script has failed its test
 )
 
-// job is the check of one host with one script.
+// job runs one script periodically against one host.
 type job struct {
 	*Options
 	check config.AgentlessCheck

@@ -21,7 +21,8 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// device is a job for a script that contacts no host, with its events and its log.
+// device is a test fixture: a job whose script contacts no real host, with the events and
+// log output that it has produced.
 type device struct {
 	*job
 	events []string

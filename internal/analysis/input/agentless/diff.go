@@ -61,8 +61,8 @@ func (j *job) write(name string, data []byte) error {
 	return atomicfile.Write(j.Home, name, data, atomicfile.Options{Mode: 0o640, UID: j.UID, GID: j.GID, Sync: true})
 }
 
-// keep saves data under prefix followed by the Unix time at which source was written. It
-// deletes the oldest such files beyond keptChanges.
+// keep saves data in a file named prefix plus the modification time of the file source, in
+// Unix seconds. It keeps only the newest keptChanges files with that prefix.
 func (j *job) keep(prefix, source string, data []byte) error {
 	info, err := j.Home.Stat(source)
 	if err != nil {
@@ -82,8 +82,9 @@ func (j *job) keep(prefix, source string, data []byte) error {
 	return err
 }
 
-// register notes the host in queue/agentless, from which Wazuh's agent_control lists it.
-// Only a Wazuh installation has that directory.
+// register creates a file for the host in queue/agentless, so that Wazuh's agent_control
+// lists the host. It does nothing if that directory is missing, as it is outside a Wazuh
+// installation.
 func (j *job) register(kind string) {
 	err := j.write("queue/agentless/("+j.check.Script+") "+j.host.Name, []byte("type: "+kind+"\n"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

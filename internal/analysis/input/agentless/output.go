@@ -80,9 +80,9 @@ func (j *job) noteCut(reason, line string) {
 	j.dropped.Note(slog.LevelWarn, reason, j.host.Name, line, slog.String("script", j.check.Script))
 }
 
-// lines splits output into lines, and cuts each at its first carriage return or zero byte.
-// It also reports whether that has removed text from an event. It breaks long lines, unless
-// they are events.
+// lines yields the lines of output, each truncated at its first carriage return or zero
+// byte. The boolean is true if an event line ("LOG: " or "FWD: ") lost text that way. Other
+// lines are split into pieces of maxLine bytes.
 func lines(output []byte) iter.Seq2[string, bool] {
 	const ends = "\r\n\x00"
 	return func(yield func(string, bool) bool) {
@@ -107,8 +107,8 @@ func lines(output []byte) iter.Seq2[string, bool] {
 // wholeLines returns text without an unfinished last line.
 func wholeLines(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1] }
 
-// passwords returns the passwords that the scripts know, the longest first. The file is in
-// base64, and has lines of the form "HOST|PASSWORD|SECOND PASSWORD".
+// passwords returns the passwords in the scripts' passwordFile, the longest first. The file
+// is in base64, and has lines of the form "HOST|PASSWORD|SECOND PASSWORD".
 func (j *job) passwords() (list []string) {
 	encoded, _ := j.Home.ReadFile(passwordFile) // if this fails, the scripts can't read the file either
 	text, _ := base64.StdEncoding.DecodeString(string(encoded))

@@ -22,8 +22,8 @@ const (
 	pipeTime = 5 * time.Second
 )
 
-// checkScript refuses a script that the node's account can write. As root, it refuses a
-// script that any other account can write.
+// checkScript returns an error if the node's account could modify the script. If the node
+// runs as root, it returns an error if any other account could.
 func (j *job) checkScript() error {
 	const writeAccess = 2
 	file := filepath.Join(j.Home.Name(), scriptDir, j.check.Script)
@@ -73,8 +73,8 @@ func (j *job) execute(ctx context.Context, program string, args ...string) ([]by
 	return output.text, err
 }
 
-// hasExited reports whether err says that a program has ended by itself, with a status
-// other than 0.
+// hasExited reports whether err comes from a program that exited with a non-zero status,
+// rather than being killed or failing to start.
 func hasExited(err error) bool {
 	exit, ok := errors.AsType[*exec.ExitError](err)
 	return ok && exit.Exited()

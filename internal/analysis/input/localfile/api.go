@@ -47,7 +47,8 @@ func (c *Collector) configSection(name string) *jsontext.Object {
 	return answer
 }
 
-// describe returns a section with the names that wazuh-logcollector reports.
+// describe returns a <localfile> section as wazuh-logcollector shows it in its getconfig
+// reply.
 func describe(f *config.LocalFile) members {
 	yesNo := map[bool]string{true: "yes", false: "no"}
 	m := members{"logformat": f.Format, "target": []string{"agent"}}

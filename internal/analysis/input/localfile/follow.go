@@ -48,10 +48,10 @@ type follower struct {
 	s          *sender
 	now        time.Time // when the round began
 	isStarting bool      // no round has ended yet
-	hasRun     bool      // the home has alerts but no positions: Wazuh or an older release has run in it
+	hasRun     bool      // Wazuh or an older release ran here (there are alerts but no positions), so skip old lines
 	isDirty    bool      // the positions differ from the saved ones
 	obstacles  []obstacle
-	dirs       map[string]directory // see readDir
+	dirs       map[string]directory // cache of directory listings; see readDir
 	reported   reporter
 }
 

@@ -15,7 +15,7 @@ type group struct {
 	id    string // id of an auditd event
 }
 
-// auditTime is how long an event of auditd waits for more records.
+// auditTime is how long an auditd event waits for further records before it is sent.
 const auditTime = 500 * time.Millisecond
 
 // groupTime returns how long an incomplete event waits for more lines; 0 means for ever.
@@ -50,8 +50,8 @@ func (t *tail) add(s *sender, line string, offset int64) {
 
 var lineEnds = map[string]string{"no-replace": "\n", "none": "", "wspace": " ", "tab": "\t"}
 
-// addByPattern implements add for <multiline_regex>. The pattern sees the line with its
-// line end.
+// addByPattern implements add for <multiline_regex>. The pattern is matched against the
+// line including its line end.
 func (t *tail) addByPattern(s *sender, line string, offset int64) {
 	g, options, pattern := &t.group, &t.section.Multiline, t.section.multiline
 	if options.Match == "start" && g.lines > 0 && pattern.Match(line) {

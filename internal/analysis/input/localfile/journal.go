@@ -46,7 +46,7 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 	j := &journal{c: c, sections: slices.DeleteFunc(slices.Clone(c.sections), func(s *section) bool { return s.Format != config.FormatJournal })}
 	if len(j.sections) == 0 {
 		if !keepUnknown {
-			_ = c.o.Home.Remove(cursorFile) // usually there is none
+			_ = c.o.Home.Remove(cursorFile) // ignore the error: usually the file doesn't exist
 		}
 		return nil
 	}
@@ -139,7 +139,8 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 	return err
 }
 
-// send passes an entry to the first section whose filters accept it, as a line of syslog.
+// send formats a journal entry as a syslog line, and submits it for the first section whose
+// filters accept it.
 func (j *journal) send(s *sender, entry cjson.Value) {
 	at := slices.IndexFunc(j.sections, func(s *section) bool { return s.acceptsEntry(entry) })
 	message, ok := fieldOf(entry, "MESSAGE")

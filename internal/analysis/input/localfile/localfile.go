@@ -35,7 +35,7 @@ var (
 type Options struct {
 	Home  confine.Dir
 	Files *config.LocalFiles
-	// Submit passes a message to the analysis, and blocks while that is behind.
+	// Submit passes a message to the analysis. It blocks while the analysis is behind.
 	Submit func(ctx context.Context, message []byte) error
 	// Flush waits until all submitted messages would survive a crash of this process. It is
 	// nil if Submit already guarantees that.
@@ -159,7 +159,7 @@ func (c *Collector) note(o *outlet, f flaw, attrs ...slog.Attr) {
 	c.warnings.Log(c.o.Log, slog.LevelWarn, f.text+" Source: '"+logging.Quote(cmp.Or(o.title, o.location))+"'.", attrs...)
 }
 
-// inHome returns a path of ossec.conf as an absolute one.
+// inHome makes a path from ossec.conf absolute, resolving it against home.
 func inHome(home, path string) string {
 	if filepath.IsAbs(path) {
 		return path

@@ -97,7 +97,7 @@ func (r *rig) kill() {
 	}
 }
 
-// stop saves the positions.
+// stop shuts the collector down cleanly, saving its positions.
 func (r *rig) stop() { r.c.files.checkpoint(); r.kill() }
 
 // read runs rounds until nothing is left to read, and returns the events. The rounds see

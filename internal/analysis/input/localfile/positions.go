@@ -28,12 +28,12 @@ type positions struct {
 	Scanned time.Time `json:"scanned"` // when the locations were last expanded
 	// Hidden maps each scanned location to its unreadable paths; see noteHidden.
 	Hidden map[string][]string `json:"locations"`
-	Files  []*tail             `json:"files"` // the generations of one path are ordered by age
+	Files  []*tail             `json:"files"` // a log's rotated files come oldest first
 }
 
-// newFollower resumes the saved positions, and saves those of new sections. If keepUnknown
-// is set, it keeps the positions that belong to no section: a configuration mistake may
-// have disabled their sections.
+// newFollower returns a follower that resumes at the saved positions, and saves initial
+// positions for new sections. If keepUnknown is set, it also keeps the positions that match
+// no section, because an error in the configuration may have disabled those sections.
 func newFollower(c *Collector, keepUnknown bool) *follower {
 	f := &follower{c: c, now: c.started, isStarting: true}
 	if !c.load(positionsFile, &f.positions) || f.Hidden == nil {

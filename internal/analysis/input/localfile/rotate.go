@@ -19,8 +19,8 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// stat returns the state of a tail's file, and follows the file if it has been rotated. If
-// the file is gone, it marks the tail as done.
+// stat returns the FileInfo of a tail's file. If the file has been rotated, the tail stays
+// with it under its new name. If the file is gone, stat marks the tail as done.
 func (f *follower) stat(t *tail) (fs.FileInfo, error) {
 	info, err := os.Stat(t.Name)
 	switch {
@@ -65,8 +65,9 @@ func (f *follower) truncated(t *tail) {
 	}
 }
 
-// relocate finds the file that has the content of a closed tail, by its inode or else by the
-// checksum. If there is none, or another tail reads it, relocate marks t as done and returns nil.
+// relocate finds where the file of a closed tail has moved, by its inode or else by the
+// checksum of the last bytes read. If it finds no such file, or another tail already reads
+// it, relocate marks t as done and returns nil.
 func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
 	old := *t
 	files := f.neighbours(t)
@@ -102,8 +103,9 @@ func (f *follower) relocate(t *tail, isTruncated bool) fs.FileInfo {
 	return info
 }
 
-// neighbours returns the files to which a tail's file may have been renamed or copied, the
-// oldest first: those with its inode or a similar name, in its directory or one below.
+// neighbours returns the files to which a tail's file may have been renamed or copied,
+// oldest first. These have the same inode or a similar name, and are in the same directory
+// or a direct subdirectory.
 func (f *follower) neighbours(t *tail) []found {
 	dir, base := filepath.Split(t.Name)
 	stem, _, _ := strings.Cut(base[1:], ".")
@@ -197,7 +199,8 @@ func namePattern(name string) string {
 	return numbers.ReplaceAllString(strings.TrimSuffix(filepath.Base(name), ".gz"), "#")
 }
 
-// clockTick is how far the time of a file's change may lag behind the clock.
+// clockTick is how far a file's modification time may lag behind the system clock, because
+// the kernel's file timestamps are coarse.
 const clockTick = 10 * time.Millisecond
 
 // adoptMissed adds tails for rotated files that were never read: those written and rotated

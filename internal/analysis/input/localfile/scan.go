@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// found is a regular file.
+// found is a regular file that a directory scan has found.
 type found struct {
 	name string
 	info fs.FileInfo
@@ -63,7 +63,7 @@ func isCompressed(name string) bool {
 	return slices.Contains([]string{".gz", ".bz2", ".xz", ".zst", ".zip"}, filepath.Ext(name))
 }
 
-// matches reports whether a name is the pattern, or matches it as in the shell.
+// matches reports whether name equals pattern, or matches it as a shell wildcard.
 func matches(pattern, name string) bool {
 	ok, _ := filepath.Match(strings.ReplaceAll(pattern, "[!", "[^"), name)
 	return ok || pattern == name
@@ -160,8 +160,9 @@ func (f *follower) scan(sections []*section) {
 	}
 }
 
-// noteHidden records the paths that have been unreadable since the section's first scan. When
-// one becomes readable, adopt treats its files as existing ones, not as new ones.
+// noteHidden records the paths that have been unreadable since the section's first scan.
+// When such a path becomes readable, adopt treats its files as old ones, whose existing
+// lines are normally skipped.
 func (f *follower) noteHidden(s *section, obstacles []obstacle) {
 	before, isKnown := f.Hidden[s.Location]
 	hidden := []string{}

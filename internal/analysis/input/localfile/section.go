@@ -57,8 +57,8 @@ func (s *section) accepts(text string) bool {
 		!slices.ContainsFunc(s.restrict, func(p *match.Pattern) bool { return !mayMatch(p, text) })
 }
 
-// mayMatch is like p.Match, but also true if the search gave up, so that filler text can't
-// hide an event.
+// mayMatch is like p.Match, but also returns true if the search gave up at its limit.
+// Otherwise an attacker could get an event filtered out by padding it.
 func mayMatch(p *match.Pattern, text string) bool {
 	end, ok := p.End(text)
 	return ok || end == match.GaveUp
@@ -68,7 +68,7 @@ func mayMatch(p *match.Pattern, text string) bool {
 type outlet struct {
 	location string
 	title    string // replaces location in the log, if set
-	prefix   string // prefix of its messages
+	prefix   string // "1:LOCATION:", the start of each message
 
 	events, bytes, drops atomic.Int64
 	earlier              counts // the totals when the current interval began; guarded by Collector.mu

@@ -53,9 +53,9 @@ func (p position) isIn(file io.ReaderAt) bool {
 
 // tail follows one file, even across renames. The exported fields are saved.
 type tail struct {
-	Location string    `json:"location"` // the <location> of its section
-	Path     string    `json:"path"`     // the location of its events
-	Name     string    `json:"name"`     // where the file was last found, without links
+	Location string    `json:"location"` // <location> of the tail's section, which may be a wildcard
+	Path     string    `json:"path"`     // path that matched the section; events show it as their location
+	Name     string    `json:"name"`     // where the file was last found, with symlinks resolved
 	ID       fileID    `json:"id"`
 	Rotated  bool      `json:"rotated,omitempty"` // the file is no longer at Path
 	Modified time.Time `json:"modified"`          // the file's modification time at the last read
@@ -74,7 +74,7 @@ type tail struct {
 	readAt  time.Time // when the file was last read
 	copy    found     // logrotate's copy of the file, if a wildcard has matched it; see isCopy
 
-	isBacklog bool // the unread part is from before the node's start
+	isBacklog bool // the unread lines were written before the node started
 	isPacked  bool // file is an unpacked copy of a compressed file
 	isDone    bool // the follower drops the tail after this round
 }
@@ -151,8 +151,8 @@ var errTruncated = errors.New("the file was truncated")
 // read sends the lines in the next readBytes of the open file, and reports whether there may
 // be more. buffer must have sumBytes+readBytes bytes.
 func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
-	// One system call gets both the bytes to check and the new ones, so that no truncation
-	// can come between the two.
+	// Read the checksummed bytes and the new bytes in one system call, so that the file
+	// can't be truncated between the two reads.
 	start, now := t.at.Offset, time.Now()
 	before := int(min(start, sumBytes))
 	n, err := t.file.ReadAt(buffer[:before+readBytes], start-int64(before))
@@ -219,8 +219,8 @@ func (t *tail) split(s *sender, text string, isFull bool) (used int) {
 	return used
 }
 
-// sendWaiting sends the lines that have waited long enough for the rest of their event, or
-// all of them if the tail is done.
+// sendWaiting sends an incomplete multi-line event or an unterminated last line once it has
+// timed out. If the tail is done, it sends them at once.
 func (t *tail) sendWaiting(s *sender, now time.Time) {
 	idle := now.Sub(t.active)
 	if limit := t.section.groupTime(); t.group.lines > 0 && (t.isDone || limit > 0 && idle >= limit) {

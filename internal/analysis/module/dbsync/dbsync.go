@@ -46,7 +46,8 @@ var components = map[string]module.Socket{
 	"syscollector_users":              module.ModulesSocket,
 }
 
-// lacksTable starts the reply of a database that is too old to have a component's table.
+// lacksTable is the start of the error reply from a wazuh-db that is too old to have a
+// component's table.
 const lacksTable = "err Invalid Syscollector query syntax, near 'syscollector_"
 
 // These errors use Wazuh's wording, which operators search for.
@@ -156,8 +157,8 @@ func (d *Decoder) check(ctx context.Context, m message, request string) error {
 	}
 }
 
-// reply sends the range back with the result of the comparison: "checksum_fail" or
-// "no_data".
+// reply tells the agent the result of comparing a range of rows, "checksum_fail" or
+// "no_data", and repeats the range.
 func (d *Decoder) reply(m message, result string) error {
 	to, text := module.AgentQueue, d.buffer[:0]
 	if m.agent != "000" {

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/analysis/module"
 )
 
-// fakeNode is the database and the sender of a Decoder.
+// fakeNode is a fake module.Database and module.Sender that records its calls.
 type fakeNode struct {
 	answer string
 	err    error
@@ -35,7 +35,7 @@ func (n *fakeNode) Send(to module.Socket, message string) {
 	n.calls = append(n.calls, string(to)+" "+message)
 }
 
-// decode returns the text of the error, or "".
+// decode decodes a message and returns the text of the error, or "" if there is none.
 func (n *fakeNode) decode(t *testing.T, location, text string) string {
 	t.Helper()
 	e := new(event.Event)
@@ -141,7 +141,8 @@ func TestDecode_DatabaseFails(t *testing.T) {
 	}
 }
 
-// The agent gets no reply, because a reply would make it send its rows. Nothing is logged.
+// If the database lacks the table, Decode must return no error and send no reply. A reply
+// would make the agent send rows that can't be stored.
 func TestDecode_DatabaseLacksTheTable(t *testing.T) {
 	n := &fakeNode{answer: "err Invalid Syscollector query syntax, near 'syscollector_users'"}
 	err := n.decode(t, "[001] (web) any->syscollector", `{"component":"syscollector_users","type":"integrity_check_global","data":{"id":1}}`)

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/platform/cjson"
 )
 
-// The types of events, and of the entries that they are about.
+// The types of events (what happened), and the types of entries (files and registry items).
 const (
 	added    = "added"
 	modified = "modified"
@@ -61,7 +61,8 @@ func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err
 	return d.decodeLegacy(ctx, e)
 }
 
-// decoders holds the decoders that rules name in <decoded_as>, for one type of entry.
+// decoders holds the event.Decoder for each kind of change to one type of entry. Rules
+// refer to them by name in <decoded_as>.
 type decoders struct {
 	added, modified, deleted event.Decoder
 }
@@ -119,7 +120,7 @@ func (d *Decoder) keep(text []byte) string {
 
 var errLongRequest = errors.New("FIM decoder: Cannot build query: input is too long")
 
-// request starts a database request in d.buffer: "agent NNN syscheck " and the parts.
+// request builds a database request in d.buffer: "agent NNN syscheck " followed by parts.
 func (d *Decoder) request(e *event.Event, parts ...string) []byte {
 	d.buffer = appendAll(appendAll(d.buffer[:0], "agent ", e.AgentID, " syscheck "), parts...)
 	return d.buffer

@@ -50,8 +50,9 @@ func (d *Decoder) saveScanTime(ctx context.Context, e *event.Event, column strin
 	return d.post(ctx, d.request(e, "scan_info_update ", column, " ", d.number(timestamp)))
 }
 
-// decodeChange decodes the data of a message about an added, modified or deleted entry.
-// The event's Log remains the JSON text, which is what <match> and <regex> see in Wazuh.
+// decodeChange decodes the data of a message about an added, modified or deleted entry. It
+// leaves the JSON text in e.Log, because in Wazuh <match> and <regex> are applied to that
+// text.
 func (d *Decoder) decodeChange(ctx context.Context, e *event.Event, data cjson.Value) (toRules bool, err error) {
 	c, f := d.readData(data), &d.fields
 	entryType, eventType := c.attributes.Get("type").Text(), f.Get(event.FIMEventType)
@@ -141,7 +142,8 @@ func dataField(name string) (event.FIMField, bool) {
 	return 0, false
 }
 
-// source says which field a member becomes, and which type the member must have.
+// source describes a JSON member: the field that it is stored in, and whether it must be a
+// number or a string.
 type source struct {
 	field    event.FIMField
 	isNumber bool

@@ -64,8 +64,9 @@ func (d *Decoder) decodeLegacy(ctx context.Context, e *event.Event) (toRules boo
 	return d.finishLegacy(e, &r, &old.sum, modified), err
 }
 
-// readReport parses the two halves of a message and sets the fields that don't come from
-// its sum. It returns false if the message is malformed.
+// readReport parses a message whose two halves are state, "SUM[!AUDIT]", and rest,
+// "PATH[\nDIFF]". It sets the fields that don't come from SUM, and returns false if the
+// message is malformed.
 func (d *Decoder) readReport(state, rest string) (r report, ok bool) {
 	path, diff, hasDiff := strings.Cut(rest, "\n")
 	if hasDriveLetter(path) { // agents before 3.4 send Windows paths with forward slashes

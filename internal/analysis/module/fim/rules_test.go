@@ -17,7 +17,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// loadRules loads rules below rule 102, which matches every modified file.
+// loadRules returns a ruleset with the given rules. They can use rule 102, which matches
+// every modified file, as their parent.
 func loadRules(t *testing.T, rules string) *ruleset.Ruleset {
 	t.Helper()
 	home := t.TempDir()

@@ -15,8 +15,8 @@ const maxScanEnds = 1 << 14
 
 var errScanMark = errors.New("(1277): Invalid syscheck message received")
 
-// decodeScanMark handles the word with which an old agent marks the start or the end of
-// a scan.
+// decodeScanMark handles a message such as "fim-db-start-scan", with which an old agent
+// marks the start or the end of a scan.
 func (d *Decoder) decodeScanMark(ctx context.Context, e *event.Event) error {
 	now := strconv.FormatInt(e.Received.Unix(), 10)
 	update := func(column string) error { return d.post(ctx, d.request(e, "scan_info_update ", column, " ", now)) }

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// The parts of a sum. Agents have added parts over time, so a sum has the first 6, 10,
-// 11 or all 12.
+// The colon-separated parts of a sum (see type sum). Later agent versions added parts, so a
+// sum has the first 6, 10, 11 or all 12.
 const (
 	partSize = iota
 	partPerm
@@ -30,7 +30,7 @@ type sum struct {
 	count int               // number of parts present
 }
 
-// parseSum returns false if text has a number of parts that no agent sends.
+// parseSum parses a sum. It returns false if the number of parts is invalid.
 func parseSum(text string) (s sum, ok bool) {
 	size, rest, _ := strings.Cut(text, ":")
 	perm, rest, _ := cutUnescaped(rest, ':')

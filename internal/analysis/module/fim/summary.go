@@ -16,8 +16,8 @@ const (
 // absent stands for a missing value in a summary, as it does in C's printf.
 const absent = "(null)"
 
-// changeLine is the wording for a changed attribute: the texts before the old and the
-// new value.
+// changeLine is the template of a summary line about a changed attribute: open precedes the
+// old value, and joint the new one.
 type changeLine struct {
 	field       event.FIMField
 	open, joint string

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/analysis/module"
 )
 
-// maxRequest is the length at which Wazuh cuts the request. A longer finding must be cut
-// at the same place to match the row that Wazuh has stored for it.
+// maxRequest is the length in bytes at which a database request is truncated. It must equal
+// Wazuh's limit, or a long finding wouldn't match the row that Wazuh has stored for it.
 const maxRequest = 6143
 
 // Decoder implements module.Decoder.

@@ -19,7 +19,7 @@ const (
 	maxRules     = 512
 )
 
-// notApplicable is the result of a check whose message has none.
+// notApplicable is used as a check's result if its message has no result.
 const notApplicable = "not applicable"
 
 // check is the result of one check of a policy.
@@ -33,8 +33,8 @@ type check struct {
 	targets                                                 [len(targets)]cjson.Value
 }
 
-// targets lists the members that name what a check has examined, as comma-separated
-// lists.
+// targets maps the JSON members that list what a check has examined, such as files, to
+// event fields. Each member is a comma-separated list.
 var targets = [...]struct{ member, field string }{
 	{"file", "sca.check.file"},
 	{"directory", "sca.check.directory"},

@@ -59,8 +59,8 @@ func (m *members) id(object cjson.Value, name string) int {
 	return id.Int()
 }
 
-// maxPolicyID is the maximum length in bytes of a policy's id. It keeps a dump request
-// well within the limit of its socket.
+// maxPolicyID is the maximum length in bytes of a policy's id. It keeps a dump request,
+// which contains the id, well below the socket's message size limit.
 const maxPolicyID = 1024
 
 // policyID returns the id of a message's policy. The id is a key in requests, so it

@@ -53,8 +53,8 @@ func (d *Decoder) dumpEnd(ctx context.Context, agentID string, message cjson.Val
 	return d.requestDump(agentID, policyID, false)
 }
 
-// maxDeletions is the number of policies that one message deletes. The agent lists its
-// policies after every scan, so later messages delete the rest.
+// maxDeletions is the maximum number of policies deleted for one message. The agent lists
+// its policies after every scan, so later messages delete the rest.
 const maxDeletions = 256
 
 // policies deletes the stored policies that the agent no longer lists.

@@ -35,8 +35,8 @@ func New(env module.Env) *Decoder {
 	return &Decoder{database: env.Database, sender: env.Sender, log: logging.Limited(env.Log)}
 }
 
-// Decode implements module.Decoder. The rules see every event except JSON without a
-// type, but only new and changed results have fields.
+// Decode implements module.Decoder. Every message goes on to the rules, except valid JSON
+// that has no "type". Only a new or changed result adds fields to the event.
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
 	e.Decoder = identity
 	message, ok := d.document.Parse(e.Log)

@@ -106,8 +106,8 @@ func (d *Decoder) saveScan(ctx context.Context, agentID string, s *summary, know
 	return request.Rest(s.hash).Post(ctx, d.database)
 }
 
-// savePolicy stores a new policy. If the file of a known policy has changed, it deletes
-// the policy with its results and reports it as outdated.
+// savePolicy stores a new policy. If a stored policy's file has changed, savePolicy deletes
+// the policy and its results, and returns outdated == true.
 func (d *Decoder) savePolicy(ctx context.Context, agentID string, s *summary) (outdated bool, err error) {
 	_, known, err := d.find(ctx, agentID, "sca query_policy", s.policyID)
 	if err != nil {

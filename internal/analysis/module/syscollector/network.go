@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/cjson"
 )
 
-// maxAddresses is the number of addresses that an interface can have for each protocol.
-// It bounds the requests of one message.
+// maxAddresses is the maximum number of addresses stored per interface and protocol. It
+// limits how many database requests one message can cause.
 const maxAddresses = 512
 
 // protocols describes the members of an interface in a scan. The index is the protocol's

@@ -78,7 +78,8 @@ func (d *Decoder) scan(ctx context.Context, e *event.Event, messageType string, 
 	return err
 }
 
-// rememberFailure records a failed scan. At the limit it forgets an arbitrary other one.
+// rememberFailure records a failed scan. If d.failed is full, it first evicts an arbitrary
+// entry.
 func (d *Decoder) rememberFailure(key scanKey, id int) {
 	for other := range d.failed {
 		if len(d.failed) < maxFailed {

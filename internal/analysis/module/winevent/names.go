@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// levels names the values of <Level> from 1 on.
+// levels holds the names of the <Level> values 1 to 5.
 var levels = []string{"CRITICAL", "ERROR", "WARNING", "INFORMATION", "VERBOSE"}
 
 // Bits of <Keywords> in events of level 0.
@@ -14,8 +14,8 @@ const (
 	auditSuccess = 0x20000000000000
 )
 
-// The numbers of Windows' audit policy. Categories are numbered from firstCategory. The
-// subcategories of each are numbered from a multiple of subcategoryStep.
+// The numeric codes in Windows audit policy events. Categories are numbered from
+// firstCategory. Each category's subcategories start at a multiple of subcategoryStep.
 const (
 	firstCategory    = 8272
 	firstSubcategory = 12288

@@ -113,8 +113,8 @@ func (w *win) addNamed(name, text string) {
 	w.eventData.add(name, text)
 }
 
-// maxEventData limits the size of win.eventdata. Without it, an element with hundreds
-// of attributes would repeat its text for each of them.
+// maxEventData limits the size of win.eventdata in bytes. An element's text is stored once
+// for each of its attributes, so a small event could otherwise become huge.
 const maxEventData = 256 << 10
 
 func (w *win) readOther(e *rulexml.Element) {

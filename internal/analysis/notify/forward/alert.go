@@ -39,10 +39,11 @@ type Alert struct {
 type head struct {
 	Time          time.Time
 	Level, RuleID int
-	Mail          bool // the rule asks for mail
+	Mail          bool // the alert is marked for email
 }
 
-// Tree returns the root of the JSON object of an alert from the source JSON.
+// Tree parses the alert's record and returns its root object. The alert must come from
+// alerts.json.
 func (a *Alert) Tree() cjson.Value {
 	root, _ := new(cjson.Document).Parse(a.Record)
 	return root
@@ -51,8 +52,8 @@ func (a *Alert) Tree() cjson.Value {
 const (
 	jsonTime  = "2006-01-02T15:04:05.000-0700"
 	textStart = "** Alert "
-	maxDepth  = 16  // nesting of the members before and inside "rule"
-	maxLines  = 100 // length of Alert.Lines
+	maxDepth  = 16  // maximum JSON nesting while reading a record's head
+	maxLines  = 100 // maximum length of Alert.Lines
 )
 
 // readHead reads the start of a record. It reports false if the record isn't an alert.

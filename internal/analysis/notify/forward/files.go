@@ -83,8 +83,8 @@ func following(names []string, file string) string {
 	return ""
 }
 
-// checkGap returns the error of an unreadable directory that may hold files between file
-// and next. next is "" if no later file is known.
+// checkGap returns an error if moving from file to next could skip files, because a
+// directory for the dates in between is unreadable. next is "" if no later file is known.
 func checkGap(unreadable []unreadableDir, file, next string) error {
 	first, _ := parseFileName(file)
 	last, _ := parseFileName(next)

@@ -43,7 +43,7 @@ type Destination struct {
 	Close   func() // called after the last Send; may be nil
 
 	Group   bool          // send all waiting alerts together
-	Delay   time.Duration // how long an alert waits for others to join it
+	Delay   time.Duration // how long to wait for more alerts before a delivery
 	PerHour int           // deliveries in one clock hour; 0 means no limit
 }
 

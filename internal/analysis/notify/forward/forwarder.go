@@ -38,7 +38,7 @@ type Forwarder struct {
 	in       reader
 	document cjson.Document
 	atEnd    bool // the reader has returned all records that exist
-	held     bool // alerts have waited for the hourly limit, so they are sent in groups
+	held     bool // the hourly limit has caused a backlog, which is sent in groups
 
 	stateFile string
 	state     state // current state; its position follows the last alert that was sent or dropped
@@ -85,8 +85,8 @@ func (f *Forwarder) stop() {
 	}
 }
 
-// next returns the next alert for the destination. It returns nil at the end of the
-// file, which sets f.atEnd, and after maxUnwanted other records.
+// next returns the next alert that the destination wants. It returns nil at the end of the
+// file, and then sets f.atEnd. It also returns nil after skipping maxUnwanted records.
 func (f *Forwarder) next(ctx context.Context) *Alert {
 	for range maxUnwanted {
 		record, err := f.in.next(ctx)
@@ -177,8 +177,8 @@ func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// deliver sends alerts, with retries, or gives up on them. It reports false if ctx ended
-// before that. Send is called with the context in the argument "sending".
+// deliver sends alerts, and retries until it succeeds or gives up. It reports false if ctx
+// ends first. Send is called with the context "sending", which outlasts ctx by stopGrace.
 func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool {
 	defer f.setOldest(time.Time{})
 	retries := f.d.Retries

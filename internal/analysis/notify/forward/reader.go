@@ -45,7 +45,7 @@ type reader struct {
 	info   os.FileInfo // identity of file
 	stream io.Reader   // file, or a decompressor that reads it
 	start  []byte      // the first headBytes of the stream, as far as they have been consumed
-	buffer []byte      // buffer[used:] has been read, but not returned
+	buffer []byte      // buffer[used:] has been read from the file, but not yet returned by next
 	used   int
 }
 
@@ -61,8 +61,8 @@ func (r *reader) seekEnd(ctx context.Context) error {
 	return r.open(ctx)
 }
 
-// open opens the file at r.at. If another file has taken its name, it starts at the
-// beginning of that file.
+// open opens the file at r.at and seeks to its offset. If the file has been replaced by
+// another of the same name, it starts at offset 0.
 func (r *reader) open(ctx context.Context) error {
 	want := r.at
 	if err := r.openStream(); err != nil {

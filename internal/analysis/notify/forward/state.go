@@ -25,10 +25,10 @@ const (
 
 // state is the content of a destination's file in layout.NotifyPositions.
 type state struct {
-	Destination string `json:"destination"` // only for messages
+	Destination string `json:"destination"` // the destination's name; informational only
 	position
 	Hour int64 `json:"hour,omitempty"` // start of the hour to which Sent refers, in Unix time
-	Sent int   `json:"sent,omitempty"` // number of deliveries
+	Sent int   `json:"sent,omitempty"` // number of deliveries in that hour
 }
 
 const stateSuffix = ".position"
@@ -106,9 +106,9 @@ func MakeStateDir(home confine.Dir, uid, gid int) error {
 	return home.Chown(layout.NotifyPositions, uid, gid)
 }
 
-// tidyStateDir cleans up the files in layout.NotifyPositions that belong to no destination.
-// If a destination of the same name has no position, its settings have changed, and it
-// inherits the file. All other files are deleted.
+// tidyStateDir deletes the files in layout.NotifyPositions that belong to no destination.
+// The exception is the file of a destination whose settings have changed: if a destination
+// with the same name has no position yet, it takes that file over.
 func (all Forwarders) tidyStateDir(o Options) error {
 	entries, err := fs.ReadDir(o.Home.FS(), layout.NotifyPositions)
 	if isMissing(err) {

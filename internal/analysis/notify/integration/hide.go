@@ -42,8 +42,9 @@ const (
 	scriptBytes   = 16 << 10 // how much of a script is examined
 )
 
-// hidingCommand returns a command line that runs the script at path with a prelude. It
-// returns an error for other programs.
+// hidingCommand returns a command line that runs the script at path without secrets among
+// its arguments: a prelude takes them from the environment (see keyVariable). It returns an
+// error if the program isn't a shell or Python script that can be run this way.
 func hidingCommand(path, home string) ([]string, error) {
 	script, err := readStart(path)
 	if err != nil {
@@ -77,13 +78,13 @@ func hidingCommand(path, home string) ([]string, error) {
 		`allow that with <integration secrets="arguments">, or change the program and write secrets="environment"`, path)
 }
 
-// pythonLaunch matches a line of a shell script that passes all arguments on to Python,
-// whose process would then show them.
+// pythonLaunch matches a line of a shell script that passes all arguments on to Python. The
+// secrets would then be visible in the Python process's command line.
 var pythonLaunch = regexp.MustCompile(`(?im)^[^#\n]*python.*\$[@*].*`)
 
-// isWazuhLauncher reports whether a shell script is a copy of the one with which Wazuh
-// launches each of its integrations. That script only runs NAME.py with the bundled Python,
-// so it can be skipped.
+// isWazuhLauncher reports whether a shell script is a copy of Wazuh's standard launcher for
+// integrations. The launcher only runs NAME.py with the bundled Python, so NAME.py can be
+// run directly instead.
 func isWazuhLauncher(path, script string) bool {
 	_, err := os.Stat(path + ".py")
 	return err == nil && strings.Contains(script, bundledPython) && strings.Contains(script, "PYTHON_SCRIPT") && !strings.Contains(script, "export ")

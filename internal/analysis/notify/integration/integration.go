@@ -34,7 +34,7 @@ type Options struct {
 type integration struct {
 	*config.Integration
 	o       Options
-	home    string // absolute, because programs get paths
+	home    string // made absolute, because paths below it are passed to programs
 	secrets []string
 	client  *http.Client
 }
@@ -83,7 +83,8 @@ func (i *integration) send(ctx context.Context, alerts []*forward.Alert) error {
 	}
 }
 
-// needProgram lists the integrations whose services don't accept a raw alert.
+// needProgram lists the integrations that can't use the built-in webhook, because their
+// services don't accept a raw alert.
 var needProgram = []string{"maltiverse", "pagerduty", "virustotal"}
 
 // findProgram returns the command line that starts the program, without the arguments

@@ -65,8 +65,8 @@ func (i *integration) lastArguments(options string) []string {
 	return append(args, "> /dev/null 2>&1") // Wazuh passes this text as an argument
 }
 
-// assignments returns an alert as assignments to shell variables, which older programs read
-// with the shell's command ".". No value can escape from its quotes.
+// assignments formats an alert as shell variable assignments, which older integration
+// scripts source. Values are sanitised so that they can't break out of their quotes.
 func assignments(a *forward.Alert, maxLog int) string {
 	root := a.Tree()
 	log := []byte(root.Get("full_log").Text())

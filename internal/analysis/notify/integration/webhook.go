@@ -131,7 +131,8 @@ func addMembers(to map[string]any, object []byte) error {
 	return err
 }
 
-// slackText escapes the characters with which a log could mention users or hide links.
+// slackText escapes Slack's control characters, so that a log's text can't mention users or
+// insert disguised links.
 var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
 
 // slackAttachment returns the members that Wazuh's program for Slack sends.

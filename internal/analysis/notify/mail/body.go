@@ -107,7 +107,7 @@ func texts(array cjson.Value) []string {
 	return list
 }
 
-// maxIndent is the number of tabs at which nested objects are no longer shown.
+// maxIndent is the indentation, in tabs, from which nested objects are left out of a mail.
 const maxIndent = 6
 
 // writeMembers writes the members of an object, each on a line that begins with the

@@ -19,8 +19,8 @@ const (
 	maxLine    = 998 // bytes that SMTP allows in a line, without its end
 )
 
-// lineEnds turns all line ends into CRLF, so that no server finds the end of the message
-// in an alert's text.
+// lineEnds normalises all line ends to CRLF. Otherwise a bare CR or LF in an alert could
+// make some SMTP servers end the message early.
 var lineEnds = strings.NewReplacer("\r\n", "\r\n", "\r", "\r\n", "\n", "\r\n")
 
 // compose returns the headers and the body of the mail for some alerts.

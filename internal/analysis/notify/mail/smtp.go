@@ -18,7 +18,7 @@ import (
 
 const (
 	defaultHelo   = "notify.ossec.net"
-	maxReplyBytes = 1 << 20 // all replies on one connection
+	maxReplyBytes = 1 << 20 // limit for the total size of the server's replies on one connection
 )
 
 var errTLS = errors.New("STARTTLS failed")

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// writeTime is how long a receiver may keep an alert waiting.
+// writeTime is the timeout for writing one alert to the socket.
 const writeTime = 10 * time.Second
 
 // Destination returns the destination for a socket below the directory home.

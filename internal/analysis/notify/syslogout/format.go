@@ -12,7 +12,7 @@ import (
 
 const (
 	priority    = "<132>" // facility local0, severity warning
-	headLimit   = 2048    // the fields before the log end at this length
+	headLimit   = 2048    // maximum length in bytes of everything before the log
 	logLimit    = 61440   // a message with a longer log is cut to this length
 	maxDatagram = 65507
 
@@ -43,7 +43,7 @@ func (f formatter) append(dst []byte, a *forward.Alert) []byte {
 		m.field(" fname=", changedFile(a), "")
 		m.field(" dhost=", a.DstIP, "")
 		m.field(" shost=", a.SrcIP, "")
-		for range 2 { // Wazuh sends these two fields twice
+		for range 2 { // send these two fields twice, as Wazuh does
 			m.field(" suser=", a.User, "")
 			m.field(" dst=", a.DstIP, "")
 		}

@@ -26,8 +26,8 @@ const (
 	burst     = 100
 
 	checkEvery = time.Second           // how often a sender checks that the server is listening
-	checkTime  = 50 * time.Millisecond // how long it waits for a refusal
-	redialTime = 5 * time.Minute       // how often it resolves the server's name again
+	checkTime  = 50 * time.Millisecond // how long that check waits for an ICMP error
+	redialTime = 5 * time.Minute       // how often the server's name is resolved again
 )
 
 // Destination returns the destination for a <syslog_output> section. host is the name of
@@ -76,9 +76,9 @@ func (s *sender) send(ctx context.Context, alerts []*forward.Alert) error {
 	return nil
 }
 
-// write sends the buffer. A host at which no server listens answers with an ICMP error,
-// which the next operation on the socket returns. write waits for that error once in a
-// while, so that alerts stay in the file while the server is down.
+// write sends the buffer. Every checkEvery it also waits briefly for the ICMP error that a
+// host sends if no server is listening. It returns that error, so that alerts are retried
+// instead of lost while the server is down.
 func (s *sender) write(ctx context.Context) (err error) {
 	if s.conn == nil || time.Since(s.dialled) > redialTime {
 		s.close()

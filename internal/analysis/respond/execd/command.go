@@ -52,8 +52,8 @@ type refusal struct {
 	cause error
 }
 
-// readCommand parses a datagram and looks its program up. It doesn't look up
-// restartCommand.
+// readCommand parses a datagram and looks up the program that it names. restartCommand has
+// no program, so it is returned without a lookup.
 func (s *Service) readCommand(datagram []byte) (c command, refused *refusal) {
 	datagram, _, _ = bytes.Cut(datagram, []byte{0})
 	var document cjson.Document

@@ -28,7 +28,7 @@ const (
 func (s *Service) execute(ctx context.Context, program, input string, reply func(line string) string) error {
 	s.slots <- struct{}{}
 	defer func() { <-s.slots }()
-	if err := s.checkProgram(program); err != nil { // again, because the command may have waited for a long time
+	if err := s.checkProgram(program); err != nil { // check again: the file may have changed while the command was queued
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, s.c.TimeLimit, fmt.Errorf("killed after %v (execd.time_limit)", s.c.TimeLimit))

@@ -154,7 +154,8 @@ func (r *runner) schedule(c command, keys []string) (repeated bool, err error) {
 		}
 		r.remember(key, p)
 	}
-	// Never shorten a response: the offender could end it by triggering a lesser rule.
+	// Only ever extend a response. Otherwise the offender could end it early by triggering
+	// a rule with a shorter timeout.
 	if due := time.Now().Add(r.timeoutFor(key, c.timeout)); due.After(p.due) {
 		p.due = due
 	}

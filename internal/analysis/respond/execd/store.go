@@ -22,8 +22,8 @@ const (
 	rootStateDir = "var/testudo-responses"
 )
 
-// maxRecord is the number of bytes that are read of a record. Escapes can make a message
-// six times as long as its datagram.
+// maxRecord is the maximum size in bytes of a record's file. It allows for JSON escapes,
+// which can make a message six times as long as its datagram.
 const maxRecord = 8 * maxDatagram
 
 // record says how to undo a response. Its file has one line for each field.

@@ -82,7 +82,7 @@ func TestSend_Stream(t *testing.T) {
 	}
 }
 
-// A receiver that stops reading costs the full timeout only once.
+// If a receiver stops reading, only the first failing Send waits for the full timeout.
 func TestSend_ReceiverHangs(t *testing.T) {
 	o := newOutbox(t)
 	target, receiver := o.targets[module.ExecQueue], listen(t, o, module.ExecQueue)

@@ -32,7 +32,8 @@ var (
 	errStopped   = errors.New("the node is stopping")
 )
 
-// agentRow is the part of an agent's row that decides how it gets a command.
+// agentRow holds the columns of an agent's database row that decide how a command is
+// formatted and routed.
 type agentRow struct {
 	ID      int
 	Version string
@@ -40,8 +41,8 @@ type agentRow struct {
 	Status  string `json:"connection_status"`
 }
 
-// deliver sends or queues a command. If <location> names several places, the first
-// matching case wins, as in Wazuh.
+// deliver sends or queues a command. If <location> names several places, only one is used,
+// as in Wazuh: the first that matches in the switch below.
 func (r *Responder) deliver(ctx context.Context, m *message, a *Alert) error {
 	switch {
 	case len(m.json) > maxMessage:

@@ -29,8 +29,8 @@ const (
 
 // Versions of the agent.
 var (
-	jsonSince      = dotted.Number{4, 2, 0} // understands commands in JSON
-	shellSafeSince = dotted.Number{4, 2, 5} // its programs no longer pass the alert to a shell
+	jsonSince      = dotted.Number{4, 2, 0} // first version that understands commands in JSON
+	shellSafeSince = dotted.Number{4, 2, 5} // first version whose programs don't pass the alert to a shell
 )
 
 var errTooLong = errors.New("the command is longer than 64 KiB")

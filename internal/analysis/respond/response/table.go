@@ -111,9 +111,10 @@ func (t *table) isWhiteListed(source string) bool {
 	return slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool { return p.Match(source) })
 }
 
-// parseAddress parses an address as a response's program would. So a forged log line
-// can't get past the white list with another spelling: an IPv4-mapped address, or one of
-// the forms of inet_aton(3), such as 127.1 or 0177.0.0.1.
+// parseAddress parses an address as leniently as a response's program would. It accepts
+// IPv4-mapped addresses and the forms of inet_aton(3), such as 127.1 or 0177.0.0.1.
+// Otherwise a forged log line could use such a spelling to get a white-listed address
+// blocked.
 func parseAddress(text string) (ip netip.Addr, ok bool) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		return ip.Unmap(), true
@@ -123,7 +124,7 @@ func parseAddress(text string) (ip netip.Addr, ok bool) {
 	for i, part := range parts {
 		bits := 8
 		if i == len(parts)-1 {
-			bits = 32 - 8*i // the last part fills the rest
+			bits = 32 - 8*i // the last part fills all remaining bytes, as in 127.1
 		}
 		n, err := strconv.ParseUint(part, 0, bits)
 		if err != nil {
