@@ -150,7 +150,7 @@ func TestSecret_NeverShows(t *testing.T) {
 	var log strings.Builder
 	slog.New(slog.NewJSONHandler(&log, nil)).Info("x", "key", k.Secret, "all", k)
 	slog.New(slog.NewTextHandler(&log, nil)).Info("x", "key", k.Secret, "all", k)
-	within := struct{ key Key }{k} // fmt can't call methods of values in unexported fields
+	within := struct{ key Key }{k} // fmt can't call a value's methods through an unexported field, so test that case too
 	slog.New(slog.NewTextHandler(&log, nil)).Info("x", "within", within)
 	slog.New(slog.NewJSONHandler(&log, nil)).Info("x", "within", within)
 	for _, text := range []string{

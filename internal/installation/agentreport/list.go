@@ -24,7 +24,7 @@ type Row struct {
 	HasLabels bool // the row has at least one label
 }
 
-// Split returns the rows of a list. They point into list.
+// Split returns the rows of a list. Each Row.JSON is a subslice of list, not a copy.
 func Split(list []byte) ([]Row, error) {
 	var rows []Row
 	s := jsontext.NewScanner(list, jsontext.Shallow)
@@ -64,7 +64,7 @@ func readRow(s *scanner) (row Row) {
 
 func readNumber(s *scanner) int32 { return jsontext.Int32(string(s.Number())) }
 
-// Join returns the list of rows.
+// Join encodes rows as a list; it is the inverse of Split.
 func Join(rows []Row) []byte {
 	list := []byte{'['}
 	for i, row := range rows {
@@ -76,7 +76,7 @@ func Join(rows []Row) []byte {
 	return append(list, ']')
 }
 
-// IDs returns the agent of each row.
+// IDs returns the agent id of each row.
 func IDs(rows []Row) []agent.ID {
 	ids := make([]agent.ID, len(rows))
 	for i, row := range rows {
@@ -85,8 +85,9 @@ func IDs(rows []Row) []agent.ID {
 	return ids
 }
 
-// ToObject returns an object with one member that holds the rows of all lists. Invalid
-// UTF-8 becomes U+FFFD, because a Wazuh node would otherwise reject the whole object.
+// ToObject converts lists into one report in the object format, with all their rows in the
+// member "syncreq". It replaces invalid UTF-8 with U+FFFD, because a Wazuh node would
+// otherwise reject the whole report.
 func ToObject(lists [][]byte) []byte {
 	object := []byte(`{"` + memberRows + `": [`)
 	empty := len(object)

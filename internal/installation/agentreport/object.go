@@ -10,15 +10,16 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// The members of an object. Each is named after the sync status that its agents had.
+// The keys of a report in the object format. Each key is the sync status of the agents that
+// are listed under it.
 const (
 	memberRows       = "syncreq"
 	memberKeepalives = "syncreq_keepalive"
 	memberStatuses   = "syncreq_status"
 )
 
-// MaxAgents bounds the entries of one object, because a tiny entry costs ten times its
-// size in memory.
+// MaxAgents is the maximum number of entries in one report. A limit on bytes isn't enough,
+// because a tiny entry takes ten times its size in memory.
 const MaxAgents = 500_000
 
 var (
@@ -42,9 +43,9 @@ type Update struct {
 	Status         agent.Status
 	DisconnectedAt int64
 	Code           int32
-	Version        string // "" keeps the stored one
+	Version        string // "" leaves the stored version unchanged
 
-	// An object contains neither the node nor the time, so the receiver sets these fields.
+	// The report carries neither a node name nor a time, so the receiver sets these fields.
 	Node string // the worker that sent the update; "" if that isn't known
 	Seen int64  // the agent was connected at this Unix time or later; 0 keeps the stored time
 }
@@ -52,7 +53,7 @@ type Update struct {
 // IsConnected reports whether the update sets the agent to active or pending.
 func (u *Update) IsConnected() bool { return u.Status == agent.Active || u.Status == agent.Pending }
 
-// ParseObject decodes an object. The result doesn't point into text.
+// ParseObject decodes a report in the object format. The result shares no memory with text.
 func ParseObject(text []byte) (Object, error) {
 	var o Object
 	s := jsontext.NewScanner(text, jsontext.Strict)
@@ -80,8 +81,9 @@ func ParseObject(text []byte) (Object, error) {
 	return o, nil
 }
 
-// convertRow reads a complete row of an object and converts it to the list format. In that
-// format each label names its agent, and only an empty array removes the stored labels.
+// convertRow reads a complete row in the object format and converts it to the list format.
+// It adds the agent's id to each label. It always writes "labels", because the stored
+// labels are removed only if that array is present and empty.
 func convertRow(s *scanner) Row {
 	var row Row
 	var labels []byte
@@ -121,9 +123,9 @@ func appendID(dst []byte, id agent.ID) []byte {
 	return strconv.AppendInt(append(dst, `"id":`...), int64(id), 10)
 }
 
-// convertLabel reads a label and appends it to dst, unless it is empty. An object leaves
-// out an empty key or value. hasLabels says whether dst already ends with a label; the
-// boolean result says the same after the call.
+// convertLabel reads a label and appends it to dst. A missing key or value is treated as
+// empty, and a label with neither is skipped. hasLabels and the boolean result say whether
+// dst ends with a label, before and after the call.
 func convertLabel(dst []byte, s *scanner, id agent.ID, hasLabels bool) ([]byte, bool) {
 	var key, value []byte
 	for s.Enter('{'); s.More('}'); {

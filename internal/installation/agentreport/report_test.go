@@ -48,8 +48,8 @@ func TestToObject(t *testing.T) {
 	}
 }
 
-// FuzzParseObject checks that the rows of every accepted object are a list of the same
-// agents.
+// FuzzParseObject checks that the rows of any report that ParseObject accepts can be joined
+// into a valid list with the same agents.
 func FuzzParseObject(f *testing.F) {
 	f.Add(`{"syncreq": [{"id": 1, "name": "a", "labels": [{"key": "k", "value": "v"}]}], "syncreq_keepalive": [{"id": 2}]}`)
 	f.Fuzz(func(t *testing.T, text string) {

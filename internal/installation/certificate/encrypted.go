@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// decryptKey returns the PEM file of a private key without its encryption, or unchanged if
-// it has none. name is the file's path, for the advice.
+// decryptKey decrypts a private key in PEM form. It returns data unchanged if the key isn't
+// encrypted. name is the file's path, for the error message.
 func decryptKey(data []byte, name, password string) ([]byte, error) {
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "ENCRYPTED PRIVATE KEY" {

@@ -14,14 +14,14 @@ import (
 // node runs AgentlessService.
 type Agentless struct {
 	Checks   []AgentlessCheck
-	Unusable []Problem // why sections were left out
+	Unusable []Problem // the errors in the sections that were skipped
 }
 
 // AgentlessCheck is one <agentless> section.
 type AgentlessCheck struct {
 	Script    string // <type>: a file in the directory agentless
 	Hosts     []AgentlessHost
-	Arguments Secret // words for the script; they may include a password
+	Arguments Secret // the script's arguments, which may include a password
 	Frequency time.Duration
 	Diff      bool // <state> is periodic_diff: compare the script's output with the last one
 }
@@ -46,8 +46,8 @@ func agentlessFields() []field {
 
 var agentlessOptions = strings.Fields("arguments frequency host port run_command state type")
 
-// maxHostBytes limits a host's name, leaving room for the script's name in the name of the
-// host's directory.
+// maxHostBytes is the maximum length of a host's name. The host's directory is named after
+// both the host and the script, so the limit leaves room for the script's name.
 const maxHostBytes = 120
 
 func (d *daemonReader) agentless(section *ossecxml.Element) {

@@ -26,7 +26,7 @@ func TestAgentlessAndReports_EveryOption(t *testing.T) {
 	}
 }
 
-// A mistake turns its section off, but the node starts.
+// An invalid option disables its section, but the node still starts.
 func TestAgentlessAndReports_Mistakes(t *testing.T) {
 	const valid = `<agentless><type>probe</type><state>periodic</state>`
 	for section, want := range map[string]string{

@@ -116,7 +116,7 @@ type AnalysisOptions struct {
 	StatsMinDiff     int
 	StatsPercentDiff int
 	FTSListSize      int
-	FTSMinSize       int // fts_min_size_for_str: <fts> values with a longer common prefix count as alike
+	FTSMinSize       int // fts_min_size_for_str: two <fts> values match if their common prefix is longer than this
 	LogFirewall      bool
 	DecoderOrderSize int // maximum number of decoded fields in one event
 	LabelCacheAge    time.Duration

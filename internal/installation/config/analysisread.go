@@ -107,7 +107,7 @@ func (d *daemonReader) ruleset(section *ossecxml.Element) {
 			continue
 		}
 		d.config.sources[path] = fmt.Sprintf("%s:%d", d.file, option.Line)
-		d.config.sources[path+"="+text] = d.config.sources[path] // for findings about one of several entries
+		d.config.sources[path+"="+text] = d.config.sources[path] // also record the line of each entry, so that a warning can point to it
 	}
 	if set.Lists == nil && d.rulesetLine > 0 {
 		set.Lists = d.config.Analysis.Ruleset.Lists

@@ -58,7 +58,7 @@ type APIConfTLS struct {
 	UseCA       bool   `json:"use_ca"`
 	CA          string `json:"ca"`
 	Protocol    string `json:"ssl_protocol"`
-	Ciphers     string `json:"ssl_ciphers"` // in lower case
+	Ciphers     string `json:"ssl_ciphers"` // converted to lower case
 
 	CipherList string `json:"-"` // Ciphers as written
 }
@@ -196,7 +196,8 @@ func (l *APIConfLog) MaxBytes() int64 {
 	return number << 10
 }
 
-// Shown returns the settings as the API of a release shows them, ready for encoding/json.
+// Shown returns the settings in the form in which Wazuh's API of release r reports them,
+// ready for encoding/json.
 func (c *APIConf) Shown(r release.Release) any {
 	type upload struct {
 		APIConfUpload
@@ -224,7 +225,7 @@ func (c *APIConf) Shown(r release.Release) any {
 	if r.HasLoginPool() {
 		shown.LoginPool = cmp.Or(c.LoginPool, 2)
 	}
-	if r.HasAutoTLS() && c.HTTPS.Protocol == defaultAPIConf().HTTPS.Protocol { // a value from the file is in lower case
+	if r.HasAutoTLS() && c.HTTPS.Protocol == defaultAPIConf().HTTPS.Protocol { // only the default matches here, because a configured value was converted to lower case
 		shown.HTTPS.Protocol = "auto"
 	}
 	return shown

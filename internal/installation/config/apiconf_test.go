@@ -42,8 +42,8 @@ func TestReadAPIConf(t *testing.T) {
 	}
 }
 
-// A mistake that could disable an upload restriction is an error, even for the lenient
-// ReadAPIConf.
+// An invalid setting that could disable an upload restriction is an error, even for the
+// lenient ReadAPIConf.
 func TestReadAPIConf_Refused(t *testing.T) {
 	for _, text := range []string{"host: [", "upload_config: {}", "upload_configuration: {limits: {eps: {allow: never}}}"} {
 		if _, err := ReadAPIConf(homeWithAPI(t, text)); !strings.HasPrefix(fmt.Sprint(err), APIConfPath+":1: ") {
@@ -77,7 +77,8 @@ func TestLoad_APIError(t *testing.T) {
 	}
 }
 
-// Wazuh looks for the TLS files in lower case, but an operator expects the name as written.
+// A TLS file with capitals in its name is found both under the name as written, which
+// operators expect, and in lower case, where Wazuh looks.
 func TestReadAPIConf_CapitalsInFileNames(t *testing.T) {
 	conf, err := ReadAPIConf(writeHome(t, map[string]string{
 		APIConfPath:           "https: {cert: My.crt, key: My.key}",

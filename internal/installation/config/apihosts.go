@@ -10,7 +10,8 @@ import (
 // maxAPIHosts bounds the list "host" in api.yaml.
 const maxAPIHosts = 16
 
-// allHosts is the default of "host" in the releases in which it is a list.
+// allHosts returns the default of "host" for the Wazuh releases in which that setting is a
+// list.
 func allHosts() []string { return []string{"0.0.0.0", "::"} }
 
 // APIPort is an address on which the API listens, in the terms of net.Listen.
@@ -20,7 +21,7 @@ type APIPort struct{ Network, Address string }
 func (c *APIConf) Ports() []APIPort {
 	port := strconv.Itoa(c.Port)
 	if slices.Contains(c.Hosts, "0.0.0.0") && slices.Contains(c.Hosts, "::") {
-		return []APIPort{{"tcp", ":" + port}} // works on a machine without IPv6 too
+		return []APIPort{{"tcp", ":" + port}} // use one dual-stack listener, which also works on a machine without IPv6
 	}
 	var ports []APIPort
 	for _, host := range c.hosts() {

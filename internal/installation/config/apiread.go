@@ -18,7 +18,7 @@ import (
 // ReadAPIConf reads api.yaml from the installation directory home, for callers that don't
 // serve the API. It returns the defaults if the file is missing. Unlike Load, it accepts
 // any value of the right type, because a value that the server can't use must not stop
-// uploads. The error names the line of the first mistake.
+// uploads. An error gives the line of the first invalid setting.
 func ReadAPIConf(home string) (APIConf, error) {
 	c := &Config{Home: home, sources: map[string]string{}}
 	c.Installed, _ = release.Installed(home)
@@ -91,7 +91,7 @@ func (c *Config) apiRelations() (problems []Problem) {
 	if c.API.Intervals.RequestTimeout == 0 {
 		warn("intervals.request_timeout", "every operation without wait_for_complete=true times out; 0 doesn't mean unlimited")
 	}
-	if !c.API.DropRights { // the node's account can replace api.yaml, so the file must not grant root
+	if !c.API.DropRights { // never honour this option: the node's account could edit api.yaml to gain root
 		warn("drop_privileges", "this option has no effect: the API runs as the node's user, which is root only if the node is started with -r")
 	}
 	isRemote := func(host string) bool {
@@ -142,7 +142,7 @@ func (c *Config) readAPIFile(lenient bool) []Problem {
 		*text = strings.ToLower(*text)
 	}
 	for path, text := range map[string]*string{"https.ssl_protocol": &api.HTTPS.Protocol, "logs.max_size.size": &api.Logs.MaxSize.Size} {
-		if !c.IsBuiltIn(path) { // the defaults aren't converted to lower case
+		if !c.IsBuiltIn(path) { // convert only configured values; Wazuh leaves its defaults as they are
 			*text = strings.ToLower(*text)
 		}
 	}
@@ -164,9 +164,9 @@ func (n *node) normalise() {
 	}
 }
 
-// resolveTLSFiles turns the names of the TLS files into paths. Wazuh looks for each name in
-// lower case, or in later releases as written. We use the other spelling if only that file
-// exists.
+// resolveTLSFiles turns the names of the TLS files into paths. Wazuh converts each name to
+// lower case, but its later releases use the name as written. We prefer the spelling of the
+// installed release, and fall back to the other if only that file exists.
 func (c *Config) resolveTLSFiles() {
 	exists := func(path string) bool {
 		_, err := os.Lstat(path)

@@ -138,7 +138,7 @@ func (ch *checker) others() {
 	}
 	for _, name := range sortedKeys(ch.cluster.Extra) {
 		switch name {
-		case "interval", "socket_timeout", "connection_timeout": // see idleOptions
+		case "interval", "socket_timeout", "connection_timeout": // known options without effect; idleOptions has their warnings
 		default:
 			ch.warn(name, "option '%s' is not a cluster option and is ignored%s", printable(name), didYouMean(name, clusterOptions))
 		}

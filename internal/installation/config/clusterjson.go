@@ -33,8 +33,9 @@ var importedJSON = []string{
 	"framework/python/lib/python3.*/site-packages/wazuh-*.egg/wazuh/core/cluster/cluster.json",
 }
 
-// compareImportedJSON warns if r.file equals none of the copies that Wazuh's cluster daemon
-// reads, unless the operator has settings in OwnJSONPath already.
+// compareImportedJSON warns if r.file differs from every copy of cluster.json that Wazuh's
+// cluster daemon may read (see importedJSON). It doesn't warn if the operator has already
+// created OwnJSONPath.
 func (r *report) compareImportedJSON(home string) {
 	installed, err := readSmall(r.file)
 	if _, ownErr := os.Stat(filepath.Join(home, OwnJSONPath)); err != nil || ownErr == nil {

@@ -74,7 +74,7 @@ type Config struct {
 
 	demands    []demand  // the settings that need a daemon in order to take effect
 	noUpgrades bool      // <agent-upgrade> is turned off
-	written    []Setting // the options in the node's sections of ossec.conf, as they are written
+	written    []Setting // the options in the ossec.conf sections that the node reads, with their unparsed values
 }
 
 // Role is a node's role in its cluster.

@@ -215,7 +215,8 @@ func FuzzDaemons(f *testing.F) {
 	})
 }
 
-// externalIf returns s as LoadOptions.External if the program's default for it is External.
+// externalIf returns a value for LoadOptions.External: a list with s if program is
+// External, and otherwise nil.
 func externalIf(program string, s Service) []Service {
 	if program == External {
 		return []Service{s}

@@ -12,7 +12,8 @@ import (
 
 const settingsPage = "docs/reference/settings.md"
 
-// TestDocs_NameEverySetting checks that the page names every setting that a node reads.
+// TestDocs_NameEverySetting checks that the settings reference mentions every setting that
+// a node reads.
 func TestDocs_NameEverySetting(t *testing.T) {
 	named := map[string]bool{}
 	text, err := os.ReadFile("../../../" + settingsPage)
@@ -35,8 +36,9 @@ func TestDocs_NameEverySetting(t *testing.T) {
 	}
 }
 
-// TestDocs_Defaults checks the page's defaults against those that "node -t -v" shows.
-// Every key of testudo.yaml and every interval must have one.
+// TestDocs_Defaults checks the defaults in the settings reference against those that "node
+// -t -v" shows. Every key of testudo.yaml and every interval must have a documented
+// default.
 func TestDocs_Defaults(t *testing.T) {
 	text, err := os.ReadFile("../../../" + settingsPage)
 	if err != nil {
@@ -44,7 +46,8 @@ func TestDocs_Defaults(t *testing.T) {
 	}
 	documented := documentedDefaults(string(text))
 	c := Default("")
-	// The page gives the defaults that apply once the section exists.
+	// Simulate the presence of <cluster>, <auth> and <eps>, because the documented defaults
+	// assume that the section exists.
 	c.Cluster.Disabled, c.Auth.Present, c.Analysis.EPS.Timeframe = false, true, defaultEPSTimeframe
 	for _, s := range c.Explain() {
 		if got, ok := documented[s.Path]; ok && got != "required" && plainValue(got) != plainValue(s.Value) {
@@ -58,10 +61,10 @@ func TestDocs_Defaults(t *testing.T) {
 	}
 }
 
-// documentedDefaults reads the tables whose second column is "Default", and returns the
-// defaults by path. A name in code in the first heading, such as `<auth>`, is the start
-// of every path. The names of a row share one default, or have one each. A remark may
-// follow a semicolon.
+// documentedDefaults returns the defaults in a Markdown page, keyed by setting path. It
+// reads each table whose second column is "Default". If the first heading names a section,
+// such as `<auth>`, that name prefixes every path. A row may list several settings, with
+// one shared default or one default each. Text after a semicolon is ignored.
 func documentedDefaults(page string) map[string]string {
 	defaults := map[string]string{}
 	for _, table := range regexp.MustCompile(`(?m)^\|([^|]*)\| Default \|.*\n((?:\|.*\n)+)`).FindAllStringSubmatch(page, -1) {

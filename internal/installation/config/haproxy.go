@@ -21,7 +21,7 @@ const haproxySection = "haproxy_helper"
 // HAProxy is the section <haproxy_helper> of <cluster> (docs/reference/haproxy.md#settings).
 type HAProxy struct {
 	Disabled          bool
-	Address, Protocol string // these two, Port, User and Password are for the Data Plane API
+	Address, Protocol string // of the Data Plane API, as are Port, User and Password
 	Port              int
 	User              string
 	Password          Secret
@@ -31,8 +31,8 @@ type HAProxy struct {
 	ClientKey         string
 	ClientPassword    Secret // decrypts ClientKey
 	Excluded          []string
-	Frequency         int // seconds between two rounds
-	ChunkSize         int // agents that are asked to reconnect at once
+	Frequency         int // seconds between two checks of HAProxy
+	ChunkSize         int // number of agents that are asked to reconnect at once
 	ChunkPause        int // seconds between two chunks
 	StabilityTime     int // seconds that agents get to settle after they have been moved
 	Tolerance         float64
@@ -98,8 +98,9 @@ func (h *HAProxy) Masked() *HAProxy {
 
 var haproxyName = regexp.MustCompile(`^[A-Za-z0-9_.:-]+$`)
 
-// IsHAProxyName reports whether HAProxy accepts name for a section or a server. Dots alone
-// don't count: in a URL of the Data Plane API, "servers/.." means the whole backend.
+// IsHAProxyName reports whether name is valid for a section or a server of HAProxy. It
+// rejects a name that consists only of dots, because in a URL of the Data Plane API
+// "servers/.." would address the whole backend.
 func IsHAProxyName(name string) bool {
 	return haproxyName.MatchString(name) && strings.Trim(name, ".") != ""
 }

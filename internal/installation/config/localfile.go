@@ -11,11 +11,12 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// LocalFiles holds the <localfile> sections (docs/get-logs-in.md#read-this-machines-logs). They are read only if the
-// node runs LocalLogService. A mistake in them is never more than a warning.
+// LocalFiles holds the <localfile> sections (docs/get-logs-in.md#read-this-machines-logs).
+// They are read only if the node runs LocalLogService. An invalid option in them causes
+// only a warning.
 type LocalFiles struct {
 	List     []LocalFile
-	Unusable []Problem // why sections were left out
+	Unusable []Problem // the errors in the sections that were skipped
 }
 
 // Values of <log_format> that have their own reader. In all other formats, each line is one
@@ -32,9 +33,9 @@ const (
 
 // LocalFile is one <localfile> section.
 type LocalFile struct {
-	Setting  string // its path in problems, such as "localfile.2"
+	Setting  string // the section's name in Problem.Path, such as "localfile.2"
 	Format   string // <log_format>; for FormatLines, without the line count
-	Location string // a path that may have wildcards and date patterns, or the name of a command's events
+	Location string // a path, possibly with wildcards and date patterns; for a command, the location that its events show
 
 	Command   string
 	Frequency time.Duration
@@ -45,7 +46,7 @@ type LocalFile struct {
 	ReadsPast      bool  // <only-future-events> is no
 	MaxSize        int64 // maximum bytes of a file's backlog to read at start-up; 0 for all
 
-	Lines     int // lines in an event of FormatLines
+	Lines     int // number of lines per event, for FormatLines
 	Multiline Multiline
 	Filters   []JournalFilter
 
@@ -201,7 +202,8 @@ func (r *localFileReader) format() {
 	}
 }
 
-// listOption reads an option that may be repeated. It returns false for the others.
+// listOption reads an option that may be repeated. It returns false if the option isn't of
+// that kind.
 func (r *localFileReader) listOption(option *ossecxml.Element) bool {
 	f := &r.file
 	switch option.Name {
@@ -284,7 +286,8 @@ func (r *localFileReader) attribute(option *ossecxml.Element, name string, value
 	return r.oneOf(option, cmp.Or(text, values[0]), values...)
 }
 
-// oneOf returns text in lower case. If that isn't one of values, it warns and returns the first.
+// oneOf returns text in lower case if that is one of values. Otherwise it warns and returns
+// values[0].
 func (r *localFileReader) oneOf(option *ossecxml.Element, text string, values ...string) string {
 	if slices.Contains(values, strings.ToLower(text)) {
 		return strings.ToLower(text)

@@ -46,8 +46,9 @@ func (c *Config) CheckEligible() error {
 			external = append(external, s.Setting())
 		}
 	}
-	// Wazuh's API on a standby whose ossec.conf says master would acknowledge changes that
-	// are then undone.
+	// If Wazuh's API is installed, require the embedded API explicitly. On a standby whose
+	// ossec.conf says "master", Wazuh's API would acknowledge changes that are later
+	// undone.
 	if _, err := os.Stat(filepath.Join(c.Home, "bin", APIService.Daemon())); err == nil && c.Testudo.Services.Choice[APIService] != Embedded {
 		external = append(external, APIService.Setting())
 	}
@@ -172,7 +173,7 @@ func (c *Config) mastersRelations() (problems []Problem) {
 	}
 	list := c.Testudo.Masters
 	for i := range list {
-		if address, err := MasterAddress(list[i].Address, c.Cluster.Port); err == nil { // a bad port has its own error
+		if address, err := MasterAddress(list[i].Address, c.Cluster.Port); err == nil { // ignore the error: an invalid port is reported elsewhere
 			list[i].Address = address
 		}
 		if j := slices.IndexFunc(list[:i], func(e MasterEntry) bool { return e.Address == list[i].Address }); j >= 0 {

@@ -31,8 +31,8 @@ var readAttributes = strings.Fields(`auth.force.disconnected_time@enabled integr
 	localfile.only-future-events@max-size localfile.out_format@target
 	reports.*@type ruleset.decoder_dir@pattern ruleset.rule_dir@pattern wdb.backup@database`)
 
-// unusedOptions warns about everything in the node's own sections that has no effect, and
-// that the section's reader hasn't reported.
+// unusedOptions warns about options without effect in the sections that the node reads. It
+// skips options that the section's reader has already reported.
 func (d *daemonReader) unusedOptions(global *ossecxml.Element, sections map[string][]*ossecxml.Element) {
 	for _, name := range knownSections {
 		for _, section := range sections[name] {
@@ -153,8 +153,9 @@ var optionDaemons = byWord(map[string]string{
 	modulesDaemon: "sca vulnerability-detection wazuh_command wazuh_database wazuh_download wazuh_modules",
 })
 
-// unusedInternalOptions warns about each line of the operator's file that no reader has
-// used, and about changes to options that the node only shows.
+// unusedInternalOptions warns about internal options that have no effect: unused lines of
+// local_internal_options.conf, and non-default values of the options that the node only
+// reports (see shownOptions).
 func (c *Config) unusedInternalOptions(shipped, local *optionFile) {
 	changed := c.changed(slices.Concat(optionFields(), remoteOptionFields(), analysisOptionFields(), execdOptionFields()))
 	for _, file := range []*optionFile{shipped, local} {
@@ -166,7 +167,7 @@ func (c *Config) unusedInternalOptions(shipped, local *optionFile) {
 			switch {
 			case slices.ContainsFunc(file.problems, func(p Problem) bool { return p.Line == line }), strings.EqualFold(name, debugOption):
 			case isRead && (!isOnlyShown(name) || !slices.Contains(changed, name)):
-			case file == shipped && (!isRead || daemon == databaseDaemon): // Wazuh's own values for wazuh_db differ between releases
+			case file == shipped && (!isRead || daemon == databaseDaemon): // don't warn about the shipped file's unused lines, or its wazuh_db values, which vary by release
 			case prefix == "maild" && !c.Notifications.Mail.Enabled:
 			case daemon != "" && !c.replaces(daemon):
 				if daemon == modulesDaemon || daemon == scanDaemon || daemon == "wazuh-dbd" {
@@ -228,9 +229,9 @@ func (c *Config) unusedSettings() (problems []Problem) {
 	return problems
 }
 
-// unusedOnlineServices warns of the options for the update check, the vulnerability feed
-// and the indexer that have no effect because this node does a daemon's work. Wazuh added
-// them after 4.7.5 (docs/reference/wazuh.md#homes-of-later-releases).
+// unusedOnlineServices warns about the options for the update check, the vulnerability feed
+// and the indexer. They have no effect if this node replaces the daemon that they depend
+// on. Wazuh added them after 4.7.5 (docs/reference/wazuh.md#homes-of-later-releases).
 func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections map[string][]*ossecxml.Element) {
 	if d.config.Runs(APIService) && childText(global, "update_check") == "yes" {
 		d.warnf(global.Child("update_check").Line, "global.update_check", "<update_check> has no effect: the node's API never asks for new releases; set it to no")
@@ -245,7 +246,7 @@ func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections m
 		if all := sections[name]; len(all) > 0 && childText(all[len(all)-1], "enabled") == "yes" {
 			d.warnf(all[len(all)-1].Line, name, "<%s> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
 				"set <enabled> to no, or %s to external", name, ListenerService.Setting())
-			d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == name }) // one warning is enough
+			d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == name }) // keep Unattended from warning about the section again
 		}
 	}
 }

@@ -58,7 +58,8 @@ func TestLoad_SettingsWithoutEffect(t *testing.T) {
 	}
 }
 
-// Each line of these files has one option, so each line must be the source of a setting.
+// Explain must list every configured option. Each line of the test's files sets one option,
+// so every line must appear as the source of a setting.
 func TestExplain_EveryLine(t *testing.T) {
 	conf := strings.Fields(`<global><email_notification>yes</email_notification> <smtp_server>m</smtp_server> <email_from>a@b</email_from>
 		<email_to>c@d</email_to> <email_reply_to>e@f</email_reply_to> <helo_server>h</helo_server> <white_list>::1</white_list>

@@ -14,8 +14,8 @@ type Notifications struct {
 	Integrations []Integration
 	Syslog       []SyslogOutput
 	Sockets      []SocketOutput
-	// Unusable lists the destinations that were left out because of a mistake in their
-	// settings. Such a mistake doesn't keep a node from starting.
+	// Unusable holds the errors of the destinations that were skipped because their
+	// settings are invalid. These errors don't keep a node from starting.
 	Unusable []Problem
 }
 
@@ -34,7 +34,7 @@ type Mail struct {
 	ReplyTo    string
 	IDSName    string // value of the header X-IDS-OSSEC
 	Helo       string // the name with which the node greets the server
-	MaxPerHour int    // mails to one address in one hour
+	MaxPerHour int    // maximum number of mails per hour to one address
 	FromText   bool   // read alerts.log instead of alerts.json
 	Rules      []MailRule
 
@@ -53,7 +53,7 @@ type MailRule struct {
 // MailFormat says how and when a MailRule sends an alert.
 type MailFormat int
 
-// The formats. If a section names several, the one that comes last here wins.
+// The mail formats. If a section names several, the one that is last in this list wins.
 const (
 	MailFull MailFormat = iota
 	MailNoDelay
@@ -69,7 +69,7 @@ func (f MailFormat) String() string {
 // AlertFilter selects the alerts that meet all of its conditions. A condition with the
 // zero value always holds.
 type AlertFilter struct {
-	Level    int // the lowest level
+	Level    int // minimum alert level
 	RuleIDs  []int
 	Group    string // an OS_Match pattern; for an Integration, names separated by commas
 	Location string // an OS_Match pattern

@@ -53,7 +53,7 @@ func TestNotifications_EveryOption(t *testing.T) {
 	}
 }
 
-// A mistake turns its destination off, but the node starts.
+// An invalid option disables its destination, but the node still starts.
 func TestNotifications_Mistakes(t *testing.T) {
 	const ignored, noMail = "; the section is ignored", "; no mail is sent"
 	for _, test := range [][2]string{

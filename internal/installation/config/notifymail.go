@@ -33,7 +33,8 @@ func (d *daemonReader) mail(global *ossecxml.Element, rules []*ossecxml.Element,
 	if m.ReplyTo != "" && !mailAddress.MatchString(m.ReplyTo) {
 		r.reject("email_reply_to", notAnAddress, m.ReplyTo)
 	}
-	// If the chosen file isn't written, use the other one.
+	// Read the alerts file that <email_log_source> selects. If the analysis doesn't write
+	// that file, read the other one.
 	m.FromText = files.text && (childText(global, "email_log_source") == "alerts.log" || !files.json)
 	if !files.json && !files.text {
 		r.reject("email_notification", needsJSON)

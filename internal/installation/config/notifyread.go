@@ -23,8 +23,9 @@ var (
 // maxPatternBytes is the length of the longest valid OS_Match pattern.
 const maxPatternBytes = 20480
 
-// alertFiles says which files of alerts the analysis writes in a form that can be read
-// back. It is read separately from Analysis, because the analysis may be external.
+// alertFiles says whether the analysis writes alerts.json, and alerts.log in a format that
+// can be parsed. These options are read separately from Config.Analysis, which isn't loaded
+// if the analysis is external.
 type alertFiles struct {
 	json, text bool
 }
@@ -100,23 +101,23 @@ func childText(e *ossecxml.Element, name string) string {
 	return ""
 }
 
-// destinationReader reads one section that describes a destination. Any mistake makes
-// the section unusable, because ignoring a condition would send more than the operator
-// meant to.
+// destinationReader reads one section that describes a destination for alerts. Any invalid
+// option disables the whole section, because ignoring a filter condition would send more
+// alerts than the operator intended.
 type destinationReader struct {
 	*daemonReader
 	section     *ossecxml.Element
-	consequence string // what a mistake leads to, for messages
+	consequence string // the effect of an invalid option, for error messages
 	failed      bool
-	unusable    *[]Problem // collects the mistakes; nil means Notifications.Unusable
+	unusable    *[]Problem // collects the errors; if nil, they go to Notifications.Unusable
 }
 
-// destination returns a reader for a section whose valid options are known.
+// destination returns a reader for a section. known lists the section's valid options.
 func (d *daemonReader) destination(section *ossecxml.Element, known []string) *destinationReader {
 	return d.strictSection(section, known, nil)
 }
 
-// strictSection is like destination, but adds the mistakes to unusable.
+// strictSection is like destination, but appends the section's errors to unusable.
 func (d *daemonReader) strictSection(section *ossecxml.Element, known []string, unusable *[]Problem) *destinationReader {
 	r := &destinationReader{daemonReader: d, section: section, consequence: "the section is ignored", unusable: unusable}
 	r.rejectUnknown(known)
@@ -136,7 +137,8 @@ func (r *destinationReader) rejectUnknown(known []string) {
 	}
 }
 
-// reject reports a mistake in the named option, which may be missing.
+// reject reports an error in the named option and disables the section. The option need not
+// be present.
 func (r *destinationReader) reject(name, format string, args ...any) {
 	r.rejectAt(cmp.Or(r.section.Child(name), r.section).Line, name, format, args...)
 }
@@ -199,8 +201,8 @@ func isHost(text string) bool {
 	return err == nil || hostName.MatchString(text)
 }
 
-// filter reads the conditions. location is the name that the section uses for that
-// option.
+// filter reads the options that select alerts. location is the name of the location option,
+// which differs between sections.
 func (r *destinationReader) filter(location string) AlertFilter {
 	f := AlertFilter{Level: r.number("level", 0, 0, 255), Group: r.text("group"), Location: r.text(location)}
 	if max(len(f.Group), len(f.Location)) > maxPatternBytes {
@@ -210,7 +212,7 @@ func (r *destinationReader) filter(location string) AlertFilter {
 	return f
 }
 
-// ruleIDs returns the numbers in all options with that name.
+// ruleIDs returns the rule ids in all options with the given name.
 func (r *destinationReader) ruleIDs(name string) (ids []int) {
 	for _, option := range r.section.Children {
 		if option.Name != name {
@@ -303,7 +305,8 @@ func (d *daemonReader) socketOutputs(global *ossecxml.Element, sockets []*ossecx
 			r.reject("", needsJSON)
 		}
 		if list := &d.config.Notifications.Sockets; r.accept(len(*list)) {
-			// wazuh-analysisd has the home as its root directory.
+			// Resolve the path relative to the home, even if it is absolute, because
+			// wazuh-analysisd runs in a chroot there.
 			*list = append(*list, SocketOutput{Name: name, Path: filepath.Join("/", location)[1:], Stream: mode == "tcp"})
 		}
 	}

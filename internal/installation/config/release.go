@@ -4,13 +4,13 @@ import (
 	"testudo/internal/installation/release"
 )
 
-// findRelease sets Config.Installed, and what depends on the home's release. It needs the
-// settings of testudo.yaml.
+// findRelease sets Config.Installed and the defaults that depend on the Wazuh release.
+// testudo.yaml must have been read first.
 func (c *Config) findRelease() {
 	c.Installed, _ = release.Installed(c.Home)
 	r := c.Installed
 	if r == (release.Release{}) {
-		choice, _ := release.Choose(c.Home, c.Testudo.Version) // an error is reported with the settings
+		choice, _ := release.Choose(c.Home, c.Testudo.Version) // ignore the error: an invalid version is reported when testudo.yaml is read
 		r = choice.Presented
 	}
 	if r.Compare(release.Baseline) > 0 {
@@ -21,6 +21,7 @@ func (c *Config) findRelease() {
 	c.Auth.HigherVersions = c.Installed.AllowsHigherVersions()
 }
 
-// HomeRelease returns the release whose ruleset, integrations and users the home has: that
-// of its installation, or else the one with which a node would start.
+// HomeRelease returns the Wazuh release to which the home's ruleset, integrations and users
+// belong. That is the installed release or, if Wazuh isn't installed, the release that a
+// starting node would present.
 func (c *Config) HomeRelease() *release.Current { return c.Analysis.Release }

@@ -20,7 +20,8 @@ func TestLoad_DisconnectionTimeFollowsTheRelease(t *testing.T) {
 	}
 }
 
-// A node that takes over an installation before 4.7 keeps admitting its newer agents.
+// In an installation older than Wazuh 4.7, allow_higher_versions defaults to yes, so that
+// agents newer than the manager can still connect.
 func TestLoad_HigherVersionsFollowTheRelease(t *testing.T) {
 	const refuse = "<agents><allow_higher_versions>no</allow_higher_versions></agents>"
 	for _, test := range []struct {

@@ -13,7 +13,7 @@ import (
 type Reports struct {
 	List     []Report
 	Mail     Mail      // the server and the sender; reports don't need <email_notification>
-	Unusable []Problem // why sections were left out
+	Unusable []Problem // the errors in the sections that were skipped
 }
 
 // Report is a daily summary of the alerts that meet all of its conditions.
@@ -25,7 +25,7 @@ type Report struct {
 	Level              int
 	RuleIDs            []int
 	Location           string // an OS_Match pattern
-	Group, SrcIP, User string // texts that the alert's value must contain
+	Group, SrcIP, User string // substrings that the alert's corresponding field must contain
 
 	// Related lists, for a field such as "srcip", the fields whose values are shown below
 	// each of its entries.

@@ -40,7 +40,8 @@ func FindProcesses(home string) Processes {
 		if parts == nil || !isAlive(parts[2]) {
 			continue
 		}
-		// A node writes the pid file of the cluster daemon first, and removes it last.
+		// The process is a Testudo node if the cluster daemon's pid file has the same pid.
+		// This is reliable, because a node writes that file first and removes it last.
 		if _, err := os.Lstat(filepath.Join(home, layout.RunDir, clusterDaemon+"-"+parts[2]+".pid")); err == nil {
 			p.node[parts[1]] = true
 		} else {
@@ -50,7 +51,8 @@ func FindProcesses(home string) Processes {
 	return p
 }
 
-// IsRunning reports whether Wazuh's daemon with this name runs. A node doesn't count.
+// IsRunning reports whether the named Wazuh daemon is running. It returns false if a
+// Testudo node holds the daemon's pid file.
 func (p Processes) IsRunning(daemon string) bool { return p.wazuh[daemon] }
 
 // isAlive reports whether a process exists and isn't a zombie.
@@ -60,7 +62,8 @@ func isAlive(pid string) bool {
 		return false
 	}
 	stat, _ := os.ReadFile("/proc/" + pid + "/stat") //nolint:gosec // pid is a number
-	// With hidepid, /proc lacks the processes of other accounts.
+	// Test for existence with signal 0, because a /proc that is mounted with hidepid hides
+	// other accounts' processes.
 	return !errors.Is(syscall.Kill(int(number), 0), syscall.ESRCH) && !bytes.Contains(stat, []byte(") Z "))
 }
 

@@ -32,20 +32,21 @@ const (
 	serviceCount
 )
 
-// Auto is the default of each service but the main ones: embedded, unless the daemon is
-// running or is expected to start; see findDaemons. APIService also needs api.yaml.
+// Auto is the default setting of all services except the main ones. The node then runs the
+// service itself, unless Wazuh's daemon is running or is expected to start; see
+// findDaemons. APIService also needs api.yaml.
 const Auto = "auto"
 
 // serviceRow describes one Service.
 type serviceRow struct {
-	key    string // in the section "services" of testudo.yaml
-	daemon string // of Wazuh, which does the same work
-	work   string // names the work at the start of a message
+	key    string // the service's key in the section "services" of testudo.yaml
+	daemon string // the Wazuh daemon that does the same work
+	work   string // describes the service at the start of a message
 
 	// The other fields are optional.
-	isMain          bool   // the values are Embedded (the default) and External, without Auto
-	network, socket string // a daemon that runs without a pid file answers here
-	doc             string // replaces the standard text in the reference of testudo.yaml
+	isMain          bool   // the setting is Embedded (the default) or External, never Auto
+	network, socket string // the daemon's socket, which reveals a daemon that has no pid file
+	doc             string // replaces the standard comment in the generated testudo.yaml
 }
 
 var serviceTable = [serviceCount]serviceRow{
@@ -135,8 +136,8 @@ func (c *Config) WithExternal(s Service) *Config {
 	return &changed
 }
 
-// ReloadOptions returns the options that load the files of c again. The main services that
-// are external in c stay so, unless testudo.yaml says otherwise.
+// ReloadOptions returns the options with which Load rereads the files of c. A main service
+// that is external in c stays external, unless testudo.yaml says otherwise.
 func (c *Config) ReloadOptions() LoadOptions {
 	return LoadOptions{Home: c.Home, ConfFile: c.ConfFile, External: slices.DeleteFunc(MainServices(), c.Runs), AsClusterd: c.asClusterd}
 }
@@ -152,9 +153,10 @@ func (c *Config) hasAPIConf() bool {
 	return err == nil
 }
 
-// findDaemons decides what Auto means for each service. An installed daemon is expected to
-// start if something is going to run wazuh-control: systemd, or an operator who leaves one
-// of the main services to Wazuh. A running node keeps the work that it has taken.
+// findDaemons decides for each service whether Auto means External. It does if the daemon
+// is running, or is installed and expected to start. Daemons are expected to start if
+// systemd runs wazuh-control, or if a main service is external, so that the operator must
+// run it. A service that a running node already provides isn't left to an expected daemon.
 func (c *Config) findDaemons(asClusterd bool, unit string) {
 	c.asClusterd = asClusterd
 	processes := FindProcesses(c.Home)

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// pidFileOf returns the pid file with which a daemon counts as running.
+// pidFileOf returns the path of a pid file that makes a daemon appear to be running.
 func pidFileOf(daemon string) string { return fmt.Sprintf("var/run/%s-%d.pid", daemon, os.Getpid()) }
 
 func TestRuns(t *testing.T) {
@@ -70,7 +70,7 @@ func TestUnattended(t *testing.T) {
 		{sections: `<wodle name="osquery"><disabled>yes</disabled></wodle><github><enabled>no</enabled></github>`},
 		{sections: "<office365><enabled>yes</enabled></office365>", want: "<office365> has no effect"},
 		{sections: "<database_output/>", want: "only wazuh-dbd acts on it"},
-		{sections: "<indexer><enabled>yes</enabled></indexer>"}, // Load has warned of it
+		{sections: "<indexer><enabled>yes</enabled></indexer>"}, // no warning here, because Load has already given one
 		{sections: "<syscheck><alert_new_files>no</alert_new_files></syscheck>"},
 		{sections: "<syscheck><directories>/etc</directories></syscheck>", want: "only wazuh-syscheckd acts on it"},
 		{sections: "<syscheck><directories>/etc</directories></syscheck><syscheck><disabled>yes</disabled></syscheck>"},

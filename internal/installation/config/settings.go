@@ -74,7 +74,7 @@ type AgentDBSettings struct {
 	MessageBytes ByteSize      // maximum size of a request
 	MessageTime  time.Duration // timeout for sending or receiving one message
 	QueryTime    time.Duration // timeout for executing one request
-	FileBytes    ByteSize      // size from which the database of one agent stops growing
+	FileBytes    ByteSize      // maximum size of one agent's database
 }
 
 // LocalSettings is the "local" section of testudo.yaml. It configures the socket that

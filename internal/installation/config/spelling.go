@@ -40,7 +40,7 @@ var (
 		port protocol queue_size rids_closing_time tls_certificate tls_client_ca tls_key`)
 )
 
-// listOptions may be given many times in one section.
+// listOptions are the options that may be repeated in one section.
 var listOptions = []string{"allowed-ips", "ca_store", "denied-ips", "email_to", "white_list"}
 
 // strayElements warns about root elements and sections that no daemon reads. If the

@@ -24,8 +24,7 @@ const (
 )
 
 // sectionDaemons maps each section of ossec.conf in Wazuh 4.4 to 4.14 to the daemon that
-// reads it. A section counts as unread unless the node does that daemon's work; see
-// Config.reads.
+// reads it. The node ignores a section unless it does that daemon's work; see Config.reads.
 var sectionDaemons = byWord(map[string]string{
 	clusterDaemon: "cluster global logging socket", databaseDaemon: "wdb", enrolmentDaemon: "auth", listenerDaemon: "remote",
 	analysisDaemon: "active-response alerts command labels rule_test ruleset", agentDaemon: "anti_tampering client client_buffer",
@@ -35,7 +34,8 @@ var sectionDaemons = byWord(map[string]string{
 		task-manager vulnerability-detection vulnerability-detector wodle`,
 })
 
-// byWord maps each word in the values of lists to its key.
+// byWord inverts a map whose values are space-separated lists: it maps each word to its
+// key.
 func byWord(lists map[string]string) map[string]string {
 	keys := map[string]string{}
 	for key, words := range lists {
@@ -66,11 +66,12 @@ type demand struct {
 	daemon     string
 	file       string
 	line       int
-	path, what string // the setting's path, and how a message names it
-	module     bool   // no service of a node does this work
+	path, what string // the setting's path, and its name in messages
+	module     bool   // only the daemon can do this work; the node has no such service
 }
 
-// demands records the work that ossec.conf asks of the node or of a daemon of Wazuh.
+// demands adds a demand for each setting in ossec.conf that needs a daemon, or the node in
+// its place.
 func (d *daemonReader) demands(global *ossecxml.Element, sections map[string][]*ossecxml.Element) {
 	add := func(daemon string, e *ossecxml.Element, module bool) {
 		what := "<" + e.Name + ">"
@@ -160,8 +161,8 @@ func (c *Config) Unattended(isRunning func(daemon string) bool) (problems []Prob
 	return problems
 }
 
-// needs reports whether there is anything to do for a service, and returns the first setting
-// that asks for it, if any.
+// needs reports whether a service has any work to do. asked is the first setting that
+// requires the service, if there is one.
 func (c *Config) needs(s Service) (asked demand, needed bool) {
 	if i := slices.IndexFunc(c.demands, func(m demand) bool { return m.daemon == s.Daemon() && !m.module }); i >= 0 {
 		return c.demands[i], true
@@ -169,7 +170,7 @@ func (c *Config) needs(s Service) (asked demand, needed bool) {
 	switch s {
 	case UpgradeService:
 		return asked, !c.noUpgrades
-	case APIService: // without the daemon, "external" is the way to turn the API off
+	case APIService: // needed only if Wazuh's API is installed; otherwise "external" just turns the API off
 		return asked, c.hasAPIConf() && c.IsInstalled(APIService)
 	}
 	return asked, s == AgentDBService || s == AnalysisService || s == MonitorService

@@ -13,12 +13,12 @@ import (
 // They are read only if the node runs UpgradeService.
 type Upgrades struct {
 	Enabled     bool
-	Repository  string // "" for Wazuh's
-	ChunkSize   int    // bytes of a package in one request to an agent
-	Parallel    int    // agents that get a package at the same time
+	Repository  string // source of the agent packages; "" means Wazuh's repository
+	ChunkSize   int    // number of package bytes in one request to an agent
+	Parallel    int    // maximum number of agents that receive a package at once
 	TaskTimeout time.Duration
 	KeepTasks   time.Duration
-	Unusable    []Problem // mistakes, any of which turns upgrades off
+	Unusable    []Problem // errors in the sections; any error turns upgrades off
 }
 
 func defaultUpgrades() Upgrades {
@@ -30,8 +30,9 @@ func defaultUpgrades() Upgrades {
 var upgradeOptions = strings.Fields(`ca_verification chunk_size enabled max_threads notification_wait_factor
 	notification_wait_max notification_wait_start wpk_repository`)
 
-// upgrades reads the two sections. A mistake turns upgrades off instead of being ignored,
-// so that no package comes from a repository that the operator didn't intend.
+// upgrades reads <agent-upgrade> and <task-manager>. An invalid option turns upgrades off
+// instead of being ignored, so that no package comes from a repository that the operator
+// didn't intend.
 func (d *daemonReader) upgrades(modules, managers []*ossecxml.Element) {
 	u := &d.config.Upgrades
 	reader := func(section *ossecxml.Element, known []string) *destinationReader {

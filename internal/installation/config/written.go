@@ -10,16 +10,17 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// The sections that listSections skips. The reader of each destination lists its own
-// section, if that is usable. Explain already has fields for the options of
-// explainedSections.
+// The sections that listSections skips, because Explain gets their options elsewhere: those
+// of destinationSections from destinationReader.accept, and those of explainedSections from
+// the tables of fields.
 var (
 	destinationSections = strings.Fields("agentless email_alerts integration localfile reports socket syslog_output")
 	explainedSections   = strings.Fields("agent-upgrade alerts auth cluster global labels logging rule_test ruleset task-manager wdb")
 )
 
-// listSections records the options in the node's other sections for Explain, and the lines
-// of the options that Explain lists without a field.
+// listSections records the unparsed options of each section that the node reads and that
+// Explain wouldn't otherwise show. It also records the line numbers of the options in
+// <agent-upgrade>, <global> and <task-manager>, some of which have no field.
 func (d *daemonReader) listSections(sections map[string][]*ossecxml.Element) {
 	for _, section := range slices.Concat(sections["agent-upgrade"], sections["global"], sections["task-manager"]) {
 		for _, option := range section.Children {
@@ -76,7 +77,8 @@ func redactURL(url string) string {
 	return url
 }
 
-// prefixedAPIFields returns the fields of api.yaml under the paths that Config.Source takes.
+// prefixedAPIFields returns the fields of api.yaml with the prefix "api." in their paths,
+// as Config.Source expects.
 func prefixedAPIFields() []field {
 	fields := apiFields()
 	for i := range fields {
@@ -85,8 +87,8 @@ func prefixedAPIFields() []field {
 	return fields
 }
 
-// explainAPI adds the settings of api.yaml. Those about uploads count even if the node
-// doesn't serve the API.
+// explainAPI adds the settings of api.yaml. If the node doesn't serve the API, it adds only
+// the upload restrictions, which still apply.
 func (c *Config) explainAPI(add func(path, value string)) {
 	api, commands := &c.API, &c.API.Upload.RemoteCommands
 	headers := func(h HeaderNames) string {

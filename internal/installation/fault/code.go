@@ -50,7 +50,7 @@ const (
 	RemoteText       Code = 3000 // a peer sent a plain-text "err" reply; its text is the extra message
 	BundleWrite      Code = 3001
 	PIDFile          Code = 3002
-	FileHandling     Code = 3003 // after 4.7.5
+	FileHandling     Code = 3003 // added after Wazuh 4.7.5
 	ClusterConfig    Code = 3004
 	ClusterJSON      Code = 3005
 	ReadConfig       Code = 3006
@@ -82,11 +82,11 @@ const (
 	ExtraValid       Code = 3038
 	ReceiveTimeout   Code = 3039
 	ReceiveFile      Code = 3040
-	PayloadTooLarge  Code = 3050 // after 4.7.5
-	TooManyDivided   Code = 3051 // after 4.7.5
-	BadFileParameter Code = 3052 // after 4.7.5
-	BundleTooLarge   Code = 3053 // after 4.7.5
-	InvalidNodeName  Code = 3060 // after 4.7.5
+	PayloadTooLarge  Code = 3050 // added after Wazuh 4.7.5
+	TooManyDivided   Code = 3051 // added after Wazuh 4.7.5
+	BadFileParameter Code = 3052 // added after Wazuh 4.7.5
+	BundleTooLarge   Code = 3053 // added after Wazuh 4.7.5
+	InvalidNodeName  Code = 3060 // added after Wazuh 4.7.5
 	Busy             Code = 3090 // too many concurrent requests; Wazuh doesn't have this code
 	NotSynchronised  Code = 3091 // a change hasn't reached a node; Wazuh doesn't have this code
 	MasterChanged    Code = 3092 // ledger.ErrDeposed: the outcome is unknown; Wazuh doesn't have this code

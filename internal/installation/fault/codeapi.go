@@ -5,7 +5,7 @@ package fault
 const (
 	PoolUnusable         Code = 900 // Wazuh's API can't start its child process
 	PoolBroken           Code = 901 // the child process of Wazuh's API died
-	MasterOnly           Code = 902 // the operation isn't offered by a worker's API; after 4.7.5
+	MasterOnly           Code = 902 // a worker's API doesn't offer the operation; added after Wazuh 4.7.5
 	FileUnreadable       Code = 1005
 	FileAbsent           Code = 1006 // the file is missing or access is denied
 	QueueUnreachable     Code = 1010 // a daemon's queue socket is unreachable
@@ -33,8 +33,8 @@ const (
 	ProtectedSection     Code = 1127
 	SectionOfOtherDaemon Code = 1128 // the requested configuration section doesn't belong to that daemon
 	HigherVersions       Code = 1129
-	PublicVirusTotal     Code = 1130 // after 4.7.5
-	VirusTotalCheck      Code = 1131 // after 4.7.5
+	PublicVirusTotal     Code = 1130 // added after Wazuh 4.7.5
+	VirusTotalCheck      Code = 1131 // added after Wazuh 4.7.5
 	BadStatus            Code = 1202
 	BadLevel             Code = 1203
 	BadRequirement       Code = 1205
@@ -43,7 +43,7 @@ const (
 	RuleFolderUnknown    Code = 1209
 	RuleFolderDefault    Code = 1210
 	RuleFolderAbsent     Code = 1211
-	RuleFileName         Code = 1212 // the name leads out of the directory of rules; after 4.7.5
+	RuleFileName         Code = 1212 // the path leads out of the rules directory; added after Wazuh 4.7.5
 	StatsParameters      Code = 1307
 	StatsAbsent          Code = 1308
 	StatsDamaged         Code = 1309
@@ -67,7 +67,7 @@ const (
 	DecoderFolderUnknown Code = 1505
 	DecoderFolderDefault Code = 1506
 	DecoderFolderAbsent  Code = 1507
-	DecoderFileName      Code = 1508 // the name leads out of the directory of decoders; after 4.7.5
+	DecoderFileName      Code = 1508 // the path leads out of the decoders directory; added after Wazuh 4.7.5
 
 	BadFindingStatus  Code = 1603 // the status of a rootcheck finding is unknown
 	CommandMissing    Code = 1650 // an active response has no command
@@ -120,11 +120,11 @@ const (
 	ValidationFailed Code = 1908 // the configuration has errors
 	NotUTF8          Code = 1911
 	EmptyUpload      Code = 1912
-	ReloadFailed     Code = 1914 // the analysis keeps its previous ruleset; after 4.7.5
+	ReloadFailed     Code = 1914 // the analysis keeps its previous ruleset; added after Wazuh 4.7.5
 
 	DatabaseQuery   Code = 2004
 	DatabaseNotJSON Code = 2006
-	UpdateService   Code = 2100 // after 4.7.5
+	UpdateService   Code = 2100 // added after Wazuh 4.7.5
 
 	EmptyUpdate Code = 4001
 	ContentType Code = 6002

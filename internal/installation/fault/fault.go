@@ -90,7 +90,7 @@ func (e *Error) Error() string {
 
 // Message returns the printed form without the number: `TEXT[: extra]`.
 func (e *Error) Message() string {
-	if extra, ok := e.Extra.(string); ok && e.Code == 0 { // the HTTP API refuses invalid requests without a number
+	if extra, ok := e.Extra.(string); ok && e.Code == 0 { // code 0 has no fixed text; the HTTP API uses it to refuse invalid requests
 		return extra
 	}
 	text := e.Code.Text()

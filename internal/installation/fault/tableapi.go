@@ -156,7 +156,7 @@ func define(c Code) (d definition, ok bool) {
 	}
 	d = definition{class: ClassInternal, text: "The upgrade of the agent was refused"}
 	if n := c - Upgrade; n >= 9 && n <= 13 {
-		d.class = ClassBadRequest // codes 9 to 13 blame the agent, not Wazuh's upgrade module
+		d.class = ClassBadRequest // the upgrade module's errors 9 to 13 are caused by the agent, so they aren't internal errors
 	}
 	return d, true
 }

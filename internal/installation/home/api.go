@@ -44,7 +44,7 @@ func apiHostFor(dir, bind string) string {
 	if addr, err := netip.ParseAddr(bind); bind != "" && (err != nil || !addr.IsUnspecified()) {
 		return bind
 	}
-	c, _ := config.Load(config.LoadOptions{Home: dir}) // on error the default, 0.0.0.0, is fine
+	c, _ := config.Load(config.LoadOptions{Home: dir}) // ignore errors: the address then defaults to 0.0.0.0
 	return c.Cluster.BindAddr
 }
 

@@ -26,7 +26,7 @@ func OpenKeys(root confine.Dir) (*os.File, fs.FileInfo, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	atomicfile.Hold(f) // a mounted file is overwritten in place
+	atomicfile.Hold(f) // take a shared lock: if client.keys is a mount point, it is overwritten in place
 	info, err := f.Stat()
 	if err == nil && info.Size() > MaxKeysSize {
 		err = ErrKeysTooLarge

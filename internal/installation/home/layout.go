@@ -82,8 +82,9 @@ type Directory struct {
 	Own  bool // true: owned by Account. false: owned by root, with Account's group
 }
 
-// IsWritten reports whether a node must be able to write to the directory. Wazuh's installer
-// leaves backup to root, so a node needs only the directories in it.
+// IsWritten reports whether a node needs write access to the directory. It is false for
+// "backup", which root owns in a Wazuh installation; a node writes only to its
+// subdirectories.
 func (d Directory) IsWritten() bool { return d.Own && d.Path != "backup" }
 
 // Directories returns the standard directories inside an installation directory,

@@ -36,8 +36,8 @@ func Locate(flag string) (dir, why string) {
 	return locate(flag, os.Getenv(Variable), executables(), usualPlaces().existing)
 }
 
-// LocateNew is Locate for a home that is about to be created. If the default home is one
-// that this user can't write, it returns the user's own.
+// LocateNew is like Locate, but for a home that is about to be created. If this user can't
+// write the default home, it returns a path in the user's data directory.
 func LocateNew(flag string) string {
 	dir, _ := locate(flag, os.Getenv(Variable), executables(), usualPlaces().writable)
 	return dir
@@ -87,7 +87,7 @@ func usualPlaces() places {
 // existing returns the default home. If there is none yet, it returns the path at which to
 // create it.
 func (p places) existing() string {
-	if p.user != "" && isOwnHome(p.user) { // under sudo, $HOME may be another user's
+	if p.user != "" && isOwnHome(p.user) { // check the owner, because under sudo $HOME may belong to another user
 		return p.user
 	}
 	system := p.system()

@@ -109,10 +109,9 @@ func ClearPIDs(dir string) (removed []int, err error) {
 	return removed, nil
 }
 
-// daemonsBut returns the daemons whose pid files may be removed after the node with
-// this pid has crashed. It returns the daemon of each service, except one that is really
-// running with this pid. That can happen after a reboot, when a Wazuh daemon gets the
-// pid that the node had.
+// daemonsBut returns the daemons whose pid files may be removed after the node with this
+// pid has crashed. These are the daemons of all services, except a daemon that is now
+// running under this pid. That can happen after a reboot, when pids are reused.
 func daemonsBut(pid int) (daemons []string) {
 	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // empty if there is no such process
 	for _, s := range config.Services() {

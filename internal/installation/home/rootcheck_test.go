@@ -16,7 +16,8 @@ func listLines(t *testing.T, name string) []string {
 	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return line == "" || line[0] == '#' })
 }
 
-// An agent silently skips a malformed line, or stops reading there.
+// Every line of the shipped lists must be well-formed, because an agent silently skips a
+// malformed line, or stops reading there.
 func TestRootcheckLists_HaveTheAgentsSyntax(t *testing.T) {
 	const policy = `^\[[^]]+\] \[(any|all)\] \[[^]]*\]$|^[frp]:[^;]+;$`
 	forms := []string{`^[^/ ]\S* ! [^ :]+ ::.+$`, `^\S+ ![^!]+![^!]+$`, policy, policy}

@@ -72,7 +72,7 @@ var starter embed.FS
 func (s Spec) complete() (full Spec, key string, err error) {
 	role := config.Role(s.Role)
 	if role == config.Worker && s.Master == "" && len(s.Masters) > 0 {
-		if address, err := config.MasterAddress(s.Masters[0].Address, 1); err == nil { // the port doesn't matter here
+		if address, err := config.MasterAddress(s.Masters[0].Address, 1); err == nil { // only the host is needed, so any default port will do
 			s.Master, _, _ = net.SplitHostPort(address)
 		}
 	}
@@ -180,7 +180,7 @@ func (s Spec) files() ([]starterFile, error) {
 		{layout.Settings, 0o660, false, settings},
 		{config.ConfPath, 0o660, false, conf},
 	}
-	if s.Role != "" { // in an existing installation the examples could hide its own rules
+	if s.Role != "" { // add the examples only to a new installation; in an existing one they could hide the operator's rules
 		files = slices.Insert(files, 0, starterFile{ExampleDecoders, 0o660, true, nil}, starterFile{ExampleRules, 0o660, true, nil})
 	}
 	for _, name := range RootcheckLists() {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// importBytes is the size at which Import starts another commit.
+// importBytes is the size at which Import commits a batch of records and starts the next.
 const importBytes = 1 << 20
 
 // IsImported reports whether Import has completed for a table. Until then the first
@@ -15,14 +15,15 @@ func IsImported(l Lease, table Table) bool {
 	return ok
 }
 
-// Reimport returns the change that makes IsImported false again. It is used in the backup
-// of a node that lacks some of the table's content files.
+// Reimport returns the change that makes IsImported false, so that the next master imports
+// the table again. A backup of the ledger uses it for a table whose content files are
+// incomplete on this node.
 func Reimport(table Table) Change {
 	return Delete(imported, string(table))
 }
 
-// Import makes records the content of a table, in as many commits as it takes. It also
-// deletes what an interrupted import has left.
+// Import replaces the content of a table with records, using several commits if necessary.
+// It also deletes the records left by an interrupted import.
 func Import(ctx context.Context, l Lease, table Table, records []Record) error {
 	wanted := make(map[string]bool, len(records))
 	changes := make([]Change, 0, len(records)+1)

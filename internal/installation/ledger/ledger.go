@@ -79,11 +79,12 @@ var (
 // use.
 type Lease interface {
 	// Commit applies all changes or none. It returns nil once a majority has them on disk,
-	// and Get and All show them. An empty commit confirms that this node was still the
-	// master after the call began, so a refusal based on its local state isn't stale.
+	// and Get and All show them. A commit without changes confirms that this node is still
+	// the master. Use it before refusing a request on the basis of local state, which could
+	// otherwise be stale.
 	//
-	// ctx can cancel a commit only before it is proposed. So every error except
-	// ErrDeposed means that nothing was committed.
+	// ctx can cancel a commit only before it is proposed. So every error except ErrDeposed
+	// means that nothing was committed.
 	Commit(ctx context.Context, changes ...Change) error
 	// Get returns a committed record.
 	Get(table Table, key string) (Record, bool)

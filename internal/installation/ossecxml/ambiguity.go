@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// optionDepth is the depth of an option, which is below a root and a section.
+// optionDepth is the nesting depth of an option in ossec.conf: root element, section,
+// option.
 const optionDepth = 3
 
 // CheckUnambiguous is like Parse, but also returns a *SyntaxError if Wazuh's C daemons
@@ -15,8 +16,8 @@ func CheckUnambiguous(r io.Reader, limits Limits) error {
 	return err
 }
 
-// ambiguity describes what the daemons read differently at the current position, or returns
-// "".
+// ambiguity describes the construct at the current position if Wazuh's C daemons would
+// parse it differently. Otherwise it returns "".
 func (p *parser) ambiguity() string {
 	rest := p.rest()
 	if rest[0] != '<' {
@@ -24,7 +25,7 @@ func (p *parser) ambiguity() string {
 			return ""
 		}
 		if text, _, _ := strings.Cut(rest, "<"); strings.TrimSpace(text) != "" {
-			return "text behind an element inside an option" // the daemons take it as the value
+			return "text behind an element inside an option" // Wazuh's daemons would use this text as the option's value
 		}
 		return ""
 	}
@@ -35,8 +36,8 @@ func (p *parser) ambiguity() string {
 	case isMarkup && escaped:
 		return "a backslash before a tag or comment"
 	case isComment:
-		// For the daemons, "!>" also ends a comment, and the dashes of "<!--" can double as
-		// those of "-->".
+		// Check whether Wazuh's daemons would end the comment earlier. They also end it at
+		// "!>", and can reuse the dashes of "<!--" as those of "-->".
 		comment, _, _ = strings.Cut(comment, "-->")
 		if strings.Contains(comment, "!>") || strings.HasPrefix(comment, ">") || strings.HasPrefix(comment, "->") {
 			return "a comment that ends before its '-->'"

@@ -14,9 +14,10 @@ var (
 	before480 = span{before: Release{4, 8, 0}}
 )
 
-// calls lists the features that only some releases have. A key is "FUNCTION",
-// "FUNCTION ARGUMENT" or "FUNCTION ARGUMENT=VALUE". It omits the functions that never leave
-// their node, and the arguments that have a trait of their own.
+// calls lists the features of the distributed API that only some releases have. A key is
+// "FUNCTION", "FUNCTION ARGUMENT" or "FUNCTION ARGUMENT=VALUE". The table omits functions
+// that are never sent to another node, and arguments that a method such as HasOldArguments
+// covers.
 var calls = map[string]span{
 	"wazuh.agent.get_agent_groups q":                     since460,
 	"wazuh.agent.get_agent_groups select":                since460,
@@ -105,7 +106,8 @@ func (r Release) HasRawGroupFiles() bool { return r.Since(4, 9, 0) }
 // ListsOutdatedInFull reports whether get_outdated_agents returns all fields by default.
 func (r Release) ListsOutdatedInFull() bool { return r.Since(4, 9, 0) }
 
-// MissingValue returns the text under which agents without a value for a field are counted.
+// MissingValue returns the placeholder that agent summaries show for a field without a
+// value.
 func (r Release) MissingValue() string {
 	if r.Since(4, 9, 0) {
 		return "N/A"

@@ -58,7 +58,7 @@ type Choice struct {
 	Source    Source
 	Installed Release // zero if the home has no Wazuh installation
 	Master    Release // the last master's release, if it differs from Presented; otherwise zero
-	Refused   bool    // that master refuses Presented
+	Refused   bool    // the last master refused a worker of release Presented
 
 	// Worker is the node's name if it may join a Wazuh master. Choose leaves it empty.
 	Worker string
@@ -94,7 +94,8 @@ func Choose(home, setting string) (Choice, error) {
 	case !hasRun(home) && c.Installed == (Release{}):
 		last.Created = time.Now().UTC().Truncate(time.Second)
 	case hasRun(home) && c.Presented.Compare(Baseline) < 0:
-		// An earlier Testudo presented Baseline here, so the agents may have that release.
+		// The home has no saved version, but an earlier Testudo presented Baseline here.
+		// Don't go below that, because the agents may already have that release.
 		last.Version = Baseline
 	}
 	c.followers, c.RefusedName, c.Created = last.Followers, last.RefusedName, last.Created
@@ -107,8 +108,8 @@ func Choose(home, setting string) (Choice, error) {
 	if by := last.RefusedBy; by != (Release{}) && by != c.Presented && (c.IsFixed() || !by.IsSupported()) {
 		c.Master, c.Refused = by, true
 	}
-	// If the Wazuh installation was upgraded meanwhile, its daemons need the new formats at
-	// once.
+	// Continue with the version of the last run, unless the Wazuh installation has been
+	// upgraded since: its daemons need the new formats at once.
 	upgraded := c.Installed != last.Installed && c.Source == FromInstallation && c.Installed.Compare(last.Version) > 0
 	unchanged := c.Source == FromNewHome && c.Presented == last.Version
 	if !c.IsFixed() && last.Version.IsSupported() && !upgraded && !unchanged {
@@ -146,9 +147,9 @@ func (c Choice) IsInitial() bool { return c.Source == FromDefault || c.Source ==
 // IsFixed reports whether the setting names the release.
 func (c Choice) IsFixed() bool { return c.Source == FromSetting }
 
-// Stored returns the release whose file formats the home uses. A Wazuh installation's
-// daemons need the formats of their own release, whatever the cluster runs. Only a fixed
-// version can select older ones.
+// Stored returns the release whose file formats the home uses. If Wazuh is installed, that
+// is the installed release, whatever the cluster runs, because its daemons need their own
+// formats. Only a fixed "version" setting can select an older release.
 func (c Choice) Stored() Release {
 	switch {
 	case c.Installed == (Release{}):
@@ -172,7 +173,7 @@ type saved struct {
 	Format    int      `json:"format"`
 	Version   Release  `json:"version,omitzero"`
 	Installed Release  `json:"installed,omitzero"`  // the installation's release at that time
-	RefusedBy Release  `json:"refused_by,omitzero"` // the release of a master that the node can't join
+	RefusedBy Release  `json:"refused_by,omitzero"` // the release of the master that refused this node
 	Followers []string `json:"followers,omitempty"`
 
 	RefusedName string    `json:"refused_name,omitempty"`

@@ -47,7 +47,7 @@ func NewChooser(cfg ChooserConfig) (*Chooser, error) {
 	c.announceLocked("")
 	c.choice.damage = nil
 	if last, err := load(cfg.Home, SavedPath); err == nil {
-		c.written, _ = json.Marshal(last) // it was just parsed
+		c.written, _ = json.Marshal(last) // can't fail: last was just parsed from JSON
 	}
 	c.saveLocked()
 	return c, nil
@@ -118,7 +118,7 @@ func (c *Chooser) ForgetMaster() {
 // restart.
 func (c *Chooser) Followers() []string { return slices.Clone(c.Choice().followers) }
 
-// SetFollowers saves the names of a master's workers that take their version from it.
+// SetFollowers saves the names of the workers that take their version from this master.
 func (c *Chooser) SetFollowers(sorted []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

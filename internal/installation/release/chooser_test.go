@@ -87,7 +87,7 @@ func TestChooser_FollowsTheInstallation(t *testing.T) {
 	h.logged("as the installed Wazuh 4.9.2 expects", 1)
 	h.install("4.14.7")
 	h.start(Auto, "4.14.7 4.14.7 installation").Learn(Release{4, 11, 2}, FromMaster)
-	h.start(Auto, "4.11.2 4.14.7 saved") // the installation's daemons still need their socket
+	h.start(Auto, "4.11.2 4.14.7 saved") // the stored release stays at 4.14.7, because the installed daemons need its socket
 	h.logged("level=WARN", 0)
 }
 
@@ -190,7 +190,7 @@ func TestCandidates(t *testing.T) {
 
 func TestChooser_NewHome(t *testing.T) {
 	h := newHome(t)
-	h.write(FirstPath, `{"format":1,"version":"4.13.1"}`) // as written by a Testudo that knew no later release
+	h.write(FirstPath, `{"format":1,"version":"4.13.1"}`) // simulate an older Testudo, whose newest known release was 4.13.1
 	h.start(Auto, "4.13.1 4.13.1 init")
 	h.start(Auto, "4.13.1 4.13.1 init").Learn(Baseline, FromMaster)
 	h.start(Auto, "4.7.5 4.7.5 saved")

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// A waiter that misses the change hangs; with -race the test also finds unguarded access.
+// Set must wake every goroutine that waits on Changed. A missed wake-up makes the test
+// hang, and -race detects unguarded access.
 func TestCurrent_WakesEveryWaiter(_ *testing.T) {
 	for range 200 {
 		c := NewCurrent(Baseline)

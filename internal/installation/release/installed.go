@@ -32,7 +32,7 @@ func Installed(home string) (r Release, ok bool) {
 		if err != nil {
 			continue
 		}
-		text, _ := io.ReadAll(io.LimitReader(file, versionBytes)) // a part may be enough
+		text, _ := io.ReadAll(io.LimitReader(file, versionBytes)) // ignore the error: the part that was read may contain the version
 		_ = file.Close()
 		if found := f.line.FindSubmatch(text); found != nil {
 			if r, err := Parse(string(found[1])); err == nil {

@@ -2,8 +2,8 @@ package release
 
 import "slices"
 
-// lastPatch holds the last patch number of each minor release, from [Oldest] up to but
-// excluding that of [Newest].
+// lastPatch holds the last patch number of each minor release. It starts with the minor
+// release of [Oldest], and ends just before that of [Newest].
 var lastPatch = []int{5, 4, 0, 5, 2, 2, 4, 2, 0, 1}
 
 // futurePatches is the number of patch releases after [Newest] that Candidates includes.

@@ -39,7 +39,8 @@ func (r Release) HasRulesetReload() bool { return r.Since(4, 13, 0) }
 // RefusesDottedNames reports whether a master refuses workers with a dot in their name.
 func (r Release) RefusesDottedNames() bool { return r.Since(4, 14, 6) }
 
-// LimitsMessages reports whether a node refuses messages and long strings above 256 MiB.
+// LimitsMessages reports whether a node refuses messages and chunked payloads above 256
+// MiB.
 func (r Release) LimitsMessages() bool { return r.Since(4, 14, 5) }
 
 // LimitsInflation reports whether a node refuses a bundle that exceeds max_zip_size after
@@ -49,8 +50,9 @@ func (r Release) LimitsInflation() bool { return r.Since(4, 14, 7) }
 // CapitalisesSCA reports whether the API's messages have "SCA" in place of "sca".
 func (r Release) CapitalisesSCA() bool { return r.Since(4, 9, 0) }
 
-// HasNamesWithGroups reports whether an agent's name travels with its groups. Without the
-// name, a worker's wazuh-db deletes the agent's groups and stores no new ones.
+// HasNamesWithGroups reports whether the master must send an agent's name along with its
+// groups. Without the name, a worker's wazuh-db deletes the agent's groups and stores no
+// new ones.
 func (r Release) HasNamesWithGroups() bool { return r.Since(4, 13, 0) }
 
 // HasAgentsContext reports whether wazuh-db knows "get-all-agents context".
@@ -77,6 +79,6 @@ func (r Release) ListsInStatistics(verb string) bool {
 	return true
 }
 
-// FailsOnEarlyResult reports whether a master logs an error if a worker reports its first
-// full sync of groups at once.
+// FailsOnEarlyResult reports whether a master logs an error when a worker sends the result
+// of its first full group sync too quickly.
 func (r Release) FailsOnEarlyResult() bool { return r.Since(4, 8, 0) }

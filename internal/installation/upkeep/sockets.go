@@ -24,7 +24,7 @@ type Socket struct {
 	unixsock.Named
 	Daemon  string // the Wazuh 4.7.5 daemon that normally serves this socket
 	Service string // the setting that can make it external, such as "services.agentdb", or ""
-	Yields  bool   // leave the socket to a process that takes it, whatever Config.StepAside says
+	Yields  bool   // don't reclaim the socket from another process, even if Config.StepAside is false
 }
 
 // TakenError reports that another process has taken a socket, or has begun to do the work
