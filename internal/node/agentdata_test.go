@@ -69,7 +69,7 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 		s.storeHotfix(w, id+1)
 	}
 
-	// Agent 1 is removed properly.
+	// Remove agent 1 the regular way, through the enrolment socket.
 	if answer := callAuthSocket(t, m.cfg, `{"function":"remove","arguments":{"id":"001"}}`); !strings.Contains(answer, `"error":0`) {
 		t.Fatal(answer)
 	}
@@ -95,7 +95,7 @@ func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
 	m, _ := s.start(s.home("m", config.Master))
 	s.must(m.db.rows.Insert(t.Context(), newcomer(7)))
 	s.storeHotfix(m, 7)
-	s.must(m.db.store.DeleteAgent(t.Context(), 7)) // leaves the file
+	s.must(m.db.store.DeleteAgent(t.Context(), 7)) // deletes the row, but leaves the agent's database file
 	s.must(m.db.rows.Insert(t.Context(), newcomer(7)))
 	if answer, err := m.db.queries.Query(t.Context(), "agent 007 sql select * from sys_hotfixes"); answer != "ok []" {
 		t.Errorf("%q, %v", answer, err)
@@ -121,10 +121,10 @@ func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
 		}
 	}
 
-	// Agent 2 sends data as soon as it has a key.
+	// Give agent 2 a key, and send its data at once, without waiting for its row.
 	s.editKeys(m.cfg, 1, key.Line()+"\n002 new any "+strings.Repeat("f", 64)+"\n")
 	post("002", "KB1")
-	// A restore takes the row away, but not the key.
+	// Simulate a restored backup: the agent's row is gone, but its key remains.
 	s.must(m.db.store.DeleteAgent(t.Context(), 2))
 	want("agent 002 sca query 1", "ok not found")
 	s.must(m.db.store.DeleteAgent(t.Context(), 2))
@@ -133,7 +133,8 @@ func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
 	s.must(err)
 	want("agent 002 sql select hotfix from sys_hotfixes", `ok [{"hotfix":"KB1"}]`)
 
-	// A removed agent's last messages are counted, and create neither a row nor a file.
+	// Messages that arrive after an agent's removal are dropped and counted in a metric.
+	// They must not recreate its row or its database file.
 	callAuthSocket(t, m.cfg, `{"function":"remove","arguments":{"id":"002"}}`)
 	s.awaitDatabases(m, "")
 	post("002", "KB2")

@@ -96,7 +96,7 @@ func (s *analysis) ready() bool { return s.analyser == nil || s.analyser.Running
 type analysisReloads struct {
 	*base
 	latest atomic.Pointer[config.Config] // the last valid result of read; nil before the first
-	logged []config.Problem              // the last result of warnOfUnused
+	logged []config.Problem              // the problems that warnOfUnused found last time, so that they aren't logged again
 }
 
 // read rereads the configuration files and returns the settings of the analysis.

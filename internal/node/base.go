@@ -27,8 +27,8 @@ type base struct {
 	budget   *descriptors.Budget
 	releases releases
 
-	isMaster atomic.Bool    // the role that the node has, or is building
-	tag      logging.TagVar // of log; follows the role
+	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
+	tag      logging.TagVar // the tag in the lines of log; setMaster updates it
 }
 
 func newBase(o Options) *base {
@@ -43,8 +43,8 @@ func newBase(o Options) *base {
 	return b
 }
 
-// adopt replaces the plan with one that is derived from it, and warns of each further service
-// that the node leaves to another process.
+// adopt replaces b.plan with plan, which must be derived from it. It logs a warning for
+// each additional service that plan leaves to another process.
 func (b *base) adopt(plan services.Plan) {
 	for _, left := range plan.Left()[len(b.plan.Left()):] {
 		left.Warn(b.log, b.health)
@@ -55,7 +55,7 @@ func (b *base) adopt(plan services.Plan) {
 // path returns the full path of a file in the home.
 func (b *base) path(name string) string { return filepath.Join(b.cfg.Home, name) }
 
-// setMaster tells the services how to behave in the node's next role, and tags the log.
+// setMaster records whether the node's next role is the master, and updates the log's tag.
 func (b *base) setMaster(master bool) {
 	b.isMaster.Store(master)
 	if master {
@@ -95,8 +95,9 @@ func (b *base) proxyGate(port string) *proxy.Gate {
 	return &proxy.Gate{Port: port, Trusted: b.cfg.Testudo.TrustedProxies, Metrics: b.metrics, Log: b.log}
 }
 
-// warnOfUnusable raises a condition that names the first of the sections of ossec.conf which
-// a service can't use, if there is one. effect says what the operator loses.
+// warnOfUnusable raises a health condition if a service had to skip invalid sections of
+// ossec.conf. The message starts with effect, which describes the consequence, and quotes
+// the first error.
 func (b *base) warnOfUnusable(condition, effect string, unusable []config.Problem) {
 	if len(unusable) > 0 {
 		b.health.Raise(condition, status.Warning, effect+": "+unusable[0].String(), "Correct ossec.conf and restart the node.")

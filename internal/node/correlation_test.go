@@ -72,7 +72,8 @@ func TestCorrelation_OverFourNodes(t *testing.T) {
 	check.Eventually(t, "a worker has counted its events", func() bool { return metricValues(nodes[1])[`correlation_sightings_total{result="sent"}`] == "2" })
 }
 
-// A worker that becomes the master counts the events that it couldn't send.
+// When a worker becomes the master, the events that it couldn't send to the old master
+// still count towards frequency rules.
 func TestCorrelation_UnsentEventsCountAfterATakeover(t *testing.T) {
 	t.Parallel()
 	s := site{T: t, port: freeport.New(t)}

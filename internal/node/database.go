@@ -32,18 +32,20 @@ import (
 // taskDatabase holds the tasks of agents' upgrades.
 const taskDatabase = "queue/tasks/tasks.db"
 
-// database is the agent database as the other services see it. newDatabase fills it with the
-// node's own database or with a client of an external wazuh-db, so that they needn't ask which.
+// database is the agent database as the other services see it. newDatabase backs it with
+// either the embedded database or a client of an external wazuh-db, so other services work
+// the same with both.
 type database struct {
 	service
 	queries requester
 	agents  connectedAgents
 	rows    registrar.Agents // for enrolment
 	nodeOf  eachNode
-	read    agentapi.Config       // the database's fields of the API's functions that read
-	change  agentapi.ChangeConfig // the database's fields of the API's functions that write
+	read    agentapi.Config       // the database-related configuration of the API functions that read
+	change  agentapi.ChangeConfig // the database-related configuration of the API functions that write
 
-	// The ends of agent-info and agent-groups. The sources of an embedded database also signal changes.
+	// The sources and sinks of the agent-info and agent-groups exchanges. With an embedded
+	// database, the sources also signal changes.
 	infoSource  agentinfo.Source
 	infoSink    agentinfo.Sink
 	groupSource agentgroups.Source
@@ -51,10 +53,12 @@ type database struct {
 
 	// ready reports whether the database matches client.keys and etc/shared.
 	ready func() bool
-	// lead and follow change the database over to the master's role and to a worker's; see takeOver.
+	// lead switches the database to the master role (see takeOver), and follow to the
+	// worker role.
 	lead   func(ctx context.Context, lease ledger.Lease, keysReplicated bool) error
 	follow func()
-	// activeAgents returns counts that answer from memory. It may add a task to a master's role.
+	// activeAgents returns a provider of active-agent counts that answers from memory. With
+	// an external database, it adds a task to the master's role to refresh the counts.
 	activeAgents func(*role) nodeinfo.Agents
 
 	// The remaining fields are zero if the database is external. Wazuh's daemons then do the
@@ -85,7 +89,7 @@ type eachNode func(ctx context.Context, ids []agent.ID, f func(id agent.ID, node
 // NodesOf implements dapi.Agents.
 func (each eachNode) NodesOf(ctx context.Context, ids []agent.ID) (list []dapi.AgentNode, err error) {
 	if ids != nil {
-		if len(ids) == 0 { // sorting would turn it into nil, which means all agents
+		if len(ids) == 0 { // return early: sorting would turn an empty list into nil, which means all agents
 			return nil, nil
 		}
 		ids = slices.Compact(slices.Sorted(slices.Values(ids)))
@@ -144,7 +148,8 @@ func (db *database) useEmbedded(b *base) {
 	db.show(snapshotOf("agent_data", db.inventory.Status))
 }
 
-// open opens the embedded database, the agents' own databases, and the files that they follow.
+// open opens the embedded database and the agents' own databases, and sets up the watcher
+// for client.keys and etc/shared.
 func (db *database) open(ctx context.Context, b *base) (err error) {
 	cfg, set := b.cfg, b.cfg.Testudo.AgentDB
 	db.store, err = agentdb.Open(ctx, agentdb.Options{
@@ -228,8 +233,9 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 	}).Run)
 }
 
-// takeOver makes the embedded database the master's. If client.keys has come from the ledger,
-// it first updates the rows of agents and groups, because the memberships need them.
+// takeOver switches the embedded database to the master role. If client.keys was restored
+// from the ledger, it first updates the rows of agents and groups, because the group
+// memberships in the ledger refer to those rows.
 func (db *database) takeOver(ctx context.Context, lease ledger.Lease, keysReplicated bool) error {
 	if keysReplicated {
 		db.store.Follow() // drops the lease if this node also had the previous term

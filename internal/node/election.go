@@ -50,7 +50,8 @@ func specOf(r failover.Role) roleSpec {
 // view returns the election as this node sees it, or nil unless the node is master-eligible.
 func (e *election) view() *why.Election { return e.controller.Report().Election() }
 
-// viewOrNil is view for /readyz, which leaves out a nil interface but not a nil pointer.
+// viewOrNil is like view, but returns an untyped nil if there is no election. /readyz omits
+// only a nil interface, not one that holds a nil pointer.
 func (e *election) viewOrNil() any {
 	if view := e.view(); view != nil {
 		return view
@@ -58,7 +59,8 @@ func (e *election) viewOrNil() any {
 	return nil
 }
 
-// knownEligible returns the master-eligible nodes that this node follows as a worker.
+// knownEligible returns the names of the master-eligible nodes that this node knows of,
+// without witnesses.
 func (e *election) knownEligible() (names []string) {
 	for _, m := range e.controller.Report().Masters {
 		if !m.Witness {
@@ -78,8 +80,9 @@ func (e *election) standbyOf() (master string, ok bool) {
 	return s.Master, s.State != replica.StateRemoved
 }
 
-// isStranded reports whether e is the view of a node that has been without a master for
-// strandedAfter. Its home has the files of an earlier master, and it can't get newer ones.
+// isStranded reports whether the node has been without a master for strandedAfter,
+// according to e. Such a node can't get newer files, so it serves agents with the files
+// that it has.
 func isStranded(e *why.Election) bool {
 	return e != nil && len(e.Eligible) > 0 && !e.ChangesPossible && time.Since(e.Since) >= strandedAfter
 }

@@ -28,8 +28,8 @@ func TestIsStranded(t *testing.T) {
 	}
 }
 
-// b has replaced a. The list of expected nodes repeats a, as an absent worker and as a
-// master-eligible node.
+// Each node is listed once. Here b has replaced a as the master, so a is expected twice: as
+// an absent worker and as a master-eligible node.
 func TestListAlertNodes(t *testing.T) {
 	var c member.Member
 	c.Name, c.Testudo = "c", true

@@ -84,8 +84,9 @@ func TestEnrolRows(t *testing.T) {
 	}
 }
 
-// The key store commits a new agent's groups. Writing the rows needs no further commit,
-// and deleting a replaced agent's row leaves its successor's groups in the ledger.
+// On an elected master, writing an agent's rows must not commit to the ledger, because the
+// key store has already committed the groups. Deleting a replaced agent's row must not
+// remove the groups of the agent that replaces it.
 func TestEnrolRows_OnAnElectedMaster(t *testing.T) {
 	t.Parallel()
 	ln, port := listenOnFreePort(t)

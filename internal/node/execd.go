@@ -110,8 +110,9 @@ func RunExecd(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 	listen := func() {
 		socket, err = unixsock.ListenDatagrams(filepath.Join(cfg.Home, layout.ExecSocket), 0o660, -1, -1)
 	}
-	// The node's account can put links into the socket's directory, so root must not
-	// change owners or modes there.
+	// As root, create the socket with the rights of the node's account. That account can
+	// plant symbolic links in the socket's directory, so a chown or chmod by root would be
+	// unsafe.
 	if uid, gid, ok := home.Identity(); !ok || !c.AsRoot {
 		listen()
 	} else if failure := home.RunAs(uid, gid, listen); failure != nil {

@@ -31,8 +31,8 @@ type apiFunctions struct {
 	alerts   *alertapi.Store // this node's alerts, which the pages of all nodes search
 	executor dapi.Fallback   // runs the functions that the node lacks; nil unless one is configured
 
-	// Every node has a survey, because a node without the HTTP API is asked too. This one takes
-	// the samples; each role has its own view of them.
+	// survey samples this node's state for the operators' page. A node without the HTTP API
+	// needs it too, because other nodes query it. surveyOf adapts it to a role.
 	survey       *survey.Service
 	surveyConfig survey.Config
 }
@@ -131,13 +131,14 @@ func (s *apiFunctions) requestsConfig(b *base) dapi.Config {
 func readiness(b *base) dapi.Readiness {
 	daemons := managerapi.Daemons{Dir: b.cfg.Home, Embedded: b.plan.Daemons(), StandIns: b.plan.StandIns()}
 	embedded := b.plan.Daemons()
-	if b.cfg.Runs(config.UpgradeService) { // the API needs wazuh-modulesd for nothing else
+	if b.cfg.Runs(config.UpgradeService) { // Wazuh's API needs wazuh-modulesd only for upgrades, so treat that daemon as embedded
 		embedded = append(embedded, home.ModulesDaemon)
 	}
 	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: embedded, Release: b.releases.presented}
 }
 
-// surveyOf returns a role's view of the survey. Either master or worker is nil.
+// surveyOf returns the survey service, configured for role r. Exactly one of master and
+// worker must be set.
 func (s *apiFunctions) surveyOf(r *role, master *survey.MasterConfig, worker *survey.WorkerConfig) *survey.Service {
 	cfg := s.surveyConfig
 	cfg.Master, cfg.Worker, cfg.Health = master, worker, r.clusterHealth

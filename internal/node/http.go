@@ -24,11 +24,12 @@ type auditLog struct {
 	trail *audit.Log // nil if the node doesn't serve the API
 }
 
-// newAuditLog opens the audit log. Nothing about the API keeps the node from starting.
+// newAuditLog opens the audit log. It returns no error, because a problem with the API must
+// not keep the node from starting.
 func newAuditLog(b *base) *auditLog {
 	s := &auditLog{service: service{stage: stageHTTP}}
 	if !b.plan.Embeds(config.APIService) {
-		if b.plan.Of(config.APIService).Mode == services.Off { // the caller has logged the error with the other problems
+		if b.plan.Of(config.APIService).Mode == services.Off { // api.yaml is invalid; only raise the condition, because the caller of New has logged the error
 			b.health.Raise(httpapi.Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", b.cfg.APIError),
 				"Correct the file, check it with 'testudo node -t', and restart the node.")
 		}
@@ -64,7 +65,7 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 		return s
 	}
 	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
-	dir, _ := filepath.Abs(cfg.Home) // it fails only if the home can't be opened either
+	dir, _ := filepath.Abs(cfg.Home) // ignore the error: Abs fails only if the home can't be opened either
 	operations := operation.New(operation.Config{
 		Calls: calls, Tokens: tokens, Audit: audit.trail, Log: b.log, Node: name, Home: dir, Cluster: !b.isAlone(),
 		Nodes: roles.nodeNames, TestudoMaster: roles.masterIsTestudo, IsMaster: b.isMaster.Load,

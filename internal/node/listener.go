@@ -38,7 +38,8 @@ type agentListener struct {
 }
 
 // newListener opens the agents' port and the sockets through which local programs reach
-// agents. The listener's status includes the ports that syslog returns.
+// agents. The function syslog returns the syslog ports, which the listener's status also
+// shows.
 func newListener(b *base, db *database, events events, tooNew *versionRefusals, roles *roleSwitch, syslog func() []*syslogport.Port) (*agentListener, error) {
 	s := &agentListener{service: service{stage: stageListener}}
 	if b.plan.Of(config.ListenerService).Mode == services.External {
@@ -106,7 +107,8 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	if keys != nil {
 		s.run("requests for keys", keys.Run)
 	}
-	// The port is last, so that agents are disconnected before the tasks that serve them stop.
+	// Add the port's task last, so that it stops first: agents are then disconnected before
+	// the tasks that serve them stop.
 	s.run("agents' port", func(ctx context.Context) error { return s.listener.Run(ctx, handler, events) })
 	return nil
 }
@@ -163,7 +165,8 @@ func newVersionRefusals(b *base) *versionRefusals {
 	return &versionRefusals{record: &versionrefusal.Refusals{Release: b.releases.presented, Health: b.health, Log: b.log.With(logging.Task("Agents"))}}
 }
 
-// usedBy returns the record. The first service that uses it gets its task.
+// usedBy returns the shared record of refusals. The first call also adds the record's
+// background task to s.
 func (v *versionRefusals) usedBy(s *service) *versionrefusal.Refusals {
 	if !v.hasTask {
 		v.hasTask = true

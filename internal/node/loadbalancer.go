@@ -25,13 +25,14 @@ func (s *roleRunner) masterHAProxy(r *role) {
 	r.group.Add("HAProxy", r.master.haproxy.Run)
 }
 
-// balanced returns the cluster as the load balancer's helper sees it.
+// balanced returns the cluster's nodes and API in the form that package haproxy needs.
 func (s *roleRunner) balanced(r *role) haproxy.APICluster {
 	return haproxy.APICluster{Calls: r.requests, List: func() []haproxy.Node { return s.balancedNodes(r.master) }}
 }
 
-// balancedNodes gives a master-eligible node the same address in either role, so that an
-// election causes no reload of HAProxy.
+// balancedNodes returns the nodes to which HAProxy should send agents. A master-eligible
+// node gets its election address, whatever its role, so that a change of master causes no
+// reload of HAProxy.
 func (s *roleRunner) balancedNodes(m *masterRole) (nodes []haproxy.Node) {
 	if cluster := &s.cfg.Cluster; cluster.HAProxy.AgentPort != 0 {
 		nodes = append(nodes, haproxy.Node{Name: cluster.NodeName, Address: s.masterHost()})

@@ -15,7 +15,7 @@ func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
 	ln, port := listenOnFreePort(t)
 	ln.Close()
 	s := site{t, port, check.NewLog()}
-	incomplete := config.DefaultHAProxy() // without an address, so that nothing is dialled
+	incomplete := config.DefaultHAProxy() // has no address, so the helper never connects
 	incomplete.AgentPort = 1514
 	masterConfig, workerConfig := s.home("m", config.Master), s.home("w", config.Worker)
 	masterConfig.Cluster.HAProxy, workerConfig.Cluster.HAProxy = incomplete, incomplete

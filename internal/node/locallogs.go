@@ -22,7 +22,7 @@ func newLocalLogs(b *base, to *analysis) *service {
 		Home: b.home, Files: &b.cfg.LocalFiles, Submit: to.events.Submit,
 		UID: b.uid, GID: b.gid, Log: b.log.With(logging.Task("Local logs")), Health: b.health, Metrics: b.metrics,
 	}
-	if to.analyser != nil { // the socket of an external analysis keeps its events when this process dies
+	if to.analyser != nil { // an external analysis needs no Flush: events written to its socket survive a crash of this process
 		options.Flush = to.analyser.Flush
 	}
 	hasLogs := len(b.cfg.LocalFiles.List) > 0

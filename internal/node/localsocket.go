@@ -44,8 +44,8 @@ func newLocalSocket(b *base, election *election, functions *apiFunctions, roles 
 	return s, nil
 }
 
-// serveAsExecd serves the socket at which Wazuh's API asks wazuh-execd, if the home has that
-// API and the node stands in for the daemon.
+// serveAsExecd serves wazuh-execd's socket, which Wazuh's API queries. It does so only if
+// that API is installed and the node stands in for the daemon.
 func (s *localSocket) serveAsExecd(b *base, manager *managerapi.API) {
 	socket, err := manager.ListenAsExecutor(b.uid, b.gid)
 	if err != nil && !errors.Is(err, unixsock.ErrInUse) {
@@ -60,8 +60,9 @@ func (s *localSocket) serveAsExecd(b *base, manager *managerapi.API) {
 	s.run("socket of wazuh-execd", func(ctx context.Context) error { return server.Serve(ctx, socket, manager.AnswerAsExecutor) })
 }
 
-// localCommands returns the commands of the local socket while r is the latest role. The
-// role decides which commands exist. A request goes to the role that serves when it runs.
+// localCommands returns the commands of the local socket for role r. r decides only which
+// commands exist; each request is handled by the role that is current when the request
+// runs.
 func (s *roleSwitch) localCommands(r *role) localsock.Commands {
 	c := localsock.Commands{
 		Config: r.clusterSection,

@@ -32,7 +32,7 @@ import (
 type masterRole struct {
 	spool     *bundle.Spool
 	files     *integrity.Master
-	settle    func(context.Context, ...string) error // waits for the ledger; nil without an election
+	settle    func(context.Context, ...string) error // waits until changed files are committed to the ledger; nil without an election
 	builder   *groups.Builder                        // nil unless this node writes merged.mg
 	keys      *keystore.Store                        // nil without embedded enrolment or an election
 	registrar *registrar.Master                      // nil if enrolment is external
@@ -64,12 +64,14 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	return s.masterCluster(ctx, r, spec.lease, slices.Concat(agents, []member.Exchange{r.master.files, s.election.controller.Announcer()}, api, s.sightings.masterEnd()))
 }
 
-// takeOver opens the master's stores. With a lease, each adopts the ledger, which is why
-// the order matters: the rows of agents and groups follow the files and keys, and
-// memberships need those rows. Nothing is served before the last step has succeeded.
+// takeOver opens the master's stores. On an elected master, each store first brings its
+// files in line with the ledger. The order matters: the rows of agents and groups are
+// derived from the files and keys, and memberships refer to those rows. The master serves
+// nothing until all steps have succeeded.
 func (s *roleRunner) takeOver(ctx context.Context, r *role, spec roleSpec) error {
 	lease := spec.lease
-	// Until the keys are imported, client.keys may be damaged by accident like any file.
+	// Trust client.keys only if it comes from the ledger. Before the first import it is an
+	// ordinary file, which may have been damaged by accident.
 	replicated := lease != nil && ledger.IsImported(lease, ledger.Keys)
 	if err := s.masterFiles(ctx, r, spec); err != nil {
 		return err
@@ -151,7 +153,8 @@ func (s *roleRunner) agentConfCheck() func([]byte) error {
 	return filecheck.AgentConf
 }
 
-// removeGroupRemnants keeps deleted groups from coming back with a new master.
+// removeGroupRemnants removes the leftover directories of groups that the ledger no longer
+// has. A new master would otherwise recreate those groups.
 func (s *roleRunner) removeGroupRemnants(lease ledger.Lease) {
 	if !ledger.IsImported(lease, ledger.Groups) {
 		return
@@ -258,8 +261,9 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 		}
 	}
 	r.group.Add("integrity", m.files.Run)
-	// Calls end after the sessions, so that none waits for a dead worker, and before the
-	// stores, so that none writes to a stopped one.
+	// Tasks stop in reverse order. Wait for running calls after the workers' sessions have
+	// closed, so that no call waits for a dead worker, but before the stores stop, so that
+	// no call writes to a stopped store.
 	r.group.Add("calls", func(ctx context.Context) error {
 		<-ctx.Done()
 		s.roles.withdraw(r)

@@ -62,8 +62,8 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, reasons}, nil
 }
 
-// masterHost returns the address under which the master lists itself. For an elected
-// master, the one in ossec.conf may be another node's.
+// masterHost returns the master's own address for lists of nodes. An elected master can't
+// rely on the address in ossec.conf, which may be another node's.
 func (s *roleRunner) masterHost() string {
 	if election := s.election.controller.Report().Replica; election != nil && election.Master == election.Name {
 		if host, _, err := net.SplitHostPort(election.MasterAddress); err == nil {
@@ -73,8 +73,8 @@ func (s *roleRunner) masterHost() string {
 	return s.cfg.Cluster.MasterAddress()
 }
 
-// masterDaemons builds the master's end of sendsync, with the daemons that this node
-// replaces and that workers may ask.
+// masterDaemons builds the master's end of sendsync. It registers a handler for each daemon
+// that this node replaces and to which workers send requests.
 func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
 	m, set := r.master, s.cfg.Testudo
 	c := sendsync.MasterConfig{

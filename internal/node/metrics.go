@@ -67,7 +67,7 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	s.run("survey", functions.survey.Run)
 	s.show(snapshotOf("descriptors", b.budget.Status))
 	s.show(snapshotOf("conditions", b.health.All))
-	address := b.cfg.Testudo.Metrics.Address // package config has warned if it isn't a loopback address
+	address := b.cfg.Testudo.Metrics.Address // no need to check for a loopback address: package config warns about others
 	if address == "" {
 		return s
 	}
@@ -79,7 +79,7 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 		b.log.Error("Metrics are not served: " + err.Error())
 		return s
 	}
-	s.stage = stageFiles // Serve closes the port; this is for a node that never runs
+	s.stage = stageFiles // Serve normally closes the port; the closer below covers a node that never runs
 	s.onClose(quietly(listener))
 	s.run("metrics", func(ctx context.Context) error { return server.Serve(ctx, listener) })
 	return s

@@ -50,7 +50,8 @@ type Options struct {
 	// its warnings. It must end the context of Run, and build a new node afterwards. If
 	// it is nil, the node logs such a request as an error.
 	Restart func(*config.Config, []config.Problem)
-	// PasswordCost lets tests use password.Cheap. No setting or flag may lead here.
+	// PasswordCost lets tests use password.Cheap. It must never be exposed as a setting or
+	// flag.
 	PasswordCost password.Cost
 
 	// Downloads fetches packages for agents; nil means http.DefaultTransport.
@@ -127,7 +128,7 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 }
 
 // buildCluster builds the node's role, the services that a role uses, and the local socket.
-// Late: n.roles leads to a role only after newRoleRunner.
+// Late: n.roles has no role until newRoleRunner has built the first one.
 func (n *Node) buildCluster(ctx context.Context) (err error) {
 	b, roles := n.base, &n.roles
 	key, err := wire.NewKey(b.cfg.Cluster.Key.Reveal())
@@ -141,18 +142,18 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.audit = newAuditLog(b)
 	n.add(n.audit)
 	n.tokens = newTokens(b, n.audit, roles)
-	n.db, err = newDatabase(ctx, b, roles, func(ids []agent.ID) { n.monitor.disconnected(ids) }) // Late: monitor
+	n.db, err = newDatabase(ctx, b, roles, func(ids []agent.ID) { n.monitor.disconnected(ids) }) // Late: n.monitor is built later
 	if n.add(n.db); err != nil {
 		return err
 	}
-	n.functions = newFunctions(b, n.files, n.db, n.tokens, n) // Late: n reports on listener, analysis and HTTP API
+	n.functions = newFunctions(b, n.files, n.db, n.tokens, n) // Late: n reports on the listener, analysis and HTTP API, which are built later
 	n.add(n.functions)
-	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: analysis
+	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: n.analysis is built later
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
 		key: key, files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
-		isReady:      n.ready,                                                                               // Late: listener, analysis
-		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: listener
-		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: local socket
+		isReady:      n.ready,                                                                               // Late: n.listen and n.analysis are built later
+		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
+		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later
 	})
 	if n.add(n.runner); err != nil {
 		return err
@@ -183,7 +184,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	n.add(n.monitor)
 	n.add(newDaily(b))
 	n.add(newAgentless(b, events))
-	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports }) // Late: syslog
+	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports }) // Late: n.syslog is built later
 	if n.add(n.listen); err != nil {
 		return err
 	}
@@ -193,8 +194,9 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	return err
 }
 
-// buildOperations builds the services for operators. They stop first, so the API's running
-// requests can finish, and the upkeep doesn't restore the sockets of stopping services.
+// buildOperations builds the services for operators. They are built last so that they stop
+// first. Running API requests can then finish, and the upkeep doesn't restore the sockets
+// of services that are stopping.
 func (n *Node) buildOperations(ctx context.Context) error {
 	b, roles := n.base, &n.roles
 	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles)

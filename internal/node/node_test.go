@@ -192,7 +192,7 @@ func awaitReady(t *testing.T, n *Node) {
 	}
 }
 
-// A node that never ran leaves the port of its metrics to the next one.
+// Close releases the metrics port even if the node never ran.
 func TestClose_ReleasesTheMetricsPort(t *testing.T) {
 	t.Parallel()
 	c := homeOf(t, "w1", config.Worker, freeport.New(t))

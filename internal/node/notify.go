@@ -39,7 +39,7 @@ func newNotifications(b *base) (*service, error) {
 		if err != nil {
 			return s, fmt.Errorf("send alerts: %w", err)
 		}
-		if b.plan.Embeds(n.service) { // an external service has destinations if the node has stepped aside
+		if b.plan.Embeds(n.service) { // skip a service that another process has taken over, although its settings were loaded
 			all, counts[n.service] = append(all, destinations...), len(destinations)
 		}
 	}

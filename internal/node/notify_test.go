@@ -19,8 +19,8 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// An alert reaches each kind of destination once, also the one that is down until the
-// node has restarted.
+// Each kind of destination gets an alert exactly once, including a destination that is down
+// until after the node has restarted.
 func TestNotifications_ReachAllDestinations(t *testing.T) {
 	t.Parallel()
 	var hookIsUp atomic.Bool

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// A summary whose results the node lacks makes it ask the agent for a dump. Once the
-// results are stored, the same summary causes no request.
+// If the node lacks the results for an SCA scan summary, it asks the agent to resend them
+// (a dump). Once the results are stored, the same summary causes no request.
 func TestPolicies_DumpRequestReachesAgent(t *testing.T) {
 	t.Parallel()
 	n := run(t, eventHome(t, goodRules))

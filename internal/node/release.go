@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/release"
 )
 
-// releases holds the releases of Wazuh that the node behaves like. Both can change while it
-// runs, but stored never falls.
+// releases holds the Wazuh releases that the node behaves like. presented and stored can
+// change while the node runs, but stored never decreases.
 type releases struct {
 	presented *release.Current // the release that other nodes, agents and clients see
 	stored    *release.Current // decides the formats of the home's databases and sockets
@@ -27,8 +27,8 @@ func (b *base) chooseReleases() error {
 	return err
 }
 
-// homeRelease returns the release that the home's ruleset, integrations and users belong to:
-// that of its installation, or else the stored one.
+// homeRelease returns the release to which the home's ruleset, integrations and users
+// belong: the installed Wazuh release if there is one, and otherwise releases.stored.
 func (b *base) homeRelease() *release.Current {
 	if b.cfg.Installed != (release.Release{}) {
 		return b.cfg.HomeRelease()
@@ -36,13 +36,14 @@ func (b *base) homeRelease() *release.Current {
 	return b.releases.stored
 }
 
-// versionKey is the record of ledger.Cluster with the version of the last master. Without
-// it, that version is release.Baseline.
+// versionKey is the key in the table ledger.Cluster that holds the last master's version. A
+// missing record means release.Baseline.
 const versionKey = "version"
 
-// masterVersion makes an elected master continue with the cluster's version, which it may
-// have missed as a standby. A master with a fixed version passes that on to the next one.
-// It must run before the first master imports its keys.
+// masterVersion makes an elected master take the cluster's version from the ledger, because
+// it may have missed a change as a standby. If its own version is fixed, it commits that
+// version instead, for the next master. It must run before the first master imports its
+// keys.
 func (s *roleRunner) masterVersion(ctx context.Context, lease ledger.Lease) error {
 	s.releases.chooser.ForgetMaster()
 	if lease == nil {
@@ -51,7 +52,7 @@ func (s *roleRunner) masterVersion(ctx context.Context, lease ledger.Lease) erro
 	record, _ := lease.Get(ledger.Cluster, versionKey)
 	last, err := release.Parse(string(record.Value))
 	if err != nil && ledger.IsImported(lease, ledger.Keys) && s.releases.chooser.Choice().Source == release.FromNewHome {
-		last, err = release.Baseline, nil // a new home has joined an existing cluster
+		last, err = release.Baseline, nil // this home is new but the cluster isn't, so the missing record means Baseline
 	}
 	switch own := s.releases.presented.Get(); {
 	case err == nil && s.releases.chooser.IsAuto():

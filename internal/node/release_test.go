@@ -15,7 +15,8 @@ import (
 	"testudo/internal/testkit/freeport"
 )
 
-// A pinned worker raises the master, and the master a worker that follows it.
+// A worker with a fixed, newer version raises the master's version. The master then raises
+// the version of a worker whose setting is "auto".
 func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 	t.Parallel()
 	s := site{t, freeport.New(t), check.NewLog()}
@@ -37,7 +38,7 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 	for _, n := range []*Node{master, follower} {
 		check.Eventually(t, "the row of agent 0 has the version", func() bool { return strings.Contains(rowOf(t, n, 0), `"Wazuh v4.9.2"`) })
 		check.Eventually(t, "the file states have the version", func() bool {
-			stored, _ := n.files.roster.Nodes(t.Context()) // an error fails the condition
+			stored, _ := n.files.roster.Nodes(t.Context()) // ignore the error: the list is then empty, and the condition false
 			return len(stored) > 0 && !slices.ContainsFunc(stored, func(s filestate.NodeState) bool { return s.Version != "4.9.2" && s.Node != "new" })
 		})
 	}

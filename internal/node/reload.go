@@ -15,8 +15,8 @@ import (
 // rulesetDirs are the synchronised directories that hold parts of the ruleset.
 var rulesetDirs = []string{layout.RulesDir + "/", layout.DecodersDir + "/", layout.ListsDir + "/"}
 
-// askReload has the worker's analysis reload its ruleset in the background. It returns an
-// error if the analysis can't reload.
+// askReload asks the worker's analysis to reload its ruleset in the background. It returns
+// an error if the analysis can't reload.
 func (s *roleRunner) askReload(w *workerRole) error {
 	err := s.functions.manager.CheckReload()
 	if err == nil {
@@ -25,18 +25,19 @@ func (s *roleRunner) askReload(w *workerRole) error {
 	return err
 }
 
-// reloadIfRuleset has an external wazuh-analysisd load the files of the ruleset that the
-// master has sent. The embedded analysis watches them itself.
+// reloadIfRuleset asks an external wazuh-analysisd to reload if the master has changed any
+// ruleset file. The embedded analysis watches those files itself.
 func (s *roleRunner) reloadIfRuleset(w *workerRole, changed manifest.Difference) {
 	inRuleset := func(e manifest.Entry) bool {
 		return slices.ContainsFunc(rulesetDirs, func(dir string) bool { return strings.HasPrefix(e.Path, dir) })
 	}
 	if !s.plan.Embeds(config.AnalysisService) && slices.ContainsFunc(slices.Concat(changed.Missing, changed.Shared, changed.Extra), inRuleset) {
-		_ = s.askReload(w) // an older daemon loads the files at its next start
+		_ = s.askReload(w) // ignore the error: a daemon too old to reload reads the files at its next start
 	}
 }
 
-// reloadWhenAsked runs the reloads of askReload until ctx ends, and logs their outcomes.
+// reloadWhenAsked performs the reloads that askReload requests, and logs their outcomes. It
+// runs until ctx ends.
 func (s *roleRunner) reloadWhenAsked(ctx context.Context, w *workerRole) error {
 	for {
 		select {

@@ -40,8 +40,9 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 	return r
 }
 
-// relayResponse sends a response to an agent of another node. It calls the function of
-// the distributed API that does this for users, so the other node can be Wazuh's.
+// relayResponse sends an active response to an agent that is connected to another node. It
+// uses the same distributed API function as a user's request would, so it also works if the
+// other node runs Wazuh.
 func (s *roleSwitch) relayResponse(ctx context.Context, c response.Command) error {
 	request := dapi.Request{
 		Function: result.Callable{Name: "run_command", Qualname: "run_command", Module: "wazuh.active_response", Type: "function"},

@@ -77,7 +77,7 @@ func (s site) responder(name string, at, master *Node) (*fakeagent.Agent, <-chan
 			if command, ok := strings.CutPrefix(text, "execd "); ok {
 				select {
 				case commands <- command:
-				default: // no test reads that many
+				default: // drop the response if the channel is full; no test reads that many
 				}
 			}
 		},
@@ -112,7 +112,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	victim, ofVictim := s.responder("web", m, m)
 	_, ofFirewall := s.responder("firewall", w, m)
 
-	// The responses are added while the node runs.
+	// Configure the responses while the node is running, so that it has to reload them.
 	sections := noteCommand + "<global><white_list>10.0.0.0/8</white_list></global>"
 	for i, location := range []string{"server", "local", "defined-agent", "all"} {
 		sections += fmt.Sprintf(`<active-response><command>note</command><location>%s</location><agent_id>002</agent_id>
@@ -155,7 +155,9 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	})
 }
 
-// A JSON log can have members that the distributed API would decode as objects.
+// A worker relays a response to an agent of the master. The event has the member
+// "__marker__", which must be removed, because the distributed API would take it for an
+// encoded object.
 func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 	t.Parallel()
 	ln, port := listenOnFreePort(t)
@@ -185,7 +187,8 @@ func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
 	s := site{t, port, check.NewLog()}
 	s.log.SetLevel(slog.LevelWarn)
 	c := s.home("m", config.Master)
-	// The check before a restart tries the ports in ossec.conf, so leave out the default ones.
+	// Remove <auth> and <remote>. The check before a restart would try to open their
+	// default ports, which may be in use.
 	conf := regexp.MustCompile(`(?s)<(auth|remote)>\n.*?</(auth|remote)>`).ReplaceAllString(contentOf(c, config.ConfPath), "")
 	s.must(os.WriteFile(c.ConfFile, []byte(conf+"<ossec_config><command/></ossec_config>"), 0o640))
 	lock, err := home.Lock(c.Home)

@@ -30,7 +30,7 @@ type roleSpec struct {
 	// lease is an elected master's access to the ledger. It is nil for a worker, and for
 	// a master by configuration.
 	lease ledger.Lease
-	epoch uint64 // of the ledger
+	epoch uint64 // the ledger's epoch; see replica.Lease.Epoch
 	// workers accepts the connections of a master's workers; the role closes it. If it is
 	// nil, the master opens the cluster's port.
 	workers net.Listener
@@ -44,14 +44,14 @@ type role struct {
 	worker *workerRole // nil on the master
 
 	group  *lifecycle.Group
-	health *status.Board // a scope of the node's board
+	health *status.Board // the node's health board, scoped so that closeRole can clear this role's conditions
 
 	// Each role has its own implementation of these parts.
 	hasFiles  func() bool  // reports whether the home has the cluster's files
 	registrar keyRegistrar // nil if enrolment is external
 	requests  requests
 	commands  localsock.Commands
-	nodeNames func(context.Context) ([]string, error) // of the master and the connected workers
+	nodeNames func(context.Context) ([]string, error) // returns the names of the master and the connected workers
 	survey    *survey.Service
 	section   []byte // the <cluster> section as JSON
 
@@ -75,7 +75,8 @@ type keyRegistrar interface {
 	Answer(ctx context.Context, message []byte) []byte
 }
 
-// awaitCalls waits for the calls and API functions that are under way in a withdrawn role.
+// awaitCalls waits until the role's running calls and API functions have finished. The role
+// must already be withdrawn (see roleSwitch.withdraw).
 func (r *role) awaitCalls() {
 	r.calls.Wait()
 	if r.requests != nil {
@@ -101,7 +102,7 @@ type roleRunner struct {
 	*base
 	roleParts
 	roles         *roleSwitch
-	confirmations *registrar.Confirmations // of new keys; passed from each role to the next
+	confirmations *registrar.Confirmations // tracks which new keys are confirmed; outlives each role
 	hadFiles      atomic.Bool              // an earlier role had the cluster's files; see hasFiles
 	// runRoles is the task that runs the first role and any later ones. A test may replace it
 	// before the node runs.
@@ -134,7 +135,7 @@ func newRoleRunner(ctx context.Context, b *base, roles *roleSwitch, parts rolePa
 	roles.publish(first)
 	s.runRoles = s.runChosenRoles
 	s.run("role", func(ctx context.Context) error { return s.runRoles(ctx, first) })
-	s.onClose(always(func() { s.closeRole(roles.latest()) })) // still open if it never ran
+	s.onClose(always(func() { s.closeRole(roles.latest()) })) // needed if the role never ran, because runRole normally closes it
 	s.showRole()
 	return s, nil
 }
@@ -182,7 +183,7 @@ func (s *roleRunner) buildRole(ctx context.Context, spec roleSpec) (_ *role, err
 // closes it.
 func (s *roleRunner) runRole(ctx context.Context, r *role) error {
 	defer s.closeRole(r)
-	r.group.Add("switch", func(ctx context.Context) error { // the last task stops first
+	r.group.Add("switch", func(ctx context.Context) error { // added last, so that new calls are refused before any other task stops
 		s.publishAs(r)
 		<-ctx.Done()
 		s.roles.withdraw(r)
@@ -215,8 +216,8 @@ func (s *roleRunner) closeRole(r *role) {
 	})
 }
 
-// hasFiles reports whether the home has the cluster's files. Once it has had them, that stays
-// true through changes of the role, even if no master is left.
+// hasFiles reports whether the home has received the cluster's files. Once true, it stays
+// true across role changes, even if the cluster has no master.
 func (s *roleRunner) hasFiles() bool {
 	if !s.hadFiles.Load() && isStranded(s.election.view()) {
 		s.hadFiles.Store(true)

@@ -90,7 +90,7 @@ func (s site) await(what string, holds func() bool) {
 	}
 }
 
-// checkShows checks everything that tells the node's role.
+// checkShows checks that every place that reports the node's role shows want.
 func (n *changingNode) checkShows(want, other config.Role) {
 	s, name := n.site, n.cfg.Cluster.NodeName
 	s.Helper()
@@ -122,8 +122,8 @@ type steadyAgent struct {
 func (a *steadyAgent) Connected(fakeagent.Server, time.Duration) { a.connections.Add(1) }
 func (a *steadyAgent) Sent(events int)                           { a.sent.Add(uint64(events)) }
 
-// Two nodes swap their roles again and again. One of them has an agent that sends events,
-// and clients that keep asking.
+// Two nodes swap their roles repeatedly, while one of them serves an agent that sends
+// events and clients that keep sending requests.
 func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	const swaps = 12
 	s, log := site{T: t, port: freeport.New(t)}, check.NewLog()
@@ -148,7 +148,7 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	for i := range swaps {
 		line.Offer(fmt.Appendf(nil, "1:/var/log/app:swap %d", i))
 		master, worker = worker, master
-		lease := book.Elect() // the old master finds out while it serves
+		lease := book.Elect() // revokes the old master's lease while it is still serving
 		worker.become(roleSpec{})
 		master.become(roleSpec{master: true, lease: lease})
 		s.await("the worker has its master", func() bool { return len(statusOf(t, master.Node).Workers) == 1 })
@@ -177,8 +177,8 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 			t.Errorf("the log has %q %d times, want it for each change", want, got)
 		}
 	}
-	// Requests under way make the counts vary, so compare the least of the last swaps with
-	// the most of the first.
+	// Check for leaks. Running requests make the counts fluctuate, so compare the minimum
+	// of the last four swaps with the maximum of the first four.
 	for what, counts := range map[string][]int{"goroutines": goroutines, "open files": files} {
 		if slices.Min(counts[swaps-4:]) > slices.Max(counts[:4])+4 {
 			t.Errorf("%s after each swap: %v", what, counts)
@@ -186,7 +186,7 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	}
 }
 
-// A role leaves nothing behind, and neither does one that can't be built.
+// A role releases all its resources when it ends, and also when building it fails.
 func TestRoles_CleanUp(t *testing.T) {
 	t.Parallel()
 	s := site{T: t, port: freeport.New(t)}
@@ -200,7 +200,8 @@ func TestRoles_CleanUp(t *testing.T) {
 		t.Errorf("conditions after the role: %s", left)
 	}
 
-	// The master can't be built while its port is taken, but can with another listener.
+	// Building a master fails while its port is taken, but succeeds if the spec supplies a
+	// listener.
 	taken, err := net.Listen("tcp", old.master.listener.Addr().String())
 	s.must(err)
 	if _, err := n.runner.buildRole(t.Context(), roleSpec{master: true}); err == nil {
@@ -215,7 +216,7 @@ func TestRoles_CleanUp(t *testing.T) {
 }
 
 // noticeRequest returns a channel that is closed when the role gets a local program's API
-// request. Only one may come.
+// request. The test must send only one such request.
 func (n *changingNode) noticeRequest() <-chan struct{} {
 	entered, r := make(chan struct{}), n.roles.latest()
 	inner := r.commands
@@ -227,7 +228,7 @@ func (n *changingNode) noticeRequest() <-chan struct{} {
 		close(entered)
 		return inner.Forward(ctx, client, node, request, send)
 	}
-	n.roles.publish(r) // orders these writes before the next call
+	n.roles.publish(r) // publish takes the switch's lock, which makes the writes above visible to the next call
 	return entered
 }
 

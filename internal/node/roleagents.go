@@ -15,13 +15,13 @@ import (
 
 // This file holds the calls that services make to the current role on behalf of agents.
 
-// enrolWait is how long an enrolment waits for a role, such as this node's own takeover. A
-// worker tries about as long to reach its master.
+// enrolWait is how long an enrolment waits while the node has no role, for example while it
+// takes over as the master. A worker tries for about as long to reach its master.
 const enrolWait = 9 * time.Second
 
-// Register implements enrolport.Registrar. If the role ends during a request, the next one
-// gets it, unless the request is abandoned. That is safe, because a request can replace the
-// key of its own earlier attempt, but not that of a later request.
+// Register implements enrolport.Registrar. If the role ends during a request, Register
+// retries with the next role, unless the request has been abandoned. A retry is safe: it
+// can replace the key from its own earlier attempt, but not a key from a later request.
 func (s *roleSwitch) Register(ctx context.Context, request enrolment.Request, from string) (enrolport.Registration, error) {
 	for began := time.Now(); ; {
 		if request.Origin.Abandoned() {
@@ -40,7 +40,7 @@ func (s *roleSwitch) Register(ctx context.Context, request enrolment.Request, fr
 			return registration{made, s, call.role}, nil
 		}
 		if refusal, ok := errors.AsType[*enrolment.Refusal](err); ok && refusal.Code == enrolment.CodeMasterChanged && call.master != nil {
-			lifecycle.Sleep(call.life, roleWait) // the lease is lost, so the role is about to end
+			lifecycle.Sleep(call.life, roleWait) // this master has lost its lease; wait for its role to end, then retry
 		}
 		if !call.hasEnded() || ctx.Err() != nil {
 			return nil, err
@@ -55,8 +55,8 @@ type registration struct {
 	role  *role
 }
 
-// Lost implements enrolport.Registration. After a change of role it does nothing: the key
-// stays held until the agent asks again.
+// Lost implements enrolport.Registration. It does nothing if the role has changed since the
+// registration; the key then stays registered until the agent enrols again.
 func (r registration) Lost(ctx context.Context) {
 	ctx, call := r.roles.reenter(ctx, r.role)
 	if call == nil {
@@ -64,7 +64,7 @@ func (r registration) Lost(ctx context.Context) {
 	}
 	defer call.done()
 	if call.worker != nil {
-		call.worker.keys.Forget(r.Entry.ID) // the worker has already added the key to its own client.keys
+		call.worker.keys.Forget(r.Entry.ID) // also drop the key from the worker's own client.keys
 	}
 	r.Registration.Lost(ctx)
 }
@@ -99,9 +99,9 @@ func (g firstGroups) Assign(ctx context.Context, id agent.ID, sum string) (strin
 	})
 }
 
-// expectedAgents returns the agents that have just enrolled at this worker, whose keys may
-// still be missing from the client.keys that the master sends. isWorker is false once the node
-// has begun to build a master's role.
+// expectedAgents returns the agents that have just enrolled at this worker. Their keys may
+// still be missing from the client.keys that the master sends. The caller passes false for
+// isWorker once the node has begun to build a master's role; the result is then nil.
 func (s *roleSwitch) expectedAgents(isWorker bool) map[agent.ID]bool {
 	if w := s.latest().worker; w != nil && w.keys != nil && isWorker {
 		return w.keys.Expected()
@@ -109,7 +109,8 @@ func (s *roleSwitch) expectedAgents(isWorker bool) map[agent.ID]bool {
 	return nil
 }
 
-// keysArrived reports whether client.keys is the master's.
+// keysArrived reports whether this node's client.keys is authoritative: the node is the
+// master, or a worker that has received the master's files.
 func (s *roleSwitch) keysArrived() bool {
 	r := s.latest()
 	return !r.hasEnded() && (r.master != nil || r.hasFiles())

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// This file holds the calls that listeners and services make to the current role. A call
-// that only the other role can answer was routed before a change, and fails with
-// errRoleChanged.
+// This file holds the calls that listeners and services make to the current role. If the
+// role has changed since a call was routed, and the new role can't answer it, the call
+// fails with errRoleChanged.
 
 // Call implements dapi.Caller.
 func (s *roleSwitch) Call(ctx context.Context, request *dapi.Request) (answer dapi.Answer) {
@@ -50,8 +50,8 @@ func (s *roleSwitch) forward(ctx context.Context, client, node string, request [
 	})
 }
 
-// answer is like withRole, but leaves the role before the answer is sent, so that a slow
-// client can't delay a change of role.
+// answer is like withRole, but releases the role (see roleCall.leave) before it sends the
+// answer, so that a slow client can't delay a change of role.
 func (s *roleSwitch) answer(ctx context.Context, send sendAnswer, f func(context.Context, *role, sendAnswer) error) error {
 	ctx, call, err := s.enter(ctx)
 	if err != nil {

@@ -22,17 +22,17 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// clients keep enrolments, requests of a local program and requests of the HTTP API under
-// way at one node. An error must say that the request can be repeated.
+// clients keeps sending enrolments, local API requests and HTTP API requests to one node.
+// The only acceptable errors are those that tell the client to retry.
 type clients struct {
 	site
 	node     *Node
 	port     *enrolport.Client
-	answered [2]atomic.Int64 // requests of the local program and of the HTTP API
+	answered [2]atomic.Int64 // counts the successful local and HTTP API requests
 	stops    []func()
 
 	mu   sync.Mutex
-	keys []agent.Key // of the agents that have enrolled
+	keys []agent.Key // the keys of the agents that have enrolled
 }
 
 func (s site) startClients(n *Node) *clients {

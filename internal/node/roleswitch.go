@@ -17,8 +17,8 @@ const roleWait = 2 * time.Second
 // errRoleChanged is the error of a call that found no role, or whose role has ended.
 func errRoleChanged() *fault.Error { return fault.From(ledger.ErrDeposed) }
 
-// roleSwitch connects the parts that outlive roles with the current role. The zero value
-// has no role. It is safe for concurrent use.
+// roleSwitch routes calls from the node's long-lived services to the current role. The zero
+// value has no role. It is safe for concurrent use.
 type roleSwitch struct {
 	last atomic.Pointer[role]
 
@@ -31,7 +31,7 @@ type roleSwitch struct {
 // ended. It is nil only before New has built the first role.
 func (s *roleSwitch) latest() *role { return s.last.Load() }
 
-// publish passes new and waiting calls to r.
+// publish makes r the current role, which gets all new and waiting calls.
 func (s *roleSwitch) publish(r *role) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,7 +40,7 @@ func (s *roleSwitch) publish(r *role) {
 	s.published.Notify()
 }
 
-// withdraw passes no more calls to r, and cancels those under way.
+// withdraw stops routing calls to r, and cancels its running calls.
 func (s *roleSwitch) withdraw(r *role) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -50,7 +50,8 @@ func (s *roleSwitch) withdraw(r *role) {
 	r.end()
 }
 
-// roleCall is one call of a role, which isn't closed until the call leaves.
+// roleCall is one running call into a role. It keeps the role from being closed until leave
+// or done is called.
 type roleCall struct {
 	*role
 	cancel func()
@@ -88,8 +89,9 @@ func (s *roleSwitch) reenter(ctx context.Context, r *role) (context.Context, *ro
 	return r.begin(ctx)
 }
 
-// count counts a call of the serving role and returns that role. If there is none, or
-// only isn't nil and another one serves, it returns a channel that the next publish closes.
+// count registers a running call with the current role and returns that role. If only isn't
+// nil, the current role must be that one. If there is no suitable role, count returns nil
+// and a channel that the next publish closes.
 func (s *roleSwitch) count(only *role) (*role, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,7 +102,7 @@ func (s *roleSwitch) count(only *role) (*role, <-chan struct{}) {
 	return s.serving, nil
 }
 
-// begin returns the context and the handle of a call that has been counted.
+// begin returns the context and the handle for a call that roleSwitch.count has registered.
 func (r *role) begin(ctx context.Context) (context.Context, *roleCall) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := context.AfterFunc(r.life, func() { cancel(errRoleChanged()) })
@@ -122,8 +124,8 @@ func (c *roleCall) done() {
 	c.cancel()
 }
 
-// hasEnded reports whether the role has been withdrawn. An error of the call may then be
-// due to that, whatever it says.
+// hasEnded reports whether the role has been withdrawn. If so, any error from a call may
+// just be a result of the role's shutdown.
 func (r *role) hasEnded() bool { return r.life.Err() != nil }
 
 // withRole calls f with the current role; see enter. If the role ends meanwhile, it

@@ -19,7 +19,7 @@ func emptyRole(name config.Role) *role {
 func TestRoleSwitch_CallBetweenRoles(t *testing.T) {
 	for _, tc := range []struct {
 		name string
-		gap  time.Duration // until the next role serves
+		gap  time.Duration // time until the next role is published
 		want config.Role   // the role that answers; "" for error 3092
 	}{
 		{"the next role answers", roleWait - time.Millisecond, config.Worker},
@@ -53,7 +53,7 @@ func TestRoleSwitch_SlowClient(t *testing.T) {
 		s.publish(r)
 		err := s.handle(t.Context(), "client", nil, func(...[]byte) error {
 			s.withdraw(r)
-			r.awaitCalls() // a deadlock fails the test
+			r.awaitCalls() // must return; if it blocks, the test fails with a deadlock
 			return nil
 		})
 		if err != nil {

@@ -51,7 +51,7 @@ func (s *service) provide(what config.Service, run func(context.Context) error) 
 // have run.
 func (s *service) onClose(release func() error) { s.closers = append(s.closers, release) }
 
-// always adapts a function that can't fail to onClose.
+// always wraps a function that can't fail, so that it can be passed to onClose.
 func always(release func()) func() error {
 	return func() error {
 		release()
@@ -59,7 +59,7 @@ func always(release func()) func() error {
 	}
 }
 
-// quietly adapts a Close whose error doesn't matter to onClose.
+// quietly returns a function for onClose that closes c and ignores the error.
 func quietly(c io.Closer) func() error { return always(func() { _ = c.Close() }) }
 
 func (s *service) close() (err error) {
@@ -113,8 +113,8 @@ type snapshot struct {
 	publish func(*status.Registry)
 }
 
-// snapshotOf returns the snapshot that read fills. If key is empty, the fields of T are keys
-// of /status themselves.
+// snapshotOf returns a snapshot that shows the result of read under key. If key is empty,
+// the fields of T become top-level keys of /status.
 func snapshotOf[T any](key string, read func() T) snapshot {
 	return snapshot{key, func(r *status.Registry) { status.Publish(r, key, read) }}
 }
@@ -122,7 +122,8 @@ func snapshotOf[T any](key string, read func() T) snapshot {
 // show adds a snapshot to /status.
 func (s *service) show(snapshot snapshot) { s.status = append(s.status, snapshot) }
 
-// otherKeys stands in statusOrder for all keys that aren't listed, in the order of building.
+// otherKeys is a placeholder in statusOrder for all unlisted keys. They appear in the order
+// in which their services were built.
 const otherKeys = "*"
 
 // statusOrder is the order of the keys in /status.

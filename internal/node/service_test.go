@@ -9,8 +9,9 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// A service that neither statusOrder nor closingOrder names has a place in both. Its error
-// doesn't keep the other services from closing.
+// A service that isn't listed in statusOrder or closingOrder still appears in /status and
+// is closed, each at a default position. An error from closing it doesn't keep the other
+// services from closing.
 func TestService_DefaultPlaces(t *testing.T) {
 	t.Parallel()
 	log := check.NewLog()

@@ -35,7 +35,7 @@ const shapeFile = "testdata/shape.txt"
 // keyOf returns the key of a service in the section "services" of testudo.yaml.
 func keyOf(s config.Service) string { return strings.TrimPrefix(s.Setting(), "services.") }
 
-// shapeSections gives work to each service that has none in a new home.
+// shapeSections configures the services that would otherwise be idle in a new home.
 const shapeSections = `<ossec_config>
 <global><email_notification>yes</email_notification><smtp_server>127.0.0.1</smtp_server>
 <email_from>from@example.com</email_from><email_to>ops@example.com</email_to><forward_to>out</forward_to></global>
@@ -155,7 +155,8 @@ func (h shapeHome) write(name, text string) {
 	h.must(os.WriteFile(path, []byte(text), 0o640))
 }
 
-// recordBeside is record with default settings, while the test serves datagram sockets.
+// recordBeside is like record with default settings, but first opens the given datagram
+// sockets, as running Wazuh daemons would.
 func (h shapeHome) recordBeside(sockets ...string) []string {
 	for _, socket := range sockets {
 		path := filepath.Join(h.dir, socket)

@@ -39,7 +39,8 @@ func (q *sightingQueue) share(record []byte) {
 }
 
 // masterEnd returns the exchange that receives the workers' events, or none if q is nil. It
-// also counts the events that this node couldn't send while it was a worker.
+// first feeds the frequency rules the events that this node couldn't send while it was a
+// worker.
 func (q *sightingQueue) masterEnd() []member.Exchange {
 	if q == nil {
 		return nil

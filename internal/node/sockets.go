@@ -8,13 +8,14 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// keep has the upkeep restore sockets that are deleted or taken. If another process takes
-// one, the node may leave the whole service to that process.
+// keep registers sockets with the upkeep, which restores them if they are deleted or taken
+// over. If another process takes one over, the node may instead leave the whole service to
+// that process.
 func (s *service) keep(of config.Service, sockets ...unixsock.Named) {
 	s.keepChanging(of, func() []unixsock.Named { return sockets })
 }
 
-// keepChanging is keep for a list of sockets that changes while the node runs.
+// keepChanging is like keep, for a list of sockets that changes while the node runs.
 func (s *service) keepChanging(of config.Service, list func() []unixsock.Named) {
 	s.sockets = append(s.sockets, func() (all []upkeep.Socket) {
 		for _, socket := range list() {
@@ -24,8 +25,9 @@ func (s *service) keepChanging(of config.Service, list func() []unixsock.Named) 
 	})
 }
 
-// keepMinor is keep for a socket whose loss doesn't make the node give up a service, whatever
-// services.socket_taken says. daemon is the Wazuh daemon that normally serves it.
+// keepMinor is like keep, but losing the socket never makes the node give up a service,
+// whatever services.socket_taken says. daemon is the Wazuh daemon that normally serves the
+// socket.
 func (s *service) keepMinor(daemon string, socket unixsock.Named) {
 	s.sockets = append(s.sockets, func() []upkeep.Socket { return []upkeep.Socket{{Named: socket, Daemon: daemon}} })
 }

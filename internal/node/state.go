@@ -7,13 +7,14 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// This file holds the questions about a running node that involve several services.
+// This file holds the queries about a running node's state that involve several services.
 
 // ready reports whether the node can serve agents: it has the cluster's files, the agent
 // database matches them, agents can connect, and their events are analysed. A node without a
 // working ruleset isn't ready, so that a load balancer sends the agents to other nodes.
 func (n *Node) ready() bool {
-	// Files first: the database depends on the groups in etc/shared.
+	// Check the files first, because the database's readiness depends on the groups in
+	// etc/shared.
 	return n.runner.hasFiles() && n.db.ready() && n.listen.ready() && (n.analysis.ready() || !n.plan.ReceivesEvents())
 }
 

@@ -23,7 +23,7 @@ func newUpgrades(b *base, db *database, roles *roleSwitch) *service {
 	u := upgrade.New(upgrade.Config{
 		Home: b.home, Node: b.cfg.Cluster.NodeName, Release: b.releases.presented, Settings: set, Agents: db.store,
 		AskTasks: roles.askTaskManager, Downloads: b.options.Downloads, Log: b.log.With(logging.Task("Upgrades")),
-		AskAgent: func(ctx context.Context, id agent.ID, request []byte) ([]byte, error) { // the listener may be external
+		AskAgent: func(ctx context.Context, id agent.ID, request []byte) ([]byte, error) { // use the socket, because the listener may be external
 			return unixsock.Ask(ctx, b.path(layout.ListenerSocket), unixsock.Limits{}, fmt.Appendf(nil, "%v %s", id, request))
 		},
 	})

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/node/services"
 )
 
-// newUpkeep writes the pid files, and builds the tasks that watch the node's surroundings. One
-// restores deleted pid files, sockets and directories. The other notices Wazuh's daemons.
+// newUpkeep writes the pid files and builds two tasks. One restores deleted pid files,
+// sockets and directories. The other detects Wazuh daemons that start or stop.
 func newUpkeep(ctx context.Context, b *base, provided []config.Service, sockets func() []upkeep.Socket) (*service, error) {
 	s, daemons := &service{stage: stagePIDFiles}, b.plan.PIDFiles(provided)
 	keeper := upkeep.New(upkeep.Config{
@@ -23,7 +23,8 @@ func newUpkeep(ctx context.Context, b *base, provided []config.Service, sockets 
 	if err := home.WritePIDs(b.home, os.Getpid(), daemons...); err != nil {
 		return s, err
 	}
-	// Look only now: once the pid files exist, wazuh-control starts none of those daemons.
+	// Check for running daemons only after writing the pid files. From then on
+	// wazuh-control won't start those daemons, so none can be missed.
 	watch := services.NewWatch(b.plan, provided, b.log, b.health)
 	s.run("Wazuh's daemons", watch.Run)
 	return s, watch.Look(ctx)

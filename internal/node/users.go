@@ -12,8 +12,9 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// newTokens builds the service that authenticates the API's callers. Every node has one:
-// a master serves its workers, and any node may be told to replace its key.
+// newTokens builds the service that authenticates the API's callers. A node needs it even
+// without the HTTP API: a master answers its workers' authentication requests, and any node
+// may be told to replace its signing key.
 func newTokens(b *base, audit *auditLog, roles *roleSwitch) *auth.Service {
 	access := b.cfg.API.Access
 	return auth.New(auth.Config{
@@ -23,8 +24,8 @@ func newTokens(b *base, audit *auditLog, roles *roleSwitch) *auth.Service {
 	})
 }
 
-// NewHasher returns the password hasher for a master's home. It writes Wazuh's form of
-// hash while Wazuh's own API may read the database.
+// NewHasher returns the password hasher for a master's home. It uses Wazuh's hash format as
+// long as Wazuh's own API may read the user database.
 func NewHasher(cfg *config.Config) *password.Hasher { return newHasher(cfg, password.Default) }
 
 func newHasher(cfg *config.Config, cost password.Cost) *password.Hasher {

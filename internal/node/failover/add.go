@@ -57,7 +57,8 @@ func (c *Controller) addSelf(ctx context.Context, address string) error {
 	return own.WaitMember(ctx, c.name())
 }
 
-// addOther invites a connected worker to join. A fixed master first founds the election.
+// addOther invites a connected worker to become master-eligible. If this node is a fixed
+// master, it first sets up the election (see found).
 func (c *Controller) addOther(ctx context.Context, name, address string) (string, error) {
 	if !c.master.Load() {
 		return "", errors.New("only the master can add another node; 'testudo ctl masters' shows which node that is")
@@ -92,13 +93,14 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 		return "", err
 	}
 	if m, ok := own.Status().Member(name); ok {
-		address = m.Address // a member, or a node with an entry in its testudo.yaml, keeps its address
+		address = m.Address // report the actual address: an existing member, or a node listed in its testudo.yaml, keeps its own
 	}
 	return name + " is master-eligible at " + address + ".", nil
 }
 
-// waitJoined waits until an invited node has caught up. That may take long, but a node with
-// the right address and key is admitted at once.
+// waitJoined waits until an invited node has caught up with the ledger, which may take
+// long. It fails early if the node isn't admitted within admissionTime, because that
+// indicates a wrong address or key.
 func waitJoined(ctx context.Context, own *replica.Replica, name, address string) error {
 	admission, cancel := context.WithTimeout(ctx, admissionTime)
 	defer cancel()
@@ -148,9 +150,9 @@ func (c *Controller) accept(ctx context.Context, invitation findmaster.Invitatio
 	}
 	if e := c.election.Load(); e != nil {
 		if e.replica.Status().Lineage != 0 {
-			return nil // a member already
+			return nil // this node is already a member
 		}
-		e.stop() // this node was removed or couldn't join, and may have another address now
+		e.stop() // restart the election: this node was removed or couldn't join, and its address may have changed
 	}
 	if err := c.startElection(ctx, address, invitation.Masters); err != nil {
 		return err

@@ -66,7 +66,7 @@ func (c cluster) refuse(n *apitest.Node, r failover.Request, want string) {
 }
 
 func (c cluster) status(n *apitest.Node) failover.Report {
-	report, _ := c.try(n, failover.Request{Op: failover.OpStatus}) // an empty report fails the caller's condition
+	report, _ := c.try(n, failover.Request{Op: failover.OpStatus}) // ignore the error: the caller keeps waiting if the report is empty
 	return report
 }
 

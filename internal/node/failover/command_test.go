@@ -23,7 +23,7 @@ func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
 	master.Stop()
 	users := master.Read(userdb.File)
 	master.Write(userdb.File, strings.Repeat("damaged ", 1000))
-	// A crash during "disable" can leave this list.
+	// Simulate a crash during "disable", which can leave the saved list of masters behind.
 	master.Write(findmaster.ListPath, `{"masters": [{"name": "`+master.Name+`", "address": "`+master.ClusterAddress+`"}]}`)
 	master.Start()
 	c.waitMode(master, failover.ModeSingle)
@@ -46,7 +46,8 @@ func TestAdd_CorrectsAWrongAddress(t *testing.T) {
 	c := start(t, 1)
 	master, worker := c.Nodes[0], c.Nodes[1]
 	worker.Write(home.MastersKeyPath, master.Read(home.MastersKeyPath))
-	// The worker can listen on this port, but the address leads nowhere.
+	// Use an address with the worker's port, but with a host at which nobody can reach the
+	// worker.
 	wrong := strings.Replace(worker.ClusterAddress, "127.0.0.1", "127.0.0.2", 1)
 	ctx, leave := context.WithCancel(t.Context())
 	left := make(chan struct{})
@@ -58,12 +59,13 @@ func TestAdd_CorrectsAWrongAddress(t *testing.T) {
 	leave()
 	<-left
 
-	// The worker can't join, but it must not found a second cluster.
+	// The worker can't join. A forced promotion must still be refused, because it would
+	// create a second cluster.
 	c.Wait("the promotion is refused", func() bool {
 		_, err := c.try(worker, failover.Request{Op: failover.OpPromote, Force: true})
 		return err != nil && strings.Contains(err.Error(), "second master")
 	})
-	c.Wait("the worker joins", func() bool { // the master may still be ending the first command
+	c.Wait("the worker joins", func() bool { // retry, because the master may still be finishing the first command
 		_, err := c.try(master, failover.Request{Op: failover.OpAdd, Name: worker.Name, Address: worker.ClusterAddress})
 		return err == nil
 	})

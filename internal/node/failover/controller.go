@@ -34,7 +34,7 @@ type Role struct {
 	Lease   ledger.Lease
 	Epoch   uint64       // the ledger's epoch; see replica.Lease.Epoch
 	Workers net.Listener // the workers' connections; nil if the role opens the port itself
-	Adopted func()       // to be called once all stores have adopted the ledger
+	Adopted func()       // the role must call this once all its stores are in line with the ledger
 }
 
 // Config configures a Controller.
@@ -62,9 +62,9 @@ type Controller struct {
 	election    atomic.Pointer[election]      // nil unless the node is master-eligible
 	fixedMaster atomic.Bool                   // whether the node is the master while there is no election
 	master      atomic.Bool                   // whether the running role is master
-	adopted     atomic.Pointer[replica.Lease] // the last lease under which all stores have adopted the ledger
+	adopted     atomic.Pointer[replica.Lease] // the last lease for which Role.Adopted was called
 
-	command chan struct{}       // holds a value while a command changes something
+	command chan struct{}       // a semaphore that lets only one modifying command run at a time
 	leases  chan *replica.Lease // from the election to Run
 	steps   chan step           // from commands to Run
 	failed  chan error          // the error that has ended the election
@@ -73,8 +73,8 @@ type Controller struct {
 // plan says which role Run starts next. The zero value means FirstRole.
 type plan struct {
 	lease *replica.Lease
-	// founded is set if a command has just founded the election. It gets the result of
-	// the first import.
+	// founded is set if a command has just set up the election (see found). It receives the
+	// result of importing the home into the ledger.
 	founded chan<- error
 }
 
@@ -130,7 +130,7 @@ func (c *Controller) FirstRole() Role {
 // Run runs roles until ctx ends. It fails if the election or a role without a lease
 // fails. An elected master that fails resigns instead, so that another node takes over.
 func (c *Controller) Run(ctx context.Context, run RunRole) (err error) {
-	defer c.Close() // close at once, because a master doesn't hand over until then
+	defer c.Close() // don't wait for the caller's Close: a master hands over only when it is closed
 	var next plan
 	for ctx.Err() == nil && err == nil {
 		next, err = c.runRole(ctx, run, next)
@@ -206,8 +206,8 @@ func (c *Controller) prepareRole(p plan) Role {
 	return Role{Master: true, Lease: p.lease, Epoch: p.lease.Epoch(), Workers: e.port.Lead(p.lease.Term()), Adopted: adopted}
 }
 
-// forgetMasters deletes the saved list of masters. It applies to a fixed master and its
-// workers.
+// forgetMasters clears the list of masters, both on this fixed master and on its workers.
+// It warns if the list named other nodes, whose election may still be running.
 func (c *Controller) forgetMasters() {
 	if slices.ContainsFunc(c.follower.Masters(), func(m findmaster.Master) bool { return m.Name != c.name() }) {
 		c.cfg.Log.Warn("This node starts as a fixed master, although it last followed an elected one. " +

@@ -73,7 +73,7 @@ func (e *election) run(ctx context.Context) error {
 
 // close releases the port and the files of an election that isn't running.
 func (e *election) close() error {
-	_ = e.listener.Close() // closed already if the port has served
+	_ = e.listener.Close() // ignore the error: if the port has run, it is already closed
 	return e.replica.Close()
 }
 
@@ -142,7 +142,7 @@ func (e *election) passLeases(ctx context.Context, leases chan<- *replica.Lease)
 	}
 }
 
-// membersOf returns the members in s, as workers learn them.
+// membersOf returns the members in s, in the form that is announced to workers.
 func membersOf(s replica.Status) []findmaster.Master {
 	list := make([]findmaster.Master, len(s.Members))
 	for i, m := range s.Members {

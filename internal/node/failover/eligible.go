@@ -72,8 +72,9 @@ func savedAddress(cfg *config.Config) (string, error) {
 	return address, nil
 }
 
-// startElection makes the node master-eligible at address. If it has no state yet, it
-// asks the listed nodes and others to let it join.
+// startElection makes the node master-eligible at address. A node without election state
+// asks to join; it contacts the nodes listed in testudo.yaml and those in the argument
+// others.
 func (c *Controller) startElection(ctx context.Context, address string, others []findmaster.Master) error {
 	cfg := c.cfg.Node
 	if err := cfg.CheckEligible(); err != nil {
@@ -101,7 +102,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 	if err != nil {
 		return err
 	}
-	if err := c.saveAddress(address); err != nil && !isListed { // a listed node starts without the file
+	if err := c.saveAddress(address); err != nil && !isListed { // a node listed in testudo.yaml doesn't need the file, so ignore its error
 		return errors.Join(err, e.close())
 	}
 	e.tasks.Add("leases", func(ctx context.Context) error { return e.passLeases(ctx, c.leases) })
@@ -118,10 +119,11 @@ func (c *Controller) saveAddress(address string) error {
 	return atomicfile.Write(c.cfg.Home, addressPath, []byte(address+"\n"), options)
 }
 
-// announce passes the members on to the workers and to this node's own worker role.
+// announce passes the list of members to the connected workers, and to this node's own
+// worker role.
 func (c *Controller) announce(s replica.Status) {
 	if len(s.Members) == 0 || s.Removed || s.State == replica.StateJoining {
-		return // the master's list is better than ours
+		return // our list is missing or stale, so keep the one from the master
 	}
 	c.announcer.Set(membersOf(s))
 	c.follower.Set(membersOf(s))

@@ -49,7 +49,7 @@ func TestFailover_KeepsWhatWasAcknowledged(t *testing.T) {
 		"/rules/files/own.xml?raw=true":        "first",
 		"/security/users":                      `"carol"`,
 	} {
-		if got := c.get(admin, target); !strings.Contains(got, want) { // with the token of the old master
+		if got := c.get(admin, target); !strings.Contains(got, want) { // admin still uses the token that the old master issued
 			t.Errorf("GET %s = %s, want %s in it", target, got, want)
 		}
 	}
@@ -127,7 +127,7 @@ func TestAdd_MigratesARunningClusterAndBack(t *testing.T) {
 
 	master.Stop()
 	c.enrol(workers[0], "during")
-	master.Start() // its ossec.conf still says master, and it has no list
+	master.Start() // must rejoin as a standby, although its ossec.conf says "master" and testudo.yaml lists no masters
 	c.waitKey("during", c.Nodes...)
 	c.waitMembers(master, 3)
 	c.run(workers[0], failover.Request{Op: failover.OpTransfer, Name: master.Name})
@@ -158,7 +158,7 @@ func TestPromote_OvercomesALostMajority(t *testing.T) {
 	survivor, lost := c.others(master)[0], c.others(master)[1]
 	c.refuse(survivor, failover.Request{Op: failover.OpPromote, Force: true}, "has a majority")
 	lost.Stop()
-	c.enrol(master, "kept") // needs the survivor for its majority
+	c.enrol(master, "kept") // the survivor must store this key, because the majority needs its vote
 	master.Stop()
 	c.Wait("the survivor has no majority", func() bool { return !c.status(survivor).Replica.Majority })
 
@@ -168,7 +168,7 @@ func TestPromote_OvercomesALostMajority(t *testing.T) {
 	}
 	lost.Start()
 	c.waitMode(lost, failover.ModeEligible)
-	c.run(lost, failover.Request{Op: failover.OpPromote, Force: true}) // copies the survivor's log
+	c.run(lost, failover.Request{Op: failover.OpPromote, Force: true}) // the promoted node first copies the survivor's log
 	c.enrol(lost, "later")
 	c.waitMembers(lost, 2)
 	c.waitKey("kept", survivor, lost)
@@ -213,7 +213,7 @@ func TestRunWitness_LetsTwoNodesFailOver(t *testing.T) {
 	c.waitMembers(master, 3)
 	c.run(master, failover.Request{Op: failover.OpRemove, Name: "witness"})
 	c.waitMembers(master, 2)
-	c.run(master, failover.Request{Op: failover.OpAdd, Name: "witness"}) // while it keeps running
+	c.run(master, failover.Request{Op: failover.OpAdd, Name: "witness"}) // add the witness again without restarting it
 	c.waitMembers(master, 3)
 	c.enrol(worker, "before")
 

@@ -17,10 +17,11 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// reconnectPoll is how often a founder checks whether a worker has connected again.
+// reconnectPoll is how often foundFor checks whether the worker has reconnected.
 const reconnectPoll = 20 * time.Millisecond
 
-// foundFor founds the election, and waits until the named worker is back.
+// foundFor sets up the election (see found). That disconnects the workers, so it then waits
+// until the named worker has reconnected.
 func (c *Controller) foundFor(ctx context.Context, name string) (*replica.Replica, error) {
 	if created, err := c.ensureKey(); err != nil {
 		return nil, err
@@ -95,7 +96,7 @@ func (c *Controller) founderAddress(given string) (string, error) {
 		}
 		return given, nil
 	}
-	cfg, err := c.cfg.Reload() // <node> may have named another master when this node started
+	cfg, err := c.cfg.Reload() // reread ossec.conf: when this node started, <node> may still have named another master
 	if err != nil {
 		return "", err
 	}
@@ -106,11 +107,12 @@ func (c *Controller) founderAddress(given string) (string, error) {
 	return address, nil
 }
 
-// isFounding reports whether p belongs to a founder that hasn't imported its home.
+// isFounding reports whether p is the plan of a master that has just set up the election
+// and hasn't finished importing its home into the ledger.
 func (c *Controller) isFounding(p plan) bool { return p.founded != nil && c.adopted.Load() != p.lease }
 
-// undoFounding makes the founder a fixed master again. That loses nothing: before the
-// import is complete, no node can join and no change is acknowledged.
+// undoFounding reverses found, so that the node is a fixed master again. No data is lost,
+// because no node can join and no change is acknowledged before the import is complete.
 func (c *Controller) undoFounding(p plan, cause error) {
 	// Don't wrap the error, because a client would get a generic message for
 	// ledger.ErrDeposed.

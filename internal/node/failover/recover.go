@@ -62,7 +62,7 @@ func backup(ctx context.Context, own *replica.Replica, path string) error {
 
 // restore replaces the ledger with a backup, and waits for the next master.
 func (c *Controller) restore(ctx context.Context, own *replica.Replica, path string) error {
-	if c.follower.MasterAnswers(ctx) { // a node that can't join would found a second cluster
+	if c.follower.MasterAnswers(ctx) { // refuse if another master exists: on a node that can't join it, a restore would create a second cluster
 		return errors.New("this node isn't the master; restore the backup there")
 	}
 	f, err := os.Open(path)

@@ -29,8 +29,8 @@ const (
 	checkInterval = 250 * time.Millisecond
 	// failTime is how long the stores must fail before a master hands over.
 	failTime = 5 * time.Second
-	// avoidTime is how long a node isn't chosen for such hand-overs if it can't check, as a
-	// standby, whether its stores work again.
+	// avoidTime is how long a node keeps reporting failing stores, so that it isn't chosen
+	// as the next master, after a failure that it can't recheck as a standby.
 	avoidTime = 10 * time.Minute
 	// minFree is the free space below which a disk counts as full.
 	minFree = 64 << 10
@@ -62,7 +62,7 @@ func (c *Controller) WatchStores(ctx context.Context) error {
 
 func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Time) {
 	own := c.Replica()
-	if own == nil { // a fixed master's files may be read-only on purpose, and its stores report failed writes
+	if own == nil { // don't probe a fixed master: its files may be read-only on purpose, and its stores report failed writes
 		c.cfg.Health.Clear(storesFailing)
 		return
 	}
@@ -102,7 +102,7 @@ func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Ti
 // false if only a running master would notice the failure.
 func (c *Controller) storeFailure() (isProbed bool, failure error) {
 	for _, name := range []string{layout.DatabaseDir, layout.ClusterDir, layout.Keys, layout.SharedDir, layout.MultigroupsDir, userdb.Dir, home.MastersDir} {
-		if err := probe(c.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) { // the node restores what is missing
+		if err := probe(c.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) { // a missing path is no failure, because the node recreates it
 			return true, fmt.Errorf("can't write %s: %w", name, err)
 		}
 	}

@@ -52,9 +52,10 @@ func TestStores_MasterHandsOverOnlyToAHealthyNode(t *testing.T) {
 	c.waitKey("late", rest[0])
 }
 
-// The probe finds nothing wrong with a database that another program has locked.
+// A master also hands over after a failure that only real writes reveal, not the probe:
+// here, another program has locked the database.
 func TestStores_MasterHandsOverWhenWritesFail(t *testing.T) {
-	long.Only(t) // it waits for the lock before the five seconds begin
+	long.Only(t) // slow: a write must time out on the lock, and then failTime must pass
 	c := start(t, 3)
 	old := c.master(c.Nodes...)
 	client := c.admin(old)

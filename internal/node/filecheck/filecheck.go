@@ -32,7 +32,7 @@ type Checker struct {
 // program may have merged a broken agent.conf into them.
 func New(cfg *config.Config, foreignMerger bool) *Checker {
 	c := &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
-	if cfg.Runs(config.AnalysisService) { // otherwise cfg lacks <ruleset>, and a zero c.conf makes Select load it
+	if cfg.Runs(config.AnalysisService) { // otherwise <ruleset> wasn't read, so leave c.conf zero to make Select read it
 		c.conf = ruleset.NewFileStamp(cfg.ConfFile)
 	}
 	return c
@@ -76,7 +76,7 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 			change.Err = checkMerged(change.Content)
 		case c.kindOf(change.Path) == ruleset.List:
 			change.Err = checkList(change.Content)
-			if change.Err != nil { // a valid list can't keep the rules from compiling, so don't pass it on
+			if change.Err != nil { // only a broken list can keep the rules from compiling, so checkRuleset needn't see a valid one
 				ofRuleset = append(ofRuleset, change)
 			}
 		default:

@@ -123,7 +123,8 @@ func TestCheck_CleansKeys(t *testing.T) {
 	}
 }
 
-// A rule is checked against the decoders that the workers would have.
+// A rule is checked against the decoders that the workers would have. For a broken decoder
+// file, that is its previous version, if there is one.
 func TestCheck_RuleNeedsAHeldDecoder(t *testing.T) {
 	const good = `<decoder name="own"><prematch>own</prematch></decoder>`
 	c := newChecker(t)

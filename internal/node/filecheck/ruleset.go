@@ -92,7 +92,7 @@ func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change)
 	}
 	source, err := ruleset.Read(c.cfg.Home, c.settings)
 	if err != nil {
-		return // the master's file scan reports unreadable directories
+		return // skip the check; the master's file scan reports unreadable directories
 	}
 	for c.blameNext(*source, byPath) {
 		if ctx.Err() != nil {

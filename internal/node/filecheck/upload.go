@@ -11,7 +11,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// maxSkipped bounds the broken files that Upload leaves out; each costs two compilations.
+// maxSkipped is the maximum number of already broken files that Upload skips. Each costs
+// two more compilations.
 const maxSkipped = 3
 
 // Upload returns an error if the ruleset wouldn't load with the given content in a decoder
@@ -20,10 +21,10 @@ const maxSkipped = 3
 func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) error {
 	c := New(cfg, false)
 	if !c.Select()(name) {
-		return nil // the settings don't load the file
+		return nil // the file isn't part of the configured ruleset
 	}
 	if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) && !cfg.Runs(config.AnalysisService) {
-		return nil // only wazuh-analysisd can tell
+		return nil // we can't compile this pattern, but the external wazuh-analysisd may accept it
 	}
 	before, err := ruleset.Read(cfg.Home, c.settings)
 	if err != nil {
@@ -44,13 +45,14 @@ func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) err
 		if old == nil {
 			return fmt.Errorf("with this content, %s doesn't load: %w", file, err)
 		}
-		// Loading stops at the first broken file, which would hide the upload's errors.
+		// Skip the file that was already broken and try again. Loading stops at the first
+		// broken file, so it would hide the upload's errors.
 		c.skip(before, broken)
 		if broken != name {
 			c.skip(&after, broken)
 		}
 	}
-	return nil // the upload may be one step of a large repair
+	return nil // too many files were broken already; accept the upload, which may be part of their repair
 }
 
 // skip removes a decoder or rule file from source.

@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	requestTimeout  = 30 * time.Second // a commit waits for HAProxy's reload
+	requestTimeout  = 30 * time.Second // long, because a commit waits for HAProxy to reload
 	detachedTimeout = 3 * time.Second
 	maxAnswer       = 8 << 20
 )
@@ -221,9 +221,9 @@ func (c *client) commit(ctx context.Context, edits []edit) (err error) {
 	own := "transactions/" + url.PathEscape(transaction.ID)
 	committing := false
 	defer func() {
-		// The API allows only a few open transactions, so delete ours. But not if its
-		// commit may still be running: that can leave the configuration changed and HAProxy
-		// not reloaded.
+		// Delete our transaction after a failure, because the API allows only a few open
+		// ones. Keep it if its commit may still be running: deleting it then can leave the
+		// configuration changed and HAProxy not reloaded.
 		if err != nil && (!committing || statusOf(err) != 0) {
 			ctx, cancel := detach(ctx)
 			defer cancel()

@@ -48,7 +48,7 @@ func (c APICluster) Agents(ctx context.Context) (map[string][]string, error) {
 				return nil, fmt.Errorf("list agents: %w", err)
 			}
 			last = a.ID
-			// Older agents ignore the request to reconnect.
+			// Skip agents older than 4.3.0, which ignore the request to reconnect.
 			if version, ok := dotted.Version(a.Version); ok && version.Compare(dotted.Number{4, 3, 0}) >= 0 {
 				byNode[a.Node] = append(byNode[a.Node], a.ID)
 			}

@@ -118,7 +118,8 @@ func (w *world) after(d time.Duration, f func()) {
 	f()
 }
 
-// want compares the reloads, and the connections of each server in the current process.
+// want lets d pass, and then checks the number of reloads and each server's connections in
+// HAProxy's current process.
 func (w *world) want(d time.Duration, want string) {
 	w.t.Helper()
 	var got string

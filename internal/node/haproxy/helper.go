@@ -160,7 +160,7 @@ func (h *Helper) round(ctx context.Context, first bool, seen *Status) error {
 	}
 	seen.Checked, seen.Servers = time.Now(), p.servers
 	for _, s := range p.servers {
-		if strings.HasPrefix(s.State, "DRAIN") { // left by a master that stopped during a migration
+		if strings.HasPrefix(s.State, "DRAIN") { // assume that a master stopped during a migration and left the server drained
 			h.Log.Warn("A server was found DRAIN; making it ready. Use the state MAINT to take a server out.", "server", logging.Cut(s.Name))
 			if err := c.setState(ctx, s.Name, "ready"); err != nil {
 				return err
@@ -225,7 +225,8 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 		count += len(ids)
 	}
 	if needed := hardStopAfter(count, nodes, h.Settings); needed > p.hardStop {
-		// The value takes effect only at the next reload, when the cluster may have grown.
+		// Set twice the needed time. The value takes effect only at the next reload, and
+		// the cluster may have grown by then.
 		p.global["hard_stop_after"] = json.RawMessage(fmt.Sprint(max(2*needed, minHardStop).Milliseconds()))
 		edits = append(edits, edit{http.MethodPut, "configuration/global", p.global})
 	}
@@ -239,7 +240,7 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 	if !slices.ContainsFunc(p.servers, func(s Server) bool { return s.Connections > 0 }) {
 		return nil
 	}
-	if p.hardStop > 0 { // no server may be drained when the old process cuts its connections
+	if p.hardStop > 0 { // end the migration before the old process cuts its connections, so that no server is still drained then
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, began.Add(p.hardStop-time.Second))
 		defer cancel()

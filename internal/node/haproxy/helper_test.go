@@ -157,7 +157,8 @@ func TestMigration_KeepsMaintenance(t *testing.T) {
 	})
 }
 
-// The API finishes a request even if its client has gone.
+// If the role ends during a slow request, no server may stay drained and HAProxy must
+// reload once. The API completes a request even if its client has disconnected.
 func TestRoleEndsDuringRequest(t *testing.T) {
 	for path, at := range map[string]time.Duration{"transactions/t1": 12 * time.Second, "runtime/servers/m": 17 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {

@@ -23,7 +23,7 @@ const (
 type imbalance struct {
 	next    time.Time     // no agent is moved before this time
 	backoff time.Duration // the last wait
-	surplus int           // connections that had to move the last time
+	surplus int           // number of surplus connections at the last rebalancing
 }
 
 // rebalance asks the surplus agents of each server to reconnect. It backs off if the moves
@@ -87,7 +87,8 @@ func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch) (err error
 	if b.server == "" {
 		return h.reconnect(ctx, c, b)
 	}
-	// The states must be fresh: draining a server would end its maintenance.
+	// Reread the servers' states. Draining a server that has just been put into maintenance
+	// would end that maintenance.
 	servers, err := c.readTargets(ctx, b)
 	if err != nil {
 		return err
@@ -105,7 +106,7 @@ func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch) (err error
 	for _, s := range servers {
 		if s.Name != b.server && s.Name != b.spare && s.takesAgents() {
 			drained = append(drained, s.Name) // record it first, in case the answer gets lost
-			request, cancel := detach(ctx)    // the cleanup could overtake an abandoned request
+			request, cancel := detach(ctx)    // don't cancel this request: it could otherwise take effect after the cleanup
 			err := cmp.Or(c.setState(request, s.Name, "drain"), ctx.Err())
 			cancel()
 			if err != nil {

@@ -78,7 +78,7 @@ func planMoves(servers []Server, tolerance float64) map[string]int {
 
 // batch is a list of agents to reconnect.
 type batch struct {
-	server string // where they must arrive; empty to let HAProxy choose
+	server string // the server to which the agents must connect; empty to let HAProxy choose
 	spare  string // another server that stays ready meanwhile; may be empty
 	agents []string
 }

@@ -56,10 +56,10 @@ func (c *client) readProxy(ctx context.Context, port int) (p proxy, err error) {
 			return p, err
 		}
 	}
-	if len(p.global) == 0 { // writing it back would erase the section
+	if len(p.global) == 0 { // treat this as an error, because reload would write the empty section back and erase it
 		return p, problem{fault.ProxyResponse, errors.New("the section global is empty"), checkProxy}
 	}
-	_ = json.Unmarshal(p.global["hard_stop_after"], &p.hardStop) // may be absent
+	_ = json.Unmarshal(p.global["hard_stop_after"], &p.hardStop) // ignore the error: the setting may be absent
 	p.hardStop *= time.Millisecond
 	for i, f := range frontends {
 		isOwn := f.Name == c.frontend()

@@ -32,7 +32,7 @@ func (c *check) httpAPI(now time.Time) {
 		return
 	}
 	if _, err := os.Lstat(settings.Certificate); errors.Is(err, fs.ErrNotExist) {
-		return // a starting node creates it
+		return // not a problem: a starting node creates the certificate
 	}
 	loaded, warnings, err := httpapi.LoadTLS(settings)
 	if err != nil {

@@ -35,13 +35,14 @@ func (c *check) masters() {
 	_, err := masterport.ReadKey(filepath.Join(c.cfg.Home, home.MastersKeyPath))
 	switch {
 	case err == nil, errors.Is(err, fs.ErrPermission) && c.isHandedOver(home.MastersKeyPath):
-	case errors.Is(err, fs.ErrNotExist) && c.cfg.Cluster.Role == config.Master && !hasElectionState(c.cfg): // a founder creates it
+	case errors.Is(err, fs.ErrNotExist) && c.cfg.Cluster.Role == config.Master && !hasElectionState(c.cfg): // not a problem: the first master creates the key
 	default:
 		c.add(config.SeverityError, config.MastersSetting, home.MastersKeyPath, err.Error())
 	}
 }
 
-// version warns of a version that doesn't fit.
+// version warns about problems with the version that the node would present; see
+// release.Choice.Misfits.
 func (c *check) version() {
 	choice, _ := release.Choose(c.cfg.Home, c.cfg.Testudo.Version) // package config has checked the setting
 	choice.Worker = c.cfg.WorkerName()

@@ -30,8 +30,9 @@ func (c *check) enrolment() {
 	}
 }
 
-// readsPairAsRoot reports whether the enrolment port has the certificate and key that
-// Wazuh's installer leaves to root. A node that starts as root takes them over.
+// readsPairAsRoot reports whether the enrolment port uses the default certificate and key,
+// and root still owns them, as after Wazuh's installer. A node that starts as root changes
+// their owner, so it will be able to read them.
 func (c *check) readsPairAsRoot() bool {
 	auth, standard := &c.cfg.Auth, config.Default("").Auth
 	isStandard := func(name, want string) bool {

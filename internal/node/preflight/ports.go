@@ -32,10 +32,12 @@ const (
 	apiSetting     = "api.port"
 )
 
-// LowPortHint follows the name of a port that the node may not open.
+// LowPortHint is appended to the name of a privileged port that the node has no permission
+// to open.
 const LowPortHint = " needs root or CAP_NET_BIND_SERVICE; start the node as root or through its systemd unit, or choose a port above 1023"
 
-// optionalPorts maps the setting of each port that a node can start without to its name.
+// optionalPorts lists the ports without which a node still starts. It maps each port's
+// setting to its name in messages.
 var optionalPorts = map[string]string{metricsSetting: "metrics", apiSetting: "the API"}
 
 // wantedPorts returns the ports of a node in the order in which it opens them.

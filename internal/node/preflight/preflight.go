@@ -63,8 +63,8 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 	return c.problems
 }
 
-// leaveServed makes the services external that a starting node would leave to running daemons,
-// and warns of each.
+// leaveServed marks the services that running daemons already provide as external, as a
+// starting node would. It adds a warning for each.
 func (c *check) leaveServed(ctx context.Context) services.Plan {
 	plan := services.NewPlan(c.cfg)
 	if !c.running {
@@ -111,8 +111,8 @@ func EnableHint(cfg *config.Config) string {
 	return "set <disabled>no</disabled> in its section <cluster>"
 }
 
-// CheckConf returns the problems that a node which runs with current would have at its next
-// start if text were its ossec.conf.
+// CheckConf returns the problems that a node would have at its next start if text were its
+// ossec.conf. current is the node's present configuration.
 func CheckConf(ctx context.Context, current *config.Config, text []byte) []config.Problem {
 	options := current.ReloadOptions()
 	options.ConfFile, options.ConfText = "", text

@@ -49,8 +49,9 @@ func (c *check) ruleset() {
 	}
 }
 
-// Unused returns the settings that have no effect with a ruleset. A node takes its
-// destinations from the configuration that it started with, and the rest from the latest.
+// Unused returns warnings about the settings that have no effect with a ruleset. It checks
+// alert destinations and agentless scripts in started, the configuration at start-up,
+// because a node doesn't reload them. It checks everything else in latest.
 func Unused(rules *ruleset.Ruleset, started, latest *config.Config) []config.Problem {
 	return slices.Concat(unused.Files(latest, service.RulesetSettings(&latest.Analysis), rules.Rules),
 		unused.Responses(latest, rules.Rules), responseTargets(latest), absentScripts(started), unused.Destinations(started, rules.Rules))

@@ -42,13 +42,14 @@ func (p Plan) findStandIns() (daemons []string) {
 	}
 	add(config.UpgradeService, true)
 	add(config.ExecService, !p.Embeds(config.ExecService))
-	add(config.ListenerService, !p.ReceivesEvents()) // no listener runs, because ossec.conf has no section <remote>
+	add(config.ListenerService, !p.ReceivesEvents()) // stand in for the listener only if ossec.conf has no <remote>, so that none runs
 	return daemons
 }
 
-// PIDFiles returns the daemons for which the node writes pid files, starting with home.Daemon.
-// provided lists the services that have work to do. A pid file keeps Wazuh's control script
-// from starting the daemon, so wazuh-monitord gets none if the daily work is left to it.
+// PIDFiles returns the daemons for which the node writes pid files, starting with
+// home.Daemon. provided lists the services that have work to do. wazuh-monitord is omitted
+// if its service is external, because a pid file would keep Wazuh's control script from
+// starting it.
 func (p Plan) PIDFiles(provided []config.Service) []string {
 	daemons := slices.DeleteFunc(p.Daemons(), func(daemon string) bool {
 		return daemon == config.MonitorService.Daemon() && !p.Embeds(config.MonitorService)
@@ -67,14 +68,15 @@ func (p Plan) PIDFiles(provided []config.Service) []string {
 	return daemons
 }
 
-// givesWay reports whether the node leaves a service to its daemon when that one starts. The
-// API needn't, because only one process can have its port.
+// givesWay reports whether the node gives up a service when Wazuh's daemon for it starts.
+// It never gives up the API: only one process can open the API's port, so the work can't be
+// done twice.
 func (p Plan) givesWay(s config.Service) bool {
 	return p.cfg.Testudo.Services.Choice[s] == config.Auto && p.cfg.Runs(s) && s != config.APIService
 }
 
-// MarkYielding sets Yields in each socket that the node leaves to its installed daemon when
-// that one takes it, and returns the list.
+// MarkYielding sets Yields in the sockets of each service that the node would give up to an
+// installed daemon (see givesWay). It returns the modified list.
 func (p Plan) MarkYielding(sockets []upkeep.Socket) []upkeep.Socket {
 	for i := range sockets {
 		if s, ok := config.ServiceOf(sockets[i].Daemon); ok && p.givesWay(s) && p.cfg.IsInstalled(s) {

@@ -21,9 +21,9 @@ type Mode int
 
 // The modes.
 const (
-	Embedded Mode = iota // the node
-	External             // another process
-	Off                  // nobody, although it is the node's job
+	Embedded Mode = iota // the node does the work
+	External             // another process does the work
+	Off                  // the service is assigned to the node, but can't run
 )
 
 // Reason says why a service has its Mode.
@@ -31,8 +31,8 @@ type Reason int
 
 // The reasons. The last three override the configuration.
 const (
-	Configured    Reason = iota // its setting decides; for "auto", see config.Config.Runs
-	Unusable                    // it lacks its section, a valid api.yaml or the embedded agent database
+	Configured    Reason = iota // the service's setting decides; for "auto", see config.Config.Runs
+	Unusable                    // the service lacks its section, a valid api.yaml or the embedded agent database
 	AlreadyServed               // another process served its socket when the node started
 	Taken                       // another process has taken it over from the running node
 	NoSocket                    // the node couldn't open its socket
@@ -63,8 +63,8 @@ func newPlan(cfg *config.Config, left []Decision) Plan {
 	return p
 }
 
-// Config returns the configuration with this plan's choices. It is a copy if they differ from
-// those that were passed to NewPlan.
+// Config returns the configuration with this plan's decisions applied. If the plan
+// overrides any service, the result is a copy of the configuration passed to NewPlan.
 func (p Plan) Config() *config.Config { return p.cfg }
 
 // Of returns the decision about a service.

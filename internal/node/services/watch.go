@@ -31,13 +31,14 @@ func (p Plan) unattended(ctx context.Context, processes config.Processes, assume
 	ctx, cancel := context.WithTimeout(ctx, ProbeTime)
 	defer cancel()
 	return p.cfg.Unattended(func(daemon string) bool {
-		s, ok := config.ServiceOf(daemon) // a program without a pid file may serve its socket
+		s, ok := config.ServiceOf(daemon) // also probe the service's socket, because a program may serve it without a pid file
 		return processes.IsRunning(daemon) || ok && (slices.Contains(assumed, s) || IsServed(ctx, p.cfg.Home, s))
 	})
 }
 
-// Watch looks at Wazuh's daemons while a node runs. It warns of work that is done twice or
-// not at all, and ends the node when a daemon starts to which the node gives way.
+// Watch monitors Wazuh's daemons while a node runs. It warns about work that is done twice
+// or not at all. It stops the node if a daemon starts whose service the node must give up
+// (see Plan.givesWay).
 type Watch struct {
 	plan     Plan
 	provided []config.Service
@@ -95,15 +96,16 @@ func (w *Watch) Look(ctx context.Context) error {
 	return nil
 }
 
-// warnOfUndone reports the work that nobody does. It checks the main services only at the
-// start, because later their clients report their absence.
+// warnOfUndone warns about services that neither the node nor a running daemon provides. It
+// checks the main services only in its first call, because afterwards the node's clients of
+// those services report an outage.
 func (w *Watch) warnOfUndone(ctx context.Context, processes config.Processes) {
 	if !w.checked {
 		w.undone, w.checked = config.LogNew(w.log, nil, w.plan.Unattended(ctx, processes)), true
 	}
 	problems := w.plan.unattended(ctx, processes, config.MainServices())
 	if ctx.Err() != nil {
-		return // the node is stopping, so no socket has answered
+		return // discard the result: the probes failed only because the node is stopping
 	}
 	w.undone = config.LogNew(w.log, w.undone, problems)
 	var settings []string
