@@ -49,7 +49,8 @@ func (c Cluster) Health(ctx context.Context, names []string) (nodeinfo.Health, e
 	if err != nil {
 		return nodeinfo.Health{}, err
 	}
-	// An item has the form of a node in get_health, so that command's parser reads it.
+	// Each item has the same form as a node in the reply to get_health, so rebuild that
+	// reply and reuse its parser.
 	byName := make(map[string]client.NodeHealth)
 	for _, n := range answer.Data.AffectedItems {
 		byName[n.Info.Name] = n

@@ -8,8 +8,9 @@ import (
 	"slices"
 )
 
-// EnrolmentSettings holds a node's active <auth> section and its enrolment password. It
-// can only be compared, so that the password isn't printed by accident.
+// EnrolmentSettings holds a node's active <auth> section and its enrolment password. The
+// values are hidden, so that the password isn't printed by accident; use Differences to
+// compare them.
 type EnrolmentSettings struct{ values map[string]string }
 
 // Format implements fmt.Formatter. It hides the settings.
@@ -36,8 +37,8 @@ func (c *Client) EnrolmentSettings(ctx context.Context, node string) (EnrolmentS
 	return EnrolmentSettings{values}, nil
 }
 
-// Differences returns the names of the settings that decide an enrolment and differ in
-// other, such as "<force>" or "the password".
+// Differences returns the names of the settings that affect enrolment and differ between s
+// and other, such as "<force>" or "the password".
 func (s EnrolmentSettings) Differences(other EnrolmentSettings) (names []string) {
 	for name, value := range s.values {
 		if other.values[name] != value {

@@ -39,7 +39,7 @@ func (c *Client) Masters(ctx context.Context, request failover.Request) (report 
 		return report, ErrNoElections
 	}
 	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.Unspecified {
-		if text, ok := f.Extra.(string); ok { // a refusal, although its code stands for an internal error
+		if text, ok := f.Extra.(string); ok { // the node refused the command; return only the reason, because the code would suggest an internal error
 			return report, errors.New(text)
 		}
 	}
@@ -79,7 +79,8 @@ func MastersText(r failover.Report, now time.Time, width int) string {
 	return b.String()
 }
 
-// OutcomeText formats the report on a change: its outcome, and the members afterwards.
+// OutcomeText formats the result of a command that changes the masters: its message,
+// followed by the current members.
 func OutcomeText(r failover.Report, now time.Time, width int) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, printable(r.Message))

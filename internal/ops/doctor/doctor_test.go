@@ -43,7 +43,8 @@ type testHome struct {
 func newHome(t *testing.T, change func(*home.Spec)) *testHome {
 	t.Helper()
 	dir := shortdir.New(t)
-	// As root, the doctor checks access as the account "wazuh", if that exists.
+	// Make the directory accessible to all users. As root, the doctor checks access as the
+	// account "wazuh", if that exists.
 	if err := os.Chmod(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func (x *exam) start(ctx context.Context) {
 			severity = Error
 		}
 		subject := x.subjectOf(p)
-		if check == "configuration" || strings.HasPrefix(p.Path, "ruleset.") { // no other check looks for settings without effect
+		if check == "configuration" || strings.HasPrefix(p.Path, "ruleset.") { // these may be settings without effect, which no other check finds, so match the whole text
 			subject = p.Text
 		}
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool {
@@ -60,12 +60,12 @@ func (x *exam) start(ctx context.Context) {
 // pathOrAddress matches words such as etc/client.keys and 0.0.0.0:1516.
 var pathOrAddress = regexp.MustCompile(`[\w./-]*/[\w./-]*\w|\S*:\d+\b`)
 
-// subjectOf returns the text by which another finding would mention the same problem:
-// the file that the problem is in, or the first file or address in its text, or else its
-// whole text. Paths are relative to the home.
+// subjectOf returns the text to look for in other findings, to tell whether they already
+// cover p. That is the file that has the problem, or else the first path or address in
+// p.Text, or else all of p.Text. Paths are relative to the home.
 func (x *exam) subjectOf(p config.Problem) string {
 	subject := p.File
-	if p.Line > 0 || strings.HasSuffix(p.File, config.ConfPath) { // p.File is merely where the setting is written
+	if p.Line > 0 || strings.HasSuffix(p.File, config.ConfPath) { // p.File only holds the setting, so look for the subject in the text
 		subject = cmp.Or(pathOrAddress.FindString(p.Text), p.Text)
 	}
 	return strings.TrimPrefix(filepath.Clean(subject), filepath.Clean(x.cfg.Home)+"/")

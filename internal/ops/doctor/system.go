@@ -34,7 +34,8 @@ func (x *exam) pid() int {
 	return 0
 }
 
-// fewAgents is the number of agents that any node's limit of open files should admit.
+// fewAgents is the minimum number of agents that the limit on open files must allow, even
+// if fewer are enrolled.
 const fewAgents = 1000
 
 // limits checks the limit of open files.

@@ -37,7 +37,7 @@ func (x *exam) users(ctx context.Context) {
 	if _, err := os.Stat(path(userdb.PasswordsFile)); err == nil {
 		x.warn("Keep the passwords elsewhere, and delete the file.", "%s holds passwords of the API in plain text.", userdb.PasswordsFile)
 	}
-	store := userdb.New(userdb.Config{Home: x.Home}) // without NewPassword, it changes nothing
+	store := userdb.New(userdb.Config{Home: x.Home}) // NewPassword is unset, so the store won't modify the database
 	defer store.Close()
 	db, err := store.Read(ctx)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 func TestExamine_Users(t *testing.T) {
 	tests := []struct {
 		name         string
-		suffix       string // each user's password is its name and this suffix
+		suffix       string // each user's password is the user's name followed by this suffix
 		change       func(b *testHome)
 		severity     Severity
 		text, remedy string

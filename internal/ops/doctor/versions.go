@@ -33,7 +33,7 @@ func (x *exam) versions(ctx context.Context) {
 	if !x.answers() {
 		return
 	}
-	reports, _ := x.client.Why(ctx, x.Node) // the "node" check reports an error
+	reports, _ := x.client.Why(ctx, x.Node) // ignore the error: the "node" check reports it
 	for _, r := range reports {
 		for _, f := range r.Findings {
 			switch {
