@@ -57,7 +57,7 @@ func openKeys(e *env, dir string) (*keyadmin.Keys, error) {
 	return keys, nil
 }
 
-// openElectedKeys is openKeys for a running master-eligible node.
+// openElectedKeys is like openKeys, but for a running master-eligible node.
 func openElectedKeys(e *env, dir string, role config.Role) (*keyadmin.Keys, error) {
 	if role != config.Master {
 		return nil, fmt.Errorf("%w, and the node in %s isn't the master at the moment; run this on the master, which 'testudo ctl masters' names",

@@ -31,10 +31,11 @@ type agentDataCmd struct {
 	byFlag
 }
 
-// dataKind says which API function lists a kind of data, and how to show it.
+// dataKind describes one kind of agent data: the API function that lists it, and the table
+// that shows it.
 type dataKind struct {
 	module, function string
-	element          string // the argument element_type, if the function has it
+	element          string // value of the API argument element_type; "" if the function has none
 	columns          string // fields of the table, separated by spaces
 	order            string // field to sort by; "" for the function's own order
 }
@@ -64,7 +65,8 @@ var dataKinds = map[string]dataKind{
 	"ciscat":     {"wazuh.ciscat", "get_ciscat_results", "", "benchmark profile pass fail score scan.time", ""},
 }
 
-// policyChecks is the kind "sca" with --policy.
+// policyChecks replaces the dataKind "sca" when --policy is given. It lists that policy's
+// checks.
 var policyChecks = dataKind{"wazuh.sca", "get_sca_checks", "", "id result title", ""}
 
 // Help returns the extra paragraph shown by --help and in the man page.
@@ -116,7 +118,7 @@ func (c *agentDataCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	key := agent.Key{ID: agent.Manager, Text: agent.Manager.String(), Name: "master"} // it has no line in client.keys
+	key := agent.Key{ID: agent.Manager, Text: agent.Manager.String(), Name: "master"} // the default is the manager, agent 000, which isn't in client.keys
 	if c.Agent != key.Text || c.By == keyadmin.ByName {
 		if key, err = c.find(dir, c.Agent); err != nil {
 			return err
@@ -127,7 +129,8 @@ func (c *agentDataCmd) Run(e *env) error {
 		kind = policyChecks
 	}
 	items, total, err := client.AgentData(e.ctx, kind.module, kind.function, c.arguments(kind, key.ID.String()))
-	// This form of error 2007 means that the agent has no database.
+	// Treat an agent without a database as having no data. The API reports that case as
+	// error 2007 with the class "bad request".
 	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.DatabaseRead && f.Class == fault.ClassBadRequest {
 		err = nil
 	}
@@ -171,7 +174,7 @@ func (c *agentDataCmd) arguments(kind dataKind, id string) map[string]any {
 	case c.Policy != "":
 		args["policy_id"] = c.Policy
 	case c.Kind == "rootcheck":
-		args["filters"] = map[string]string{"status": "all"} // a Wazuh node needs this filter
+		args["filters"] = map[string]string{"status": "all"} // Wazuh nodes require an explicit status filter
 	}
 	return args
 }
@@ -197,7 +200,7 @@ func fieldText(item result.Object, name string) string {
 	outer, inner, nested := strings.Cut(name, ".")
 	value := item.Get(outer)
 	if value == nil {
-		value, nested = item.Get(name), false // the only member of its object
+		value, nested = item.Get(name), false // the API flattens an object with one member to "outer.inner"
 	}
 	if value == nil {
 		return "-"

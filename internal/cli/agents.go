@@ -65,7 +65,7 @@ func (c *agentsListCmd) filtered() bool {
 func (c *agentsListCmd) filter() agentreader.Filter {
 	after, err := agent.ParseID(c.After)
 	if err != nil {
-		after = 0 // --after is unset; Validate has rejected invalid values
+		after = 0 // --after wasn't given, since Validate rejects invalid IDs
 	}
 	return agentreader.Filter{
 		Status: strings.Join(c.State, ","), Node: strings.Join(c.Node, ","),
@@ -87,7 +87,8 @@ func fullVersion(version string) string {
 func (c *agentsListCmd) Run(e *env) error {
 	if c.isRemote() {
 		return c.withCluster(e, c.homeFlag, func(cluster apiclient.Cluster) error {
-			// Log in first: --watch would repeat a wrong password until the address is blocked.
+			// Log in once up front and stop if that fails. Otherwise --watch would keep
+			// sending a wrong password until the API blocks our address.
 			if _, err := cluster.API.Token(e.ctx); err != nil {
 				return err
 			}
@@ -105,7 +106,8 @@ func (c *agentsListCmd) Run(e *env) error {
 	return c.show(e, dir, func(e *env) (*agentreader.Reader, error) { return c.open(e, dir) })
 }
 
-// show prints the agents that open provides. source is the node's home or URL.
+// show prints the agents from the reader that open returns. source is the node's home
+// directory or URL.
 func (c *agentsListCmd) show(e *env, source string, open func(*env) (*agentreader.Reader, error)) error {
 	v := &agentView{filter: c.filter(), counts: c.Count, filtered: c.filtered(), home: source}
 	if c.Watch {

@@ -51,8 +51,8 @@ type agentSetup struct {
 
 var agentSystems = []string{"debian", "rpm", "windows", "macos"}
 
-// installerValue matches the values that Wazuh's installers take unchanged. They pass them
-// through shells and sed.
+// installerValue matches the values that are safe to give to Wazuh's agent installers,
+// which pass them through a shell and sed.
 var installerValue = regexp.MustCompile(`^[\w:][\w.:-]*$`)
 
 // Validate rejects values that an agent's installer can't take.
@@ -167,13 +167,14 @@ func (c *agentSetupCmd) notes(cfg *config.Config) (notes []string) {
 	return notes
 }
 
-// reachableAddress returns the address of a port that listens on bound. For a port on all
-// addresses, that is the machine's first IPv4 address, or else loopback.
+// reachableAddress returns an address at which agents can reach a listener with the bind
+// address bound. For a wildcard address, it returns the machine's first global IPv4
+// address, or loopback if there is none.
 func reachableAddress(bound netip.Addr) netip.Addr {
 	if bound.IsValid() && !bound.IsUnspecified() {
 		return bound
 	}
-	own, _ := net.InterfaceAddrs() // after an error, the caller warns of loopback
+	own, _ := net.InterfaceAddrs() // on error, fall back to loopback; the caller warns about that
 	for _, a := range own {
 		if prefix, err := netip.ParsePrefix(a.String()); err == nil && prefix.Addr().Is4() && prefix.Addr().IsGlobalUnicast() {
 			return prefix.Addr()

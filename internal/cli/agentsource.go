@@ -26,7 +26,7 @@ func (c *agentsListCmd) open(e *env, dir string) (*agentreader.Reader, error) {
 		return agentreader.FromList(agents), err
 	}
 	reader, err := openAgents(e.ctx, dir)
-	if errors.Is(err, agentreader.ErrNoFile) && len(agentNames(dir)) > 0 { // no database before the node's first start, but client.keys has agents
+	if errors.Is(err, agentreader.ErrNoFile) && len(agentNames(dir)) > 0 { // a node that has never run has no database, so list client.keys instead
 		agents, err := keyedAgents(e, dir, false)
 		return agentreader.FromList(agents), err
 	}

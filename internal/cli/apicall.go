@@ -23,13 +23,13 @@ import (
 	"testudo/internal/ops/apiclient"
 )
 
-// apiFlags select the API of a node: the one at --url, or else that of the home.
+// apiFlags select a node's HTTP API, either by --url or by the node's home directory.
 type apiFlags struct {
 	homeFlag
 	remoteFlags
 }
 
-// withAPI connects and runs a command.
+// withAPI creates a client for the selected API and runs a command with it.
 func (f *apiFlags) withAPI(e *env, run func(*client.Client) error) error {
 	use := func(cluster apiclient.Cluster) error { return run(cluster.API) }
 	if f.URL != "" {
@@ -140,24 +140,25 @@ func printAnswer(e *env, op *contract.Operation, answer []byte) error {
 		Error *int
 		Data  json.RawMessage
 	}
-	// A file may hold JSON too, but an operation that sends files reports failed items in
-	// the usual envelope.
+	// Print the answer unchanged if it isn't JSON, or if it is a downloaded file. A file
+	// may itself be JSON, so only the member "error" identifies the API's own envelope.
 	if json.Unmarshal(answer, &envelope) != nil || op.RawType != "" && envelope.Error == nil {
 		_, err := e.out.Write(answer)
 		return err
 	}
 	var indented bytes.Buffer
-	_ = json.Indent(&indented, bytes.TrimSpace(answer), "", "  ") // it has just been decoded
+	_ = json.Indent(&indented, bytes.TrimSpace(answer), "", "  ") // can't fail: answer was decoded above
 	if err := e.print(indented.String() + "\n"); err != nil {
 		return err
 	}
 	var totals client.Totals
-	_ = json.Unmarshal(envelope.Data, &totals) // data of another shape has no failed items
+	_ = json.Unmarshal(envelope.Data, &totals) // ignore the error: data of another shape has no failed items
 	return client.Failure(totals.FailedItems)
 }
 
-// target returns the operation, and the escaped path with its query. It refuses the empty
-// values that an unset shell variable leaves, because they widen a request to all objects.
+// target returns the operation, and the escaped path with its query. It rejects a trailing
+// slash and empty parameters: they usually come from an unset shell variable, and would
+// make the request apply to all objects.
 func (c *apiCallCmd) target() (*contract.Operation, string, error) {
 	path, rawQuery, _ := strings.Cut(c.Path, "?")
 	path, err := url.PathUnescape("/" + strings.TrimPrefix(path, "/"))

@@ -121,7 +121,7 @@ func (c *apiPasswordCmd) reset(e *env, store *userdb.Store, hasher *password.Has
 	if db, err := store.Read(e.ctx); err != nil {
 		return "", err
 	} else if db.User(c.User) == nil {
-		return "", c.errNoUser() // before asking for a password
+		return "", c.errNoUser() // fail before prompting for a password
 	}
 	text, err := c.acceptablePassword(e)
 	if err != nil {

@@ -88,11 +88,11 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 			name, layout.Settings)
 	case cfg.Cluster.Disabled:
 		return nil
-	case c.Test && name != clusterdName: // wazuh-control tests each daemon, and the warnings are the same
+	case c.Test && name != clusterdName: // wazuh-control tests every daemon; print the warnings only for wazuh-clusterd
 		return nil
 	case c.Test:
 		return r.reportProblems()
-	case isMinor && running: // the service has no pid file, because ossec.conf gives it nothing to do
+	case isMinor && running: // the node is already up; this service has no pid file only because it is idle
 		return nil
 	case !c.Foreground && e.daemon == nil:
 		return e.becomeDaemon()

@@ -96,8 +96,8 @@ type clusterFlags struct {
 	remoteFlags
 }
 
-// read calls query with the node that the flags select, and adds advice to its error.
-// names are the nodes that the user named.
+// read calls query with a reader for the node that the flags select, and adds advice to any
+// error. names holds the node names from the command line.
 func (f *clusterFlags) read(e *env, names []string, query func(clusterReader) error) error {
 	if f.isRemote() {
 		return f.withCluster(e, f.homeFlag, func(cluster apiclient.Cluster) error { return query(cluster) })
@@ -112,8 +112,8 @@ func (f *clusterFlags) read(e *env, names []string, query func(clusterReader) er
 	return nil
 }
 
-// warnIfAllListed warns about lost nodes if the user asked for all nodes. The HTTP API
-// doesn't report lost nodes.
+// warnIfAllListed warns about disconnected nodes, unless the user asked for specific names.
+// It does nothing for a remote node, because the HTTP API lists only connected nodes.
 func warnIfAllListed(e *env, r clusterReader, names []string) {
 	if client, local := r.(*ctl.Client); local && len(names) == 0 {
 		warnLostNodes(e, client)

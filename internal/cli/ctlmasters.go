@@ -101,7 +101,7 @@ type mastersTransferCmd struct {
 	Node string `arg:"" name:"node" help:"Name of the standby that becomes the master."`
 }
 
-// Run hands the master's role over.
+// Run transfers the master role to another node.
 func (c *mastersTransferCmd) Run(e *env) error {
 	return c.run(e, failover.Request{Op: failover.OpTransfer, Name: c.Node})
 }
@@ -150,7 +150,7 @@ func (*mastersDisableCmd) Help() string {
 		"First delete the list \"masters\" in its etc/testudo.yaml, and set <node_type> in its etc/ossec.conf to the role that it has."
 }
 
-// Run ends the election on the node.
+// Run disables master election on the node.
 func (c *mastersDisableCmd) Run(e *env) error {
 	return c.run(e, failover.Request{Op: failover.OpDisable})
 }

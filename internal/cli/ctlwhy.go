@@ -84,8 +84,8 @@ func warnLostNodes(e *env, client *ctl.Client) {
 	}
 }
 
-// stoppedReport returns a report on the named node for the case that the local node in
-// dir isn't running.
+// stoppedReport returns the report to show for the named node when the local node in dir
+// isn't running.
 func stoppedReport(dir, name string) []why.Report {
 	return []why.Report{localReport(name, fmt.Sprintf("No node is running in %s, so the state of %s is unknown.", dir, name), why.Finding{
 		Severity: why.Critical, Text: "The local node isn't running.", Code: fault.NotRunning,

@@ -181,7 +181,7 @@ func (r *dbReport) checkContent(c *sqlitedb.Conn) error {
 		r.Agents, r.Groups = s.ColumnInt(0), s.ColumnInt(1)
 		return nil
 	})
-	if err != nil || r.Older { // in an older schema, the upgrade removes orphaned rows
+	if err != nil || r.Older { // skip the orphan check for an older schema: its upgrade removes such rows
 		return err
 	}
 	return r.checkOrphans(c)

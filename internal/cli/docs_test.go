@@ -12,8 +12,7 @@ import (
 	"testudo/internal/testkit/docpage"
 )
 
-// commonUses is the number of commands from which the reference describes a flag only
-// once.
+// A flag that at least commonUses commands share is described only once in the reference.
 const commonUses = 8
 
 // TestDocs_Commands checks that docs/reference/commands.md describes the commands as
@@ -71,8 +70,8 @@ func verbText(verb *kong.Node) string {
 	return strings.TrimRight(text, " \n") + "\n"
 }
 
-// verbOptions returns a table of a command's arguments and flags. It only names the
-// common flags.
+// verbOptions returns a table of a command's arguments and flags. Common flags are listed
+// by name only, without a description.
 func verbOptions(verb *kong.Node, common map[string]int) (text string) {
 	var rows, names []string
 	for _, argument := range verb.Positional {

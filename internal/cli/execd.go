@@ -23,7 +23,8 @@ func (c *execdCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	// Read the files as wazuh-clusterd does, which skips the sections of other services.
+	// Read the configuration in wazuh-clusterd's mode, which skips the sections of other
+	// services.
 	cfg, problems := home.ReadConfig(dir, home.Daemon)
 	if err := config.Error(problems); err != nil {
 		return err

@@ -17,7 +17,8 @@ func (c *groupsCreateCmd) createElected(e *env, dir string) error {
 	return c.printOnMaster(e)
 }
 
-// printOnMaster reports a new group whose directory may be on another machine.
+// printOnMaster prints that the group was created. It shows only a relative path, because
+// the master may be another machine.
 func (c *groupsCreateCmd) printOnMaster(e *env) error {
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"created": c.Name})

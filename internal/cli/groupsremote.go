@@ -41,8 +41,8 @@ func (c *groupsCreateCmd) createRemote(e *env, cluster apiclient.Cluster) error 
 
 // removeRemote removes the group through the API.
 func (c *groupsRemoveCmd) removeRemote(e *env, cluster apiclient.Cluster) error {
-	// The count is only informational, and the user may lack the permission for it. Log in
-	// first, so that a wrong password counts as only one failure.
+	// Count the group's agents for the output, but ignore a failure: the user may lack that
+	// permission. Log in beforehand, so that a wrong password causes only one failed login.
 	if _, err := cluster.API.Token(e.ctx); err != nil {
 		return err
 	}

@@ -60,8 +60,9 @@ func (h *hints) setHome(dir string) {
 	}
 }
 
-// isImplied reports whether commands find dir without --home. $TESTUDO_HOME doesn't suffice,
-// because it may be set for this one invocation only.
+// isImplied reports whether dir is the default home, so that suggested commands need no
+// --home. A home selected only by $TESTUDO_HOME doesn't qualify, because the variable may
+// be set for this invocation alone.
 func isImplied(dir string) bool {
 	usual, _ := home.Locate("")
 	return dir == usual && dir == home.Default()

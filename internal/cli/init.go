@@ -101,7 +101,7 @@ func (c *initCmd) Run(e *env) error {
 			API: apiURL(made.cfg), Users: made.users, EnrolPassword: made.password.Reveal(), OpenEnrolment: made.cfg.IsEnrolmentOpen(),
 		})
 	}
-	e.hints.setHome(dir) // the new home may be the default from now on
+	e.hints.setHome(dir) // check again whether hints need --home: the new home may now be the default
 	return e.print(made.summary(c.Verbose))
 }
 
@@ -143,8 +143,8 @@ func hasConf(dir string) bool {
 	return err == nil
 }
 
-// newHomeFlag returns the name of a flag that is set but can't apply to an existing
-// ossec.conf, or "".
+// newHomeFlag returns the name of a given flag that is valid only when ossec.conf is newly
+// created, or "" if there is none.
 func (c *initCmd) newHomeFlag() string {
 	switch {
 	case c.Listen != "":
@@ -159,8 +159,8 @@ func (c *initCmd) newHomeFlag() string {
 	return ""
 }
 
-// identify gives a new node its default role and name. It doesn't guess the role if a wrong
-// guess would create a second cluster.
+// identify fills in a new node's default role and name. It requires --role in the cases
+// where defaulting to master could create a second cluster.
 func (c *initCmd) identify(spec *home.Spec, dir string) error {
 	switch {
 	case spec.Role != "":
@@ -180,7 +180,7 @@ func (c *initCmd) identify(spec *home.Spec, dir string) error {
 	if err != nil {
 		return fmt.Errorf("name the node after this machine: %w; give --name", err)
 	}
-	if spec.Name = host; spec.Role == string(config.Worker) { // later Wazuh masters refuse names with dots
+	if spec.Name = host; spec.Role == string(config.Worker) { // newer Wazuh masters reject worker names that contain dots
 		spec.Name = strings.ReplaceAll(host, ".", "-")
 	}
 	return nil

@@ -62,14 +62,15 @@ func (f *initPortFlags) syslogNetworks() (networks []netip.Prefix, err error) {
 	return networks, nil
 }
 
-// addPorts adds the ports and their addresses to spec. A loopback node with a non-default
-// enrolment port probably shares its machine with other nodes, so its defaults are free
-// ports. An existing home gets an API only on request.
+// addPorts adds the ports and bind addresses to spec. A node on loopback with a non-default
+// enrolment port probably shares its machine with other nodes, so it gets free ports
+// instead of the standard ones. For an existing home, the API is enabled only if a flag
+// asks for it.
 func (f *initPortFlags) addPorts(ctx context.Context, spec *home.Spec, isNew bool) (err error) {
 	spec.Port, spec.Bind, spec.Metrics, spec.EnrolPort, spec.SyslogPort = f.Port, f.Bind, f.Metrics, portOrNone(f.Enrol), f.SyslogPort
 	if address := f.Listen; address != "" {
 		spec.Bind, spec.AgentBind = cmp.Or(f.Bind, address), address
-		if !net.ParseIP(address).IsUnspecified() { // for enrolment, "::" would exclude IPv4
+		if !net.ParseIP(address).IsUnspecified() { // don't pass a wildcard to enrolment, where "::" would exclude IPv4
 			spec.EnrolBind = address
 		}
 		_, port, _ := net.SplitHostPort(config.Default("").Testudo.Metrics.Address) // the default is valid

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// madeHome is the result of "testudo init".
+// madeHome describes the home directory that "testudo init" has created or completed.
 type madeHome struct {
 	home.Report
 	isNew    bool // the directory had no ossec.conf
@@ -47,7 +47,7 @@ func (m *madeHome) summary(verbose bool) string {
 	return strings.Join(slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }), "\n")
 }
 
-// lines returns the texts that aren't empty, each on a line of its own.
+// lines joins the non-empty texts, one per line.
 func lines(texts ...string) string {
 	var b strings.Builder
 	for _, text := range texts {
@@ -58,8 +58,8 @@ func lines(texts ...string) string {
 	return b.String()
 }
 
-// files lists the created and the kept files. Unless verbose is set, it names only a few
-// additions to an existing home.
+// files returns the list of created and kept files if verbose is set. Otherwise it
+// summarises the files added to an existing home, and returns "" for a new home.
 func (m *madeHome) files(verbose bool) string {
 	const most = 5
 	switch {
@@ -91,7 +91,7 @@ func (m *madeHome) files(verbose bool) string {
 	return strings.Join(list, "\n")
 }
 
-// enrolment says who can enrol, and where.
+// enrolment returns the summary text that says who can enrol, and at which address.
 func (m *madeHome) enrolment() string {
 	auth, address := &m.cfg.Auth, m.cfg.EnrolmentAddress()
 	switch {
@@ -107,12 +107,12 @@ func (m *madeHome) enrolment() string {
 	return fmt.Sprintf("Agents enrol at %s with a client certificate.", address)
 }
 
-// otherPorts names the ports for the cluster, syslog and metrics.
+// otherPorts returns the summary text about the cluster, syslog and metrics ports.
 func (m *madeHome) otherPorts() string {
 	var ports []string
 	if c := &m.cfg.Cluster; c.Role == config.Master || ctl.IsEligible(m.cfg) {
 		address := strconv.Itoa(c.Port)
-		if !net.ParseIP(c.BindAddr).IsUnspecified() { // 0.0.0.0 would mislead, because it includes IPv6 here
+		if !net.ParseIP(c.BindAddr).IsUnspecified() { // omit a wildcard address: "0.0.0.0" would hide that IPv6 works too
 			address = net.JoinHostPort(c.BindAddr, address)
 		}
 		ports = append(ports, address+" for workers")
@@ -155,7 +155,8 @@ func (m *madeHome) localLogs() string {
 	return strings.TrimSpace(text)
 }
 
-// secrets shows the new secrets. Scripts rely on the format of the indented lines.
+// secrets returns the summary text with the newly generated secrets. Scripts parse its
+// indented lines, so keep their format.
 func (m *madeHome) secrets() string {
 	var b strings.Builder
 	if len(m.users) > 0 {

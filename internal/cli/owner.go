@@ -66,7 +66,7 @@ func handOverHome(cfg *config.Config, to identity) error {
 // keyFiles returns the patterns of the files that enrolment writes or reads. Wazuh's
 // wazuh-authd runs as root and may leave them owned by root.
 func keyFiles() []string {
-	auth := config.Default("").Auth // not the configured paths: the wazuh account can change ossec.conf
+	auth := config.Default("").Auth // use the default paths: the wazuh account could point ossec.conf at any file
 	return []string{layout.Keys, layout.AgentTimestamps, "var/run/testudo-keys.*", auth.Certificate, auth.CertificateKey}
 }
 
@@ -129,11 +129,12 @@ func handOver(dir string, to identity, extra ...string) error {
 	return errors.Join(failed...)
 }
 
-// handOverTree changes the owner of a directory and its content, if it exists. It opens
-// the parent as a root of its own, so that no link in the tree leads to the home's programs.
+// handOverTree changes the owner of a directory and its content, if it exists. It confines
+// all access to the parent directory, so that a symbolic link in the tree can't reach the
+// home's executables.
 func handOverTree(root confine.Dir, tree string, to identity) error {
 	if info, err := root.Lstat(tree); err != nil || !info.IsDir() {
-		return nil // the node creates the directory
+		return nil // nothing to do: the node creates the directory itself
 	}
 	parent, err := root.OpenRoot(path.Dir(tree))
 	if err != nil {
@@ -148,7 +149,7 @@ func handOverTree(root confine.Dir, tree string, to identity) error {
 		if err == nil && mayHandOver(info) {
 			err = parent.Lchown(name, to.uid, to.gid)
 		}
-		if errors.Is(err, fs.ErrNotExist) { // a running node has removed it
+		if errors.Is(err, fs.ErrNotExist) { // a running node has just removed the file
 			return nil
 		}
 		return err

@@ -56,7 +56,8 @@ func (f *remoteFlags) password(e *env, user string) (string, error) {
 	return "", fmt.Errorf("the API needs the password of %s: use --password-file or set %s", user, passwordVariable)
 }
 
-// withCluster connects, runs a command, and adds advice to its error.
+// withCluster connects to the remote node's API, runs a command, and adds advice to any
+// error.
 func (f *remoteFlags) withCluster(e *env, h homeFlag, run func(apiclient.Cluster) error) error {
 	if f.URL != "" && h.Home != "" {
 		return usageError{text: "--home and --url can't be used together"}
@@ -79,7 +80,8 @@ func withAPIRemedy(err error) error {
 		return fmt.Errorf("%w; give a copy of the node's api/configuration/ssl/server.crt with --ca, or its SHA-256 digest with --fingerprint", err)
 	}
 	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Remediation != "" {
-		// The advice is about the other machine, so its commands must not get our --home.
+		// The advice refers to the remote machine. Replace its single quotes, so that
+		// hint.go doesn't add our --home to the commands in it.
 		return fmt.Errorf("%w. %s", err, strings.ReplaceAll(refusal.Remediation, "'", `"`))
 	}
 	return err

@@ -83,7 +83,7 @@ func TestRemote(t *testing.T) {
 	expect(local("api token"), `has no API; add it with .*--api-port`)
 }
 
-// These mistakes are found before any request is sent.
+// Invalid command lines are rejected before any request is sent.
 func TestRemote_Usage(t *testing.T) {
 	t.Setenv(passwordVariable, "x")
 	const url = " --url https://127.0.0.1:0"

@@ -14,12 +14,12 @@ func isWorker(ctx context.Context, dir string) bool {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	cfg, _ := config.Load(config.LoadOptions{Home: dir})
-	role, _, _ := ctl.FindRole(ctx, cfg) // after an error the role is empty
+	role, _, _ := ctl.FindRole(ctx, cfg) // ignore the error: the role is then empty
 	return role == config.Worker
 }
 
-// mayBeWorker reports whether the node in dir is a worker or can become one. It doesn't
-// ask the node, so the node itself may call it.
+// mayBeWorker reports whether the node in dir is a worker or can become one. It reads only
+// the configuration, so the node's own process may call it.
 func mayBeWorker(dir string) bool {
 	cfg, _ := config.Load(config.LoadOptions{Home: dir})
 	return !cfg.Cluster.Disabled && cfg.Cluster.Role == config.Worker || ctl.IsEligible(cfg)

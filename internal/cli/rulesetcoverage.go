@@ -56,7 +56,7 @@ func (c *rulesetCoverageCmd) Run(e *env) error {
 	if report.loaded {
 		report.count(tests.rules.Rules, tests.Cases, func(file string) bool {
 			if len(c.Paths) == 0 && filepath.Base(file) == filepath.Base(home.ExampleRules) {
-				return false // the examples come without tests, which would fail once they are deleted
+				return false // skip the example rules: they ship without tests, so that users can delete them
 			}
 			return c.All || w.Selected(file)
 		})

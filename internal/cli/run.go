@@ -155,8 +155,8 @@ func (r *runner) serve(lock *home.DirLock) error {
 		switch taken, ok := errors.AsType[*upkeep.TakenError](err); {
 		case ok:
 			o.SteppedAside = append(o.SteppedAside, taken)
-			if r.cfg == o.Config { // no restart has replaced it
-				r.cfg = built.Config() // the services that the node has given up stay external
+			if r.cfg == o.Config { // unless an API restart has loaded a new configuration
+				r.cfg = built.Config() // reuse the old node's, so that external services stay external
 			}
 		case r.cfg != o.Config && r.ctx.Err() == nil:
 			if err != nil {
@@ -193,7 +193,7 @@ func (r *runner) detach() error {
 	if err := os.Chdir("/"); err != nil { // so that the old working directory can be unmounted
 		return fmt.Errorf("become a daemon: %w", err)
 	}
-	if !r.original { // otherwise a new user would wait for alerts in vain
+	if !r.original { // warn on the terminal about unreadable logs, or a new user waits in vain for alerts
 		for _, p := range preflight.LocalLogs(r.cfg, true) {
 			fmt.Fprintln(r.err, p)
 		}

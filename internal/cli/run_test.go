@@ -15,7 +15,8 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// The node that replaces one which has stepped aside inherits its external services.
+// When serve rebuilds the node because a Wazuh daemon has taken over one service, the
+// services that were already external stay external.
 func TestServe_KeepsExternalServicesAfterSteppingAside(t *testing.T) {
 	cfg := config.Default(shortdir.New(t))
 	cfg.Cluster.Disabled, cfg.Cluster.Key = false, config.Secret(strings.Repeat("k", 32))
@@ -24,7 +25,8 @@ func TestServe_KeepsExternalServicesAfterSteppingAside(t *testing.T) {
 	for _, dir := range []string{"logs", layout.SharedDir, layout.DatabaseDir, layout.ClusterDir, layout.SocketDir, layout.RunDir} {
 		check.Must(t, os.MkdirAll(in(dir), 0o770))
 	}
-	// The first node leaves the analysis to this socket, and then gives way to wazuh-monitord.
+	// This socket makes the first node treat the analysis as external. The pid file of
+	// wazuh-monitord then makes serve rebuild the node.
 	analysis, err := net.ListenPacket("unixgram", in(layout.EventSocket))
 	check.Must(t, err, os.WriteFile(in(fmt.Sprintf("%s/wazuh-monitord-%d.pid", layout.RunDir, os.Getppid())), nil, 0o640))
 	defer analysis.Close()
@@ -34,7 +36,7 @@ func TestServe_KeepsExternalServicesAfterSteppingAside(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", in("notify"))
 	ctx, stop := context.WithCancel(t.Context())
 	go func() {
-		_, _, _ = systemd.ReadFrom(make([]byte, 64)) // the second node is ready
+		_, _, _ = systemd.ReadFrom(make([]byte, 64)) // wait until the second node reports that it is ready
 		stop()
 	}()
 	r := &runner{env: &env{ctx: ctx}, cfg: cfg, owner: identity{-1, -1}}

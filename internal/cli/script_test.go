@@ -50,7 +50,7 @@ var longScripts = strings.Fields(`agent agentdata agents agentsetup agentsnoun a
 // scriptCommands and the condition [account], which is true if the test runs as root
 // and the wazuh account exists.
 func TestCommandLine(t *testing.T) {
-	long.TempInMemory()                   // not in TestMain, where testscript would copy this binary there
+	long.TempInMemory()                   // in TestMain, this would make testscript copy the test binary into memory
 	t.Setenv("TMPDIR", shortdir.Parent()) // socket paths have a length limit, so use a short directory
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {

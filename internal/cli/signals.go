@@ -29,12 +29,12 @@ func endingSignal(ctx context.Context) syscall.Signal {
 // signal returns the signal that interrupted the program, or 0.
 func (e *env) signal() syscall.Signal { return endingSignal(e.ctx) }
 
-// repeatTime is how long after the first SIGTERM further ones are ignored. In later
-// releases, wazuh-control sends one for each daemon that the node replaces.
+// repeatTime is how long further SIGTERMs are ignored after the first. In newer Wazuh
+// releases, wazuh-control sends a SIGTERM for each daemon that the node replaces.
 const repeatTime = 10 * time.Second
 
-// withSignals returns a context that is cancelled by the first SIGINT or SIGTERM. A
-// second signal has its default effect and ends the program at once, but see repeatTime.
+// withSignals returns a context that is cancelled by the first SIGINT or SIGTERM. A second
+// signal ends the program at once, except for a repeated SIGTERM within repeatTime.
 func withSignals(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	arrived := make(chan os.Signal, 1)

@@ -16,9 +16,9 @@ type versionCmd struct {
 // versionReport is the JSON output of "testudo version".
 type versionReport struct {
 	buildinfo.Info
-	Protocol string          `json:"protocol"` // the version that a node presents by default
+	Protocol string          `json:"protocol"` // the Wazuh version that a node announces by default
 	Oldest   release.Release `json:"oldest_protocol"`
-	Newest   release.Release `json:"newest_protocol"` // the last one that was tested
+	Newest   release.Release `json:"newest_protocol"` // the newest Wazuh release that has been tested
 	Platform string          `json:"platform"`
 }
 

@@ -93,7 +93,8 @@ func (c *witnessCmd) Run(e *env) (err error) {
 	tasks, ctx := errgroup.WithContext(e.ctx)
 	if c.Metrics != "" {
 		server := &status.Server{Registry: cfg.Metrics, Health: cfg.Health, Log: cfg.Log}
-		// Like a node, a witness stays ready without a master. It knows the members once it has joined.
+		// The witness is ready once it has joined, that is, once it knows the members. Like
+		// a node, it stays ready while there is no master.
 		server.Ready = func() bool {
 			election := why.FindElection(cfg.Metrics)
 			return election != nil && len(election.Eligible) > 0
