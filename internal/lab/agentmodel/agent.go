@@ -21,8 +21,8 @@ const maxReplies = 1 << 16
 type Agent struct {
 	// Line is the agent's connection.
 	Line *fakeagent.Agent
-	// Offer queues a message, and returns false if there is no room. NewAgent sets it to
-	// Line.Offer. It may be replaced before Run, which is its only caller.
+	// Offer queues a message, and returns false if the buffer is full. NewAgent sets it to
+	// Line.Offer. Only Run calls it, so it may be replaced until Run starts.
 	Offer func(message []byte) bool
 
 	counts counts
@@ -32,11 +32,11 @@ type Agent struct {
 
 	mu      sync.Mutex
 	id      int      // id of the latest synchronisation
-	due     bool     // that synchronisation's first checks aren't sent yet
-	replies []string // not handled yet
+	due     bool     // the first checks of synchronisation id still have to be sent
+	replies []string // the node's replies that wait to be handled
 }
 
-// counts is the fakeagent.Watcher of an Agent.
+// counts holds an Agent's counters. It implements fakeagent.Watcher.
 type counts struct {
 	fakeagent.NopWatcher
 	connections, sent, states, replies atomic.Int64
@@ -89,8 +89,8 @@ func (a *Agent) Synchronise() (id int) {
 	return a.id
 }
 
-// Change calls change, which may modify the tables, and keeps the agent from using them
-// meanwhile.
+// Change calls change while the agent isn't using its tables, so that change may modify
+// them.
 func (a *Agent) Change(change func()) {
 	a.using.Lock()
 	defer a.using.Unlock()

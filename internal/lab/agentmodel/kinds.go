@@ -17,7 +17,8 @@ type kind struct {
 	attributes       func(dst []byte, r row) []byte // appends a JSON object
 }
 
-// change names a kind of change in file events and in inventory events.
+// change holds the two names for one type of change: in file events and in inventory
+// events.
 type change struct{ file, inventory string }
 
 var (
@@ -58,9 +59,9 @@ var files = &kind{
 	},
 }
 
-// inventoryKind returns a kind of inventory table. Its rows have the members that format
-// and values describe, plus a checksum and a scan time. If keyColumn is item_id, they have
-// an item_id too.
+// inventoryKind describes one inventory table. A row's JSON members are format, filled in
+// with values(row), plus a checksum and a scan time. If keyColumn is "item_id", that member
+// is added too.
 func inventoryKind(name, table, keyColumn string, key func(row) string, format string, values func(row) []any) *kind {
 	attributes := func(dst []byte, r row) []byte {
 		dst = fmt.Appendf(append(dst, '{'), format, values(r)...)

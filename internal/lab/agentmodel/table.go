@@ -21,7 +21,7 @@ type Table struct {
 	next uint32 // number of the next new row
 }
 
-// row holds the numbers from which a row's content derives.
+// row holds the three numbers from which a row's content is generated.
 type row struct {
 	seed    uint32 // the agent's seed
 	number  uint32 // determines the key
@@ -35,9 +35,10 @@ func Files(seed uint32, count int) *Table { return newTable(files, seed, count) 
 // files.
 const MinRows = 25
 
-// Inventory returns the nine tables of a Linux host, with count rows together: one each
-// for system, hardware, interface, protocol and address, and no hotfixes. Of the other
-// rows 15% are processes, 5% ports and the rest packages.
+// Inventory returns the nine inventory tables of a Linux host, with count rows in total.
+// The tables for system, hardware, interface, protocol and address have one row each, and
+// the one for hotfixes is empty. Of the other rows, 15% are processes, 5% ports and the
+// rest packages.
 func Inventory(seed uint32, count int) []*Table {
 	single := []*kind{system, hardware, networkInterface, networkProtocol, networkAddress}
 	rest := count - len(single)
@@ -146,5 +147,5 @@ func (r row) digest(salt uint32, digits int) string {
 // below returns a number below limit that changes with the row's version.
 func (r row) below(limit uint32) uint32 { return (r.seed + 7919*r.number + 104729*r.version) % limit }
 
-// pick returns the same name for all versions of the row.
+// pick chooses one of names. The choice is the same for all versions of the row.
 func (r row) pick(names ...string) string { return names[int(r.number)%len(names)] }

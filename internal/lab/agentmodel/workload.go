@@ -37,8 +37,8 @@ type host struct {
 	unsent []eventmix.Event // the rest of the current scan
 }
 
-// NewWorkload returns the workload mix, one of Mixes. rows is the initial size of each
-// agent's table of files or inventory, at least MinRows.
+// NewWorkload returns the workload named mix, which must be one of Mixes. rows is the
+// initial size of each agent's file table or inventory, at least MinRows.
 func NewWorkload(mix string, agents, rows int) (*Workload, error) {
 	w := &Workload{random: rand.New(rand.NewPCG(1, 2))} //nolint:gosec // repeatable, not secret
 	windows, err := eventmix.New("windows:1", 1)
@@ -140,7 +140,8 @@ func (w *Workload) Changes(count int) iter.Seq2[int, eventmix.Event] {
 	})
 }
 
-// interleave lets random agents send bursts, until more returns no messages for any.
+// interleave yields the agents' messages in bursts, each from a random agent. It calls more
+// to get an agent's next messages, and ends when no agent has any left.
 func (w *Workload) interleave(more func(*host) []eventmix.Event) iter.Seq2[int, eventmix.Event] {
 	return func(yield func(int, eventmix.Event) bool) {
 		for active := w.random.Perm(len(w.hosts)); len(active) > 0; {

@@ -182,8 +182,9 @@ type apiCall struct {
 // answerWait is how long to wait for outstanding answers after a measurement ends.
 const answerWait = 30 * time.Second
 
-// measure adds a row for each number of clients. A remote node's failure goes into the row,
-// while a failure of our own cluster ends the benchmark.
+// measure measures a call once for each client count, and adds the results to the report.
+// If the call fails on a remote node, the report records the error. If it fails on our own
+// cluster, the benchmark ends.
 func (b *apiBench) measure(ctx context.Context, where string, call apiCall) error {
 	remote := b.o.Remote.URL != ""
 	unready := awaitSuccess(ctx, call.check, !remote || b.overloaded)
@@ -243,7 +244,7 @@ func checkAnswer(ctx context.Context, c *fleet.APIClient, path string) error {
 // page lets several clients read all agents at the same time.
 func (b *apiBench) page(ctx context.Context, f *fleet.Fleet, c *fleet.APIClient) (err error) {
 	b.o.Progress(fmt.Sprintf("%d clients page through all agents", b.o.Pagers))
-	pages := b.o.Agents/pageSize + 1 // the list includes the manager
+	pages := b.o.Agents/pageSize + 1 // one more page, because the list also includes the manager
 	r := &PagingReport{Clients: b.o.Pagers, Pages: b.o.Pagers * pages}
 	if r.MasterBase, r.WorkerBase, err = resetPeaks(f); err != nil {
 		return err

@@ -27,8 +27,8 @@ func TestMain(m *testing.M) {
 
 var fullLoad sync.Mutex
 
-// takeTurns marks a test that keeps the processors busy. It runs beside the tests that
-// mostly wait, but not beside another busy one.
+// takeTurns marks a test as CPU-intensive. Such tests run one at a time, but in parallel
+// with the tests that mostly wait.
 func takeTurns(t *testing.T) {
 	t.Parallel()
 	fullLoad.Lock()

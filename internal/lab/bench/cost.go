@@ -53,8 +53,8 @@ func (m cpuMeter) measure(work func() error) (CPUCost, error) {
 	return after.plus(-1, before), err
 }
 
-// repeat runs call once to warm up. It then measures it while the given number of
-// clients repeat it concurrently for the duration d.
+// repeat runs call once to warm up. It then measures call while the given number of clients
+// repeat it concurrently for the duration d.
 func (m cpuMeter) repeat(ctx context.Context, clients int, d time.Duration, call func() error) (CallReport, error) {
 	if err := call(); err != nil {
 		return CallReport{}, err
@@ -68,7 +68,7 @@ func (m cpuMeter) repeat(ctx context.Context, clients int, d time.Duration, call
 		var g errgroup.Group
 		for range clients {
 			g.Go(func() error {
-				for first := true; first || limited.Err() == nil; first = false { // a client may start after d
+				for first := true; first || limited.Err() == nil; first = false { // call at least once, even if d is already over
 					sent := time.Now()
 					if err := call(); err != nil {
 						return err

@@ -84,7 +84,7 @@ func (b *failoverBench) run(ctx context.Context, f *fleet.Fleet) error {
 	defer stopChanges()
 	for i := 0; i < b.o.Kills && b.report.Problem == ""; i++ {
 		if err := withTimeout(ctx, b.round); err != nil {
-			b.report.Problem = fmt.Sprintf("kill %d: %v", i+1, err) // the earlier rounds still count
+			b.report.Problem = fmt.Sprintf("kill %d: %v", i+1, err) // stop here, but still report the earlier rounds
 		}
 	}
 	if ctx.Err() != nil {
@@ -128,7 +128,8 @@ func (b *failoverBench) prepare(ctx context.Context) (err error) {
 	if _, err := b.fleet.WaitEqual(ctx); err != nil {
 		return err
 	}
-	// Requests block during an election, but new ones must still start on schedule.
+	// Allow many concurrent clients: requests block during an election, and new ones must
+	// still start on schedule.
 	enrol.Count, enrol.Rate, enrol.Clients, enrol.Enrolled = maxEnrolments, b.o.Enrolments, 2048, b.kills.enrolled
 	if b.enrolments, err = simulate.NewEnrolment(enrol); err != nil {
 		return err
@@ -136,7 +137,8 @@ func (b *failoverBench) prepare(ctx context.Context) (err error) {
 	if b.uploads, err = newUploader(ctx, b.fleet, b.o.Uploads); err != nil {
 		return err
 	}
-	// The plain worker gets no agents. It never dies, so they would all end up there.
+	// Connect agents only to master-eligible nodes. The plain worker is never killed, so
+	// all agents would end up there.
 	servers := make([]fakeagent.Server, eligibleNodes)
 	for i := range servers {
 		servers[i].Address = b.fleet.Nodes()[i].AgentAddress()
@@ -214,9 +216,9 @@ func (b *failoverBench) verify(ctx context.Context) error {
 // killLog kills nodes, and relates enrolments and broken connections to the kills.
 type killLog struct {
 	mu      sync.Mutex
-	byAgent map[string]time.Time // the last kill of each node, by the node's address for agents
-	dead    time.Time            // when the last victim had exited
-	next    chan time.Time       // gets the time of the next enrolment; nil unless kill waits
+	byAgent map[string]time.Time // time of each node's last kill, keyed by the address of its agent port
+	dead    time.Time            // when the last killed node exited
+	next    chan time.Time       // receives the time of the next enrolment; nil unless the method kill is waiting
 }
 
 // kill kills a node. It returns the outage: the time from the signal until the first

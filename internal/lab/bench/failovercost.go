@@ -64,7 +64,7 @@ func (c *Comparison) add(side int, value float64) {
 type costBench struct {
 	o       ElectionCostOptions
 	report  ElectionCostReport
-	sides   [2]*fleet.Fleet // with one master, and with three
+	sides   [2]*fleet.Fleet // the cluster with a fixed master, and the one with an elected master
 	changes int             // number of file changes so far
 }
 
@@ -78,7 +78,7 @@ func ElectionCost(ctx context.Context, o ElectionCostOptions) (report *ElectionC
 		cluster := fleet.Options{Workers: eligibleNodes - 1, Masters: masters, Dir: o.Dir, Prepare: func(n *fleet.Node) error {
 			return rewrite(filepath.Join(n.Home, layout.Settings), noRateLimit())
 		}}
-		f, newErr := fleet.New(ctx, cluster) // the names of the nodes differ, so both fit in o.Dir
+		f, newErr := fleet.New(ctx, cluster) // both clusters can share o.Dir, because their node names differ
 		if newErr != nil {
 			return nil, newErr
 		}
@@ -103,7 +103,7 @@ func ElectionCost(ctx context.Context, o ElectionCostOptions) (report *ElectionC
 	return &b.report, nil
 }
 
-// round takes each measurement on both sides, in the given order.
+// round takes each measurement on both clusters, in the given order.
 func (b *costBench) round(ctx context.Context, order []int) error {
 	for range b.o.Changes {
 		b.changes++

@@ -23,8 +23,8 @@ type FailoverReport struct {
 
 	Keys  Changes `json:"keys"`
 	Rules Changes `json:"rules"`
-	// Events.Excused counts only the events that were sent to a killed node in its last
-	// second.
+	// Events reports on the agents' events. Missing events are excused (Events.Excused)
+	// only if they were sent to a node in the last second before it was killed.
 	Events simulate.FleetReport `json:"events"`
 
 	Files      int    `json:"files"`                // number of synchronised files in each home; 0 if the homes differ
@@ -36,8 +36,8 @@ type FailoverReport struct {
 type Kill struct {
 	Node   string  `json:"node"`
 	Next   string  `json:"next"`     // the master afterwards
-	Outage float64 `json:"outage_s"` // from the kill until an enrolment that began after it was acknowledged
-	Return float64 `json:"return_s"` // from the node's restart until it was in sync and voted again
+	Outage float64 `json:"outage_s"` // time from the kill until the first enrolment begun after it succeeded
+	Return float64 `json:"return_s"` // time from the node's restart until it was in sync and a voter again
 }
 
 // Distribution summarises repeated measurements, including their extremes.
@@ -52,7 +52,7 @@ type Distribution struct {
 // Changes counts the changes of one kind that clients asked for.
 type Changes struct {
 	Acknowledged int            `json:"acknowledged"`
-	Lost         int            `json:"lost"`               // acknowledged, but missing or different in a home
+	Lost         int            `json:"lost"`               // acknowledged changes that are missing or different on some node
 	GaveUp       int            `json:"gave_up,omitempty"`  // agents that had no key after their last attempt
 	Failures     map[string]int `json:"failures,omitempty"` // attempts that weren't acknowledged, by error text
 }

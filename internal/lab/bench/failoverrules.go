@@ -35,8 +35,8 @@ func ruleContent(number int) []byte {
 type uploader struct {
 	clients      []*client.Client
 	interval     time.Duration
-	count        atomic.Int64 // len(acknowledged), for other goroutines
-	acknowledged []int        // numbers of the files
+	count        atomic.Int64 // len(acknowledged), safe to read from other goroutines
+	acknowledged []int        // numbers of the files whose upload succeeded
 	failures     map[string]int
 }
 

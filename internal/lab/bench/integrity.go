@@ -119,7 +119,7 @@ func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 			if n.Role != "master" {
 				return nil
 			}
-			// Building merged.mg from the group's files is not part of this benchmark.
+			// Turn off the building of merged.mg, which is not part of this benchmark.
 			options := filepath.Join(n.Home, layout.LocalInternalOptions)
 			if err := os.WriteFile(options, []byte("remoted.merge_shared=0\n"), 0o640); err != nil {
 				return err

@@ -173,7 +173,7 @@ func (b *inventoryBench) synchronise(ctx context.Context, rows int) (id int, err
 	err = poll.Until(ctx, sampleEvery, func() (bool, error) {
 		counts, err := b.counts(ctx)
 		if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(since) < eventSettle {
-			return false, nil // the machine is overloaded
+			return false, nil // try again: an overloaded machine can cause a timeout
 		}
 		if counts.synchronised != finished {
 			finished, since = counts.synchronised, time.Now()
@@ -185,8 +185,8 @@ func (b *inventoryBench) synchronise(ctx context.Context, rows int) (id int, err
 	return id, err
 }
 
-// verify compares the agents' tables with the database, and counts the tables for which
-// the synchronisation id didn't match.
+// verify compares the agents' tables with the database. It also counts the tables whose
+// checksum didn't match in the synchronisation with the given id.
 func (b *inventoryBench) verify(ctx context.Context, id int) error {
 	for _, key := range b.keys {
 		c, err := agentmodel.Compare(ctx, b.db, key.ID, b.tables)

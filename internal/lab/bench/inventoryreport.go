@@ -25,9 +25,9 @@ type InventoryReport struct {
 	CPU       float64 `json:"cpu_us"`     // the node's CPU time per row
 	PeakRSS   int64   `json:"peak_rss"`
 
-	// The highest values of the node's metrics.
+	// Peak values of the node's metrics during the run.
 	MaxWaiting     int   `json:"max_waiting"`      // events that waited for the analysis
-	MaxQueuedBytes int64 `json:"max_queued_bytes"` // commands that waited for their commit
+	MaxQueuedBytes int64 `json:"max_queued_bytes"` // size of the database commands that waited for a commit
 
 	Sent       int `json:"sent"`       // messages that the agents sent
 	Lost       int `json:"lost"`       // sent messages that the analysis didn't finish
@@ -48,7 +48,7 @@ func (r *InventoryReport) sample(ctx context.Context, node *fleet.Node) error {
 	if err != nil {
 		return err
 	}
-	sums := map[string]float64{} // over all labels
+	sums := map[string]float64{} // each metric, summed over its labels
 	for line := range strings.Lines(string(page)) {
 		line, isSample := strings.CutPrefix(strings.TrimSpace(line), "testudo_")
 		if value, err := strconv.ParseFloat(line[strings.LastIndexByte(line, ' ')+1:], 64); isSample && err == nil {

@@ -129,7 +129,7 @@ func (b *lineBench) servers() []fakeagent.Server {
 	return []fakeagent.Server{{Address: b.node.AgentAddress()}}
 }
 
-// connectionCounter is an fakeagent.Watcher that counts accepted connections.
+// connectionCounter is a fakeagent.Watcher that counts accepted connections.
 type connectionCounter struct {
 	fakeagent.NopWatcher
 	count atomic.Int64

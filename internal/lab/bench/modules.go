@@ -24,7 +24,7 @@ type ModuleOptions struct {
 	Homes    []string // directories of running Testudo or Wazuh nodes; empty to start a new node
 	Ruleset  string   // directory with the new node's decoders, rules and lists; "" for the default
 	Mix      string   // one of agentmodel.Mixes
-	Agents   int      // number of agents; Homes must have that many simulated ones
+	Agents   int      // number of agents; each of Homes must have that many simulated agents
 	Rows     int      // initial size of each agent's table of files or inventory
 	Count    int      // number of events after the initial ones
 	Rounds   int      // number of times that the whole measurement is run
@@ -50,7 +50,7 @@ type ModuleRun struct {
 	Lost      int     `json:"lost"`     // events that the analysis didn't finish
 	Alerts    int     `json:"alerts"`   // new lines in alerts.json
 	CPU       float64 `json:"cpu_us"`   // CPU time of the analysis and the database per event
-	PeakRSS   int64   `json:"peak_rss"` // sum over these processes
+	PeakRSS   int64   `json:"peak_rss"` // peak memory of the analysis and the database, summed
 
 	agentmodel.Comparison
 }
@@ -179,8 +179,9 @@ func (b *moduleBench) run(ctx context.Context, phase string, messages iter.Seq2[
 	return r, nil
 }
 
-// sendAll sends messages, at most eventWindow ahead of the analysis, and returns their
-// number. finished is the analysis's count before the first message.
+// sendAll sends messages and returns their number. At most eventWindow of them are
+// unprocessed at a time. finished is the analysis's count of processed events before the
+// first message.
 func (b *moduleBench) sendAll(ctx context.Context, messages iter.Seq2[int, eventmix.Event], finished int) (sent int, err error) {
 	const step = eventWindow / 2
 	var message []byte

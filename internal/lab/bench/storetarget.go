@@ -23,7 +23,8 @@ const (
 	// countEvery is the interval at which a storeTarget polls the analysis's counters. It
 	// is long, because answering costs the node CPU time.
 	countEvery = 20 * time.Millisecond
-	// alertQuiet is how long the number of alerts must stay the same to be final.
+	// alertQuiet is how long the alert count must stay unchanged before it is taken as
+	// final.
 	alertQuiet = 200 * time.Millisecond
 )
 
@@ -49,8 +50,8 @@ func install(home, ruleset string, keys []agent.Key) error {
 	return os.WriteFile(filepath.Join(home, layout.Keys), []byte(text.String()), 0o640)
 }
 
-// storeTarget is an analysis together with the database in which it stores the data of
-// some agents: one Testudo node, or wazuh-analysisd and wazuh-db.
+// storeTarget is the system under test: an analysis and the database in which it stores
+// agents' data. That is either one Testudo node, or wazuh-analysisd and wazuh-db.
 type storeTarget struct {
 	*eventTarget
 	db   *wdb.Conn
@@ -133,8 +134,8 @@ func (t *storeTarget) commit(ctx context.Context) error {
 }
 
 // awaitAlerts waits until the analysis's alert count stops growing and all alerts are in
-// the file. It returns the number of new lines, and when the last one appeared. before is
-// the count when file was opened.
+// the file. It returns the number of new lines, and when the last one appeared. The
+// parameter before is the alert count at the time that file was opened.
 func (t *storeTarget) awaitAlerts(ctx context.Context, file *poll.Tail, before int) (lines int, last time.Time, err error) {
 	counted, since := 0, time.Now()
 	last = since

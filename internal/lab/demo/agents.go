@@ -229,7 +229,7 @@ func (s *show) keepAgents(ctx context.Context) {
 	})
 }
 
-// moveRandomAgent moves a random agent to the next of the nodes that began as workers.
+// moveRandomAgent moves a random agent to the next worker, using the nodes' initial roles.
 func (s *show) moveRandomAgent(ctx context.Context) {
 	workers := s.fleet.Nodes()[1:]
 	from := rand.IntN(len(workers)) //nolint:gosec // the value needn't be unpredictable

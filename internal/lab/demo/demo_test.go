@@ -179,10 +179,10 @@ func TestDemo_InterruptedLeavesNothing(t *testing.T) {
 	}
 }
 
-// After the last step, the demo keeps running and restarts a worker that the user
-// kills. That is node1, the former master.
+// After the last step, the demo keeps running and restarts a worker that the user kills.
+// Here that worker is node1, the former master.
 func TestDemo_KeepsRunning(t *testing.T) {
-	long.Only(t) // it repeats all steps of TestDemo_Once first
+	long.Only(t) // slow: the demo first repeats all steps of TestDemo_Once
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	shown, wait := start(ctx, t, demo.Options{Keep: true})

@@ -25,7 +25,7 @@ type Check struct {
 	Tail     string `json:"tail,omitempty"` // for a left half only: the first key of the right half
 }
 
-// Data returns the member "data" of the check's message.
+// Data returns the JSON member "data" of the check's message.
 func (c Check) Data() []byte {
 	data, _ := json.Marshal(c) //nolint:errchkjson // strings and an integer can't fail
 	return data
@@ -39,8 +39,9 @@ func FirstCheck(rows Rows, id int) Check {
 	return checkOf("integrity_check_global", rows, 0, rows.Len(), id)
 }
 
-// React returns the agent's reaction to the node's reply to c, "no_data" or
-// "checksum_fail": either more checks, or the indexes of the rows whose state it sends.
+// React returns the agent's response when the node answers check c with "no_data" or
+// "checksum_fail". The response is either further checks or the indexes of the rows to
+// send.
 func React(rows Rows, c Check, reply string) (checks []Check, states []int) {
 	from := sort.Search(rows.Len(), func(i int) bool { return rows.Key(i) >= c.Begin })
 	to := sort.Search(rows.Len(), func(i int) bool { return rows.Key(i) > c.End })
@@ -59,7 +60,7 @@ func React(rows Rows, c Check, reply string) (checks []Check, states []int) {
 	return checks, states
 }
 
-// checkOf describes the rows from index from up to, but not including, index to.
+// checkOf returns the Check for the rows in the index range [from, to).
 func checkOf(kind string, rows Rows, from, to, id int) Check {
 	hash := sha1.New() //nolint:gosec // see the import
 	for i := from; i < to; i++ {

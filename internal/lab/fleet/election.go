@@ -143,7 +143,7 @@ func (f *Fleet) WaitMembers(ctx context.Context) error {
 // view isn't enough, because it may still describe the node's previous process.
 func (n *Node) follows(ctx context.Context, master *Node) bool {
 	if n.Role == roleWitness {
-		return n.PID() != 0 // its status has no election report
+		return n.PID() != 0 // a witness reports no election state, so only check that it runs
 	}
 	r, err := n.Election(ctx)
 	return err == nil && r.Replica != nil && r.Replica.State == replica.StateStandby && r.Replica.Master == master.Name

@@ -167,7 +167,7 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 		if i > 0 {
 			spec.Master = "127.0.0.1"
 		}
-		if n.Eligible { // a plain worker learns the list from the master
+		if n.Eligible { // other workers get the list of masters from the master
 			spec.Masters, spec.MastersKey = masterEntries(nodes), mastersKey
 		}
 		report, err := home.Init(n.Home, spec, false)
@@ -203,7 +203,7 @@ func (f *Fleet) prepare(n *Node) error {
 // Dir returns the directory in which the nodes are installed.
 func (f *Fleet) Dir() string { return f.dir }
 
-// Nodes returns the first master followed by the other nodes, in order. A witness isn't
+// Nodes returns the initial master followed by the other nodes, in order. A witness isn't
 // among them.
 func (f *Fleet) Nodes() []*Node { return f.nodes }
 

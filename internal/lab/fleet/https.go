@@ -68,7 +68,7 @@ func (c *APIClient) send(r *http.Request, w io.Writer) error {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(io.LimitReader(response.Body, 300)) // the status matters more
+		text, _ := io.ReadAll(io.LimitReader(response.Body, 300)) // ignore a read error: the status code is reported anyway
 		return fmt.Errorf("%s %s: status %d: %s", r.Method, r.URL.Path, response.StatusCode, bytes.TrimSpace(text))
 	}
 	_, err = io.Copy(w, response.Body)

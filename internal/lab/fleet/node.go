@@ -42,7 +42,7 @@ type Node struct {
 	AgentPort int // where agents connect
 	APIPort   int // the HTTPS API on 127.0.0.1; 0 without Options.API
 
-	Eligible     bool // it is one of Options.Masters
+	Eligible     bool // the node is master-eligible (see Options.Masters)
 	ElectionPort int  // the port for elections, if the node is or later becomes master-eligible
 
 	fleet *Fleet

@@ -61,10 +61,11 @@ func (s *Simulation) removeKeys(ctx context.Context) (map[agent.ID]agent.Secret,
 }
 
 // removeAgents removes the simulated agents and returns how many there were. It first
-// removes their keys and waits until the workers have the new client.keys, so that no
-// node recreates the database rows. It then deletes the rows from each node's database.
-// It can't leave that to the nodes, because a node that loses most of its keys at once
-// assumes an accident and keeps the rows.
+// removes their keys and waits until the workers have the new client.keys, so that no node
+// recreates the database rows.
+//
+// It then deletes the rows from each node's database. The nodes wouldn't do so themselves:
+// a node that loses most of its keys at once assumes an accident and keeps the rows.
 func (s *Simulation) removeAgents(ctx context.Context) (int, error) {
 	ids, err := s.removeKeys(ctx)
 	if err != nil {

@@ -42,14 +42,14 @@ type FleetOptions struct {
 	Alerts   bool
 	Patience time.Duration
 
-	// Risk allows for tests that kill nodes: a killed node loses the events that it has
-	// read but not yet written. A missing event doesn't count as lost if it was sent at
-	// most this long before its connection broke. A node that is short of CPU time
-	// needs a larger value. 0 means 1 s.
+	// Risk is for tests that kill nodes, since a killed node loses the events that it has
+	// read but not yet written. A missing event isn't counted as lost if it was sent at
+	// most Risk before its connection broke. A node that is short of CPU time needs a
+	// larger value. 0 means 1 s.
 	Risk time.Duration
 
 	// Killed, if not nil, reports whether a server has been killed since the given time.
-	// Risk then applies only to the connections that a kill has broken.
+	// Risk then applies only to connections that broke because of a kill.
 	Killed func(server fakeagent.Server, since time.Time) bool
 
 	// Status, if not nil, is called once a second with the progress.

@@ -26,7 +26,7 @@ type fleetMember struct {
 
 	mu      sync.Mutex
 	server  fakeagent.Server // the server of the current connection
-	dialled time.Time        // when the current connection was begun
+	dialled time.Time        // when the agent began to dial the current connection
 	sent    uint64           // number of events written to a connection so far
 	recent  []sentUntil      // when events were sent on the current connection
 	risky   []span           // events sent shortly before a connection broke

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 )
 
-// Losing the events sent just before a connection breaks is excused only if the node was
+// Events that were sent just before a connection broke count as lost, unless the node was
 // killed.
 func TestFleetMember_ExcusesOnlyKills(t *testing.T) {
 	key, _, err := agent.ParseKey("001 one any " + randomHex(64))

@@ -54,10 +54,9 @@ func openKeys(root confine.Dir) (*keyFile, error) {
 	return parseKeys(string(data)), nil
 }
 
-// writeKeys rewrites client.keys: first the lines that aren't ours, unchanged, then the
-// simulated agents. If the file would be empty, it writes one agent that is marked as
-// removed. The master would treat an empty client.keys as an accident and not
-// distribute it.
+// writeKeys rewrites client.keys: first all other lines, unchanged, then the simulated
+// agents. If the file would be empty, it writes one agent marked as removed, because the
+// master treats an empty client.keys as an accident and doesn't distribute it.
 func writeKeys(root confine.Dir, guard *keystore.Guard, k *keyFile) error {
 	if err := guard.RecordHighest(k.highest); err != nil {
 		return err

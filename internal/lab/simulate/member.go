@@ -18,9 +18,9 @@ const (
 	disconnected
 )
 
-// member is one simulated agent. It has no lock. While busy is set, only the goroutine
-// that writes its pending operation to the database may access it. At all other times,
-// only the [pacer] may.
+// member is one simulated agent. It needs no lock, because it has one owner at a time:
+// while busy is set, the goroutine that writes its pending operation, and otherwise the
+// [pacer].
 type member struct {
 	id     agent.ID
 	busy   atomic.Bool

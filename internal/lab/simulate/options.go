@@ -26,7 +26,7 @@ type Options struct {
 	Duration    time.Duration // how long to send keep-alives; 0 until the context of Run ends
 	Seed        uint64        // seed for the random choice of agents and events
 	Connections int           // connections per database, 1 to 64; 0 for 16
-	Patience    time.Duration // how long to wait for a write to reach other nodes, also in Settle; 0 means one minute
+	Patience    time.Duration // timeout for a write to reach the other nodes, and for Settle; 0 for one minute
 	Setup       time.Duration // timeout for the workers to receive all agents and groups; 0 for ten minutes
 
 	// Step is called at the start of each phase, Progress as a phase advances, and

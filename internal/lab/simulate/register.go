@@ -267,7 +267,7 @@ func insertGroups(ctx context.Context, n *node, names []string) error {
 		err = c.do(ctx, "global insert-agent-group "+name)
 		if _, ok := errors.AsType[*wdb.RefusedError](err); err != nil && !ok {
 			return err
-		} // Ignore a refusal: the node has inserted the group itself, which makeGroups verifies.
+		} // Ignore a refusal: it means that the node has inserted the group itself. makeGroups verifies that.
 	}
 	return nil
 }
