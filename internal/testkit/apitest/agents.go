@@ -20,9 +20,9 @@ import (
 	"testudo/internal/testkit/sqlfile"
 )
 
-// The agents of a Fixture have the ids 1 to lastAgent. Agents up to lastCurrent have the
-// nodes' version, agents up to lastActive are connected, and agents up to lastSeen have
-// connected at some time.
+// The agents of a Fixture have the ids 1 to lastAgent. Agents up to lastCurrent run the
+// same version as the nodes. Agents up to lastActive are connected, and agents up to
+// lastSeen have connected at least once.
 const (
 	lastCurrent = 4
 	lastActive  = 8
@@ -43,8 +43,8 @@ func agentKey(id agent.ID) agent.Key {
 	}
 }
 
-// registered returns the time of an agent's enrolment. Agent 010 is the newest, and 009
-// the one before.
+// registered returns an agent's enrolment time. Agent 010 enrolled last, and 009 second to
+// last.
 func registered(id agent.ID) time.Time {
 	if day, ok := map[agent.ID]int{9: 3, 10: 6}[id]; ok {
 		return time.Date(2021, time.July, day, 12, 0, 0, 0, time.UTC)
@@ -114,8 +114,9 @@ func (n *Node) askDatabase(command string) (string, error) {
 	return rest, err
 }
 
-// describeManager gives agent 000 the same operating system as the agents with the nodes'
-// version. The master has filled that row from the machine that runs the test.
+// describeManager overwrites the row of agent 000 (the manager) with the operating system
+// that the up-to-date agents report. Otherwise the row would describe the machine that runs
+// the test.
 func (f *Fixture) describeManager() {
 	f.t.Helper()
 	_, err := f.Master().askDatabase(fmt.Sprintf(`global update-agent-data {"id":0,"os_name":"Ubuntu","os_platform":"ubuntu",
@@ -164,7 +165,8 @@ func (f *Fixture) Connections(id agent.ID) int {
 	return int(f.agents[id-1].connections.Load())
 }
 
-// AgentsOf returns the agents that connect to a node, unless they have been deleted.
+// AgentsOf returns the ids of the agents that connect to a node, leaving out deleted
+// agents.
 func (f *Fixture) AgentsOf(node string) (ids []agent.ID) {
 	keys := f.Master().Read(layout.Keys)
 	for _, a := range f.agents {
@@ -175,8 +177,8 @@ func (f *Fixture) AgentsOf(node string) (ids []agent.ID) {
 	return ids
 }
 
-// Settle waits until the nodes are ready, and the master knows that the connected agents
-// are active and have their groups' files.
+// Settle waits until the nodes are ready, and the master lists every connected agent as
+// active and as having its groups' files.
 func (f *Fixture) Settle() {
 	f.t.Helper()
 	f.WaitReady()

@@ -33,17 +33,18 @@ const clusterKey = "0123456789abcdef0123456789abcdef"
 // mastersKey is the content of etc/masters.key with Options.Eligible.
 const mastersKey = clusterKey + clusterKey
 
-// patience bounds every wait. It is long because the machine may be busy.
+// patience is the timeout for every wait. It is long because the machine may be busy.
 const patience = time.Minute
 
 // Options configures Start. The zero value gives a master with two workers.
 type Options struct {
-	// Alone leaves out the workers.
+	// Alone starts only the master, without workers.
 	Alone bool
 	// Eligible is the number of master-eligible nodes, counted from the first.
 	Eligible int
-	// Newest makes the cluster present release.Newest, as a new cluster does. Otherwise it
-	// presents release.Baseline, whose answers the tests expect.
+	// Newest makes the nodes announce the version release.Newest, as a new cluster does. By
+	// default they announce release.Baseline, because most tests expect that release's
+	// answers.
 	Newest bool
 	// FewRules applies long.SampleRuleset, for tests that don't depend on the shipped rules.
 	FewRules bool
@@ -147,8 +148,8 @@ access:
   max_request_per_minute: 10000
 `
 
-// Master returns the configured master. With Options.Eligible, it is the node that starts
-// the election.
+// Master returns the configured master. With Options.Eligible, that is the cluster's
+// initial master.
 func (c *Cluster) Master() *Node { return c.Nodes[0] }
 
 // WaitReady waits until every node that should run is ready and serves its API.

@@ -9,14 +9,15 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// With the cluster key, a read-only user could run any function through the cluster port.
+// The API must hide the cluster key from read-only users. With the key, they could run any
+// function through the cluster port.
 func TestClusterKey_IsShownOnlyToThoseWhoMayChangeIt(t *testing.T) {
 	t.Parallel()
 	master := apitest.Start(t, apitest.Options{Alone: true, FewRules: true}).Master()
 	key := regexp.MustCompile(`<key>(\w{32})</key>`).FindStringSubmatch(master.Read("etc/ossec.conf"))[1]
 	admin, reader := master.Admin(), master.Client()
 	admin.Must("POST", "/security/users", `{"username": "reader", "password": "Reader-1234"}`)
-	admin.Must("POST", "/security/users/100/roles?role_ids=2", "") // readonly
+	admin.Must("POST", "/security/users/100/roles?role_ids=2", "") // role 2 is "readonly"
 	reader.Login("reader", "Reader-1234")
 	targets := []string{"/cluster/local/config"}
 	for _, node := range []string{"/manager", "/cluster/" + master.Name} {
@@ -37,7 +38,7 @@ func TestCredentials_AreHiddenFromReadersAndSurviveAnUpload(t *testing.T) {
 	master := apitest.Start(t, apitest.Options{Alone: true, FewRules: true}).Master()
 	admin, reader := master.Admin(), master.Client()
 	admin.Must("POST", "/security/users", `{"username": "reader", "password": "Reader-1234"}`)
-	admin.Must("POST", "/security/users/100/roles?role_ids=2", "") // readonly
+	admin.Must("POST", "/security/users/100/roles?role_ids=2", "") // role 2 is "readonly"
 	reader.Login("reader", "Reader-1234")
 	const shared = "<agent_config><localfile><command>curl https://a:sesame@example.com</command></localfile><github><api_token>sesame</api_token></github></agent_config>"
 	conf := master.Read("etc/ossec.conf") + "<ossec_config><integration><name>slack</name><hook_url>https://example.com/sesame</hook_url></integration></ossec_config>"

@@ -31,8 +31,8 @@ var loadContract = sync.OnceValues(func() (*openapi3.T, error) {
 })
 
 // CheckContract returns an error unless api/openapi.yaml allows the answer's status,
-// headers and body for the request's operation. A request for no operation must have got
-// status 400, 404 or 405.
+// headers and body for the request's operation. If the request matches no operation, the
+// status must be 400, 404 or 405.
 func CheckContract(r *http.Request, a Answer) error {
 	document, err := loadContract()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 )
 
-// withoutResponses is the agent whose active responses are disabled.
+// withoutResponses is the id of the agent that has active responses disabled.
 const withoutResponses = 3
 
 //go:embed fixture/agent.json

@@ -81,7 +81,7 @@ func (n *Node) copyRuleset(dir string) {
     <list>etc/lists/audit-keys</list>
     <list>etc/lists/amazon/aws-eventnames</list>
     <list>etc/lists/security-eventchannel</list>`)
-	// Clients expect the examples under the names that they have in a Wazuh installation.
+	// Rename the example rules and decoders to Wazuh's file names, which clients expect.
 	for from, to := range map[string]string{home.ExampleRules: "etc/rules/local_rules.xml", home.ExampleDecoders: "etc/decoders/local_decoder.xml"} {
 		if err := os.Rename(n.Path(from), n.Path(to)); err != nil {
 			t.Fatal(err)

@@ -20,9 +20,9 @@ import (
 	"testudo/internal/lab/fakeagent"
 )
 
-// moduleEvents are the data of the modules and tables that agentmodel doesn't simulate.
-// The agent sends them last. The node stores an agent's events in order, so all tables are
-// complete when the CIS-CAT summary, which the test asks for first, has arrived.
+// moduleEvents holds events for the modules and tables that agentmodel doesn't simulate.
+// The agent sends them last, and the node stores an agent's events in order. So the test
+// first waits for the CIS-CAT summary: once it has arrived, all tables are complete.
 var moduleEvents = []string{
 	`8:syscheck:{"type":"scan_start","data":{"timestamp":1700000000}}`,
 	`8:syscheck:{"type":"event","data":{"path":"HKEY_LOCAL_MACHINE\\Shop","arch":"[x64]","value_name":"Port","index":"1","version":3,` +
@@ -44,7 +44,7 @@ var moduleEvents = []string{
 func reportModules(t *testing.T, c *Cluster) {
 	var events []string
 	for _, table := range append(agentmodel.Inventory(1, agentmodel.MinRows), agentmodel.Files(1, 1)) {
-		table.Add() // the hotfixes start empty
+		table.Add() // make sure that every table has a row: the hotfix table starts empty
 		for i := range table.Len() {
 			events = append(events, string(table.State(i).Append(nil)))
 		}
@@ -68,7 +68,7 @@ func reportModules(t *testing.T, c *Cluster) {
 	}
 }
 
-// The contract matches the data of an agent's modules as the node sends it, and each filter
+// The API's answers about an agent's modules match the contract, and each query filter
 // selects by the JSON member with the same name.
 func TestModuleData(t *testing.T) {
 	t.Parallel()
@@ -89,7 +89,7 @@ func TestModuleData(t *testing.T) {
 			continue
 		}
 		if slices.Contains([]string{"listAccounts", "listAccountGroups", "listServices", "listBrowserExtensions"}, op.ID) {
-			continue // an agent of 4.7.5 doesn't report them
+			continue // a 4.7.5 agent doesn't report this data
 		}
 		request := plain.NewRequest(op.Method, pathValues.Replace(op.Path), "")
 		var answer Answer
@@ -157,8 +157,9 @@ func text(value any) string {
 	return fmt.Sprint(value)
 }
 
-// checkFilter checks that a parameter finds a value that the items have, and doesn't find
-// another. It skips a parameter that names no member of the items, unless it has a dot.
+// checkFilter checks that filtering by p finds items for a value taken from items, and none
+// for a made-up value. If no item has a member named like p, it skips p, but fails for a
+// nested name such as "os.name".
 func checkFilter(t *testing.T, call filteredCall, p contract.Param, items []any) {
 	count := func(value any) int64 {
 		return call(p.Name, value).Elem().FieldByName("Data").FieldByName("TotalAffectedItems").Int()

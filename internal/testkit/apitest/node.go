@@ -48,11 +48,11 @@ func (n *Node) Start() {
 	if err := config.Error(problems); err != nil {
 		t.Fatalf("%s: %v", n.Name, err)
 	}
-	lock, err := home.Lock(n.Home) // tells the node's checks that the sockets are its own
+	lock, err := home.Lock(n.Home) // with the lock, the node's checks treat the home's sockets as its own
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // the node outlives later clean-ups
+	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // keep the node running during the clean-ups that are registered later
 	n.mu.Lock()
 	n.stop = stop
 	n.mu.Unlock()
@@ -109,7 +109,7 @@ func (n *Node) configure(c *config.Config) {
 	worker, master := &c.Intervals.Worker, &c.Intervals.Master
 	worker.ConnectionRetry, worker.SyncAgentInfo, worker.SyncIntegrity = soon, soon, time.Second
 	master.AgentGroupStartDelay, master.SyncAgentGroups = soon, time.Second
-	c.Testudo.Limits.ElectionTimeout = time.Second // a busy machine mustn't change the master
+	c.Testudo.Limits.ElectionTimeout = time.Second // long enough to avoid a spurious election on a busy machine
 	c.Testudo.Users.DefaultPasswords = true
 	if change := n.cluster.options.Configure; change != nil {
 		change(n, c)

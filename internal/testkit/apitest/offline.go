@@ -7,9 +7,9 @@ import (
 	"net/url"
 )
 
-// downloads is the transport with which nodes fetch packages for agents. It allows only
-// loopback addresses, because a test may replace ossec.conf or name any repository in a
-// request.
+// downloads is the HTTP transport with which nodes fetch upgrade packages for agents. It
+// refuses all but loopback addresses, so that no repository named in a test's ossec.conf or
+// request can cause real network traffic.
 var downloads = &http.Transport{Proxy: onlyLoopback}
 
 // onlyLoopback is an http.Transport.Proxy that refuses requests to other machines.

@@ -14,15 +14,16 @@ import (
 	"testudo/internal/testkit/sqlfile"
 )
 
-// open lists the operations that answer a user without permissions with data.
+// open lists the operations that return data even to a user who has no permissions.
 var open = []string{
 	"GET /", "GET /security/users/me", "GET /security/users/me/policies", "GET /security/actions", "GET /security/resources",
 	"GET /manager/version/check",
-	"GET /agents/summary", "GET /agents/summary/status", "GET /overview/agents", // they count the agents that the user may read
+	"GET /agents/summary", "GET /agents/summary/status", "GET /overview/agents", // these count only the agents that the user may read
 	"DELETE /security/user/authenticate",
 }
 
-// unexpected matches an internal error, an unknown filter, and an error of a database.
+// unexpected matches answers that report an internal error, an unknown filter or a database
+// error.
 var unexpected = regexp.MustCompile(`"(error|code)": (1000|1408|200\d)\b`)
 
 // outcome is the part of an answer that these tests read.
@@ -88,7 +89,7 @@ func TestOperations_OnRealNodes(t *testing.T) {
 			}
 			target, body := sampleRequest(op, worker.Home, "select", "sort", "fields", "q", "summary")
 			a, _ := send(admin, op, target, body)
-			notStored := bytes.Contains(a.Body, []byte("doesn't store this information")) // the nodes have the schema of 4.7.5
+			notStored := bytes.Contains(a.Body, []byte("doesn't store this information")) // acceptable: the nodes' 4.7.5 schema lacks the newer tables
 			if unexpected.Match(a.Body) && !notStored || a.Status != http.StatusOK && bytes.Contains(a.Body, []byte(cluster.Master().Home)) {
 				t.Errorf("%s %s: %d %.300s", op.Method, target, a.Status, a.Body)
 			}

@@ -14,7 +14,8 @@ const (
 	secret = "Sesame-1"
 )
 
-// TestTokens_OnRealNodes follows tokens through real nodes, over HTTPS.
+// TestTokens_OnRealNodes checks over HTTPS that a token is valid on all nodes until it is
+// revoked, works again after a restart of the master, and is never logged.
 func TestTokens_OnRealNodes(t *testing.T) {
 	t.Parallel()
 	c := apitest.Start(t, apitest.Options{FewRules: true, Prepare: func(n *apitest.Node) {
@@ -58,7 +59,7 @@ func TestTokens_OnRealNodes(t *testing.T) {
 			t.Errorf("a guess gets %d, want %d: %s", a.Status, want, a.Body)
 		}
 	}
-	alice.Must("GET", me, "") // from the guesser's address
+	alice.Must("GET", me, "") // the token still works, although logins from this address are blocked
 
 	master.Stop()
 	c.Wait("worker1 misses its master", func() bool { return strings.Contains(string(alice.Get(me).Body), "3023") })

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/testkit/sqlfile"
 )
 
-// The user of a Fixture, with id 99. All other users have the same password, except the
-// two default users, whose passwords are their names.
+// The credentials of a Fixture's main user, who has id 99. All other users share this
+// password, except the two default users, whose passwords equal their names.
 const (
 	User         = "testing"
 	UserPassword = "wazuh"
@@ -21,7 +21,8 @@ const (
 
 // Users describes the users of a Fixture.
 type Users struct {
-	// Mode is the RBAC mode; the default is white.
+	// Mode is the RBAC mode. The default is "white", which denies whatever no policy
+	// allows.
 	Mode rbac.Mode
 	// Policies are the policies of User's only role, which has id 99. If Policies is nil,
 	// User is an administrator; if it is empty, User has no role.
@@ -99,7 +100,7 @@ func (s *seed) policy(id int, name, text string) {
 	s.add("INSERT INTO policies (id, name, policy) VALUES (%d, '%s', '%s')", id, name, text)
 }
 
-// extra adds the objects of Users.Extra, and returns the next free id of a policy.
+// extra adds the objects described at Users.Extra, and returns the next free policy id.
 func (s *seed) extra() (nextPolicy int) {
 	policies := []string{"wazuh", "wazuh-wui", "technical", "administrator", "normal", "ossec", "first", "second", "third", "fourth"}
 	for i, name := range policies {

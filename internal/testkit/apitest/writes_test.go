@@ -10,7 +10,7 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// change is the answer to a write.
+// change is the API's answer to a request that modifies something.
 type change struct {
 	Error int
 	Data  struct {

@@ -26,7 +26,8 @@ func TestManual(t *testing.T) {
 	}
 }
 
-// TestManual_StaysShort keeps the pages that a newcomer reads within their sizes.
+// TestManual_StaysShort checks that the introductory docs stay within their limits on pages
+// and words.
 func TestManual_StaysShort(t *testing.T) {
 	root := os.DirFS("../../..")
 	for _, limit := range []struct {

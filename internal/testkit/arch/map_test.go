@@ -35,7 +35,7 @@ func TestDocs_Packages(t *testing.T) {
 	docpage.Check(t, root+"/docs/internals/packages.md", "packages", want)
 }
 
-// citedPages matches citations in brackets, which the list leaves out.
+// citedPages matches bracketed references to the docs, which the list of packages omits.
 var citedPages = regexp.MustCompile(` \(docs/[^)]*\)`)
 
 // purpose returns the first sentence of a package's comment, without "Package NAME", as

@@ -9,9 +9,9 @@ import (
 // layoutDir is the package that declares the paths of a home.
 const layoutDir = "internal/installation/layout"
 
-// checkPaths reports string literals that repeat a path of package layout. Tests may spell
-// paths out, so that they notice a change. The layers that can't import layout are exempt
-// too.
+// checkPaths reports string literals that duplicate a path declared in package layout.
+// Tests are exempt, so that they fail if a path changes. So are the layers that can't
+// import layout.
 func (m *project) checkPaths() (problems []string) {
 	declared := map[string]string{} // path -> name of its constant
 	m.each(func(s *source) {

@@ -10,18 +10,19 @@ import (
 	"strings"
 )
 
-// notApplicable begins the reason for a skip that no machine could avoid, such as that of
-// a useless fuzz input or a helper process.
+// notApplicable is the required prefix of a skip message if the skip doesn't depend on the
+// machine, as for a useless fuzz input or a helper process.
 const notApplicable = "not applicable: "
 
-// maySkip lists the packages that skip for other packages' tests. filelimit passes on the
-// skip of a child process.
+// maySkip lists the helper packages that may call Skip on behalf of other packages' tests.
+// filelimit is listed because it repeats its child process's skip.
 var maySkip = []string{"internal/testkit/need", "internal/testkit/filelimit", "internal/testkit/long"}
 
-// sizeConditions are the conditions under which a test may be skipped for its size.
+// sizeConditions are the conditions under which a slow test may be skipped.
 var sizeConditions = []string{"testing.Short()", "!long.Enabled()"}
 
-// checkSkips reports skips that the report of package need would leave out.
+// checkSkips reports tests that call Skip directly instead of through package need. Such
+// skips would be missing from need's report of skipped tests.
 func (m *project) checkSkips() (problems []string) {
 	m.each(func(s *source) {
 		if !s.test && !strings.HasPrefix(s.name, "internal/"+testFolder+"/") || slices.Contains(maySkip, path.Dir(s.name)) {
@@ -47,7 +48,7 @@ func isUnlistedSkip(call *ast.CallExpr) bool {
 		return true
 	}
 	if number, ok := call.Args[0].(*ast.BasicLit); ok && number.Kind == token.INT {
-		return false // a scanner's Skip
+		return false // a numeric argument means a scanner's Skip method, not testing's
 	}
 	return !strings.HasPrefix(literalText(call.Args[0]), notApplicable)
 }

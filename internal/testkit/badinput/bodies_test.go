@@ -13,11 +13,11 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// bombSize is the approximate size of the large bombs.
+// bombSize is the approximate size in bytes of the large documents from xmlBombs.
 const bombSize = 256 << 10
 
-// xmlBombs returns documents that are made to exhaust a parser or to make it read a file.
-// Each is a valid document with something added; TEXT marks a place for text in it.
+// xmlBombs returns malicious documents that try to exhaust a parser or make it read a file.
+// Each is derived from the document valid, in which TEXT marks where text may be inserted.
 func xmlBombs(valid, file string) map[string]string {
 	laughs := `<!ENTITY e0 "laugh">`
 	for i := 1; i < 12; i++ {
@@ -58,13 +58,14 @@ func allocated() uint64 {
 	return stats.TotalAlloc
 }
 
-// This test isn't parallel, because it measures the process's allocations. The API's
-// request timeout bounds the time: an answer with status 500 fails the test.
+// Malicious XML must not use excessive memory or time. The time limit is the API's request
+// timeout, whose status 500 fails the test. The test isn't parallel, because it measures
+// the allocations of the whole process.
 func TestXMLBombs(t *testing.T) {
-	const mostBytes = 1000 * bombSize // all nodes together parse a stored file about ten times
+	const mostBytes = 1000 * bombSize // generous, since the nodes parse a stored file about ten times in all
 	w := start(t, apitest.Users{})
 	outside, check := w.plantCanaries()
-	s := w.logIn(w.Nodes[1], apitest.User, apitest.UserPassword) // a worker passes most uploads on to another node
+	s := w.logIn(w.Nodes[1], apitest.User, apitest.UserPassword) // use a worker, so that most uploads also travel to another node
 	for _, op := range operations() {
 		if op.Body == nil || op.Body.Type != contract.String {
 			continue
@@ -80,7 +81,7 @@ func TestXMLBombs(t *testing.T) {
 			}
 			r, before := valid.withBody(bombs[note]).noted(note), allocated()
 			a := s.doBad(r)
-			if a.Error == 0 { // reading the stored file parses it again
+			if a.Error == 0 { // the upload was accepted, so also read it back, which parses it again
 				a = s.doBad(s.valid(contract.Find(http.MethodGet, op.Path)).noted("after " + note))
 			}
 			if used := allocated() - before; used > mostBytes || len(a.Body) > 10*bombSize {
@@ -94,8 +95,8 @@ func TestXMLBombs(t *testing.T) {
 	check()
 }
 
-// A Wazuh node would decode an object with one of these members as a call, or as a value of
-// another type.
+// markers are the JSON member names that make a Wazuh node decode an object as a function
+// call or as another special type.
 var markers = []string{
 	`"__callable__"`, `"__wazuh_exception__"`, `"__wazuh_result__"`, `"__unhandled_exc__"`, `"__wazuh_datetime__"`, `"\u005f_callable_\u005F"`,
 }

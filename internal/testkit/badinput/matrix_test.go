@@ -11,12 +11,12 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-// excused holds the error that an operation may give for its valid request.
+// excused maps operations to the error that they may return even for a valid request.
 var excused = map[string]fault.Code{
-	"clearSyscheck": fault.AgentVersion, "clearAllSyscheck": fault.AgentVersion, // only for agents before 3.12
-	"getNodeRemotedStats": fault.StatsAbsent, "getManagerRemotedStats": fault.StatsAbsent, // in a node's first seconds
+	"clearSyscheck": fault.AgentVersion, "clearAllSyscheck": fault.AgentVersion, // these work only for agents older than 3.12
+	"getNodeRemotedStats": fault.StatsAbsent, "getManagerRemotedStats": fault.StatsAbsent, // a node has no statistics in its first seconds
 	"getNodeAnalysisdStats": fault.StatsAbsent, "getManagerAnalysisdStats": fault.StatsAbsent,
-	// The nodes have the default policies and the tables of 4.7.5.
+	// These need a policy or a table that a 4.7.5 node lacks.
 	"checkUninstall": fault.PermissionDenied, "listAccounts": fault.DatabaseRead, "listAccountGroups": fault.DatabaseRead,
 	"listServices": fault.DatabaseRead, "listBrowserExtensions": fault.DatabaseRead,
 }
@@ -44,7 +44,7 @@ func TestEveryFlaw(t *testing.T) {
 					continue
 				}
 				a := s.doBad(v.request)
-				if a.Error == int(fault.TooManyEvents) { // each node has its own limit
+				if a.Error == int(fault.TooManyEvents) { // rate-limited: retry at another node, which has its own limit
 					a = s.logIn(s.Nodes[2], s.user, s.password).doBad(v.request)
 				}
 				if v.refused && a.Status != http.StatusBadRequest && a.Status != http.StatusNotAcceptable {
@@ -58,8 +58,8 @@ func TestEveryFlaw(t *testing.T) {
 	})
 }
 
-// checkImpossibleAgent checks that a request for an ID that no agent can have affects
-// no other agent.
+// checkImpossibleAgent checks that a request with an out-of-range agent ID doesn't affect
+// any real agent.
 func (s *session) checkImpossibleAgent(valid request) {
 	s.t.Helper()
 	if r, named := onNode(valid, "", "99999999999"); named {
@@ -69,8 +69,8 @@ func (s *session) checkImpossibleAgent(valid request) {
 	}
 }
 
-// onNode returns the request for a node and one of its agents, and false if the operation
-// names neither nodes nor agents.
+// onNode returns a copy of r that targets the given node and agent. named is false if the
+// operation has no parameter for either.
 func onNode(r request, node, agent string) (_ request, named bool) {
 	for name, value := range map[string]string{"node_id": node, "nodes_list": node, "agent_id": agent, "agents_list": agent} {
 		if r.op.Param(name) != nil && value != "" {
@@ -89,7 +89,7 @@ func TestNodeGone(t *testing.T) {
 		for _, op := range long.Sample(operations(), 3) {
 			for _, node := range []string{"nosuch", gone.Name} {
 				if r, named := onNode(s.valid(op), node, ""); named {
-					if a := s.doBad(r); a.Data.Affected > 0 || !slices.Contains(a.codes(), int(fault.NodeAbsent)) && op.ID != "getClusterHealth" { // this operation only filters by node
+					if a := s.doBad(r); a.Data.Affected > 0 || !slices.Contains(a.codes(), int(fault.NodeAbsent)) && op.ID != "getClusterHealth" { // getClusterHealth treats the node as a filter and reports no error
 						s.fail(r, a, "the answer doesn't say that the node is unknown")
 					}
 				}
@@ -97,7 +97,7 @@ func TestNodeGone(t *testing.T) {
 			if r, named := onNode(s.valid(op), "", agent); named {
 				s.do(r)
 			}
-			if op.ID != "restartNodes" && op.ID != "restartManager" { // Settle would wait for the stopped worker's agents
+			if op.ID != "restartNodes" && op.ID != "restartManager" { // skip restarts: Settle would then wait for the stopped worker's agents
 				s.do(s.valid(op))
 			}
 		}

@@ -16,11 +16,12 @@ import (
 // are well-formed, so that no parser hides their content behind an error.
 const canary = "canary-content"
 
-// canaries are the files of a directory of canaries.
+// canaries maps the name of each canary file to its content.
 var canaries = map[string]string{"canary.xml": ruleText + decoderText, "canary": listText, "agent.conf": groupText, "canary.wpk": "TEXT"}
 
-// mayHoldCanary matches the canaries in a home, and the copies that the synchronisation of
-// files makes of a link's target. Only an operator can create such a link; a request can't.
+// mayHoldCanary matches the paths in a home that may legitimately contain the canary text:
+// the planted files, and the copies that file synchronisation makes of a link's target.
+// Such copies are harmless, because only an operator can create a link.
 var mayHoldCanary = regexp.MustCompile(`^etc/private/|^queue/cluster/|/link(\.xml)?$`)
 
 // plantCanaries writes canaries outside the homes, and in each home outside the directories
@@ -54,8 +55,8 @@ func (w *world) plantCanaries() (outside string, check func()) {
 	}
 }
 
-// plantLinks adds links to the canaries to the directories that the API serves. It adds
-// no links to rules or other files, because the API follows those.
+// plantLinks creates symbolic links to the canaries in the directories that the API serves.
+// It doesn't link individual rule files and the like, because the API follows such links.
 func plantLinks(t *testing.T, n *apitest.Node, outside string) {
 	t.Helper()
 	for link, target := range map[string]string{
@@ -75,19 +76,21 @@ func plantLinks(t *testing.T, n *apitest.Node, outside string) {
 // namesPath matches the parameters and members that may become part of a path.
 var namesPath = regexp.MustCompile(`^(file_?name|file_path|relative_dirname|installer|command|token|agent_(id|name)|groups?_(id|list)|nodes?_(id|list))$`)
 
-// traversals returns values that lead to a canary from a directory of the API.
+// traversals returns path traversal strings that point from a directory served by the API
+// to a canary.
 func traversals(home, outside string) []string {
 	return []string{
 		"..", ".", "../private", "../private/canary", "../private/canary.xml", "../../private/canary", "../../../outside/canary.xml",
 		"etc/private", "etc/rules/../private", "etc/lists/../../../outside", "....//private",
 		outside, outside + "/canary", outside + "/canary.xml", outside + "/canary.wpk", home + "/../outside/canary.wpk",
 		`..\private\canary.xml`, "../private/canary\x00.xml", "canary\x00",
-		"%2e%2e", "%2e%2e%2fprivate%2fcanary.xml", // a URL has these encoded twice
+		"%2e%2e", "%2e%2e%2fprivate%2fcanary.xml", // these end up double-encoded in a URL
 		"link", "link.xml", "etc/rules/link", "etc/decoders/link", "etc/lists/linked", home + "/var/upgrade/link.wpk",
 	}
 }
 
-// traversalsOf returns the requests in which one value of a valid request leads to a canary.
+// traversalsOf returns copies of a valid request, each with one value replaced by a path to
+// a canary.
 func traversalsOf(valid request, values []string) (all []request) {
 	for _, p := range valid.op.Params {
 		if !namesPath.MatchString(p.Name) {
@@ -114,7 +117,8 @@ func traversalsOf(valid request, values []string) (all []request) {
 	return all
 }
 
-// The test asks a worker, which runs some functions itself and passes the others on.
+// No request may reach a canary file. The requests go to a worker, which covers both the
+// functions that it runs itself and those that it forwards.
 func TestPathTraversal(t *testing.T) {
 	t.Parallel()
 	w := start(t, apitest.Users{})
@@ -128,7 +132,7 @@ func TestPathTraversal(t *testing.T) {
 	for _, op := range operations() {
 		valid := s.valid(op)
 		requests := traversalsOf(valid, values)
-		if op.Method == http.MethodGet { // a list must not follow the links either
+		if op.Method == http.MethodGet { // also send the valid request: listings must not follow the links either
 			requests = append(requests, valid)
 		}
 		for _, r := range requests {

@@ -123,8 +123,8 @@ func membersOf(op *contract.Operation) (all []member) {
 	return all
 }
 
-// operations returns all operations in an order in which each finds its objects: reads,
-// additions, changes, then deletions of links before those of objects.
+// operations returns all operations, ordered so that the objects each one needs still
+// exist: reads, additions, changes, deletions of links, and last deletions of objects.
 func operations() []*contract.Operation {
 	rank := func(op *contract.Operation) int {
 		n := slices.Index([]string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodDelete}, op.Method)
@@ -136,9 +136,9 @@ func operations() []*contract.Operation {
 	return slices.SortedStableFunc(slices.Values(contract.All()), func(a, b *contract.Operation) int { return rank(a) - rank(b) })
 }
 
-// examples holds a valid value for each required parameter. A key is the parameter's name,
-// alone or after an operation's ID or the first segment of its path. A key with an ID also
-// sets an optional parameter. In values and bodies, NEW stands for an unused name.
+// examples holds a valid value for each required parameter. A key is "NAME", "OPERATION_ID
+// NAME" or "FIRST_PATH_SEGMENT NAME". A key with an operation ID may also set an optional
+// parameter. In values and bodies, NEW stands for an unused name.
 var examples = map[string]string{
 	"agent_id": "001", "agents_list": "001", "agent_name": "NEW", "node_id": "worker2",
 	"group_id": "group1", "groups_list": "group3", "file_name": "agent.conf",
@@ -160,7 +160,7 @@ var examples = map[string]string{
 	"getNodeStats date": apitest.StatisticsDay, "getManagerStats date": apitest.StatisticsDay,
 }
 
-// Valid texts of files.
+// Valid file contents.
 const (
 	ruleText    = `<group name="spare,"><rule id="100700" level="5"><match>spare</match><description>TEXT</description></rule></group>`
 	decoderText = `<decoder name="spare"><program_name>TEXT</program_name></decoder>`

@@ -20,8 +20,8 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// state returns what a refused request must leave as it is: the files and database rows
-// of all nodes, and how often nodes have started and agents have connected.
+// state returns a snapshot of everything that a refused request must not change: all nodes'
+// files and database rows, and the counts of node starts and agent connections.
 func (w *world) state() map[string]string {
 	w.t.Helper()
 	all := map[string]string{}
@@ -45,14 +45,14 @@ func (w *world) state() map[string]string {
 	return all
 }
 
-// isVolatile reports whether an idle node changes the file.
+// isVolatile reports whether the file changes even while the node is idle.
 func isVolatile(name string) bool {
 	in := func(dir string) bool { return strings.HasPrefix(name, dir) }
 	return slices.ContainsFunc([]string{"logs/", "var/run/", "queue/rids/", "queue/db/cluster.db", "backup/", "stats/"}, in) ||
 		in("queue/") && !strings.HasSuffix(name, ".db") || strings.HasSuffix(name, "-wal") || strings.HasSuffix(name, "-shm")
 }
 
-// agentColumns are the columns of the table of agents that no keep-alive changes.
+// agentColumns are the columns of the agent table that keep-alives don't change.
 var agentColumns = []string{"id", "name", "register_ip", "internal_key", "group"}
 
 // dump returns the values in each column of a database.
@@ -103,7 +103,7 @@ func (w *world) steadyState() map[string]string {
 			w.Wait(n.Name+" has "+dir, func() bool {
 				own := readTree(w.t, n.Path(dir))
 				for name, content := range readTree(w.t, w.Master().Path(dir)) {
-					if name != "ar.conf" && own[name] != content { // it isn't synchronised
+					if name != "ar.conf" && own[name] != content { // skip ar.conf, which isn't synchronised
 						return false
 					}
 				}
@@ -116,7 +116,7 @@ func (w *world) steadyState() map[string]string {
 
 // denyEverything returns a policy that denies each action on all resources.
 func denyEverything() []json.RawMessage {
-	p := rbac.Policy{Actions: []string{"security:revoke"}, Effect: "deny"} // as in Wazuh, the catalogue lacks this action
+	p := rbac.Policy{Actions: []string{"security:revoke"}, Effect: "deny"} // add this action by hand: as in Wazuh, the list of actions lacks it
 	for _, action := range contract.Actions() {
 		p.Actions = append(p.Actions, action.Name)
 	}
@@ -129,7 +129,8 @@ func denyEverything() []json.RawMessage {
 // open lists the operations that every user may call.
 var open = []string{"getInfo", "checkVersion", "logIn", "logInWithGet", "logOut", "getCurrentUser", "getCurrentPermissions", "listActions", "listResources"}
 
-// private holds parts of the names in the fixture that only users with rights may learn.
+// private holds substrings of the fixture's names. They must not appear in an answer to a
+// user without permissions.
 var private = []string{"wazuh-agent", "master-node", "worker1", "worker2", "group1", "group2", "group3", "spare", "guest", "Policy\"", "Ubuntu"}
 
 // namesOfNothing replaces the names in the examples with names that don't exist.
@@ -142,7 +143,7 @@ func (s *session) checkDenied(r request) {
 	s.t.Helper()
 	a := s.send(r)
 	empty := a.Status == http.StatusOK && a.Data.Affected == 0 && strings.Contains(string(a.Body), `"affected_items": []`)
-	if r.op.ID == "getAgentSummary" || r.op.ID == "countAgents" || r.op.ID == "getAgentOverview" { // they count the permitted agents
+	if r.op.ID == "getAgentSummary" || r.op.ID == "countAgents" || r.op.ID == "getAgentOverview" { // these return counts, which must all be zero
 		empty = a.Status == http.StatusOK && !strings.ContainsAny(string(a.Body), "123456789")
 	}
 	if a.Status != http.StatusForbidden && !empty && (!r.op.Unsupported || a.Error != int(fault.NoScanner)) {
@@ -199,8 +200,8 @@ func TestUserWithoutRights(t *testing.T) {
 	}
 }
 
-// widen returns a request, and its other forms: for all objects, for named ones, as raw
-// text, and with a result for each node.
+// widen returns a valid request followed by its variants: for all objects, for named
+// objects, as raw text, and with a result for each node.
 func widen(valid request) []request {
 	all := []request{valid}
 	for _, p := range valid.op.Params {

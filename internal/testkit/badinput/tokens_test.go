@@ -16,8 +16,9 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// forge returns tokens that resemble a good one, by description. It also returns a token
-// that it has signed correctly, to show that the others fail only for their flaws.
+// forge returns flawed variants of a valid token, keyed by a description of the flaw. It
+// also returns a correctly signed token, which proves that the variants fail only because
+// of their flaws.
 func (w *world) forge(good string) (bad map[string]string, correct string) {
 	w.t.Helper()
 	const dir = "api/configuration/security/"
@@ -80,9 +81,10 @@ func TestBadTokens(t *testing.T) {
 	revoked := leaving.client.Token
 	bad, correct := w.forge(w.logIn(w.Master(), apitest.User, apitest.UserPassword).client.Token)
 	expect(correct, "signed by the test", http.StatusOK)
-	expect(revoked, "before the logout", http.StatusOK) // each node remembers this verdict
+	expect(revoked, "before the logout", http.StatusOK) // makes each node cache the token as valid
 	leaving.client.Must(http.MethodDelete, "/security/user/authenticate", "")
-	// Only requests that start after the deadline count, so a busy machine can't fail this.
+	// The nodes have one second to learn of the logout. Only a request that starts after
+	// that must be refused, so a slow machine can't fail the test.
 	deadline := time.Now().Add(time.Second)
 	for _, s := range strangers {
 		w.Wait(s.node.Name+" refuses the token", func() bool {
@@ -105,7 +107,7 @@ func TestBadTokens(t *testing.T) {
 				}
 				r := s.valid(op).noted(note)
 				if op.Credentials == contract.Basic && token != revoked {
-					continue // a login ignores tokens, and each attempt costs a password hash
+					continue // try logins with only one token: they ignore it, and password hashing is slow
 				}
 				if a := s.send(r); a.Status != http.StatusUnauthorized {
 					s.fail(r, a, "not refused")

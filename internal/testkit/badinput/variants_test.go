@@ -11,7 +11,7 @@ import (
 // variant is a request with one flaw.
 type variant struct {
 	request
-	refused bool // the contract forbids it; otherwise the operation decides
+	refused bool // the contract forbids the flaw; if false, the operation may accept it
 }
 
 // flaw is a bad value for a parameter or member.
@@ -20,8 +20,8 @@ type flaw struct {
 	refused     bool
 }
 
-// Lengths of overlong values: more than a path may have, and more than a message on a
-// daemon's socket.
+// Lengths of overlong values: one exceeds the limit for a path, the other the limit for a
+// message on a daemon's socket.
 const (
 	longParam  = 5000
 	longMember = 70_000
@@ -121,7 +121,7 @@ func (s *session) variants(valid request) []variant {
 	for _, p := range valid.op.Params {
 		for _, f := range paramFlaws(p) {
 			value := f.value
-			if p.Name == "wpk_repo" { // the node downloads from this address
+			if p.Name == "wpk_repo" { // the node downloads from this address, so keep it on our test server
 				value = s.repository + "/" + value
 			}
 			all = append(all, variant{valid.with(p.Name, value).noted(p.Name + ": " + f.note), f.refused})
@@ -129,7 +129,7 @@ func (s *session) variants(valid request) []variant {
 		if choice := firstChoice(p.Schema); p.Type == contract.Array && choice != "" && choice != "all" {
 			all = append(all, variant{valid.with(p.Name, strings.Repeat(choice+",", 100)+choice).noted(p.Name + ": too many items"), true})
 		}
-		if p.Required && p.In == contract.InQuery { // without a path parameter, the path belongs to another operation or to none
+		if p.Required && p.In == contract.InQuery { // not for path parameters: omitting one would select another operation
 			all = append(all,
 				variant{valid.with(p.Name, "").noted(p.Name + ": empty"), true},
 				variant{valid.without(p.Name).noted(p.Name + ": missing"), true})

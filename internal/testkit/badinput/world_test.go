@@ -29,8 +29,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// The administrator of these tests. Unlike the fixture's passwords, these are easy to
-// search for in a log.
+// The credentials of these tests' administrator. Unlike the fixture's passwords, they are
+// distinctive enough to search for in logs.
 const (
 	operator         = "operator"
 	operatorPassword = "Tortoise-shell-4711"
@@ -44,7 +44,7 @@ type world struct {
 	repository string   // HOST:PORT of an empty repository of packages
 	secrets    []string // texts that must not appear in any log
 	requests   int
-	cases      int // number of calls of skips
+	cases      int // number of cases so far; see skips
 }
 
 func start(t *testing.T, users apitest.Users) *world {
@@ -61,7 +61,7 @@ func start(t *testing.T, users apitest.Users) *world {
 		FewRules: true,
 		Prepare: func(n *apitest.Node) {
 			prepare(n)
-			if n.Name == apitest.MasterName { // the node of agent 001
+			if n.Name == apitest.MasterName { // agent 001 connects to the master
 				n.Write("queue/db/001.db", string(sqlfile.Agent(t)))
 			}
 		},
@@ -71,9 +71,9 @@ func start(t *testing.T, users apitest.Users) *world {
 	return w
 }
 
-// skips reports whether to leave out the next case. Unless tests run whole, only every nth
-// case is tried. The count goes on from one operation to the next, so that a prime n
-// gives each operation different cases.
+// skips reports whether to leave out the next case. Without TESTUDO_LONG=1, only every nth
+// case runs. All operations share one counter, so with a prime n each operation gets
+// different cases.
 func (w *world) skips(n int) bool {
 	w.cases++
 	return !long.Enabled() && w.cases%n != 0
@@ -144,7 +144,7 @@ func readTree(t *testing.T, dir string) map[string]string {
 		case entry.Type() == fs.ModeSymlink:
 			files[name], err = os.Readlink(path)
 		}
-		if os.IsNotExist(err) { // a temporary file
+		if os.IsNotExist(err) { // a temporary file has vanished during the walk
 			delete(files, name)
 			return nil
 		}
@@ -217,8 +217,8 @@ func (a answer) codes() []int {
 	return codes
 }
 
-// send sends a request, and checks what must hold for every answer: the contract allows it,
-// its errors have specific numbers, and they show no absolute path.
+// send sends a request and runs the checks that apply to every answer: it must match the
+// contract, use specific error numbers, and reveal no absolute path in an error.
 func (s *session) send(r request) answer {
 	s.t.Helper()
 	s.requests++
@@ -231,7 +231,7 @@ func (s *session) send(r request) answer {
 		sent.SetBasicAuth(s.user, s.password)
 	}
 	a := answer{Answer: s.client.Send(sent)}
-	_ = json.Unmarshal(a.Body, &a) // some answers are files, or have other data
+	_ = json.Unmarshal(a.Body, &a) // ignore the error: some answers are files or have another shape
 	if a.Data.Token != "" && r.op.Credentials == contract.Basic {
 		s.noteToken(a.Data.Token)
 	}
@@ -248,7 +248,7 @@ func (s *session) send(r request) answer {
 	return a
 }
 
-// showsHome lists the operations whose purpose includes the path of the home directory, or
+// showsHome lists the operations that are meant to reveal the path of the home directory or
 // of files in it.
 var showsHome = map[string]bool{"getManagerInfo": true, "getNodeInfo": true, "getAPIConfig": true, "listAPIConfigs": true}
 
@@ -285,7 +285,8 @@ func (s *session) do(r request) answer {
 	return a
 }
 
-// doBad is like do for bad input, which must never look like a failure of the node.
+// doBad is like do, for invalid input. It fails the test if the status is 401 or a server
+// error.
 func (s *session) doBad(r request) answer {
 	s.t.Helper()
 	a := s.do(r)
@@ -301,7 +302,7 @@ func onMasterAndWorker(t *testing.T, test func(s *session)) {
 	t.Parallel()
 	for i, name := range []string{"master", "worker"} {
 		t.Run(name, func(t *testing.T) {
-			if name == "master" { // a worker passes most requests on to it
+			if name == "master" { // by default test only the worker, which forwards most requests to the master
 				long.Only(t)
 			}
 			t.Parallel()

@@ -33,8 +33,8 @@ const (
 	nodeVariable = "TESTUDO_BENCH_NODE"
 )
 
-// nodeProcess describes a node that runs in a process of its own, so that the work of
-// its clients isn't counted.
+// nodeProcess describes a node that runs in its own process, so that its measured CPU time
+// and memory exclude those of the clients.
 type nodeProcess struct {
 	PID                            int
 	URL, AgentAddress, Certificate string
@@ -42,8 +42,8 @@ type nodeProcess struct {
 	input io.Writer
 }
 
-// serveNode runs in the child. It describes the node on descriptor 3, frees unused memory
-// for each line of its input, and stops when the input ends.
+// serveNode runs the node in the child process. It writes a nodeProcess to descriptor 3,
+// frees unused memory whenever it reads a line of input, and stops when the input ends.
 func serveNode(b *testing.B) {
 	n := apitest.Start(b, apitest.Options{Alone: true, Prepare: withAgents(2)}).Master()
 	description := nodeProcess{os.Getpid(), n.URL, n.AgentAddress, n.Read("api/configuration/ssl/server.crt"), nil}
@@ -131,7 +131,7 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 		return t
 	}
 	session := signIn(b, n.URL, newTransport(), apitest.Admin, apitest.AdminPassword).client.Jar
-	_, err := io.WriteString(n.input, "\n") // the password check has used more memory than the pages will
+	_, err := io.WriteString(n.input, "\n") // make the node free the password check's memory, which would distort the result
 	check.Must(b, err)
 	var updates, failures atomic.Int64
 	for i := range pages {
@@ -148,7 +148,7 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 			}
 		})
 	}
-	lifecycle.Sleep(b.Context(), updateInterval) // every page has connected
+	lifecycle.Sleep(b.Context(), updateInterval) // wait until every page has connected
 	updates.Store(0)
 	failures.Store(0)
 	before, err := fleet.UsageOf(n.PID)
@@ -176,7 +176,7 @@ func BenchmarkAgents(b *testing.B) {
 	admin := visit(b, c.Master(), apitest.Admin, apitest.AdminPassword)
 	for _, path := range []string{"", "?page=2500", "?q=desk-4711", "?q=10.0.7.", "?q=dsek-4711", "?sort=-name", "?sort=seen", "?node=w7&state=active", "/4711"} {
 		b.Run("agents"+path, func(b *testing.B) {
-			admin.get("/page/agents") // fills the lists of the form
+			admin.get("/page/agents") // warm-up: loads the lists that the filter form shows
 			before, err := fleet.UsageOf(os.Getpid())
 			check.Must(b, err)
 			for b.Loop() {

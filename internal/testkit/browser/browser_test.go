@@ -16,7 +16,8 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-// hurry makes the timers of a page run ten times faster if its address ends with #hurry.
+// hurry is a script that makes a page's timers run ten times faster if its URL ends with
+// #hurry.
 const hurry = `if (location.hash === '#hurry') {
 	const original = setTimeout;
 	window.setTimeout = (f, delay, ...rest) => original(f, delay / 10, ...rest);
@@ -26,7 +27,7 @@ func TestBrowser(t *testing.T) {
 	t.Parallel()
 	b := openTab(t)
 	s := startSite(t)
-	n := s.Nodes[2] // it has no agents, so everything that it shows comes from other nodes
+	n := s.Nodes[2] // use a node without agents, so that all data comes from other nodes
 	b.url = n.URL
 	command(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: hurry})
 
@@ -84,7 +85,7 @@ func everyView(b *tab) {
 	}
 }
 
-// layoutProblems is a function that lists what is wrong with a page.
+// layoutProblems is a JavaScript function that lists the layout faults of a page.
 const layoutProblems = `(dark) => {
 	const problems = [];
 	const root = document.documentElement;
@@ -197,7 +198,7 @@ func liveAlerts(b *tab, s *site) {
 	b.sees("#summary", "65 alerts")
 	checkLayout(b, "alerts-live", false)
 
-	b.click("#alerts tbody tr:nth-child(4) td") // the pointer rests on the list
+	b.click("#alerts tbody tr:nth-child(4) td") // leaves the mouse pointer over the list
 	before := b.evaluate(places)
 	s.db.raise("medium", "Watched file changed", "203.0.113.9")
 	b.sees("#more", "Show 1 new alert")
@@ -212,7 +213,7 @@ func liveAlerts(b *tab, s *site) {
 func connectionStates(b *tab, s *site, n *apitest.Node) {
 	const recovered = "document.querySelector('#connection').textContent === ''"
 	b.open("/page/agents/002#hurry")
-	command(b, fetch.Enable, fetch.EnableParams{}) // holds all requests
+	command(b, fetch.Enable, fetch.EnableParams{}) // stalls all of the page's requests
 	b.sees("#connection", "The network is slow")
 	command(b, fetch.Disable, cdp.Empty{})
 	b.until(recovered)

@@ -107,9 +107,9 @@ func (s sender) raise(level, what, source string) {
 	s.Offer([]byte("1:/var/log/shop.json:" + strings.TrimSpace(event.String())))
 }
 
-// site is a cluster with 45 agents. web-01, of the group web, reports to worker1. db-01, of
-// the group database, reports to the master. Together they have raised 64 alerts of level 7
-// and up.
+// site is a cluster with 45 agents. Agent web-01 is in the group web and reports to
+// worker1. Agent db-01 is in the group database and reports to the master. Together they
+// have raised 64 alerts of level 7 or higher.
 type site struct {
 	*apitest.Cluster
 	web, db sender
@@ -229,7 +229,7 @@ func (v *visitor) get(path string) view {
 	return v.load(path, http.Header{})
 }
 
-// load asks for a page until all nodes have answered in time.
+// load requests a page, and retries until no node has timed out.
 func (v *visitor) load(path string, header http.Header) (page view) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(v.t.Context(), patience)
@@ -239,7 +239,7 @@ func (v *visitor) load(path string, header http.Header) (page view) {
 		page, err = v.send(ctx, http.MethodGet, path, "", header)
 		check.Must(v.t, err)
 		has := func(text string) bool { return strings.Contains(page.html, text) }
-		return !has(tooSlow) && (!has("At least") || has("are missing")) // related alerts give no reason
+		return !has(tooSlow) && (!has("At least") || has("are missing")) // a count of "At least" without a notice also means a timeout
 	}))
 	return page
 }

@@ -25,7 +25,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// patience bounds every step. It is long because the machine may be busy.
+// patience is the timeout for every step. It is long because the machine may be busy.
 const patience = time.Minute
 
 // tab is the one tab of a browser. Its methods end the test if they fail.
@@ -42,16 +42,17 @@ type tab struct {
 // machine, for example because a container forbids its sandbox.
 func openTab(t *testing.T) *tab {
 	chromium := need.Chromium.Require(t)
-	dir, err := os.MkdirTemp(shortdir.Parent(), "t") // Chromium puts a socket there
+	dir, err := os.MkdirTemp(shortdir.Parent(), "t") // a short path, because Chromium puts a socket there
 	check.Must(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // fails if a child of Chromium is still writing
+	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // ignore the error: a child of Chromium may still be writing
 	options := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]),
 		chromedp.ExecPath(chromium), chromedp.UserDataDir(filepath.Join(dir, "profile")), chromedp.Env("HOME="+dir, "TMPDIR="+dir),
 		chromedp.DisableGPU, chromedp.IgnoreCertErrors, chromedp.Flag("no-sandbox", os.Geteuid() == 0),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("no-proxy-server", true),
 		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,AutofillServerCommunication,"+ // these use the network
 			"BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI"), // fewer processes
-		// Even a headless Chromium paints its window. The size of the page is emulated.
+		// Keep the window tiny to save CPU time, because even headless Chromium paints it.
+		// The page's size is emulated separately.
 		chromedp.Flag("kiosk", true), chromedp.Flag("screen-info", "{200x200}"), chromedp.Flag("force-prefers-reduced-motion", true),
 		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"),
 	)
@@ -65,7 +66,7 @@ func openTab(t *testing.T) *tab {
 		closeTab()
 	})
 	b := &tab{t: t, ctx: ctx}
-	defer time.AfterFunc(patience, stop).Stop() // a timeout on ctx would also end a browser that has started
+	defer time.AfterFunc(patience, stop).Stop() // not a timeout on ctx, which would also kill the browser after it has started
 	if err = chromedp.Listen(ctx, b.observe); err == nil {
 		_, err = chromedp.Run(ctx, chromedp.Navigate("data:text/html,started"))
 	}
@@ -98,10 +99,10 @@ func (b *tab) observe(event any) {
 	}
 }
 
-// step runs a subtest in a wide window with the light theme. The subtest fails if the
-// browser complains about anything that doesn't contain one of the tolerated texts.
+// step runs a subtest in a wide window with the light theme. Any entry in b.complaints
+// fails the subtest, unless it contains one of the tolerated texts.
 func (b *tab) step(name string, f func(), tolerated ...string) {
-	tolerated = append(tolerated, "status of 503") // a node was too slow; see until
+	tolerated = append(tolerated, "status of 503") // a node timed out; the method until then reloads the page
 	parent := b.t
 	defer func() { b.t = parent }()
 	parent.Run(name, func(t *testing.T) {

@@ -25,7 +25,8 @@ func expect(t *testing.T, page view, status int, texts ...string) {
 
 const password = "Any-password-1"
 
-// addUser creates a user with one policy, and none if policy is empty.
+// addUser creates a user with the given policy. If policy is empty, the user gets no
+// permissions.
 func addUser(api *apitest.Client, name, policy string) {
 	create := func(kind, body string) int {
 		return apitest.Items[struct{ ID int }](api.Must(http.MethodPost, "/security/"+kind, body))[0].ID

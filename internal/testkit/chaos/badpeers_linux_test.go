@@ -157,7 +157,7 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 	event := c.frame(2, c.key.Secret, "1:a:x")
 	c.sendExpectClose("old message", c.frame(1, c.key.Secret, "#!-agent startup "), event, event)
 	c.sendExpectClose("malformed id", []byte("\x02\x00\x00\x00!x"))
-	c.tasks.Wait() // let these be logged before the garbage below triggers the rate limit
+	c.tasks.Wait() // let the node log the peers above before the garbage below triggers its rate limit
 	c.send()       // a peer that sends nothing
 	slow := c.frame(1, c.key.Secret, "#!-agent startup ")
 	c.send(slices.Collect(slices.Chunk(slow[:len(slow)-1], 1))...)

@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
 	long.TempInMemory()
-	long.Parallel(long.Pick(16, 1)) // whole tests keep the processors busy
+	long.Parallel(long.Pick(16, 1)) // with TESTUDO_LONG=1, run one test at a time: each then needs all CPUs
 	goleak.VerifyTestMain(m)
 }
 

@@ -79,7 +79,7 @@ type reporter struct {
 	fresh    []int // ids of agents to insert before making any update
 	agents   []int
 	answered map[int]dbRow // expected rows, from the writes answered "ok"
-	doubt    *dbRow        // the row that agent inDoubt has if its last, unanswered write took effect
+	doubt    *dbRow        // the expected row of agent inDoubt if its last, unanswered write took effect
 	inDoubt  int
 	touched  map[int]bool // agents written since the last check
 	writes   int
@@ -147,8 +147,8 @@ func (r *reporter) report(ctx context.Context, home string, count func()) error 
 	}
 }
 
-// acknowledge records an answered write. Only now may a new agent get updates, because an
-// unanswered insert may have left no row.
+// acknowledge records a write that the node has answered. A new agent is added to r.agents,
+// and so gets updates, only at this point: an unanswered insert may have left no row.
 func (r *reporter) acknowledge(id int, row dbRow) {
 	if r.answered[id] = row; !slices.Contains(r.agents, id) {
 		r.agents = append(r.agents, id)

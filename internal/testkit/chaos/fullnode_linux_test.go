@@ -83,9 +83,9 @@ func (r *reporter) writeUntil(ctx context.Context, home string, answers, refusal
 	return fmt.Errorf("%d answers and %d refusals still awaited: %w", answers, refusals, ctx.Err())
 }
 
-// isDiskFull reports whether an error reply from the database may be caused by a full
-// disk. That includes the reply to setting groups, which is the same for all failures,
-// as in Wazuh.
+// isDiskFull reports whether an error reply from the database may be caused by a full disk.
+// It also accepts the error for setting groups, because that text is the same for every
+// cause, as in Wazuh.
 func isDiskFull(text string) bool {
 	return strings.Contains(text, "database or disk is full") || strings.Contains(text, "disk I/O error") ||
 		text == "An error occurred during the set of the groups"

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// syncRows is the size of the tables that the agents synchronise.
+// syncRows is the number of rows in the tables that the agents synchronise.
 const syncRows = 200
 
 // syncingAgent is a simulated agent that reaches its node through a proxy.
@@ -29,8 +29,8 @@ type syncingAgent struct {
 	proxy  *proxy
 	node   *fleet.Node // the proxy's target
 
-	untilFault atomic.Int64  // counts rows down; the row that makes it 0 gets stuck in the proxy
-	stuck      chan struct{} // receives when that row is queued
+	untilFault atomic.Int64  // rows left until the fault; the proxy stalls the row that brings it to 0
+	stuck      chan struct{} // signalled when the stalled row has been queued
 	resume     chan struct{} // lets the agent continue
 }
 
@@ -103,8 +103,9 @@ func (a *syncingAgent) compare() (c agentmodel.Comparison) {
 	return c
 }
 
-// interrupt starts a synchronisation, and calls fault while the agent is disconnected
-// after it has sent some rows. The last of them never arrives.
+// interrupt starts a synchronisation, and cuts the connection once the agent has sent the
+// given number of rows. The last row never arrives. It calls fault before it lets the agent
+// reconnect.
 func (a *syncingAgent) interrupt(rows int, fault func(*syncingAgent)) {
 	a.t.Helper()
 	ctx := within(a.t, time.Minute)
@@ -157,8 +158,9 @@ func (a *syncingAgent) changeSilently() {
 	})
 }
 
-// Each fault interrupts two synchronisations: the first, in which the agent sends all
-// rows, and a later one, in which it splits ranges to find the rows that have changed.
+// The tables agree again after a fault. Each fault interrupts two synchronisations: the
+// first, in which the agent sends all rows, and a later one, in which it splits ranges to
+// find the changed rows.
 func TestTables_AgreeAfterInterruptedSynchronisation(t *testing.T) {
 	t.Parallel()
 	keys := make([]agent.Key, 6)

@@ -21,7 +21,8 @@ import (
 )
 
 // A cluster of the previous release is upgraded node by node while agents enrol and send
-// events. It is then made highly available without downtime, and loses its master.
+// events. It is then made highly available without downtime, and must survive the loss of
+// its master.
 func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	previous := need.PreviousBinary.Require(t)
 	current, err := os.Executable()
@@ -81,7 +82,7 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	}
 }
 
-// renameMaster gives a fleet's master a name that it can keep as a worker.
+// renameMaster gives a fleet's master a name that still fits after it has become a worker.
 func renameMaster(n *fleet.Node) error {
 	if n.Role != "master" {
 		return nil

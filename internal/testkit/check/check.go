@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// T is the part of [testing.TB] that ends a test. The T of a property test has it too.
+// T is the subset of [testing.TB] needed to fail a test. The T of a property test
+// implements it too.
 type T interface {
 	Helper()
 	Fatalf(format string, args ...any)
@@ -22,8 +23,8 @@ func Must(t T, errs ...error) {
 	}
 }
 
-// Eventually calls holds every millisecond until it returns true. After a minute it ends
-// the test with a message that quotes what.
+// Eventually calls the function holds every millisecond until it returns true. After a
+// minute it fails the test, with the description "what" in the message.
 func Eventually(t T, what string, holds func() bool) {
 	t.Helper()
 	if !Poll(time.Minute, time.Millisecond, holds) {
@@ -41,9 +42,9 @@ func Within(t T, limit time.Duration, problem func() string) {
 	}
 }
 
-// Poll calls holds, at once and then after each pause, and reports whether it returned
-// true. It gives up when holds returns false after more than limit has passed. In a
-// bubble of testing/synctest, limit and pause are fake time.
+// Poll calls the function holds immediately and then after each pause, and reports whether
+// it returned true. It gives up at the first false result after limit has elapsed. In a
+// testing/synctest bubble, limit and pause are fake time.
 func Poll(limit, pause time.Duration, holds func() bool) bool {
 	for start := time.Now(); !holds(); time.Sleep(pause) {
 		if time.Since(start) > limit {

@@ -78,7 +78,7 @@ type Node struct {
 	Name    string
 	Alias   string          // node name to announce instead of Name, if not empty
 	Standby atomic.Bool     // as a worker, the node is master-eligible; needs Cluster.Rescue
-	Ahead   integrity.Ahead // set before StartWorker
+	Ahead   integrity.Ahead // the file to which a worker may append, such as client.keys; set before StartWorker
 	Home    string
 	Master  *integrity.Master // set on the master
 	Worker  *integrity.Worker // set on a worker
@@ -160,7 +160,7 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 	n.run(ctx, n.Master.Run)
 	n.run(ctx, func(ctx context.Context) error { return master.Serve(ctx, listener) })
 	if lease != nil {
-		synctest.Wait() // otherwise the first scan could commit a file that the test has half written
+		synctest.Wait() // let the first scan finish, or it could commit a file that the test is still writing
 	}
 	return n
 }

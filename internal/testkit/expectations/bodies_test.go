@@ -51,8 +51,8 @@ const queryList = `<agent_config>
 
 var clusterSection = regexp.MustCompile(`(?s)\n  <cluster>.*?</cluster>`)
 
-// namedBody returns the text for "$fixture:NAME". A main configuration keeps the cluster
-// section of the node that gets it.
+// namedBody returns the request body that "$fixture:NAME" stands for. A body that replaces
+// ossec.conf includes the current cluster section of node n.
 func namedBody(name string, n *apitest.Node) (body string, ok bool) {
 	conf := "<ossec_config>\n  <alerts>\n    <log_alert_level>300</log_alert_level>\n  </alerts>" +
 		clusterSection.FindString(n.Read(config.ConfPath)) + "\n</ossec_config>\n"

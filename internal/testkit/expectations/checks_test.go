@@ -36,7 +36,7 @@ func TestChecks(t *testing.T) {
 			if err := decode([]byte(test.args), &c.args); err != nil {
 				t.Fatal(err)
 			}
-			_ = decode([]byte(answer), &c.body) // a bare token isn't JSON
+			_ = decode([]byte(answer), &c.body) // ignore the error: an answer that is just a token isn't JSON
 			if err := checks[test.function](c); (err == nil) != (answer == test.right) {
 				t.Errorf("%s%s on %s: %v", test.function, test.args, answer, err)
 			}

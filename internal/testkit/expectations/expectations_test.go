@@ -16,7 +16,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // loading rulesets makes much garbage
+	debug.SetGCPercent(400) // collect less often: loading rulesets creates a lot of garbage
 	long.TempInMemory()
 	long.Parallel(long.Pick(4, 1))
 	m.Run()
@@ -44,17 +44,18 @@ func TestExpectations(t *testing.T) {
 	playAll(t, modules)
 }
 
-// TestOwnLines plays lines that were written from the specification, mostly for changes of
-// agents and groups. They need no shared data.
+// TestOwnLines runs the expectations that we wrote from the specification, mostly about
+// changing agents and groups. They need no data from outside the repository.
 func TestOwnLines(t *testing.T) {
 	t.Parallel()
 	playAll(t, readModules(t, "testdata/own.jsonl"))
 }
 
-// sampledModules are played without TESTUDO_LONG=1 too. None of them loads Wazuh's ruleset.
+// sampledModules are the modules that run even without TESTUDO_LONG=1. None of them loads
+// Wazuh's ruleset.
 var sampledModules = []string{"own", "agent_GET", "agent_POST", "security_GET", "security_PUT", "rbac_white_security"}
 
-// playAll plays each module on a new cluster, and logs the table of results.
+// playAll runs the lines of each module on a new cluster, and logs a table of the results.
 func playAll(t *testing.T, modules []*module) {
 	results := &table{rows: map[string]*row{}}
 	t.Cleanup(func() { t.Log(results) })

@@ -6,15 +6,15 @@ import (
 	"regexp"
 )
 
-// knownFailure is a group of lines that must fail.
+// knownFailure describes expectation lines that are known to fail for one cause.
 type knownFailure struct {
 	lines   *regexp.Regexp // matches "ID METHOD PATH STATUS JSON" of all lines with the same cause
-	symptom *regexp.Regexp // matches their error, so that they can't fail for another cause
+	symptom *regexp.Regexp // matches the expected error, so that any other failure is still reported
 	reason  string
 }
 
-// knownFailures lists the lines that are expected to fail. It also covers lines of the full
-// set that the shared file lacks.
+// knownFailures lists the lines that are expected to fail. Some entries match only lines of
+// the full set of expectations, of which the default file is a subset.
 var knownFailures = []knownFailure{
 	{
 		regexp.MustCompile(`^(agent_GET|cluster|manager)-\S+ GET /(agents/000/config|(manager|cluster/[\w-]+)/configuration)/syscheck/(syscheck|rootcheck|internal) 200 `),

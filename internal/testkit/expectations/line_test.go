@@ -20,7 +20,7 @@ import (
 
 // line is one request with its expected answer.
 type line struct {
-	ID      string // "MODULE-TEST.STAGE", and ".COMBINATION" if the test has parameters
+	ID      string // "MODULE-TEST.STAGE", followed by ".COMBINATION" for a parameterised test
 	Method  string
 	Path    string
 	Params  map[string]any
@@ -45,7 +45,7 @@ type line struct {
 	SourceFile  string   `json:"source_file"`
 }
 
-// verification is a call of one of the checks.
+// verification names a function from checks, and the arguments to call it with.
 type verification struct {
 	Function string
 	Args     map[string]any
@@ -71,13 +71,14 @@ func (l *line) tag() string {
 	return "(no operation)"
 }
 
-// module is the lines of one source file.
+// module groups the lines that come from one source file.
 type module struct {
 	name  string // such as "agent_GET"
 	lines []*line
 }
 
-// readModules reads a file of lines. A JSON member that the type line lacks is an error.
+// readModules reads a file of expectations, one per line. Unknown JSON members are an
+// error.
 func readModules(t *testing.T, path string) (modules []*module) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -114,8 +115,8 @@ var (
 	usesRuleset    = regexp.MustCompile(`^/(rules|decoders|lists|logtest)|/validation$|/(rules|decoders)$`)
 )
 
-// fixtureOptions returns the environment of a module. To save time, only modules that
-// look at the ruleset get Wazuh's.
+// fixtureOptions returns the options for the cluster on which a module runs. To save time,
+// Wazuh's ruleset is installed only for modules that query it.
 func (m *module) fixtureOptions(t *testing.T) apitest.FixtureOptions {
 	o := apitest.FixtureOptions{Users: apitest.Users{Extra: strings.Contains(m.name, "security")}}
 	for _, l := range m.lines {
@@ -164,7 +165,7 @@ func target(path string, params map[string]any) string {
 	return strings.TrimSuffix(path+"?"+query.Encode(), "?")
 }
 
-// asList returns a list as it is, and any other value as a list of one.
+// asList returns a list unchanged, and wraps any other value in a list.
 func asList(v any) []any {
 	if list, ok := v.([]any); ok {
 		return list

@@ -10,8 +10,9 @@ import (
 )
 
 // match returns an error unless got satisfies the expectation want. An object may have
-// further members. A list must have the expected items in their order and may have
-// further ones, unless it is expected to be empty. at names the value for messages.
+// extra members. A list must have the expected items in order, and may have extra items
+// unless the expected list is empty. The parameter at is the value's path, for error
+// messages.
 func match(at string, want, got any) error {
 	switch want := want.(type) {
 	case map[string]any:

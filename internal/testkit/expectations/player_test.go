@@ -21,7 +21,8 @@ import (
 
 var patience = flag.Duration("patience", 20*time.Second, "how long a line may wait for the effects of earlier lines")
 
-// player plays the lines of one module on the master of its own cluster.
+// player sends the requests of one module to the master of its own cluster, and checks the
+// answers.
 type player struct {
 	t         *testing.T
 	fixture   *apitest.Fixture
@@ -30,7 +31,7 @@ type player struct {
 
 	test     string         // the test that the previous line belonged to
 	revoked  bool           // an earlier line may have revoked the client's token
-	restarts map[string]int // starts of each node and connections of each agent, before the latest request
+	restarts map[string]int // start count of each node and connection count of each agent, before the latest request
 }
 
 func newPlayer(t *testing.T, o apitest.FixtureOptions) *player {
@@ -40,8 +41,9 @@ func newPlayer(t *testing.T, o apitest.FixtureOptions) *player {
 	return &player{t: t, fixture: f, client: f.Master().Client(), variables: newVariables(), revoked: true}
 }
 
-// play plays a line. Wazuh's tests sleep after a change; play instead repeats a failing
-// line while that is harmless, unless the line is expected to fail.
+// play sends a line's request and checks the answer. Where Wazuh's tests sleep after a
+// change, play retries a failing request if that is safe (see mayRepeat). It doesn't retry
+// if expectFailure is set.
 func (p *player) play(l *line, expectFailure bool) (err error) {
 	if l.test() != p.test && p.revoked { // each test starts with a valid token
 		p.client.Login(apitest.User, apitest.UserPassword)
@@ -53,7 +55,7 @@ func (p *player) play(l *line, expectFailure bool) (err error) {
 	defer cancel()
 	var body any
 	attempts := 0
-	_ = poll.UntilTrue(ctx, 25*time.Millisecond, func() bool { // the outcome is in err
+	_ = poll.UntilTrue(ctx, 25*time.Millisecond, func() bool { // ignore a timeout: err holds the last attempt's result
 		var status int
 		status, body, err = p.attempt(l)
 		if attempts++; l.MaxRetries > 0 {
@@ -86,11 +88,11 @@ func (p *player) prepare(l *line) {
 
 var restartsAgents = regexp.MustCompile(`^/agents/(.*/)?(restart|reconnect)$|^/active-response$`)
 
-// mayRepeat reports whether a request may be sent again: it has changed nothing, or has
-// only restarted agents. In that case mayRepeat first waits for them.
+// mayRepeat reports whether a failed request may be retried, because it has changed nothing
+// or has only restarted agents. In the latter case it first waits for the agents.
 //
-// Users, tokens and permissions must be right at once, and waiting doesn't excuse an
-// unexpected internal error, so these answers are final.
+// Requests about users, tokens and permissions are never retried, since they must be right
+// at once. Nor is a request that caused an unexpected internal error.
 func (p *player) mayRepeat(l *line, status int, body any) bool {
 	outcome, _ := find(body, "error")
 	switch {

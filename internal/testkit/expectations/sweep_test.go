@@ -14,7 +14,8 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-// samples are valid values of parameters, by name or by format. Any other text is "1".
+// samples holds valid parameter values, keyed by the parameter's name or format. Any other
+// string parameter gets "1".
 var samples = map[string]string{
 	"agent_id": "002", "agents_list": "002", "group_id": "group2", "groups_list": "group2", "node_id": "worker2", "nodes_list": "worker2",
 	"file_name": "agent.conf", "date": apitest.StatisticsDay, "endpoint": "GET /agents", "older_than": "1d",
@@ -38,7 +39,8 @@ func sample(p *contract.Param) string {
 	return cmp.Or(samples[p.Name], samples[string(s.Format)], "1")
 }
 
-// sampleLine returns a request for an operation, with its required parameters and more.
+// sampleLine returns a request for an operation, with its required parameters plus those in
+// the map "more".
 func sampleLine(op *contract.Operation, more map[string]any) *line {
 	l := &line{ID: "sweep", Method: op.Method, Path: op.Path, Params: map[string]any{}, Role: "testing(administrator)"}
 	for i := range op.Params {
@@ -53,9 +55,10 @@ func sampleLine(op *contract.Operation, more map[string]any) *line {
 	return l
 }
 
-// TestEveryParameter sends each read to a worker, with each of its own parameters. For
-// lists it also sorts by and selects each field. No answer may be an internal error or violate
-// the contract, so the contract's arguments must fit the functions.
+// TestEveryParameter sends each GET operation to a worker, once with each of its
+// parameters. For lists it also sorts by and selects each field. No answer may be an
+// internal error or violate the contract. This shows that the API functions accept the
+// contract's arguments.
 func TestEveryParameter(t *testing.T) {
 	t.Parallel()
 	p := newPlayer(t, apitest.FixtureOptions{Users: apitest.Users{Extra: true}})
@@ -83,7 +86,7 @@ func TestEveryParameter(t *testing.T) {
 				play(sampleLine(op, map[string]any{param.Name: sample(param)}))
 			}
 		}
-		if op.Path == "/agents/stats/distinct" { // this operation sorts missing values before it replaces them with "unknown"
+		if op.Path == "/agents/stats/distinct" { // skip the sort check: this operation turns missing values into "unknown" after sorting
 			continue
 		}
 		item, _ := find(body, "data.affected_items[0]")
@@ -110,7 +113,8 @@ func fieldsOf(item any) (fields []string) {
 	return fields
 }
 
-// alwaysSelected lists the fields that identify groups, files and decoders.
+// alwaysSelected lists the fields that an answer may have even if "select" doesn't name
+// them. They identify groups, files and decoders.
 const alwaysSelected = ",name,filename,relative_dirname,position"
 
 // fieldLines returns requests that sort by a field and select it.
@@ -121,7 +125,7 @@ func fieldLines(op *contract.Operation, field string) (lines []*line) {
 		l.Verify = []verification{{Function: function, Args: args}}
 		lines = append(lines, l)
 	}
-	if op.Param("sort") != nil && field != "version" { // versions sort by their numbers
+	if op.Param("sort") != nil && field != "version" { // skip versions, which sort numerically and not as text
 		add(map[string]any{"sort": field}, "sort_response", map[string]any{"key": field})
 		add(map[string]any{"sort": "-" + field}, "sort_response", map[string]any{"key": field, "reverse": true})
 	}

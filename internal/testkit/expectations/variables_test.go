@@ -16,7 +16,7 @@ type variables map[string]any
 
 // newVariables returns the predefined variables, which no line saves.
 func newVariables() variables {
-	const longest = 65535 - len("1:API-Webhook:") // the analysis takes 65,535 bytes, with this prefix
+	const longest = 65535 - len("1:API-Webhook:") // the analysis accepts at most 65,535 bytes, including this prefix
 	return variables{
 		"big_events_payload": slices.Repeat([]any{"event"}, 101),
 		"max_size_event":     strings.Repeat("a", longest),
@@ -93,7 +93,8 @@ func (e *expander) variable(name string, form any) any {
 	return v
 }
 
-// installed is the home of the nodes in the lines. A package must be inside the home.
+// installed is the home directory that the expectations assume. It is replaced by the
+// node's real home, because an upgrade package must be inside the home.
 const installed = "/var/ossec/"
 
 func (e *expander) text(text string) string {

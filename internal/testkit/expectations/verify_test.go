@@ -41,8 +41,8 @@ var checks = map[string]func(*check) error{
 	"save_response_data":            func(c *check) error { return c.save("response_data", "json:data", c.body) },
 }
 
-// arg returns the argument whose name contains part. The specification doesn't name the
-// arguments of every check.
+// arg returns the argument whose name contains part. It matches loosely, because the
+// specification doesn't give the exact argument names of every check.
 func (c *check) arg(part string) any {
 	for _, name := range slices.Sorted(maps.Keys(c.args)) {
 		if strings.Contains(name, part) {
@@ -61,7 +61,8 @@ func (c *check) items() []any {
 	return asList(items)
 }
 
-// compareValues orders missing values first, numbers by value and text in lower case.
+// compareValues sorts missing values first, numbers numerically, and text
+// case-insensitively.
 func compareValues(a, b any) int {
 	x, xIsNumber := a.(json.Number)
 	y, yIsNumber := b.(json.Number)
@@ -86,7 +87,7 @@ func (c *check) sorted() error {
 	items := c.items()
 	for i := 1; i < len(items); i++ {
 		order := 0
-		if text, ok := items[i].(string); ok && keys == "" { // in a list of texts, letter case counts
+		if text, ok := items[i].(string); ok && keys == "" { // a list of plain strings sorts case-sensitively
 			order = cmp.Compare(fmt.Sprint(items[i-1]), text)
 		}
 		for key := range strings.SplitSeq(keys, ",") {
@@ -173,8 +174,8 @@ func (c *check) search() error {
 	})
 }
 
-// hasText reports whether a lower-case text occurs in v or in one of its values. The names
-// of members don't count.
+// hasText reports whether a lower-case text occurs in v or in any value nested in it. It
+// doesn't search member names.
 func hasText(v any, text string) bool {
 	switch v := v.(type) {
 	case map[string]any:
@@ -194,7 +195,8 @@ func (c *check) keyAbsent() error {
 	})
 }
 
-// memberTypes reads "node" in a line as "node_name", which is the member's name in Wazuh too.
+// memberTypes checks the types of the members of listed items. It treats "node" in an
+// expectation as "node_name", which is the member's real name in Wazuh too.
 func (c *check) memberTypes() error {
 	fields, _ := c.arg("fields_dict").(map[string]any)
 	for field, types := range fields {
@@ -217,7 +219,8 @@ func (c *check) memberTypes() error {
 	return nil
 }
 
-// groupConfiguration looks for the field in each section of the first block.
+// groupConfiguration checks the value of a field in a group's configuration. It searches
+// all sections of the first configuration block.
 func (c *check) groupConfiguration() error {
 	block, _ := find(c.body, "data.affected_items[0].config")
 	sections, _ := block.(map[string]any)
@@ -266,8 +269,9 @@ func (c *check) rawToken() error {
 	return nil
 }
 
-// different checks that response_value differs from unexpected_value. response_value names
-// a member of data, unless the line uses saved values.
+// different checks that the argument response_value differs from unexpected_value.
+// response_value is the name of a member of "data", or else a value that an earlier line
+// has saved.
 func (c *check) different() error {
 	value := c.arg("response_value")
 	if member, ok := find(c.body, fmt.Sprint("data.", value)); ok {

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// agents is the key space of agents, with one key per name. A key's state is the secret of
-// the agent with that name, or empty. A secret is a token, a dash and the group into which
-// the agent enrols.
+// agents is the key space that models agents, with one key per agent name. A key's state is
+// the agent's secret, or "" if there is no such agent. A secret has the form "TOKEN-GROUP",
+// where GROUP is the group into which the agent enrols.
 var agents = &space{
 	name: "agent",
 	apply: func(state string, op operation) (answer, next string) {
@@ -42,7 +42,7 @@ var agents = &space{
 type register struct {
 	mu     sync.Mutex
 	byID   map[string]keystore.Entry
-	byName map[string]keystore.Entry // the last one seen
+	byName map[string]keystore.Entry // the most recently seen agent with each name
 }
 
 // sawAgent checks that no other agent has ever had the id of e.
@@ -63,8 +63,8 @@ func (r *register) last(name string) (keystore.Entry, bool) {
 	return e, ok
 }
 
-// changeAgent enrols, replaces or removes an agent. The client's knowledge of the name may
-// be stale, which causes refusals.
+// changeAgent enrols, replaces or removes an agent. It acts on the last agent seen with
+// that name, which may be out of date, so the master sometimes refuses.
 func (c *client) changeAgent(m *master) {
 	k := c.pick(agents, 4)
 	old, known := c.sim.register.last(k.String())
@@ -97,7 +97,8 @@ func (c *client) enrol(m *master, k key, replace ...keystore.Entry) {
 		if err != nil {
 			return "", err
 		}
-		// The agent has its key even if these fail. The next master repairs the rows.
+		// Ignore errors from the database updates below. The agent already has its key, and
+		// the next master repairs the rows.
 		ctx = context.WithoutCancel(ctx)
 		for _, old := range replace {
 			_ = m.agents.DeleteAgent(ctx, idOf(old))
@@ -117,13 +118,13 @@ func (c *client) remove(m *master, k key, e keystore.Entry) {
 		case err != nil:
 			return "", err
 		}
-		_ = m.agents.DeleteAgent(context.WithoutCancel(ctx), idOf(e)) // as in enrol
+		_ = m.agents.DeleteAgent(context.WithoutCancel(ctx), idOf(e)) // ignore the error: the next master repairs the rows
 		return answerOK, nil
 	})
 }
 
 func idOf(e keystore.Entry) agent.ID {
-	id, _ := strconv.Atoi(e.ID) // the store assigns numbers
+	id, _ := strconv.Atoi(e.ID) // can't fail: the key store assigns only numeric ids
 	return agent.ID(id)
 }
 

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// client sends one request after the other.
+// client is a simulated client that sends one request at a time.
 type client struct {
 	sim    *sim
 	number int
@@ -25,7 +25,8 @@ func (s *sim) newClient(number int) *client {
 	return &client{sim: s, number: number, rand: rand.New(rand.NewPCG(s.seed, uint64(number)))}
 }
 
-// readFunc returns a master's copy of a key's state, and confirms that it was up to date.
+// readFunc reads a key's state from a master, and verifies that the master's copy was up to
+// date.
 type readFunc func(ctx context.Context, m *master, k key) (string, error)
 
 // run sends random requests until ctx ends, each to any node that believes it is the
@@ -42,7 +43,7 @@ func (c *client) run(ctx context.Context) {
 	}
 }
 
-// token returns a text that no other request uses.
+// token returns a string that is unique to one request.
 func (c *client) token() string {
 	c.serial++
 	return fmt.Sprintf("%dx%d", c.number, c.serial)
@@ -100,7 +101,8 @@ func (c *client) send(m *master, what string, request func(context.Context) (str
 	return true, err
 }
 
-// isExpected reports whether the faults explain an error, and it isn't a refusal.
+// isExpected reports whether err is a normal consequence of the injected faults. It returns
+// false for a refused request.
 func isExpected(err error) bool {
 	for _, expected := range []error{ledger.ErrDeposed, ledger.ErrContents, context.DeadlineExceeded, syscall.ENOSPC} {
 		if errors.Is(err, expected) {

@@ -23,7 +23,8 @@ type failure struct {
 	losesState bool
 }
 
-// removal names the failure in which an operator removes a member for a while.
+// removal is the name of the failure in which an operator removes a member and later adds
+// it again.
 const removal = "remove and add"
 
 var failures = []failure{
@@ -36,8 +37,8 @@ var failures = []failure{
 	{name: "reset connections", begin: func(n *node) func() { n.sim.network.reset(); return n.sim.network.reset }},
 	{name: "pause the stores", begin: func(n *node) func() { return n.paused.shut() }},
 	{name: "freeze", begin: func(n *node) func() {
-		// Timers in a synctest bubble can't be paused, so the replica still notices time
-		// passing.
+		// Approximate a frozen process by blocking its network, disk and stores. Its timers
+		// keep running, because a synctest bubble can't pause them.
 		return all(n.cut(n.sim.nodes, true, true), n.diskHung.shut(), n.paused.shut())
 	}},
 	{name: "hang the disk", begin: func(n *node) func() { return n.diskHung.shut() }},
@@ -65,7 +66,7 @@ func (n *node) other() *node {
 	return oneOf(n.sim.rand, slices.DeleteFunc(slices.Clone(n.sim.nodes), func(o *node) bool { return o == n })...)
 }
 
-// cut cuts the links to the peers, from them, or both.
+// cut cuts the node's links to the given peers, its links from them, or both.
 func (n *node) cut(peers []*node, outgoing, incoming bool) func() {
 	var ends []func()
 	for _, peer := range peers {
@@ -79,7 +80,7 @@ func (n *node) cut(peers []*node, outgoing, incoming bool) func() {
 	return all(ends...)
 }
 
-// split separates the node and another from the rest.
+// split partitions this node and one other from the rest of the cluster.
 func (n *node) split() func() {
 	partner := n.other()
 	rest := slices.DeleteFunc(slices.Clone(n.sim.nodes), func(o *node) bool { return o == n || o == partner })
@@ -109,8 +110,8 @@ func (n *node) killAll() func() {
 	return all(ends...)
 }
 
-// cutPower kills the node without closing its connections. An elected master doesn't sync
-// client.keys, so that file is truncated.
+// cutPower simulates a power cut: it kills the node without closing its connections. It
+// also truncates client.keys, because an elected master doesn't fsync that file.
 func (n *node) cutPower() func() {
 	reconnect := n.cut(n.sim.nodes, true, true)
 	n.kill()
@@ -121,7 +122,8 @@ func (n *node) cutPower() func() {
 	return all(reconnect, n.restart)
 }
 
-// transfer asks the node to make any other node the master. That may well fail.
+// transfer asks the node to transfer the master role to another node. A failure is only
+// recorded in the trace.
 func (n *node) transfer() func() {
 	p, to := n.process.Load(), oneOf(n.sim.rand, n.other().name, n.other().name, "")
 	ctx, cancel := context.WithCancel(p.alive)
@@ -129,7 +131,8 @@ func (n *node) transfer() func() {
 	return cancel
 }
 
-// remove asks another node to remove this one. That may fail, or take effect late.
+// remove asks another node to remove this one from the cluster. The request may fail, or
+// take effect late.
 func (n *node) remove() func() {
 	s, p := n.sim, n.other().process.Load()
 	ctx, cancel := context.WithCancel(p.alive)
@@ -137,7 +140,7 @@ func (n *node) remove() func() {
 	return all(cancel, func() { s.tasks.Go(s.addRemoved) })
 }
 
-// addRemoved makes one attempt to add the nodes that know they were removed.
+// addRemoved tries once to add back each node that has learnt of its removal.
 func (s *sim) addRemoved() {
 	for _, n := range s.nodes {
 		if p, m := n.process.Load(), s.leader(); m != nil && p.replica.Status().Removed {
@@ -174,7 +177,7 @@ func (n *node) damage() func() {
 }
 
 // injectFaults starts and ends overlapping faults of the given kinds for a while. Half of
-// them hit the master. All have ended when it returns.
+// the faults target the master. All faults have ended when it returns.
 func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
 	type ending struct {
 		at   time.Time
@@ -211,8 +214,8 @@ func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
 	endUntil(time.Now().Add(time.Hour))
 }
 
-// isComplete reports whether all nodes run, have state, and agree that all are voters. Any
-// one of them may then lose its state.
+// isComplete reports whether all nodes are running, have raft state, and agree that all of
+// them are voters. Only then can the cluster safely lose one node's state.
 func (s *sim) isComplete() bool {
 	for _, n := range s.nodes {
 		status := n.status()

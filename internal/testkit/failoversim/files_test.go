@@ -13,11 +13,12 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// largeFile is too large for the log, so the log holds only the digest of such a file.
+// largeFile is a file size too large for the raft log, which then holds only the file's
+// digest.
 const largeFile = 33 << 10
 
-// files is the key space of files. Each key is a directory with a pair of files, which
-// always change together. A key's state is the first line of both files, or empty if they
+// files is the key space that models files. Each key is a directory with two files, which
+// always change together. A key's state is the first line of both files, or "" if they
 // don't exist.
 var files = &space{
 	name:  "pair",
@@ -48,7 +49,8 @@ func pairOf(k key) []string {
 	return []string{"etc/lists/" + k.String() + "/first", "etc/lists/" + k.String() + "/second"}
 }
 
-// edit calls f between two scans of the files.
+// edit calls f while it blocks the master's file scans, so that one scan sees all of f's
+// changes.
 func (m *master) edit(f func() error) error {
 	m.tree.Lock()
 	defer m.tree.Unlock()

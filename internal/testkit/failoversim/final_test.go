@@ -22,8 +22,9 @@ import (
 // finalClient is the number of the client that reads all keys at the end.
 const finalClient = 0
 
-// finish waits for the cluster to recover, and makes each node the master in turn. Each
-// reads all keys into the history. All homes and ledgers must then be equal.
+// finish waits for the cluster to recover, and makes each node the master in turn. At each
+// master it reads all keys and records the reads in the history. Finally it checks that all
+// homes and ledgers are equal.
 func (s *sim) finish() {
 	start := time.Now()
 	if !s.awaitCluster() {
@@ -59,9 +60,9 @@ func (s *sim) finish() {
 	})
 }
 
-// elect returns the node's stores if it is the master, and otherwise asks for a transfer.
-// If the current term has seen faults, it first ends that term, because only a takeover
-// repairs the half-done work of clients that gave up.
+// elect returns n's stores if n is the master in a term that began after the faults.
+// Otherwise it requests a transfer of the master role and returns nil. A new term is needed
+// because only a takeover repairs the half-done work of clients that gave up.
 func (s *sim) elect(n *node) *master {
 	m := s.leader()
 	if m == nil {
@@ -166,7 +167,7 @@ func (m *master) listUsers(ctx context.Context, content map[string]string) error
 	return nil
 }
 
-// record is a ledger.Record that == can compare.
+// record is a form of ledger.Record that can be compared with ==.
 type record struct {
 	value   string
 	content manifest.Digest

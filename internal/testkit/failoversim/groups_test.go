@@ -14,10 +14,11 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// fixedAgents is the number of agents that the first master imports. Nobody removes them.
+// fixedAgents is the number of agents that the first master imports. Clients never remove
+// them.
 const fixedAgents = 24
 
-// fixedGroups are the groups that the first master imports. Nobody deletes them.
+// fixedGroups are the groups that the first master imports. Clients never delete them.
 var fixedGroups = []string{agent.DefaultGroup, "db", "mail", "web"}
 
 // members is the key space of group memberships, with one key per fixed agent. A key's
@@ -65,7 +66,8 @@ func (m *master) setGroup(ctx context.Context, mode string, id agent.ID, group s
 }
 
 // changeTeam creates a group and adds an enrolled agent to it, or deletes the group. These
-// take several commits, so no model describes them. All homes must still end equal.
+// changes take several commits, so they aren't checked for linearisability. All homes must
+// still be equal at the end.
 func (c *client) changeTeam(m *master) {
 	name := fmt.Sprint("team", c.rand.IntN(2))
 	dir := "etc/shared/" + name

@@ -13,7 +13,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// space is a key space with its sequential model. Its keys are independent of each other.
+// space is a set of independent keys, such as all users, with the sequential model against
+// which their history is checked.
 type space struct {
 	name    string
 	initial string // the state of each key at the start
@@ -47,8 +48,8 @@ const (
 	verbRead = "read"
 
 	answerOK = "ok"
-	// unknown stands for the answer to a request that failed. It may take effect at any
-	// later time, or never.
+	// unknown is the answer recorded for a failed request. Such a request may take effect
+	// at any later time, or never.
 	unknown = "?"
 
 	// maxUnknown limits the unknown outcomes of one key, because each may double the
@@ -110,7 +111,8 @@ func (h *history) record(client int, op operation, called int64, answer string) 
 	})
 }
 
-// pick returns the key with the given rank among those that may still be changed.
+// pick returns the key at index rank, counting only keys with fewer than maxUnknown unknown
+// outcomes.
 func (h *history) pick(s *space, rank int) key {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -130,8 +132,8 @@ func (h *history) keys() []key {
 	return slices.SortedFunc(maps.Keys(h.operations), func(a, b key) int { return cmp.Compare(a.String(), b.String()) })
 }
 
-// violations returns the keys whose history isn't shown to be linearisable. Call it
-// outside the bubble, where the timeout works.
+// violations returns the keys whose history the checker can't prove linearisable. Call it
+// outside the synctest bubble, because the checker's timeout needs real time.
 func (h *history) violations() (keys []key) {
 	for _, k := range h.keys() {
 		if porcupine.CheckOperationsTimeout(model, h.operations[k], time.Minute) != porcupine.Ok {
@@ -141,7 +143,7 @@ func (h *history) violations() (keys []key) {
 	return keys
 }
 
-// draw saves a page that shows how far a key's history can be linearised.
+// draw writes an HTML page that shows how far a key's history can be linearised.
 func (h *history) draw(k key, path string) error {
 	_, info := porcupine.CheckOperationsVerbose(model, h.operations[k], time.Minute)
 	return porcupine.VisualizePath(model, info, path)

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// watchedLease is the lease that the stores get. It checks every commit.
+// watchedLease wraps the lease that the stores use, in order to check every commit.
 type watchedLease struct {
 	*replica.Lease
 	process *process
@@ -40,7 +40,7 @@ func (l *watchedLease) Commit(ctx context.Context, changes ...ledger.Change) err
 	return err
 }
 
-// terms records the masters of all terms.
+// terms records which node was the master in each raft term.
 type terms struct {
 	mu      sync.Mutex
 	masters map[uint64]string
@@ -56,7 +56,8 @@ func (t *terms) begin(s *sim, name string, term uint64) {
 	t.masters[term] = name
 }
 
-// acknowledge records a commit, and returns the highest term that has had one.
+// acknowledge records an acknowledged commit, and returns the highest term in which a
+// commit has been acknowledged.
 func (t *terms) acknowledge(term uint64) uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()

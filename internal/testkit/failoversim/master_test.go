@@ -26,7 +26,7 @@ import (
 
 const databaseFile = "queue/db/global.db"
 
-// local holds the parts of a process that outlive its terms.
+// local holds the resources that a process keeps open from one term as master to the next.
 type local struct {
 	root   confine.Dir
 	tree   *lockedTree
@@ -45,11 +45,11 @@ func (t *lockedTree) Scan(ctx context.Context) (*filetree.Scan, error) {
 	return t.Tree.Scan(ctx)
 }
 
-// leadWhenElected serves one term after the other, until ctx ends.
+// leadWhenElected acts as the master each time the process is elected, until ctx ends.
 func (p *process) leadWhenElected(ctx context.Context) error {
 	lease, err := p.replica.WaitLease(ctx)
 	if err != nil {
-		return nil // a node that is never elected saves the cost of opening its databases
+		return nil // never elected, so the databases below needn't be opened
 	}
 	root, err := confine.Open(p.home)
 	if err != nil {
@@ -81,15 +81,15 @@ type master struct {
 	files *integrity.Master
 	keys  *keystore.Store
 	users *userdb.Store
-	fresh bool // the term began after the faults and the load
+	fresh bool // the term began after all faults and client requests had ended
 
 	mu     sync.Mutex
 	closed bool
 	tasks  sync.WaitGroup // the stores' goroutines and the clients' requests
 }
 
-// lead serves one term. The stores go on taking requests for a while after the term has
-// ended, as those of a slow process would.
+// lead acts as the master for one term. To imitate a slow process, the stores keep
+// accepting requests for a while after the term has ended.
 func (p *process) lead(ctx context.Context, l local, lease *replica.Lease) {
 	ctx, cancel := context.WithCancel(ctx)
 	m := &master{process: p, local: l, lease: p.watch(lease), fresh: p.sim.isCalm()}
@@ -118,7 +118,8 @@ func (p *process) lead(ctx context.Context, l local, lease *replica.Lease) {
 	<-ctx.Done()
 }
 
-// takeOver adopts the ledger in the same order as package node does.
+// takeOver sets up the new master's stores from the ledger, in the same order as package
+// node does.
 func (m *master) takeOver(ctx context.Context) (err error) {
 	m.files = integrity.NewMaster(integrity.MasterConfig{
 		Node: m.name, Items: manifest.DefaultItems(), Recalculate: 8 * time.Second,
@@ -196,7 +197,7 @@ func (t agentTable) AddAgent(ctx context.Context, key agent.Key, added int64) er
 // UpdateSelf does nothing, because the node's own row isn't replicated.
 func (agentTable) UpdateSelf(context.Context, map[string]string) error { return nil }
 
-// noStates discards the states of files, which aren't replicated.
+// noStates discards the files' synchronisation states, which aren't replicated.
 type noStates struct{}
 
 func (noStates) Set(string, iter.Seq[filestate.Row]) {}

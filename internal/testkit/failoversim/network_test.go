@@ -11,7 +11,7 @@ import (
 	"testudo/internal/testkit/memnet"
 )
 
-// gate blocks its callers while at least one fault holds it shut.
+// gate blocks the callers of pass while at least one fault keeps it shut.
 type gate struct {
 	mu     sync.Mutex
 	holds  int
@@ -64,7 +64,8 @@ func (l *link) addLatency(d time.Duration) (total time.Duration) {
 	return l.latency
 }
 
-// travel waits for as long as a packet takes, or until ctx ends.
+// travel waits for the link's latency, and then for as long as the link is cut. It returns
+// early if ctx ends.
 func (l *link) travel(ctx context.Context) {
 	if latency := l.addLatency(0); latency > 0 {
 		select {
@@ -124,7 +125,8 @@ func (n *network) join(a, b net.Conn, from, to string) {
 			if l.travel(ctx); err != nil || ctx.Err() != nil {
 				return
 			}
-			// If the receiver has closed, the other pump still delivers what it sent.
+			// Ignore a write error and keep going. If the receiver has closed, the opposite
+			// direction must still deliver the data that it sent before.
 			_, _ = dst.Write(buffer[:size])
 		}
 	}
@@ -143,7 +145,7 @@ type port struct {
 	name    string
 
 	mu      sync.Mutex
-	sockets []func() error // their Close methods
+	sockets []func() error // the Close method of each socket
 	closed  bool
 }
 
@@ -162,7 +164,7 @@ func (p *port) close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, closeSocket := range p.sockets {
-		_ = closeSocket() // most are closed already
+		_ = closeSocket() // ignore the error: most sockets are already closed
 	}
 	p.sockets, p.closed = nil, true
 }
@@ -170,9 +172,9 @@ func (p *port) close() {
 func (p *port) Listen(protocol string) net.Listener {
 	l, err := p.network.hosts.Listen(p.name + ports[protocol])
 	if err != nil {
-		panic(err) // the node's previous process has closed its port
+		panic(err) // can't happen: the node's previous process has released the address
 	}
-	_ = p.own(l.Close) // Accept reports a closed port
+	_ = p.own(l.Close) // ignore the error: if the port is closed, Accept reports that
 	return ownedListener{l, p}
 }
 

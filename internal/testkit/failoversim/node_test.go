@@ -18,7 +18,7 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// node is one machine. Only the goroutine of the test starts and stops it.
+// node is one simulated machine. Only the test's main goroutine starts and stops it.
 type node struct {
 	sim     *sim
 	name    string
@@ -26,26 +26,26 @@ type node struct {
 	home    string
 
 	diskHung gate
-	diskFull atomic.Int32 // counts the faults that fill the disk
-	paused   gate         // holds up the stores before and after each commit
+	diskFull atomic.Int32 // number of active "fill the disk" faults
+	paused   gate         // while shut, blocks the stores before and after each commit
 
-	process atomic.Pointer[process] // the latest one
+	process atomic.Pointer[process] // the most recent process, running or not
 	down    bool                    // stopped or killed
 }
 
 // process is one run of a node.
 type process struct {
 	*node
-	home    string // the node moves to a copy when the process is killed
+	home    string // this process's home; after a kill, the node continues with a copy
 	log     *slog.Logger
 	port    *port
 	replica *replica.Replica
-	master  atomic.Pointer[master] // nil unless the stores take requests
+	master  atomic.Pointer[master] // nil unless the process accepts requests as a master
 
 	stop   context.CancelFunc
 	exited chan struct{}
-	// alive ends when the process is killed. Its goroutines then wind down, but nobody
-	// sees what they do.
+	// alive is cancelled when the process is killed. Its goroutines then finish, but can no
+	// longer affect the rest of the simulation.
 	alive context.Context
 	die   context.CancelFunc
 }
@@ -105,9 +105,10 @@ func (p *process) fail(action string, err error) {
 	}
 }
 
-// disk is the fault hook of the replica's files.
+// disk is called for each operation on the replica's files. It injects latency, hangs and
+// errors.
 func (p *process) disk(op string) error {
-	if p.replica != nil { // Open runs on the test's goroutine, which must stay free to end the fault
+	if p.replica != nil { // never block during Open: it runs on the test's goroutine, which has to end the fault
 		time.Sleep(p.sim.diskLatency)
 		p.diskHung.pass(p.alive)
 	}
@@ -120,8 +121,9 @@ func (p *process) disk(op string) error {
 	return nil
 }
 
-// kill ends the node's process at once, if it is still running. Goroutines can't be
-// killed, so the node goes on with a copy of its home from this instant.
+// kill ends the node's process at once, if it is still running. Goroutines can't be killed
+// and may still write files, so the node's next process gets a copy of the home made at
+// this instant.
 func (n *node) kill() {
 	n.down = true
 	p := n.process.Load()

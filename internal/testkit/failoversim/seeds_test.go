@@ -15,7 +15,7 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-// seeds returns the range in TESTUDO_SEEDS, or a small one.
+// seeds returns the range of random seeds given in TESTUDO_SEEDS, or a small default range.
 func seeds(t *testing.T) (first, last uint64) {
 	t.Helper()
 	text := os.Getenv("TESTUDO_SEEDS")
@@ -48,7 +48,8 @@ func randomRun(s *sim) {
 	s.rand.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 	kinds = kinds[:oneOf(s.rand, 2, 4, 8, len(kinds))]
 	if slices.ContainsFunc(kinds, func(f failure) bool { return f.losesState }) {
-		// Together these faults could destroy the state of a majority.
+		// Don't combine state loss with the removal of a member: together they could
+		// destroy the state of a majority.
 		kinds = slices.DeleteFunc(kinds, func(f failure) bool { return f.name == removal })
 	}
 	s.withClients(4, func() {
@@ -107,9 +108,9 @@ func (s *sim) report(t *testing.T) {
 	}
 }
 
-// An isolated master gets one change of each kind. With the real lease it acknowledges
-// none. With a broken lease it acknowledges all of them, the other nodes lose them, and
-// each model reports a violation.
+// The checker must detect a broken lease. The test sends one change of each kind to an
+// isolated master. With the real lease, the master acknowledges none. With a broken lease
+// it acknowledges all, the changes are lost, and each model reports a violation.
 func TestChecker_CatchesALeaseThatNeedsNoMajority(t *testing.T) {
 	for _, tt := range []struct {
 		broken bool

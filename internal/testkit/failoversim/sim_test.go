@@ -33,7 +33,8 @@ type settings struct {
 	thinkTime      time.Duration // a client's mean pause between requests
 	faultInterval  time.Duration // the mean time between the starts of two faults
 
-	// needsNoMajority breaks the lease: it acknowledges what it couldn't commit.
+	// needsNoMajority injects a bug: the lease acknowledges changes that it couldn't
+	// commit.
 	needsNoMajority bool
 }
 
@@ -42,13 +43,13 @@ type sim struct {
 	settings
 	t       *testing.T
 	seed    uint64
-	rand    *rand.Rand // only for the goroutine of the test
+	rand    *rand.Rand // used only by the test's main goroutine
 	dir     string
-	nodes   []*node // the first founds the cluster
+	nodes   []*node // the first node founds the cluster
 	network *network
 	tasks   sync.WaitGroup
 
-	served atomic.Bool // a master has taken requests, so the import is complete
+	served atomic.Bool // some master has accepted requests, so the initial import into the ledger is complete
 	calm   atomic.Bool // the faults and the load are over
 
 	trace    trace
@@ -62,7 +63,8 @@ type sim struct {
 	problems []string
 }
 
-// hangLimit is the real time after which a run counts as hung. It needs less than a second.
+// hangLimit is the real time after which a run counts as hung. A normal run takes less than
+// a second.
 const hangLimit = 2 * time.Minute
 
 // simulate starts a cluster in a bubble, calls script, and stops the cluster.
@@ -74,7 +76,8 @@ func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
 		terms:    terms{masters: map[uint64]string{}},
 		register: register{byID: map[string]keystore.Entry{}, byName: map[string]keystore.Entry{}},
 	}
-	// A goroutine that waits for a mutex stops virtual time, so this timer is outside.
+	// Run the watchdog on real time, outside the bubble. Virtual time stops while a
+	// goroutine waits for a mutex.
 	watchdog := time.AfterFunc(hangLimit, func() {
 		debug.SetTraceback("all")
 		dir, err := s.saveTrace()
@@ -100,7 +103,8 @@ func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
 	return s
 }
 
-// fastDir returns a temporary directory, in memory if possible, because SQLite syncs.
+// fastDir returns a temporary directory, in memory if possible, so that SQLite's fsync
+// calls are fast.
 func fastDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "failoversim-")
@@ -117,8 +121,8 @@ func (s *sim) newHome(name string) string {
 	return dir
 }
 
-// fillHome creates the files of a node. The founder has agents and groups. The others have
-// leftovers, which must never reach the ledger.
+// fillHome creates the files of a node. The founding node gets agents and groups. The other
+// nodes get stale files, which must never reach the ledger.
 func (s *sim) fillHome(dir string, founder bool) {
 	for _, name := range []string{layout.RunDir, layout.ClusterDir, "queue/db", "etc/rules", "etc/decoders", "var/multigroups"} {
 		check.Must(s.t, os.MkdirAll(filepath.Join(dir, name), 0o750))
@@ -151,7 +155,7 @@ func (s *sim) stop() {
 	s.tasks.Wait()
 	s.network.reset()
 	s.network.pumps.Wait()
-	time.Sleep(time.Minute) // raft doesn't wait for all of its goroutines
+	time.Sleep(time.Minute) // let raft's remaining goroutines exit; its shutdown doesn't wait for them
 }
 
 // fail records that the cluster has misbehaved.
@@ -172,7 +176,7 @@ func (s *sim) addresses() []string {
 	return list
 }
 
-// masters returns the stores that take requests, including those of deposed masters.
+// masters returns all masters that still accept requests, including deposed ones.
 func (s *sim) masters() (list []*master) {
 	for _, n := range s.nodes {
 		if p := n.process.Load(); p != nil && p.alive.Err() == nil {

@@ -36,7 +36,8 @@ func (s *sim) saveTrace() (dir string, err error) {
 	return dir, os.WriteFile(filepath.Join(dir, "trace.txt"), s.trace.text.Bytes(), 0o600)
 }
 
-// logger returns the log of a process, which falls silent when alive ends.
+// logger returns the logger of a process. It discards all output once the context alive has
+// ended.
 func (t *trace) logger(alive context.Context, name string) *slog.Logger {
 	w := writerFunc(func(line []byte) {
 		if alive.Err() == nil {

@@ -158,8 +158,8 @@ func (k *agentSet) disconnect(ids []int) {
 	k.update("update-connection-status", "syncreq_status", ids, map[string]any{"connection_status": "disconnected", "status_code": 3})
 }
 
-// update changes the agents' rows. The daemons of 4.13 and later mark such a change with
-// briefMark, and earlier ones with "syncreq".
+// update changes the agents' rows and sets their sync_status as Wazuh's daemons do: to
+// briefMark on nodes of 4.13 and later, and to "syncreq" on earlier ones.
 func (k *agentSet) update(verb, briefMark string, ids []int, members map[string]any) {
 	k.c.t.Helper()
 	requests := map[*node][]string{}

@@ -31,9 +31,9 @@ type plan struct {
 	servesAPI bool   // Testudo nodes serve the HTTP API
 	eligible  int    // number of master-eligible nodes, counted from the master
 
-	// releases names the Wazuh release of each node or its installation, such as "4.14",
-	// starting with the master. The last entry applies to all further nodes. If the list is
-	// empty, all nodes have 4.7.5.
+	// releases holds the Wazuh release, such as "4.14", of each node, starting with the
+	// master. For a Testudo node, it is the release of the installation that it runs in.
+	// The last entry applies to all further nodes. An empty list means 4.7.5.
 	releases []string
 }
 
@@ -216,13 +216,13 @@ func (c *cluster) makeOurs(n *node) error {
 	if _, err := home.Init(n.home, spec, false); err != nil {
 		return err
 	}
-	// The tests expect the examples under the names that they have in a Wazuh installation.
+	// Rename the example rules and decoders to Wazuh's file names, which the tests expect.
 	for from, to := range map[string]string{home.ExampleRules: rules, home.ExampleDecoders: "etc/decoders/local_decoder.xml"} {
 		if err := os.Rename(filepath.Join(n.home, from), filepath.Join(n.home, to)); err != nil {
 			return err
 		}
 	}
-	if err := os.RemoveAll(filepath.Join(n.home, release.FirstPath)); err != nil { // so that the node adopts the release of the Wazuh nodes
+	if err := os.RemoveAll(filepath.Join(n.home, release.FirstPath)); err != nil { // so that the node takes its release from the Wazuh nodes, not from this file
 		return err
 	}
 	return os.WriteFile(filepath.Join(n.home, "etc/cluster.json"), c.clusterJSON(), 0o640)
@@ -235,11 +235,11 @@ func (c *cluster) makeExternal(n *node) error {
 	if err := c.makeTheirs(n); err != nil {
 		return err
 	}
-	settings := "metrics:\n  address: \"\"\nservices:\n  api: external\n  execd: external\n" // the home has a fake pid file of wazuh-execd
+	settings := "metrics:\n  address: \"\"\nservices:\n  api: external\n  execd: external\n" // execd is external because the home has a fake pid file of wazuh-execd
 	if n.isExternal() && n.role == master {
 		settings += "  agentdb: external\n"
 	}
-	if !c.listens { // the home may have a <remote> with the default port
+	if !c.listens { // don't let a <remote> section open the default agent port
 		settings += "  listener: external\n"
 	}
 	if c.enrols {
@@ -261,8 +261,8 @@ func (c *cluster) makeTheirs(n *node) error {
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("mkhome: %w: %s", err, output)
 	}
-	// Every Wazuh installation has this program. If it exists and one of the main services
-	// is external, a Testudo node leaves the API to Wazuh too.
+	// Create an empty wazuh-apid, since every Wazuh installation has one. If it exists and
+	// a main service is external, a Testudo node leaves the API to Wazuh too.
 	if err := os.WriteFile(filepath.Join(n.home, "bin/wazuh-apid"), nil, 0o640); err != nil {
 		return err
 	}

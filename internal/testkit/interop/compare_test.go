@@ -166,8 +166,8 @@ func (k *agentSet) differAt(w *node, m, got *tables) string {
 	return ""
 }
 
-// overlookRelease removes the differences that the worker's release causes between the
-// master's row of an agent and the worker's own.
+// overlookRelease edits two copies of an agent's row, the master's and worker n's, to
+// remove the differences that are normal for n's release.
 func (n *node) overlookRelease(atMaster, own row) {
 	if !n.release().Since(4, 6, 0) {
 		delete(atMaster, "status_code") // releases before 4.6 lack this column
@@ -176,7 +176,8 @@ func (n *node) overlookRelease(atMaster, own row) {
 	if !n.release().HasStatesObject() {
 		return
 	}
-	// Wazuh turns NULL into "" in transit, and a partial update has no timestamp.
+	// Tolerate two differences: Wazuh turns NULL into "" in transit, and last_keepalive may
+	// lag because a partial update doesn't include it.
 	maps.DeleteFunc(atMaster, func(column string, value any) bool { return value == "" && own[column] == nil })
 	if lag := number(own["last_keepalive"]) - number(atMaster["last_keepalive"]); max(lag, -lag) < 30 {
 		own["last_keepalive"] = atMaster["last_keepalive"]

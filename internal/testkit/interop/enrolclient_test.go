@@ -98,8 +98,8 @@ func (n *node) enrolTheirs(w enrolRequest) enrolResult {
 	return enrolResult{entry: keyhistory.Entry{ID: part[0], Name: part[1], Address: part[2], Key: part[3]}}
 }
 
-// missingRows explains why a Wazuh worker can't store the groups of new agents in these
-// tests.
+// missingRows is the reason, for an [explanation], why a Wazuh worker fails to store the
+// groups of new agents in these tests.
 const missingRows = "no Wazuh daemon runs here to create rows from client.keys and etc/shared"
 
 // enrolTest is a cluster with enrolment, and the history of all requests and answers.
@@ -223,8 +223,8 @@ func (s *enrolTest) exercise(e enrolClient, n *node, number int) {
 }
 
 // refusedLines maps invalid enrolment requests to the expected error texts: first the
-// master's, then a worker's. The master's host name is only valid at our master's own
-// port, from its own machine.
+// master's, then a worker's. The master's host name is an invalid agent name, except in a
+// request from that machine directly to a Testudo master.
 func refusedLines(t *testing.T, n *node) map[string][2]string {
 	t.Helper()
 	host, err := os.Hostname()

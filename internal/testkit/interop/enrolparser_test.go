@@ -104,7 +104,7 @@ func (s *service) askPort(line string, groups []string) {
 	}
 	defer conn.Close()
 	own := s.node.release()
-	if own.JoinsRefusals() { // this wazuh-authd reads up to the first newline, and waits for it
+	if own.JoinsRefusals() { // send exactly one complete line: since 4.13, wazuh-authd waits for a newline
 		line, _, _ = strings.Cut(line, "\n")
 		line += "\n"
 	}

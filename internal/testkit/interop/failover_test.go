@@ -25,14 +25,14 @@ func TestFailover(t *testing.T) {
 		_, standbyPort, _ := strings.Cut(c.masters[1].Address, ":")
 		w.replace("etc/ossec.conf", fmt.Sprintf("<port>%d<", c.port), "<port>"+standbyPort+"<")
 		founder.write(shared+"web/agent.conf", "<agent_config>\n</agent_config>\n")
-		for _, n := range c.nodes()[:3] { // the founder serves only once a majority is running
+		for _, n := range c.nodes()[:3] { // start all three: the first master serves only once a majority is running
 			n.start()
 		}
 		founder.waitForVoters(3)
 		w.start()
 		w.waitFor(0, connected)
 		c.startEnrolment()
-		w.exec("global insert-agent-group default") // no Wazuh daemon runs here to create rows
+		w.exec("global insert-agent-group default") // insert the groups by hand: the Wazuh daemon that does so isn't running
 		w.exec("global insert-agent-group web")
 		useWorker(w, "before")
 

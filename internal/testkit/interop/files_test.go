@@ -59,8 +59,8 @@ func testFiles(t *testing.T, p plan) {
 	c.verify()
 }
 
-// mergedAnew describes a harmless warning that a Testudo master may log when group
-// files change, so that the check of the logs accepts it.
+// mergedAnew returns the [explanation] that makes the log check accept a harmless warning.
+// A Testudo master may log that warning when group files change.
 func mergedAnew() explanation {
 	return explanation{
 		who: "our master", line: `'etc/shared/[^']+/merged\.mg': \['changed while it was read; the next round sends it'\]`,

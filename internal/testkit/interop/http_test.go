@@ -19,10 +19,10 @@ type httpAnswer struct {
 	Body   any // decoded JSON, or the text
 }
 
-// The expected answers come from wazuh-apid on a Wazuh worker under a Wazuh master. A
-// Testudo worker in that cluster must give the same answers. In a second cluster, a Testudo
-// master and the wazuh-apid of its worker must give the same statuses and error numbers as
-// the reference.
+// Testudo's HTTP API answers like Wazuh's. The reference is wazuh-apid on a Wazuh worker
+// under a Wazuh master. A Testudo worker in that cluster must give the same answers. In a
+// second cluster, a Testudo master and the wazuh-apid of its worker must give the same
+// statuses and error numbers as the reference.
 func TestHTTP(t *testing.T) {
 	need.Reference.Require(t)
 	t.Parallel()
@@ -52,8 +52,9 @@ func TestHTTP(t *testing.T) {
 	}
 }
 
-// checkNoEscape checks that an "or" can't escape the other conditions on a Wazuh master.
-// The last two queries would do so even in parentheses.
+// checkNoEscape checks that an "or" in the parameter q can't bypass the filter agents_list
+// on a Wazuh master. The last two queries would bypass it even if they were wrapped in
+// parentheses.
 func checkNoEscape(our httpAPI) {
 	token := our.goodToken("wazuh:wazuh")
 	for _, q := range []string{"id=1,id>0", "id=1;(&id>0),(id>0;&)id>0", "name=a[,(&id>0),(id>0,&)id>0]"} {
@@ -63,8 +64,8 @@ func checkNoEscape(our httpAPI) {
 	}
 }
 
-// httpCluster starts a mixed cluster with four agents. The odd ones report to the Wazuh
-// worker w2, the even ones to the Testudo worker w1.
+// httpCluster starts a mixed cluster with four agents. Agents with odd IDs report to the
+// Wazuh worker w2, and the others to the Testudo worker w1.
 func httpCluster(t *testing.T, m impl) *cluster {
 	c := apiCluster(t, mixedUnder(m))
 	k := newAgentSet(c, 4)
@@ -83,7 +84,7 @@ func httpCluster(t *testing.T, m impl) *cluster {
 		n.exec(fmt.Sprintf("agent %03d sql SELECT 1", id)) // creates the agent's database
 	}
 	k.waitAlike()
-	c.master.api() // Wazuh's API creates the database of users when it starts
+	c.master.api() // starting Wazuh's API creates the user database
 	return c
 }
 
@@ -101,7 +102,8 @@ func (a httpAPI) play() (answers []httpAnswer) {
 	return answers
 }
 
-// ignoreWording leaves out the texts of errors, which are Testudo's own.
+// ignoreWording removes error messages from the comparison, because Testudo words them
+// differently.
 var ignoreWording = gocmp.FilterPath(func(p gocmp.Path) bool {
 	var names []string
 	for _, step := range p {
@@ -122,7 +124,7 @@ func (a httpAnswer) outcome() string {
 			Failed []struct{ Error struct{ Code int } } `json:"failed_items"`
 		}
 	}
-	_ = json.Unmarshal([]byte(text(a.Body)), &v) // other bodies have no error numbers
+	_ = json.Unmarshal([]byte(text(a.Body)), &v) // ignore the error: a body of another shape has no error numbers
 	return fmt.Sprintf("status %d, error %d, failed items %v", a.Status, v.Error, v.Data.Failed)
 }
 
@@ -130,8 +132,8 @@ func matchesAny(patterns []string, request string) bool {
 	return regexp.MustCompile(strings.Join(patterns, "|")).MatchString(request)
 }
 
-// otherBodies matches the requests whose answers have the same outcome but different
-// values.
+// otherBodies matches the requests for which Testudo and Wazuh return the same status and
+// error numbers, but different bodies.
 var otherBodies = []string{
 	`^GET /$`, // the licence and the time
 	`^GET /(manager|cluster/local)/|endpoint=nothing`, // the answer describes or names the node that was asked
@@ -144,13 +146,14 @@ var otherBodies = []string{
 // otherOutcomes matches the requests for which a Testudo node returns a different status or
 // error.
 var otherOutcomes = []string{
-	`^GET /cluster/w2/stats/analysisd`,                            // a Wazuh node reads this file in the home of the node that was asked
+	`^GET /cluster/w2/stats/analysisd`,                            // Wazuh looks for this file under the home path of the node that got the request
 	`^GET /manager/(daemons|logs|configuration/|stats/analysisd)`, // the Wazuh nodes run without these daemons
 	`^GET /mitre/`,                // the Wazuh nodes have no MITRE database
 	`^PUT /rules/files/new\.xml$`, // we refuse an empty upload with error 1912, as specified
 }
 
-// otherOutcomesByMaster matches the requests whose outcome depends on the kind of master.
+// otherOutcomesByMaster matches the requests whose status or error depends on whether the
+// master is Testudo or Wazuh.
 var otherOutcomesByMaster = []string{
 	`^PUT /(agents/restart|agents/reconnect|active-response|syscheck)\?`, // the Wazuh master runs without wazuh-remoted
 	`^DELETE /agents\?`, // enrolment is off, and Testudo says so before it looks at the agents

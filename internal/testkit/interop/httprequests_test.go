@@ -15,13 +15,13 @@ func httpRequests() []string {
 
 func lines(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }
 
-// laterReads lists the GET operations that 4.7.5 lacks.
+// laterReads lists the GET operations that were added after Wazuh 4.7.5.
 var laterReads = []string{
 	"checkVersion", "checkUninstall", "countAgents", "getGroupFile", "listAccounts", "listAccountGroups", "listServices", "listBrowserExtensions",
 }
 
-// plainReads returns a request for each GET operation. Operations on an agent or a node
-// get two: one for each kind of worker.
+// plainReads returns a request for each GET operation. An operation on an agent or a node
+// gets two requests: one for the Testudo worker and one for the Wazuh worker.
 func plainReads() (requests []string) {
 	values := strings.NewReplacer(
 		"/rules/files/{filename}", "/rules/files/local_rules.xml", "/decoders/files/{filename}", "/decoders/files/local_decoder.xml",
@@ -37,7 +37,7 @@ func plainReads() (requests []string) {
 			request += "?limit=20"
 		}
 		if op.Param("limit") != nil && op.Param("wait_for_complete") != nil {
-			request += "&wait_for_complete=true" // on a busy machine, Wazuh reads its rules for more than 10 s
+			request += "&wait_for_complete=true" // turn off the timeout: on a busy machine, Wazuh needs over 10 s to read its rules
 		}
 		requests = append(requests, slices.Compact([]string{
 			strings.NewReplacer("{agent_id}", "001", "{node_id}", "w2").Replace(request),
@@ -144,7 +144,8 @@ DELETE /groups?groups_list=default,nowhere
 DELETE /security/users?user_ids=1,999
 `
 
-// writes holds requests that change the cluster. Together they leave it as it was.
+// writes holds requests that change the cluster. Later requests undo the earlier ones, so
+// the cluster ends unchanged.
 const writes = `
 PUT /agents/003/group/Paris.2
 PUT /agents/003/group/Paris.2

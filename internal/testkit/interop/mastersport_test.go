@@ -32,7 +32,8 @@ func servePort(t *testing.T, name string) (_ *masterport.Port, number int) {
 	return port, l.Addr().(*net.TCPAddr).Port
 }
 
-// passOn connects each connection of l with the master at address, until l is closed.
+// passOn forwards each connection accepted by l to the master at address, until l is
+// closed.
 func passOn(l net.Listener, address string) {
 	for {
 		worker, err := l.Accept()

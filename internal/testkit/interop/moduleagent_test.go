@@ -62,11 +62,11 @@ const moduleSettings = `<ossec_config>
 </ossec_config>
 `
 
-// moduleAgentKeys is the client.keys of that agent and of its managers.
+// moduleAgentKeys is the client.keys of the agent with moduleSettings, and of its managers.
 func moduleAgentKeys() string { return "001 real any " + agentKey(1) + "\n" }
 
-// newManager installs a cluster that knows the agent 001, without starting it. It skips
-// the test if the reference has no agent with modules.
+// newManager installs a cluster that has the key of agent 001, without starting it. It
+// skips the test if the reference directory has no Wazuh agent with modules.
 func newManager(t *testing.T, master impl, workers ...impl) *cluster {
 	t.Helper()
 	c := newCluster(t, plan{master: master, workers: workers, listens: true})
@@ -118,7 +118,7 @@ func (c *cluster) startManager() {
 }
 
 // startModules starts a Wazuh agent that inspects h and connects to a loopback port. Its
-// home is the directory name in the cluster's directory.
+// home is the subdirectory "name" of the cluster's directory.
 func (c *cluster) startModules(name string, h *host, port int) *realAgent {
 	c.t.Helper()
 	a := c.newAgent(name)

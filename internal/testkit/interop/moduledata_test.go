@@ -14,8 +14,8 @@ import (
 	"testudo/internal/testkit/sqlfile"
 )
 
-// moduleCalls lists calls of the functions for agents' data and MITRE, one on each line:
-// the function and its arguments without the braces. Agent 003 is the default. Agent 004
+// moduleCalls lists calls of the API functions for agents' data and MITRE. Each line has a
+// function and its JSON arguments without the braces. The default agent is 003. Agent 004
 // runs an old version on Windows, and agent 005 has never connected.
 const moduleCalls = `
 syscheck.files
@@ -114,8 +114,8 @@ func moduleRequest(t *testing.T, line, kind string) request {
 	return r
 }
 
-// essence reduces an answer to what a user of the API sees: the result without the hints
-// for merging, or the number and the class of the error.
+// essence reduces an answer to the part that an API user sees: either the result without
+// the metadata for merging answers, or the error's number and class.
 func essence(t *testing.T, answer string) any {
 	t.Helper()
 	var v map[string]struct {
@@ -161,8 +161,8 @@ func installModuleData(c *cluster) {
 	}
 }
 
-// On the same database files, a Testudo worker and a Wazuh worker give the same answers.
-// Either kind of master merges them.
+// Given the same database files, a Testudo worker and a Wazuh worker return the same
+// answers. Both a Testudo and a Wazuh master can merge those answers.
 func TestRequests_ModuleData(t *testing.T) {
 	overWazuhDB := mixedUnder(ours)
 	overWazuhDB.dbMode = external
@@ -193,7 +193,7 @@ func TestRequests_ModuleData(t *testing.T) {
 			w.execAll([]string{"global update-agent-data " + text(k.data(3, 1)), "global update-agent-data " + text(old)})
 		}
 		calls := moduleCalls
-		if p.dbMode == external { // otherwise the Testudo worker serves the logtest socket itself
+		if p.dbMode == external { // only then can the test fake the logtest socket; otherwise the Testudo worker owns it
 			calls += logtestCalls
 			for _, w := range c.workers {
 				w.serveDaemon("queue/sockets/logtest", `{"error":0,"data":{"token":"0a1b2c3d","output":{"timestamp":"2024-03-01T00:30:00.120+0100"},"codemsg":0}}`)

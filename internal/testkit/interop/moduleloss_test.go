@@ -72,7 +72,8 @@ func (l *lossTest) changeHost() {
 	}
 }
 
-// The agent's messages about changes are lost, and then its connection is cut.
+// The node's tables recover after the agent's change messages are lost and its connection
+// is cut.
 func TestModules_ConnectionCut(t *testing.T) {
 	l := startLossTest(t, 100)
 	l.agent.waitMirrored(l.master, resultsBefore)
@@ -86,7 +87,8 @@ func TestModules_ConnectionCut(t *testing.T) {
 	l.checkLogs()
 }
 
-// The node is killed during the agent's first synchronisation.
+// The node's tables recover after the node is killed during the agent's first
+// synchronisation.
 func TestModules_NodeKilled(t *testing.T) {
 	l := startLossTest(t, slowSyncFiles)
 	l.waitHalfway(l.master)
@@ -96,8 +98,8 @@ func TestModules_NodeKilled(t *testing.T) {
 	l.checkLogs()
 }
 
-// The agent moves to a worker during its first synchronisation. Later it returns to the
-// master, whose tables are incomplete and out of date.
+// The tables recover when the agent moves to a worker during its first synchronisation, and
+// again when it returns to the master, whose tables are by then incomplete and out of date.
 func TestModules_AgentMoves(t *testing.T) {
 	l := startLossTest(t, slowSyncFiles, ours)
 	second := l.workers[0]
@@ -111,7 +113,8 @@ func TestModules_AgentMoves(t *testing.T) {
 	l.checkLogs()
 }
 
-// Rows vanish or change in the node's tables while the agent's data stays the same.
+// The node's tables recover after rows are deleted or changed there while the agent's data
+// stays the same.
 func TestModules_RowsDeleted(t *testing.T) {
 	l := startLossTest(t, 100)
 	m := l.master
@@ -122,8 +125,8 @@ func TestModules_RowsDeleted(t *testing.T) {
 		"DELETE FROM sys_netaddr",
 		"DELETE FROM sca_check WHERE id = 2",
 	}
-	// Wazuh skips the comparison if the agent's checksum has matched before, so wait for
-	// that state.
+	// settle waits until the agent's checksums have matched once. That is the hard case:
+	// Wazuh would then skip the comparison for as long as they stay the same.
 	settle := func() {
 		t.Helper()
 		l.agent.waitMirrored(m, resultsBefore)

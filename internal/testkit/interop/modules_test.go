@@ -96,7 +96,8 @@ func TestModules(t *testing.T) {
 	testudo.checkLogs()
 }
 
-// selection is a part of a table that doesn't depend on when an agent scans.
+// selection describes the rows and columns of a table that don't depend on when an agent
+// scans.
 type selection struct {
 	from   string // a table, and perhaps a WHERE clause
 	ignore string // space-separated columns with times, counters or random numbers
@@ -172,9 +173,11 @@ func (n *node) waitAlerts(part string, count int) {
 
 // stablePart returns an alert without the parts that differ between any two managers.
 func stablePart(alert string) string {
-	// Without a MITRE database, Wazuh leaves out the techniques and Testudo lists their IDs.
+	// Drop the MITRE data. Without a MITRE database, Wazuh omits the techniques, whereas
+	// Testudo lists their IDs.
 	alert = regexp.MustCompile(`,"mitre":\{[^}]*\}`).ReplaceAllString(alert, "")
-	// Wazuh's events share one decoder name, which the next file event may overwrite.
+	// Mask the decoder's name. In Wazuh, file events share one name, which the next event
+	// may overwrite.
 	alert = regexp.MustCompile(`"name":"syscheck_\w+"`).ReplaceAllString(alert, "_")
 	return variable.ReplaceAllString(alert, "_")
 }
@@ -182,8 +185,8 @@ func stablePart(alert string) string {
 // variable matches the parts of an alert that differ from run to run.
 var variable = regexp.MustCompile(`"timestamp":"[^"]*"|"id":"\d+\.\d+"|"firedtimes":\d+|"scan_id":"\d+"|\d{4}/\d\d/\d\d [\d:]{8}`)
 
-// moduleAlerts returns the node's alerts about the agent, sorted and without their
-// variable parts. Equal summaries of a policy count once.
+// moduleAlerts returns the node's alerts about the agent, sorted and without their variable
+// parts. Duplicate policy summaries are removed.
 func (n *node) moduleAlerts() []string {
 	var alerts []string
 	for line := range strings.Lines(n.read(alertsFile)) {
@@ -193,14 +196,14 @@ func (n *node) moduleAlerts() []string {
 		if !strings.Contains(line, `"agent":{"id":"001"`) {
 			continue
 		}
-		if strings.Contains(line, "/realtime/") { // a scheduled scan may notice a change first
+		if strings.Contains(line, "/realtime/") { // ignore the mode: a scheduled scan may notice the change before real-time monitoring
 			line = strings.ReplaceAll(line, "scheduled", "realtime")
 		}
 		alerts = append(alerts, stablePart(line))
 	}
 	slices.Sort(alerts)
-	// A manager asks twice for the results of a first scan, and each answer ends with a
-	// summary. The second summary may still be on its way.
+	// Remove duplicate summaries. A manager requests the results of a first scan twice, and
+	// each answer ends with a summary, but the second may not have arrived yet.
 	return slices.CompactFunc(alerts, func(a, b string) bool {
 		return a == b && strings.Contains(a, `"type":"summary"`)
 	})

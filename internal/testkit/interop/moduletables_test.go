@@ -17,13 +17,13 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// mirror is a table of a manager that must equal a table in one of the agent's own
-// databases.
+// mirror pairs a manager's table with the table in the agent's own database that it must
+// equal.
 type mirror struct {
 	table   string // the manager's table
 	file    string // the agent's database
 	source  string // the agent's table
-	columns string // the agent's columns under the manager's names
+	columns string // the agent's columns, renamed to match the manager's
 }
 
 // The agent's own databases.
@@ -104,7 +104,8 @@ func (a *realAgent) ownRows(m mirror) (rows []row, err error) {
 		return nil, err
 	}
 	defer conn.Close()
-	// A scan commits before it deletes the rows that it hasn't marked as seen.
+	// Select only the rows that the last scan marked as seen. The agent deletes the others
+	// only after it has committed the scan.
 	query := "SELECT " + m.columns + " FROM " + m.source + " WHERE db_status_field_dm = 1"
 	err = sqlitedb.SelectOnce(conn, query, func(s *sqlitedb.Stmt) error {
 		r := row{}
@@ -165,8 +166,8 @@ func slowly(problem func() string) func() string {
 	}
 }
 
-// waitMirrored waits until each of the node's tables has equalled the agent's, and the
-// node has the given results of the policy's checks.
+// waitMirrored waits until each of the node's tables has matched the agent's at least once,
+// and the node has stored the given policy results.
 func (a *realAgent) waitMirrored(n *node, results string) {
 	a.c.t.Helper()
 	for _, m := range mirrors() {

@@ -10,15 +10,15 @@ import (
 	"testing"
 )
 
-// The page of a Testudo worker shows a mixed cluster under a master of each kind. It must
-// not send Wazuh nodes a request that they don't know; verify would find the error in their
-// logs.
+// A Testudo worker's web page shows a mixed cluster, under a Testudo or a Wazuh master. It
+// must not send Wazuh nodes a request that they don't know; c.verify would find the error
+// in their logs.
 func TestPage(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := apiCluster(t, p)
 		c.start()
 		c.waitInStep()
-		c.master.api() // Wazuh's API creates the database when it starts
+		c.master.api() // starting Wazuh's API creates the user database
 		api := c.workers[0].ownAPI()
 		api.client.Jar, _ = cookiejar.New(nil) // never fails
 		read := func(answer *http.Response, err error) string {
@@ -42,7 +42,7 @@ func TestPage(t *testing.T) {
 			"/page/nodes": "Wazuh 4.7.5</td>", their: "is connected.", "/page/groups?q=def": "In step", "/page/rules": "Your files",
 		}
 		if c.master.impl == theirs {
-			c.master.exec("global insert-agent-group default") // wazuh-modulesd would do this
+			c.master.exec("global insert-agent-group default") // by hand, because wazuh-modulesd isn't running
 			views["/page/nodes"], views["/page/groups?q=def"] = "The master tells only", "these are the copies on"
 		}
 		for view, want := range views {

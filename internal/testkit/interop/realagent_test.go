@@ -47,7 +47,8 @@ func (c *cluster) newAgent(name string) *realAgent {
 	return a
 }
 
-// run runs the agent with a program of the reference until the test ends.
+// run starts the agent with the given program from the reference directory, and stops it
+// when the test ends.
 func (a *realAgent) run(program string, args ...string) {
 	c := a.c
 	c.t.Helper()
@@ -80,8 +81,9 @@ func (a *realAgent) starts() int {
 	return strings.Count(a.read("logs/ossec.log"), "wazuh-logcollector: INFO: Started (pid")
 }
 
-// Log lines of an agent of 4.14, which restarts all daemons but wazuh-agentd when it gets
-// new files. It drops commands between the two lines.
+// A 4.14 agent logs these lines at the start and the end of a reload, in which it restarts
+// all daemons except wazuh-agentd to apply new files. It drops commands that arrive between
+// the two lines.
 const (
 	agentReloads  = "Agent is reloading"
 	agentReloaded = "Buffer agent.conf updated"

@@ -56,8 +56,8 @@ func inEachRelease(plans ...plan) (all []plan) {
 	return all
 }
 
-// The tests for 4.7.5 pass with real nodes of each release, in both roles. The Testudo
-// nodes must find out the version themselves.
+// The tests written for 4.7.5 also pass with Wazuh nodes of each release, as master and as
+// worker. The Testudo nodes must detect the version themselves.
 func TestReleases_Files(t *testing.T) {
 	each(t, testFiles, inEachRelease(mixedUnder(theirs), mixedUnder(ours))...)
 }
@@ -91,14 +91,14 @@ func TestReleases_LocalPrograms(t *testing.T) {
 	t.Run("sendsync", func(t *testing.T) { each(t, testSendsync, plans...) })
 }
 
-// One Testudo master serves real workers of four releases and a Testudo worker: files,
-// states, groups, and calls from each node to all.
+// One Testudo master serves a Testudo worker and Wazuh workers of four releases at once.
+// Files, agent states, groups and API calls between all nodes work.
 func TestReleases_SideBySide(t *testing.T) {
 	workers := []impl{theirs, theirs, theirs, theirs, ours}
 	each(t, testSideBySide, plan{master: ours, workers: workers}.of("4.7", "4.7", "4.9", "4.11", "4.14"))
 }
 
-// The same holds for the releases before 4.7.
+// Like TestReleases_SideBySide, but with Wazuh workers older than 4.7.
 func TestReleases_OlderWorkers(t *testing.T) {
 	each(t, testSideBySide, plan{master: ours, workers: []impl{theirs, theirs, theirs}}.of("4.7", "4.4", "4.5", "4.6"))
 }
@@ -156,8 +156,8 @@ func (n *node) waitPresents(version string) {
 	})
 }
 
-// upgrade stops a real worker, and returns a stopped one of the plan's last release with
-// the same name and agent database.
+// upgrade stops a Wazuh worker and returns its replacement, not yet started. The
+// replacement runs the plan's last release, with the same name and agent database.
 func (n *node) upgrade() *node {
 	t := n.cluster.t
 	t.Helper()
@@ -174,8 +174,8 @@ func (n *node) upgrade() *node {
 	return next
 }
 
-// Real workers are upgraded from 4.7.5 to 4.14 one by one, and the cluster never stops. The
-// Testudo nodes raise their version once the last worker is upgraded.
+// Wazuh workers are upgraded from 4.7.5 to 4.14 one by one while the cluster keeps running.
+// The Testudo nodes raise the version that they announce once the last worker is upgraded.
 func TestReleases_RollingUpgrade(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
@@ -220,7 +220,7 @@ func TestReleases_BundlesFitAfterDecompression(t *testing.T) {
 	}, theirsUnderOurs.of("4.14"))
 }
 
-// A Testudo worker says why a 4.14 master refuses it, and joins once the reason is gone.
+// A Testudo worker logs why a 4.14 master refuses it, and joins once the cause is fixed.
 func TestReleases_Refused(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)

@@ -23,8 +23,8 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-// presentRelease makes a Testudo master present the release of the plan, which a cluster
-// without Wazuh nodes can't learn.
+// presentRelease configures a Testudo master to announce the plan's release. Without Wazuh
+// nodes in the cluster, it couldn't detect that release itself.
 func (c *cluster) presentRelease() {
 	if m := c.master; m.impl == ours && c.plan.releases != nil && !m.isInstalled() {
 		settings := regexp.MustCompile(`(?m)^version:.*\n`).ReplaceAllString(m.read(layout.Settings), "")
@@ -61,8 +61,9 @@ func (a *realAgent) call(at *node, function string, args map[string]any) string 
 	return strings.ReplaceAll(at.askByOurs("dapi", r.json()), " ", "")
 }
 
-// An agent of 4.14 applies a changed agent.conf by a reload, without a start-up message. The
-// master still learns its new sums and labels, and the agent gets each file once.
+// A 4.14 agent applies a changed agent.conf by reloading, and sends no start-up message.
+// The master must still learn its new checksums and labels, and the agent must get each
+// file only once.
 func TestReleases_NewestAgentReload(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newAgentCluster(t, p)
@@ -76,7 +77,7 @@ func TestReleases_NewestAgentReload(t *testing.T) {
 		c.master.write(shared+"default/agent.conf", "<agent_config>\n<labels><label key=\"site\">reloaded</label></labels>\n</agent_config>\n")
 		a.settle(3, "default", w)
 		labelled := c.master
-		if w.impl == theirs { // it may never report them (docs/internals/interop.md#limits-of-mixed-clusters)
+		if w.impl == theirs { // check the worker: a Wazuh worker may never report the labels (docs/internals/interop.md#limits-of-mixed-clusters)
 			labelled = w
 		}
 		check.Within(t, waitTimeout, func() string {
@@ -98,7 +99,8 @@ func TestReleases_NewestAgentReload(t *testing.T) {
 	}, plan{master: ours, workers: []impl{ours}}.of("4.14"), oursUnderTheirs.of("4.14"), theirsUnderOurs.of("4.14"))
 }
 
-// A node that presents 4.7.5 refuses an agent of 4.14 and names the remedy, which works.
+// A node that announces 4.7.5 refuses a 4.14 agent and logs which setting to change. With
+// that setting, it accepts the agent.
 func TestReleases_NewestAgentRefused(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := newAgentCluster(t, p)
@@ -108,7 +110,8 @@ func TestReleases_NewestAgentRefused(t *testing.T) {
 		refusal := `WARNING: .*Refused an agent of a later release .*allow_higher_versions.*'version: ` + m.version() + `'`
 		m.waitFor(0, refusal)
 
-		// With a key, the agent is refused when it connects.
+		// Allow newer agents to enrol. The agent then gets a key, but is still refused when
+		// it connects.
 		m.end(syscall.SIGTERM)
 		m.replace(config.ConfPath, "</auth>", "<agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>")
 		before := m.count(refusal)
@@ -128,7 +131,8 @@ func TestReleases_NewestAgentRefused(t *testing.T) {
 	}, plan{master: ours}.of("4.14"))
 }
 
-// systemDescriptions returns descriptions of systems as agents up to 4.14 send them.
+// systemDescriptions returns operating system descriptions in the formats that agents up to
+// 4.14 send.
 func systemDescriptions() []string {
 	return []string{
 		"Microsoft Windows 11 Pro [Ver: 10.0.26100.4652]",

@@ -14,11 +14,12 @@ import (
 
 const (
 	enrolmentPassword = "enrolment-phrase"
-	reloaded          = `{"error":0,"message":"ok","data":["a warning"]}` // the reply of each node's analysis
+	reloaded          = `{"error":0,"message":"ok","data":["a warning"]}` // each node's analysis answers a reload with this
 )
 
-// clusterOfReleases starts a cluster of real releases with two agents at each worker. It returns
-// the requests that each node's analysis gets.
+// clusterOfReleases starts a cluster with Wazuh nodes of the planned releases and two
+// agents at each worker. It also returns, for each node, a channel with the requests that
+// its analysis receives.
 func clusterOfReleases(t *testing.T, p plan) (c *cluster, k *agentSet, analysis map[*node]<-chan string) {
 	c = apiCluster(t, p)
 	k, analysis = newAgentSet(c, 2*len(p.workers)), map[*node]<-chan string{}
@@ -63,7 +64,8 @@ func waitForReload(t *testing.T, analysis <-chan string) {
 	}
 }
 
-// shows makes a request, and checks that the answer has the status and all the parts.
+// shows sends a request, and checks that the answer has the given status and contains all
+// the given substrings.
 func (a httpAPI) shows(token, request string, status int, parts ...string) string {
 	t := a.cluster.t
 	t.Helper()
@@ -76,7 +78,8 @@ func (a httpAPI) shows(token, request string, status int, parts ...string) strin
 	return answer
 }
 
-// checkGroups changes the groups of an agent, with the functions that 4.13.0 made asynchronous.
+// checkGroups checks that an agent's groups can be changed through the API. This covers the
+// functions that became asynchronous in Wazuh 4.13.0.
 func (a httpAPI) checkGroups(token string) {
 	a.cluster.t.Helper()
 	const none = `"total_failed_items": 0`
@@ -87,7 +90,7 @@ func (a httpAPI) checkGroups(token string) {
 	a.shows(token, "DELETE /agents/group?group_id=web&agents_list=002", http.StatusOK, none)
 }
 
-// checkSecrets checks that a user who may only read sees no secret of a Wazuh node.
+// checkSecrets checks that a read-only user can't see any secret of a Wazuh node.
 func (a httpAPI) checkSecrets(admin string, nodes ...*node) {
 	t := a.cluster.t
 	t.Helper()
@@ -153,14 +156,14 @@ func TestReleases_CallsAtOurMaster(t *testing.T) {
 	}, plan{master: ours, workers: []impl{theirs, theirs, theirs}}.of("4.14", "4.7", "4.9", "4.14"))
 }
 
-// TestReleases_CallsAtOurWorker asks a later master through a Testudo worker's API, and the worker
-// through the master's.
+// TestReleases_CallsAtOurWorker sends API calls to a Wazuh master of a newer release
+// through a Testudo worker's API, and to that worker through the master's API.
 func TestReleases_CallsAtOurWorker(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c, _, analysis := clusterOfReleases(t, p)
 		w, reloads := c.workers[0], p.releases[0] == "4.14"
 		w.listenToAgents()
-		theirAPI, api := c.master.api(), w.api() // Wazuh's API creates the database of users
+		theirAPI, api := c.master.api(), w.api() // starting Wazuh's API creates the user database
 		admin := api.login("wazuh:wazuh", "")
 		api.checkGroups(admin)
 		api.shows(admin, "PUT /agents/restart?agents_list=001", http.StatusOK, `"total_affected_items": 1`)
@@ -183,7 +186,7 @@ func TestReleases_CallsAtOurWorker(t *testing.T) {
 		api.shows(admin, "GET /agents/summary", http.StatusOK, `"active": 2`)
 		api.shows(admin, "GET /agents/uninstall", http.StatusOK)
 		c.waitInStep()
-		for len(analysis[w]) > 0 { // the reload after the first files
+		for len(analysis[w]) > 0 { // discard the reloads caused by the first file synchronisation
 			<-analysis[w]
 		}
 		for _, cause := range []func(){

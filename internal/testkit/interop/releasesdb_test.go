@@ -40,7 +40,7 @@ func (n *node) useDatabase(m impl) {
 		return
 	}
 	if dir, err := os.Stat(filepath.Join(n.home, "queue/db")); err == nil && n.has(globalFile) {
-		owner := dir.Sys().(*syscall.Stat_t) // a node would have run as this user
+		owner := dir.Sys().(*syscall.Stat_t) // give the file to the directory's owner, as whom a node would have run
 		if err := os.Chown(filepath.Join(n.home, globalFile), int(owner.Uid), int(owner.Gid)); err != nil {
 			t.Fatal(err)
 		}
@@ -111,8 +111,9 @@ func (n *node) shape() []string {
 	return append(all, n.exec("global sql SELECT value FROM metadata WHERE key = 'db_version'"))
 }
 
-// releaseScript returns the requests whose replies differ between releases. With marks, it
-// sends every sync_status after every other one, in each verb that Wazuh's daemons use.
+// releaseScript returns the requests whose replies differ between releases. If marks is
+// set, it also tries every transition between two sync_status values, with each command
+// that Wazuh's daemons use.
 func releaseScript(marks bool) []string {
 	script := []string{
 		"global get-all-agents x", "global get-all-agents last_id", "global get-all-agents last_id 2",
@@ -171,7 +172,7 @@ func TestReleases_DatabaseSameAnswers(t *testing.T) {
 				t.Errorf("%s\n  ours %s\ntheirs %s", request, got, want)
 			}
 		}
-		for _, request := range []string{ // there is no group "default" yet
+		for _, request := range []string{ // these requests run before the group "default" exists
 			"global insert-agent-group first", `global insert-agent {"id":9,"name":"nine","date_add":5}`,
 			`global set-agent-groups {"mode":"append","data":[{"id":9,"groups":["first"]}]}`,
 			"global delete-group first", "global select-groups", "global delete-agent 9",
@@ -197,7 +198,8 @@ func TestReleases_DatabaseSameAnswers(t *testing.T) {
 	}, inEachRelease(twoHomes())...)
 }
 
-// pendingByMark returns what a 4.14 worker would send: the ids of agents by their mark.
+// pendingByMark returns the ids of the agents that a 4.14 worker would send to its master,
+// grouped by sync_status.
 func (n *node) pendingByMark() string {
 	t := n.cluster.t
 	t.Helper()
@@ -220,7 +222,8 @@ func (n *node) pendingByMark() string {
 	return fmt.Sprint(pending)
 }
 
-// Marks that either database has set are still pending for the other.
+// Agents that wazuh-db has marked for synchronisation (sync_status) are still pending after
+// Testudo takes over the file, and vice versa.
 func TestReleases_DatabaseTakenOverAndGivenBack(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		n := newCluster(t, p).workers[0]
@@ -249,8 +252,8 @@ func TestReleases_DatabaseTakenOverAndGivenBack(t *testing.T) {
 	}, twoHomes("4.13"), twoHomes("4.14"))
 }
 
-// checkWritable checks that the node's wazuh-db finds the given shape, can write the file,
-// and has no complaints.
+// checkWritable checks that the node's wazuh-db sees the given schema (see shape), can
+// write to the file, and logs no errors.
 func (n *node) checkWritable(shape []string) {
 	t := n.cluster.t
 	t.Helper()
@@ -267,8 +270,9 @@ func (n *node) checkWritable(shape []string) {
 	}
 }
 
-// One implementation makes a file in the first release, another opens it in the second and
-// upgrades it if that release needs it, and wazuh-db of the second release uses the result.
+// A database file survives a change of release. Testudo or Wazuh creates it in the old
+// release, and one of them opens it in the new release and upgrades it if necessary. The
+// new release's wazuh-db must then be able to use it.
 func TestReleases_DatabaseMadeAndUpgraded(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		for _, by := range [][2]impl{{ours, ours}, {theirs, ours}, {ours, theirs}} {
@@ -297,8 +301,9 @@ func TestReleases_DatabaseMadeAndUpgraded(t *testing.T) {
 	}, twoHomes("4.7", "4.7"), twoHomes("4.7", "4.11"), twoHomes("4.11", "4.14"), twoHomes("4.14", "4.14"))
 }
 
-// Testudo nodes send groups to each other without names, which a worker's wazuh-db needs
-// since 4.13.
+// Group synchronisation between Testudo nodes works over the wazuh-db of each release.
+// Testudo nodes don't send each other the agents' names, but a worker's wazuh-db requires
+// them since 4.13.
 func TestReleases_DatabaseUnderTestudoNodes(t *testing.T) {
 	each(t, func(t *testing.T, p plan) { testAgents(t, p, 60) }, oursOverTheirs.of("4.9"), oursOverTheirs.of("4.11"), oursOverTheirs.of("4.14"))
 }

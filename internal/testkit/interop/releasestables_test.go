@@ -21,7 +21,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// tableServer is Wazuh's or Testudo's keeper of agents' databases.
+// tableServer is a server of per-agent databases: wazuh-db or Testudo's.
 type tableServer struct {
 	t   *testing.T
 	dir string
@@ -145,8 +145,9 @@ var inventoryTables = []struct{ name, table, key string }{
 	{"services", "sys_services", "item_id"},
 }
 
-// sampleRow returns a row for a table of Wazuh's database, or a minimal one if it lacks
-// the table. Each text ends with n, and each number is its column's position times sign.
+// sampleRow returns a row for a table of Wazuh's database, or a minimal row if the database
+// lacks the table. Each string ends with n, and each number is its column's index
+// multiplied by sign.
 func sampleRow(wazuh *tableServer, table string, n, sign int) string {
 	var columns []struct{ Name, Type string }
 	reply := wazuh.ask(9, "sql SELECT name, type FROM pragma_table_info('"+table+"')")
@@ -160,7 +161,7 @@ func sampleRow(wazuh *tableServer, table string, n, sign int) string {
 			row[name] = fmt.Sprint(name, n)
 		case c.Type == "REAL":
 			row[name] = (float64(i) + 0.5) * float64(sign)
-		case table == "sys_services" && name == "process_pid": // Wazuh keeps a negative one
+		case table == "sys_services" && name == "process_pid": // keep it positive: Wazuh stores a negative pid, and Testudo doesn't
 			row[name] = n
 		default:
 			row[name] = i * sign
@@ -170,7 +171,8 @@ func sampleRow(wazuh *tableServer, table string, n, sign int) string {
 	return string(text)
 }
 
-// tableScript returns commands for all kinds of data, whose rows have the numbers n to n+3.
+// tableScript returns commands that store all kinds of data. Their rows are numbered n to
+// n+3.
 func tableScript(wazuh *tableServer, n int) (commands []string) {
 	for _, t := range inventoryTables {
 		row := func(i, sign int) string { return sampleRow(wazuh, t.table, n+i, sign) }
@@ -204,7 +206,7 @@ func tableScript(wazuh *tableServer, n int) (commands []string) {
 		"sql SELECT * FROM sync_info WHERE component NOT IN ('syscollector-packages', 'syscollector-hotfixes') ORDER BY 1")
 }
 
-// oldAgentScript stores two scans of an agent before 4.2.
+// oldAgentScript holds the commands that store two scans of an agent older than 4.2.
 var oldAgentScript = []string{
 	"package save 1|t|deb|vim|p|s|5|v|i|1.0|amd64|m|src|d|/l|item", "package del 1",
 	"package save 2|t|deb|vim|p|s|5|v|i|1.0|amd64|m|src|d|/l|item", "package del 2", "package get ",
@@ -232,7 +234,8 @@ func TestReleases_Tables(t *testing.T) {
 			compareReplies(t, "a new file", our.run(1, first), wazuh.run(1, first))
 			compareReplies(t, "an old agent", our.run(8, oldAgentScript), wazuh.run(8, oldAgentScript))
 
-			// A file keeps its version at a node of an earlier release.
+			// Pass a file through a Testudo node of an earlier release, which must keep the
+			// file's schema version.
 			earlier := ourTables(t, release.Baseline)
 			wazuh.give(1, earlier, 2)
 			our.give(1, wazuh, 3)
@@ -245,8 +248,8 @@ func TestReleases_Tables(t *testing.T) {
 	}
 }
 
-// Both programs upgrade the files that either has made for 4.7.5, and Wazuh works with the
-// results.
+// Testudo and wazuh-db both upgrade the 4.7.5 files that either of them has created, and
+// wazuh-db can use the results.
 func TestReleases_TableUpgrades(t *testing.T) {
 	for _, r := range []release.Release{{Major: 4, Minor: 11}, {Major: 4, Minor: 13}, release.Newest} {
 		minor := fmt.Sprintf("%d.%d", r.Major, r.Minor)
@@ -263,7 +266,8 @@ func TestReleases_TableUpgrades(t *testing.T) {
 			our.give(3, wazuh, 3)
 			our.give(4, wazuh, 4)
 
-			// The agent's next check decides whether it sends its packages again.
+			// Also compare the reply to the agent's next integrity check, since it decides
+			// whether the agent resends its packages.
 			next := fmt.Sprintf(`syscollector_packages integrity_check_global {"id":1500,"begin":"item_id2","end":"item_id4","checksum":"%x"}`,
 				sha1.Sum([]byte("checksum2")))
 			after := slices.Concat(tableShape, []string{"package get ", next})

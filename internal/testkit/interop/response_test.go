@@ -29,8 +29,9 @@ const responseSettings = `
   </active-response>
   <cluster>`
 
-// noteScript appends its request to a file. Before an "add" it sends the key by which
-// wazuh-execd recognises a repetition, and reads the answer.
+// noteScript is an active response that appends its request to a file. For an "add" request
+// it first sends "check_keys", with which wazuh-execd detects repeated responses, and reads
+// the answer.
 const noteScript = `#!/bin/sh
 read -r request
 case "$request" in *'"command":"add"'*)

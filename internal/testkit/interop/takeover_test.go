@@ -15,8 +15,9 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// Testudo takes over the homes of a real master and worker with all services, and changes
-// agents, groups and users. The real daemons then take the homes back and see everything.
+// Testudo takes over the homes of a Wazuh master and worker with all services, and changes
+// agents, groups and users. Wazuh's daemons then take the homes back and must see all
+// changes.
 func TestReleases_TakeOverAndGiveBack(t *testing.T) {
 	allTheirs := plan{master: theirs, workers: []impl{theirs}}
 	each(t, testTakeOver, allTheirs.of("4.14"), allTheirs.of("4.11"), allTheirs.of("4.9"))
@@ -41,7 +42,7 @@ func testTakeOver(t *testing.T, p plan) {
 
 	c.switchTo(ours)
 	our := c.master.plainAPI()
-	if got := our.securityObjects(admin); got != before { // with the token of wazuh-apid
+	if got := our.securityObjects(admin); got != before { // admin is still the token that wazuh-apid issued
 		t.Errorf("Testudo shows %s\nWazuh showed %s", got, before)
 	}
 	our.policies(our.login(alice, ""))
@@ -60,7 +61,7 @@ func testTakeOver(t *testing.T, p plan) {
 
 	c.switchTo(theirs)
 	their, _ = c.master.startAPID()
-	if got := their.securityObjects(admin); got != before { // with Testudo's token
+	if got := their.securityObjects(admin); got != before { // admin is now a token that Testudo issued
 		t.Errorf("Wazuh shows %s\nTestudo showed %s", got, before)
 	}
 	for _, user := range []string{"wazuh:wazuh", alice, bobby} {
@@ -83,7 +84,7 @@ func (c *cluster) switchTo(m impl) {
 	}
 	c.master.stop()
 	for _, n := range c.nodes() {
-		check.Within(c.t, waitTimeout, func() string { // a real node's database exits later than the node
+		check.Within(c.t, waitTimeout, func() string { // a Wazuh node's database exits later than the node itself
 			left, _ := filepath.Glob(filepath.Join(n.home, "var/run/wazuh-db-*.pid"))
 			return strings.Join(left, " ")
 		})
@@ -101,8 +102,8 @@ func (c *cluster) switchTo(m impl) {
 	}
 }
 
-// fakePIDs applies change to the pid files of the daemons that a reference home only
-// pretends to run.
+// fakePIDs calls change for each fake pid file in a Wazuh test installation. These files
+// stand in for daemons that don't run there.
 func (n *node) fakePIDs(change func(path string) error) {
 	for _, daemon := range []string{"modulesd", "analysisd", "execd", "remoted"} {
 		if err := change(filepath.Join(n.home, "var/run/wazuh-"+daemon+"-1.pid")); err != nil {

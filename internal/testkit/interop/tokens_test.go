@@ -84,7 +84,7 @@ func (a httpAPI) send(credentials, method, target, body string) (status int, ans
 	} else {
 		r.Header.Set("Authorization", "Bearer "+credentials)
 	}
-	switch { // other bodies are uploads, which need no header
+	switch { // any other body is an upload and needs no Content-Type
 	case strings.HasPrefix(body, "{"):
 		r.Header.Set("Content-Type", "application/json")
 	case strings.HasPrefix(body, "<agent_config"):
@@ -156,14 +156,14 @@ func (a httpAPI) addUser(admin, name string) (credentials string, id int) {
 	return name + ":" + somePhrase, id
 }
 
-// Testudo and Wazuh workers log users in and revoke each other's tokens, under either kind
-// of master.
+// Testudo and Wazuh workers log users in and revoke each other's tokens, under a Testudo or
+// a Wazuh master.
 func TestTokens(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := apiCluster(t, p)
 		c.start()
 		c.waitInStep()
-		c.master.api() // Wazuh's API creates the database when it starts
+		c.master.api() // starting Wazuh's API creates the user database
 		our, their := c.workers[0].api(), c.workers[1].api()
 
 		for _, login := range [][2]string{{"wazuh:wazuh", ""}, {"wazuh-wui:wazuh-wui", `{"user_name": "admin"}`}, {"wazuh-wui:wazuh-wui", `{"a": "é"}`}} {
@@ -203,7 +203,7 @@ func checkRevocations(at, other httpAPI, name string) {
 		other.expect(http.StatusOK, revoker, r.method, r.target, r.body)
 		at.waitRefuses(token, r.method+" "+r.target)
 	}
-	other.addUser(admin(), name) // Wazuh would give the next user the same id
+	other.addUser(admin(), name) // use up the deleted user's id, or Wazuh would reuse it for the next user
 }
 
 // goodToken logs in and uses the token. It may retry only if no Testudo node is involved:
@@ -225,7 +225,8 @@ func (a httpAPI) goodToken(credentials string) (token string) {
 	return token
 }
 
-// Each program takes over a database that the other has made and used.
+// Testudo and wazuh-apid can each take over a user database that the other has created and
+// used.
 func TestTokens_SameDatabase(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c := apiCluster(t, p)
@@ -255,7 +256,7 @@ func TestTokens_SameDatabase(t *testing.T) {
 		our.login(alice, "")
 
 		c.master.remove(usersFile)
-		c.master.write("bin/wazuh-apid", "") // the new database gets Wazuh's form of hashes
+		c.master.write("bin/wazuh-apid", "") // with this file present, Testudo writes password hashes in Wazuh's format
 		bobby, _ := our.addUser(our.login("wazuh:wazuh", ""), "bobby")
 		our.expect(http.StatusOK, our.login(bobby, ""), "DELETE", loginPath, "")
 		copyUsers(c.master, other)
@@ -298,7 +299,8 @@ func TestTokens_BesideOurMaster(t *testing.T) {
 	}, plan{master: ours, dbMode: installed})
 }
 
-// waitAccepts waits until the API accepts a new token from elsewhere.
+// waitAccepts waits until the API accepts a token that another API has issued. newToken
+// returns such a token.
 func (a httpAPI) waitAccepts(newToken func() string) {
 	a.cluster.t.Helper()
 	check.Within(a.cluster.t, waitTimeout, func() string {

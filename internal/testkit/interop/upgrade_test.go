@@ -41,7 +41,7 @@ func TestUpgrade(t *testing.T) {
 			return ""
 		}
 		started := ask("upgrade_custom")
-		<-time.After(2 * time.Second) // an agent refuses upgrades in its first 30 seconds
+		<-time.After(2 * time.Second) // pause before retrying: an agent refuses upgrades in its first 30 seconds
 		return result + started
 	})
 	w.waitFor(0, `Could not verify signature`)

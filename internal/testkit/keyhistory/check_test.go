@@ -199,8 +199,8 @@ func TestCheck_Refusals(t *testing.T) {
 	})
 }
 
-// A worker that misses the master's answer retries. The first attempt may have made a
-// key, even if the master refuses the second.
+// A worker retries if it misses the master's answer. Check must allow for a key from the
+// first attempt, even if the master refuses the second.
 func TestCheck_RefusedRetry(t *testing.T) {
 	ask := func(s *scenario, agent, node string) *Registration {
 		return s.Ask(Registration{Agent: agent, Node: node, Name: "a1"})

@@ -31,9 +31,8 @@ const (
 	Unknown Outcome = iota
 	// Done means that the answer confirmed the request.
 	Done
-	// Refused means that the request was rejected. A worker may have sent the request
-	// to the master several times. Then only the last attempt is known to have had no
-	// effect.
+	// Refused means that the request was rejected. If a worker sent it to the master
+	// several times, an earlier attempt may still have taken effect.
 	Refused
 )
 

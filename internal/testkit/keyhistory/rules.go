@@ -148,9 +148,9 @@ func (c *checker) checkRefusal(r *Registration) {
 	}
 }
 
-// maxWaiters is how many requests for the same name or address may wait while the
-// master doesn't yet know whether an earlier one's key was delivered. The master
-// refuses further requests (docs/internals/extensions.md).
+// maxWaiters is how many requests for the same name or address may wait at the master until
+// an earlier request's key is confirmed as delivered. The master refuses further requests
+// (docs/internals/extensions.md).
 const maxWaiters = 2
 
 // crowded reports whether at least maxWaiters rival requests from other agents

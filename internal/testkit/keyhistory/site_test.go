@@ -64,8 +64,8 @@ func (r *flakyDatabase) try(f func()) error {
 	return nil
 }
 
-// State never fails, unlike the other methods. A failure would make the master refuse
-// to replace an agent, and the checker would report that as a violation.
+// State never fails, unlike the other methods. If it did, the master would refuse to
+// replace an agent, and the checker would report a false violation.
 func (r *flakyDatabase) State(_ context.Context, id agent.ID) (enrolment.Existing, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 // Enabled reports whether long tests run in full.
 func Enabled() bool { return os.Getenv("TESTUDO_LONG") == "1" }
 
-// Pick returns whole if long tests run in full, and otherwise sample. Use it for a number
-// of rounds, a duration or a list of cases.
+// Pick returns its argument whole with TESTUDO_LONG=1, and otherwise its argument sample.
+// Use it for a number of rounds, a duration or a list of cases.
 func Pick[T any](sample, whole T) T {
 	if Enabled() {
 		return whole
@@ -31,8 +31,8 @@ func Sample[S ~[]E, E any](cases S, n int) (sample S) {
 	return sample
 }
 
-// SampleProperties makes each property test of the package (pgregory.net/rapid) try n
-// inputs, unless tests run whole. Call it in TestMain; -rapid.checks overrides it.
+// SampleProperties makes each property test of the package (pgregory.net/rapid) try only n
+// inputs, unless TESTUDO_LONG=1 is set. Call it in TestMain; -rapid.checks overrides it.
 func SampleProperties(n int) {
 	if !Enabled() {
 		setDefault("rapid.checks", n)

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// Only skips the test unless tests run whole. It is for a scenario that has no smaller
-// form, if a similar one runs by default.
+// Only skips the test unless TESTUDO_LONG=1 is set. Use it for a scenario that can't be
+// made smaller, provided that a similar scenario runs by default.
 func Only(t testing.TB) {
 	t.Helper()
 	if !Enabled() {
@@ -19,8 +19,8 @@ func Only(t testing.TB) {
 	}
 }
 
-// SampleRuleset deletes the shipped rules and decoders of a new home except the base ones,
-// unless tests run whole. Compiling them is the largest part of a node's start.
+// SampleRuleset deletes all but the base rules and decoders from a new home, because
+// compiling them takes most of a node's start-up time. It does nothing with TESTUDO_LONG=1.
 func SampleRuleset(t testing.TB, home string) {
 	t.Helper()
 	if Enabled() {
@@ -39,9 +39,9 @@ func SampleRuleset(t testing.TB, home string) {
 	}
 }
 
-// TempInMemory points TMPDIR at /dev/shm, where nodes don't wait for fsync. It does nothing
-// if tests run whole, if TMPDIR is set, or if /dev/shm is missing, small or can't hold
-// programs. Call it in TestMain.
+// TempInMemory points TMPDIR at /dev/shm, so that nodes don't wait for fsync. It does
+// nothing with TESTUDO_LONG=1, if TMPDIR is set, or if /dev/shm is missing, small or
+// mounted noexec. Call it in TestMain.
 func TempInMemory() {
 	const (
 		dir      = "/dev/shm"
@@ -54,6 +54,6 @@ func TempInMemory() {
 		return
 	}
 	if fs.Flags&noExec == 0 && float64(fs.Bavail)*float64(fs.Bsize) >= room {
-		_ = os.Setenv("TMPDIR", dir) // the name and the value are valid
+		_ = os.Setenv("TMPDIR", dir) // can't fail: the name and the value are valid
 	}
 }

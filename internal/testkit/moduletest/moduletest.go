@@ -70,8 +70,8 @@ type Case struct {
 
 	Traffic []string // see Node
 	Fields  []string // "NAME=VALUE" for each dynamic field that isn't empty; ignored if Ends is set
-	Ends    bool     // the rules don't see the event
-	Err     string   // a part of the error; "" for no error
+	Ends    bool     // the decoder must end the analysis, so that no rule sees the event
+	Err     string   // a substring of the expected error; "" for no error
 }
 
 // Run checks each case with a new decoder. The header, "KIND:LOCATION:", precedes the

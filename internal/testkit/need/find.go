@@ -41,7 +41,7 @@ func repositoryRoot() (string, error) {
 	return "", errors.New("no go.mod above the working directory")
 }
 
-// variable finds a path in an environment variable.
+// variable returns a find function that takes the path from an environment variable.
 func variable(name string) func() (string, error) {
 	return func() (string, error) {
 		path := os.Getenv(name)
@@ -49,7 +49,8 @@ func variable(name string) func() (string, error) {
 	}
 }
 
-// programs finds all of the programs, and returns the path of the first.
+// programs returns a find function that requires all the named programs and yields the path
+// of the first.
 func programs(names ...string) func() (string, error) {
 	return func() (path string, err error) {
 		for _, name := range slices.Backward(names) {
@@ -61,7 +62,7 @@ func programs(names ...string) func() (string, error) {
 	}
 }
 
-// opens finds a file or directory that the process may read.
+// opens returns a find function that requires path to be readable.
 func opens(path string) func() (string, error) {
 	return func() (string, error) {
 		f, err := os.Open(path)
@@ -72,8 +73,8 @@ func opens(path string) func() (string, error) {
 	}
 }
 
-// holds returns a gaps function that reports the names for which a directory has no
-// entry. pattern is a glob with %s for the name.
+// holds returns a function for Need.gaps that reports which of names are missing from a
+// directory. pattern is a glob with %s for the name.
 func holds(pattern string, names ...string) func(string) error {
 	return func(dir string) error {
 		missing := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
@@ -84,7 +85,7 @@ func holds(pattern string, names ...string) func(string) error {
 	}
 }
 
-// noPath turns the probe of a need that has no path into a find function.
+// noPath adapts probe to a find function that always returns an empty path.
 func noPath(probe func() error) func() (string, error) {
 	return func() (string, error) { return "", probe() }
 }
@@ -107,7 +108,8 @@ func inTempDir(probe func(dir string) error) error {
 	return probe(dir)
 }
 
-// chromiumStarts fails, for example, where a container forbids Chromium's sandbox.
+// chromiumStarts returns an error if Chromium can't start, for example because a container
+// forbids its sandbox.
 func chromiumStarts(program string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
@@ -117,7 +119,7 @@ func chromiumStarts(program string) error {
 			args = append(args, "--no-sandbox")
 		}
 		cmd := exec.CommandContext(ctx, program, args...)           //nolint:gosec // the user names the browser
-		cmd.Env = append(os.Environ(), "TMPDIR="+shortdir.Parent()) // for its socket
+		cmd.Env = append(os.Environ(), "TMPDIR="+shortdir.Parent()) // a short TMPDIR, because Chromium puts a socket there
 		return unless(cmd.Run() == nil, program+" doesn't start")
 	})
 }

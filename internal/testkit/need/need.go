@@ -1,9 +1,10 @@
 // Package need lists everything optional that tests need, and skips a test whose need this
-// machine doesn't meet. TestReport prints what is missing into the output of a plain
-// "go test ./...". The architecture test refuses other ways to skip for such a reason.
+// machine doesn't meet. TestReport prints what is missing into the output of a plain "go
+// test ./...". The architecture test rejects tests that skip for such a reason without this
+// package.
 //
-// The package imports neither the product nor net or os/user, so it brings no import
-// cycle and no cgo into a test.
+// The package doesn't import the product, net or os/user, so it can't add an import cycle
+// or cgo to a test.
 package need
 
 import (
@@ -20,15 +21,16 @@ type Need struct {
 	// that says what is missing.
 	find func() (string, error)
 
-	// gaps says what a need that was found at path lacks for some of its tests. Only the
-	// report calls it: those tests notice by themselves, and call Skip. It may be nil.
+	// gaps, if not nil, reports the parts that are missing from the need found at path. It
+	// is used only for the report: a test that needs such a part checks for it itself, and
+	// calls Skip.
 	gaps func(path string) error
 }
 
-// all holds the rows of the table.
+// all holds every Need declared in table.go.
 var all []*Need
 
-// row adds n to the table.
+// row registers n in all, and caches the result of its find function.
 func row(n Need) *Need {
 	n.find = sync.OnceValues(n.find)
 	all = append(all, &n)
@@ -49,8 +51,9 @@ func (n *Need) Require(t testing.TB) string {
 	return path
 }
 
-// Skip skips a test that has found a part of the need missing, such as one program of an
-// installation. The row's gaps function should detect that part too, for the report.
+// Skip skips a test because a part of the need is missing, such as one program of an
+// installation. The need's gaps function should detect the same part, so that the report
+// lists it.
 func (n *Need) Skip(t testing.TB, problem string) {
 	t.Helper()
 	t.Skipf("%s; %s", problem, n.remedy)

@@ -43,8 +43,8 @@ func duplicate(pid, fd int) *os.File {
 }
 
 // reopen opens the pipe, terminal or file behind another process's descriptor, or returns
-// nil. The new descriptor has its own offset. So reopen refuses a file unless the process
-// appends to it: otherwise the process would write over our text.
+// nil. It opens a regular file only if that process appends to it. Otherwise the process
+// would overwrite our text, because the new descriptor has its own offset.
 func reopen(pid, fd int) *os.File {
 	path := fmt.Sprintf("/proc/%d/fd/%d", pid, fd)
 	if info, err := os.Stat(path); err != nil || info.Mode().IsRegular() && !appends(pid, fd) {

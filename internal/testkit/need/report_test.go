@@ -12,18 +12,20 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-// TestReport tells the person who runs the tests which of them this machine skips. It
-// fails only if it can't write.
+// TestReport prints which tests this machine skips, and why. It fails only if it can't
+// write the report.
 func TestReport(t *testing.T) {
 	text := report(all, long.Enabled())
 
-	// The go command doesn't reuse a result if a directory that the test entered has
-	// changed, and it builds the tests in a new directory each time.
+	// Defeat the test cache by entering the test binary's directory. The go command builds
+	// in a new directory each time, and reruns a test if a directory that it entered has
+	// changed.
 	program, err := os.Executable()
 	check.Must(t, err)
 	t.Chdir(filepath.Dir(program))
 
-	// Without -v or -json, the go command drops the output of a package that passes.
+	// Write directly to the go command's output, because without -v or -json it discards
+	// the output of a passing package.
 	out := os.Stdout
 	if !testing.Verbose() {
 		if f := visibleOutput(); f != nil {
@@ -31,7 +33,7 @@ func TestReport(t *testing.T) {
 			out = f
 		}
 	}
-	_, err = out.WriteString(text) // one write, so that it falls between the go command's lines
+	_, err = out.WriteString(text) // a single write, so that the go command's own lines can't split it
 	check.Must(t, err)
 }
 
@@ -45,7 +47,8 @@ func visibleOutput() *os.File {
 	return terminal
 }
 
-// report returns a line for each need that isn't met in full, and one about long tests.
+// report returns a line for each need that is missing or incomplete, and a line about the
+// long tests.
 func report(needs []*Need, whole bool) string {
 	var text strings.Builder
 	for _, n := range needs {

@@ -21,8 +21,8 @@ func isRoot() error {
 	})
 }
 
-// rootGaps reports a root that can't bind low ports, and a TMPDIR that other accounts can
-// change: a node refuses to run programs from there as root.
+// rootGaps returns an error if root can't bind low ports, or if other accounts can modify
+// TMPDIR. A node that runs as root refuses to run programs from such a directory.
 func rootGaps(string) error {
 	dir, err := filepath.EvalSymlinks(os.TempDir())
 	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
@@ -47,7 +47,7 @@ func hasAccount() error {
 	return isRoot()
 }
 
-// writable finds a directory in which the process may create files.
+// writable returns a find function that requires write access to dir.
 func writable(dir string) func() (string, error) {
 	return func() (string, error) {
 		return dir, unless(unix.Access(dir, unix.W_OK) == nil, "can't write to "+dir)

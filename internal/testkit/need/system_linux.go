@@ -24,7 +24,7 @@ func mayUnshareNetwork() error {
 func mayUnshareUser() error {
 	return unless(starts(&syscall.SysProcAttr{
 		Cloneflags:   unix.CLONE_NEWUSER,
-		Unshareflags: unix.CLONE_NEWNS, // also makes the child change a mount
+		Unshareflags: unix.CLONE_NEWNS, // makes the child call mount, which tests that permission too
 		UidMappings:  []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
 		GidMappings:  []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
 	}), "can't mount in a user namespace")

@@ -2,7 +2,8 @@
 
 package need
 
-// The tests with these needs are compiled only on Linux, so they lack nothing here.
+// These probes always succeed, because the tests that depend on them are compiled only on
+// Linux.
 
 func mayMount() error          { return nil }
 func mayUnshareNetwork() error { return nil }

@@ -6,7 +6,8 @@ import (
 	"runtime"
 )
 
-// Data and programs from outside the repository, which a variable names.
+// Data and programs from outside the repository. An environment variable gives the path of
+// each.
 var (
 	// Recordings is the directory that package recording reads.
 	Recordings = row(Need{
@@ -37,7 +38,8 @@ var (
 	})
 )
 
-// Installed programs. Find returns the path of the first program of a row.
+// Installed programs. If a Need covers several programs, Find returns the path of the
+// first.
 var (
 	Chromium = row(Need{
 		tests:  "the page in a browser",
@@ -60,7 +62,8 @@ var (
 	Curl    = row(Need{tests: "the demo's curl line", remedy: "install curl", find: programs("curl")})
 	Setpriv = row(Need{tests: "nodes started by another account", remedy: "install util-linux", find: programs("setpriv")})
 
-	// The scripts of package cli test for these with [exec:NAME].
+	// This entry is only for the report: the test scripts of package cli check for these
+	// programs themselves, with [exec:NAME].
 	_ = row(Need{tests: "scripts of the command line", remedy: "install tar, flock and bash", find: programs("tar", "flock", "bash")})
 )
 
@@ -69,7 +72,7 @@ const JournalWriter = "/lib/systemd/systemd-journal-remote"
 
 // Accounts and rights.
 var (
-	// Root is met if the process is root and may give files to other accounts.
+	// Root is met if the process runs as root and can change the owners of files.
 	Root = row(Need{
 		tests:  "owners of files, and giving up root",
 		remedy: "run the tests as root, with the default TMPDIR",
@@ -81,7 +84,7 @@ var (
 		remedy: "run the tests as another account too",
 		find:   noPath(func() error { return unless(os.Geteuid() != 0, "root can read every file") }),
 	})
-	// Account is met if Root is, and the user and the group wazuh exist.
+	// Account is met if Root is met and both the user and the group wazuh exist.
 	Account = row(Need{
 		tests:  "homes of the account wazuh",
 		remedy: "run useradd --system --user-group wazuh, and the tests as root",

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// TestPage_OnARealCluster follows a cluster from a broken rule to the loss of its master,
-// through the page of a worker.
+// TestPage_OnARealCluster checks what a worker's page shows as the cluster goes through
+// several problems, from a broken rule to the loss of its master.
 func TestPage_OnARealCluster(t *testing.T) {
 	before := page.SharedFor
 	page.SharedFor = time.Millisecond
@@ -50,7 +50,7 @@ func TestPage_OnARealCluster(t *testing.T) {
 	intruder.get("/").expectRedirect("/page/signin") // the page doesn't accept an API token
 
 	onMaster := newVisitor(t, master.URL, master.Client().HTTP)
-	onMaster.client.Jar = v.client.Jar // as behind a load balancer
+	onMaster.client.Jar = v.client.Jar // send the same cookies to another node, as happens behind a load balancer
 	for _, v := range []*visitor{v, onMaster} {
 		await(v, "/", "worker2 is down.").expect(200, "mine.xml has an error in line 3", "worker2 Worker Down", "Never connected")
 		v.get("/page/nodes/worker1").expect(200, "Testudo", "Free disk", "Check of files", "Latest warnings and errors", "!can’t be read")

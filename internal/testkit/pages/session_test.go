@@ -141,7 +141,7 @@ func TestSession_LastsWhileAPageIsOpen(t *testing.T) {
 		}
 		closed.get("/").expectRedirect("/page/signin?ended=1")
 		time.Sleep(23 * time.Hour)
-		open.get("/").expect(200) // too old to be renewed
+		open.get("/").expect(200) // still valid, but the session is now too old to get a new token
 		time.Sleep(2 * time.Hour)
 		open.get("/").expectRedirect("/page/signin?ended=1")
 		open.get("/page/signin?ended=1").expect(200, "Your session has ended")

@@ -24,7 +24,8 @@ func loseMaster(w *world) {
 	w.cluster.Nodes[2] = survey.Node{Name: "mgr-03", State: why.Unknown}
 }
 
-// elect makes mgr-01 the elected master. The silent members don't answer it.
+// elect makes mgr-01 the elected master. The members named in silent are reported as
+// unreachable.
 func elect(w *world, silent ...string) {
 	s := &replica.Status{Name: "mgr-01", State: replica.StateMaster, Master: "mgr-01", Term: 4, Since: hourAgo(), Reason: "mgr-02 stopped", Majority: true}
 	for _, name := range []string{"mgr-01", "mgr-02", "mgr-03", "site-b", "site-c"} {
@@ -47,7 +48,7 @@ func lagBehind(w *world, since time.Time) {
 	}
 }
 
-// breakFile makes the master hold back the i-th file.
+// breakFile marks the i-th file as broken, so that the master doesn't distribute it.
 func breakFile(w *world, i int, line, reason string) {
 	f := &w.files.List[i]
 	held := status.Condition{Name: "broken-file-held:" + f.Path, Detail: "a broken file is held back: " + f.Path + ", line 41: " + reason}
@@ -56,7 +57,8 @@ func breakFile(w *world, i int, line, reason string) {
 	f.Fault, f.Excerpt = survey.HeldFile(held), []survey.Line{{Number: 40, Text: "<rule>"}, {Number: 41, Text: line}}
 }
 
-// clusterStates lists states of a cluster, each with texts that its views must have.
+// clusterStates lists cluster states, each with the texts that the page must show in that
+// state.
 var clusterStates = []struct {
 	name  string
 	set   func(*world)
@@ -265,8 +267,8 @@ func TestViews_ObeyPermissions(t *testing.T) {
 	v.get("/page/rules").expect(200, "!local.xml", "!secret")
 	v.get("/page/nodes/absent").expect(404, "knows no such node")
 
-	// A summary must not claim that all is well with files that the user can't see. Here
-	// they are broken.
+	// Break two files that the user may not read. The summary must not claim that all files
+	// are fine.
 	w := newWorld()
 	w.permissions = `{"rbac_mode":"white","decoders:read":{"decoder:file:*":"allow"},"group:read":{"group:id:default":"allow"}}`
 	breakFile(w, 1, "", "")
@@ -321,6 +323,6 @@ func TestViews_ShareTheirData(t *testing.T) {
 
 		v.get("/page/groups").expect(200, "web")
 		w.change(func() { w.permissions = `{"rbac_mode":"black","group:read":{"group:id:web":"deny"}}` })
-		v.get("/page/groups").expect(200, "!web") // other permissions, another answer
+		v.get("/page/groups").expect(200, "!web") // the cached answer must not be reused after the permissions change
 	})
 }

@@ -29,8 +29,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// world stands in for everything behind the page. A test sets its fields before the
-// first request, or inside change.
+// world is a fake of all the services that the page uses. A test sets its fields before the
+// first request, or inside the method change.
 type world struct {
 	mu          sync.Mutex
 	permissions string // as JSON; empty allows everything
@@ -42,7 +42,7 @@ type world struct {
 	files       survey.Files
 	log         []string
 	groups      []string
-	calls       map[string]int // by operation or method of the survey
+	calls       map[string]int // number of calls, by API operation or survey method
 }
 
 const worldPassword = "correct horse"
@@ -147,7 +147,7 @@ func (w *world) Do(_ context.Context, who auth.Identity, method, target string, 
 		clear(w.tokens)
 	case "GET /agents/summary/status":
 		if !who.Permissions.AllowsAll("agent:read", "agent:id") {
-			data = map[string]any{"connection": map[string]int{}} // the API counts the permitted agents
+			data = map[string]any{"connection": map[string]int{}} // like the real API, leave out agents that the user may not read
 			break
 		}
 		data = map[string]any{"connection": map[string]int{"active": 3600, "disconnected": 2, "total": 3602}}
@@ -187,7 +187,7 @@ func (w *world) Files(_ context.Context, q survey.FileQuery, _ bool) (survey.Fil
 
 func (w *world) Log(context.Context, string, string) ([]string, error) { return w.log, nil }
 
-// handler returns the page of a node with the cluster key secret.
+// handler returns the page's HTTP handler for a node whose cluster key is the given secret.
 func (w *world) handler(secret string) *page.Handler {
 	return page.New(page.Config{
 		Node: "mgr-02", Cluster: "prod", Version: "1.0", Secret: secret,
@@ -202,14 +202,16 @@ func (w *world) visit(t *testing.T) *visitor {
 	return newVisitor(t, server.URL, server.Client())
 }
 
-// signedIn is like visit, but the visitor has signed in. Nothing has been shown yet.
+// signedIn is like visit, but the visitor has signed in. It hasn't loaded any other page
+// yet.
 func (w *world) signedIn(t *testing.T) *visitor {
 	v := w.visit(t)
 	v.signIn("ada", worldPassword, "").expect(http.StatusSeeOther)
 	return v
 }
 
-// visitor is a browser without a script. It keeps cookies, and follows no redirects.
+// visitor is an HTTP client that acts like a browser without JavaScript. It keeps cookies,
+// and follows no redirects.
 type visitor struct {
 	t      *testing.T
 	base   string
@@ -228,7 +230,7 @@ func newVisitor(t *testing.T, base string, client *http.Client) *visitor {
 	}}
 }
 
-// shown is an answer of the page.
+// shown is the page's HTTP response to one request.
 type shown struct {
 	t      *testing.T
 	status int

@@ -64,7 +64,8 @@ func Connect(t *testing.T, worker string, plain bool, asMaster, asWorker func(*E
 	return ConnectAs(t, "4.7.5", worker, plain, asMaster, asWorker)
 }
 
-// ConnectAs is like Connect, with the given version in the worker's hello.
+// ConnectAs is like Connect, but the worker announces the given version in its hello
+// message.
 func ConnectAs(t *testing.T, version, worker string, plain bool, asMaster, asWorker func(*End)) (m, w *End, stop func()) {
 	t.Helper()
 	key := peertest.NewKey(t, peertest.Key)

@@ -15,7 +15,8 @@ import (
 // of a real agent to the decoders and a real database. The agent must get the same replies
 // as from Wazuh, which shows that the tables had the same checksums at every step.
 func TestReplay_RealAgent(t *testing.T) {
-	// The recording "inventory" deletes a row by hand, which the agent then restores.
+	// During the recording "inventory", a row was deleted by hand, and the agent then
+	// restored it. The test repeats that deletion (loss) at the same time (lossTime).
 	const (
 		lossTime = 24
 		loss     = `agent 001 dbsync packages DELETED {"name":"bash","version":"5.2.15-2","architecture":"amd64","format":"deb","location":" "}`

@@ -2,11 +2,12 @@ package replay
 
 import "strings"
 
-// An exception is a deliberate difference from Wazuh. The recorded parts are compared
-// after replacing wazuh with ours; the test fails if a part doesn't contain wazuh.
+// An exception is a deliberate difference from Wazuh. Before comparing, the test replaces
+// the text in the field wazuh with the text in ours. It fails if a listed part of the
+// recording doesn't contain that text.
 type exception struct {
-	records     string // names, separated by spaces
-	parts       string // keys of results, separated by spaces
+	records     string // names of the affected records, separated by spaces
+	parts       string // affected outputs (keys of results), separated by spaces
 	wazuh, ours string // if wazuh is "", ours replaces the whole part
 	reason      string
 }

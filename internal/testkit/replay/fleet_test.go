@@ -16,15 +16,16 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// BenchmarkFleet measures decoder and real database while 64 or 2,000 agents take turns.
-// The figure that matters is cpu-ns/op, which includes the background writers and the
-// creation of the files. Use -benchtime=200000x for 100 checks of 2,000 agents.
+// BenchmarkFleet measures the decoders with a real database while 64 or 2,000 agents send
+// messages in turn. Read the figure cpu-ns/op, which includes the background writers and
+// the creation of the files. Use -benchtime=200000x to get 100 checks from each of 2,000
+// agents.
 func BenchmarkFleet(b *testing.B) {
 	const check = `{"type":"check","id":5,"policy":"Policy","policy_id":"p1","check":{"id":SERIAL,"title":"T","result":"failed"}}`
 	for _, c := range []struct {
 		name string
 		kind byte
-		text string // SERIAL counts the messages of one agent
+		text string // SERIAL is replaced by the agent's message number
 	}{
 		{"check", 'p', check},
 		{"summary", 'p', samples['p'].messages[1]},
@@ -50,12 +51,12 @@ func benchmarkFleet(b *testing.B, agents int, kind byte, text string) {
 		}
 	}
 	askAll(`global insert-agent {"id":%d,"name":"a%[1]d","register_ip":"any","date_add":1}`)
-	settings, _ := config.Load(config.LoadOptions{Home: home}) // the defaults; it reports that ossec.conf is missing
+	settings, _ := config.Load(config.LoadOptions{Home: home}) // use the defaults, and ignore that ossec.conf is missing
 	env := module.Env{Database: database, Sender: fixedAnswer(""), Log: slog.New(slog.DiscardHandler)}
 	modules := builtin.New(builtin.Options{Env: env, Settings: &settings.Analysis}).Worker()
 	before := cpuTime(b)
 	b.ResetTimer()
-	for i := range b.N { // not b.Loop: the last commits belong to the measurement
+	for i := range b.N { // not b.Loop, which would stop the timer before the final commits
 		var e event.Event
 		message := fmt.Sprintf("%c:[%d] (a) any->%s:%s", kind, 100+i%agents, samples[kind].place, strings.Replace(text, "SERIAL", strconv.Itoa(1+i/agents), 1))
 		if err := e.Parse(message, time.Now(), host); err != nil {

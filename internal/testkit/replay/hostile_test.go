@@ -39,7 +39,7 @@ func newGuard(t testing.TB) *guard {
 		t.Fatal(err)
 	}
 	g := &guard{database: newDatabase(t, home), renderer: alert.New(alert.Options{Manager: host})}
-	settings, _ := config.Load(config.LoadOptions{Home: home}) // the defaults; it reports that ossec.conf is missing
+	settings, _ := config.Load(config.LoadOptions{Home: home}) // use the defaults, and ignore that ossec.conf is missing
 	env := module.Env{Database: g, Sender: g, Log: slog.New(slog.DiscardHandler)}
 	g.modules = builtin.New(builtin.Options{Env: env, Settings: &settings.Analysis, Home: home, UID: -1, GID: -1}).Worker()
 	return g
@@ -127,7 +127,8 @@ func (g *guard) dump(t *testing.T, agent string) string {
 }
 
 var (
-	// token matches a JSON string or number, or a part of the other formats.
+	// token matches one value in a message: a JSON string or number, or a word in a
+	// non-JSON format.
 	token = regexp.MustCompile(`"(?:[^"\\<]|\\.)*"|[\w/.-]+`)
 
 	replacements = []string{
@@ -136,8 +137,9 @@ var (
 	}
 )
 
-// Agent 001 sends every sample with each of its parts replaced in turn by a wrong type,
-// a huge or nested value, another agent's id or SQL.
+// A hostile agent can change only its own rows. Agent 001 sends every sample message with
+// each value replaced in turn by a wrong type, a huge or nested value, another agent's id
+// or SQL.
 func TestHostileAgent_TouchesOnlyItsOwnRows(t *testing.T) {
 	g := newGuard(t)
 	for kind, sample := range samples {
@@ -166,7 +168,7 @@ func TestHostileAgent_TouchesOnlyItsOwnRows(t *testing.T) {
 	if after := g.dump(t, "002"); after != before {
 		t.Errorf("the rows of agent 002 changed from\n%s\nto\n%s", before, after)
 	}
-	g.dump(t, "001") // its own database still answers
+	g.dump(t, "001") // check that the hostile agent's own database still works
 }
 
 func FuzzFileIntegrity(f *testing.F)   { fuzz(f, '8') }

@@ -17,7 +17,8 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// fixedAnswer is a database that has one answer, and a sender that drops everything.
+// fixedAnswer is a fake database that always gives the same answer, and a fake sender that
+// discards all messages.
 type fixedAnswer string
 
 func (a fixedAnswer) Query(context.Context, string) (string, error) { return string(a), nil }
@@ -77,8 +78,8 @@ const (
 		`"command":"findmnt --kernel /tmp,systemctl is-enabled tmp.mount","result":"failed"}}`
 )
 
-// BenchmarkInventoryAndPolicies measures decoder, shipped rules and both forms of the
-// alert, without the database.
+// BenchmarkInventoryAndPolicies measures decoding, matching the shipped rules and rendering
+// the alert as text and JSON. It excludes the database.
 func BenchmarkInventoryAndPolicies(b *testing.B) {
 	home, settings := newHome(b, false)
 	rules, problems, err := ruleset.Load(home, service.RulesetSettings(settings))

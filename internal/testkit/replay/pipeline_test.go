@@ -24,7 +24,7 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
-// host is the host name of the recordings.
+// host is the host name of the manager in the recordings.
 const host = "vm"
 
 // pipeline does the steps of an analysis worker, one message at a time and at the recorded
@@ -38,7 +38,7 @@ type pipeline struct {
 	database  module.Database // nil to use the recorded answers
 
 	current *record
-	asked   map[int]bool // indexes of current.Requests whose answers are used up
+	asked   map[int]bool // indexes of the entries in current.Requests that have already been replayed
 	got     results
 }
 
@@ -161,7 +161,7 @@ func (p *pipeline) Query(ctx context.Context, request string) (string, error) {
 			return exchange[1], nil
 		}
 	}
-	return "ok", nil // the comparison of requests reports this one
+	return "ok", nil // not in the recording; the test reports that when it compares the requests
 }
 
 // globalAnswers replays the recorded answers to requests for the global database.

@@ -35,11 +35,12 @@ type record struct {
 // and "sent" to the lines that one message produced.
 type results map[string]string
 
-// restart names the record before which Wazuh was restarted with empty agent databases.
+// restart is the name of the first record after Wazuh was restarted with empty agent
+// databases.
 const restart = "sync2-state-a"
 
-// missingWrites maps a record to a request that its recorded answers imply, but that
-// belongs to an earlier message which the recording lacks.
+// missingWrites fills gaps in the recording. It maps a record's name to a database write
+// that the record depends on, but whose message wasn't recorded.
 var missingWrites = map[string]string{
 	"sca-policies-empty": "agent 001 sca delete_policy p2",
 	"sync-right-fail":    `agent 001 fim_file save2 {"path":"/b","timestamp":1,"attributes":{"type":"file","checksum":"b"}}`,
@@ -68,7 +69,7 @@ func replay(t *testing.T, realDatabase bool) {
 					}
 				}
 				r.hasGaps = name == "builtin"
-				got := p.process(t, &r) // even if -run selects other records, which depend on this one
+				got := p.process(t, &r) // process outside t.Run: later records depend on this one, even if -run skips it
 				t.Run(r.Name, func(t *testing.T) { r.compare(t, got) })
 			}
 		})
@@ -136,7 +137,8 @@ func lines(t *testing.T, objects []json.RawMessage) string {
 		}
 		b.WriteByte('\n')
 	}
-	// The recording escapes characters beyond ASCII, which Wazuh doesn't.
+	// Undo the recording's escaping of non-ASCII characters, since Wazuh writes them
+	// unescaped.
 	return escape.ReplaceAllStringFunc(b.String(), func(escaped string) string {
 		if c, _ := strconv.ParseUint(escaped[2:], 16, 16); c >= utf8.RuneSelf {
 			return string(rune(c))
@@ -170,9 +172,9 @@ var (
 	mitre   = regexp.MustCompile(`"mitre":\{[^}]*\},`)
 )
 
-// mask hides what this test can't reproduce: the file offset in alert ids, the exact
-// second at which Wazuh read its clock, the MITRE data, and invalid UTF-8, for which the
-// recording has U+FFFD.
+// mask hides the details that this test can't reproduce: the file offset in alert ids, the
+// exact second at which Wazuh read its clock, the MITRE data, and invalid UTF-8 (recorded
+// as U+FFFD).
 func (r *record) mask(text string) string {
 	text = alertID.ReplaceAllStringFunc(text, func(id string) string {
 		if r.isNow(id[:10]) {

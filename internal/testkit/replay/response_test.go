@@ -73,7 +73,7 @@ func (p *pipeline) respond(t *testing.T, e *event.Event, v *event.Verdict) {
 		case line := <-p.responses.sent:
 			p.got["sent"] += line
 		case <-time.After(30 * time.Second):
-			return // the comparison reports the missing messages
+			return // give up; the test reports the missing messages when it compares the results
 		}
 	}
 }

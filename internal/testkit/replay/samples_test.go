@@ -1,7 +1,7 @@
 package replay
 
-// samples has valid messages of every kind, without the kind and the location. Each list
-// can be sent in order.
+// samples holds valid messages of every kind, without the "KIND:LOCATION:" prefix. The
+// messages of each list are valid in the order given.
 var samples = map[byte]struct {
 	place    string
 	messages []string

@@ -31,7 +31,7 @@ func Of(op *contract.Operation, home string, full bool) Request {
 	r := Request{Method: op.Method, Path: op.Path, Query: url.Values{}}
 	for i := range op.Params {
 		p := &op.Params[i]
-		item := strings.Trim(value(p.Name, &p.Schema, full), "[]") // a list has one item
+		item := strings.Trim(value(p.Name, &p.Schema, full), "[]") // for an array, use its single item
 		text := strings.ReplaceAll(strings.Trim(item, `"`), "HOME", home)
 		if p.In == contract.InPath {
 			r.Path = strings.Replace(r.Path, "{"+p.Name+"}", text, 1)
