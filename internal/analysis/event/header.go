@@ -51,8 +51,9 @@ func (e *Event) ParseHeader(h *Header) bool {
 }
 
 // offsetsFit reports whether Parse, which uses Wazuh's fixed offsets, has split the header
-// correctly, as it does for most lines. The result looks correct if it has a program, a
-// time stamp that is neither too long nor cut off, and a host that isn't really the year.
+// correctly, as it does for most lines. It checks that Parse found a program, that the time
+// stamp is neither too long nor truncated, and that the host isn't all digits (a year
+// mistaken for the host).
 func (e *Event) offsetsFit() bool {
 	if !e.HasProgram || strings.IndexByte(e.Stamp[min(len(e.Stamp), timeEnd):], ' ') >= 0 {
 		return false

@@ -233,9 +233,10 @@ func Homes(nodes []*Node) []string {
 	return homes
 }
 
-// Start starts all nodes and waits until they are ready. A worker is ready after its
-// first complete sync with the master. ready, if not nil, is called for each node as it
-// becomes ready, never concurrently. With Options.Masters, Start ends with WaitMembers.
+// Start starts all nodes and waits until they are ready. A worker is ready after its first
+// complete sync with the master. ready, if not nil, is called for each node as it becomes
+// ready, never concurrently. If Options.Masters > 0, Start also waits until the cluster is
+// ready for a failover (see WaitMembers).
 func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
 	for _, n := range f.processes() {
 		if err := n.Start(); err != nil {

@@ -14,8 +14,8 @@ const (
 	// escapes.
 	Shallow
 	// Lenient accepts the extensions of the C library cJSON: a leading byte order mark,
-	// control characters as white space and inside strings, and numbers such as 01, 1.
-	// and -.5. RawString and Skip don't check escapes.
+	// control characters as white space and inside strings, and numbers such as "01", "1."
+	// and "-.5". RawString and Skip don't check escapes.
 	Lenient
 )
 

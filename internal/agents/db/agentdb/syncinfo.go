@@ -129,8 +129,9 @@ func (t *tx) syncInfo() (Page, error) {
 	return p.page(), nil
 }
 
-// pendingAgent identifies an agent that must be sent to the master. seq is its
-// record.seq when it was listed, which reveals later changes.
+// pendingAgent identifies an agent that must be sent to the master. seq is the record's
+// version when the agent was listed. If the version has changed by the time the master
+// confirms, the agent stays pending.
 type pendingAgent struct {
 	id          agent.ID
 	seq         uint64

@@ -218,7 +218,8 @@ func (t *table) endScan(s *session, scanID string) string {
 	return "ok"
 }
 
-// ciscatResult describes the values of "ciscat save", which has the grammar of a scan.
+// ciscatResult describes the arguments of "ciscat save". As in the inventory's "save"
+// commands, they are a scan id and the column values, separated by "|".
 var ciscatResult = &scanVerb{subject: "CISCAT", parts: 10, table: &table{columns: append(
 	columns(plainText, "scan_time benchmark profile"), columns(count, "pass fail error notchecked unknown score")...)}}
 

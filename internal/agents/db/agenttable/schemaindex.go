@@ -6,14 +6,12 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Reindex installs our indexes and triggers in a database of a writable version, which
-// Wazuh may have created or upgraded. It changes nothing if the database has them already.
-// Call it in a transaction. Wazuh works with both sets of indexes.
+// Reindex replaces Wazuh's indexes and triggers with ours. Wazuh can still use the database
+// afterwards. Reindex is idempotent. Call it in a transaction; v must be writable.
 //
-// Wazuh has seven indexes on fim_entry, which make a write three times as expensive as
-// it needs to be, and none on the item_id by which the inventory is synchronised.
-// Eight more only repeat the first column of their table's primary key, and nothing uses
-// the one on sys_services.
+// It drops seven indexes on fim_entry that triple the cost of a write, eight that repeat
+// the first column of a primary key, and an unused one on sys_services. It adds indexes for
+// the synchronisation, such as on the inventory's item_id.
 func Reindex(c *sqlitedb.Conn, v Version) error {
 	statements := slices.Concat(dropAll("INDEX",
 		"fim_full_path_index", "fim_file_index", "fim_date_index", "fim_type_full_path_index", "fim_type_file_index",

@@ -19,8 +19,8 @@ import (
 // because such a store is closed when the node stops being the master.
 var errTermOver = fmt.Errorf("%w: %w", ErrClosed, ledger.ErrDeposed)
 
-// Replicated reports whether the store commits its changes, and Addition.Groups, to a
-// ledger.
+// Replicated reports whether the store commits its changes to a ledger. If so, it commits a
+// new agent's groups (Addition.Groups) together with its key.
 func (s *Store) Replicated() bool { return s.o.Ledger != nil }
 
 // Confirm checks with a commit that this node is still the master, which proves that

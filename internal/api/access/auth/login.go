@@ -67,7 +67,9 @@ func (s *Service) checkWithinLimits(ctx context.Context, user, password string, 
 
 func (s *Service) askAboutPassword(ctx context.Context, user, password string) (string, error) {
 	if len(user) > maxCredentialBytes || len(password) > maxCredentialBytes {
-		user, password = "", "" // check an unknown user instead, so that the refusal still costs a hash (see maxCounters)
+		// Replace oversized credentials instead of rejecting them early. Every failed login must
+		// cost a password hash, or an attacker could cheaply evict failure counters (see maxCounters).
+		user, password = "", ""
 	}
 	a, err := s.currentAuthority()
 	if err != nil {

@@ -115,7 +115,7 @@ type sortKey struct {
 	text   string
 }
 
-// float returns the key's number.
+// float returns the key's numeric value as a big.Float.
 func (k sortKey) float() *big.Float {
 	if k.number == nil {
 		return big.NewFloat(k.small)

@@ -98,7 +98,8 @@ func TestInventory_AllFields(t *testing.T) {
 	}
 }
 
-// Clearing works although the database refuses SQL writes.
+// syscheck.clear and rootcheck.clear work with agentdb.sql_writes off, because they use
+// database commands instead of raw SQL.
 func TestClear(t *testing.T) {
 	newFixture(t).expect([]struct{ call, want string }{
 		{`syscheck.clear "agent_list": ["003", "002", "001", "099"]`, `002 of 1 | 1701 [099] | 1760 [001] | 1015 [003]`},

@@ -32,8 +32,9 @@ func scanView(table, names string, aliases map[string]string) *view {
 	return v
 }
 
-// secondsOfText is the SQL expression for the Unix time of a date in the column $.
-// Agents write dates as "2024/03/01 12:00:00", as "20240301" or as a Unix time.
+// secondsOfText is an SQL expression that converts a date to Unix time. Replace $ with the
+// column's name. Agents write dates as "2024/03/01 12:00:00", as "20240301" or as a Unix
+// time.
 const secondsOfText = `CAST(CASE WHEN $ GLOB '[0-9][0-9][0-9][0-9][-/]*' THEN strftime('%s', replace($, '/', '-'))` +
 	` WHEN length($) = 8 THEN strftime('%s', substr($, 1, 4) || '-' || substr($, 5, 2) || '-' || substr($, 7)) ELSE $ END AS INTEGER)`
 

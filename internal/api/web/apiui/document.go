@@ -87,7 +87,7 @@ func (n node) text() string {
 	return n.value.Value
 }
 
-// texts returns a sequence of scalars.
+// texts returns the items of a YAML sequence as strings.
 func (n node) texts() []string {
 	items := n.items()
 	texts := make([]string, 0, len(items))

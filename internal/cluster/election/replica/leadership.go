@@ -21,8 +21,9 @@ const (
 	unfitDelay = time.Second
 )
 
-// leadership is one term in which this node is raft's leader. The lease covers only a part
-// of it, and a witness has none.
+// leadership is one term in which this node is the raft leader. The node acts as master
+// only while it holds a [Lease], which it gets after applying the entries of earlier terms.
+// A witness never gets a Lease; it hands the leadership to a standby.
 type leadership struct {
 	in    *instance
 	term  uint64

@@ -70,7 +70,8 @@ func (s *Lease) Err() error {
 	return nil
 }
 
-// termEnded has the text of its cause, and also matches ledger.ErrDeposed.
+// termEnded wraps the error that ended a term so that it also matches ledger.ErrDeposed.
+// The message is unchanged.
 type termEnded struct{ error }
 
 func (e termEnded) Unwrap() []error { return []error{e.error, ledger.ErrDeposed} }

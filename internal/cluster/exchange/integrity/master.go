@@ -98,7 +98,8 @@ func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 // Run scans the master's files periodically and on changes until ctx ends.
 func (m *Master) Run(ctx context.Context) error { return m.local.run(ctx) }
 
-// Ready reports whether the first scan has finished. No worker is compared before that.
+// Ready reports whether the first scan has finished. Until then, the master refuses
+// workers' requests for an integrity check.
 func (m *Master) Ready() bool { return m.local.latest() != nil }
 
 // Released returns the last version of a file that the master approved for its workers.

@@ -114,8 +114,8 @@ func (w *Worker) fromHealth(ctx context.Context, name string) []Report {
 	return FromHealth(name, h, time.Now())
 }
 
-// reportWithoutMaster returns a report on the named node for the case that the master
-// can't be reached or gave no answer.
+// reportWithoutMaster returns the fallback report on the named node, used when the master
+// is unreachable or doesn't answer.
 func (w *Worker) reportWithoutMaster(name string, err error) Report {
 	r := Report{Node: logging.Quote(name), ToldBy: w.cfg.Name, State: Unknown}
 	r.Summary = fmt.Sprintf("%s can't report on other nodes: it has no answer from its master.", w.cfg.Name)

@@ -136,8 +136,8 @@ var (
 	sidText  = regexp.MustCompile(`^[0-9]{1,10}$`)
 )
 
-// same compares our answer with the recorded one. If the answer is a newly assigned ID,
-// it instead remembers which recorded ID that corresponds to.
+// same compares our answer with the recorded one. Generated IDs differ between runs, so for
+// those it only maps the recorded ID to ours.
 func (r *replay) same(request, want *recorded, got wire.Frame) {
 	r.t.Helper()
 	text := string(got.Payload)
