@@ -37,14 +37,14 @@ type dataKind struct {
 	module, function string
 	element          string // value of the API argument element_type; "" if the function has none
 	columns          string // fields of the table, separated by spaces
-	order            string // field to sort by; "" for the function's own order
+	order            string // field to sort by; "" for the API function's default order
 }
 
 func inventoryKind(element, columns, order string) dataKind {
 	return dataKind{"wazuh.syscollector", "get_item_agent", element, columns, order}
 }
 
-// dataKinds holds the kinds of "testudo agents data" by name.
+// dataKinds maps each kind of data that "testudo agents data" can show to its definition.
 var dataKinds = map[string]dataKind{
 	"files":      {"wazuh.syscheck", "files", "", "file size uname mtime changes", "file"},
 	"os":         inventoryKind("os", "hostname os.name os.version architecture scan.time", ""),

@@ -196,7 +196,8 @@ func enrolPassword(dir string) (string, error) {
 	return password.Reveal(), err
 }
 
-// quotePowerShell quotes a word for PowerShell, which also ends a string at typographic quotes.
+// quotePowerShell quotes a word for PowerShell. It escapes typographic single quotes too,
+// because PowerShell treats them as string delimiters.
 func quotePowerShell(word string) string {
 	return "'" + regexp.MustCompile(`['‘’‚‛]`).ReplaceAllString(word, "$0$0") + "'"
 }

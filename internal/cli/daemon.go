@@ -67,8 +67,8 @@ func (e *env) becomeDaemon() error {
 // the parent process.
 type daemonReport struct{ pipe *os.File }
 
-// adoptDaemon redirects e.err to the parent's pipe if becomeDaemon started this
-// process. Otherwise it returns nil.
+// adoptDaemon redirects e.err to the parent's pipe and returns that pipe as a daemonReport.
+// It does nothing and returns nil unless becomeDaemon started this process.
 func adoptDaemon(e *env) *daemonReport {
 	if os.Getenv(daemonVariable) == "" {
 		return nil

@@ -41,8 +41,8 @@ func verbsBelow(verb *kong.Node) (verbs []*kong.Node) {
 	return verbs
 }
 
-// commonFlags returns the table rows of the flags that many commands share, with the
-// number of these commands.
+// commonFlags finds the flags that many commands share. It maps each flag's table row to
+// the number of commands that have the flag.
 func commonFlags(verbs []*kong.Node) map[string]int {
 	uses := map[string]int{}
 	for _, verb := range verbs {

@@ -27,7 +27,7 @@ type fileView struct {
 type heldBack struct {
 	Since  time.Time `json:"since"`
 	Detail string    `json:"detail"`
-	Text   string    `json:"text"` // Detail again, under the alias that all commands share (commonNames)
+	Text   string    `json:"text"` // copy of Detail, under the name that all commands use (commonNames)
 }
 
 // nodeSummary is one node's connection state and file counts.

@@ -70,7 +70,8 @@ func (c *groupsListCmd) Run(e *env) error {
 	return c.print(e, list, fmt.Sprintf("No groups in %s.\n", filepath.Join(dir, layout.SharedDir)))
 }
 
-// print prints the groups, or the text ifEmpty.
+// print prints the groups as JSON or as a table. If there are none, it prints ifEmpty
+// instead of the table.
 func (c *groupsListCmd) print(e *env, list []groupReport, ifEmpty string) error {
 	if c.JSON {
 		return writeJSON(e.out, map[string]any{"groups": orEmpty(list)})

@@ -26,8 +26,8 @@ var hintPattern = regexp.MustCompile(`'testudo ([a-z][^'\n]*)'((?: says)? (?:the
 // leaves messages unchanged.
 type hints struct {
 	root     *kong.Node
-	program  string // quoted for a shell
-	home     string // quoted for a shell; "" if --home isn't needed
+	program  string // the program's path, quoted for a shell
+	home     string // the home's path, quoted for a shell; "" if --home isn't needed
 	isWorker func() bool
 }
 
@@ -117,7 +117,8 @@ func (h *hints) completer(inJSON bool) func(string) string {
 	return (&hints{h.root, escape(h.program), escape(h.home), h.isWorker}).complete
 }
 
-// hintWriter is an io.Writer that passes the text of each write through complete.
+// hintWriter is an io.Writer that adds the program path and --home to the commands
+// suggested in each write; see hints.complete.
 type hintWriter struct {
 	w        io.Writer
 	complete func(string) string

@@ -21,7 +21,7 @@ type madeHome struct {
 	home.Report
 	isNew    bool // the directory had no ossec.conf
 	cfg      *config.Config
-	users    []userdb.Credential // only if they are new
+	users    []userdb.Credential // the API users, only if they are new
 	password config.Secret       // the enrolment password, only if it is new
 
 	logs        []home.LocalLog

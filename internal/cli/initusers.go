@@ -30,8 +30,8 @@ func needsUsers(cfg *config.Config) bool {
 	return cfg.Cluster.Role == config.Master && cfg.ServesAPI() && !ctl.HasJoined(cfg)
 }
 
-// createUsers creates the API's users on a master that serves the API and has none. It
-// adds the database to the report, and returns the passwords.
+// createUsers creates the API's users if the node is a master that serves the API and has
+// no users yet. It lists the user database in the report, and returns the passwords.
 func createUsers(ctx context.Context, cfg *config.Config, report *home.Report) ([]userdb.Credential, error) {
 	if !needsUsers(cfg) {
 		return nil, nil

@@ -103,8 +103,8 @@ func ownTrees() []string {
 	}
 }
 
-// handOver changes the owner of the root-owned regular files that match ownFiles or the
-// extra patterns, and of ownTrees.
+// handOver gives root-owned files to the given identity. It covers the regular files that
+// match ownFiles or the extra patterns, and the directory trees in ownTrees.
 func handOver(dir string, to identity, extra ...string) error {
 	root, err := confine.Open(dir)
 	if err != nil {

@@ -119,8 +119,7 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 // away.
 const waitTimeout = 2 * time.Minute
 
-// waitUntil polls until the function holds returns true. It fails the script after
-// waitTimeout.
+// waitUntil polls until holds() returns true. It fails the script after waitTimeout.
 func waitUntil(ts *testscript.TestScript, what string, holds func() bool) {
 	if !check.Poll(waitTimeout, 5*time.Millisecond, holds) {
 		ts.Fatalf("timed out waiting until %s", what)

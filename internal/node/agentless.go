@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// newAgentless builds the checks of devices without an agent. Their events go to the
-// embedded or the external analysis.
+// newAgentless builds the service that monitors agentless devices. It sends their events to
+// the analysis engine, whether embedded or external.
 func newAgentless(b *base, events events) *service {
 	s, set := new(service), &b.cfg.Agentless
 	b.warnOfUnusable("agentless-unusable", "A device isn't checked", set.Unusable)

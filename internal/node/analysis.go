@@ -89,7 +89,8 @@ func newAnalysis(ctx context.Context, b *base, files *files, db *database, sight
 	return s, nil
 }
 
-// ready reports whether the embedded analysis is running, or the analysis is external.
+// ready reports whether the embedded analysis is running. It also returns true if the
+// analysis is external.
 func (s *analysis) ready() bool { return s.analyser == nil || s.analyser.Running() }
 
 // analysisReloads reads the configuration again whenever the analysis reloads its ruleset.

@@ -14,11 +14,12 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// base holds what every builder gets. Its fields don't change after Node.buildFoundation.
+// base holds the dependencies that all of the node's services are built with. Its fields
+// don't change after Node.buildFoundation.
 type base struct {
 	options  Options
 	plan     services.Plan
-	cfg      *config.Config // plan.Config(), which may have more external services than options.Config
+	cfg      *config.Config // from plan.Config(); may mark more services as external than options.Config does
 	home     confine.Dir
 	uid, gid int // the owner of new files
 	log      *slog.Logger
@@ -67,8 +68,8 @@ func (b *base) setMaster(master bool) {
 
 func (b *base) isWorker() bool { return !b.isMaster.Load() }
 
-// roleName returns the role that the node has or is building. It may differ from the one
-// in ossec.conf.
+// roleName returns the node's current role, or the role that it is switching to. This may
+// differ from the role in ossec.conf.
 func (b *base) roleName() config.Role {
 	if b.isWorker() {
 		return config.Worker

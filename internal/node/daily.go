@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// newDaily builds the daily work on old logs. It looks only at files, so it works with an
-// external analysis too.
+// newDaily builds the service that runs the daily maintenance of old logs. The service only
+// uses the log files, so it also works with an external analysis engine.
 func newDaily(b *base) *service {
 	s, cfg := new(service), b.cfg
 	if !b.plan.Embeds(config.MonitorService) {

@@ -29,7 +29,7 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// taskDatabase holds the tasks of agents' upgrades.
+// taskDatabase is the path of the database that tracks agent upgrades.
 const taskDatabase = "queue/tasks/tasks.db"
 
 // database is the agent database as the other services see it. newDatabase backs it with
@@ -39,7 +39,7 @@ type database struct {
 	service
 	queries requester
 	agents  connectedAgents
-	rows    registrar.Agents // for enrolment
+	rows    registrar.Agents // the agent rows that enrolment works on
 	nodeOf  eachNode
 	read    agentapi.Config       // the database-related configuration of the API functions that read
 	change  agentapi.ChangeConfig // the database-related configuration of the API functions that write
@@ -238,7 +238,7 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 // memberships in the ledger refer to those rows.
 func (db *database) takeOver(ctx context.Context, lease ledger.Lease, keysReplicated bool) error {
 	if keysReplicated {
-		db.store.Follow() // drops the lease if this node also had the previous term
+		db.store.Follow() // drops the old lease if this node was also the master in the previous term
 		if err := db.reconciler.Sync(ctx); err != nil {
 			return fmt.Errorf("update the agent database: %w", err)
 		}

@@ -64,7 +64,8 @@ func setRules(t *testing.T, c *config.Config, rules string) {
 	}
 }
 
-// acknowledged closes done when a node has acknowledged an agent's start-up message.
+// acknowledged is a watcher that closes done when a node acknowledges the agent's start-up
+// message.
 type acknowledged struct {
 	fakeagent.NopWatcher
 	done chan struct{}

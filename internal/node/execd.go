@@ -22,11 +22,12 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// restartDelay gives the API's answer time to reach its client before the node stops.
+// restartDelay is the delay before the node stops for a restart. It lets the API's response
+// reach the client first.
 const restartDelay = time.Second
 
-// execdService runs active responses on this machine, as wazuh-execd does. One of them
-// restarts the node.
+// execdService runs active responses on this machine, as wazuh-execd does. That includes
+// the response that restarts the node.
 type execdService struct {
 	service
 	runner     *execd.Service // nil when external
@@ -40,8 +41,8 @@ func execdConfig(cfg *config.Config, log *slog.Logger) execd.Config {
 	}
 }
 
-// newExecd opens the socket for active responses. If it can't, it makes the service external
-// in b's plan, and the node starts without it.
+// newExecd opens the socket for active responses. If that fails, it marks the service as
+// external in b.plan, and the node starts without the service.
 func newExecd(b *base) (*execdService, error) {
 	s := &execdService{service: service{stage: stageExecd}}
 	if !b.plan.Embeds(config.ExecService) {
@@ -98,8 +99,8 @@ func (s *execdService) awaitRestart(ctx context.Context, b *base, requests <-cha
 	}
 }
 
-// RunExecd runs only the active responses of a node's machine, until ctx ends. It keeps
-// the caller's privileges.
+// RunExecd runs the active-response service on its own, without the rest of a node, until
+// ctx ends. It doesn't drop privileges.
 func RunExecd(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 	c := execdConfig(cfg, log)
 	service, err := execd.New(c)

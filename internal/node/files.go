@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// digestFile caches the digests of the synchronised files between two starts.
+// digestFile caches the digests of the synchronised files across restarts.
 const digestFile = "queue/db/testudo-digests"
 
 // files holds the home's synchronised files, and the database of their states on each node.
@@ -21,7 +21,7 @@ type files struct {
 	service
 	tree   *filetree.Tree
 	states *filestate.Store
-	roster roster.Roster // the nodes in states
+	roster roster.Roster // manages the nodes recorded in the states database
 }
 
 // newFiles opens the home as b.home, and then its synchronised files.

@@ -37,7 +37,8 @@ type apiFunctions struct {
 	surveyConfig survey.Config
 }
 
-// nodeState answers the API's questions about services that are built after its functions.
+// nodeState gives the API functions access to the state of services that are built after
+// them.
 type nodeState interface {
 	isStarting(daemon string) bool
 	receivedEvents() uint64

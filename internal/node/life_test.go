@@ -82,8 +82,8 @@ func (s site) start(c *config.Config) (n *Node, stop func()) {
 	return n, stop
 }
 
-// connect connects an agent to the node given as at, and waits until the master shows
-// the agent as active on that node.
+// connect connects an agent to the node "at", and waits until the master shows the agent as
+// active on that node.
 func (s site) connect(key agent.Key, at, master *Node) (stop func()) {
 	a, err := fakeagent.New(fakeagent.Config{
 		Key: key, Servers: []fakeagent.Server{{Address: at.listen.listener.Addr().String()}}, NotifyTime: 200 * time.Millisecond,

@@ -143,10 +143,11 @@ func listenerHint(err error) string {
 	return ""
 }
 
-// ready reports whether the agents' port is served. It is also true if the node has none.
+// ready reports whether the node is serving the agents' port. It also returns true if the
+// node has no such port.
 func (s *agentListener) ready() bool { return s.listener == nil || s.listener.Serving() }
 
-// portStatus returns nil if the node has no port for agents.
+// portStatus returns the status of the agents' port, or nil if the node has no such port.
 func (s *agentListener) portStatus() *report.Port {
 	if s.listener == nil {
 		return nil

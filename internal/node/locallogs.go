@@ -8,7 +8,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// maxOpenLogs is the most log files that a node keeps open.
+// maxOpenLogs is the maximum number of log files that a node keeps open.
 const maxOpenLogs = 256
 
 // newLocalLogs builds the reader of this machine's logs. Its events go to the embedded or the

@@ -34,20 +34,20 @@ type masterRole struct {
 	files     *integrity.Master
 	settle    func(context.Context, ...string) error // waits until changed files are committed to the ledger; nil without an election
 	builder   *groups.Builder                        // nil unless this node writes merged.mg
-	keys      *keystore.Store                        // nil without embedded enrolment or an election
+	keys      *keystore.Store                        // nil unless enrolment is embedded or the master is elected
 	registrar *registrar.Master                      // nil if enrolment is external
 	users     *userdb.Store
 	hasher    *password.Hasher
 	reports   *agentinfo.Master
 	groups    *agentgroups.Master
 	nodes     *nodeinfo.Master
-	tasks     *upgrade.TaskManager // nil unless upgrades are this node's job
+	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	haproxy   *haproxy.Helper      // nil unless <haproxy_helper> is enabled
 	member    *member.Master
 	listener  net.Listener // accepts the workers
 }
 
-// buildMaster makes r the master's role.
+// buildMaster sets up r as the master role.
 func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
 	r.master = &masterRole{listener: spec.workers}
 	if err := s.masterVersion(ctx, spec.lease); err != nil {
@@ -239,7 +239,8 @@ func (s *roleRunner) masterAgents(r *role) []member.Exchange {
 // assumes that all workers have connected.
 const settleRetries = 3
 
-// masterCluster builds the part that admits workers and runs the exchanges with each.
+// masterCluster builds the member.Master, which admits workers and runs the given protocols
+// with each of them.
 func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Lease, exchanges []member.Exchange) (err error) {
 	m, cfg := r.master, s.cfg
 	own, set := cfg.Intervals.Master, cfg.Testudo

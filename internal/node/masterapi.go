@@ -24,8 +24,8 @@ import (
 
 // The names under which workers address the master's daemons.
 const (
-	authd   = "authd"   // for enrolment
-	remoted = "remoted" // for the first group of a new agent
+	authd   = "authd"   // handles enrolment
+	remoted = "remoted" // for assigning a new agent's first group
 )
 
 // masterAPI builds the master's handlers for requests from local programs. Workers
@@ -161,7 +161,8 @@ func (s *roleRunner) alertNodes(m *masterRole) []alertapi.Node {
 	return listAlertNodes(s.cfg.Cluster.NodeName, m.members(), expected)
 }
 
-// listAlertNodes returns the master, its workers, and the expected nodes that are neither.
+// listAlertNodes returns the master, its connected workers, and the expected nodes that
+// aren't connected.
 func listAlertNodes(master string, workers []member.Member, expected []string) []alertapi.Node {
 	nodes := []alertapi.Node{{Name: master, Connected: true, Testudo: true}}
 	for _, w := range workers {

@@ -67,7 +67,7 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	s.run("survey", functions.survey.Run)
 	s.show(snapshotOf("descriptors", b.budget.Status))
 	s.show(snapshotOf("conditions", b.health.All))
-	address := b.cfg.Testudo.Metrics.Address // no need to check for a loopback address: package config warns about others
+	address := b.cfg.Testudo.Metrics.Address // no check here: package config warns if this isn't a loopback address
 	if address == "" {
 		return s
 	}

@@ -11,11 +11,11 @@ import (
 // agentMonitor generates an event whenever an agent times out or is removed.
 type agentMonitor struct {
 	service
-	disconnected func([]agent.ID) // takes the agents that have timed out
+	disconnected func([]agent.ID) // called with the agents that have timed out
 }
 
-// newMonitor builds the monitor, if the agent database is embedded. With an external analysis,
-// it does so only if the node replaces wazuh-monitord, which would send the same events.
+// newMonitor builds the monitor if the agent database is embedded. If the analysis engine
+// is external, the node must also replace wazuh-monitord, which would send the same events.
 func newMonitor(b *base, db *database, events events) *agentMonitor {
 	s := &agentMonitor{disconnected: func([]agent.ID) {}}
 	if db.store == nil || !b.plan.Embeds(config.AnalysisService) && !b.plan.Embeds(config.MonitorService) {

@@ -151,7 +151,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: n.analysis is built later
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
 		key: key, files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
-		isReady:      n.ready,                                                                               // Late: n.listen and n.analysis are built later
+		isReady:      n.ready,                                                                               // Late: n.ready uses n.listen and n.analysis, which are built later
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
 		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later
 	})
@@ -207,7 +207,7 @@ func (n *Node) buildOperations(ctx context.Context) error {
 	return err
 }
 
-// add makes a builder's result a part of the node.
+// add registers a newly built service and its tasks with the node.
 func (n *Node) add(built interface{ asService() *service }) {
 	s := built.asService()
 	n.services = append(n.services, s)
@@ -234,8 +234,8 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 	return n.plan.MarkYielding(all)
 }
 
-// Config returns the configuration in effect: the one from Options, except that the services
-// which the node has left to other processes are external.
+// Config returns the effective configuration. It equals the configuration from Options,
+// except that services left to other processes are marked as external.
 func (n *Node) Config() *config.Config { return n.cfg }
 
 // Run runs the node until ctx ends or one of its tasks fails.

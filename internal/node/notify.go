@@ -27,8 +27,8 @@ var notifiers = []struct {
 	{config.SyslogOutputService, syslogDestinations},
 }
 
-// newNotifications builds a task for each kind of destination that ossec.conf has. The
-// tasks read the files of alerts, so they work with an external analysis too.
+// newNotifications builds a task for each kind of destination configured in ossec.conf. The
+// tasks read the alert files, so they also work with an external analysis engine.
 func newNotifications(b *base) (*service, error) {
 	s, set := new(service), &b.cfg.Notifications
 	b.warnOfUnusable("notifications-unusable", "A destination of alerts isn't in use", set.Unusable)

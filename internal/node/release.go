@@ -12,8 +12,8 @@ import (
 // change while the node runs, but stored never decreases.
 type releases struct {
 	presented *release.Current // the release that other nodes, agents and clients see
-	stored    *release.Current // decides the formats of the home's databases and sockets
-	chooser   *release.Chooser // changes both
+	stored    *release.Current // the release that determines the formats of the node's databases and sockets
+	chooser   *release.Chooser // updates presented and stored
 }
 
 // chooseReleases sets b.releases from the setting "version" and the state of the home.
@@ -27,8 +27,9 @@ func (b *base) chooseReleases() error {
 	return err
 }
 
-// homeRelease returns the release to which the home's ruleset, integrations and users
-// belong: the installed Wazuh release if there is one, and otherwise releases.stored.
+// homeRelease returns the Wazuh release that the installation's ruleset, integrations and
+// users come from. This is the installed release if there is one, and otherwise
+// releases.stored.
 func (b *base) homeRelease() *release.Current {
 	if b.cfg.Installed != (release.Release{}) {
 		return b.cfg.HomeRelease()
@@ -40,10 +41,10 @@ func (b *base) homeRelease() *release.Current {
 // missing record means release.Baseline.
 const versionKey = "version"
 
-// masterVersion makes an elected master take the cluster's version from the ledger, because
-// it may have missed a change as a standby. If its own version is fixed, it commits that
-// version instead, for the next master. It must run before the first master imports its
-// keys.
+// masterVersion makes an elected master adopt the cluster's version from the ledger,
+// because the node may have missed a change while it was a standby. If the node's version
+// is fixed by its configuration, masterVersion instead commits that version to the ledger,
+// where the next master finds it. It must run before the first master imports its keys.
 func (s *roleRunner) masterVersion(ctx context.Context, lease ledger.Lease) error {
 	s.releases.chooser.ForgetMaster()
 	if lease == nil {

@@ -23,8 +23,8 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-// responseFiles are a ruleset in which "attack from ADDRESS" fires rule 100100, and a
-// program that appends its actions to the file "actions".
+// responseFiles holds a ruleset and an active response program. The ruleset fires rule
+// 100100 for "attack from ADDRESS". The program appends its actions to the file "actions".
 var responseFiles = map[string]string{
 	"etc/decoders/attack.xml": `<decoder name="attack"><prematch>^attack from </prematch><regex offset="after_prematch">(\S+)</regex><order>srcip</order></decoder>`,
 	"etc/rules/attack.xml":    `<group name="test,"><rule id="100100" level="9"><decoded_as>attack</decoded_as><description>Attack</description></rule></group>`,

@@ -27,8 +27,8 @@ import (
 // roleSpec says which role to build.
 type roleSpec struct {
 	master bool
-	// lease is an elected master's access to the ledger. It is nil for a worker, and for
-	// a master by configuration.
+	// lease is an elected master's access to the ledger. It is nil for a worker, and for a
+	// master that is configured rather than elected.
 	lease ledger.Lease
 	epoch uint64 // the ledger's epoch; see replica.Lease.Epoch
 	// workers accepts the connections of a master's workers; the role closes it. If it is
@@ -36,8 +36,8 @@ type roleSpec struct {
 	workers net.Listener
 }
 
-// role is everything that a node has only as the master, or only as a worker. A role runs
-// once; to change its role, a node builds another.
+// role holds the components that are specific to being the master or a worker. A role runs
+// only once; to switch roles, a node builds a new one.
 type role struct {
 	name   config.Role
 	master *masterRole // nil on a worker
@@ -84,7 +84,8 @@ func (r *role) awaitCalls() {
 	}
 }
 
-// clusterSection returns the <cluster> section of ossec.conf as JSON, with this role.
+// clusterSection returns the <cluster> section of ossec.conf as JSON. The section shows r
+// as the node's role.
 func (r *role) clusterSection() ([]byte, error) { return r.section, nil }
 
 // clusterHealth returns the master's answer to get_health for all nodes.
@@ -140,7 +141,8 @@ func newRoleRunner(ctx context.Context, b *base, roles *roleSwitch, parts rolePa
 	return s, nil
 }
 
-// runChosenRoles runs first, and then each role that the election's controller chooses.
+// runChosenRoles runs the role given as first, followed by each role that the election's
+// controller chooses.
 func (s *roleRunner) runChosenRoles(ctx context.Context, first *role) error {
 	return s.election.controller.Run(ctx, func(ctx context.Context, chosen failover.Role) (err error) {
 		r := first
@@ -157,9 +159,10 @@ func (s *roleRunner) runChosenRoles(ctx context.Context, first *role) error {
 	})
 }
 
-// buildRole builds a role, and changes the node's services over to it. The previous
-// role must be closed. The caller must pass the result to runRole or closeRole. After an
-// error it must build another role or stop the node. ctx limits only the building.
+// buildRole builds a role and switches the node's services to it. The previous role must
+// already be closed. The caller must pass the result to runRole or closeRole. After an
+// error, the caller must build another role or stop the node. ctx applies only to this
+// call, not to the role's lifetime.
 func (s *roleRunner) buildRole(ctx context.Context, spec roleSpec) (_ *role, err error) {
 	s.setMaster(spec.master)
 	r := &role{name: s.roleName(), group: lifecycle.New(s.log), health: s.health.Scope()}
@@ -192,7 +195,7 @@ func (s *roleRunner) runRole(ctx context.Context, r *role) error {
 	return r.group.Run(ctx)
 }
 
-// publishAs passes new calls to r, and shows it as the node's role.
+// publishAs routes new calls to r, and reports r as the node's current role.
 func (s *roleRunner) publishAs(r *role) {
 	s.showCommands(r)
 	s.metrics.Delete(nodeInfo, s.cfg.Cluster.NodeName)
@@ -225,7 +228,8 @@ func (s *roleRunner) hasFiles() bool {
 	return s.hadFiles.Load() || s.roles.latest().hasFiles()
 }
 
-// showRole adds the role to /status. Between two roles it shows the one that has ended.
+// showRole adds the role to /status. While the role is changing, /status shows the previous
+// role.
 func (s *roleRunner) showRole() {
 	latest := s.roles.latest
 	s.show(snapshotOf("", func() report.Identity {

@@ -69,7 +69,7 @@ func (n *changingNode) run(r *role) {
 	})
 }
 
-// become ends the node's role, and runs the next.
+// become stops the node's current role, starts the role in spec and waits until it serves.
 func (n *changingNode) become(spec roleSpec) {
 	n.stopRole()
 	r, err := n.runner.buildRole(n.site.Context(), spec)
@@ -78,7 +78,8 @@ func (n *changingNode) become(spec roleSpec) {
 	n.site.await("the role serves", func() bool { return n.roles.latest() == r })
 }
 
-// await is like eventually, for conditions that hold within milliseconds.
+// await is like eventually, but polls every 2 ms. Use it for conditions that become true
+// quickly.
 func (s site) await(what string, holds func() bool) {
 	s.Helper()
 	ctx, cancel := context.WithTimeout(s.Context(), time.Minute)
@@ -113,7 +114,7 @@ func (n *changingNode) checkShows(want, other config.Role) {
 	}
 }
 
-// steadyAgent counts what happens to an agent's connection.
+// steadyAgent counts a fake agent's connections and the events that it has sent.
 type steadyAgent struct {
 	fakeagent.NopWatcher
 	connections, sent atomic.Uint64

@@ -79,11 +79,12 @@ func (s *roleSwitch) answerEnrolment(ctx context.Context, message []byte) []byte
 	return call.registrar.Answer(ctx, message)
 }
 
-// firstGroups assigns an agent its first group, as the current role does.
+// firstGroups assigns an agent its first group by delegating to the node's current role,
+// master or worker.
 type firstGroups struct {
 	roles  *roleSwitch
 	own    *control.MasterGroups
-	mayAsk bool // a worker asks its master; otherwise it fails with errors.ErrUnsupported
+	mayAsk bool // on a worker, ask the master; if false, fail with errors.ErrUnsupported
 }
 
 // Assign implements control.Groups and localcmd.Groups.

@@ -68,10 +68,11 @@ func (s *roleSwitch) answer(ctx context.Context, send sendAnswer, f func(context
 	return err
 }
 
-// query is a command of the local socket that both roles have.
+// query is the handler of a local socket command that both masters and workers support.
 type query = func(ctx context.Context, payload []byte) ([]byte, error)
 
-// query returns a command that runs a command of the current role. pick selects which.
+// query returns a handler that forwards each request to the current role. pick selects the
+// role's command to call.
 func (s *roleSwitch) query(pick func(*localsock.Commands) query) query {
 	return func(ctx context.Context, payload []byte) ([]byte, error) {
 		return withRole(ctx, s, func(ctx context.Context, r *role) ([]byte, error) { return pick(&r.commands)(ctx, payload) })
@@ -121,7 +122,7 @@ func (s *roleSwitch) masterIsWazuh() bool {
 	return w != nil && w.isConnected() && !w.requests.MasterIsTestudo()
 }
 
-// connectedWorkers returns nil unless this node is the master.
+// connectedWorkers returns the connected workers, or nil if this node isn't the master.
 func (s *roleSwitch) connectedWorkers() []member.Member {
 	if r := s.latest(); r != nil && r.master != nil && !r.hasEnded() {
 		return r.master.members()

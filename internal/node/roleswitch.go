@@ -11,10 +11,12 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// roleWait is how long a call waits for the next role.
+// roleWait is how long a call waits for the new role to start while the node is switching
+// roles.
 const roleWait = 2 * time.Second
 
-// errRoleChanged is the error of a call that found no role, or whose role has ended.
+// errRoleChanged returns the error for a call that timed out waiting for a role, or whose
+// role ended during the call.
 func errRoleChanged() *fault.Error { return fault.From(ledger.ErrDeposed) }
 
 // roleSwitch routes calls from the node's long-lived services to the current role. The zero
@@ -23,7 +25,7 @@ type roleSwitch struct {
 	last atomic.Pointer[role]
 
 	mu        sync.Mutex
-	serving   *role // nil between two roles
+	serving   *role // nil while the role is changing
 	published wakeup.Broadcast
 }
 
@@ -58,8 +60,9 @@ type roleCall struct {
 	left   bool
 }
 
-// enter begins a call of the current role. Between two roles it waits for up to roleWait.
-// The returned context also ends with the role. The caller must call done.
+// enter starts a call to the current role. During a role change it waits up to roleWait for
+// the next role. The returned context is also cancelled when the role ends. The caller must
+// call done.
 func (s *roleSwitch) enter(ctx context.Context) (context.Context, *roleCall, error) {
 	var timeout <-chan time.Time
 	for {
@@ -89,9 +92,9 @@ func (s *roleSwitch) reenter(ctx context.Context, r *role) (context.Context, *ro
 	return r.begin(ctx)
 }
 
-// count registers a running call with the current role and returns that role. If only isn't
-// nil, the current role must be that one. If there is no suitable role, count returns nil
-// and a channel that the next publish closes.
+// count registers a running call with the current role and returns that role. If the
+// argument only isn't nil, no other role is accepted. Without a suitable role, count
+// returns nil and a channel that is closed by the next publish.
 func (s *roleSwitch) count(only *role) (*role, <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,8 +112,8 @@ func (r *role) begin(ctx context.Context) (context.Context, *roleCall) {
 	return ctx, &roleCall{role: r, cancel: func() { stop(); cancel(nil) }}
 }
 
-// leave lets the role close although the call isn't done. The call must not use the role
-// afterwards.
+// leave releases the call's hold on the role, so that the role can close before the call
+// ends. The call must not use the role afterwards.
 func (c *roleCall) leave() {
 	if !c.left {
 		c.left = true

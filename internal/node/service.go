@@ -11,13 +11,14 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// service is what one builder adds to a node. The zero value does nothing, and is the right
-// result for a service that is external or off. agentless.go has a short builder to copy.
+// service holds the tasks, sockets and other parts that one builder function adds to a
+// node. The zero value does nothing, and is the right result for a service that is external
+// or off. See agentless.go for a short example of a builder.
 //
 // A builder whose result other services use returns a struct that embeds service. A builder
-// that can fail never returns nil, so that the node closes what it has opened so far. If the
-// service's package has metrics that NewRegistry doesn't list, the builder declares them
-// with b.metrics.Declare.
+// that can fail never returns nil, so that the node closes what it has opened so far. If
+// the service's package has metrics that NewRegistry doesn't list, the builder declares
+// them with b.metrics.Declare.
 type service struct {
 	tasks    []task // start in order, stop in reverse
 	sockets  []func() []upkeep.Socket
@@ -87,7 +88,8 @@ const (
 	stagePIDFiles    stage = "pid files"
 )
 
-// closingOrder has the stages of Node.Close, each with the log line for its errors.
+// closingOrder lists the stages of Node.Close in order, each with the message to log if it
+// fails.
 var closingOrder = []struct {
 	stage   stage
 	failure string
@@ -103,7 +105,8 @@ var closingOrder = []struct {
 	{stageEnrolment, "Closing enrolment failed"},
 	{stageDatabase, "Closing the agent database failed"},
 	{stageFiles, ""},
-	// Last, because a script may wait for the pid files to disappear before it starts a new node.
+	// Remove the pid files last, because a script may wait for them to disappear before it
+	// starts a new node.
 	{stagePIDFiles, "Removing the pid files failed"},
 }
 

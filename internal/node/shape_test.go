@@ -90,8 +90,8 @@ func TestNew_Shape(t *testing.T) {
 	}
 }
 
-// choices returns the lines of testudo.yaml that give each service the value choice, except
-// for the one that is named as external.
+// choices returns a "services" section of testudo.yaml that sets every service to choice.
+// The service whose key equals the argument external is set to "external" instead.
 func choices(choice, external string) string {
 	text := "services:\n"
 	for _, s := range config.Services() {
@@ -104,8 +104,8 @@ func choices(choice, external string) string {
 	return text
 }
 
-// difference returns the lines that turn from into to. A line that has moved appears as new
-// and as missing.
+// difference returns a line diff between from and to. A line that has moved appears as both
+// added and removed.
 func difference(from, to []string) (text string) {
 	for _, line := range to {
 		at := slices.Index(from, line)

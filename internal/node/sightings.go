@@ -38,9 +38,9 @@ func (q *sightingQueue) share(record []byte) {
 	_ = q.analyser().CountSightings([][]byte{record}, 0) // can't fail while events are analysed
 }
 
-// masterEnd returns the exchange that receives the workers' events, or none if q is nil. It
-// first feeds the frequency rules the events that this node couldn't send while it was a
-// worker.
+// masterEnd returns the exchange that receives the workers' events, or nil if q is nil.
+// Events that this node couldn't send while it was a worker are first passed to the
+// frequency rules.
 func (q *sightingQueue) masterEnd() []member.Exchange {
 	if q == nil {
 		return nil

@@ -28,7 +28,7 @@ func (n *Node) isStarting(daemon string) bool {
 // receivedEvents returns how many events the embedded analysis has received.
 func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
 
-// vitals returns this node's part of the operators' page.
+// vitals returns the data about this node that the operators' page shows.
 func (n *Node) vitals() survey.Vitals {
 	v := survey.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}
 	if port := n.listen.portStatus(); port != nil {

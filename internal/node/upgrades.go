@@ -12,8 +12,8 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// newUpgrades builds the service that upgrades agents, and the socket at which the API asks
-// for that. If the socket can't be opened, the node goes without upgrades.
+// newUpgrades builds the service that upgrades agents, and the socket on which the API
+// requests upgrades. If the socket can't be opened, the node runs without the service.
 func newUpgrades(b *base, db *database, roles *roleSwitch) *service {
 	s, set := new(service), b.cfg.Upgrades
 	b.warnOfUnusable("upgrades-unusable", "Agents can't be upgraded", set.Unusable)

@@ -38,7 +38,7 @@ type workerRole struct {
 // waits for a reply from a daemon on the master.
 const sendSyncMargin = time.Minute
 
-// buildWorker makes r a worker's role.
+// buildWorker adds a worker's components and tasks to the role r.
 func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	daemons := sendsync.NewWorker(sendsync.WorkerConfig{Timeout: s.cfg.Testudo.SendSync.AnswerTime + sendSyncMargin, Log: s.log})
 	r.worker = &workerRole{daemons: daemons, enrolments: daemons.NewWatch(), groups: &control.WorkerGroups{Ask: daemons.Ask}}

@@ -93,7 +93,7 @@ func (s *scan) mergeGroup(name string, t *tree) error {
 	return err
 }
 
-// maxQuietSkip is how long scans may go without rereading the group directories while
+// maxQuietSkip is the maximum time between two full scans of the group directories while
 // the file watcher reports no changes.
 const maxQuietSkip = time.Minute
 

@@ -26,9 +26,9 @@ const (
 	maxPath = 200
 	// maxFiles is the maximum number of files in one group.
 	maxFiles = 100_000
-	// settled is the minimum age of a file's last change at which we trust its metadata
-	// to reveal the next change. A second change soon after the first could leave the
-	// timestamp the same.
+	// settled is how long a file must have been unchanged before we rely on its metadata to
+	// detect further changes. Two changes in quick succession could have the same
+	// timestamp.
 	settled = 2 * time.Second
 )
 
@@ -53,9 +53,9 @@ type file struct {
 	name   string // path within the group
 	stamp  stamp
 	binary bool // true if the file is left out of merged.mg; see isBinary
-	// settled is true if the file's last change was old enough, when we read it, for
-	// stamp to reveal any later change. If it is false, a later scan reads the file
-	// again.
+	// settled is true if the file had been unmodified for long enough when we read it, so
+	// that any later change will alter stamp. If settled is false, a later scan reads the
+	// file again.
 	settled bool
 
 	// The remaining fields are set only for agent.conf: see vetConf.
@@ -86,8 +86,8 @@ func (t *tree) leavesOut(name string) bool {
 	return found && t.files[at].binary
 }
 
-// seed computes hashes. They can be compared only within one Builder, because each
-// Builder has its own random seed.
+// seed is a Builder's random hash seed. Each Builder has its own seed, so hashes from
+// different Builders can't be compared.
 type seed struct{ maphash.Seed }
 
 func (s seed) digest(words ...any) uint64 {

@@ -39,8 +39,9 @@ type Config struct {
 	// Report enables the events about disconnected agents, and their removal
 	// (monitord.monitor_agents).
 	Report bool
-	// IsWorker reports whether the node is a worker, which ignores Report: a silent agent
-	// may just have moved to another node. nil means never.
+	// IsWorker reports whether the node is a worker. A worker ignores Report, because a
+	// silent agent may just have moved to another node. If IsWorker is nil, the node is
+	// never a worker.
 	IsWorker func() bool
 	// AlertAfter is how long an agent must stay disconnected before an event is sent
 	// about it (agents_disconnection_alert_time).

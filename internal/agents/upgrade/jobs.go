@@ -25,7 +25,7 @@ const retryTime = 5 * time.Second
 type Status struct {
 	Waiting int    `json:"waiting"`
 	Running int    `json:"running"`
-	Sent    uint64 `json:"sent"` // the agent has started the installer
+	Sent    uint64 `json:"sent"` // jobs whose agent has started the installer
 	Failed  uint64 `json:"failed"`
 }
 

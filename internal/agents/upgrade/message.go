@@ -21,14 +21,14 @@ const (
 	commandCustom  = "upgrade_custom"
 	commandUpdate  = "upgrade_update_status"
 	commandResult  = "upgrade_result"
-	commandStatus  = "upgrade_get_status"   // TaskManager only
+	commandStatus  = "upgrade_get_status"   // handled only by TaskManager
 	commandCancel  = "upgrade_cancel_tasks" // TaskManager only
 )
 
 // request is a message to an Upgrader or a TaskManager.
 type request struct {
 	Origin struct {
-		Name   string `json:"name,omitempty"` // the asking node
+		Name   string `json:"name,omitempty"` // the node that sent the request
 		Module string `json:"module"`
 	} `json:"origin"`
 	Command    string     `json:"command"`
@@ -79,7 +79,7 @@ const success = "Success"
 // the agent.
 const exitDependency = 1
 
-// failure is one of Wazuh's numbered errors of upgrades and tasks.
+// failure is an upgrade or task error, with Wazuh's error code and message.
 type failure struct {
 	code int
 	text string
@@ -99,7 +99,7 @@ func replyWith(entries []entry) []byte {
 	return encode(reply{Message: success, Data: append([]entry{}, entries...)})
 }
 
-// encode encodes one of this package's messages, which can't fail.
+// encode returns one of this package's messages as JSON. Encoding them can't fail.
 func encode(v any) []byte {
 	text, _ := json.Marshal(v)
 	return text

@@ -17,7 +17,7 @@ import (
 var (
 	firstRemote      = dotted.Number{3, 0}
 	firstRemoteMacOS = dotted.Number{4, 3}
-	firstForAllLinux = dotted.Number{3, 4} // earlier packages were for one release of one distribution
+	firstForAllLinux = dotted.Number{3, 4} // earlier packages were specific to a Linux distribution and release
 	firstWithJSON    = dotted.Number{4, 1} // earlier agents take plain commands, and report no result
 	firstWithTypes   = dotted.Number{4, 9} // earlier packages were the same for all distributions
 )
@@ -104,7 +104,7 @@ func (t *target) checkVersion(wanted, own string) *failure {
 	return nil
 }
 
-// packageName returns the directory in a repository and the name of the agent's package.
+// packageName returns the repository directory and the file name of the agent's package.
 // linuxType is deb or rpm, or "" if it is unknown.
 func (t *target) packageName(version, linuxType string) (dir, name string, err error) {
 	var system string

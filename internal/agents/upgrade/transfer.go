@@ -13,11 +13,12 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// openAttempts is how often an agent is asked to open the package's file.
+// openAttempts is the maximum number of times that an agent is asked to open the package
+// file.
 const openAttempts = 10
 
-// maxChunk is the largest chunk that fits into a message to an agent in Base64. The setting
-// chunk_size may be larger.
+// maxChunk is the size of the largest chunk that, once Base64-encoded, fits into a message
+// to an agent. The chunk_size setting may be larger.
 const maxChunk = 45 << 10
 
 // transfer sends one package to one agent (docs/reference/agent-upgrades.md#steps-of-an-upgrade).

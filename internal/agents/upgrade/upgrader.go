@@ -36,7 +36,8 @@ type Config struct {
 	AskAgent func(ctx context.Context, id agent.ID, request []byte) ([]byte, error)
 	// AskTasks sends a message to the master's task manager.
 	AskTasks func(ctx context.Context, message []byte) ([]byte, error)
-	// Downloads reaches repositories; nil means http.DefaultTransport.
+	// Downloads is the HTTP transport for requests to package repositories; nil means
+	// http.DefaultTransport.
 	Downloads http.RoundTripper
 	Log       *slog.Logger
 }
@@ -103,7 +104,7 @@ func (u *Upgrader) Answer(ctx context.Context, message []byte) []byte {
 	return replyWith(entries)
 }
 
-// complete checks the parameters of an upgrade, and adds the default version.
+// complete validates the parameters of an upgrade request and fills in the default version.
 func (u *Upgrader) complete(r *request) *failure {
 	p := &r.Parameters
 	if r.Command == commandCustom {

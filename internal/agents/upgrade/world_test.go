@@ -23,7 +23,7 @@ import (
 
 const taskFile = "queue/tasks/tasks.db"
 
-// content is the package of every test; it needs three chunks.
+// content is the upgrade package that all tests use. It is sent in three chunks.
 var content = strings.Repeat("wpk \x00\xff", 30)
 
 // world is an Upgrader with a real task database, a repository on loopback, and agents
@@ -34,7 +34,7 @@ type world struct {
 	u      *Upgrader
 	tasks  *TaskManager
 	rows   map[agent.ID]target
-	files  map[string]string // the repository, by path
+	files  map[string]string // contents of the repository's files, by path
 
 	mu       sync.Mutex
 	received string   // the package, as the agents got it

@@ -82,8 +82,8 @@ var (
 	}
 )
 
-// Run does the work until ctx ends. The jobs run side by side, because catching up on
-// old alerts can take hours.
+// Run runs the enabled daily jobs until ctx ends. They run concurrently, because catching
+// up on old alerts can take hours.
 func Run(ctx context.Context, o Options) error {
 	var running sync.WaitGroup
 	for j, isOn := range map[*job]bool{&finishJob: true, &rotateJob: o.Settings.Rotate, &reportJob: len(o.Reports) > 0} {

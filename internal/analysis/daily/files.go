@@ -69,7 +69,7 @@ func (w *worker) list(s series) ([]*day, error) {
 	return days, err
 }
 
-// expire deletes the days before firstKept, and returns the others.
+// expire deletes the files of the days before firstKept, and returns the remaining days.
 func (w *worker) expire(ctx context.Context, days []*day, firstKept time.Time) ([]*day, error) {
 	var failed failures
 	for ; len(days) > 0 && days[0].date.Before(firstKept) && ctx.Err() == nil; days = days[1:] {

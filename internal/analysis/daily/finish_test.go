@@ -90,7 +90,8 @@ func TestFinishDays(t *testing.T) {
 	}
 }
 
-// TestFinishDays_ChecksumFormat checks the format of wazuh-monitord 4.7.5.
+// TestFinishDays_ChecksumFormat checks that checksum files have the same format as those of
+// wazuh-monitord 4.7.5.
 func TestFinishDays_ChecksumFormat(t *testing.T) {
 	w := newWorker(t, files{december + "16.json": "a", december + "16-001.json": "bc"})
 	check.Must(t, runRound(t, w.finishDays, today))

@@ -28,7 +28,7 @@ var tables = []struct{ field, title string }{
 	{"location", "Location"}, {"rule", "Rule"}, {"filename", "Filenames"},
 }
 
-// relatedOrder is the order of the fields below an entry.
+// relatedOrder is the order in which a report lists the related fields under each entry.
 var relatedOrder = []string{"location", "srcip", "user", "rule", "group", "level", "filename"}
 
 // report summarises the alerts of one day, in the format of Wazuh's daily reports
@@ -168,8 +168,8 @@ func (r *report) Text() string {
 	return b.String()
 }
 
-// writeTable writes the entries, the most frequent first, each with its values of the
-// related fields.
+// writeTable writes the table's entries, most frequent first. With each entry it lists the
+// values of the related fields.
 func writeTable(b *strings.Builder, title string, table map[string]*tableRow, related []string) {
 	if len(table) == 0 {
 		return

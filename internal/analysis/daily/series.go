@@ -118,7 +118,8 @@ func (s series) list(home string) (days []*day, temporary []string, err error) {
 	return days, temporary, nil
 }
 
-// add adds the named file to its day, unless it isn't a file of s.
+// add adds the named file to its day in byDate. It ignores files that don't belong to the
+// series s.
 func (s series) add(byDate map[time.Time]*day, month time.Time, name string) {
 	match := fileName.FindStringSubmatch(path.Base(name))
 	if match == nil || match[1] != s.prefix || match[4] != s.ext {

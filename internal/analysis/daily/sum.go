@@ -48,7 +48,7 @@ func (d *day) names() []string {
 // sumFile is the content of a .sum file.
 type sumFile struct {
 	current section // checksums of all of the day's files; named after the first file, without its extension
-	chained section // covers the previous .sum file
+	chained section // checksums of the previous .sum file
 }
 
 type section struct {

@@ -8,7 +8,7 @@ type Cut uint8
 
 // The members of a Cut.
 const (
-	CutAtZero   Cut = 1 << iota // text followed a zero byte
+	CutAtZero   Cut = 1 << iota // the text after a zero byte was dropped
 	CutLocation                 // the location was too long
 	CutFields                   // the event had more fields than decoder_order_size allows
 	CutValue                    // a decoder has shortened or left out a value

@@ -44,12 +44,13 @@ type Event struct {
 
 	ForwardedRule int // rule id if the event is an alert that another manager forwarded; else 0
 
-	// GaveUp names the decoders and rules with a pattern whose search reached its limit on
-	// this event, and so counted as no match: "decoder sshd", "rule 5760".
+	// GaveUp lists the decoders and rules whose pattern search reached its limit on this
+	// event, such as "decoder sshd" or "rule 5760". Such a search counts as no match.
 	GaveUp []string
 }
 
-// NoteGaveUp adds a decoder or rule to e.GaveUp.
+// NoteGaveUp records in e.GaveUp that a pattern of the named decoder or rule hit its search
+// limit.
 func (e *Event) NoteGaveUp(name string) {
 	if !slices.Contains(e.GaveUp, name) {
 		e.GaveUp = append(e.GaveUp, name)

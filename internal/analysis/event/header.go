@@ -20,8 +20,9 @@ type Header struct {
 }
 
 // ParseHeader parses the event's text as RFC 5424, as RFC 3164 with any common time stamp,
-// or as the output of journalctl, each with or without <PRI> (docs/reference/inputs.md#headers). It
-// returns false if it finds nothing that Parse hasn't found.
+// or as the output of journalctl, each with or without <PRI>
+// (docs/reference/inputs.md#headers). It returns true only if it finds something that Parse
+// missed.
 func (e *Event) ParseHeader(h *Header) bool {
 	if e.offsetsFit() {
 		return false

@@ -84,8 +84,8 @@ func TestParseHeader(t *testing.T) {
 	}
 }
 
-// FuzzParseHeader checks that a header consists of parts of its line, and that any value
-// survives as structured data.
+// FuzzParseHeader checks that the parsed timestamp, sender and log are substrings of the
+// input line, and that any value survives a round trip through structured data.
 func FuzzParseHeader(f *testing.F) {
 	f.Add(`<1>1 2026-03-03T08:15:02.5+01:00 h app 1 id [a b="c\"" d="e"][f] text`)
 	f.Add("Tue 2026-03-03 08:15:02 CET h a/b@c.service[1]: text")

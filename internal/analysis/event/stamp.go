@@ -71,7 +71,7 @@ func (s *scanner) priority() bool {
 func (s *scanner) stamp() stampKind {
 	kind, ok := syslogStamp, false
 	switch n := digitsLength(s.rest()); {
-	case n != 0 && n != len("2026") && n != len("1772525702"): // 3月 03 08:15:02
+	case n != 0 && n != len("2026") && n != len("1772525702"): // a numeric month, as in "3月 03 08:15:02"
 		ok = s.digits() && (s.accept("月 ") || s.accept("월 ")) && s.dayAndTime()
 	case s.accept("####-##-##T"), s.accept("####-##-##t"): // 2026-03-03T08:15:02.123+01:00
 		ok = s.timeAndWords()

@@ -54,7 +54,7 @@ type Verdict struct {
 	Description string // the rule's description with $(field) expanded
 	Fired       int    // times the rule has fired this hour, including now; 0 for forwarded alerts
 	Ignored     bool   // the rule's "ignore" attribute suppresses the alert; set only in logtest
-	IsParent    bool   // Rule is the parent of the matching rule, which "ignore" suppressed
+	IsParent    bool   // the matching rule was suppressed by "ignore", so Rule is its parent
 
 	Earlier     []string // lines of previous_output: the logs that a frequency rule counted, or check_diff's previous log
 	HasPrevious bool     // the rule has <check_diff>, and the log differs from the previous one

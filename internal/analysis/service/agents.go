@@ -63,7 +63,7 @@ func (s *Service) countsAgents() bool {
 }
 
 func (s *Service) forgetGone(ctx context.Context) error {
-	before := time.Now().Add(-forgetTime) // keep agents newer than this: the database may not list them as active yet
+	before := time.Now().Add(-forgetTime) // agents first seen after this are kept: the database may not list them as active yet
 	active := map[int]bool{}
 	for last, more := 0, true; more; {
 		ids, due, err := s.activeAgents(ctx, last, -1)

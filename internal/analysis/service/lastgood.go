@@ -37,10 +37,10 @@ func (l *loader) faults(c *candidate) (faults []*ruleset.Problem) {
 	return faults
 }
 
-// losesRules reports whether an unreadable file used to be readable. That happens, for
-// example, when another user saves the file. Skipping it would silently drop rules, so
-// the ruleset counts as broken. A file that the node could never read is just skipped,
-// as in Wazuh.
+// losesRules reports whether an unreadable file used to be readable. A file can become
+// unreadable when another user saves it, for example. Skipping the file would silently drop
+// rules, so the ruleset counts as broken. A file that the node could never read is just
+// skipped, as in Wazuh.
 func (l *loader) losesRules(unread *ruleset.Problem) bool {
 	if l.warned != nil {
 		return !l.warned[unread.Error()]

@@ -43,7 +43,7 @@ type loader struct {
 
 	broken       string          // the logged reason why the files can't be loaded; "" if they can
 	warned       map[string]bool // warnings about the ruleset in use; nil until the files have loaded once
-	findings     []string        // warnings about the files as they were last loaded, or their errors if they are broken
+	findings     []string        // warnings from the last load, or its errors if the files are broken
 	dialect      ruleset.Dialect // the dialect that was last logged
 	unsaved      *ruleset.Source // source of the ruleset in use; nil once it has been saved to disk
 	saveFailures logging.Recurring

@@ -23,8 +23,8 @@ func newReceiver(conn *net.UnixConn) (*receiver, error) {
 	return &receiver{conn: conn, buffer: make([]byte, maxMessage+1)}, nil
 }
 
-// receive returns messages that are valid until the next call. If wait is false and the
-// socket is empty, it returns none.
+// receive reads a batch of messages, which stay valid until the next call. If wait is false
+// and the socket is empty, it returns an empty batch.
 func (r *receiver) receive(wait bool) ([][]byte, error) {
 	n, err := 0, error(nil)
 	if wait {

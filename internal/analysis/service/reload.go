@@ -15,7 +15,7 @@ const maxFindings = 50
 type reload struct {
 	done     chan struct{} // closed when the other fields are set
 	failed   bool
-	findings []string // the errors if it has failed, and otherwise the warnings
+	findings []string // errors if the reload failed, otherwise warnings
 }
 
 func newReload() *reload { return &reload{done: make(chan struct{})} }

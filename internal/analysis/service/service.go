@@ -50,8 +50,8 @@ type Config struct {
 	Metrics    *status.Registry // may be nil
 	Log        *slog.Logger     // nil disables logging
 
-	// Modules returns one worker's decoder for the messages that aren't log lines. If it
-	// is nil, these messages are only archived.
+	// Modules creates a decoder for the messages that aren't log lines; each worker gets
+	// its own. If Modules is nil, these messages are only archived.
 	Modules func() module.Decoder
 
 	// Responses sends active responses. The service passes it each new version of
@@ -119,7 +119,7 @@ type Service struct {
 	listening atomic.Bool // set once the three socket fields above are initialised
 	ready     chan struct{}
 	running   atomic.Bool
-	behind    status.Stopwatch // time that senders are blocked by workers, or workers by writing log files
+	behind    status.Stopwatch // time that senders spend waiting for workers, or workers for log file writes
 }
 
 // Ready returns a channel that is closed once the sockets exist.

@@ -16,7 +16,7 @@ type Statistics struct {
 	Malformed uint64            // messages that couldn't be parsed
 	Analysed  uint64            // events that were matched against the rules
 	Undecoded map[string]uint64 // messages that are malformed or couldn't be stored, per module name
-	GaveUp    uint64            // how often a decoder or rule reached the limit of a search
+	GaveUp    uint64            // how often a decoder's or rule's pattern search gave up at its limit
 	Files     journal.Stats
 
 	Waiting int           // events queued for the analysis goroutines

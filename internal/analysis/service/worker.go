@@ -161,7 +161,8 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 	w.counter.count(e, len(message), o)
 }
 
-// outcome records in o which files an event is written to.
+// outcome records in o whether the event goes to the alerts, the archives and the firewall
+// log.
 func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
 	if v.Dropped {
 		return

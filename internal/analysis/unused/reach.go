@@ -140,8 +140,9 @@ func Responses(cfg *config.Config, tree *rule.Tree) (problems []config.Problem) 
 	return problems
 }
 
-// Destinations returns a warning for each rule, group or level in the filter of a mail,
-// integration, syslog output or report whose alerts can never arrive there.
+// Destinations checks the filters of mail, integrations, syslog outputs and reports. It
+// returns a warning for each rule, group or level in a filter whose alerts can never reach
+// that destination.
 func Destinations(cfg *config.Config, tree *rule.Tree) []config.Problem {
 	a, n := &cfg.Analysis, &cfg.Notifications
 	f := &finder{cfg: cfg, rules: slices.Clone(tree.Rules)}

@@ -18,9 +18,9 @@ type Operation struct {
 	Params      []Param
 	Body        *Body // nil if the operation takes none
 
-	// RawType is the content type of an answer that isn't JSON. An operation with a
-	// parameter "raw" sends it on request, the others always. It is empty for
-	// operations that only answer with JSON.
+	// RawType is the content type of the operation's non-JSON answer. An operation with a
+	// "raw" parameter sends that answer only on request; other operations always send it.
+	// RawType is empty for operations that only answer with JSON.
 	RawType string
 
 	// Calls are the functions to call, in order. An operation without any is answered
@@ -168,7 +168,7 @@ type TimeLimit string
 
 // The conditions for the request timeout.
 const (
-	LimitUnlessWaiting TimeLimit = "" // unless wait_for_complete is true
+	LimitUnlessWaiting TimeLimit = "" // the timeout applies unless wait_for_complete is true
 	LimitNever         TimeLimit = "never"
 	LimitAlways        TimeLimit = "always"
 )
@@ -187,11 +187,11 @@ type Argument struct {
 	Value           JSON       // a constant
 
 	Form       Form     // how the parameter is parsed
-	Default    JSON     // for an absent parameter; "today" for FormDate
+	Default    JSON     // used if the parameter is absent; "today" for FormDate
 	AllBecomes JSON     // replaces a list that contains "all"
 	Wrapped    bool     // the value becomes a list with one item
-	Prefix     string   // a query that is joined to the parameter with ";"
-	Replaced   []string // a text in the value, and its replacement
+	Prefix     string   // a query that is prepended to the parameter, separated by ";"
+	Replaced   []string // a pair: the substring to find in the value, and its replacement
 
 	ClusterOnly bool // passed only while the cluster is enabled
 }

@@ -60,7 +60,8 @@ func (f Format) Check(value, home string) bool {
 	return pattern != nil && pattern.MatchString(value)
 }
 
-// patterns holds the formats that have more structure than a set of characters.
+// patterns holds regular expressions for the formats that can't be checked by their
+// character set alone.
 var patterns = sync.OnceValue(func() map[Format]*regexp.Regexp {
 	return map[Format]*regexp.Regexp{
 		"date":              regexp.MustCompile(`^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])$`),
@@ -84,8 +85,8 @@ func consistsOf(s string, class func(rune) bool, extra string) bool {
 
 func isWordRune(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) || r == '_' }
 
-// isTextRune adds white space to isWordRune. As in Wazuh, that includes the four ASCII
-// separator characters.
+// isTextRune reports whether r is a word character (see isWordRune) or white space. As in
+// Wazuh, the four ASCII separator characters count as white space.
 func isTextRune(r rune) bool { return isWordRune(r) || unicode.IsSpace(r) || 0x1c <= r && r <= 0x1f }
 
 func isASCIIRune(r rune) bool { return r < utf8.RuneSelf && r != '_' && isWordRune(r) }

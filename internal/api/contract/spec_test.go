@@ -71,8 +71,8 @@ type (
 	}
 )
 
-// TestTable_MatchesWazuh compares the table with the specification of Wazuh's API. The
-// options name all differences.
+// TestTable_MatchesWazuh compares the table with the specification of Wazuh's API. The cmp
+// options list the differences that are allowed.
 func TestTable_MatchesWazuh(t *testing.T) {
 	var spec []specOperation
 	if err := json.Unmarshal(recording.Read(t, "spec/api-operations.json"), &spec); err != nil {
@@ -106,7 +106,7 @@ func TestTable_MatchesWazuh(t *testing.T) {
 	}
 }
 
-// withLaterChanges adds what the releases after 4.7.5 have changed in an operation.
+// withLaterChanges applies to op the changes made by releases after 4.7.5, and returns op.
 func withLaterChanges(op *Operation) *Operation {
 	add := func(name string, schema Schema) {
 		at := slices.IndexFunc(op.Params, func(p Param) bool { return p.Name == "q" })

@@ -178,7 +178,7 @@ const reported = `{"id":%[1]d,"name":"agent-%06[1]d","ip":"10.0.0.%[1]d","os_nam
 	`"os_arch":"x86_64","version":"Wazuh v4.7.5","config_sum":"ab73af41699f13fdd81903b5f23d8d00","merged_sum":"4a8724b20dee0124ff9656783c490c4e",` +
 	`"manager_host":"manager01","node_name":%[2]q,"last_keepalive":%[4]d,"connection_status":%[3]q,"disconnection_time":0,"group_config_status":"synced","status_code":0}`
 
-// fill inserts the groups and the twelve agents.
+// fill inserts three groups and twelve agents into the store.
 func fill(t testing.TB, store *agentdb.Store) {
 	t.Helper()
 	ctx := t.Context()

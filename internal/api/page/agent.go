@@ -113,8 +113,8 @@ func (h *Handler) moveAgent(r *request) (content, error) {
 	return h.changeAgent(r, "/group/"+url.PathEscape(group)+"?force_single_group=true", "moved")
 }
 
-// changeAgent sends a PUT request to an API path below the agent's, and redirects to the
-// agent's view.
+// changeAgent sends a PUT request to the API path /agents/ID followed by below, and
+// redirects to the agent's view.
 func (h *Handler) changeAgent(r *request, below, done string) (content, error) {
 	id, err := r.agentID()
 	if err != nil {

@@ -61,7 +61,7 @@ func (a agentItem) HasConnected() bool { return !a.IsManager() && a.Status != "n
 // IsBehind reports whether the agent's copy of its groups' files is out of date.
 func (a agentItem) IsBehind() bool { return a.HasConnected() && a.Sync != "synced" }
 
-// Release returns the number of the agent's version.
+// Release returns the agent's version number, without the prefix "Wazuh v".
 func (a agentItem) Release() string { return release(a.Version) }
 
 func release(version string) string {
@@ -98,7 +98,7 @@ var (
 
 // agentsPage is the data of agents.html.
 type agentsPage struct {
-	Query  url.Values // the filters and the order, without empty values and without the page
+	Query  url.Values // non-empty filter and sort parameters, without the page number
 	Agents []agentItem
 	Total  int
 	Page   int
@@ -154,8 +154,8 @@ func (h *Handler) findAgents(r *request, p *agentsPage) error {
 	return err
 }
 
-// apiQuery translates the filters and the order for GET /agents. It returns nil if no
-// agent can match.
+// apiQuery converts the page's filters and sort order to query parameters for GET /agents.
+// It returns nil if no agent can match.
 func (p *agentsPage) apiQuery() (url.Values, error) {
 	query := url.Values{}
 	for own, name := range map[string]string{"state": "status", "group": "group", "node": "node_name", "version": "version"} {
@@ -203,8 +203,9 @@ func containing(text string) string {
 	return q
 }
 
-// similarAgents returns a few agents whose names are close to text. One typing error
-// leaves the start or the end of a name intact, so it looks among names that have either.
+// similarAgents returns up to five agents whose names are close to text. A single typo
+// leaves one half of a name intact, so it only considers names that contain the first or
+// the second half of text.
 func (h *Handler) similarAgents(r *request, text string) []agentItem {
 	letters := []rune(text)
 	if len(letters) < 4 || !isSearchable(text) {
@@ -242,7 +243,8 @@ func (h *Handler) groupNames(r *request) []string {
 	return names
 }
 
-// nodesAndVersions returns the nodes and versions of the user's agents, for a form.
+// nodesAndVersions returns the distinct nodes and versions of the agents that the user may
+// read, as choices for a form.
 func (h *Handler) nodesAndVersions(r *request) (nodes, versions []string) {
 	pairs, _ := h.agentChoices.get(r.Context(), r.permissionsKey(), func(ctx context.Context) ([]agentItem, error) {
 		var found affected[agentItem]
@@ -286,7 +288,7 @@ func (p *agentsPage) Turn(by int) string {
 	return ""
 }
 
-// Summary describes the part of the list that is shown.
+// Summary returns the list's caption: the range of agents on this page, and the sort order.
 func (p *agentsPage) Summary() string {
 	first := (p.Page-1)*agentsPerPage + 1
 	part := fmt.Sprintf("Agents %s to %s of %s", number(first), number(first+len(p.Agents)-1), number(p.Total))
@@ -304,7 +306,7 @@ func (p *agentsPage) Summary() string {
 // sortColumn is the heading of a column by which the list can be sorted.
 type sortColumn struct {
 	Name, Class, Path string
-	Order             string // the value of aria-sort; empty unless the list is sorted by it
+	Order             string // the value of aria-sort; empty unless the list is sorted by this column
 }
 
 // Column returns the heading of a column. Its link reverses the order if the list is

@@ -94,7 +94,8 @@ type ruleFacts struct {
 	Options []alertapi.Field
 }
 
-// ruleFacts returns nil if the rule can't be read.
+// ruleFacts returns the file and options of the rule with the given id, or nil if the rule
+// can't be read.
 func (h *Handler) ruleFacts(r *request, id int) *ruleFacts {
 	var found affected[struct {
 		Filename string                     `json:"filename"`

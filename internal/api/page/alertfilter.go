@@ -22,7 +22,7 @@ const (
 	maxAlertsAddress = 8 << 10
 )
 
-// period is a choice of the filter "In the last".
+// period is one option of the "In the last" filter.
 type period struct {
 	Value, Name string
 	span, step  time.Duration
@@ -166,14 +166,15 @@ func (f *alertFilter) FieldFilters() []fieldFilter {
 	return list
 }
 
-// option is an entry of a <select> element: {{template "options" .}} takes a list.
+// option is an entry of a <select> element. The template "options" renders a list of them.
 type option struct {
 	Value, Name string
 	Selected    bool
 }
 
-// choose marks the option with the given value. It adds one if there is none, so that
-// the form always shows the filter that is in effect.
+// choose returns a copy of options in which the option with the given value is selected. If
+// no option has that value, it appends one, so that the form always shows the filter that
+// is in effect.
 func choose(value string, options ...option) []option {
 	options = slices.Clone(options)
 	i := slices.IndexFunc(options, func(o option) bool { return o.Value == value })
@@ -184,7 +185,8 @@ func choose(value string, options ...option) []option {
 	return options
 }
 
-// anyOf returns the options "Any" and names, of which value is selected.
+// anyOf returns the option "Any", followed by an option for each name. The option that
+// matches value is selected.
 func anyOf(value string, names []string) []option {
 	options := append(make([]option, 0, 1+len(names)), option{Name: "Any"})
 	for _, name := range names {
@@ -207,7 +209,8 @@ func (f *alertFilter) Periods() []option {
 	return options
 }
 
-// Scope completes a sentence about alerts: "of level 7 and up in the last 24 hours".
+// Scope describes the filter's level and period as a phrase to follow the word "alerts",
+// such as "of level 7 and up in the last 24 hours".
 func (f *alertFilter) Scope() string {
 	if f.Level == 0 {
 		return "in the last " + f.Period.Name

@@ -15,7 +15,7 @@ import (
 
 const (
 	alertsPerPage = 50
-	alertsInBrief = 5 // rows of a short list in another view
+	alertsInBrief = 5 // number of rows in the short alert list that other views embed
 )
 
 // alertList is the result of a search, ready for the templates in parts/alerts.html.
@@ -27,7 +27,7 @@ type alertList struct {
 	// These select the optional columns of the table.
 	ShowAgent, ShowRuleAndGroups bool
 
-	brief  bool          // a few rows in another view, without hints
+	brief  bool          // a short list embedded in another view, without hints
 	opened *alertapi.Row // the alert that is shown beside the list; may be nil
 }
 
@@ -93,7 +93,8 @@ func (l *alertList) IsBurst() bool {
 		time.Since(l.Rows[len(l.Rows)-1].Time) < updateInterval
 }
 
-// Lower returns the number of alerts that only the filter "Level" hides.
+// Lower returns the number of alerts that are below the filter's level but match the rest
+// of the filter.
 func (l *alertList) Lower() int { return l.AnyLevel.Total() - l.Counts.Total() }
 
 // barChart is the data of the template "alert-chart".
@@ -103,7 +104,8 @@ type barChart struct {
 	Label     string // a text description of the chart
 }
 
-// Chart draws all alerts upwards from a line, and the high ones downwards.
+// Chart returns a bar chart that shows all alerts above the baseline and the high-level
+// alerts below it.
 func (l *alertList) Chart() barChart {
 	const pitch, line, above, below = 10, 44, 42, 10
 	most, mostHigh, busiest := 0, 0, 0
@@ -134,7 +136,7 @@ func (l *alertList) Chart() barChart {
 // alertsPage is the data of alerts.html.
 type alertsPage struct {
 	*alertList
-	Groups []option // nil in an update, which has no form
+	Groups []option // nil in a live update, which doesn't render the form
 }
 
 func (h *Handler) alerts(r *request) (content, error) {

@@ -14,7 +14,7 @@ import (
 // maxGroupsInRow bounds the groups that a row lists. An agent can have 128.
 const maxGroupsInRow = 5
 
-// alertTitle returns the text that names an alert.
+// alertTitle returns the alert's description, or "Rule N" if it has none.
 func alertTitle(a *alertapi.Row) string {
 	if a.Description == "" {
 		return "Rule " + strconv.Itoa(a.Rule)
@@ -61,7 +61,7 @@ func (l *alertList) TableRows() template.HTML {
 	}
 
 	var out strings.Builder
-	out.Grow(len(l.Rows) * 800) // about the size of a row
+	out.Grow(len(l.Rows) * 800) // a row takes about 800 bytes
 	for i := range l.Rows {
 		a := &l.Rows[i]
 		place := escape(url.PathEscape(a.Node)) + "/" + a.Position.String()

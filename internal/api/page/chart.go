@@ -9,13 +9,13 @@ import (
 	"testudo/internal/api/page/survey"
 )
 
-// The size of a spark in the units of its viewBox.
+// The size of a sparkline, in the units of its SVG viewBox.
 const sparkWidth, sparkHeight = 120, 24
 
 // spark is a small line chart of the events in the last hour: {{template "spark" .}}.
 type spark struct {
 	Path  string
-	Left  int    // where Path begins
+	Left  int    // x coordinate at which Path begins
 	Label string // a text description of the chart
 }
 

@@ -164,7 +164,7 @@ func (c *cluster) software(n *survey.Node) string {
 	return "Wazuh " + n.Version
 }
 
-// rows returns all nodes. Their charts have the same scale.
+// rows returns a table row for each node. All the rows' charts use the same scale.
 func (c *cluster) rows() []nodeRow {
 	var top float32
 	for i := range c.Nodes {

@@ -16,8 +16,9 @@ func (c *cluster) ownVitals() *survey.Vitals {
 	return &survey.Vitals{}
 }
 
-// Election returns the election as the master sees it or, without a master, as this node
-// does. It is nil if the master is fixed or the user may not see that node.
+// Election returns the master's view of the election, or this node's view if there is no
+// master. It returns nil if the master is fixed, or if the user may not see the node whose
+// view it is.
 func (c *cluster) Election() *why.Election {
 	if c.NoMaster != nil {
 		return c.ownVitals().Election

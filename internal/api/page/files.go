@@ -38,7 +38,7 @@ func (r *request) mayKnowFile(file string) bool {
 	if kind := kindOf(file); kind != nil {
 		return r.who.Permissions.Allows(kind.action, kind.resource+":"+path.Base(file))
 	}
-	return true // client.keys and the like, which every cluster has
+	return true // anyone may see files that every cluster has, such as client.keys
 }
 
 // fileRow describes the state of a file on the nodes. local is survey.Files.Local.
@@ -79,7 +79,8 @@ func (c *cluster) fileRow(f survey.File, name string, local bool) fileRow {
 	return row
 }
 
-// filesSummary is the head of the views of groups and rules: {{template "files" .}}.
+// filesSummary is the data for the header of the groups and rules views: {{template "files"
+// .}}.
 type filesSummary struct {
 	Title, Text string
 	Link        *link

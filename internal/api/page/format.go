@@ -53,8 +53,8 @@ func timeElement(t time.Time) template.HTML {
 		relative(time.Since(t)) + `</time>`)
 }
 
-// relative formats the age of something as "12 min ago", and a negative age as
-// "in 3 days". The script has the same function.
+// relative formats an age as "12 min ago", and a negative age as "in 3 days".
+// static/page.js has an equivalent function.
 func relative(age time.Duration) string {
 	if age = age.Round(time.Second); age < 0 {
 		return "in " + roughly(-age)

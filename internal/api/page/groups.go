@@ -24,7 +24,7 @@ type groupsData struct {
 	Summary        filesSummary
 	Groups         []groupRow
 	Search         string
-	First, Last    int // the numbers of the groups shown, from 1
+	First, Last    int // 1-based positions of the first and last group shown
 	Total          int
 	Previous, Next string // URLs; empty on the first and last page
 }
@@ -97,7 +97,7 @@ func (h *Handler) findGroups(r *request, search string, offset int) (groupPage, 
 	})
 }
 
-// addGroupFiles adds the files of the groups in data, and the summary.
+// addGroupFiles fills in the files of each group in data, and data.Summary.
 func (h *Handler) addGroupFiles(r *request, data *groupsData) error {
 	if len(data.Groups) == 0 {
 		data.Summary = filesSummary{Title: "No group was found.", Text: "Check the name, or search for a part of it."}

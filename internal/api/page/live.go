@@ -12,7 +12,8 @@ const (
 	// updateInterval is the time between two updates of an open page. The script has the
 	// same value.
 	updateInterval = 5 * time.Second
-	// updateHeader marks the requests with which the script updates an open page.
+	// updateHeader is the HTTP header that the page's script sets on its requests to
+	// refresh an open page.
 	updateHeader = "Testudo-Update"
 )
 
@@ -22,7 +23,7 @@ const (
 const (
 	maxUpdates        = 1000
 	maxUpdatesPerUser = 400
-	maxVisitsPerUser  = 250 // all other requests
+	maxVisitsPerUser  = 250 // limits requests that aren't live updates
 )
 
 var (
@@ -74,7 +75,8 @@ type requestKind struct {
 	update bool
 }
 
-// admit counts a request. It returns a problem if the request exceeds a limit.
+// admit counts a page visit or a live update. It returns an error if the request exceeds a
+// rate limit.
 func (l *requestLimit) admit(user string, update bool) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 )
 
-// maxFilesBehind is the number of files that the view of a node lists.
+// maxFilesBehind is the maximum number of out-of-date files that a node's page lists.
 const maxFilesBehind = 20
 
 // nodesData is the data of the template "nodes".
@@ -58,7 +58,7 @@ type nodeData struct {
 	LogFailed bool
 }
 
-// syncRow is one exchange with the master in a table.
+// syncRow is a table row that describes one synchronisation with the master.
 type syncRow struct {
 	survey.Sync
 	Took   string
@@ -166,7 +166,8 @@ func (h *Handler) filesBehind(r *request, node string) (list []survey.File, more
 	return list, files.Truncated || len(list) < len(files.List)
 }
 
-// addLog adds the node's own warnings, or the master's if the node is down.
+// addLog adds the warnings from the node's log. If the node is down, it adds the master's
+// warnings about that node instead.
 func (h *Handler) addLog(r *request, data *nodeData) {
 	about := ""
 	switch master := data.Master(); {

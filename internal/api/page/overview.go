@@ -7,7 +7,8 @@ import (
 	"testudo/internal/cluster/exchange/why"
 )
 
-// maxTasks is the number of tasks on the overview. The nodes' views have the rest.
+// maxTasks is the maximum number of tasks shown on the overview. Further tasks appear only
+// on the nodes' own pages.
 const maxTasks = 12
 
 // overviewData is the data of the template "overview".
@@ -18,7 +19,7 @@ type overviewData struct {
 	MoreTasks int
 	Rows      []nodeRow
 	Agents    *agentTotals // nil if the user may see no agent, or the master doesn't answer
-	NodeDown  bool         // Agents may count agents of a lost node as connected
+	NodeDown  bool         // a node is down, so the Agents field may still count its agents as connected
 	Alerts    *alertList   // high-level alerts; nil if the user may see none
 }
 

@@ -92,8 +92,8 @@ func New(cfg Config) *Handler {
 	return h
 }
 
-// Wants reports whether r is for the page rather than the API. The page has all paths
-// below /page/, and "/" if a browser asks for it.
+// Wants reports whether r is a request for the web page rather than the API. The page
+// handles all paths below /page/, and also "/" if a browser requests it.
 func Wants(r *http.Request) bool {
 	if r.URL.Path != "/" {
 		return strings.HasPrefix(r.URL.Path, prefix) || r.URL.Path+"/" == prefix
@@ -115,7 +115,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // view is one route of the page that needs a signed-in user.
 type view struct {
 	pattern string // for http.ServeMux; a POST gets its form parsed and its CSRF token checked
-	section string // the entry of the navigation that is marked, such as "Nodes"
+	section string // the navigation entry to highlight, such as "Nodes"
 	// withoutMaster makes the view accept a user whose token can't be checked at present
 	// because the master is unreachable; see [auth.Service.LastKnown].
 	withoutMaster bool
@@ -138,9 +138,9 @@ type content struct {
 	template string // the name of a file in templates, without ".html"
 	title    string
 	data     any  // the template gets it as .Data
-	still    bool // the script doesn't update the page
+	still    bool // the page doesn't refresh automatically
 
-	redirect string // a path of the page; if it is set, the other fields are ignored
+	redirect string // path to redirect to; if set, the other fields are ignored
 	signOut  bool   // delete the session cookie and show the sign-in form
 }
 

@@ -26,9 +26,9 @@ func notFound(*request) (content, error) {
 	return content{}, &problem{http.StatusNotFound, "There is no such page.", "Check the address, or choose a page above."}
 }
 
-// denied returns the problem of a user who may not see something. what completes the
-// sentence "You may not see", and action is the missing permission, such as
-// "agent:read".
+// denied returns the error for a user who lacks permission to see something. The parameter
+// what completes the sentence "You may not see", and action is the missing permission, such
+// as "agent:read".
 func denied(what, action string) *problem {
 	return &problem{http.StatusForbidden, "You may not see " + what + ".",
 		"Ask an administrator for a role with the permission " + action + "."}

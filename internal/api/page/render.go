@@ -18,8 +18,8 @@ import (
 //go:embed templates static
 var files embed.FS
 
-// templates returns the template of each view by name. They are parsed at the first
-// request, so that a node whose page nobody opens doesn't pay for them.
+// templates returns the template of each view by name. The templates are parsed lazily, at
+// the first request, so they cost nothing on a node whose page is never opened.
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	parts := must(template.New("").Funcs(templateFunctions).ParseFS(files, "templates/parts/*.html"))
 	all := make(map[string]*template.Template)
@@ -29,7 +29,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 	return all
 })
 
-// frame is the value of dot in the layout and in each template "main".
+// frame is the data passed to the layout template and to each "main" template.
 type frame struct {
 	Data any    // the view's own data
 	CSRF string // every form that posts needs it: {{template "csrf" $}}
@@ -42,7 +42,8 @@ type frame struct {
 	Badge                        *state // the cluster's state, if it needs attention
 }
 
-// state is a word with a colour and a shape: {{template "state" .}}.
+// state is a status label, shown with a colour and a shape. {{template "state" .}} renders
+// it.
 type state struct {
 	Tone tone
 	Text string
@@ -52,7 +53,7 @@ type state struct {
 type tone string
 
 const (
-	good tone = "good" // works
+	good tone = "good" // healthy
 	warn tone = "warn" // needs attention
 	bad  tone = "bad"  // broken
 	off  tone = "off"  // unknown, or doesn't apply
@@ -76,8 +77,8 @@ func (h *Handler) frame(r *request, v view, c content) frame {
 	}
 }
 
-// execute answers with the template "name" of a view's file. It renders into a buffer,
-// so that a failure doesn't leave half a page.
+// execute renders the named template from a view's file and writes it as the response. It
+// renders into a buffer first, so that a failure doesn't send half a page.
 func (h *Handler) execute(w http.ResponseWriter, status int, file, name string, data any) {
 	var page bytes.Buffer
 	if err := templates()[file].ExecuteTemplate(&page, name, data); err != nil {

@@ -10,7 +10,8 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// fileKind is a kind of file of the ruleset, with the permission to read one.
+// fileKind describes one kind of ruleset file, and the permission needed to read such
+// files.
 type fileKind struct{ name, dir, action, resource string }
 
 var fileKinds = []fileKind{
@@ -32,7 +33,7 @@ func kindOf(file string) *fileKind {
 type rulesData struct {
 	Summary filesSummary
 	Files   []fileRow
-	Partial bool // the user may not see some files
+	Partial bool // the user lacks permission to see some of the files
 	Nodes   []rulesetRow
 }
 

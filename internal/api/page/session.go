@@ -53,7 +53,8 @@ func newCookieCipher(secret string) cipher.AEAD {
 	return must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(key))))
 }
 
-// must returns v. It is for calls that fail only because of a programming error.
+// must returns v, or panics if err isn't nil. Use it for calls that can fail only because
+// of a programming error.
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
@@ -111,8 +112,8 @@ func (h *Handler) readSession(r *http.Request) (s session, ok bool) {
 	return s, err == nil && json.Unmarshal(text, &s) == nil
 }
 
-// authenticate finds out who sent a request. If it returns false, it has answered the
-// request.
+// authenticate identifies the user who sent a request. If it returns false, it has already
+// written the response.
 func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v view) (*request, bool) {
 	s, ok := h.readSession(plain)
 	if !ok {
@@ -161,8 +162,9 @@ func (h *Handler) renew(w http.ResponseWriter, r *request) {
 	h.writeSession(w, r.Request, s)
 }
 
-// checkForm parses the form of a POST, and reports whether it comes from this page: the
-// browser names no other site as its origin, and the field "csrf" has the wanted value.
+// checkForm parses the form of a POST and reports whether it passes the CSRF checks. The
+// Sec-Fetch-Site header must not indicate another origin, and the field "csrf" must equal
+// want.
 func checkForm(w http.ResponseWriter, r *http.Request, want string) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
 		return false

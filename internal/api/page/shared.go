@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// SharedFor is how long open pages share a result. It is shorter than the script's
-// interval, so that a single page gets new data each time. Only tests change it.
+// SharedFor is how long a result is cached and shared between open pages. It is shorter
+// than the script's refresh interval, so that a single page gets new data on each refresh.
+// Only tests change it.
 var SharedFor = 3 * time.Second
 
 const (

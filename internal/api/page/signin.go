@@ -29,8 +29,8 @@ type signInForm struct {
 	Failure       string // why the last attempt failed
 }
 
-// redirectToSignIn sends the browser to the sign-in form, which leads back to the view
-// that r asks for.
+// redirectToSignIn redirects the browser to the sign-in form. After signing in, the user
+// returns to the view that r requested.
 func redirectToSignIn(w http.ResponseWriter, r *http.Request, ended bool) {
 	query := url.Values{}
 	next := r.URL.RequestURI()

@@ -18,13 +18,13 @@ const (
 	maxTitle    = 90                  // maximum bytes of a condition's detail that are used as a heading
 )
 
-// task is something that an operator should do: {{template "tasks" .}}.
+// task is something that an operator should do. The "tasks" template renders it.
 type task struct {
 	Tone  tone
 	Title string   // what is wrong
 	Text  []string // the consequences of the problem
 	Steps []step   // what to do
-	Nodes []string // the nodes that report it, if Title doesn't name them
+	Nodes []string // the nodes that report the problem, unless Title names them
 	Since time.Time
 	Link  *link
 }
@@ -32,7 +32,7 @@ type task struct {
 // step is an instruction, possibly followed by a command to copy.
 type step struct{ Text, Command string }
 
-// tasks returns everything that needs attention, the urgent first. A problem that
+// tasks returns the problems that need attention, the most urgent first. A problem that
 // several nodes report is listed once.
 func (c *cluster) tasks() []task {
 	var tasks []task
@@ -76,7 +76,7 @@ func (c *cluster) noMasterTasks() []task {
 	}}}
 }
 
-// nodeTasks returns what needs attention on one node.
+// nodeTasks returns the problems on one node that need the operator's attention.
 func (c *cluster) nodeTasks(n *survey.Node) (tasks []task) {
 	details := &link{"See what is known about " + n.Name, nodePath(n.Name)}
 	switch {
@@ -176,7 +176,8 @@ func hasOtherTask(n *survey.Node, c status.Condition) bool {
 	return survey.HeldFile(c) != nil || why.IsPartOfElection(c)
 }
 
-// conditionTitles has headings for conditions whose detail doesn't begin with one.
+// conditionTitles holds the headings of the health conditions whose detail text doesn't
+// begin with a usable heading.
 var conditionTitles = map[string]string{
 	"shrink-held":       "The master holds back a deletion of files",
 	"files-not-applied": "Files from the master can’t be stored",
@@ -202,7 +203,8 @@ func faultEffect(f *survey.Fault) string {
 	return "The last good ruleset stays in use, so changes to rules, decoders and lists have no effect."
 }
 
-// faultTask returns the task for a broken file on the node with the vitals v.
+// faultTask returns the task for a broken file. v holds the vitals of the node that has the
+// file.
 func (c *cluster) faultTask(f *survey.Fault, v *survey.Vitals) task {
 	t := task{
 		Tone: warn, Title: faultTitle(f), Text: []string{faultEffect(f)},

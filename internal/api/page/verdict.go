@@ -9,12 +9,12 @@ import (
 	"testudo/internal/cluster/exchange/why"
 )
 
-// verdict answers the question "is all well?": {{template "verdict" .}}. It is about the
-// cluster, never about the security of the monitored machines.
+// verdict is the overall health summary, rendered by {{template "verdict" .}}. It describes
+// the cluster, never the security of the monitored machines.
 type verdict struct {
 	Tone  tone
 	Title string // one sentence
-	Short string // for the window's title, and for the badge on other pages
+	Short string // short form, for the window's title and the badge on other pages
 
 	// The explanation consists of Lead, Time and Text, shown in that order. Lead and Time
 	// are optional.
@@ -23,7 +23,7 @@ type verdict struct {
 	Text string
 }
 
-// verdict sums up the cluster and its tasks.
+// verdict returns the overall health summary for the cluster and its open tasks.
 func (c *cluster) verdict(tasks []task) verdict {
 	if c.NoMaster != nil {
 		return c.noMasterVerdict()

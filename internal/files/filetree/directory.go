@@ -14,8 +14,9 @@ import (
 // directory is the content of one synchronised directory at the last scan.
 type directory struct {
 	path string // relative to the installation directory
-	// stamp is the directory's metadata when it was last listed. While it stays the
-	// same, so do the names in the directory. The zero value forces a new listing.
+	// stamp is the directory's metadata when it was last listed. If the metadata is
+	// unchanged, the directory still has the same entries. The zero value forces a new
+	// listing.
 	stamp stamp
 	// absent is true if the directory didn't exist.
 	absent bool
@@ -312,8 +313,8 @@ func newKnownNames(d *directory) knownNames {
 	return k
 }
 
-// file removes the file with this name from k and returns it. If there is none, it
-// returns a new one.
+// file removes the named file from k and returns it. If k doesn't have that name, it
+// returns a new file value.
 func (k knownNames) file(name string) file {
 	if f := k.files[name]; f != nil {
 		delete(k.files, name)
@@ -322,8 +323,8 @@ func (k knownNames) file(name string) file {
 	return file{name: name}
 }
 
-// directory removes the subdirectory with this name from k and returns it. If there is
-// none, it returns a new one.
+// directory removes the subdirectory with this name from k and returns it. If k has no such
+// subdirectory, it returns a new directory record.
 func (k knownNames) directory(parent *directory, name string) *directory {
 	if d := k.dirs[name]; d != nil {
 		delete(k.dirs, name)

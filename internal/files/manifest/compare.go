@@ -57,7 +57,7 @@ func Compare(master, worker *Manifest) Difference {
 type selection struct {
 	from       []Entry
 	start, end int     // the selected range, while it is contiguous
-	list       []Entry // a copy of the selected entries, once there is a gap
+	list       []Entry // a copy of the selected entries, once they are no longer contiguous
 }
 
 // add selects from[i:j], which must follow the entries already selected.

@@ -112,7 +112,7 @@ func ReadPair(dir, cert, key string) (tls.Certificate, error) {
 }
 
 // ReadEncryptedPair is like ReadPair, but decrypts the key unless password is empty. It
-// knows only OpenSSL's traditional format.
+// supports only OpenSSL's traditional format for encrypted keys.
 func ReadEncryptedPair(dir, cert, key, password string) (tls.Certificate, error) {
 	chain, err := ReadChain(dir, cert)
 	if err != nil {

@@ -98,8 +98,8 @@ type ActiveResponse struct {
 	Line       int // line of the section in ossec.conf
 }
 
-// ReportedSettings are options of <global> that have no effect on the analysis. It only
-// shows them when it is asked for its configuration.
+// ReportedSettings are options of <global> that have no effect. The analysis only includes
+// them when it reports its configuration.
 type ReportedSettings struct {
 	EmailNotification bool
 	IntegrityChecking int

@@ -45,7 +45,7 @@ type APIConf struct {
 	Upload APIConfUpload `json:"upload_configuration"`
 
 	// Settings that only later Wazuh releases have; see Shown.
-	Hosts     []string `json:"-"` // "host" if it is a list; Host is then its first item
+	Hosts     []string `json:"-"` // the "host" setting if it is a list; Host is then the first item
 	LoginPool int      `json:"-"` // authentication_pool_size; 0 if it isn't set
 }
 
@@ -60,7 +60,7 @@ type APIConfTLS struct {
 	Protocol    string `json:"ssl_protocol"`
 	Ciphers     string `json:"ssl_ciphers"` // converted to lower case
 
-	CipherList string `json:"-"` // Ciphers as written
+	CipherList string `json:"-"` // Ciphers in its original letter case
 }
 
 // APIConfLog is the "logs" section of api.yaml.
@@ -99,7 +99,7 @@ type APIConfUpload struct {
 	Indexer    APIConfAllow `json:"-"`
 	VirusTotal struct {
 		Allow        bool `json:"allow"`         // allow the API keys of free accounts
-		MinimumQuota int  `json:"minimum_quota"` // the hourly quota of such a key
+		MinimumQuota int  `json:"minimum_quota"` // the hourly quota of a free account's key
 	} `json:"-"`
 }
 

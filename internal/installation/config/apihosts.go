@@ -14,7 +14,7 @@ const maxAPIHosts = 16
 // list.
 func allHosts() []string { return []string{"0.0.0.0", "::"} }
 
-// APIPort is an address on which the API listens, in the terms of net.Listen.
+// APIPort is a network and address on which the API listens, as passed to net.Listen.
 type APIPort struct{ Network, Address string }
 
 // Ports returns the addresses on which the API listens; there is at least one.

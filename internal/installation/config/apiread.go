@@ -72,7 +72,8 @@ func (c *Config) readAPI() []Problem {
 	return append(problems, c.apiRelations()...)
 }
 
-// apiRelations returns warnings about valid settings of the API.
+// apiRelations returns warnings about API settings that are accepted but may not do what
+// the operator expects.
 func (c *Config) apiRelations() (problems []Problem) {
 	warn := func(path, text string) {
 		if r, line := c.place(0, "api."+path); line > 0 {

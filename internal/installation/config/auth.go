@@ -85,8 +85,8 @@ func (c *Config) Enrols() bool {
 	return c.Runs(EnrolmentService) && c.Auth.Present && !c.Auth.Disabled
 }
 
-// EnrolmentAddress returns the host and port at which agents enrol. The host is empty for all
-// addresses of IPv4 and IPv6.
+// EnrolmentAddress returns the host and port at which agents enrol. An empty host means all
+// IPv4 and IPv6 addresses.
 func (c *Config) EnrolmentAddress() string {
 	host := c.Testudo.Enrolment.Address
 	if host == "" && !c.Auth.IPv6 {

@@ -26,8 +26,9 @@ func (r *report) readClusterJSON(c *Config, overlay bool) {
 	r.clusterJSON(c, data, overlay)
 }
 
-// importedJSON matches the copies of cluster.json that Wazuh's cluster daemon reads: in the
-// installed package, or in an egg before 4.8.
+// importedJSON holds glob patterns for the copies of cluster.json that Wazuh's cluster
+// daemon reads. The copy is in the installed Python package, or in a Python egg before
+// Wazuh 4.8.
 var importedJSON = []string{
 	"framework/python/lib/python3.*/site-packages/wazuh/core/cluster/cluster.json",
 	"framework/python/lib/python3.*/site-packages/wazuh-*.egg/wazuh/core/cluster/cluster.json",

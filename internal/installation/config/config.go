@@ -53,7 +53,7 @@ type Config struct {
 	Daily DailyOptions
 	// Reports holds the settings of the daily mail reports.
 	Reports Reports
-	// Agentless holds the checks of devices without an agent.
+	// Agentless holds the settings for monitoring agentless devices.
 	Agentless Agentless
 	// LocalFiles holds the logs of this machine that the node reads.
 	LocalFiles LocalFiles
@@ -70,7 +70,7 @@ type Config struct {
 	sources map[string]string // maps a setting's path to the FILE:LINE that set it; defaults are absent
 
 	asClusterd   bool               // see LoadOptions.AsClusterd
-	leftToDaemon [serviceCount]bool // for each Service, whether Auto means External
+	leftToDaemon [serviceCount]bool // indexed by Service; true if the choice Auto resolves to External
 
 	demands    []demand  // the settings that need a daemon in order to take effect
 	noUpgrades bool      // <agent-upgrade> is turned off
@@ -133,7 +133,7 @@ func (s Secret) String() string {
 	return masked
 }
 
-// GoString returns String in quotes.
+// GoString returns the result of String in double quotes.
 func (s Secret) GoString() string { return `"` + s.String() + `"` }
 
 // MarshalText hides the secret in JSON and similar encodings.

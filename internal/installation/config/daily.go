@@ -6,11 +6,11 @@ import "time"
 // the node runs MonitorService.
 type DailyOptions struct {
 	DayWait        time.Duration // day_wait: how long after midnight the work begins
-	Compress       bool          // compress
+	Compress       bool          // compress: compress old logs
 	Sign           bool          // sign: write checksum files
 	Rotate         bool          // rotate_log: rotate and delete ossec.log and ossec.json
-	KeepLogDays    int           // keep_log_days: past days for which these two logs are kept
-	RotateMiB      int           // size_rotate: size at which they are rotated; 0 means no limit
+	KeepLogDays    int           // keep_log_days: past days for which ossec.log and ossec.json are kept
+	RotateMiB      int           // size_rotate: log size that triggers a rotation; 0 means no limit
 	DailyRotations int           // daily_rotations: maximum number of rotated files kept per day
 }
 

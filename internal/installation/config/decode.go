@@ -37,7 +37,8 @@ func newDecoder(r *report, c *Config, fields []field, numericSeconds bool) *deco
 	return d
 }
 
-// object applies the object at path, which is "" for the whole file.
+// object decodes the members of the object n into the configuration. path is the object's
+// position in the file, or "" for the top level.
 func (d *decoder) object(n *node, path string) {
 	switch {
 	case n.kind == kindNull && path != "":

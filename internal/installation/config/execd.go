@@ -11,8 +11,9 @@ import (
 // Execd holds the options of <active-response> that concern the commands on the node's
 // own machine (docs/reference/active-response.md#commands-on-the-node).
 type Execd struct {
-	// Disabled is set if the first <disabled> of all sections says yes. As in Wazuh, that
-	// turns off all commands on this machine, not only those of its own section.
+	// Disabled is set if the first <disabled> element in any <active-response> section says
+	// yes. As in Wazuh, this turns off all commands on this machine, not only those of that
+	// section.
 	Disabled bool
 	// RepeatedOffenders lists the timeouts for the second, third and later responses to
 	// the same offender, from the first <repeated_offenders>.

@@ -34,8 +34,8 @@ func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	case *[]netip.Prefix:
 		return setNetworks(at, n)
 	case *bool:
-		// numericSeconds is set when reading cluster.json. There, accept only JSON
-		// booleans, because Wazuh would treat any string as true, even "no".
+		// In cluster.json (numericSeconds is then set), accept only JSON booleans, because
+		// Wazuh would treat any string as true, even "no".
 		value, ok := n.flag()
 		if !ok || numericSeconds && n.kind != kindBool {
 			return fmt.Errorf("must be true or false, not %s", n.describe())
@@ -152,7 +152,7 @@ func (f *field) rangeError(n *node) error {
 	return fmt.Errorf("%s is not between %s and %s", n.describe(), low, high)
 }
 
-// number returns the value of a finite number.
+// number returns the node's numeric value, or an error if it isn't a finite number.
 func (n *node) number() (float64, error) {
 	if n.kind == kindNumber {
 		value, err := strconv.ParseFloat(n.text, 64)

@@ -46,7 +46,7 @@ type HAProxy struct {
 type haproxyOption struct {
 	name      string
 	at        any // points to the value
-	low, high int // range of a whole number
+	low, high int // allowed range, for an integer option
 }
 
 func (h *HAProxy) options() []haproxyOption {
@@ -65,7 +65,7 @@ func (h *HAProxy) options() []haproxyOption {
 	}
 }
 
-// DefaultHAProxy returns the settings of a section without options.
+// DefaultHAProxy returns the default settings of <haproxy_helper>.
 func DefaultHAProxy() *HAProxy {
 	return &HAProxy{
 		Port: 5555, Protocol: "http", Backend: "wazuh_reporting",

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// helperConf returns an ossec.conf with the options in <haproxy_helper>, from line 6 on.
+// helperConf returns an ossec.conf whose <haproxy_helper> holds the given options, one per
+// line, starting at line 6.
 func helperConf(options ...string) string {
 	return conf(keyOption, nodesOption, "<haproxy_helper>\n"+strings.Join(options, "\n")+"\n</haproxy_helper>")
 }

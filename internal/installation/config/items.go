@@ -141,7 +141,8 @@ func (d *itemsDecoder) property(item *manifest.Item, m member, at string) {
 	}
 }
 
-// names applies a list of file names or extensions, and reports whether it was valid.
+// names validates a list of file names or extensions and stores it in *to. It reports
+// whether the list was valid.
 func (d *itemsDecoder) names(n *node, at string, to *[]string) bool {
 	if n.kind != kindList {
 		d.errorf(n.line, at, "must be a list, not %s", n.describe())

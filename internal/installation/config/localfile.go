@@ -43,7 +43,7 @@ type LocalFile struct {
 	Exclude        []string
 	Age            time.Duration // 0 for no limit
 	IgnoreBinaries bool
-	ReadsPast      bool  // <only-future-events> is no
+	ReadsPast      bool  // <only-future-events> is "no", so earlier events are read too
 	MaxSize        int64 // maximum bytes of a file's backlog to read at start-up; 0 for all
 
 	Lines     int // number of lines per event, for FormatLines
@@ -296,7 +296,8 @@ func (r *localFileReader) oneOf(option *ossecxml.Element, text string, values ..
 	return values[0]
 }
 
-// units is a set of suffixes for numbers.
+// units holds the unit suffixes that a number may have, such as "m" or "h", with their
+// multipliers.
 type units struct {
 	factors  map[string]int64
 	examples string
@@ -307,7 +308,8 @@ var (
 	sizeUnits = units{map[string]int64{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}, "a size such as 500KB or 10MB"}
 )
 
-// amount returns a positive number times its unit. For any other text it warns and returns 0.
+// amount parses a positive number with a unit suffix, and returns the number multiplied by
+// the unit's factor. For invalid text it adds a warning and returns 0.
 func (r *localFileReader) amount(option *ossecxml.Element, text string, u units) int64 {
 	suffix := strings.TrimLeft(text, "0123456789")
 	n, err := strconv.ParseInt(strings.TrimSuffix(text, suffix), 10, 32)

@@ -91,8 +91,8 @@ func MasterAddress(text string, defaultPort int) (string, error) {
 	return net.JoinHostPort(host, strconv.FormatUint(number, 10)), nil
 }
 
-// masters applies the list of masters. The addresses get their ports later, in
-// mastersRelations, because ossec.conf hasn't been read yet.
+// masters decodes the list of masters into the configuration. mastersRelations adds the
+// ports to the addresses later, because ossec.conf hasn't been read yet.
 func (d *decoder) masters(n *node) {
 	switch {
 	case n.kind == kindNull:
@@ -122,7 +122,8 @@ func (d *decoder) masters(n *node) {
 
 func masterPath(name string) string { return MastersSetting + "." + name }
 
-// readMasterEntry reads one entry. It also returns the line that an error is about.
+// readMasterEntry reads one entry of the list of masters. On failure, line is the line
+// number of the error.
 func readMasterEntry(n *node) (entry MasterEntry, line int, err error) {
 	if n.kind != kindObject {
 		return entry, n.line, fmt.Errorf("an entry must look like {name: NAME, address: HOST}, not %s", n.describe())
@@ -219,7 +220,7 @@ func (c *Config) explainMasters(add func(path, value string)) {
 	}
 }
 
-// FormatMasters returns a list of masters as the YAML value for Reference.
+// FormatMasters formats a list of masters as a YAML value that can be passed to Reference.
 func FormatMasters(list []MasterEntry) string {
 	var b strings.Builder
 	for _, entry := range list {

@@ -8,7 +8,8 @@ import (
 )
 
 // Notifications holds the destinations to which the node sends its alerts
-// (docs/notifications.md). It holds only those of services that the node runs.
+// (docs/notifications.md). A destination is included only if the node runs the service that
+// delivers to it.
 type Notifications struct {
 	Mail         Mail
 	Integrations []Integration
@@ -143,8 +144,8 @@ func (c *Config) readMailOptions(shipped, local *optionFile) {
 	}
 }
 
-// explainNotifications adds the settings of mail, and one line for each other
-// destination.
+// explainNotifications calls add for each mail setting, and once for each of the other
+// destinations.
 func (c *Config) explainNotifications(add func(path, value string)) {
 	n := &c.Notifications
 	if len(c.Reports.List) > 0 && !n.Mail.Enabled {

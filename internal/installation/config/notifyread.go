@@ -36,7 +36,7 @@ const (
 )
 
 // notifications reads the destinations, reports and agentless checks of the services that
-// the node runs. Then it looks for settings without effect.
+// the node runs. It then looks for settings that have no effect.
 func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 	sections := map[string][]*ossecxml.Element{}
 	for _, root := range roots {

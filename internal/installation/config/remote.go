@@ -31,7 +31,7 @@ type RemotePort struct {
 	TLS            RemoteTLS     // only for syslog
 }
 
-// RemoteTLS configures TLS at a syslog port. The names of the files are "" unless they are set.
+// RemoteTLS configures TLS on a syslog port. File names that aren't configured are "".
 type RemoteTLS struct {
 	Enabled                    bool // <protocol>tls</protocol>; RemotePort.TCP is set too
 	Certificate, Key, ClientCA string
@@ -86,7 +86,7 @@ func (o *RemoteOptions) RepeatTime() time.Duration {
 	return o.RepeatAfter + time.Duration(o.RepeatAfterMS)*time.Millisecond
 }
 
-// MonitorOptions are the internal options monitord.* about agents.
+// MonitorOptions are the monitord.* internal options that concern agents.
 type MonitorOptions struct {
 	Report    bool // monitor_agents: send events about disconnected and removed agents
 	DeleteOld int  // delete_old_agents: remove agents disconnected for this many minutes; 0 means never

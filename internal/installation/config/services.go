@@ -121,8 +121,8 @@ func (s Service) Socket() (network, path string) {
 	return serviceTable[s].network, serviceTable[s].socket
 }
 
-// Runs reports whether the service is this node's job. Whether ossec.conf gives the
-// service anything to do is a separate question.
+// Runs reports whether the node provides the service itself. It doesn't check whether
+// ossec.conf gives the service anything to do.
 func (c *Config) Runs(s Service) bool {
 	choice := c.Testudo.Services.Choice[s]
 	return choice == Embedded || choice == Auto && !c.leftToDaemon[s]
@@ -142,7 +142,8 @@ func (c *Config) ReloadOptions() LoadOptions {
 	return LoadOptions{Home: c.Home, ConfFile: c.ConfFile, External: slices.DeleteFunc(MainServices(), c.Runs), AsClusterd: c.asClusterd}
 }
 
-// IsInstalled reports whether the home has the program of a service's daemon.
+// IsInstalled reports whether the executable of a service's daemon exists in the home's bin
+// directory.
 func (c *Config) IsInstalled(s Service) bool {
 	info, err := os.Stat(filepath.Join(c.Home, "bin", s.Daemon()))
 	return err == nil && info.Mode().IsRegular()

@@ -10,7 +10,7 @@ import (
 // FileIntegrity holds the options of <syscheck> that the manager applies to the events
 // of agents before version 3.11. Later agents decide for themselves what to report.
 type FileIntegrity struct {
-	AlertNewFiles   bool // <alert_new_files>: a new file makes an event
+	AlertNewFiles   bool // <alert_new_files>: raise an event for each new file
 	AutoIgnore      bool // <auto_ignore>: ignore a file that changes too often
 	IgnoreFrequency int  // number of changes after which a file is ignored
 	IgnoreTimeframe int  // seconds without a recorded change after which the count restarts

@@ -120,7 +120,8 @@ func isOff(section *ossecxml.Element) bool {
 	return childText(section, "disabled") == "yes" || childText(section, "enabled") == "no"
 }
 
-// configuresScan reports whether an option of <syscheck> concerns the files of this machine.
+// configuresScan reports whether an option of <syscheck> configures the scan of this
+// machine's own files.
 func configuresScan(option *ossecxml.Element) bool {
 	return option.Name != "alert_new_files" && option.Name != "auto_ignore"
 }

@@ -36,7 +36,8 @@ const (
 	UserIsProtected Code = 5011 // only a reserved user may change a reserved user's password
 )
 
-// securityCodes defines these codes and is read-only.
+// securityCodes holds the class, message and remedy of each security error code. It is
+// read-only.
 var securityCodes = map[Code]definition{
 	RoleAbsent:         {ClassBadRequest, "The specified role does not exist", "GET /security/roles lists the roles."},
 	BadSecurityRule:    {ClassBadRequest, "The specified rule is invalid", "Send the rule as a JSON object."},

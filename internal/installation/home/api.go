@@ -81,9 +81,10 @@ func (r *Report) api(dir string, root confine.Dir, s Spec) error {
 	return err
 }
 
-// MakeAPICertificate creates a self-signed certificate for the HTTP API, unless there is
-// a certificate. It returns the new files. The certificate is valid for this machine's
-// name, the node's name, the API's host and the loopback addresses.
+// MakeAPICertificate creates a self-signed certificate for the HTTP API, unless a
+// certificate already exists. It returns the paths of the new files. The certificate is
+// valid for this machine's name, the node's name, the API's host and the loopback
+// addresses.
 func MakeAPICertificate(root confine.Dir, settings *config.APIConf, node string, uid, gid int) (created []string, err error) {
 	place := certificate.Place{
 		Certificate: path.Join(config.APITLSDir, filepath.Base(settings.HTTPS.Certificate)),

@@ -115,7 +115,8 @@ func Identity() (uid, gid int, ok bool) {
 	return uid, gid, uidErr == nil && gidErr == nil
 }
 
-// Groups returns gid and the supplementary groups of a user, which let a node read logs.
+// Groups returns gid followed by the user's supplementary groups. A node needs the
+// supplementary groups to read log files.
 func Groups(uid, gid int) []int {
 	groups := []int{gid}
 	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
@@ -141,8 +142,8 @@ func currentOwner() owner {
 	return owner{uid, gid, ok && os.Geteuid() == 0}
 }
 
-// ids returns the uid and gid to pass to chown; -1 leaves the owner unchanged. If own
-// is true the user is Account, and otherwise root.
+// ids returns the uid and gid to pass to chown; -1 leaves the owner unchanged. The uid is
+// that of Account if own is true, and root's otherwise.
 func (o owner) ids(own bool) (uid, gid int) {
 	switch {
 	case !o.active:
@@ -153,8 +154,8 @@ func (o owner) ids(own bool) (uid, gid int) {
 	return 0, o.gid
 }
 
-// Prepare creates the missing directories in an existing installation, which may be one
-// of Wazuh, and returns their relative paths. It changes no existing directory.
+// Prepare creates the missing directories in an existing Testudo or Wazuh installation, and
+// returns their relative paths. It doesn't change existing directories.
 func Prepare(dir string) (created []string, err error) {
 	root, err := confine.Open(dir)
 	if err != nil {

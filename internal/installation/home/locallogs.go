@@ -13,9 +13,9 @@ type LocalLog struct{ Format, Location string }
 // Journal is the LocalLog that reads systemd's journal.
 var Journal = LocalLog{"journald", "journald"}
 
-// FindLogs returns this machine's logs: the journal if it runs, else the files of the syslog
-// daemon, and in both cases the usual logs that programs write themselves. hasLogins is false
-// if none of them records logins.
+// FindLogs returns this machine's logs: the systemd journal if journald is running,
+// otherwise the syslog files. It adds the common log files that programs write directly.
+// hasLogins is false if none of the logs records logins.
 func FindLogs() (logs []LocalLog, hasLogins bool) {
 	_, err := exec.LookPath("journalctl")
 	return findLogs(os.DirFS("/"), err == nil)
@@ -34,7 +34,7 @@ func findLogs(machine fs.FS, hasJournalctl bool) (logs []LocalLog, hasLogins boo
 	switch {
 	case hasJournalctl && exists("/run/systemd/journal/socket"):
 		logs = append(logs, Journal)
-	case exists("/var/log/syslog"): // it includes the lines of messages, mail.log and kern.log
+	case exists("/var/log/syslog"): // this file also holds the lines of /var/log/messages, mail.log and kern.log
 		add("syslog", "/var/log/auth.log", "/var/log/secure", "/var/log/syslog")
 	default:
 		add("syslog", "/var/log/auth.log", "/var/log/secure", "/var/log/messages", "/var/log/maillog", "/var/log/mail.log")

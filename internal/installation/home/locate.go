@@ -22,7 +22,8 @@ const Variable = "TESTUDO_HOME"
 const (
 	// Installed is the default path of a Wazuh installation, a manager's or an agent's.
 	Installed = "/var/ossec"
-	// BesideAgent is the default home on a machine where Installed belongs to an agent.
+	// BesideAgent is the default home directory on a machine where a Wazuh agent occupies
+	// the path Installed.
 	BesideAgent = "/var/lib/testudo"
 )
 
@@ -118,8 +119,9 @@ func (p places) system() string {
 	return p.installed
 }
 
-// IsAgent reports whether dir holds a Wazuh agent: its ossec.conf has a <client> but no
-// <cluster>. If that file is unusable, the agent's daemon in bin/ decides.
+// IsAgent reports whether dir holds a Wazuh agent. It returns false if ossec.conf has a
+// <cluster>. Otherwise it returns true if ossec.conf has a <client> or bin/wazuh-agentd
+// exists.
 func IsAgent(dir string) bool {
 	file, err := os.Open(filepath.Join(dir, config.ConfPath))
 	var roots []*ossecxml.Element

@@ -122,7 +122,8 @@ func daemonsBut(pid int) (daemons []string) {
 	return daemons
 }
 
-// originalScript is the script in the command line of Wazuh's cluster daemon.
+// originalScript is the name of the Python script that appears in the command line of
+// Wazuh's cluster daemon.
 const originalScript = "wazuh_clusterd.py"
 
 // runsOriginal reports whether pid is Wazuh's own cluster daemon, running in the

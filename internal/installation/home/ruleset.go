@@ -11,8 +11,9 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// The examples in a new installation. Each file loads without the other one, and neither
-// uses a file name or rule id that tutorials suggest for users' own rules.
+// Paths of the example decoder and rule files in a new installation. Each file loads
+// without the other, and neither uses a file name or rule id that tutorials suggest for
+// users' own rules.
 const (
 	ExampleDecoders = "etc/decoders/example_decoder.xml"
 	ExampleRules    = "etc/rules/example_rules.xml"

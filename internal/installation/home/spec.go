@@ -47,8 +47,8 @@ type Spec struct {
 
 	APIPort int // port of the HTTP API, which listens on Bind; 0 means no API
 
-	// Masters lists the master-eligible nodes, if the master is elected. The first one is
-	// the default of Master.
+	// Masters lists the master-eligible nodes, if the master is elected. The field Master
+	// defaults to the first of them.
 	Masters    []config.MasterEntry
 	MastersKey config.Secret // content of etc/masters.key; empty means no such file
 }

@@ -31,7 +31,7 @@ const (
 	ResponseProgramsDir = "active-response/bin"
 )
 
-// State.
+// Files and directories that hold run-time state.
 const (
 	RunDir          = "var/run" // pid files and locks
 	DatabaseDir     = "queue/db"

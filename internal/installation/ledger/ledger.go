@@ -20,7 +20,7 @@ type Table string
 
 // The tables. Their owners define the keys and values.
 const (
-	Keys     Table = "keys"     // agents' keys; package keystore
+	Keys     Table = "keys"     // agents' keys; owned by package keystore
 	Groups   Table = "groups"   // the groups that exist; package agentdb
 	Members  Table = "members"  // the groups of each agent; package agentdb
 	Files    Table = "files"    // the synchronised files except client.keys; package integrity
@@ -70,8 +70,8 @@ var (
 	ErrDeposed = errors.New("the master has changed; repeat the request")
 	// ErrTooLarge is returned when a commit exceeds MaxCommit. Nothing was committed.
 	ErrTooLarge = errors.New("the change is too large to replicate")
-	// ErrContents is returned when a majority of the masters couldn't store the contents
-	// that a commit names. Nothing was committed, and the term goes on.
+	// ErrContents is returned when the file contents that a commit refers to couldn't be
+	// stored on a majority of the masters. Nothing was committed, and the term continues.
 	ErrContents = errors.New("too few masters could store the files")
 )
 

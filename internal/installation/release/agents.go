@@ -2,7 +2,7 @@ package release
 
 import "time"
 
-// The traits in this file concern the ports at which agents connect and enrol
+// This file holds the release-dependent behaviour of the agent port and the enrolment port
 // (docs/reference/wazuh.md#agents-of-later-releases).
 
 // DisconnectionTime returns the default of agents_disconnection_time.
@@ -34,7 +34,7 @@ func (r Release) ReadsServicePacks() bool { return r.Since(4, 14, 3) }
 func (r Release) HasControlQueue() bool { return r.Since(4, 13, 0) }
 
 // ReportsTrueOptions reports whether wazuh-remoted reports the configured recv_timeout and
-// merge_shared. Earlier releases report 0 for the first, and invert the second.
+// merge_shared. Earlier releases report recv_timeout as 0 and invert merge_shared.
 func (r Release) ReportsTrueOptions() bool { return r.Since(4, 14, 1) }
 
 // JoinsRefusals reports whether the enrolment port sends a refusal as one message, not two.

@@ -5,7 +5,8 @@ import "cmp"
 // This file lists how the distributed API differs between releases
 // (docs/internals/dapi.md#other-releases).
 
-// span is the range of releases that have a feature. A zero bound is open.
+// span is the range of releases that have a feature. A zero bound means no limit at that
+// end.
 type span struct{ since, before Release }
 
 var (
@@ -68,8 +69,9 @@ var calls = map[string]span{
 }
 
 // WhyNoCall returns "" if a node of this release accepts the feature from another node, and
-// otherwise the reason, such as "needs Wazuh 4.13.0 or later". The feature is "FUNCTION",
-// "FUNCTION ARGUMENT" or "FUNCTION ARGUMENT=VALUE", with the function's module.
+// otherwise the reason, such as "needs Wazuh 4.13.0 or later". feature has the form
+// "FUNCTION", "FUNCTION ARGUMENT" or "FUNCTION ARGUMENT=VALUE", where FUNCTION is qualified
+// by its module, as in "wazuh.agent.get_full_overview".
 func (r Release) WhyNoCall(feature string) string {
 	r = cmp.Or(r, Baseline)
 	switch s := calls[feature]; {
@@ -93,7 +95,8 @@ func (r Release) runsOnlyExposed() bool {
 // update_user lacks "current_user".
 func (r Release) HasOldArguments() bool { return !cmp.Or(r, Baseline).Since(4, 6, 0) }
 
-// HasCustomCommands reports whether run_command takes "custom".
+// HasCustomCommands reports whether the API function run_command accepts the argument
+// "custom".
 func (r Release) HasCustomCommands() bool { return !r.Since(4, 8, 0) }
 
 // HasCompilationDate reports whether get_basic_info returns "compilation_date".
@@ -119,7 +122,8 @@ func (r Release) MissingValue() string {
 // of "metadata".
 func (r Release) CapitalisesMetadata() bool { return !r.Since(4, 9, 0) }
 
-// IsNotReadyInternal reports whether error 1017 is an internal error, and not a bad request.
+// IsNotReadyInternal reports whether this release classes error 1017 (daemons not ready) as
+// an internal error rather than a bad request.
 func (r Release) IsNotReadyInternal() bool { return r.Since(4, 9, 1) }
 
 // HasAsyncAgentCalls reports whether the functions that restart agents or change their
@@ -129,7 +133,8 @@ func (r Release) HasAsyncAgentCalls() bool { return r.Since(4, 13, 0) }
 // HasInstallationID reports whether get_basic_info returns "uuid".
 func (r Release) HasInstallationID() bool { return r.Since(4, 13, 0) }
 
-// revisions holds the revision of each release, unless it is the default of [Release.Revision].
+// revisions maps releases to their revisions. It omits releases for which the default in
+// [Release.Revision] is right.
 var revisions = map[Release]any{
 	{4, 4, 0}: 40405, {4, 4, 1}: 40406, {4, 4, 2}: 40408, {4, 4, 3}: 40409, {4, 4, 4}: 40411, {4, 4, 5}: 40413,
 	{4, 5, 0}: 40500, {4, 5, 1}: 40503, {4, 5, 2}: 40505, {4, 5, 3}: 40508, {4, 5, 4}: 40510, {4, 6, 0}: 40603,

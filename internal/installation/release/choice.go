@@ -34,7 +34,7 @@ const (
 	FromElection     Source = "election"
 )
 
-// Phrase describes the source, for use after "from".
+// Phrase returns a description of the source that can follow the word "from" in a message.
 func (s Source) Phrase() string {
 	switch s {
 	case FromNewHome:
@@ -74,8 +74,8 @@ type Choice struct {
 	badFirst  error    // why FirstPath was ignored
 }
 
-// Choose returns the release with which a node starts in a home. setting is [Auto] or a
-// version. Choose changes nothing.
+// Choose returns the release that a node presents when it starts in the directory home.
+// setting is [Auto] or a version. Choose has no side effects.
 func Choose(home, setting string) (Choice, error) {
 	c := Choice{Presented: Baseline, Source: FromDefault}
 	if installed, ok := Installed(home); ok {
@@ -131,8 +131,9 @@ func exists(home, path string) bool {
 // admits its agents.
 const FirstPath = "etc/testudo-version.json"
 
-// First returns the content of FirstPath for a new master. It returns nil if the directory
-// has a Wazuh installation or a node's data, whose release must not change.
+// First returns the content to write to FirstPath for a new master. It returns nil if the
+// directory already has a Wazuh installation or a node's data, because their release must
+// not change.
 func First(home string) []byte {
 	if _, ok := Installed(home); ok || hasRun(home) || exists(home, SavedPath) || exists(home, layout.GlobalDB) {
 		return nil
@@ -141,10 +142,11 @@ func First(home string) []byte {
 	return append(data, '\n')
 }
 
-// IsInitial reports whether neither the operator nor another node has decided the release.
+// IsInitial reports whether the release is still the default, chosen neither by the
+// operator nor by another node.
 func (c Choice) IsInitial() bool { return c.Source == FromDefault || c.Source == FromNewHome }
 
-// IsFixed reports whether the setting names the release.
+// IsFixed reports whether the release is pinned by the "version" setting.
 func (c Choice) IsFixed() bool { return c.Source == FromSetting }
 
 // Stored returns the release whose file formats the home uses. If Wazuh is installed, that
@@ -172,7 +174,7 @@ const (
 type saved struct {
 	Format    int      `json:"format"`
 	Version   Release  `json:"version,omitzero"`
-	Installed Release  `json:"installed,omitzero"`  // the installation's release at that time
+	Installed Release  `json:"installed,omitzero"`  // the installation's release when the file was saved
 	RefusedBy Release  `json:"refused_by,omitzero"` // the release of the master that refused this node
 	Followers []string `json:"followers,omitempty"`
 

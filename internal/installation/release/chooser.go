@@ -60,7 +60,8 @@ func (c *Chooser) Choice() Choice {
 	return c.choice
 }
 
-// IsAuto reports whether the node follows its cluster. It is false for a nil Chooser.
+// IsAuto reports whether the version setting is Auto, which makes the node adopt its
+// cluster's release. It is false for a nil Chooser.
 func (c *Chooser) IsAuto() bool { return c != nil && c.cfg.Setting == Auto }
 
 // Learn records r as the cluster's release. The node presents it from now on, unless its

@@ -33,7 +33,8 @@ func (c *Current) Get() Release {
 	return Baseline
 }
 
-// Set replaces the release, and closes the channels from Changed if it differs.
+// Set replaces the release. If the new release differs from the old one, Set closes the
+// channels returned by Changed.
 func (c *Current) Set(r Release) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

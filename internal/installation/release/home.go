@@ -1,14 +1,15 @@
 package release
 
-// The traits of a home's configuration, ruleset and users
-// (docs/reference/wazuh.md#homes-of-later-releases).
+// This file describes how an installation's configuration, ruleset and users differ between
+// releases (docs/reference/wazuh.md#homes-of-later-releases).
 
-// HasIndexer reports whether <indexer> and <vulnerability-detection> replace
-// <vulnerability-detector>, with its policies in rbac.db.
+// HasIndexer reports whether the release uses <indexer> and <vulnerability-detection>
+// instead of <vulnerability-detector>. Such a release also drops the detector's policies
+// from rbac.db.
 func (r Release) HasIndexer() bool { return r.Since(4, 8, 0) }
 
-// ListsNestedOptions reports whether the API shows each option inside another option of
-// ossec.conf as a list.
+// ListsNestedOptions reports whether the API wraps the value of each nested option of
+// ossec.conf in a list.
 func (r Release) ListsNestedOptions() bool { return r.Since(4, 8, 0) }
 
 // PassesIntegrationLimits reports whether the programs of integrations get <timeout> and
@@ -21,11 +22,12 @@ func (r Release) HasAutoTLS() bool { return r.Since(4, 8, 0) }
 // HasAPICache reports whether api.yaml has defaults for "cache".
 func (r Release) HasAPICache() bool { return !r.Since(4, 9, 0) }
 
-// HasLogFilters reports whether <localfile> has lists of <filter> and <ignore>.
+// HasLogFilters reports whether the release supports lists of <filter> and <ignore>
+// elements in <localfile>.
 func (r Release) HasLogFilters() bool { return r.Since(4, 9, 0) }
 
-// HasAPIHostList reports whether "host" in api.yaml is a list, by default of all IPv4 and
-// IPv6 addresses.
+// HasAPIHostList reports whether "host" in api.yaml is a list. That list defaults to all
+// IPv4 and IPv6 addresses.
 func (r Release) HasAPIHostList() bool { return r.Since(4, 9, 1) }
 
 // HasUninstallRight reports whether agents have <anti_tampering>, and the default policies
@@ -41,8 +43,9 @@ func (r Release) JoinsGroupLines() bool { return r.Since(4, 14, 0) }
 // HasJSONUserAlias reports whether the JSON decoder stores the key "user" as dstuser.
 func (r Release) HasJSONUserAlias() bool { return r.Since(4, 14, 1) }
 
-// ComparesUploads reports whether the API's upload restrictions forbid only changes of the
-// restricted options, and not the options themselves.
+// ComparesUploads reports whether the API enforces its upload restrictions by comparing the
+// uploaded configuration with the current one. If so, a restricted option may be present,
+// but must not change.
 func (r Release) ComparesUploads() bool {
 	return r.Since(4, 14, 3) || r.Since(4, 10, 4) && !r.Since(4, 11, 0)
 }

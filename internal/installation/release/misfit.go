@@ -14,7 +14,8 @@ type Misfit struct {
 
 const setAuto = "set version in etc/testudo.yaml to auto"
 
-// RefusalRemedy returns what to do about a worker that a master of this release refuses.
+// RefusalRemedy returns advice for the operator of a worker that was refused by a master of
+// the given release.
 func RefusalRemedy(master Release) string {
 	if !master.IsSupported() {
 		return "use a master that Testudo supports: " + SupportedRange
@@ -25,7 +26,7 @@ func RefusalRemedy(master Release) string {
 // DottedName says why a master refuses a worker's name with error 3060.
 const DottedName = "Wazuh masters of 4.14.6 and later refuse a worker with a dot in its name"
 
-// RenameRemedy returns what to do about a worker's name with a dot.
+// RenameRemedy returns the advice for an operator whose worker has a dot in its name.
 func RenameRemedy(name string) string {
 	return fmt.Sprintf("set <node_name> in etc/ossec.conf to a name without a dot, such as %s, and restart the node", strings.ReplaceAll(name, ".", "-"))
 }

@@ -75,7 +75,7 @@ func Min(a, b Release) Release {
 // IsSupported reports whether Testudo speaks the cluster protocol of r.
 func (r Release) IsSupported() bool { return r.Major == Oldest.Major && r.Compare(Oldest) >= 0 }
 
-// IsLaterSeries reports whether r is newer than every patch of [Newest].
+// IsLaterSeries reports whether r has a higher major or minor version than [Newest].
 func (r Release) IsLaterSeries() bool { return r.Since(Newest.Major, Newest.Minor+1, 0) }
 
 // IsUntested reports whether r is newer than [Newest].

@@ -22,8 +22,8 @@ func (r Release) AgentSchema() int {
 	return 13
 }
 
-// HasStatesObject reports whether agents' states travel as one JSON object, and not as a
-// list of chunks.
+// HasStatesObject reports whether this release sends agent states as one JSON object
+// instead of a list of chunks.
 func (r Release) HasStatesObject() bool { return r.Since(4, 13, 0) }
 
 // RefusesOrphanLabels reports whether wazuh-db fails to store a label of an unknown agent.
@@ -68,7 +68,8 @@ func (r Release) ChecksInsertedGroups() bool {
 	return r.Since(4, 14, 5) || r.Since(4, 10, 4) && !r.Since(4, 11, 0)
 }
 
-// ListsInStatistics reports whether wazuh-db's statistics list a verb of the actor "agent".
+// ListsInStatistics reports whether wazuh-db's statistics include the given "agent" command
+// (verb) in this release.
 func (r Release) ListsInStatistics(verb string) bool {
 	switch verb {
 	case "vuln_cves":

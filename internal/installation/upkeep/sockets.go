@@ -23,7 +23,7 @@ const rivalMemory = 10 * time.Minute
 type Socket struct {
 	unixsock.Named
 	Daemon  string // the Wazuh 4.7.5 daemon that normally serves this socket
-	Service string // the setting that can make it external, such as "services.agentdb", or ""
+	Service string // the setting that can make the service external, such as "services.agentdb", or ""
 	Yields  bool   // don't reclaim the socket from another process, even if Config.StepAside is false
 }
 

@@ -34,7 +34,8 @@ type Config struct {
 	Health    *status.Board
 }
 
-// Keeper restores the files of one node.
+// Keeper restores a running node's directories, lock, pid files and sockets if another
+// process deletes or replaces them.
 type Keeper struct {
 	cfg     Config
 	dirs    []home.Directory  // the work directories that existed at the start

@@ -12,7 +12,7 @@ import (
 // a 4.7.5 agent on Debian.
 type kind struct {
 	component        string
-	table, keyColumn string // in the node's database
+	table, keyColumn string // table and key column in the node's database
 	key              func(r row) string
 	attributes       func(dst []byte, r row) []byte // appends a JSON object
 }

@@ -12,7 +12,8 @@ import (
 const (
 	policyID   = "simulated_linux"
 	policyName = "Simulated baseline for Linux servers"
-	// policyChecks is about the size of the CIS policies for Linux.
+	// policyChecks is the number of checks in the simulated policy. The CIS policies for
+	// Linux have about as many.
 	policyChecks = 180
 	firstCheckID = 29000
 

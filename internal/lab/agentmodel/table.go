@@ -24,7 +24,7 @@ type Table struct {
 // row holds the three numbers from which a row's content is generated.
 type row struct {
 	seed    uint32 // the agent's seed
-	number  uint32 // determines the key
+	number  uint32 // the row's key is derived from this number
 	version uint32 // counts modifications
 }
 
@@ -114,7 +114,7 @@ func (t *Table) State(i int) eventmix.Event {
 	return t.message("state", fmt.Appendf(data, `,"index":%q,"timestamp":%s}`, t.Key(i), timestamp))
 }
 
-// message returns a message of the synchronisation.
+// message returns a synchronisation message of the given kind for this table.
 func (t *Table) message(kind string, data []byte) eventmix.Event {
 	location := "syscollector"
 	if t.kind == files {
@@ -134,7 +134,8 @@ func (r row) checksum() string { return r.digest(0, 40) }
 // id returns a hexadecimal key that is the same for all versions of the row.
 func (r row) id() string { return row{number: r.number}.digest(1, 40) }
 
-// digest returns up to 64 hexadecimal digits that depend on the row and on salt.
+// digest returns a deterministic pseudo-random string of hexadecimal digits, seeded with
+// the row and salt. The argument digits is its length, at most 64.
 func (r row) digest(salt uint32, digits int) string {
 	random := rand.NewPCG(uint64(r.seed)<<32|uint64(r.number), uint64(r.version)<<32|uint64(salt))
 	var sum [32]byte

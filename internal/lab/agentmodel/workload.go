@@ -104,8 +104,9 @@ func (w *Workload) scanInventory(h *host) (messages []eventmix.Event) {
 	return messages
 }
 
-// Initial returns the messages that fill the agents' empty tables, each with its agent:
-// the state of every row, or the first scan of the policy. Call it once, before Changes.
+// Initial yields the messages that fill the agents' empty tables, each paired with the
+// agent that sends it. The messages carry the state of every row, or the first scan of the
+// policy. Call it once, before Changes.
 func (w *Workload) Initial() iter.Seq2[int, eventmix.Event] {
 	// Each host's messages are generated one at a time, to save memory.
 	type position struct{ table, row int }
@@ -184,7 +185,8 @@ func (w *Workload) Clear(ctx context.Context, db *wdb.Conn, id agent.ID) error {
 // HasTables reports whether the workload's messages are stored in the agents' databases.
 func (w *Workload) HasTables() bool { return w.hosts[0].policy != nil || len(w.hosts[0].tables) > 0 }
 
-// Compare compares the data of the workload's agent i with the database of the agent id.
+// Compare compares the data of the workload's i-th agent with the database of the agent
+// that has the given id.
 func (w *Workload) Compare(ctx context.Context, db *wdb.Conn, i int, id agent.ID) (Comparison, error) {
 	if p := w.hosts[i].policy; p != nil {
 		return p.compare(ctx, db, id)

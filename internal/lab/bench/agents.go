@@ -30,7 +30,7 @@ type AgentOptions struct {
 	Agents   int           // number of agents in all parts except Queries
 	Many     int           // number of agents in the Queries part
 	Parts    []string      // subset of AgentParts; empty for all
-	Runs     int           // how often each synchronisation is measured, all in the same cluster
+	Runs     int           // number of measurements of each synchronisation, all in the same cluster
 	Rate     int           // keep-alives per second in the KeepaliveRate part
 	RateTime time.Duration // duration of the KeepaliveRate part
 	Samples  int           // repetitions of each query

@@ -40,7 +40,7 @@ type APIOptions struct {
 // APIReport is the result of API. All calls use TLS and keep their connections open.
 type APIReport struct {
 	Machine Machine       `json:"machine"`
-	Agents  int           `json:"agents"` // without the manager; 0 for a remote node
+	Agents  int           `json:"agents"` // number of agents, excluding the manager; 0 for a remote node
 	Calls   []CallReport  `json:"calls"`
 	Paging  *PagingReport `json:"paging,omitempty"`
 }
@@ -66,7 +66,7 @@ const (
 // request, because agent 001 is connected to it.
 var apiPaths = []string{"/agents?limit=500", healthcheck, "/agents?agents_list=001", "/agents/001/daemons/stats"}
 
-// apiBench is the state of one call of API.
+// apiBench holds the state of one run of the API benchmark.
 type apiBench struct {
 	o      APIOptions
 	report APIReport

@@ -64,7 +64,7 @@ func (t *eventTarget) send(ctx context.Context, message []byte) error {
 	}
 }
 
-// eventCounts holds the counters of an analysis.
+// eventCounts holds the analysis engine's counters.
 type eventCounts struct {
 	processed    int // events that the rules have seen
 	synchronised int // synchronisation messages, which the rules don't see

@@ -36,7 +36,7 @@ const (
 	eligibleNodes = 3
 	// steadyTime is how long the whole cluster works under load before each kill.
 	steadyTime = time.Second
-	// recoveryTime bounds each wait for the cluster.
+	// recoveryTime is the timeout for each step that waits for the cluster.
 	recoveryTime = time.Minute
 )
 
@@ -213,7 +213,8 @@ func (b *failoverBench) verify(ctx context.Context) error {
 	return nil
 }
 
-// killLog kills nodes, and relates enrolments and broken connections to the kills.
+// killLog kills nodes and records when, so that enrolments and broken connections can be
+// attributed to a kill.
 type killLog struct {
 	mu      sync.Mutex
 	byAgent map[string]time.Time // time of each node's last kill, keyed by the address of its agent port

@@ -29,7 +29,7 @@ type FailoverReport struct {
 
 	Files      int    `json:"files"`                // number of synchronised files in each home; 0 if the homes differ
 	Difference string `json:"difference,omitempty"` // how the homes differ at the end
-	Problem    string `json:"problem,omitempty"`    // why the kills ended early
+	Problem    string `json:"problem,omitempty"`    // why the benchmark stopped before its last kill
 }
 
 // Kill is one round of Failover.

@@ -94,7 +94,8 @@ func (u *uploader) upload(ctx context.Context, number int) error {
 	return client.Failure(answer.Data.FailedItems)
 }
 
-// failureText describes a failed upload without the file's name and the port.
+// failureText returns the error text of a failed upload. It leaves out details that vary
+// between uploads: the file's name and the port.
 func failureText(err error) string {
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		general := *e

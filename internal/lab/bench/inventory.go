@@ -135,7 +135,8 @@ func (b *inventoryBench) total() (sum agentmodel.Counts) {
 	return sum
 }
 
-// measure runs both synchronisations, and returns the id of the second.
+// measure times two synchronisations: the agents first send all their rows, and then check
+// their tables again. It returns the id of the second synchronisation.
 func (b *inventoryBench) measure(ctx context.Context) (id int, err error) {
 	r := &b.report
 	before, err := b.usage()

@@ -32,7 +32,7 @@ type InventoryReport struct {
 	Sent       int `json:"sent"`       // messages that the agents sent
 	Lost       int `json:"lost"`       // sent messages that the analysis didn't finish
 	Dropped    int `json:"dropped"`    // events, replies and commands that the node counts as lost or refused
-	Reconnects int `json:"reconnects"` // connections after each agent's first
+	Reconnects int `json:"reconnects"` // number of times that agents reconnected
 	Unmatched  int `json:"unmatched"`  // tables whose second check didn't match
 
 	agentmodel.Comparison

@@ -55,10 +55,10 @@ type ModuleRun struct {
 	agentmodel.Comparison
 }
 
-// Modules measures how fast a node analyses and stores the messages of one module of
-// the agents. Every node gets the same messages. A run ends when the database has
-// committed them and their alerts are in alerts.json; Modules then compares the tables
-// with the agents' data.
+// Modules measures how fast a node analyses and stores the messages of one agent module.
+// Every node gets the same messages. A run ends when the database has committed the
+// messages and their alerts are in alerts.json. Modules then compares the tables with the
+// agents' data.
 func Modules(ctx context.Context, o ModuleOptions) (report *ModuleReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	keysOf := func(home string) ([]agent.Key, error) { return simulate.EnrolledKeys(home, o.Agents) }

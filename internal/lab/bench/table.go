@@ -9,8 +9,8 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// tableColumns returns columns with the given titles. The parameter text is the number
-// of leading columns that are left-aligned; the others hold numbers and are
+// tableColumns returns columns with the given titles. The argument text is the number of
+// leading text columns, which are left-aligned. The remaining columns hold numbers and are
 // right-aligned.
 func tableColumns(text int, titles ...string) []screen.Column {
 	columns := make([]screen.Column, len(titles))

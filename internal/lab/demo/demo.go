@@ -62,7 +62,7 @@ type Result struct {
 	Enrolled  *Enrolled          `json:"enrolled"`    // the agent that enrolled at the first worker
 	Alert     *Alert             `json:"alert"`       // the brute-force alert on the last worker
 	Call      *Call              `json:"call"`        // the API call that restarted the agent
-	Web       *Web               `json:"web"`         // the page and the HTTP API
+	Web       *Web               `json:"web"`         // results for the web page and the HTTP API
 	Failover  *Failover          `json:"failover"`    // what happened to the agent's events when its worker was killed
 	Assigned  map[string]float64 `json:"assigned_ms"` // time until each worker knew of a group assigned on the master
 	Returned  float64            `json:"returned_ms"` // time from restarting the killed worker until it had caught up

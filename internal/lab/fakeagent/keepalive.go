@@ -15,7 +15,7 @@ func (l *link) startKeepalives(due time.Time) {
 	l.timer = time.AfterFunc(time.Until(due), l.keepAlive)
 }
 
-// stopKeepalives stops the timer and returns when the next keep-alive was due.
+// stopKeepalives stops the timer and returns the time at which the next keep-alive was due.
 func (l *link) stopKeepalives() time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -23,8 +23,8 @@ const roleWitness = "witness"
 // ElectionAddress returns the host:port at which the other masters reach the node.
 func (n *Node) ElectionAddress() string { return loopback(n.ElectionPort) }
 
-// Witness returns the witness, or nil without Options.Witness. It serves no agents, and
-// its Home holds only its state.
+// Witness returns the witness node, or nil if Options.Witness isn't set. The witness serves
+// no agents, and its Home holds only its own state.
 func (f *Fleet) Witness() *Node { return f.witness }
 
 func newMastersKey() config.Secret {

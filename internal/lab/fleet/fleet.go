@@ -172,7 +172,7 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 		}
 		report, err := home.Init(n.Home, spec, false)
 		if len(report.Created) > 0 {
-			f.nodes = append(f.nodes, n) // also after an error, so that Close removes the partial installation
+			f.nodes = append(f.nodes, n) // even if Init failed, so that Close removes the partial installation
 		}
 		if err != nil {
 			return fmt.Errorf("make the home of %s: %w", n.Name, err)

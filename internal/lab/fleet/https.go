@@ -50,8 +50,8 @@ func (c *APIClient) LogIn(ctx context.Context, user, password string) (token str
 	return body.String(), err
 }
 
-// Get copies the answer for a path and its query to w. Any status other than 200 is an
-// error.
+// Get requests target, a path with an optional query string, and copies the response body
+// to w. Any status other than 200 is an error.
 func (c *APIClient) Get(ctx context.Context, target string, w io.Writer) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL+target, nil)
 	if err != nil {

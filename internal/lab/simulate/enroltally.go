@@ -30,7 +30,7 @@ type enrolTally struct {
 	begun    int
 	open     int
 	givenUp  int
-	late     time.Duration // the furthest behind schedule that any agent started to enrol
+	late     time.Duration // longest delay between an agent's scheduled and actual start
 	failures int
 	took     []time.Duration
 	servers  []serverTally

@@ -23,7 +23,7 @@ type Options struct {
 	Light       bool          // keep-alives update only the time and status, not all agent data
 	Churn       float64       // fraction of agents, 0 to 1, that move, leave or change group per minute
 	Groups      int           // number of groups besides "default", 0 to 1000
-	Duration    time.Duration // how long to send keep-alives; 0 until the context of Run ends
+	Duration    time.Duration // how long to send keep-alives; 0 means until Run's context ends
 	Seed        uint64        // seed for the random choice of agents and events
 	Connections int           // connections per database, 1 to 64; 0 for 16
 	Patience    time.Duration // timeout for a write to reach the other nodes, and for Settle; 0 for one minute

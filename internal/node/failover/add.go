@@ -114,8 +114,9 @@ func waitJoined(ctx context.Context, own *replica.Replica, name, address string)
 	return own.WaitMember(ctx, name)
 }
 
-// addressOf returns the address at which the other masters will reach a worker: the given
-// one, the one in testudo.yaml, or the one from which the worker has connected.
+// addressOf returns the address at which the other masters will reach a worker. It prefers
+// the given address, then the address in testudo.yaml, then the source address of the
+// worker's connection.
 func (c *Controller) addressOf(worker member.Member, given string) (string, error) {
 	list := listed(c.cfg.Node)
 	if i := slices.IndexFunc(list, func(m findmaster.Master) bool { return m.Name == worker.Name }); i >= 0 {
@@ -133,8 +134,8 @@ func (c *Controller) worker(name string) (member.Member, bool) {
 	return member.Member{}, false
 }
 
-// accept makes this worker master-eligible after an invitation from the master. It needs
-// the masters' key, so a master can't promote a worker on its own.
+// accept makes this worker master-eligible after an invitation from the master. The worker
+// must already have the masters' key, so an invitation alone can't promote it.
 func (c *Controller) accept(ctx context.Context, invitation findmaster.Invitation) error {
 	release, err := c.beginCommand()
 	if err != nil {

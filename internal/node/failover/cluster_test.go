@@ -22,7 +22,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// cluster is three real nodes in this process, with the operator's commands.
+// cluster is a test cluster of three real nodes in this process. Its methods run the
+// operator's commands.
 type cluster struct {
 	*apitest.Cluster
 	t *testing.T
@@ -35,7 +36,8 @@ func startWith(t *testing.T, o apitest.Options) cluster {
 	return cluster{apitest.Start(t, o), t}
 }
 
-// start starts a cluster whose first nodes are master-eligible, and waits for them to join.
+// start starts a cluster with the given number of master-eligible nodes, which come first
+// in Nodes, and waits for them to join.
 func start(t *testing.T, eligible int) cluster {
 	c := startWith(t, apitest.Options{Eligible: eligible})
 	if eligible > 0 {

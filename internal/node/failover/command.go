@@ -17,7 +17,7 @@ import (
 // The values of Request.Op.
 const (
 	OpStatus   = "status"
-	OpAdd      = "add"      // make Name, or this node, master-eligible at Address
+	OpAdd      = "add"      // make the node Name (default: this node) master-eligible at Address
 	OpRemove   = "remove"   // make Name a plain worker
 	OpTransfer = "transfer" // make Name the master
 	OpPromote  = "promote"  // make this node the master without a majority; needs Force
@@ -39,7 +39,7 @@ type Request struct {
 const (
 	ModeSingle   = "single"   // the node is a master by configuration
 	ModeEligible = "eligible" // the node takes part in the election, or did until its removal
-	ModeWorker   = "worker"   // the node is a worker by configuration
+	ModeWorker   = "worker"   // the node is configured as a worker
 )
 
 // Report is what a node knows about the masters.
@@ -52,7 +52,8 @@ type Report struct {
 	Message string              `json:"message,omitempty"` // the outcome of a command
 }
 
-// CommandTime limits a command. Copying the ledger to a new node takes longest.
+// CommandTime is the timeout for a command. The slowest operation is copying the ledger to
+// a new node.
 const CommandTime = 5 * time.Minute
 
 // electionTime is how long a command waits for the election of a master.
@@ -60,7 +61,8 @@ const electionTime = 30 * time.Second
 
 var errNotEligible = errors.New("this node isn't master-eligible; run the command on a node that is, or begin with 'testudo ctl masters add'")
 
-// Report returns what the node knows without asking others. It never blocks.
+// Report returns the node's local view of the election, without contacting other nodes. It
+// never blocks.
 func (c *Controller) Report() Report {
 	r := Report{Mode: ModeWorker, Node: c.name(), Role: string(config.Worker), Masters: c.follower.Masters()}
 	if c.master.Load() {
@@ -96,7 +98,8 @@ func (c *Controller) Handle(ctx context.Context, payload []byte) ([]byte, error)
 	return json.Marshal(report)
 }
 
-// change runs one command at a time, and returns a message about its outcome.
+// change runs a command and returns a message about its outcome. Only one command can run
+// at a time.
 func (c *Controller) change(ctx context.Context, r Request) (string, error) {
 	release, err := c.beginCommand()
 	if err != nil {

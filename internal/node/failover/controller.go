@@ -34,7 +34,7 @@ type Role struct {
 	Lease   ledger.Lease
 	Epoch   uint64       // the ledger's epoch; see replica.Lease.Epoch
 	Workers net.Listener // the workers' connections; nil if the role opens the port itself
-	Adopted func()       // the role must call this once all its stores are in line with the ledger
+	Adopted func()       // the role must call this once all its stores match the ledger
 }
 
 // Config configures a Controller.
@@ -65,8 +65,8 @@ type Controller struct {
 	adopted     atomic.Pointer[replica.Lease] // the last lease for which Role.Adopted was called
 
 	command chan struct{}       // a semaphore that lets only one modifying command run at a time
-	leases  chan *replica.Lease // from the election to Run
-	steps   chan step           // from commands to Run
+	leases  chan *replica.Lease // carries new leases from the election to Run
+	steps   chan step           // carries steps from commands to Run
 	failed  chan error          // the error that has ended the election
 }
 
@@ -127,8 +127,9 @@ func (c *Controller) FirstRole() Role {
 	return Role{Master: c.election.Load() == nil && c.fixedMaster.Load()}
 }
 
-// Run runs roles until ctx ends. It fails if the election or a role without a lease
-// fails. An elected master that fails resigns instead, so that another node takes over.
+// Run runs one role after another until ctx ends. It returns an error if the election
+// fails, or if a role that holds no lease fails. If an elected master's role fails, the
+// node resigns instead, so that another node takes over.
 func (c *Controller) Run(ctx context.Context, run RunRole) (err error) {
 	defer c.Close() // don't wait for the caller's Close: a master hands over only when it is closed
 	var next plan

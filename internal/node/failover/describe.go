@@ -11,12 +11,13 @@ import (
 // Election implements why.Elector.
 func (r Report) Election() *why.Election { return why.DescribeElection(r.Replica) }
 
-// ListenAddress returns the address on which a node listens as a master or as a
-// master-eligible node: bind_addr, and the port of its own address if it has one.
+// ListenAddress returns the address on which a master or a master-eligible node listens.
+// The host is bind_addr. The port comes from the node's own address if it has one, and
+// otherwise from the cluster's settings.
 func ListenAddress(cfg *config.Config) string {
 	own, listed := cfg.OwnMasterEntry()
 	if !listed {
-		own.Address, _ = savedAddress(cfg) // most nodes have no such file
+		own.Address, _ = savedAddress(cfg) // ignore the error: most nodes have no saved address
 	}
 	if address, err := bindAddress(cfg.Cluster.BindAddr, own.Address); err == nil {
 		return address

@@ -10,9 +10,9 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// disable ends the election on this node: the last member becomes a fixed master again, and
-// a removed node becomes a worker. The configuration must already say so, or the next start
-// would give the node another role.
+// disable turns the election off on this node: the last member becomes a fixed master
+// again, and a removed node becomes a worker. The configuration must already specify the
+// new role, or the next start would give the node a different one.
 func (c *Controller) disable(ctx context.Context, e *election) (string, error) {
 	s := e.replica.Status()
 	role := config.Master
@@ -50,7 +50,8 @@ func (c *Controller) disable(ctx context.Context, e *election) (string, error) {
 	return message, err
 }
 
-// checkConfigured returns an error unless cfg gives the node this role without an election.
+// checkConfigured returns an error unless cfg gives the node the given role as a fixed
+// role, with no entry in the "masters" list.
 func checkConfigured(cfg *config.Config, role config.Role) error {
 	if _, ok := cfg.OwnMasterEntry(); ok {
 		return fmt.Errorf("delete the list \"masters\" in %s, and repeat the command", layout.Settings)

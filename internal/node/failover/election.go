@@ -73,7 +73,7 @@ func (e *election) run(ctx context.Context) error {
 
 // close releases the port and the files of an election that isn't running.
 func (e *election) close() error {
-	_ = e.listener.Close() // ignore the error: if the port has run, it is already closed
+	_ = e.listener.Close() // ignore the error: the listener is already closed if the election has run
 	return e.replica.Close()
 }
 
@@ -151,7 +151,8 @@ func membersOf(s replica.Status) []findmaster.Master {
 	return list
 }
 
-// bindAddress returns the address to listen on for a node that the others reach at address.
+// bindAddress returns the address to listen on: host, combined with the port of the node's
+// advertised address.
 func bindAddress(host, address string) (string, error) {
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {

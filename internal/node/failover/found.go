@@ -48,9 +48,9 @@ func (c *Controller) ensureKey() (created bool, err error) {
 	return err == nil, err
 }
 
-// found turns a fixed master into the only member of an election, and waits until it has
-// imported its home into the ledger. If that fails, the node is a fixed master again. Run
-// finishes or undoes the founding even if ctx ends.
+// found sets up a new election with this fixed master as its only member, and waits until
+// the node has imported its home into the ledger. If that fails, the node is a fixed master
+// again. Even if ctx ends, Run completes the set-up or undoes it.
 func (c *Controller) found(ctx context.Context, address string) error {
 	address, err := c.founderAddress(address)
 	if err != nil {
@@ -111,11 +111,12 @@ func (c *Controller) founderAddress(given string) (string, error) {
 // and hasn't finished importing its home into the ledger.
 func (c *Controller) isFounding(p plan) bool { return p.founded != nil && c.adopted.Load() != p.lease }
 
-// undoFounding reverses found, so that the node is a fixed master again. No data is lost,
-// because no node can join and no change is acknowledged before the import is complete.
+// undoFounding undoes the set-up of the election (see found), so that the node is a fixed
+// master again. No data is lost, because no node can join and no change is acknowledged
+// before the import is complete.
 func (c *Controller) undoFounding(p plan, cause error) {
-	// Don't wrap the error, because a client would get a generic message for
-	// ledger.ErrDeposed.
+	// Use only the text of the error. If it wrapped ledger.ErrDeposed, the client would get
+	// a generic message instead.
 	failure := fmt.Sprint("the election wasn't begun, and this node stays the master by configuration: ", cause)
 	if err := c.leaveElection(c.election.Load()); err != nil {
 		failure = fmt.Sprint("the election can't begin: ", cause, "; ending it failed too: ", err)

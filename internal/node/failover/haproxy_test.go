@@ -21,7 +21,7 @@ func TestFailover_NewMasterTakesOverHAProxy(t *testing.T) {
 		"version": `1`, "global": `{"data":{"hard_stop_after":1}}`, "backends": `{"data":[{"name":"wazuh_reporting"}]}`, "frontends": `{}`,
 		"servers": `{"data":[{"name":"s"}]}`, "native": `[{"stats":[{"name":"s","stats":{"status":"DRAIN"}}]}]`,
 	}
-	var readied sync.Map // keyed by node name, which each node uses as its HAProxy user
+	var readied sync.Map // names of the nodes that have set the server to "ready"
 	api := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"ready"`) {
 			user, _, _ := r.BasicAuth()

@@ -29,15 +29,17 @@ const (
 	checkInterval = 250 * time.Millisecond
 	// failTime is how long the stores must fail before a master hands over.
 	failTime = 5 * time.Second
-	// avoidTime is how long a node keeps reporting failing stores, so that it isn't chosen
-	// as the next master, after a failure that it can't recheck as a standby.
+	// avoidTime is how long a node keeps reporting its stores as failing after a failure
+	// that it can't recheck as a standby. This keeps it from being chosen as the next
+	// master.
 	avoidTime = 10 * time.Minute
 	// minFree is the free space below which a disk counts as full.
 	minFree = 64 << 10
 )
 
-// storeConditions are raised by a master's stores while their writes fail. They cover the
-// causes that probe can't see, such as a quota or a bad block.
+// storeConditions lists the health conditions that a master's stores raise while their
+// writes fail. They reveal problems that probe can't detect, such as an exceeded quota or a
+// bad block.
 var storeConditions = []string{"keys-not-written", "agent-database-unwritable", "files-not-replicated", "users-unavailable"}
 
 // storeWatch is the state of WatchStores.
@@ -98,8 +100,9 @@ func (c *Controller) checkStores(ctx context.Context, w *storeWatch, now time.Ti
 	w.lines.Fail(c.cfg.Log, slog.LevelError, "The node's stores fail. "+effect+". "+remedy, slog.Any("error", failure))
 }
 
-// storeFailure returns why the node can't store a master's changes, or nil. isProbed is
-// false if only a running master would notice the failure.
+// storeFailure returns the reason why the node can't store a master's changes, or nil.
+// isProbed is true if probing the paths found the failure. It is false if the failure comes
+// from a health condition, which only a running master raises.
 func (c *Controller) storeFailure() (isProbed bool, failure error) {
 	for _, name := range []string{layout.DatabaseDir, layout.ClusterDir, layout.Keys, layout.SharedDir, layout.MultigroupsDir, userdb.Dir, home.MastersDir} {
 		if err := probe(c.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) { // a missing path is no failure, because the node recreates it

@@ -52,8 +52,8 @@ func TestStores_MasterHandsOverOnlyToAHealthyNode(t *testing.T) {
 	c.waitKey("late", rest[0])
 }
 
-// A master also hands over after a failure that only real writes reveal, not the probe:
-// here, another program has locked the database.
+// A master also hands over if real writes fail while the probe succeeds. Here the writes
+// fail because another program has locked the database.
 func TestStores_MasterHandsOverWhenWritesFail(t *testing.T) {
 	long.Only(t) // slow: a write must time out on the lock, and then failTime must pass
 	c := start(t, 3)

@@ -21,7 +21,7 @@ type Checker struct {
 	cfg           *config.Config
 	foreignMerger bool
 
-	conf     ruleset.FileStamp // the state of ossec.conf when settings was read
+	conf     ruleset.FileStamp // stamp of ossec.conf when the settings field was loaded
 	settings ruleset.Settings
 	kindOf   func(path string) ruleset.Kind
 	compiled compilation

@@ -46,7 +46,7 @@ func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) err
 			return fmt.Errorf("with this content, %s doesn't load: %w", file, err)
 		}
 		// Skip the file that was already broken and try again. Loading stops at the first
-		// broken file, so it would hide the upload's errors.
+		// broken file, so that file would hide the upload's errors.
 		c.skip(before, broken)
 		if broken != name {
 			c.skip(&after, broken)

@@ -168,7 +168,8 @@ func (c *client) send(ctx context.Context, method, path string, body any) (code 
 	return response.StatusCode, data, err
 }
 
-// read gets a part of the configuration, which version 2 puts in an envelope.
+// read fetches a part of the configuration. With version 2 of the API, it unwraps the
+// reply's "data" member.
 func (c *client) read(ctx context.Context, path string, into any) error {
 	if c.major == 2 {
 		into = &struct{ Data any }{into}
@@ -176,8 +177,8 @@ func (c *client) read(ctx context.Context, path string, into any) error {
 	return c.call(ctx, http.MethodGet, path, nil, into)
 }
 
-// child returns the path of something in a backend or a frontend, such as a server. area
-// is "configuration" or "runtime".
+// child returns the API path of a resource in a backend or a frontend, such as a server.
+// The argument area is "configuration" or "runtime".
 func (c *client) child(area, parentKind, parent, rest string) string {
 	if c.major == 2 {
 		return area + "/" + rest + "?" + parentKind + "=" + url.QueryEscape(parent)
@@ -208,8 +209,8 @@ type edit struct {
 	body         any
 }
 
-// commit makes all edits or none, with one reload of HAProxy. It fails if someone has
-// changed the configuration since the round began.
+// commit applies the edits in one transaction, so HAProxy reloads only once. It fails if
+// someone has changed the configuration since the round began.
 func (c *client) commit(ctx context.Context, edits []edit) (err error) {
 	var transaction struct{ ID string }
 	if err := c.call(ctx, http.MethodPost, fmt.Sprint("transactions?version=", c.version), nil, &transaction); err != nil {

@@ -59,7 +59,8 @@ func (c APICluster) Agents(ctx context.Context) (map[string][]string, error) {
 	}
 }
 
-// Reconnect implements Cluster. It fails only if no agent got the request: some may have left meanwhile.
+// Reconnect implements Cluster. Some agents may have disconnected in the meantime, so it
+// fails only if no agent got the request.
 func (c APICluster) Reconnect(ctx context.Context, ids []string) (int, error) {
 	list, err := c.call(ctx, "reconnect_agents", dapi.DistributedMaster, map[string]any{"agent_list": ids})
 	switch {

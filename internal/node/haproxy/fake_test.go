@@ -38,9 +38,9 @@ type world struct {
 	major   int
 	answer  http.HandlerFunc          // replaces the API if it isn't nil
 	refuse  string                    // requests that begin with this fail
-	slow    func(request string) bool // these requests take effect after a second
+	slow    func(request string) bool // selects the requests that take effect only after a second
 	version int
-	conf    map[string]object // by path in the form of version 3, such as "backends/b/servers/m"
+	conf    map[string]object // keyed by API version 3 path, such as "backends/b/servers/m"
 	draft   map[string]object // the open transaction
 	reloads int
 
@@ -118,7 +118,7 @@ func (w *world) after(d time.Duration, f func()) {
 	f()
 }
 
-// want lets d pass, and then checks the number of reloads and each server's connections in
+// want waits for d, and then checks the number of reloads and each server's connections in
 // HAProxy's current process.
 func (w *world) want(d time.Duration, want string) {
 	w.t.Helper()
@@ -241,7 +241,8 @@ func (w *world) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(out).Encode(answer)
 }
 
-// serve returns nil for a request that the API would refuse.
+// serve handles one request and returns the reply, or nil if the real API would refuse the
+// request.
 func (w *world) serve(r *http.Request, path string) any {
 	body := object{}
 	_ = json.NewDecoder(r.Body).Decode(&body)

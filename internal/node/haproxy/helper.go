@@ -44,7 +44,7 @@ type Config struct {
 	Home     string // base directory for relative paths of certificates
 	Self     string // the master's name
 	Cluster  Cluster
-	Grace    time.Duration // how long workers take to connect to a new master
+	Grace    time.Duration // time allowed for workers to connect to a new master
 
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error) // may be nil
 	Log     *slog.Logger
@@ -68,7 +68,7 @@ type Helper struct {
 	failures logging.Recurring
 
 	imbalance   imbalance
-	leftDrained bool   // a migration couldn't make all servers ready again
+	leftDrained bool   // a migration failed to set some drained servers back to ready
 	lastChange  string // the edits of the last reload
 	lastChanged time.Time
 }
@@ -87,7 +87,7 @@ const (
 
 // problem is an error with advice for the operator.
 type problem struct {
-	code   fault.Code // Wazuh's number; may be 0
+	code   fault.Code // Wazuh's error code; 0 if there is none
 	err    error
 	remedy string
 }
@@ -112,7 +112,8 @@ func New(c Config) *Helper {
 func (h *Helper) Status() *Status { return h.status.Load() }
 
 // Run manages HAProxy until ctx ends. It never fails. The first round changes no
-// configuration: workers are still connecting, and each would cost a reload.
+// configuration, because workers are still connecting and adding each one would cost a
+// reload.
 func (h *Helper) Run(ctx context.Context) error {
 	h.Log.Info("Starting HAProxy Helper", "api", apiURL(h.Settings), "backend", h.Settings.Backend)
 	for wait, first := h.Grace, true; ; wait, first = seconds(h.Settings.Frequency), false {

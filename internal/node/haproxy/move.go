@@ -13,7 +13,8 @@ import (
 const (
 	// settleTime is how long HAProxy may take to check its servers, or an agent to reconnect.
 	settleTime = 5 * time.Second
-	// reportTime is how long the master may take to learn on which node an agent is.
+	// reportTime is how long the master may take to learn which node an agent is connected
+	// to.
 	reportTime = 25 * time.Second
 	// maxBackoff limits the wait after moves that didn't help.
 	maxBackoff = time.Hour
@@ -26,8 +27,8 @@ type imbalance struct {
 	surplus int           // number of surplus connections at the last rebalancing
 }
 
-// rebalance asks the surplus agents of each server to reconnect. It backs off if the moves
-// don't help, as with "balance source".
+// rebalance asks the surplus agents of each server to reconnect. It backs off if that
+// doesn't reduce the surplus, for example because HAProxy uses "balance source".
 func (h *Helper) rebalance(ctx context.Context, c *client, servers []Server) error {
 	moves, state := planMoves(servers, h.Settings.Tolerance), &h.imbalance
 	switch {
@@ -81,8 +82,8 @@ func (h *Helper) migrate(ctx context.Context, c *client, before []Server, agents
 }
 
 // reconnectTo is like reconnect, but meanwhile drains all servers except those of the
-// batch. If it can't make a server ready again, the next round does so, on this master or
-// on another.
+// batch. If it fails to set a drained server back to ready, the next round does so, even if
+// another node is the master by then.
 func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch) (err error) {
 	if b.server == "" {
 		return h.reconnect(ctx, c, b)
@@ -129,9 +130,9 @@ func (c *client) readTargets(ctx context.Context, b batch) ([]Server, error) {
 	return servers, err
 }
 
-// reconnect asks agents to reconnect, chunk by chunk. It stops as soon as they would have
-// nowhere to go. It continues after a failed chunk, because the next chunk may be on
-// another node.
+// reconnect asks agents to reconnect, chunk by chunk. It stops as soon as no target server
+// is available. It continues after a failed chunk, because the next chunk's agents may be
+// on another node.
 func (h *Helper) reconnect(ctx context.Context, c *client, b batch) (failure error) {
 	for chunk := range slices.Chunk(b.agents, h.Settings.ChunkSize) {
 		if _, err := c.readTargets(ctx, b); err != nil {

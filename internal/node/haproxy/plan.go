@@ -18,8 +18,9 @@ type change struct {
 }
 
 // planServers returns the change that gives each node one server. nodes must not contain
-// excluded nodes. A server without a node stays until HAProxy itself has found it down for
-// long enough, because a new master doesn't know which workers have yet to connect.
+// excluded nodes. A server without a node is kept until HAProxy has reported it down for
+// set.RemoveAfter minutes, because a new master doesn't know which workers have yet to
+// connect.
 func planServers(nodes []Node, servers []Server, set *config.HAProxy) (ch change) {
 	ch.add = slices.Clone(nodes)
 	for _, s := range servers {
@@ -49,9 +50,9 @@ func hasStray(nodes []Node, servers []Server) bool {
 	})
 }
 
-// planMoves returns how many connections must leave each server, so that all servers that
-// take agents get their share by weight. It returns nil if each is within the tolerance of
-// its share, or if no move would bring two servers closer to theirs.
+// planMoves returns how many connections must leave each server so that the servers that
+// accept agents are balanced by weight. It returns nil if every server is within the
+// tolerance of its share, or if no move would bring two servers closer to their shares.
 func planMoves(servers []Server, tolerance float64) map[string]int {
 	servers = slices.DeleteFunc(slices.Clone(servers), func(s Server) bool { return !s.takesAgents() })
 	var total, weights int
@@ -59,7 +60,7 @@ func planMoves(servers []Server, tolerance float64) map[string]int {
 		total, weights = total+s.Connections, weights+s.weight
 	}
 	moves, tolerable := map[string]int{}, true
-	var above, below float64 // the largest distances from a share
+	var above, below float64 // the most by which any server is above or below its share of connections
 	for _, s := range servers {
 		share := float64(total*s.weight) / float64(weights)
 		off := float64(s.Connections) - share
@@ -85,10 +86,11 @@ type batch struct {
 
 // planMigration returns the batches that move the agents to HAProxy's new process after a
 // reload. An agent returns to its node, which has its data, unless that node has too many
-// or takes none. Those agents come last, so that HAProxy fills the emptiest servers.
-// Agents of a node to which HAProxy had no connections are left alone.
+// agents or accepts none. Agents that can't return come last, so that HAProxy sends them to
+// the emptiest servers. Agents of a node to which HAProxy had no connections are left
+// alone.
 //
-// The master's server (self) is never the only ready one: if the master died, the other
+// The master's server (self) is never the only ready server: if the master died, the other
 // servers would stay drained. So a spare server stays ready too. The spare has just been
 // filled, and so attracts few agents.
 func planMigration(before, after []Server, agents map[string][]string, self string, tolerance float64) (batches []batch) {

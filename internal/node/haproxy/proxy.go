@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	maxFrontends = 64   // maximum number of other frontends whose ports a round reads
+	maxFrontends = 64   // maximum number of frontends, besides ours, whose ports are read in each round
 	maxServers   = 4096 // maximum number of servers in the backend
 )
 
@@ -23,7 +23,7 @@ const (
 type Server struct {
 	Name        string `json:"name"`
 	Address     string `json:"address"`
-	State       string `json:"state"` // HAProxy's, such as "UP", "DOWN" or "MAINT"; empty if it hasn't loaded the server
+	State       string `json:"state"` // state in HAProxy, such as "UP", "DOWN" or "MAINT"; empty if HAProxy hasn't loaded the server
 	Connections int    `json:"connections"`
 
 	weight int
@@ -36,7 +36,7 @@ func (s Server) takesAgents() bool {
 	return (s.State == "UP" || s.State == "no check") && s.weight > 0
 }
 
-// proxy is the state of HAProxy, as far as it concerns the helper.
+// proxy holds the parts of HAProxy's state that the helper needs.
 type proxy struct {
 	hasBackend, hasFrontend, hasBind bool
 
@@ -130,8 +130,9 @@ func (c *client) readServers(ctx context.Context) ([]Server, error) {
 	return servers, nil
 }
 
-// edits returns the requests that make a change and create whatever p lacks. The names are
-// Wazuh's (docs/reference/haproxy.md#what-the-master-changes).
+// edits returns the API requests that apply ch and create the backend, frontend and bind if
+// p lacks them. It uses the same object names as Wazuh
+// (docs/reference/haproxy.md#what-the-master-changes).
 func (c *client) edits(p proxy, ch change, port int) (list []edit) {
 	s, front := c.settings, c.frontend()
 	post := func(path string, body object) { list = append(list, edit{http.MethodPost, path, body}) }

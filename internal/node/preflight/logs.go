@@ -5,7 +5,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// LocalLogs is the part of Check that concerns the logs of this machine.
+// LocalLogs checks that the logs of this machine can be read. Check includes this check.
 func LocalLogs(cfg *config.Config, stayRoot bool) []config.Problem {
 	c := &check{cfg: cfg}
 	c.runAsNode(stayRoot, c.localLogs)

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// Notifications is the part of Check that concerns the destinations of alerts.
+// Notifications checks only the destinations of alerts. Check includes these checks.
 func Notifications(cfg *config.Config) []config.Problem {
 	c := &check{cfg: cfg}
 	c.notifications()

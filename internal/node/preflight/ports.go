@@ -36,8 +36,8 @@ const (
 // to open.
 const LowPortHint = " needs root or CAP_NET_BIND_SERVICE; start the node as root or through its systemd unit, or choose a port above 1023"
 
-// optionalPorts lists the ports without which a node still starts. It maps each port's
-// setting to its name in messages.
+// optionalPorts lists the ports that a node can start without. It maps each port's setting
+// to the port's name in messages.
 var optionalPorts = map[string]string{metricsSetting: "metrics", apiSetting: "the API"}
 
 // wantedPorts returns the ports of a node in the order in which it opens them.
@@ -106,7 +106,7 @@ func (c *check) ports(ctx context.Context) {
 				c.add(severity, p.setting, "", name+" is in use by another program; stop that program or choose another port"+externalHint(p.service))
 			}
 		case errors.Is(err, syscall.EACCES):
-			if !c.running || c.pid == os.Getpid() { // don't report it for a node in another process, which may have the capability
+			if !c.running || c.pid == os.Getpid() { // a node running in another process may have CAP_NET_BIND_SERVICE, so don't report it
 				c.add(severity, p.setting, "", name+LowPortHint)
 			}
 		default:
@@ -115,8 +115,9 @@ func (c *check) ports(ctx context.Context) {
 	}
 }
 
-// syslogCertificates checks the files of the syslog ports with TLS. It skips a default
-// certificate and key that the node takes over when it starts.
+// syslogCertificates checks the certificate files of the syslog ports that use TLS. It
+// ignores a permission error on the default certificate and key if root still owns them,
+// because the node changes their owner when it starts as root.
 func (c *check) syslogCertificates() {
 	for i := range c.cfg.Remote.Syslog {
 		section := &c.cfg.Remote.Syslog[i]

@@ -63,8 +63,8 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 	return c.problems
 }
 
-// leaveServed marks the services that running daemons already provide as external, as a
-// starting node would. It adds a warning for each.
+// leaveServed marks a service as external if a running daemon already provides it, as a
+// starting node would. It adds a warning for each such service.
 func (c *check) leaveServed(ctx context.Context) services.Plan {
 	plan := services.NewPlan(c.cfg)
 	if !c.running {

@@ -49,9 +49,10 @@ func (c *check) ruleset() {
 	}
 }
 
-// Unused returns warnings about the settings that have no effect with a ruleset. It checks
-// alert destinations and agentless scripts in started, the configuration at start-up,
-// because a node doesn't reload them. It checks everything else in latest.
+// Unused returns warnings about settings that have no effect with the given ruleset.
+// started is the configuration at start-up, and latest is the current one. Alert
+// destinations and agentless scripts are checked against started, because a node doesn't
+// reload them. Everything else is checked against latest.
 func Unused(rules *ruleset.Ruleset, started, latest *config.Config) []config.Problem {
 	return slices.Concat(unused.Files(latest, service.RulesetSettings(&latest.Analysis), rules.Rules),
 		unused.Responses(latest, rules.Rules), responseTargets(latest), absentScripts(started), unused.Destinations(started, rules.Rules))

@@ -34,8 +34,9 @@ type Events struct {
 	Waiting  int        `json:"waiting"` // events currently queued
 }
 
-// AnalysisOf returns the status of the embedded analysis. unsent counts its dropped messages by
-// socket. sightings counts the events for the master by result, and may be nil.
+// AnalysisOf returns the status of the embedded analysis. unsent maps each socket to the
+// number of dropped messages. sightings maps each outcome to the number of events shared
+// with the master, and may be nil.
 func AnalysisOf(a *service.Service, unsent, sightings map[string]uint64) *Analysis {
 	c, ruleset := a.Statistics(), a.Ruleset()
 	f := &c.Files

@@ -15,7 +15,8 @@ func (s Responses) Measure(m status.Samples) {
 		map[string]uint64{"sent": s.Sent, "white_listed": s.WhiteListed, "refused": s.Refused, "failed": s.Failed})
 }
 
-// Execd is the status of the responses on this machine, as /status shows it.
+// Execd is the status of the active responses that run on this machine, as /status shows
+// it.
 type Execd struct{ execd.Stats }
 
 // Measure implements status.Measurer.

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/node/haproxy"
 )
 
-// Identity holds the first keys of /status.
+// Identity holds the fields that describe the node itself at the top of /status.
 type Identity struct {
 	Node    string `json:"node"`
 	Role    string `json:"role"`

@@ -1,5 +1,6 @@
-// Package roster remembers the nodes of a cluster across restarts, so that a master can report
-// the workers that don't come back, until an operator has it forget them.
+// Package roster remembers the nodes of a cluster across restarts, so that a master can
+// report workers that don't reconnect. A worker stays on the roster until an operator
+// removes it.
 package roster
 
 import (
@@ -44,7 +45,7 @@ func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master) {
 		if s.Role == string(config.Worker) && s.Node != r.Self {
 			lastSeen := slices.MaxFunc([]time.Time{s.ConnectedSince, s.LastCheck, s.LastSync}, time.Time.Compare)
 			workers = append(workers, member.Departure{Name: s.Node, Version: s.Version, Address: s.Address, Connected: s.ConnectedSince, Ended: lastSeen})
-			s.InStepSince = time.Time{} // an absent worker isn't in step; the time is still set if the master was killed
+			s.InStepSince = time.Time{} // an absent worker isn't in sync; a killed master leaves the time set
 			r.States.SetNode(s)
 		}
 	}

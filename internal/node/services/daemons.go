@@ -8,8 +8,8 @@ import (
 	"testudo/internal/installation/upkeep"
 )
 
-// Daemons returns the Wazuh daemons that the node replaces whether or not they have work to
-// do, starting with home.Daemon. The API shows them as running.
+// Daemons returns the names of the Wazuh daemons that the node replaces, including any that
+// have no work to do. The first is home.Daemon. The API shows them all as running.
 func (p Plan) Daemons() []string {
 	daemons := []string{home.Daemon}
 	add := func(s config.Service, replaced bool) {

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Mode says who does the work of a service.
+// Mode says whether a service runs in the node, in another process or not at all.
 type Mode int
 
 // The modes.
@@ -34,11 +34,11 @@ const (
 	Configured    Reason = iota // the service's setting decides; for "auto", see config.Config.Runs
 	Unusable                    // the service lacks its section, a valid api.yaml or the embedded agent database
 	AlreadyServed               // another process served its socket when the node started
-	Taken                       // another process has taken it over from the running node
+	Taken                       // another process took over the service while the node was running
 	NoSocket                    // the node couldn't open its socket
 )
 
-// Decision says who does the work of one service, and why.
+// Decision records how one service is provided (its Mode), and why.
 type Decision struct {
 	Service config.Service
 	Mode    Mode
@@ -101,10 +101,10 @@ func (p Plan) leave(s config.Service, why Reason, cause error) Plan {
 	return newPlan(p.cfg.WithExternal(s), append(slices.Clip(p.left), Decision{s, External, why, cause}))
 }
 
-// LeaveServed leaves the analysis and the listener to the processes that already serve their
-// sockets, unless a configuration file chooses for them. This keeps a node that has been running
-// beside Wazuh's daemons from taking over their work after an upgrade. The caller must make
-// sure that no node is running in the home.
+// LeaveServed makes the analysis and the listener external if other processes already serve
+// their sockets. It skips a service that a configuration file sets explicitly. This keeps a
+// node that has been running beside Wazuh's daemons from taking over their work after an
+// upgrade. The caller must make sure that no node is running in the home.
 func (p Plan) LeaveServed(ctx context.Context) Plan {
 	for _, s := range []config.Service{config.AnalysisService, config.ListenerService} {
 		if p.cfg.Runs(s) && p.cfg.IsBuiltIn(s.Setting()) && IsServed(ctx, p.cfg.Home, s) {
@@ -114,7 +114,8 @@ func (p Plan) LeaveServed(ctx context.Context) Plan {
 	return p
 }
 
-// StepAside leaves services to the processes that have taken them over from an earlier node.
+// StepAside returns a plan that no longer runs the services in taken, because other
+// processes have taken them over.
 func (p Plan) StepAside(taken []*upkeep.TakenError) Plan {
 	for _, t := range taken {
 		if s, ok := config.ServiceOf(t.Daemon); ok {
@@ -128,7 +129,8 @@ func (p Plan) StepAside(taken []*upkeep.TakenError) Plan {
 // socket.
 func (p Plan) WithoutExecd(cause error) Plan { return p.leave(config.ExecService, NoSocket, cause) }
 
-// Warning returns the text that tells the operator about one of Plan.Left.
+// Warning returns the operator's warning for a service that the node leaves to another
+// process (see Plan.Left).
 func (d Decision) Warning() string {
 	setting := d.Service.Setting() + " to external in " + layout.Settings
 	_, socket := d.Service.Socket()
@@ -144,7 +146,8 @@ func (d Decision) Warning() string {
 	}
 }
 
-// Warn logs the Warning. For a service that was taken over, it also raises a condition.
+// Warn logs d.Warning. If another process already runs the service, it also raises a health
+// condition.
 func (d Decision) Warn(log *slog.Logger, health *status.Board) {
 	switch d.Reason {
 	case Taken:
@@ -158,8 +161,8 @@ func (d Decision) Warn(log *slog.Logger, health *status.Board) {
 	}
 }
 
-// IsServed reports whether a process accepts connections at the socket of a service. It sends
-// nothing. It returns false for a service whose row has no socket.
+// IsServed reports whether a process accepts connections at the socket of a service. It
+// sends nothing. It returns false for a service that has no socket.
 func IsServed(ctx context.Context, home string, s config.Service) bool {
 	network, socket := s.Socket()
 	if socket == "" {

@@ -21,7 +21,8 @@ const (
 	watchInterval = time.Second
 )
 
-// Unattended returns the work that the plan leaves to daemons which aren't running.
+// Unattended returns a problem for each task that the plan leaves to a daemon that isn't
+// running.
 func (p Plan) Unattended(ctx context.Context, processes config.Processes) []config.Problem {
 	return p.unattended(ctx, processes, nil)
 }
@@ -45,8 +46,8 @@ type Watch struct {
 	log      *slog.Logger
 	health   *status.Board
 
-	twice   map[string]bool  // the daemons that run although the node does their work
-	undone  []config.Problem // the last result of unattended
+	twice   map[string]bool  // running daemons that duplicate one of the node's services
+	undone  []config.Problem // the problems that Plan.unattended last returned
 	checked bool             // unattended has been called
 }
 

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// PromotionText shows the members' logs, and explains what a forced promotion of the node
-// with the status s may lose.
+// PromotionText shows the state of each member's log, and explains what may be lost if the
+// node is promoted by force. s is that node's status.
 func PromotionText(s *replica.Status, now time.Time, width int) string {
 	var b strings.Builder
 	name := printable(s.Name)

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrStoppedMember is returned by FindRole for a master-eligible node that isn't running.
-// It has no role, and its files are copies of the ledger.
+// Such a node has no role, and its files are only copies of the data in the ledger.
 var ErrStoppedMember = errors.New("the node is master-eligible and isn't running")
 
 // RoleEligible is the role shown for a master-eligible node that can't be asked for its

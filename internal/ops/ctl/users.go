@@ -40,7 +40,7 @@ func (c *Client) FindUser(ctx context.Context, name string) (id int, found bool,
 // SetPassword makes the master set a user's password and revoke the user's tokens.
 func (c *Client) SetPassword(ctx context.Context, id int, password string) error {
 	untraced := *c
-	untraced.Trace = nil // the request holds the password
+	untraced.Trace = nil // don't trace the request, because it contains the password
 	_, err := untraced.callSecurity(ctx, "update_user", map[string]any{"user_id": []string{strconv.Itoa(id)}, "password": password})
 	return err
 }

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// api checks the port and the certificate of the HTTP API. exam.start adds the problems
-// of its TLS files, and exam.configuration those of api.yaml.
+// api checks the port and the certificate of the HTTP API. Problems with the TLS files are
+// reported by exam.start, and problems in api.yaml by exam.configuration.
 func (x *exam) api(ctx context.Context) {
 	if x.cfg.Cluster.Disabled || x.cfg.Runs(config.APIService) && x.cfg.APIError != nil {
 		return

@@ -65,7 +65,7 @@ type exam struct {
 	timeout  time.Duration // the timeout for one request to the node
 	stuck    bool          // the node accepts connections but doesn't answer
 
-	eligible bool // an election decides the node's role
+	eligible bool // the node is master-eligible, so an election decides its role
 }
 
 // checks lists all checks in the order in which they run. Checks that depend on the

@@ -146,8 +146,8 @@ func (x *exam) master(ctx context.Context, address string) {
 	x.fine("The master's port answers at %s.", address)
 }
 
-// port checks that a port accepts connections if the node runs, and that it is free
-// otherwise.
+// port checks one of the node's ports. If the node is running, the port must accept
+// connections; otherwise it must be free.
 func (x *exam) port(ctx context.Context, what, address string, severity Severity, remedy string) {
 	if x.stuck {
 		return // a hung node's kernel still accepts connections, so dialling proves nothing

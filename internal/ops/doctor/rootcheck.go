@@ -14,8 +14,9 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// rootcheck reports agents that don't get rootcheck's lists. A plain worker has its master's
-// groups, so the master reports them.
+// rootcheck warns if agents don't get rootcheck's lists. It skips a worker that isn't
+// master-eligible: such a worker only has copies of the master's groups, so the check runs
+// on the master.
 func (x *exam) rootcheck(ctx context.Context) {
 	if x.cfg.Cluster.Disabled || x.cfg.Cluster.Role != config.Master && !x.eligible {
 		return

@@ -45,8 +45,8 @@ func (x *exam) limits(context.Context) {
 	}
 }
 
-// judgeOpenFiles compares a limit of open files with the enrolled agents, and with the numbers
-// of connections that the operator has set.
+// judgeOpenFiles checks that an open-file limit is high enough for the enrolled agents, and
+// for the connection limits that the operator has set.
 func (x *exam) judgeOpenFiles(limit int, of string) {
 	const remedy = "Raise the limit: LimitNOFILE= in the unit, or 'ulimit -n' where the node is started."
 	enrolled := 0

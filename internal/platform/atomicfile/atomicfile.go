@@ -1,6 +1,6 @@
 // Package atomicfile replaces a file atomically: it writes a temporary file in the same
-// directory and renames it. All names are relative to a confine.Dir and can't escape
-// it. A file that is a link or a mount is written where it really is
+// directory and renames it. All names are relative to a confine.Dir and can't escape it. If
+// the file is a link or a mount point, its target is written
 // (docs/reference/home.md#linked-and-mounted-files).
 package atomicfile
 

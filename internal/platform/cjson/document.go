@@ -140,7 +140,7 @@ func (v Value) Text() string {
 	return ""
 }
 
-// Field returns a scalar in the form that the JSON decoder gives its fields: see
+// Field returns a scalar as text, formatted as the JSON decoder formats field values; see
 // [Parser.Scalar]. It returns "" for other values.
 func (v Value) Field() string {
 	if v.IsNumber() {

@@ -90,7 +90,7 @@ func (p *Parser) startLine(tabs int) {
 	}
 }
 
-// exactDigits is the number of digits up to which cJSON prints an integer unchanged.
+// exactDigits is the maximum number of digits in an integer that cJSON prints unchanged.
 const exactDigits = 15
 
 // appendNumber appends a number with 15 significant digits, or with 17 if 15 would lose

@@ -28,7 +28,7 @@ type Size int
 
 // The sizes of shares.
 const (
-	Large  Size = 16  // syslog ports and the agents' databases
+	Large  Size = 16  // for syslog ports and the agents' databases
 	Medium Size = 32  // other ports, and local sockets that daemons stay connected to
 	Small  Size = 128 // other local sockets
 )
@@ -60,8 +60,8 @@ func Limit() int {
 	return int(min(l.Cur, math.MaxInt32))
 }
 
-// Budget divides a number of descriptors. It is safe for concurrent use. A nil *Budget
-// grants every claim.
+// Budget divides the available file descriptors among servers. It is safe for concurrent
+// use. A nil *Budget grants every claim.
 type Budget struct {
 	limit, usable int
 	health        *status.Board
@@ -97,8 +97,9 @@ func (b *Budget) newShare(name string, wanted, limit int) *Share {
 	return s
 }
 
-// Claim returns the share of a server that wants up to wanted descriptors. name identifies
-// the server in metrics and in the log. A later claim of that name gets the same share.
+// Claim returns a server's share of the budget. wanted is the largest number of descriptors
+// that the server asks for. name identifies the server in metrics and in the log. A later
+// claim with the same name gets the same share.
 func (b *Budget) Claim(name string, size Size, wanted int) *Share {
 	if b == nil {
 		return b.newShare(name, wanted, wanted)
@@ -178,7 +179,8 @@ func (s *Share) Refused(host string) {
 	}
 }
 
-// updateLocked raises or clears the condition.
+// updateLocked raises the health condition if a server has recently refused connections,
+// and clears it otherwise.
 func (b *Budget) updateLocked() {
 	var full []string
 	for _, name := range slices.Sorted(maps.Keys(b.shares)) {
@@ -194,7 +196,8 @@ func (b *Budget) updateLocked() {
 		fmt.Sprintf("The node may open only %d files, and has refused connections: %s.", b.limit, strings.Join(full, ", ")), remedy)
 }
 
-// Run clears the condition ten minutes after the last refusal, until ctx ends.
+// Run updates the health board every minute until ctx ends. The warning about refused
+// connections is cleared ten minutes after the last refusal.
 func (b *Budget) Run(ctx context.Context) error {
 	tick := time.NewTicker(time.Minute)
 	defer tick.Stop()
@@ -219,7 +222,7 @@ type ShareStatus struct {
 	Refused uint64 `json:"refused"`
 }
 
-// Status returns a snapshot of the shares.
+// Status returns each share's descriptor limit and number of refused connections.
 func (b *Budget) Status() Status {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -38,8 +38,9 @@ func New(log *slog.Logger, metrics *status.Registry) *Log {
 	return &Log{log: cmp.Or(log, slog.New(slog.DiscardHandler)), metrics: metrics}
 }
 
-// Note counts an input. It logs line for the first input of this reason and sender, and
-// then every ten minutes with a count. The reason must not come from a peer.
+// Note counts one dropped input. It logs line the first time that this reason and sender
+// occur, and then every ten minutes with a count. reason is a metric label, so it must not
+// be text from a peer.
 func (l *Log) Note(level slog.Level, reason, sender, line string, attrs ...slog.Attr) {
 	l.note(false, level, reason, sender, line, attrs)
 }

@@ -54,7 +54,7 @@ func (n *Needle) Index(text string) int {
 	if last < 0 {
 		return -1
 	}
-	places := text[n.rarest : n.rarest+last+1] // the part of text where its rarest character could be
+	places := text[n.rarest : n.rarest+last+1] // the part of text where the needle's rarest character could be
 	small, capital := strings.IndexByte(places, n.lower), -1
 	if n.upper != n.lower {
 		capital = strings.IndexByte(places, n.upper)

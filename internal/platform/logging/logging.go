@@ -46,8 +46,8 @@ type Options struct {
 	// YYYY/Mon/NAME-DD.gz. If it is empty, the log isn't rotated.
 	Archive string
 
-	// MaxSize, if positive, rotates the file when it has this many bytes, and not at
-	// midnight. The archives of a day are then numbered: NAME-DD_N.gz.
+	// If MaxSize is positive, the file is rotated when it reaches this many bytes, instead
+	// of at midnight. A day's archives are then numbered: NAME-DD_N.gz.
 	MaxSize int64
 
 	// Mode is the mode of the log file; 0 means 0660.
@@ -100,8 +100,8 @@ func Open(o Options) (*Log, error) {
 	return l, nil
 }
 
-// NewHandler returns a handler that writes the same format to w. It makes one Write
-// call per record, and never two at once.
+// NewHandler returns a handler that writes to w in the same format as a Log. It calls Write
+// once per record, and never concurrently.
 func NewHandler(w io.Writer, level slog.Leveler, json bool) slog.Handler { //nolint:misspell // the name is slog's
 	return &handler{out: &writer{w: w}, level: level, json: json}
 }
@@ -179,7 +179,7 @@ func (l *Log) appendLocked(line []byte) error {
 	return err
 }
 
-// useLocked makes file the open file.
+// useLocked switches the log's output to file.
 func (l *Log) useLocked(file *os.File, boundary time.Time) {
 	l.file, l.boundary, l.size, l.torn = file, boundary, 0, false
 	if l.o.MaxSize > 0 {

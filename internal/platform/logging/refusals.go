@@ -36,7 +36,8 @@ func (r *Refusals) Log(log *slog.Logger, level slog.Level, line string, attrs ..
 	r.LogByKey(log, level, line, line, attrs...)
 }
 
-// LogByKey is like Log, but tells lines apart by a key. It reports whether it has logged.
+// LogByKey is like Log, but detects repeats by key instead of by the line's text. It
+// reports whether it logged the line.
 func (r *Refusals) LogByKey(log *slog.Logger, level slog.Level, key, line string, attrs ...slog.Attr) bool {
 	line, repeated, write := r.note(key, line, time.Now())
 	if !write {

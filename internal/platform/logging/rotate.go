@@ -200,8 +200,8 @@ func (l *Log) compress(ctx context.Context, name string, day time.Time) error {
 	return os.Remove(name)
 }
 
-// archiveName returns the day's archive in the directory month, or with MaxSize the
-// day's first unused numbered archive.
+// archiveName returns the path of the day's archive in the month's directory. If MaxSize is
+// set, archives are numbered, and it returns the first unused name.
 func (l *Log) archiveName(month string, day time.Time) string {
 	stem := filepath.Join(month, fmt.Sprintf("%s-%02d", filepath.Base(l.o.Path), day.Day()))
 	if l.o.MaxSize <= 0 {

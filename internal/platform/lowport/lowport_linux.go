@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bindService is CAP_NET_BIND_SERVICE as a bit of the first word of a set of capabilities.
+// bindService is the bit mask for CAP_NET_BIND_SERVICE in the first word of a capability
+// set.
 const bindService = 1 << unix.CAP_NET_BIND_SERVICE
 
 // Setuid is like syscall.Setuid, but the process keeps CAP_NET_BIND_SERVICE if it has it.

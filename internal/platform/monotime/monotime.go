@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// origin is earlier than every reading, so that 0 can mean "not set".
+// origin is the time from which readings are measured. It is earlier than every reading, so
+// that 0 can mean "not set".
 var origin = time.Now().Add(-time.Second)
 
 // Seconds returns a monotonic reading in seconds. Only differences between readings are

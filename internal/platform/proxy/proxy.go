@@ -46,12 +46,12 @@ const (
 	restPoll = 10 * time.Millisecond
 )
 
-// signatures are the beginnings of headers. A syslog line that merely starts with the word
-// PROXY matches none.
+// signatures are the prefixes that identify a PROXY protocol header. A syslog line that
+// merely starts with the word PROXY doesn't match any of them.
 var signatures = [][]byte{proxyproto.SIGV2, []byte("PROXY TCP4 "), []byte("PROXY TCP6 "), []byte("PROXY UNKNOWN")}
 
-// Gate reads the headers that arrive at one port. It is safe for concurrent use. A nil
-// *Gate reads nothing, and treats each peer as the client.
+// Gate reads the PROXY protocol headers that arrive at one port. It is safe for concurrent
+// use. A nil *Gate reads nothing, and treats each peer as the client.
 type Gate struct {
 	Port    string         // names the port in metrics and in the log, such as "syslog"
 	Trusted []netip.Prefix // the load balancers

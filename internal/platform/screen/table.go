@@ -70,8 +70,8 @@ func Table(columns []Column, rows [][]string, width int) string {
 	return fit(all, width) + wrap("No room for "+strings.Join(omitted, ", ")+"; --json shows all.", width) + "\n"
 }
 
-// fit renders as many columns as fit, and the others in further tables that repeat the
-// first column.
+// fit renders the columns within the given width. Columns that don't fit go into further
+// tables, each of which repeats the first column.
 func fit(columns []column, width int) string {
 	if narrowed := narrow(columns, width); lineWidth(narrowed) <= width || len(columns) <= 2 {
 		return render(narrowed, " ")

@@ -154,8 +154,8 @@ func (db *DB) WriteThen(ctx context.Context, level Synchronous, fn func(*Conn) e
 	})
 }
 
-// WriteExclusive is like Write, but if the database has a rollback journal, other
-// processes can't read it from before fn starts until the commit.
+// WriteExclusive is like Write, but takes an exclusive lock before calling fn. If the
+// database has a rollback journal, other processes can't read it until the commit.
 func (db *DB) WriteExclusive(ctx context.Context, fn func(*Conn) error) error {
 	return db.withWriter(ctx, func(ctx context.Context, c *Conn) error { return db.transact(ctx, c, "BEGIN EXCLUSIVE", fn) })
 }

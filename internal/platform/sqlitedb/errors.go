@@ -74,8 +74,8 @@ func IsFull(err error) bool {
 	}
 }
 
-// IsStatementError reports whether err is a fault of one statement, such as an unknown
-// table or a value that is too large. Other statements may still succeed.
+// IsStatementError reports whether err affects only one statement, such as an unknown table
+// or a value that is too large. Other statements may still succeed.
 func IsStatementError(err error) bool {
 	switch sqlite.ErrCode(err).ToPrimary() {
 	case sqlite.ResultError, sqlite.ResultConstraint, sqlite.ResultTooBig, sqlite.ResultMismatch, sqlite.ResultRange:

@@ -79,7 +79,7 @@ type Board struct{ *conditionSet }
 type conditionSet struct {
 	mu         sync.Mutex
 	conditions map[string]Condition
-	raisedBy   map[string]*Board // has the same keys as conditions
+	raisedBy   map[string]*Board // the Board that raised each entry of conditions
 }
 
 // NewBoard returns an empty board.

@@ -81,8 +81,8 @@ func (e *wideEncoding) fits(sample []byte) bool {
 	return ascii > 1 && ascii*8 >= units
 }
 
-// decode returns data as UTF-8. For damaged data, ok is false and the text ends
-// at the damage.
+// decode converts data to UTF-8. If data is invalid, ok is false and text stops at the
+// first invalid sequence.
 func (e *wideEncoding) decode(data []byte) (text []byte, ok bool) {
 	// The decoders silently replace invalid input with U+FFFD. To detect that, encode
 	// the result again and compare.

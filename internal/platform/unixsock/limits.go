@@ -35,7 +35,7 @@ var (
 type Limits struct {
 	Message     int           // maximum size of a received message body, in bytes
 	Reply       int           // maximum size of a sent message body, in bytes
-	Connections int           // maximum open connections; a further one evicts an idle one or is refused
+	Connections int           // maximum open connections; at the limit, a new connection evicts an idle one or is refused
 	Silent      time.Duration // minimum idle time before a connection can be evicted for a new one
 	Keep        int           // maximum buffer size, in bytes, that is kept between messages
 	Idle        time.Duration // timeout between messages; 0 means none

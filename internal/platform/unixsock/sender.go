@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// maxCopied is the size, in bytes, up to which a message is copied into one buffer with
+// maxCopied is the maximum size, in bytes, of a message that is copied into one buffer with
 // its header, so that a single write sends both.
 const maxCopied = 4 << 10
 

@@ -157,7 +157,7 @@ func (f *Fixture) connectAgents() {
 	}
 }
 
-// Connections returns how often an agent has connected.
+// Connections returns the number of times that an agent has connected.
 func (f *Fixture) Connections(id agent.ID) int {
 	if id < 1 || id > lastActive {
 		return 0

@@ -30,7 +30,7 @@ const (
 // clusterKey is the key of every test cluster.
 const clusterKey = "0123456789abcdef0123456789abcdef"
 
-// mastersKey is the content of etc/masters.key with Options.Eligible.
+// mastersKey is the content of etc/masters.key if Options.Eligible is set.
 const mastersKey = clusterKey + clusterKey
 
 // patience is the timeout for every wait. It is long because the machine may be busy.

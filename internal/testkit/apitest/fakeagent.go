@@ -40,7 +40,7 @@ type fakeAgent struct {
 	connections atomic.Int64
 
 	mu       sync.Mutex
-	received []byte // the package of an upgrade
+	received []byte // the upgrade package received
 }
 
 // Connected implements fakeagent.Watcher.

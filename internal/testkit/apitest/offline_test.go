@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// The test only asks the transport for its decision, and sends nothing.
+// The transport for downloads allows only loopback addresses. The test calls its Proxy
+// function directly, and sends nothing.
 func TestDownloads_StayOnLoopback(t *testing.T) {
 	for url, allowed := range map[string]bool{"http://127.0.0.1:1/": true, "https://repository.invalid/": false, "http://192.0.2.1/": false} {
 		_, err := downloads.Proxy(httptest.NewRequest(http.MethodGet, url, http.NoBody))

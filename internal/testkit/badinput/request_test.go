@@ -82,7 +82,7 @@ func (r request) withMember(path []string, value string) request {
 
 func setMember(object string, path []string, value string) string {
 	members := map[string]json.RawMessage{}
-	_ = json.Unmarshal([]byte(object), &members) // an absent object starts empty
+	_ = json.Unmarshal([]byte(object), &members) // on error, start with an empty object
 	if len(path) > 1 {
 		value = setMember(string(members[path[0]]), path[1:], value)
 	}

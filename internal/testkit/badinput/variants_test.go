@@ -115,7 +115,7 @@ func memberFlaws(s contract.Schema) (flaws []flaw) {
 	return flaws
 }
 
-// variants returns the requests that differ from a valid one in one flaw.
+// variants returns copies of a valid request, each with exactly one flaw.
 func (s *session) variants(valid request) []variant {
 	all := []variant{{valid.with("nosuch", "1").noted("unknown parameter"), true}}
 	for _, p := range valid.op.Params {

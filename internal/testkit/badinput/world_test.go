@@ -167,7 +167,7 @@ func (w *world) addOperator() {
 	admin.Must(http.MethodPut, user+"/run_as?allow_run_as=true", "")
 }
 
-// session is one user at one node.
+// session is a client that calls one node's API as one user.
 type session struct {
 	*world
 	node           *apitest.Node
@@ -188,7 +188,7 @@ func (s *session) renew() {
 	s.noteToken(s.client.Token)
 }
 
-// answer is an answer with the parts of its envelope that the tests look at.
+// answer is an API response, plus the decoded fields of its body that the tests check.
 type answer struct {
 	apitest.Answer `json:"-"`
 	Error          int
@@ -296,7 +296,8 @@ func (s *session) doBad(r request) answer {
 	return a
 }
 
-// onMasterAndWorker runs a test twice as the operator, each time in a new cluster.
+// onMasterAndWorker runs a test as the operator, once on a master and once on a worker,
+// each in a new cluster. The master runs only with the long tests.
 func onMasterAndWorker(t *testing.T, test func(s *session)) {
 	t.Helper()
 	t.Parallel()

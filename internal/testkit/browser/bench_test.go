@@ -29,7 +29,8 @@ const (
 	updateInterval = 5 * time.Second // how often the page's script refreshes
 	measureFor     = 2 * updateInterval
 
-	// nodeVariable makes BenchmarkOpenPages run the node instead of the pages.
+	// nodeVariable is the environment variable that makes BenchmarkOpenPages act as the
+	// node process instead of as the clients.
 	nodeVariable = "TESTUDO_BENCH_NODE"
 )
 

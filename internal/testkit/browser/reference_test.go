@@ -6,7 +6,7 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// reference reads the API's reference at /ui, and uses its forms.
+// reference opens the API reference at /ui in the browser and submits its forms.
 func reference(b *tab) {
 	b.open("/ui")
 	b.sees("main", "/agents/{agent_id}/key")

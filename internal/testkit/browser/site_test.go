@@ -49,7 +49,8 @@ const rules = `<group name="shop,">
 </group>
 `
 
-// keyOf returns the key of an agent: web-01, db-01, and then desk-003 and so on.
+// keyOf returns the key of a test agent. Agent 1 is named web-01, agent 2 db-01, and the
+// others desk-003, desk-004 and so on.
 func keyOf(id agent.ID) agent.Key {
 	name, ok := map[agent.ID]string{1: "web-01", 2: "db-01"}[id]
 	if !ok {
@@ -146,8 +147,8 @@ func startSite(t *testing.T) *site {
 	return s
 }
 
-// waitForAlerts waits until a node has written that many alerts of the test's rules. It
-// reads the files of all days, because midnight may pass.
+// waitForAlerts waits until a node has written exactly want alerts for the test's rules. It
+// reads the files of all days, because the test may run past midnight.
 func (s *site) waitForAlerts(n *apitest.Node, want int) {
 	s.Wait(fmt.Sprintf("%s has %d alerts", n.Name, want), func() bool {
 		count := 0
@@ -160,7 +161,7 @@ func (s *site) waitForAlerts(n *apitest.Node, want int) {
 	})
 }
 
-// visitor uses the page without a browser.
+// visitor is an HTTP client that accesses the web page without a browser.
 type visitor struct {
 	t      testing.TB
 	url    string

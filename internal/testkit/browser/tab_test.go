@@ -49,8 +49,8 @@ func openTab(t *testing.T) *tab {
 		chromedp.ExecPath(chromium), chromedp.UserDataDir(filepath.Join(dir, "profile")), chromedp.Env("HOME="+dir, "TMPDIR="+dir),
 		chromedp.DisableGPU, chromedp.IgnoreCertErrors, chromedp.Flag("no-sandbox", os.Geteuid() == 0),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.Flag("no-proxy-server", true),
-		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,AutofillServerCommunication,"+ // these use the network
-			"BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI"), // fewer processes
+		chromedp.Flag("disable-features", "Translate,MediaRouter,OptimizationHints,AutofillServerCommunication,"+ // disabled because they use the network
+			"BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI"), // disabled so that Chrome starts fewer processes
 		// Keep the window tiny to save CPU time, because even headless Chromium paints it.
 		// The page's size is emulated separately.
 		chromedp.Flag("kiosk", true), chromedp.Flag("screen-info", "{200x200}"), chromedp.Flag("force-prefers-reduced-motion", true),
@@ -172,8 +172,8 @@ func (b *tab) evaluate(expression string) string {
 }
 
 // until waits until the page has loaded and a JavaScript expression is true. The page may
-// change meanwhile. If a node was too slow for the page, until loads the page again, unless
-// the test is watching its updates.
+// change meanwhile. If the page says that a node was too slow, the method reloads it,
+// unless the test is watching its updates.
 func (b *tab) until(expression string) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, patience)

@@ -28,8 +28,8 @@ func seedOf(t *testing.T) uint64 {
 	return seed
 }
 
-// write changes files in the background until ctx ends. The returned channel then
-// receives nil, or earlier the error that stopped it.
+// write changes files in the background until ctx ends or a change fails. The returned
+// channel then receives the error, or nil if ctx ended.
 func (w *writer) write(ctx context.Context) <-chan error {
 	ended := make(chan error, 1)
 	go func() {

@@ -8,7 +8,7 @@ import (
 
 // knownFailure describes expectation lines that are known to fail for one cause.
 type knownFailure struct {
-	lines   *regexp.Regexp // matches "ID METHOD PATH STATUS JSON" of all lines with the same cause
+	lines   *regexp.Regexp // selects the affected lines, matched as "ID METHOD PATH STATUS JSON"
 	symptom *regexp.Regexp // matches the expected error, so that any other failure is still reported
 	reason  string
 }

@@ -52,13 +52,13 @@ type verification struct {
 	Saves    bool
 }
 
-// test returns the part of the id that the lines of one test share.
+// test returns the name of the line's test, which is its id up to the first dot.
 func (l *line) test() string {
 	test, _, _ := strings.Cut(l.ID, ".")
 	return test
 }
 
-// accepts reports whether the line expects an HTTP status.
+// accepts reports whether status is one of the HTTP statuses that the line expects.
 func (l *line) accepts(status int) bool {
 	return slices.Contains(asList(l.Expect.Status), any(json.Number(strconv.Itoa(status))))
 }

@@ -35,7 +35,7 @@ type player struct {
 }
 
 func newPlayer(t *testing.T, o apitest.FixtureOptions) *player {
-	o.Prepare = func(n *apitest.Node) { n.Append(apitest.APISettings, "intervals:\n  request_timeout: 50\n") } // the machine may be busy
+	o.Prepare = func(n *apitest.Node) { n.Append(apitest.APISettings, "intervals:\n  request_timeout: 50\n") } // a long timeout, because the machine may be busy
 	o.FewRules = true
 	f := apitest.StartFixture(t, o)
 	return &player{t: t, fixture: f, client: f.Master().Client(), variables: newVariables(), revoked: true}
@@ -195,7 +195,8 @@ func (p *player) request(l *line, e *expander) (*http.Request, error) {
 	return r, errors.Join(err, e.err)
 }
 
-// compare checks an answer against a line, and saves the line's variables.
+// compare checks an answer against the expectations in l, and saves the variables that l
+// extracts from the body.
 func (p *player) compare(l *line, e *expander, a apitest.Answer, body any) error {
 	if !l.accepts(a.Status) {
 		return fmt.Errorf("want status %v", l.Expect.Status)

@@ -11,7 +11,8 @@ import (
 	"testudo/internal/testkit/apitest"
 )
 
-// variables holds the values that lines have saved.
+// variables maps variable names to their values, which are predefined or saved by earlier
+// lines of a test.
 type variables map[string]any
 
 // newVariables returns the predefined variables, which no line saves.
@@ -55,7 +56,7 @@ type expander struct {
 // reference matches "${NAME}", and the form "{NAME}" that some names with a dash use.
 var reference = regexp.MustCompile(`\$?\{([\w.\[\]-]+)\}`)
 
-// value returns a copy of v with everything replaced.
+// value returns a copy of v with all variable references expanded.
 func (e *expander) value(v any) any {
 	switch v := v.(type) {
 	case string:

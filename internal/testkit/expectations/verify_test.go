@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// check is one call of a named check on an answer.
+// check holds the arguments of a named check and the answer that it examines.
 type check struct {
 	*player
 	line *line
@@ -20,7 +20,7 @@ type check struct {
 	body any    // the decoded body; nil unless it is JSON
 }
 
-// checks are the functions that lines name in "verify".
+// checks maps the names that a line can use in "verify" to their functions.
 var checks = map[string]func(*check) error{
 	"sort_response":                 (*check).sorted,
 	"select_key_affected_items":     (*check).onlySelected,

@@ -81,8 +81,8 @@ func (s *sim) elect(n *node) *master {
 	return nil
 }
 
-// visit reads all keys at a master, and returns the content of its home. It returns nil if
-// the term ends meanwhile.
+// visit reads every key of the history from m, and returns the files, agents and users in
+// m's home. It returns nil if the term ends meanwhile.
 func (c *client) visit(m *master) (content map[string]string) {
 	for _, k := range c.sim.history.keys() {
 		if c.read(m, k) == unknown {

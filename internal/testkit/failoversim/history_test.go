@@ -20,7 +20,7 @@ type space struct {
 	initial string // the state of each key at the start
 	// apply returns the answer to an operation that isn't a read, and the key's next state.
 	apply func(state string, op operation) (answer, next string)
-	// read returns the state of a key at a master.
+	// read asks a master for the current state of a key.
 	read readFunc
 }
 
@@ -52,8 +52,8 @@ const (
 	// at any later time, or never.
 	unknown = "?"
 
-	// maxUnknown limits the unknown outcomes of one key, because each may double the
-	// checker's work. Clients then move on to another key.
+	// maxUnknown is the maximum number of requests with an unknown outcome per key, because
+	// each may double the checker's work. At the limit, clients move on to another key.
 	maxUnknown = 5
 )
 

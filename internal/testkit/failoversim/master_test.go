@@ -33,7 +33,8 @@ type local struct {
 	agents *agentdb.Store
 }
 
-// lockedTree lets a client change several files between two scans.
+// lockedTree is a Tree whose scans take a mutex. A client holds the mutex to change several
+// files without a scan in between.
 type lockedTree struct {
 	*filetree.Tree
 	sync.Mutex

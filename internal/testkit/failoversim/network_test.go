@@ -76,7 +76,7 @@ func (l *link) travel(ctx context.Context) {
 	l.cut.pass(ctx)
 }
 
-// network connects the nodes by a link for each direction.
+// network connects each pair of nodes with two links, one for each direction.
 type network struct {
 	hosts   *memnet.Network
 	links   map[[2]string]*link // by sender and receiver
@@ -110,7 +110,8 @@ func (n *network) reset() {
 	n.epoch, n.end = context.WithCancel(context.Background())
 }
 
-// join copies data between two connections over the links of their nodes.
+// join copies data in both directions between a and b, through the simulated links between
+// the nodes from and to.
 func (n *network) join(a, b net.Conn, from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -75,7 +75,8 @@ func (n *node) start() {
 	s.tasks.Go(func() { p.run(ctx) })
 }
 
-// run runs the replica, and the stores whenever it has the lease. The replica stops last.
+// run runs the replica. While the replica holds the lease, run also runs the stores. The
+// replica stops last.
 func (p *process) run(ctx context.Context) {
 	defer close(p.exited)
 	defer p.port.close()

@@ -57,7 +57,7 @@ type sim struct {
 	terms    terms
 	register register
 	faults   map[string]int // counts by kind
-	recovery time.Duration  // from the end of the faults until the cluster was complete
+	recovery time.Duration  // time that the cluster took to recover fully after the last fault
 
 	mu       sync.Mutex
 	problems []string
@@ -198,7 +198,7 @@ func (s *sim) leader() (newest *master) {
 	return newest
 }
 
-// patience is how long a cluster without faults may take to reach any state.
+// patience is the timeout for a fault-free cluster to reach an expected state.
 const patience = 2 * time.Minute
 
 // await waits until done returns true. It records a problem if that takes too long.

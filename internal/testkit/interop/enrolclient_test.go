@@ -268,7 +268,8 @@ func (s *enrolTest) checkRefusedLines(n *node) {
 	}
 }
 
-// refusal returns all that the node's enrolment port is expected to send for a refusal.
+// refusal returns the complete reply that the node's enrolment port is expected to send for
+// the refusal r.
 func (n *node) refusal(r *enrolment.Refusal) string {
 	return string(bytes.Join(r.Messages(n.release()), nil))
 }

@@ -135,7 +135,7 @@ func matchesAny(patterns []string, request string) bool {
 // otherBodies matches the requests for which Testudo and Wazuh return the same status and
 // error numbers, but different bodies.
 var otherBodies = []string{
-	`^GET /$`, // the licence and the time
+	`^GET /$`, // the licence and the time differ
 	`^GET /(manager|cluster/local)/|endpoint=nothing`, // the answer describes or names the node that was asked
 	`/daemons/stats|/logs|/info$|/healthcheck$`,       // times and counters change
 	`^GET /(rules|decoders)[a-z/]*\?limit`,            // each node has its own ruleset

@@ -144,8 +144,8 @@ func (n *node) isKnown(line string, known []explanation) bool {
 	})
 }
 
-// waitTimeout bounds every wait. Most take a second or two, but the machine may be
-// busy.
+// waitTimeout is the timeout of every wait. Most waits take a second or two, but a busy
+// machine needs longer.
 const waitTimeout = 2 * time.Minute
 
 func matches(pattern, text string) bool { return regexp.MustCompile(pattern).MatchString(text) }

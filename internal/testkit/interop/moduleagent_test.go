@@ -151,7 +151,7 @@ const (
 	policyScanned    = "Security Configuration Assessment scan finished"
 )
 
-// count returns how often the agent has logged a text.
+// count returns the number of times that text occurs in the agent's log.
 func (a *realAgent) count(text string) int { return strings.Count(a.read("logs/ossec.log"), text) }
 
 // waitFor waits until the agent has logged a text more than "before" times.

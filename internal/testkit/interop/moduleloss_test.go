@@ -14,7 +14,8 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-// slowSyncFiles is enough files for a first synchronisation of several seconds.
+// slowSyncFiles is the number of files that makes the first synchronisation take several
+// seconds.
 const slowSyncFiles = 600
 
 // lossTest is a Wazuh agent with all modules that reaches a Testudo master through a

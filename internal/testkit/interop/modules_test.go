@@ -103,8 +103,8 @@ type selection struct {
 	ignore string // space-separated columns with times, counters or random numbers
 }
 
-// stableRows selects rows of every table that the agent fills. Of the processes and ports
-// it selects the test's own, because the others come and go.
+// stableRows selects rows from every table that the agent fills. For processes and ports it
+// selects only the test's own, because the others come and go.
 func stableRows(pid, port int) []selection {
 	return []selection{
 		{"fim_entry", "date"},

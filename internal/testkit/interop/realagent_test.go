@@ -37,7 +37,8 @@ func (c *cluster) startAgent(name string, nodes ...*node) *realAgent {
 	return a
 }
 
-// newAgent creates the log file for an agent whose home will be the directory name.
+// newAgent returns an agent that isn't running yet, and creates its log file. name is the
+// agent's home directory within c.dir.
 func (c *cluster) newAgent(name string) *realAgent {
 	c.t.Helper()
 	a := &realAgent{c: c, home: filepath.Join(c.dir, name), log: filepath.Join(c.dir, name+".log")}
@@ -89,8 +90,8 @@ const (
 	agentReloaded = "Buffer agent.conf updated"
 )
 
-// settle waits until the agent has started the given number of times, has the files of
-// its group and is connected to the given node, and until the master knows that.
+// settle waits until the agent has started the given number of times, has its group's files
+// and is connected to the given node. The master's database must show that state too.
 func (a *realAgent) settle(starts int, group string, at *node) {
 	a.c.t.Helper()
 	check.Within(a.c.t, agentTimeout, func() string {

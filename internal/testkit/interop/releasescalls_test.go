@@ -51,7 +51,8 @@ func clusterOfReleases(t *testing.T, p plan) (c *cluster, k *agentSet, analysis 
 	return c, k, analysis
 }
 
-// waitForReload takes the next request to a node's analysis, which must be a reload.
+// waitForReload waits for the next request to a node's analysis engine, and checks that it
+// is a ruleset reload.
 func waitForReload(t *testing.T, analysis <-chan string) {
 	t.Helper()
 	select {
@@ -118,8 +119,8 @@ func (a httpAPI) checkSecrets(admin string, nodes ...*node) {
 	a.shows(reader, "GET /agents/uninstall", http.StatusForbidden)
 }
 
-// TestReleases_CallsAtOurMaster asks workers of several releases through the master's API, and
-// the master through the API of the newest worker.
+// TestReleases_CallsAtOurMaster sends requests through the master's API to workers of
+// several releases. It also sends requests through the newest worker's API to the master.
 func TestReleases_CallsAtOurMaster(t *testing.T) {
 	each(t, func(t *testing.T, p plan) {
 		c, k, analysis := clusterOfReleases(t, p)

@@ -25,12 +25,14 @@ import (
 
 const globalFile = "queue/db/global.db"
 
-// twoHomes returns the homes of a master and a worker with the given releases.
+// twoHomes returns a plan for one Wazuh master and one Wazuh worker with the given
+// releases.
 func twoHomes(releases ...string) plan {
 	return plan{master: theirs, workers: []impl{theirs}}.of(releases...)
 }
 
-// useDatabase stops the node's database, and starts that of the given implementation.
+// useDatabase stops the node's database server and starts the server of the given
+// implementation instead.
 func (n *node) useDatabase(m impl) {
 	t := n.cluster.t
 	t.Helper()
@@ -50,7 +52,8 @@ func (n *node) useDatabase(m impl) {
 
 var clockTime = regexp.MustCompile(`\b1[0-9]{9}\b`)
 
-// answer returns all messages of the database's reply, with the clock's times masked.
+// answer sends a request to the database and returns all messages of the reply, with Unix
+// timestamps masked.
 func (n *node) answer(request string) string {
 	t := n.cluster.t
 	t.Helper()
@@ -141,7 +144,7 @@ func releaseScript(marks bool) []string {
 	return append(script, agentData(1, "synced"), "global disconnect-agents 3 2000000000 syncreq_status", "global reset-agents-connection syncreq_status")
 }
 
-// counters returns the paths of all numbers in the database's statistics.
+// counters returns the JSON path of every number in the database's reply to "getstats".
 func (n *node) counters() (paths []string) {
 	var stats any
 	if err := json.Unmarshal([]byte(strings.ReplaceAll(n.answer(`{"command":"getstats"}`), "NOW", "0")), &stats); err != nil {

@@ -104,7 +104,7 @@ func (s *tableServer) give(id agent.ID, to *tableServer, newID agent.ID) {
 	}
 }
 
-// run returns each command with its reply.
+// run sends the commands and returns one text for each, holding the command and its reply.
 func (s *tableServer) run(id agent.ID, commands []string) []string {
 	replies := make([]string, len(commands))
 	for i, command := range commands {
@@ -122,7 +122,8 @@ func compareReplies(t *testing.T, what string, got, want []string) {
 	}
 }
 
-// tableShape lists the version, the components, and the columns of all tables in order.
+// tableShape holds the queries that describe an agent database's schema: its version, its
+// synchronised components, its triggers and the columns of all tables in order.
 var tableShape = []string{
 	"sql SELECT value FROM metadata WHERE key = 'db_version'",
 	"sql SELECT component FROM sync_info ORDER BY 1",
@@ -214,7 +215,7 @@ var oldAgentScript = []string{
 	"osinfo set 2|t|h|a|n|v|c|1|2|b|p|s|r|v|o|p|d", "osinfo get ",
 }
 
-// newestScript holds commands that only the wazuh-db of 4.14 takes.
+// newestScript holds commands that only the wazuh-db of 4.14 accepts.
 var newestScript = []string{
 	`fim_file save2 {"path":"/big","timestamp":1,"attributes":{"type":"file","inode":"9007199254740993","size":5000000000,"checksum":"c"}}`,
 	"sql SELECT inode || '', size FROM fim_entry WHERE file = '/big'",

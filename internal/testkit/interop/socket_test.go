@@ -40,7 +40,8 @@ func (c *dbConn) ask(request string) (word, payload string, err error) {
 	return c.receive()
 }
 
-// receive is like ask for the next message of an answer.
+// receive reads the next message of an answer, and splits it into its first word and the
+// payload.
 func (c *dbConn) receive() (word, payload string, err error) {
 	var size [4]byte
 	if _, err := io.ReadFull(c.conn, size[:]); err != nil {

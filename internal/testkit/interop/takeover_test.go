@@ -153,7 +153,7 @@ func (n *node) waitForRow(id int) {
 	})
 }
 
-// items returns the items of a list with sorted keys.
+// items requests a list and returns its items as JSON, with the keys of each object sorted.
 func (a httpAPI) items(token, target string) string {
 	a.cluster.t.Helper()
 	var list struct {

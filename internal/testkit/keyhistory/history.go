@@ -174,7 +174,8 @@ func (h *History) Disturb(node string) (over func()) {
 	}
 }
 
-// Counts holds the number of registrations by outcome, of removals and of disturbances.
+// Counts holds the number of registrations for each outcome, and the numbers of removals
+// and disturbances.
 type Counts struct{ Done, Refused, Unknown, Removals, Disturbances int }
 
 // Count returns the counts so far.

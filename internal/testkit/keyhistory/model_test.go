@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// model is a correct node that handles one request at a time.
+// model is a reference implementation of a node. It handles one request at a time.
 type model struct {
 	live, gone []Entry
 	last       int

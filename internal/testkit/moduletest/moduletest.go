@@ -15,7 +15,7 @@ import (
 	"testudo/internal/analysis/module"
 )
 
-// Unreachable is an answer that makes a request fail with an error.
+// Unreachable is a special value for Node.Answers: it makes the request fail with an error.
 const Unreachable = "the database is unreachable"
 
 // Node is a fake database and sender for a decoder. It records the decoder's calls.
@@ -68,14 +68,14 @@ type Case struct {
 	Text    string
 	Answers map[string]string // see Node
 
-	Traffic []string // see Node
+	Traffic []string // the expected calls; see Node.Traffic
 	Fields  []string // "NAME=VALUE" for each dynamic field that isn't empty; ignored if Ends is set
 	Ends    bool     // the decoder must end the analysis, so that no rule sees the event
 	Err     string   // a substring of the expected error; "" for no error
 }
 
-// Run checks each case with a new decoder. The header, "KIND:LOCATION:", precedes the
-// text of a case to form its message.
+// Run checks each case with a new decoder. Each message is header ("KIND:LOCATION:")
+// followed by the case's text.
 func Run(t *testing.T, header string, newDecoder func(module.Env) module.Decoder, cases []Case) {
 	t.Helper()
 	for _, c := range cases {

@@ -14,8 +14,8 @@ import (
 
 // A Need is something that some tests can't run without.
 type Need struct {
-	tests  string // the tests that need it
-	remedy string // how to get it
+	tests  string // describes the tests that have this need
+	remedy string // how to meet the need
 
 	// find returns the path of the program or directory, "" for other needs, or an error
 	// that says what is missing.
@@ -37,8 +37,9 @@ func row(n Need) *Need {
 	return &n
 }
 
-// Find returns the path of the program or directory, "" for other needs, or an error that
-// says what is missing. It examines the machine once in each process.
+// Find returns the path of the needed program or directory, or "" if the need is of another
+// kind. If the need isn't met, the error says what is missing. The result is cached for the
+// life of the process.
 func (n *Need) Find() (string, error) { return n.find() }
 
 // Require is like [Need.Find], but skips the test if the need isn't met.

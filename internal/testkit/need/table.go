@@ -23,14 +23,15 @@ var (
 		find:   variable("TESTUDO_REFERENCE_HOME"),
 		gaps:   holds("%s", "control", "ask", "call", "glue", "apid", "authd", "agent-auth", "listener", "remoted", "agent", "modules"),
 	})
-	// Releases is a directory with one such reference for each release, in VERSION/home.
+	// Releases is a directory with one reference installation of Wazuh for each release, in
+	// VERSION/home.
 	Releases = row(Need{
 		tests:  "interoperability with other releases",
 		remedy: "see docs/internals/interop.md",
 		find:   variable("TESTUDO_REFERENCE_RELEASES"),
 		gaps:   holds("%s.*/home", "4.4", "4.5", "4.6", "4.7", "4.8", "4.9", "4.10", "4.11", "4.12", "4.13", "4.14"),
 	})
-	// PreviousBinary is the program of an earlier Testudo.
+	// PreviousBinary is the executable of an earlier Testudo release.
 	PreviousBinary = row(Need{
 		tests:  "the rolling upgrade",
 		remedy: "it must name the binary of a release without the election",
@@ -67,7 +68,8 @@ var (
 	_ = row(Need{tests: "scripts of the command line", remedy: "install tar, flock and bash", find: programs("tar", "flock", "bash")})
 )
 
-// JournalWriter is the program of [Journal] that writes journal files.
+// JournalWriter is the path of the program that writes journal files. It is part of the
+// [Journal] need.
 const JournalWriter = "/lib/systemd/systemd-journal-remote"
 
 // Accounts and rights.

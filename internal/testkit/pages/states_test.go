@@ -38,7 +38,7 @@ func loseWorker(w *world) {
 	w.cluster.Nodes[2] = survey.Node{Name: "mgr-03", Address: "192.0.2.3", State: why.Gone, Since: hourAgo()}
 }
 
-// lagBehind makes mgr-03 lack all files since the given time.
+// lagBehind marks all of mgr-03's files as out of date since the given time.
 func lagBehind(w *world, since time.Time) {
 	n := &w.cluster.Nodes[2]
 	n.InStep, n.BehindSince, n.FilesBehind = false, since, len(w.files.List)

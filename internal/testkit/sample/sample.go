@@ -25,8 +25,8 @@ func (r Request) Target() string { return r.Path + "?" + r.Query.Encode() }
 // Line returns the method and the target, such as "GET /agents?limit=7".
 func (r Request) Line() string { return r.Method + " " + r.Target() }
 
-// Of returns a request with all parameters and members if full is true, and otherwise with
-// only the required ones. Paths of files lie below home.
+// Of returns a sample request for op. It has all parameters and members if full is true,
+// and otherwise only the required ones. File paths in it are under home.
 func Of(op *contract.Operation, home string, full bool) Request {
 	r := Request{Method: op.Method, Path: op.Path, Query: url.Values{}}
 	for i := range op.Params {

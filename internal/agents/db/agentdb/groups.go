@@ -24,7 +24,7 @@ var (
 // insertMissingGroup inserts a group unless it exists.
 const insertMissingGroup = "INSERT INTO `group` (name) SELECT ?1 WHERE NOT EXISTS (SELECT 1 FROM `group` WHERE name = ?1)"
 
-// Groups returns the page [{"name":…},…] of all groups in order of creation.
+// Groups returns a page with all groups in order of creation, in the form [{"name":…},…].
 func (s *Store) Groups(ctx context.Context) (Page, error) {
 	return s.rows(ctx, "SELECT name FROM `group` ORDER BY id")
 }
@@ -101,8 +101,8 @@ func findGroupID(c *sqlitedb.Conn, name string) (number int64, ok bool, err erro
 	return number, ok, err
 }
 
-// DistinctGroups returns the page [{"group":…,"group_hash":…},…] of the different group
-// lists that agents have. It is ordered by hash and starts after afterHash.
+// DistinctGroups returns a page of the distinct group lists that agents have, in the form
+// [{"group":…,"group_hash":…},…]. The page is ordered by hash and starts after afterHash.
 func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, error) {
 	type list struct{ text, hash string }
 	var lists []list

@@ -162,7 +162,7 @@ func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit
 type groupPage struct {
 	p      *pager
 	names  map[int64][]byte // group names as JSON strings, by id
-	agents *roster          // the source of agents' names; nil to leave them out
+	agents *roster          // where agents' names are looked up; nil to omit the names
 }
 
 func newGroupPage(c *sqlitedb.Conn) (*groupPage, error) {

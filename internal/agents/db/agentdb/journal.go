@@ -68,7 +68,7 @@ type journal struct {
 // journalState describes an agent that has entries in the journal.
 type journalState struct {
 	last   int64 // sequence number of the agent's newest journal entry
-	behind bool  // that entry hasn't been copied to the agent's row yet
+	behind bool  // the newest entry hasn't been copied to the agent's row yet
 }
 
 // journalChanges collects a transaction's changes to the journal until the commit.

@@ -14,7 +14,7 @@ type Filter struct {
 	Status  agent.Status
 	Node    string
 	Version string
-	Group   string // one of the agent's groups
+	Group   string // only agents in this group
 	Name    string // a substring of the agent's name, case-sensitive
 
 	After agent.ID // only ids above this one; 0 excludes the manager, -1 includes it

@@ -145,9 +145,9 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 	return p.page(), err
 }
 
-// endsTransaction reports whether a statement begins or ends a transaction. Clients
-// send these around other statements; SQL ignores them, since it commits each statement
-// itself.
+// endsTransaction reports whether a statement begins or ends a transaction. Clients send
+// such statements around their own. Store.SQL ignores them, because it commits each
+// statement itself.
 func endsTransaction(statement string) bool {
 	word, _, _ := strings.Cut(strings.TrimSpace(statement), " ")
 	switch strings.ToLower(strings.TrimRight(word, ";")) {
@@ -212,11 +212,11 @@ func runStatement(c *sqlitedb.Conn, statement string, p *pager) error {
 	return ignoreStop(err)
 }
 
-// Query runs a read-only statement with the given parameters and calls the function
-// each for every row. It sees one consistent snapshot and times out after
-// Options.QueryTime. The column sync_status may be out of date; last_keepalive is
-// current if the statement mentions it by name. Recently used statements are cached.
-// SQLite's errors are returned as a QueryError.
+// Query runs a read-only statement with the given parameters and calls the callback once
+// for every row. It sees one consistent snapshot and times out after Options.QueryTime. The
+// column sync_status may be out of date; last_keepalive is current if the statement
+// mentions it by name. Recently used statements are cached. SQLite's errors are returned as
+// a QueryError.
 func (s *Store) Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.QueryTime)
 	defer cancel()

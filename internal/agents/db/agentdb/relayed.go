@@ -71,10 +71,9 @@ func (c *nodeClocks) lead(node string) (seconds int64, known bool) {
 	return 0, false
 }
 
-// skew returns how many seconds the clock of one node (reporting) is ahead of another's
-// (stored). Subtracting it from a time sent by the first node makes that time
-// comparable with a time in the database that came from the second. It returns 0 if the
-// difference is small or unknown.
+// skew returns how many seconds the clock of the node named reporting is ahead of the clock
+// of the node named stored. Subtract it from a reported time before comparing that with a
+// stored time. It returns 0 if the difference is small or unknown.
 func (c *nodeClocks) skew(reporting, stored string) int64 {
 	theirs, known := c.lead(reporting)
 	ours, _ := c.lead(stored)

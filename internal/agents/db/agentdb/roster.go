@@ -81,9 +81,9 @@ type roster struct {
 
 	dirtyCount atomic.Int64 // number of records with syncDirty set
 
-	// counts holds the number of agents for each node and status, not counting the
-	// manager. Entries that reach 0 are deleted. Without it, the cluster's get_health
-	// request would scan all records once per node (BenchmarkLists/health).
+	// counts holds the number of agents for each node and status, excluding the manager.
+	// Entries that reach 0 are deleted. The map saves the cluster's get_health request from
+	// scanning all records once per node (BenchmarkLists/health).
 	counts map[nodeStatus]int
 }
 

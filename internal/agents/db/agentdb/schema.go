@@ -8,8 +8,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// The values of db_version in the "metadata" table that a Store works with
-// (docs/internals/agentdb-schema.md#globaldb).
+// The schema versions that a Store supports, as stored under db_version in the "metadata"
+// table (docs/internals/agentdb-schema.md#globaldb).
 const (
 	BaseSchema   = 6 // Wazuh 4.7.4 to 4.12; Open always upgrades an older file
 	NewestSchema = 7 // since Wazuh 4.13

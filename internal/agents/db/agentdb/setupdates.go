@@ -12,8 +12,8 @@ import (
 // SetUpdates applies keep-alives and status changes that a worker of Wazuh 4.13 or later
 // has reported. It skips unknown agents.
 //
-// An update from another node than the agent's current one may be late. It applies only
-// if the agent was seen there after its stored keep-alive, and then moves the agent to
+// An update from a node other than the agent's current one may be stale. It is applied only
+// if that node saw the agent later than the stored keep-alive. The agent is then moved to
 // that node (docs/internals/agent-sync.md#stale-reports).
 func (s *Store) SetUpdates(ctx context.Context, updates []agentreport.Update) error {
 	for batch := range slices.Chunk(updates, batchSize) {

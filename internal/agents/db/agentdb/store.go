@@ -85,7 +85,7 @@ type Store struct {
 	schema         atomic.Int32 // the version of the open file
 	upgradeFailing logging.Recurring
 
-	master atomic.Bool          // the current role; see Options.Master
+	master atomic.Bool          // whether the node is currently a master; see Options.Master
 	term   atomic.Pointer[term] // nil unless the store has been an elected master
 
 	ops     *commit.Queue[*op]

@@ -304,8 +304,9 @@ func (r *reportWriter) lookUp(pending []pendingAgent, k *chunker) error {
 	return nil
 }
 
-// scan adds the JSON of the listed agents to k. It reads them in one pass over the
-// agent table, and steps through a second query alongside to get their labels.
+// scan adds the JSON of the listed agents to k. It reads the agents in one pass over the
+// agent table, and their labels from a second query that it advances in step with the
+// first.
 func (r *reportWriter) scan(pending []pendingAgent, k *chunker) (err error) {
 	labels, err := r.c.Prepare(scanLabels)
 	if err != nil {

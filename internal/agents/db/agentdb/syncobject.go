@@ -62,7 +62,8 @@ func appendTextMember(dst []byte, name, text string) []byte {
 	return appendText(appendMember(dst, name), text)
 }
 
-// appendNumberMember appends a member, with 0 for nullTime and nullCode.
+// appendNumberMember appends a JSON member with a numeric value. It writes nullTime and
+// nullCode as 0.
 func appendNumberMember(dst []byte, name string, n int64) []byte {
 	if n == nullTime || n == nullCode {
 		n = 0

@@ -22,13 +22,13 @@ type tx struct {
 	records        []record
 	fullRowQueries [8]string // cached results of fullRowQuery
 	journal        journalChanges
-	provisional    map[agent.ID]bool // "provisional" marks set (true) or removed; see provisionalAgents
+	provisional    map[agent.ID]bool // changes to the "provisional" marks: true if set, false if removed; see provisionalAgents
 	groupsChanged  bool              // the global group hash may have changed
 	reload         bool              // reload all in-memory records after the commit
 
 	lease     ledger.Lease    // nil unless this is an elected master
 	termOver  bool            // this node's term as elected master has ended; see Store.Follow
-	groupRows []ledger.Change // the groups that were inserted or deleted; only with a lease
+	groupRows []ledger.Change // the groups inserted or deleted; recorded only if lease is set
 }
 
 func newTx(s *Store) *tx {

@@ -26,9 +26,9 @@ func (s *Store) Schema() int { return int(s.schema.Load()) }
 // wantedSchema returns the schema version that Options.Release asks for.
 func (s *Store) wantedSchema() int { return s.o.Release.Get().GlobalSchema() }
 
-// RunUpgrades backs up and upgrades the open file whenever Options.Release asks for a
-// later schema than it has, until ctx is done. It logs failures and retries; the store
-// works with the old schema meanwhile. Run must be running.
+// RunUpgrades backs up and upgrades the open database whenever Options.Release requires a
+// newer schema, until ctx is done. It logs failures and retries; the store works with the
+// old schema meanwhile. Run must be running.
 func (s *Store) RunUpgrades(ctx context.Context) error {
 	retry := time.NewTicker(upgradeRetry)
 	defer retry.Stop()

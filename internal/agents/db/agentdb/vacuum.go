@@ -6,8 +6,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Fragmentation returns the two percentages of [sqlitedb.Fragmentation]. It reads the
-// whole file.
+// Fragmentation returns the percentages of fragmented and of unused pages; see
+// [sqlitedb.Fragmentation]. It reads the whole file.
 func (s *Store) Fragmentation(ctx context.Context) (fragmentation, free int, err error) {
 	err = s.read(ctx, func(c *sqlitedb.Conn) error {
 		fragmentation, free, err = sqlitedb.Fragmentation(c)

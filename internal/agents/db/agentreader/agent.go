@@ -17,7 +17,7 @@ type Filter struct {
 	Status  string // exact status, or a comma-separated list
 	Node    string // exact node name, or a comma-separated list
 	Version string // exact version, such as "Wazuh v4.7.5"
-	Group   string // one of the agent's groups
+	Group   string // a group that the agent must belong to
 	Name    string // case-sensitive substring of the name
 	After   int64  // skip ids up to and including this one
 	Limit   int    // maximum number of agents; 0 for no limit

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// The inventory tables of the version withAccounts. Their columns must keep this order,
-// because Wazuh inserts rows without naming the columns.
+// The inventory tables that schema version withAccounts adds. Their columns must keep this
+// order, because Wazuh inserts rows without naming the columns.
 var (
 	users = newTable(withAccounts, "sys_users", "users", "user_name",
 		columns(plainText, "scan_time user_name* user_full_name user_home"),

@@ -61,8 +61,8 @@ func (t *table) applyChange(s *session, operation, record string) bool {
 	return s.exec(t.upsert, row...)
 }
 
-// changeValue converts a member of a change for a column. It returns false if the
-// member has the wrong type.
+// changeValue converts a JSON member of a change to a value for the given kind of column.
+// It returns false if the member has the wrong type.
 func changeValue(kind columnKind, m member) (v value, ok bool) {
 	switch {
 	case m.kind == absent || m.kind == jsonNull:

@@ -45,7 +45,8 @@ func (c *component) runFIM(s *session, command string) string {
 // scanTime holds the statements for one column of the table scan_info.
 type scanTime struct{ get, set string }
 
-// newScanTime returns the statements that read the first column and write all columns.
+// newScanTime returns two statements: one reads the first of the given columns, and the
+// other sets all of them to the same value.
 func newScanTime(columns ...string) scanTime {
 	return scanTime{
 		get: "SELECT " + columns[0] + " FROM scan_info WHERE module = 'fim'",

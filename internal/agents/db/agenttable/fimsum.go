@@ -32,8 +32,8 @@ func loadSum(s *session, path string) string {
 	return reply
 }
 
-// permInSum converts stored permissions, which are an octal mode or Windows rights, to
-// their form in a sum.
+// permInSum converts stored permissions to the form used in a checksum string. An octal
+// mode becomes decimal, and Windows rights get their colons escaped.
 func permInSum(stored string) string {
 	if !startsWithDigit(stored) {
 		return strings.ReplaceAll(stored, ":", `\:`)

@@ -14,7 +14,7 @@ func syntaxError(subject, invalid string) string {
 	return near("Invalid "+subject+" query syntax", invalid)
 }
 
-// okOr returns "ok" if done is true, and otherwise the reply refusal.
+// okOr returns the reply "ok" if done is true. Otherwise it returns the given refusal.
 func okOr(done bool, refusal string) string {
 	if done {
 		return "ok"
@@ -80,10 +80,11 @@ func leadingIntInBase(s string, base byte) int64 {
 
 func startsWithDigit(s string) bool { return s != "" && '0' <= s[0] && s[0] <= '9' }
 
-// missing is the word for an absent value in commands that separate values by bars.
+// missing is the placeholder for an absent value in commands whose values are separated by
+// "|".
 const missing = "NULL"
 
-// optionalText returns part as text, or NULL if it is the word for a missing value.
+// optionalText returns part as text, or NULL if part is the placeholder "NULL".
 func optionalText(part string) value {
 	if part == missing {
 		return value{}
@@ -91,7 +92,8 @@ func optionalText(part string) value {
 	return text(part)
 }
 
-// optionalInt returns the number in part, or -1 if part is the word for a missing value.
+// optionalInt returns the number in part, or -1 if part starts with the placeholder for a
+// missing value.
 func optionalInt(part string) int64 {
 	if strings.HasPrefix(part, missing) {
 		return -1

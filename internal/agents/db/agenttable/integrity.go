@@ -15,7 +15,7 @@ type component struct {
 	name string // the component's name in the table sync_info
 
 	// Statements. ?1 and ?2 are the first and the last key of a range.
-	selectRange   string // the checksums in the range, in the order of their keys
+	selectRange   string // selects the checksums in the range, ordered by key
 	deleteRange   string
 	deleteBetween string // like deleteRange, but keeps ?1 and ?2 themselves
 	deleteUnknown string // the rows in the range that have no checksum
@@ -67,8 +67,8 @@ func newComponent(name, table, filter, key string) *component {
 
 const checkRefused = "err Cannot perform range checksum"
 
-// synchronise executes the commands integrity_check_* and integrity_clear. subject
-// names the component in the reply to any other action.
+// synchronise executes the commands integrity_check_* and integrity_clear. Any other action
+// gets a syntax error, in which subject is used as the component's name.
 func (c *component) synchronise(s *session, subject, action, args string) string {
 	side, isCheck := strings.CutPrefix(action, "integrity_check_")
 	if !isCheck && action != "integrity_clear" {
@@ -105,9 +105,9 @@ func (c *component) synchronise(s *session, subject, action, args string) string
 	return reply
 }
 
-// compare returns the reply to a check of the range from begin to end. It always reads
-// the rows. Wazuh skips that if the agent's checksum matched last time, and so never
-// notices rows that were lost since.
+// compare checks the agent's checksum of the key range from begin to end, and returns the
+// reply. It always reads the rows. Wazuh skips reading them if the agent's checksum matched
+// last time, and so never notices rows that have been lost since.
 func (c *component) compare(s *session, begin, end, agentSum string) string {
 	sum, rows, unknown := c.checksum(s, text(begin), text(end))
 	switch {
@@ -146,8 +146,8 @@ func (c *component) checksum(s *session, begin, end value) (sum string, rows, un
 	return hex.EncodeToString(hash.Sum(nil)), rows, unknown
 }
 
-// recordCompletion notes that the component matched the agent's checksum sum at the
-// Unix time when.
+// recordCompletion records a completed synchronisation of the component. when is its Unix
+// time, and sum is the checksum on which agent and manager agree.
 func (c *component) recordCompletion(s *session, when int64, sum string) {
 	s.exec(`UPDATE sync_info SET last_attempt = ?2, last_completion = ?2, n_attempts = n_attempts + 1,
 		n_completions = n_completions + 1, last_agent_checksum = ?3, last_manager_checksum = ?3

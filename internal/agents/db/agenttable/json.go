@@ -64,7 +64,7 @@ func indexOf(names []string, name string) int {
 func readMember(s *jsontext.Scanner[string]) member {
 	switch s.Peek() {
 	case '"':
-		decoded, _, _ := strings.Cut(s.String(), "\x00") // a C string ends there
+		decoded, _, _ := strings.Cut(s.String(), "\x00") // cut at the first NUL, like a C string
 		return member{jsonString, decoded}
 	case '{':
 		return member{jsonObject, s.Value(maxDepth)}
@@ -78,7 +78,7 @@ func readMember(s *jsontext.Scanner[string]) member {
 	return member{jsonNumber, s.Number()}
 }
 
-// read is readMembers for the members of m, which is known to be valid.
+// read calls readMembers on m if m is an object. m must be valid JSON.
 func (m member) read(names []string, members []member) {
 	if m.kind == jsonObject {
 		readMembers(m.text, names, members)
@@ -89,7 +89,7 @@ func (m member) isString() bool { return m.kind == jsonString }
 
 func (m member) isNumber() bool { return m.kind == jsonNumber }
 
-// textOrNull returns a string as text, and NULL for any other value.
+// textOrNull converts a JSON string to an SQL text value, and any other JSON value to NULL.
 func (m member) textOrNull() value {
 	if m.isString() {
 		return text(m.text)

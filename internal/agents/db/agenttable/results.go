@@ -8,7 +8,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// MaxResults is the number of checks that one [Results] holds.
+// MaxResults is the maximum number of checks in one [Results].
 const MaxResults = 8192
 
 // resultNames lists the results that agents send. Results stores an index into it, or
@@ -52,7 +52,8 @@ func checkKey(id int64) (key int32, ok bool) {
 // Len returns the number of checks in the copy.
 func (r *Results) Len() int { return len(r.checks) }
 
-// Answer returns the reply to a command, or false if only the database knows it.
+// Answer answers a command from the cached results. It returns false if the command has to
+// go to the database.
 func (r *Results) Answer(c CheckCommand) (reply string, ok bool) {
 	key, fits := checkKey(c.id)
 	if c.action != checkQuery || !fits {
@@ -99,8 +100,8 @@ const (
 	checkDelete
 )
 
-// ParseCheckCommand reads any command for [Run]. It returns the zero value for an insert
-// or update that Run refuses.
+// ParseCheckCommand parses a command for [Run]. It returns the zero value for a command
+// other than "sca", and for an insert or update that Run would refuse.
 func ParseCheckCommand(command string) CheckCommand {
 	command, isSCA := strings.CutPrefix(command, "sca ")
 	if !isSCA {

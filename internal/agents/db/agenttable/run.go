@@ -7,11 +7,11 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// Run executes one command, a request without its prefix "agent NNN ", inside the
-// caller's open transaction and returns the complete reply. version is that of the
-// database, and must be writable. A refused command changes nothing and returns an
-// "err ..." reply with a nil error. An error is a failure of the database itself, after
-// which the caller must roll back.
+// Run executes one command inside the caller's open transaction and returns the complete
+// reply. A command is a request without its prefix "agent NNN ". The argument version is
+// the database's schema version, which must be a writable version. A refused command
+// changes nothing and returns an "err ..." reply with a nil error. A non-nil error means
+// that the database itself failed, and the caller must roll back.
 //
 // The replies to "package get" and "hotfix get" consist of several messages; see
 // [CutMessage].
@@ -37,7 +37,7 @@ func HasVerb(verb string) bool { return lookup(verb) != nil }
 
 // verb is the first word of a command.
 type verb struct {
-	subject string // names the verb in the reply to a command without arguments
+	subject string // the verb's name in syntax error replies
 	run     func(s *session, args string) (reply string)
 }
 

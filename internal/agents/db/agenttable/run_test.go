@@ -65,7 +65,7 @@ func TestRun_PackageListIsBounded(t *testing.T) {
 		for _, size := range []struct{ rows, bytes int }{{1, maxPage}, {maxList/60000 + 1, 60000}} {
 			db.rows(fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
 				INSERT INTO sys_programs (name, vendor, checksum) SELECT i, replace(hex(zeroblob(%d / 12 + 1)), '0', char(1)), 'c' FROM n`,
-				size.rows, size.bytes)) // JSON needs six bytes for each character of the vendor
+				size.rows, size.bytes)) // each character of vendor takes six bytes once it is escaped as JSON
 			if got := db.run("package get"); got != `err {"status":"ERROR"}` || len(db.rows("SELECT 1 FROM sys_programs WHERE triaged")) > 0 {
 				t.Errorf("%v: got %.50s", size, got)
 			}

@@ -79,7 +79,7 @@ func deleteOrphans(s *session) {
 	s.exec(`DELETE FROM sca_check_rules WHERE id_check NOT IN (SELECT id FROM sca_check)`)
 }
 
-// notApplicable is the result of a check whose message has none.
+// notApplicable is the result stored for a check whose message doesn't include a result.
 const notApplicable = "not applicable"
 
 // checkMembers lists the members of a check in the order of insertCheck's parameters.

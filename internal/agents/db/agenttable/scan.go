@@ -11,7 +11,7 @@ import (
 // row, given as the scan id and the values separated by bars. "del ID" ends the scan by
 // deleting the rows of all other scans.
 
-// scanChecksum is the checksum of the rows of such scans.
+// scanChecksum is the placeholder checksum stored with the rows of these legacy scans.
 const scanChecksum = "legacy"
 
 // scanVerb describes the commands for one table's scans.
@@ -19,7 +19,7 @@ type scanVerb struct {
 	table   *table
 	parts   int      // number of values, including the scan id
 	insert  string   // statement for "save"
-	subject string   // names the verb in syntax errors
+	subject string   // the verb's name in syntax error messages
 	noun    string   // names the row in "Cannot save NOUN information."
 	ends    []*table // the tables that "del" deletes from; nil if the verb has no "del"
 }

@@ -21,7 +21,8 @@ func (db testDB) plan(statement string) string {
 	return strings.Join(steps, "; ")
 }
 
-// A synchronisation checks many small ranges, so none may read or sort a whole table.
+// A synchronisation checks many small ranges, so no range query may scan or sort a whole
+// table.
 func TestSchema_RangesAndKeysUseIndexes(t *testing.T) {
 	inTransaction(t, newFileOf(t, Newest), func(db testDB) {
 		want := func(statement, constraint string) {

@@ -48,8 +48,9 @@ type index struct {
 	name, definition string
 }
 
-// syncIndexes lists the indexes for the synchronisation's ranges of keys. Those on
-// fim_entry include the checksum, so that a check needn't read the table.
+// syncIndexes lists the indexes that the synchronisation uses to query key ranges. The
+// indexes on fim_entry include the checksum, so that a check doesn't have to read the
+// table.
 var syncIndexes = []index{
 	{Oldest, "fim_file_sync", "fim_entry (file, type, checksum)"},
 	{Oldest, "fim_registry_sync", "fim_entry (type, full_path, checksum) WHERE type <> 'file'"},

@@ -10,7 +10,8 @@ func eventTables() []string {
 	return []string{
 		`CREATE TABLE metadata (key TEXT PRIMARY KEY, value TEXT)`,
 
-		// The check avoids IN, for which SQLite builds a temporary table on every write.
+		// The CHECK constraint uses OR instead of IN, because for IN SQLite builds a
+		// temporary table on every write.
 		`CREATE TABLE fim_entry (
   full_path TEXT NOT NULL PRIMARY KEY, file TEXT,
   type TEXT NOT NULL CHECK (type = 'file' OR type = 'registry_key' OR type = 'registry_value'),

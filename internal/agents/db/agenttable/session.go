@@ -2,13 +2,13 @@ package agenttable
 
 import "testudo/internal/platform/sqlitedb"
 
-// session executes the statements of one command. It keeps the first failure of the
-// database and skips all later statements, so a command needs to handle only refusals.
+// session executes the statements of one command. It keeps the first database error and
+// skips all later statements, so a command needs to handle only constraint violations.
 type session struct {
 	conn    *sqlitedb.Conn
 	version Version
 	now     int64 // Unix time
-	err     error // failure of the database
+	err     error // the first database error
 	refusal error // the last constraint violation
 }
 

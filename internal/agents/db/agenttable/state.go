@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// runSync executes a command of the component syscollector_*: a check, or save2, with
-// which the agent sends the state of a row that differed.
+// runSync executes a command of a syscollector_* component. The command is either an
+// integrity check or save2. The agent uses save2 to send a row that a check found to
+// differ.
 func (t *table) runSync(s *session, command string) string {
 	action, args, found := cutEscaped(command, ' ')
 	switch {
@@ -79,7 +80,7 @@ func addressFamily(isIPv6 bool) value {
 }
 
 // store runs a statement that inserts a complete row, and reports whether the row was
-// accepted. The operating system and the hardware keep only the new row.
+// accepted. In sys_osinfo and sys_hwinfo, the new row replaces all others.
 func (t *table) store(s *session, statement string, row []value) bool {
 	switch t.name {
 	case "sys_hotfixes", "sys_processes", "sys_users", "sys_groups":

@@ -31,7 +31,7 @@ const (
 	nonZero  // an integer above 0; required in a dbsync command
 	positive // an integer; NULL unless above 0
 	percent  // like positive, but NULL above 100
-	fraction // like positive, but keeps the fraction
+	fraction // like positive, but not rounded to an integer
 )
 
 func (k columnKind) isText() bool { return k < count }
@@ -44,13 +44,13 @@ const maxColumns = 36
 type table struct {
 	name    string
 	since   Version  // the first version that has the table
-	columns []column // in the order of an old agent's scan; the last is the checksum
-	members []string // the member names of columns
+	columns []column // in the order in which old agents send them in a scan; the last is the checksum
+	members []string // the JSON member name of each column
 	sync    *component
 
-	upsert, update, remove string // for changes; see runDBSync
+	upsert, update, remove string // statements that apply an agent's row changes; see runDBSync
 	removeOlder            string // deletes the rows with this sync key, except the one inserted last
-	insert, replace        string // take the scan id as an additional parameter
+	insert, replace        string // statements whose extra parameter is the scan id
 	removeOtherScans       string // takes only the scan id
 }
 
@@ -100,8 +100,8 @@ var (
 	triagedPackages = packages.withInserts(", triaged", ", 0")
 )
 
-// tableFor returns the form of t for the session's database, or nil if the database lacks
-// the table.
+// tableFor returns the variant of t that matches the schema version of the session's
+// database, or nil if that version lacks the table.
 func (s *session) tableFor(t *table) *table {
 	switch {
 	case t == nil || t.since > s.version:
@@ -189,8 +189,8 @@ func (t *table) withInserts(extraNames, extraValues string) *table {
 	return &clone
 }
 
-// withDefault returns the SQL expression for a parameter in a new row, where a missing
-// value is empty or 0 in some kinds of columns.
+// withDefault returns the SQL expression for a parameter in a new row. Depending on the
+// kind of column, the expression replaces NULL with an empty string or 0.
 func (k columnKind) withDefault(param string) string {
 	switch k {
 	case requiredText:

@@ -32,8 +32,8 @@ func (v Version) hasFindings() bool { return v < withoutFindings }
 // IsWritable reports whether [Run] works on a database of this version.
 func (v Version) IsWritable() bool { return Oldest <= v && v <= Newest }
 
-// Create fills an empty database with the tables and first rows of a writable version.
-// Call it in a transaction.
+// Create sets up the tables and initial rows of schema version v in an empty database. v
+// must be a writable version. Call Create in a transaction.
 func Create(c *sqlitedb.Conn, v Version) error {
 	if err := sqlitedb.ExecAll(c, append(OldestSchema(), FirstRows()...)...); err != nil {
 		return err
@@ -69,9 +69,10 @@ func setVersion(v Version) string {
 	return `REPLACE INTO metadata (key, value) VALUES ('db_version', '` + strconv.Itoa(int(v)) + `')`
 }
 
-// dropFindings removes what the vulnerability detector before Wazuh 4.8 has stored. It
-// rebuilds sys_osinfo: Wazuh inserts rows without naming the columns, and a file from
-// before Wazuh 4.1 has them in another order.
+// dropFindings returns the statements that delete the data stored by the vulnerability
+// detector of Wazuh before 4.8. They also rebuild sys_osinfo, because Wazuh inserts rows
+// without naming the columns, and files from before Wazuh 4.1 have a different column
+// order.
 func dropFindings() []string {
 	names := "scan_id, reference, " + strings.Join(systems.members, ", ")
 	return append(dropTriggers(),
@@ -119,8 +120,8 @@ func tablesSince(v Version) (list []*table) {
 	return list
 }
 
-// LacksTable reports whether a command for [Run] is about an inventory table that only
-// later versions have.
+// LacksTable reports whether a command for [Run] refers to an inventory table that was
+// added after version v.
 func (v Version) LacksTable(command string) bool {
 	name, args, _ := strings.Cut(command, " ")
 	if name == "dbsync" {

@@ -18,7 +18,8 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// postHotfixes posts the hotfixes named from to to-1.
+// postHotfixes posts one hotfix for each number in the range [from, to), with the number as
+// its name.
 func postHotfixes(t *testing.T, s *Store, id agent.ID, from, to int) {
 	t.Helper()
 	for n := from; n < to; n++ {
@@ -106,7 +107,7 @@ func TestPost_FloodKeepsOrderAndBounds(t *testing.T) {
 		})
 	}
 	all.Wait()
-	check.Must(t, s.Close()) // writes the rest
+	check.Must(t, s.Close()) // flushes the queued commands
 	s = openStore(t, s.o)
 	for id := range agent.ID(agents) {
 		if got := query(t, s, id, inOrder); got != `[{"ordered":150,"other":0}]` {
@@ -173,7 +174,7 @@ func TestPost_RefusalsDontBlockTheQueue(t *testing.T) {
 }
 
 func TestSQL_YieldsToEvents(t *testing.T) {
-	const rows = 200 // more than one agent may queue
+	const rows = 200 // exceeds the queue limit of a single agent
 	for name, event := range map[string]func(*testing.T, *Store){
 		"query": func(t *testing.T, s *Store) {
 			_, err := s.Query(t.Context(), 1, "sca query 1")

@@ -71,7 +71,7 @@ func TestPost_DiscardsForAnUnwritableFileWhenMemoryIsShort(t *testing.T) {
 // has already failed long ago.
 func TestPost_KeepsCommandsAfterAnOldFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const rows = 100 // enough to be written without delay
+		const rows = 100 // enough rows to trigger an immediate write
 		s := openStore(t, Options{QueueBytes: 256 << 10})
 		breakFile(t, s)
 		if err := s.Commit(t.Context(), 1); !errors.Is(err, ErrOpen) {

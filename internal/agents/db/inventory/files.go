@@ -30,8 +30,8 @@ const busyTimeout = time.Second
 
 func fileName(id agent.ID) string { return id.String() + ".db" }
 
-// Exists reports whether the agent has a database, or queued commands that will create
-// one. An open database exists even without its file, which will be rebuilt.
+// Exists reports whether the agent has a database, or queued commands that will create one.
+// An open database counts even if its file was deleted, because the file will be rebuilt.
 func (s *Store) Exists(id agent.ID) bool {
 	s.mu.Lock()
 	f := s.files[id]
@@ -52,7 +52,8 @@ func (s *Store) path(id agent.ID) string { return filepath.Join(s.o.Dir, fileNam
 func (s *Store) openFile(ctx context.Context, f *file) (err error) {
 	path := s.path(f.id)
 	if _, err = os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		// SQLite would apply the journal of a deleted database to the new one.
+		// Remove any journal left by a deleted database first, because SQLite would apply
+		// it to the new one.
 		if err = removeSidecars(path); err == nil {
 			err = s.create(path)
 		}
@@ -96,7 +97,7 @@ func (s *Store) openExisting(ctx context.Context, f *file) (db *sqlitedb.DB, err
 		return sqlitedb.Open(ctx, o)
 	}
 	if err == nil {
-		if needsReindex && f.version == found { // an upgrade has replaced the indexes
+		if needsReindex && f.version == found { // skip this after an upgrade, which has already replaced the indexes
 			s.reindex(ctx, db, found)
 		}
 		err = db.Protect(ctx, sqlitedb.Protection{Log: s.o.Log, Health: s.o.Health, Refill: s.refill})

@@ -64,8 +64,8 @@ func (s *Store) Vacuum(ctx context.Context, id agent.ID) (fragmentation int, err
 	return fragmentation, err
 }
 
-// Fragmentation returns the two percentages of [sqlitedb.Fragmentation] for the agent's
-// database.
+// Fragmentation returns the percentages of fragmented and of unused pages in the agent's
+// database; see [sqlitedb.Fragmentation].
 func (s *Store) Fragmentation(ctx context.Context, id agent.ID) (fragmentation, free int, err error) {
 	err = s.withDB(ctx, id, func(ctx context.Context, f *file) error {
 		return f.db.Read(ctx, func(c *sqlitedb.Conn) (err error) {
@@ -93,8 +93,8 @@ func (s *Store) withDB(ctx context.Context, id agent.ID, fn func(context.Context
 	})
 }
 
-// waitForInterruption returns the reason to interrupt the holder of f's lock, or nil
-// when ctx ends.
+// waitForInterruption blocks until the holder of f's lock should be interrupted, and
+// returns the reason. It returns nil if ctx ends first.
 func (s *Store) waitForInterruption(ctx context.Context, f *file) error {
 	timer := time.NewTimer(s.o.SlowTime)
 	defer timer.Stop()

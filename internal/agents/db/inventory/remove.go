@@ -63,7 +63,7 @@ func (s *Store) Orphans() []agent.ID {
 	return ids
 }
 
-// remove deletes a locked file.
+// remove deletes an agent's database file. The caller must hold the file's lock.
 func (s *Store) remove(f *file) Removal {
 	queued := s.drop(f)
 	s.closeFile(f)

@@ -9,12 +9,14 @@ import (
 )
 
 // The analysis asks for the previous result of each policy check before it posts the new
-// one. If more agents take turns than files may be open, each such query would open a
-// file and commit another. So the first query caches all results of its agent. Post
-// keeps the cache up to date, and every other change of the table discards it.
+// one. If more agents are scanning than the limit on open files allows, each such query
+// would open one file and commit another. To avoid that, an agent's first query caches all
+// its results. Post keeps the cache up to date, and every other change to the table
+// discards it.
 
 const (
-	// resultsTime is how long an agent's results stay cached. It exceeds a typical scan.
+	// resultsTime is how long an agent's results stay cached. It is longer than a typical
+	// scan takes.
 	resultsTime = time.Minute
 
 	// defaultMaxResults limits the cached results of all agents, about 15 bytes each.

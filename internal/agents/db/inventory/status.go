@@ -23,7 +23,7 @@ type Counts struct {
 type Status struct {
 	OpenFiles     int `json:"open_files"`
 	QueuedBytes   int `json:"queued_bytes"`   // memory of the commands that aren't committed yet
-	CachedResults int `json:"cached_results"` // results of policy checks
+	CachedResults int `json:"cached_results"` // number of cached results of policy checks
 	Counts
 }
 

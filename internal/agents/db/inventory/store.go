@@ -48,8 +48,9 @@ type Options struct {
 
 	// MaxIdle is how many files stay open although their agents send nothing; 0 means 64.
 	MaxIdle int
-	// MaxOpen limits all open files. By default it is MaxIdle if that is below 64, and
-	// otherwise at least 512. It is lowered to fit a share of Descriptors; nil means the process's limit.
+	// MaxOpen is the maximum number of open files. By default it is MaxIdle if that is
+	// below 64, and otherwise at least 512. It is lowered to fit a share of Descriptors. If
+	// Descriptors is nil, the process's limit is used instead.
 	MaxOpen     int
 	Descriptors *descriptors.Budget
 	// QueueBytes limits the memory of uncommitted commands; 0 means 64 MiB.
@@ -114,7 +115,7 @@ type file struct {
 	awaited    bool      // events or a removal are waiting for the holder of the lock
 	used       uint64    // Store.clock at the last use
 	queue      []command // commands that the holder of the lock hasn't taken yet
-	bytes      int       // memory of queue and taken
+	bytes      int       // memory used by the commands in the queue and taken fields
 	oldest     time.Time // arrival of the oldest uncommitted command
 	cacheBytes int       // memory of the open transaction
 	failure    failure

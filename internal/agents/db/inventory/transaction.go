@@ -20,9 +20,9 @@ import (
 // more are waiting.
 const maxTransaction = time.Second
 
-// attempt calls work, which writes to the file. If work fails, attempt rolls back, so
-// that the uncommitted commands will run again. If the file turns out to be damaged,
-// overwritten or deleted, attempt calls work once more with a usable one.
+// attempt calls work, which writes to the file. If work fails, attempt rolls back, so that
+// the uncommitted commands will run again. If the file turns out to be damaged, overwritten
+// or deleted, attempt retries work once with a usable file.
 func (s *Store) attempt(ctx context.Context, f *file, work func() error) error {
 	err := work()
 	if err == nil {

@@ -114,8 +114,8 @@ func (s *Store) reindex(ctx context.Context, db *sqlitedb.DB, version agenttable
 	}
 }
 
-// upgrade backs up a database of any older version and brings it to a writable one in one
-// transaction.
+// upgrade backs up a database that has an older schema version, and then migrates it to a
+// writable version in one transaction.
 func (s *Store) upgrade(ctx context.Context, db *sqlitedb.DB, from, to agenttable.Version) (err error) {
 	var backup string
 	if from != noTables {

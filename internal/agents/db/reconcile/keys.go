@@ -25,10 +25,10 @@ const (
 // keysFile is the state of client.keys at the last comparison.
 type keysFile struct {
 	info     fs.FileInfo // nil if the file didn't exist
-	flawless bool        // it listed agents, and had no malformed or truncated line
+	flawless bool        // the file listed agents and had no malformed or truncated line
 }
 
-// damage is the way in which client.keys looks damaged.
+// damage classifies what appears to be wrong with client.keys.
 type damage int
 
 const (

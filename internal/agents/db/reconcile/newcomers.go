@@ -18,7 +18,7 @@ import (
 // wait for a comparison that deletes many agents.
 type newcomers struct {
 	mu      sync.Mutex
-	file    fs.FileInfo // client.keys when it was last read
+	file    fs.FileInfo // metadata of client.keys when it was last read
 	keyed   []agent.ID  // the agents in that file, sorted, without those that couldn't be inserted
 	failing logging.Recurring
 }

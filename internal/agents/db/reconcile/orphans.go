@@ -8,8 +8,9 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Databases gives access to the databases of single agents. An orphan is the database
-// of an agent that has no row. It remains if a node is killed while it removes the agent.
+// Databases gives access to the per-agent databases. An orphan is the database of an agent
+// that has no row in the agent table. An orphan is left behind if a node is killed while it
+// removes an agent.
 type Databases interface {
 	// Orphans returns the ids of all orphans.
 	Orphans() []agent.ID

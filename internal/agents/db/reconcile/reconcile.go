@@ -69,7 +69,7 @@ type Config struct {
 	Home     confine.Dir
 	IsMaster func() bool // reports the node's current role; nil means worker
 	NodeName string
-	Release  *release.Current // the version in the node's own row
+	Release  *release.Current // supplies the version for the node's own row
 	Agents   Agents
 	Groups   Groups
 	Self     Self
@@ -86,8 +86,8 @@ type Config struct {
 	// Databases gives access to the agents' own databases, to delete leftover ones. It
 	// may be nil.
 	Databases Databases
-	// KeysArrived reports whether a worker has received the master's files since its
-	// start. nil means that it has, or that the node is a master.
+	// KeysArrived reports whether a worker has received the master's files since it
+	// started. A nil function counts as true, which suits a master.
 	KeysArrived func() bool
 	// Expected returns the agents whose keys are about to arrive in client.keys. Their
 	// rows are kept. It may be nil.

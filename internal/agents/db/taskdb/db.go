@@ -35,7 +35,8 @@ type DB struct {
 // request returns ErrOpen.
 func New(path string) *DB { return &DB{path: path, turn: make(chan struct{}, 1)} }
 
-// Exists reports whether a request has created the file.
+// Exists reports whether the database file exists. The file isn't created until a request
+// needs it.
 func (db *DB) Exists() bool {
 	_, err := os.Stat(db.path)
 	return err == nil

@@ -23,7 +23,8 @@ func (w *world) post(request string) {
 	}
 }
 
-// committedHotfixes reads the manager's hotfixes as another program would.
+// committedHotfixes reads the manager's hotfixes directly from the database file, so it
+// sees only committed rows.
 func (w *world) committedHotfixes() string {
 	w.t.Helper()
 	rows, err := inventory.Lookup(w.t.Context(), filepath.Join(w.home, "queue/db/000.db"), "select group_concat(hotfix) h from sys_hotfixes")

@@ -60,7 +60,7 @@ func (s *Server) listAgents(ctx context.Context, args string) reply {
 	return page(agentdb.Page{JSON: append(body, "]}"...), More: more})
 }
 
-// shorten truncates an agent's fields so that it fits into a reply.
+// shorten truncates an agent's fields so that the agent fits into a reply.
 func shorten(a *agentdb.Agent) {
 	a.Cut = true
 	for _, text := range []*string{&a.Name, &a.IP, &a.Node, &a.Version} {

@@ -24,8 +24,8 @@ func newTwins(t *testing.T) *twins {
 	return &twins{t: t, ours: newRawClient(t, w.socket), theirs: theirs, begun: time.Now(), replies: map[string]int{}}
 }
 
-// ask returns the reply. It ends the test at the first difference, because all later
-// replies may depend on it.
+// ask sends a request to both servers and returns the reply. If their replies differ, it
+// ends the test, because all later replies may be affected.
 func (p *twins) ask(request string) string {
 	p.t.Helper()
 	var replies [2]string

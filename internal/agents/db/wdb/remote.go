@@ -38,7 +38,8 @@ func (r *Remote) Query(ctx context.Context, request string) (answer string, err 
 	return answer, err
 }
 
-// Post is like Query, but logs a refusal and discards the reply.
+// Post is like Query, but discards the reply. If the database refuses the request, Post
+// logs that.
 func (r *Remote) Post(ctx context.Context, request string) error {
 	answer, err := r.Query(ctx, request)
 	noteRefusal(r.dropped, request, answer)

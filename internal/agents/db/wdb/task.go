@@ -29,7 +29,8 @@ func (s *Server) taskVerbs() []verb {
 	}
 }
 
-// taskArgs is the JSON argument of a verb whose required members have been checked.
+// taskArgs is a verb's JSON argument. It has already been checked to contain the required
+// members.
 type taskArgs struct{ cjson.Value }
 
 // number returns a numeric member, or 0 if it is missing or has another type.
@@ -42,11 +43,11 @@ func (a taskArgs) number(name string) int32 {
 
 func (a taskArgs) string(name string) string { return a.Get(name).Text() }
 
-// taskHandler executes a verb. It adds the members of its reply to out, unless it fails.
+// taskHandler executes a verb. On success it adds the reply's JSON members to out.
 type taskHandler func(ctx context.Context, args taskArgs, out *jsontext.Object) error
 
-// taskVerb returns a verb whose JSON argument must have the required members. title
-// names the verb in the reply when one is missing.
+// taskVerb returns a verb whose JSON argument must have the required members. title is the
+// verb's name in the error reply for a missing member.
 func (s *Server) taskVerb(name, title string, handle taskHandler, required ...string) verb {
 	return verb{name: name, group: "tasks", do: func(ctx context.Context, text string) reply {
 		args, err := decodePrefix(text)
@@ -163,7 +164,7 @@ func (s *Server) Tasks() EmbeddedTasks { return EmbeddedTasks{s.tasks} }
 // EmbeddedTasks is like [Tasks], for the task database of a Server.
 type EmbeddedTasks struct{ db *taskdb.DB }
 
-// DB returns the database itself.
+// DB returns the underlying task database.
 func (t EmbeddedTasks) DB() *taskdb.DB { return t.db }
 
 // SQL runs a query on the task database, like External.SQL.

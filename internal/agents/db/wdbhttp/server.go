@@ -44,7 +44,7 @@ type Options struct {
 
 	Connections int           // default 64
 	BodyBytes   int64         // default 256 MiB, the largest upload of a Wazuh worker
-	RequestTime time.Duration // to receive, run and answer one request; default 1 minute
+	RequestTime time.Duration // time limit for receiving, running and answering one request; default 1 minute
 
 	Log    *slog.Logger
 	Health *status.Board
@@ -73,7 +73,7 @@ func NewServer(store *agentdb.Store, o Options) *Server {
 	return &Server{o: o, store: store, running: make(chan struct{}, maxRunning)}
 }
 
-// Sockets returns the socket, or nothing while it doesn't exist.
+// Sockets returns the server's socket, or nil if Run hasn't created it yet.
 func (s *Server) Sockets() []unixsock.Named {
 	if ln := s.listener.Load(); ln != nil {
 		return []unixsock.Named{ln}

@@ -16,8 +16,8 @@ import (
 // has.
 const topValues = 5
 
-// summary counts agents by status, group and platform. The body lists the agents; an empty
-// one stands for all.
+// summary counts agents by status, group and platform. The request body lists the agent
+// ids; an empty body selects all agents.
 func (s *Server) summary(ctx context.Context, r *request) ([]byte, error) {
 	var named map[int64]bool
 	if len(r.body) > 0 {

@@ -54,9 +54,9 @@ func TestParseMessage(t *testing.T) {
 	}
 }
 
-// TestParseMessage_Refused covers the error codes in
-// docs/internals/enrolment-messages.md#the-enrolment-socket that a message alone can
-// cause, in the order of the checks.
+// TestParseMessage_Refused covers the error codes that depend only on the message's
+// content, in the order of the checks
+// (docs/internals/enrolment-messages.md#the-enrolment-socket).
 func TestParseMessage_Refused(t *testing.T) {
 	add := func(arguments string) string { return `{"function":"add","arguments":{` + arguments + `}}` }
 	force := func(rules string) string { return add(`"name":"a","ip":"any","force":` + rules) }
@@ -208,7 +208,7 @@ func FuzzParseMessage(f *testing.F) {
 		}
 		reparsed, err := ParseMessage(m.JSON())
 		if n := len(m.Arguments.Groups); n >= agent.MaxGroups {
-			reparsed.Arguments.Groups = m.Arguments.Groups // in so long a list, a second SplitGroups may remove more duplicates
+			reparsed.Arguments.Groups = m.Arguments.Groups // in a list this long, splitting again may remove more duplicates
 		}
 		if m.Arguments.IP == "" && m.Function == FunctionAdd {
 			var r *Refusal

@@ -35,8 +35,8 @@ func (o Origin) OrNew() Origin {
 // Deadline returns the time at which the node gives up on the request.
 func (o Origin) Deadline() time.Time { return o.Received.Add(RequestTime) }
 
-// Abandoned reports whether the request's time is up or its client has gone. It returns
-// false for the zero value.
+// Abandoned reports whether the request has timed out or its client has disconnected. It
+// returns false for the zero value.
 func (o Origin) Abandoned() bool {
 	return o.ID != "" && !time.Now().Before(o.Deadline()) || o.Gone != nil && o.Gone()
 }

@@ -51,8 +51,8 @@ const (
 	// CodeMasterChanged says that the master was deposed, and that the request may or may
 	// not have been carried out. Wazuh doesn't have this code.
 	CodeMasterChanged = 9090
-	// CodeSuperseded says that the request conflicts with an unconfirmed key that may have
-	// been issued to a later request. Wazuh doesn't have this code.
+	// CodeSuperseded means that the agent already has an unconfirmed key, which a more
+	// recent request may have obtained. Wazuh doesn't have this code.
 	CodeSuperseded = 9091
 )
 

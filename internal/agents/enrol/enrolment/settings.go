@@ -23,7 +23,7 @@ type Settings struct {
 	Ciphers       string
 	AgentCA       string // path; "" if agents need no certificate
 	Certificate   string // path
-	Key           string // path
+	Key           string // path of the certificate's private key
 
 	KeyRequest          KeyRequest
 	Force               Force

@@ -36,7 +36,8 @@ const (
 // down.
 var errInterrupted = errors.New("the connection was evicted or the server is stopping")
 
-// errReported ends a connection whose refusal has been counted and logged.
+// errReported is returned for a refused connection if the refusal has already been counted
+// and logged.
 var errReported = errors.New("the connection was refused")
 
 // conn is an accepted connection.

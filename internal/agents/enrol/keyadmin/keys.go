@@ -95,7 +95,7 @@ func OpenSocket(ctx context.Context, dir string) (*Keys, error) {
 // Home returns the directory that was passed to Open.
 func (k *Keys) Home() string { return k.home }
 
-// Origin returns the way in which k changes keys.
+// Origin returns how k changes keys: through the socket, or directly in client.keys.
 func (k *Keys) Origin() Origin { return k.origin }
 
 // Close releases the key store and the lock on the installation directory, if k holds

@@ -114,7 +114,7 @@ func (s *Store) parse(text string) *table {
 	return t
 }
 
-// maxBadLines limits the malformed lines whose numbers are logged.
+// maxBadLines is the maximum number of line numbers in the warning about malformed lines.
 const maxBadLines = 20
 
 // logBad logs the numbers of malformed lines, unless they are the same as last time.

@@ -73,7 +73,7 @@ func (l *Local) Learn(e Entry) error {
 		return err
 	}
 	if len(l.learned) == 0 || filetree.Unchanged(l.seen, before) {
-		l.seen = after // the file had all earlier keys from Learn, so it needs no new check
+		l.seen = after // the file still holds every learned key, so skip the next check
 	}
 	if len(l.learned) < maxLearned {
 		l.learned[e.ID] = &learned{entry: e, until: time.Now().Add(learnedTime)}

@@ -10,7 +10,7 @@ type plan struct {
 	base    *table
 	fresh   *table       // the added lines
 	gone    map[int]bool // indices of the lines to remove from base; true to delete, false to mark with "!"
-	dropped map[int]bool // the same for the lines in fresh
+	dropped map[int]bool // like gone, but for the lines in fresh
 	highest int          // highest agent id assigned so far
 	now     time.Time
 }
@@ -79,7 +79,8 @@ func (p *plan) remove(id string, purge bool) (Entry, error) {
 	return e, nil
 }
 
-// add applies an addition. On error the plan is unchanged.
+// add adds the agent described by a to the plan, removing the entries that it replaces. On
+// error the plan is unchanged.
 func (p *plan) add(a *Addition, purge bool) (e Entry, err error) {
 	var undo []func()
 	defer func() {

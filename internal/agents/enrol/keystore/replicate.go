@@ -181,8 +181,8 @@ func (p *plan) deletions(purge bool) (changes []ledger.Change) {
 	return changes
 }
 
-// groupChanges returns the changes that give a batch's new agents their groups, and
-// delete the groups of the agents that it removes.
+// groupChanges returns the ledger changes that assign groups to the agents that a batch
+// adds, and that clear the groups of the agents that it removes.
 func (s *Store) groupChanges(p *plan, batch []*op) (changes []ledger.Change) {
 	groups := map[agent.ID]string{}
 	set := func(id, text string) {

@@ -74,8 +74,8 @@ type Store struct {
 	badLines          string
 	emptiedByOthers   bool              // another program emptied the file
 	missingFile       logging.Recurring // limits log messages about a missing client.keys
-	timestampFailures logging.Recurring // the same for failures to write the enrolment times
-	checkFailures     logging.Recurring // the same for failures of the periodic check for outside edits
+	timestampFailures logging.Recurring // limits log messages about failures to write the enrolment times
+	checkFailures     logging.Recurring // limits log messages about failed checks for outside edits
 
 	unreadable error // why the file can't be parsed; while set, nothing is written to it
 	untidy     bool  // the file has CRs, extra blanks or the like; see agent.CleanKeys

@@ -21,8 +21,8 @@ type NewAgent struct {
 	Groups     []string // nil if none were requested; the first keep-alive then assigns a group
 	GroupSync  string   // sync_status of its groups: "syncreq" in a cluster, else "synced"
 	Added      int64    // Unix seconds
-	// Committed is true if the ledger has Groups already, from the commit of the key. The
-	// agent database then assigns them by itself when it inserts the row.
+	// Committed is true if Groups was committed to the ledger together with the key. The
+	// agent database then assigns the groups itself when it inserts the row.
 	Committed bool
 }
 

@@ -42,7 +42,7 @@ func (m *Master) loadHolds() {
 	if err != nil {
 		m.log.Warn("Can't read the list of unconfirmed registrations; their agents may be refused if they enrol again.", slog.Any("err", err))
 	}
-	settled := time.Now().Add(-settleTime) // a time so far back that conflicting requests don't wait for a confirmation
+	settled := time.Now().Add(-settleTime) // backdated, so that conflicting requests don't wait for a confirmation
 	for _, saved := range left {
 		if e, exists := m.cfg.Keys.ByID(saved.ID); exists {
 			m.holds.add(e, earlier(saved.Since, settled), earlier(saved.Since, time.Now()))

@@ -85,7 +85,7 @@ func (j *journal) append(data []byte) error {
 		return errors.Join(err, f.Close())
 	}
 	if _, err = f.Write(data); err != nil {
-		// A partial line would make all later lines unreadable.
+		// Undo the failed write: a partial line would make all later lines unreadable.
 		err = errors.Join(err, f.Truncate(before.Size()))
 	}
 	return errors.Join(err, f.Close())

@@ -25,7 +25,7 @@ func orderingWorker(ask askFunc, confirmations *Confirmations) *Worker {
 	return NewWorker(WorkerConfig{Ask: ask, MasterHolds: yes, MasterOrders: yes, Confirmations: confirmations})
 }
 
-// arriving returns a request for the agent "aa" that reaches a node now.
+// arriving returns a request for the agent "aa" whose arrival time is now.
 func arriving(t *testing.T) enrolment.Request {
 	t.Helper()
 	r := request(t, line("aa"))
@@ -109,8 +109,8 @@ func TestOrder_ADelayedMessageReplacesNothing(t *testing.T) {
 	})
 }
 
-// A message from a broken connection reaches the master after the worker has repeated it.
-// The late message must not replace the key that the repetition got.
+// A request from a broken connection reaches the master after the worker has retried it.
+// The late request must not replace the key that was issued for the retry.
 func TestOrder_ALostAttemptDoesNotReplaceTheNext(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		var first []byte

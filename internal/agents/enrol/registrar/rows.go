@@ -295,9 +295,10 @@ func (r *rowWriter) take() (batch []change) {
 	return batch
 }
 
-// putBack ends the retry of a batch of "taken" changes: it releases their slots and
-// requeues the failed ones. A failed change goes behind the changes of other agents, so
-// that it can't block the queue. It stays ahead of later changes of the same agent.
+// putBack ends the retry of a batch: it releases the batch's slots and requeues the failed
+// changes. taken is the size of the batch. A failed change goes behind the changes of other
+// agents, so that it can't block the queue. It stays ahead of later changes of the same
+// agent.
 func (r *rowWriter) putBack(failed []change, taken int) {
 	r.mu.Lock()
 	r.reserved -= taken

@@ -78,8 +78,8 @@ func (m *Master) confirmDenial(ctx context.Context, w candidate, d *denial) *den
 	return d
 }
 
-// unknownID returns the refusal for an id that has no key, if this node is still the
-// master.
+// unknownID returns the refusal for an id that has no key. It first confirms that this node
+// is still the master, and returns CodeMasterChanged or CodeInternal if that check fails.
 func (m *Master) unknownID(ctx context.Context) enrolment.Answer {
 	switch err := m.cfg.Keys.Confirm(ctx); {
 	case err != nil && m.termEnded(ctx, err):

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/testkit/ledgertest"
 )
 
-// elect starts a term in a new home. The new master has rows for the agents 1 to known,
-// which have never connected to it.
+// elect starts a term with a new master in a new home directory. The master's database has
+// agents with ids from 1 up to the parameter known, all marked as never connected.
 func elect(t *testing.T, l *ledgertest.Ledger, known agent.ID, tweaks ...option) *fixture {
 	t.Helper()
 	db := newFakeDatabase()
@@ -172,7 +172,7 @@ func TestElected_ReplacesOnlyKeysThatMayBeUndelivered(t *testing.T) {
 func TestElected_AWorkerAsksAsSoonAsItHasAMaster(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
-		serves, end time.Duration // when a master begins to answer, and when the request ends
+		serves, end time.Duration // when a master starts answering, and when the request finishes
 	}{
 		{"a master comes", 1250 * time.Millisecond, 1400 * time.Millisecond},
 		{"each connection breaks", time.Hour, 9 * time.Second},

@@ -123,8 +123,9 @@ func (w *Worker) Register(ctx context.Context, r enrolment.Request, from string)
 // errNoMaster means that no attempt got an answer from the master.
 var errNoMaster = errors.New("the master does not answer")
 
-// attempts yields WorkerConfig.Attempts times with pauses in between, unless ctx ends. It
-// yields an extra time whenever the worker connects to a master.
+// attempts returns an iterator that yields once per attempt, WorkerConfig.Attempts times,
+// with pauses in between. It stops early if ctx ends. Each time the worker connects to a
+// master, it yields an extra attempt at once.
 func (w *Worker) attempts(ctx context.Context) func(yield func() bool) {
 	return func(yield func() bool) {
 		var pause <-chan time.Time

@@ -60,7 +60,7 @@ func Embedded(store *agentdb.Store, own *inventory.Store, home confine.Dir, log 
 	return agents{table: embeddedTable{store}, home: home, log: log, removeInventory: remove, removeOrphan: own.RemoveOrphan}
 }
 
-// External returns the registrar's access to the database of a wazuh-db.
+// External returns a registrar.Agents that uses the database of an external wazuh-db.
 func External(db *wdb.External, home confine.Dir, log *slog.Logger) registrar.Agents {
 	remove := func(ctx context.Context, id agent.ID) error { return db.RemoveFiles(ctx, []agent.ID{id}) }
 	return agents{table: db, home: home, log: log, removeInventory: remove}

@@ -265,7 +265,8 @@ func (h *Handler) reportStop(from listener.Peer) {
 	}
 }
 
-// noteLostStop reports an "Agent stopped" event that the analysis doesn't get.
+// noteLostStop logs that an "Agent stopped" event was dropped because the analysis was
+// behind.
 func (h *Handler) noteLostStop(event string) {
 	id, _, _ := strings.Cut(strings.TrimPrefix(event, "1:["), "]")
 	h.dropped.Note(slog.LevelWarn, "stop event lost", "agent "+id, "Events about stopped agents were lost because the analysis was behind")

@@ -124,7 +124,8 @@ func readRecording(t *testing.T, s scenario) *recorded {
 	return r
 }
 
-// command adds a recorded database command to those that the replay must issue.
+// command adds a recorded database command to the commands that the replay is expected to
+// issue.
 func (r *recorded) command(t *testing.T, request, reply string) {
 	words := strings.SplitN(request, " ", 3)
 	c := command{verb: words[1], reply: reply}

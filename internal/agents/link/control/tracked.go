@@ -41,7 +41,7 @@ type trackedAgent struct {
 	taken       uint64        // number of changes that a writer is storing now
 	busy        bool          // the agent's changes are queued (Handler.queue or Handler.deferred) or being written
 	lastHash    uint64        // hash of the latest message if it was a keep-alive, otherwise 0
-	lastMessage time.Time     // time of its latest message
+	lastMessage time.Time     // time of the agent's latest message
 
 	// row is used only by the writer goroutine that is storing this agent's changes, so
 	// mu doesn't guard it.

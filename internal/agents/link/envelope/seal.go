@@ -110,8 +110,8 @@ func (s *sealer) compress() error {
 	return s.zlib.Close()
 }
 
-// paddingSize is a size in bytes: the plaintext is padded with leading "!" characters
-// to a multiple of it.
+// paddingSize is the padding block size, in bytes. The plaintext is padded with leading "!"
+// characters to a multiple of this size.
 const paddingSize = 8
 
 // encrypt pads and encrypts the zlib stream packed. It appends the cipher prefix

@@ -47,7 +47,7 @@ type Listener struct {
 
 	count       counts
 	dropped     *dropped.Log
-	undecrypted *slog.Logger // rate-limited
+	undecrypted *slog.Logger // rate-limited log of decryption failures
 	failing     logging.Recurring
 	serving     atomic.Bool
 

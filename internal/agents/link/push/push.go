@@ -37,7 +37,7 @@ type Config struct {
 	Interval     time.Duration // how often the files are checked for changes; default 1 s
 	Parallel     int           // maximum number of pushes actively sending at a time; default 64
 	MaxOpen      int           // limit on started pushes, including those stalled by slow agents; default 1024
-	MaxQueued    int           // limit on queued pushes; default 65,536. Others wait for the agent's next keep-alive
+	MaxQueued    int           // maximum queued pushes; default 65,536. Beyond that, a push waits for the agent's next keep-alive
 	StallTimeout time.Duration // abort a push if the agent accepts nothing for this long; default 30 s
 	Counts       *traffic.Counts
 	Log          *slog.Logger

@@ -168,7 +168,8 @@ func TestPush_Recorded(t *testing.T) {
 	}
 }
 
-// recordedPushes returns the messages of each file that was sent on a connection.
+// recordedPushes reads a recorded connection and returns the messages of its file
+// transfers, one slice per file.
 func recordedPushes(t *testing.T, name string) (pushes [][]string) {
 	const header = len("000010000000000:0001:")
 	var push []string

@@ -163,9 +163,9 @@ func (d *Client) remove(counter string) {
 	delete(d.open, counter)
 }
 
-// deliver sends the request to the agent. Over TCP it sends it once. Over UDP it
-// repeats it until the agent acknowledges or answers it, and returns the answer if that
-// arrives before an acknowledgement.
+// deliver sends the request to the agent. Over TCP it sends the request once. Over UDP it
+// resends the request until the agent acknowledges or answers. If the answer arrives before
+// an acknowledgement, deliver returns the answer.
 func (d *Client) deliver(ctx context.Context, to listener.Peer, id agent.ID, message []byte, q *call) ([]byte, error) {
 	for range d.c.Attempts {
 		if err := d.send(ctx, to, message); err != nil {

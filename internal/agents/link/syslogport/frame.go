@@ -29,7 +29,7 @@ type framer struct {
 	framing framing
 	buffer  []byte
 	data    []byte // the part of buffer that has been read but not consumed
-	err     error  // from the last read
+	err     error  // error of the last read
 }
 
 func newFramer(from io.Reader, lose func(Loss)) *framer {
@@ -120,8 +120,8 @@ func (f *framer) has(n int) bool {
 	return len(f.data) >= n
 }
 
-// count parses the "COUNT " at the start of the data. width is its length, or 0 if there
-// is none.
+// count parses the "COUNT " prefix of the data. width is the length of the prefix, or 0 if
+// there is no prefix.
 func (f *framer) count() (count, width int) {
 	for i := 0; i <= maxCountDigits && f.has(i+1); i++ {
 		c := f.data[i]
@@ -143,7 +143,7 @@ func (f *framer) counted(deliver func([]byte)) bool {
 		return true
 	}
 	count, width := f.count()
-	if width == 0 && f.err != nil { // the stream has ended within the count
+	if width == 0 && f.err != nil { // the stream ended in the middle of the length prefix
 		f.lose(Unfinished)
 		return false
 	}

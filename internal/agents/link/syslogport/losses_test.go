@@ -52,8 +52,8 @@ func (l logLines) expect(t *testing.T, text string) {
 	}
 }
 
-// serverTLS makes the self-signed certificate "cert" in a new directory, and returns a
-// port's configuration and that of a client that trusts it.
+// serverTLS creates the self-signed certificate "cert" in a new directory. It returns the
+// TLS configurations for a port that uses the certificate and for a client that trusts it.
 func serverTLS(t *testing.T, clientCA string) (server, client *tls.Config) {
 	t.Helper()
 	dir := t.TempDir()

@@ -82,7 +82,7 @@ type Port struct {
 	kill    context.CancelFunc
 	tasks   sync.WaitGroup
 	conns   admit.Conns[*connection] // open TCP connections; those that have sent nothing can be evicted
-	share   *descriptors.Share       // limits conns
+	share   *descriptors.Share       // limits the number of open TCP connections
 	mu      sync.Mutex               // guards stopped, and is held while a connection is added
 	stopped bool
 	peeking sync.Mutex // held by Port.refuse, so that it waits on only one refused connection at a time

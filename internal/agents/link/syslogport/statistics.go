@@ -13,7 +13,7 @@ import (
 // Loss says why a message was lost or cut, or why a sender was refused.
 type Loss uint8
 
-// The reasons. They are the indexes of Statistics.Lost.
+// The values of Loss. They are the indexes of Statistics.Lost.
 const (
 	TooLong    Loss = iota // cut after 64 KiB
 	QueueFull              // UDP messages arrived faster than the analysis engine accepted them

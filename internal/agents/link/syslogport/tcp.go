@@ -21,11 +21,12 @@ const acceptPause = 100 * time.Millisecond
 // connection.
 const peekTime = 500 * time.Millisecond
 
-// maxClosing is how many evicted connections may exceed the limit while they close.
+// maxClosing is the number of extra connections allowed above the limit while evicted ones
+// are still closing.
 const maxClosing = 16
 
-// errDrained ends a connection that the port has closed. Unlike io.EOF, it doesn't mean
-// that the last message is complete.
+// errDrained is the read error for a connection that the port itself has closed. Unlike
+// io.EOF, it doesn't mean that the last message is complete.
 var errDrained = errors.New("closed by this node")
 
 // connection is an accepted TCP connection.

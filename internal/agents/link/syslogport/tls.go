@@ -20,9 +20,9 @@ const (
 	tlsHello = 0x16
 )
 
-// LoadTLS returns the configuration of a TLS port (RFC 5425). Unless clientCA is "", devices
-// need a certificate that is in that file, or signed by one that is. Relative names are
-// resolved against home.
+// LoadTLS returns the configuration of a TLS port (RFC 5425). If clientCA isn't empty,
+// devices must present a client certificate that is either in that file or signed by a
+// certificate in it. Relative paths are resolved against home.
 func LoadTLS(home, cert, key, clientCA string) (*tls.Config, error) {
 	pair, err := certificate.ReadPair(home, cert, key)
 	if err != nil {

@@ -63,8 +63,8 @@ func remedy(version string) string {
 		allow, release.Newest, layout.Settings)
 }
 
-// Run clears the condition when the refusals have ended or the node's release has changed.
-// It returns nil when ctx ends.
+// Run clears the health condition once no agent has been refused for quietTime, or when the
+// node's release changes. It returns nil when ctx ends.
 func (r *Refusals) Run(ctx context.Context) error {
 	ticks := time.NewTicker(checkInterval)
 	defer ticks.Stop()

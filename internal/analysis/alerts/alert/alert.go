@@ -94,8 +94,8 @@ type moment struct {
 	text  string // timestamp in the text logs, such as "2026 Dec 18 21:33:39 "
 }
 
-// moment returns the formatted second of t. It caches the last result, because most
-// events arrive in the same second as the previous one.
+// moment returns the formatted timestamps for t, to the second. It caches the last result,
+// because most events arrive in the same second as the previous one.
 func (r *Renderer) moment(t time.Time) *moment {
 	unix := t.Unix()
 	if m := r.second.Load(); m != nil && m.unix == unix {

@@ -7,8 +7,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// appendValue appends the value of a decoded field: as a JSON array if all of s is one,
-// and otherwise as a string.
+// appendValue appends the value of a decoded field. If the whole of s is a valid JSON
+// array, it is appended as an array; otherwise it is appended as a string.
 func appendValue(dst []byte, s string) []byte {
 	if strings.HasPrefix(s, "[") {
 		var p cjson.Parser

@@ -103,8 +103,8 @@ func appendRequirements(dst []byte, list string) []byte {
 // compliance data.
 const maxBenchmarks = 1023
 
-// appendBenchmarks appends the standards that a rootcheck log has in braces, such as
-// "{CIS: 4.1 Debian, 4.2}".
+// appendBenchmarks appends the compliance standards that appear in braces in a rootcheck
+// log, such as "{CIS: 4.1 Debian, 4.2}".
 func appendBenchmarks(standards []event.DynamicField, full string) []event.DynamicField {
 	full = full[:min(len(full), maxBenchmarks)]
 	for {

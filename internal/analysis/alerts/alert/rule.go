@@ -26,7 +26,7 @@ type ruleText struct {
 	description string // the rule's description, before $(field) is expanded
 
 	open      []byte // `"rule":{"level":5,"description":"`
-	described []byte // open followed by the escaped description
+	described []byte // the field "open", followed by the escaped description
 	middle    []byte // `","id":"5760","mitre":{...},"frequency":3`
 	isMail    []byte // `,"mail":false`
 	counter   bool   // alerts include "firedtimes", the number of times the rule has fired
@@ -81,7 +81,7 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 // requirements. Alerts show these groups in a separate array for each standard.
 var compliancePrefixes = []string{"pci_dss_", "cis_", "gdpr_", "gpg13_", "hipaa_", "nist_800_53_", "tsc_"}
 
-// maxGroups is the number of bytes of a rule's groups that alerts show.
+// maxGroups is the maximum length, in bytes, of a rule's group list in an alert.
 const maxGroups = 1023
 
 // arrays is a set of named string arrays, in the order in which the names were added.

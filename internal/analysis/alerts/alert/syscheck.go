@@ -15,8 +15,9 @@ type titledField struct {
 	name  string
 }
 
-// attributes lists the attributes of a file in the order of alerts.json, each with the
-// stem of its two member names, such as "size" for size_before and size_after.
+// attributes lists the attributes of a file in the order in which alerts.json has them.
+// Each name is the prefix of two JSON members: "size" stands for size_before and
+// size_after.
 var attributes = [...]titledField{
 	{event.FIMSize, "size"}, {event.FIMPerm, "perm"}, {event.FIMUID, "uid"}, {event.FIMGID, "gid"},
 	{event.FIMMD5, "md5"}, {event.FIMSHA1, "sha1"}, {event.FIMSHA256, "sha256"}, {event.FIMWinAttributes, "attrs"},
@@ -103,7 +104,7 @@ func (r *Renderer) appendAttribute(dst []byte, a titledField, suffix, value stri
 
 // fileTime converts a modification time in Unix seconds.
 func (r *Renderer) fileTime(seconds string) time.Time {
-	unix, _ := strconv.ParseInt(seconds, 10, 64) // the decoder has formatted the number
+	unix, _ := strconv.ParseInt(seconds, 10, 64) // can't fail: the decoder produced this number
 	return time.Unix(unix, 0).In(r.options.Zone)
 }
 

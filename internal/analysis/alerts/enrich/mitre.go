@@ -74,7 +74,7 @@ func LoadTechniques(ctx context.Context, db Database) (Techniques, error) {
 	return techniques, nil
 }
 
-// pages calls add for each row of a query.
+// pages runs a query page by page and calls add for each row.
 func pages(ctx context.Context, db Database, query string, add func(queryRow)) error {
 	for offset := 0; ; offset += pageRows {
 		rows, _, err := Rows[queryRow](ctx, db, fmt.Sprintf("mitre sql %s LIMIT %d OFFSET %d", query, pageRows, offset))

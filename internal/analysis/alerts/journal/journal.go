@@ -57,7 +57,7 @@ const (
 	defaultDropAfter = 30 * time.Second
 
 	flushInterval = 10 * time.Millisecond // pause between writes to a file
-	flushSize     = 256 << 10             // buffered bytes at which a folder is written without that pause
+	flushSize     = 256 << 10             // buffered bytes that trigger a folder's write without waiting for flushInterval
 	retryInterval = time.Second           // pause after a failed write
 )
 

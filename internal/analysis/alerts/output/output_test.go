@@ -123,8 +123,8 @@ func TestDayChange_Recorded(t *testing.T) {
 	compareFiles(t, home, want.Files)
 }
 
-// TestDayChange_Quiet checks that the files are rotated without an event, so that the
-// daily work can finish the previous day.
+// TestDayChange_Quiet checks that the files are rotated after midnight even if no event
+// arrives, so that the daily job can process the previous day.
 func TestDayChange_Quiet(t *testing.T) {
 	home := t.TempDir()
 	synctest.Test(t, func(t *testing.T) { // starts at midnight UTC on 1 January 2000

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// averages holds the usual number of events for each hour. It is 0 for an hour that has
-// never had events.
+// averages holds the average number of events for each hour. The average is 0 for an hour
+// that has never had events.
 type averages struct {
 	days   int64 // number of days that the averages are based on
 	hourly [24]int64
@@ -28,7 +28,7 @@ const (
 	// always holds 0, because Wazuh never updates it there.
 	daysFile = "24"
 
-	maxWeight = 7 // the old average counts at most this many times as much as a new day
+	maxWeight = 7 // maximum weight of the old average, relative to a new day
 )
 
 // learn adds a day's hourly event counts to the averages. Set excessive if the day

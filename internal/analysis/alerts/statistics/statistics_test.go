@@ -68,7 +68,7 @@ func TestStatistics_LearnsDays(t *testing.T) {
 	for name, want := range map[string]string{
 		"hourly-average/0":    "127",
 		"hourly-average/24":   "9",
-		"weekly-average/5/0":  "115", // two Fridays
+		"weekly-average/5/0":  "115", // the average of two Fridays
 		"weekly-average/1/0":  "120",
 		"weekly-average/1/24": "0",
 	} {

@@ -59,8 +59,9 @@ type obstacle struct {
 	taker    *rule.Rule   // the earlier sibling that matched instead; nil if rule was tried, or is a root of another category
 }
 
-// whyNot returns why a rule didn't fire: its nearest obstacles, and any other
-// conditions that the event doesn't meet.
+// whyNot returns the reasons why a rule didn't fire. It names the closest points in the
+// rule tree at which the event stopped, and any other conditions that the event doesn't
+// meet.
 func (t *inquiry) whyNot(r *rule.Rule) (reasons []string) {
 	obstacles := t.obstacles(r, t.Tree.Roots, t.Roots, true)
 	slices.SortStableFunc(obstacles, func(a, b obstacle) int { return a.distance - b.distance })

@@ -76,8 +76,8 @@ func (t *inquiry) failure(c *rule.Condition) (*Condition, string) {
 	return d, text + ", but is " + quote(*d.Value)
 }
 
-// fieldTest describes a condition on a field. The demand completes the sentence "FIELD
-// must ...".
+// fieldTest describes a condition on a field. The result demand is a phrase that completes
+// the sentence "FIELD must ...".
 func fieldTest(c *rule.Condition) (test, pattern, demand string) {
 	switch c.Test {
 	case rule.Matches:

@@ -97,7 +97,7 @@ func (x *Explainer) Process(e *event.Event, q Question) (v event.Verdict, report
 	return v, &t.report
 }
 
-// find returns a rule of the tree, nil for an unknown id.
+// find returns the rule with the given id, or nil if there is none.
 func (x *Explainer) find(id int) *rule.Rule {
 	if at := slices.IndexFunc(x.Tree.Rules, func(r *rule.Rule) bool { return r.ID == id }); at >= 0 {
 		return x.Tree.Rules[at]
@@ -150,8 +150,9 @@ func (t *inquiry) reason(v *event.Verdict) string {
 	return text
 }
 
-// tookFirst returns the explanation that rule second wasn't tried because its sibling
-// first matched earlier. The text also says why the siblings are tried in this order.
+// tookFirst returns a text explaining that the rule "second" wasn't tried because its
+// sibling "first" had already matched. The text also says why the siblings are tried in
+// this order.
 func tookFirst(first, second *rule.Rule) string {
 	why := "overwrite or accuracy puts it first"
 	switch {

@@ -30,8 +30,8 @@ type Config struct {
 
 	// Settings reads ossec.conf for a new session.
 	Settings func() (Settings, error)
-	// Position returns the file offset of the last alert, which forms the end of alert
-	// ids.
+	// Position returns the file offset of the last alert. The offset is used as the last
+	// part of an alert id.
 	Position func() int64
 
 	Alert  alert.Options  // the node's options; each session sets its own LogLevel

@@ -48,8 +48,8 @@ func refuse(code int, format string, args ...any) error {
 
 var errTooLong = refuse(codeTooLong, "(7315): Failure to receive message: size is bigger than expected")
 
-// fields holds the members of a JSON object. Unlike with a struct, names are
-// case-sensitive.
+// fields holds the members of a JSON object. Names are case-sensitive, which they wouldn't
+// be when decoding into a struct.
 type fields map[string]json.RawMessage
 
 // text returns a string member; ok is false for any other type. Invalid UTF-8 is
@@ -65,7 +65,7 @@ func (f fields) text(name string) (text string, ok bool) {
 	return text, err == nil && !bytes.Equal(f[name], []byte("null"))
 }
 
-// object returns an object member, or nil for any other type.
+// object returns the named member if it is a JSON object, and nil otherwise.
 func (f fields) object(name string) (object fields) {
 	if json.Unmarshal(f[name], &object) != nil {
 		return nil

@@ -13,7 +13,7 @@ func TestCheck_Reports(t *testing.T) {
 	const counter = `<rule id="20" level="9" frequency="3" timeframe="60"><if_matched_sid>11</if_matched_sid></rule>`
 	for name, test := range map[string]struct {
 		source *ruleset.Source
-		want   string // a regular expression with a line for each finding
+		want   string // regular expression for the findings, one per line
 	}{
 		"every broken file, and no consequences": {
 			sourceOf("", `<rule id="20" level="3"><match>a</mach></rule>`, `<rule id="21" level="3"><if_sid>20</if_sid></rule>`,

@@ -17,9 +17,9 @@ type decoder struct {
 	children                 []*decoder
 
 	// lastParent is the last top-level decoder with the name given in <parent>. Several
-	// decoders can have that name, and the child belongs to each of them. The last one
-	// matters for finding shadowed children, because there the child has the fewest
-	// siblings ahead of it.
+	// decoders can have that name, and the child belongs to each of them. The check for
+	// shadowed children uses the last such decoder, because under it the child has the
+	// fewest siblings ahead of it.
 	lastParent *decoder
 }
 

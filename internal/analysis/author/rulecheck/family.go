@@ -12,9 +12,9 @@ import (
 	"testudo/internal/platform/fold"
 )
 
-// family describes which fields and event types a top-level decoder and its children
-// can produce together. It tells what a rule with a given <decoded_as> name can expect
-// of its events.
+// family describes which fields and event types a top-level decoder and its children can
+// produce together. A rule that names the decoder in <decoded_as> can expect only those in
+// its events.
 type family struct {
 	types     []string
 	static    map[rule.Subject]bool

@@ -134,9 +134,9 @@ func (c *checker) checkCharacters(p *pattern) {
 	}
 }
 
-// foreignSyntax finds, for each pattern language, syntax that belongs to a richer
-// language and that this one treats as literal text. Capture group 1 is the offending
-// syntax.
+// foreignSyntax maps each pattern language to a regexp that detects syntax from a richer
+// language. The pattern's own language treats that syntax as literal text. Capture group 1
+// is the offending syntax.
 var foreignSyntax = map[match.Language]*regexp.Regexp{
 	match.OSMatch: regexp.MustCompile(`(\\[dwsSp.][+*]|\d\\\.\d|\\\.(?:com|org|exe|php)\b|\.[*+]|\(\?i\)|` + classSyntax + `|\([\w -]+(?:\|[\w -]+)+\)|\\[\[\]()])`),
 	match.OSRegex: regexp.MustCompile(`^(?:\\.|[^\\])*?(\.[*+]|\(\?[i:=!]|` + classSyntax + `|\\[dwsS.]\{\d+,?\d*\}|\\[ds]\?|\\\.[*+]\?\)|\)[*?])`),

@@ -156,8 +156,9 @@ func (t *tree) decoderObstacle(e *entry, name, category string) func() {
 	}
 }
 
-// fieldObstacle checks that the events that reach rule e can have the field s, which
-// the rule tests. It returns nil if so, and otherwise a function that reports why not.
+// fieldObstacle checks whether an event that reaches rule e can have the field s, which the
+// rule tests. If it can, the result is nil. Otherwise the result is a function that reports
+// the finding.
 func (t *tree) fieldObstacle(e *entry, s rule.Subject, here path) func() {
 	name, decoder := t.loaded.SubjectName(s), here.decoder()
 	f := t.families[decoder]

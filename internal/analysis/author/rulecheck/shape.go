@@ -131,7 +131,7 @@ func outline(language match.Language, text string) string {
 	return o.String()
 }
 
-// implies reports whether every text that s matches is known to match other.
+// implies reports whether other provably matches every text that s matches.
 func (s *shape) implies(other *shape) bool {
 	if s == other {
 		return true

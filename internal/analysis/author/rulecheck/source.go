@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// file is a decoder or rule file as written.
+// file holds the source text of a decoder or rule file, and the definitions in it.
 type file struct {
 	name        string
 	text        string         // the content without comments; line numbers are unchanged

@@ -120,7 +120,8 @@ func (x *expectation) actual(e *event.Event, v *event.Verdict) (value string, pr
 	return v.Description, true
 }
 
-// field returns a decoded field, or else a part of the syslog header.
+// field returns the decoded field with the given name. If there is no such field, it looks
+// the name up in the syslog header.
 func field(e *event.Event, name string) (string, bool) {
 	name = strings.ToLower(name)
 	if slot, ok := event.FieldByName(name); ok && e.Static.Has(slot) {

@@ -106,7 +106,8 @@ func (j *job) runAndReport(ctx context.Context) {
 // prefix returns the start of the log lines about this job.
 func (j *job) prefix() string { return j.check.Script + ": " + j.host.Name + ": " }
 
-// run runs the script for the host and submits the events. No error contains a password.
+// run runs the script for the host and submits the events. The errors that it returns never
+// contain a password.
 func (j *job) run(ctx context.Context) error {
 	if err := j.checkScript(); err != nil {
 		return err

@@ -49,8 +49,8 @@ func (j *job) runScript(ctx context.Context, args ...string) ([]byte, error) {
 
 var errTooMuch = fmt.Errorf("killed after %d MiB of output", maxOutput>>20)
 
-// execute runs a program in the home, and returns its standard output and error, even if
-// it fails.
+// execute runs a program in the home directory. It returns the program's combined standard
+// output and standard error, even if the program fails.
 func (j *job) execute(ctx context.Context, program string, args ...string) ([]byte, error) {
 	ctx, stop := context.WithTimeoutCause(ctx, j.TimeLimit, fmt.Errorf("killed after %v (agentless.time_limit)", j.TimeLimit))
 	defer stop()

@@ -24,7 +24,8 @@ type obstacle struct {
 	detail, remedy string
 }
 
-// obstacleAt explains an error from opening a path.
+// obstacleAt turns an error from opening path into a description and a remedy for the
+// operator.
 func obstacleAt(path string, err error) obstacle {
 	if inner, ok := errors.AsType[*fs.PathError](err); ok {
 		err = inner.Err

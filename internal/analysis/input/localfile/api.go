@@ -82,7 +82,7 @@ func describe(f *config.LocalFile) members {
 	return m
 }
 
-// intervalTime is the length of an interval of the statistics.
+// intervalTime is the period that the per-interval statistics cover.
 const intervalTime = time.Minute
 
 type counts struct{ events, bytes, drops int64 }

@@ -20,7 +20,8 @@ import (
 // and the section's <frequency>.
 const commandTime = 10 * time.Minute
 
-// repeat runs the section's command now, and then at its frequency.
+// repeat runs the section's command at once, and then at the interval that its <frequency>
+// sets.
 func (s *section) repeat(ctx context.Context, to *sender) {
 	out := to.c.outlet(s.Location)
 	for to.err == nil {
@@ -32,7 +33,8 @@ func (s *section) repeat(ctx context.Context, to *sender) {
 	}
 }
 
-// runCommand sends each line of the output as an event, or for full_command all of them as one.
+// runCommand runs the command and sends each line of its output as an event. With
+// full_command, it sends the whole output as one event.
 func (s *section) runCommand(ctx context.Context, to *sender, out *outlet) {
 	limited, cancel := context.WithTimeout(ctx, max(s.Frequency, commandTime))
 	defer cancel()

@@ -27,7 +27,7 @@ const (
 	deletedTime = time.Minute
 )
 
-// fileID identifies a file while it exists.
+// fileID identifies a file by device and inode. It is unique only while the file exists.
 type fileID struct {
 	Device uint64 `json:"device"`
 	Inode  uint64 `json:"inode"`

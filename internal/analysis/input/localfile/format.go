@@ -17,8 +17,8 @@ type field func(dst []byte, v fieldValues) []byte
 
 type fieldValues struct{ log, location, host string }
 
-// parseTemplate parses an <out_format>. It also returns the unknown parameters, which
-// yield nothing.
+// parseTemplate parses an <out_format>. It also returns the names of unknown parameters,
+// which expand to nothing.
 func parseTemplate(text string) (fields []field, unknown []string) {
 	for text != "" {
 		before, rest, _ := strings.Cut(text, "$(")

@@ -26,7 +26,7 @@ func (s *section) groupTime() time.Duration {
 	return s.Multiline.Timeout
 }
 
-// add sends a line, or adds it to the event that it belongs to.
+// add sends a line as an event of its own, or appends it to the current multi-line event.
 func (t *tail) add(s *sender, line string, offset int64) {
 	g := &t.group
 	switch t.section.Format {

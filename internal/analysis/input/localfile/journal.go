@@ -173,8 +173,9 @@ func (s *section) acceptsEntry(entry cjson.Value) bool {
 	return true
 }
 
-// fieldOf returns a field of an entry, and whether it has one. journalctl prints a value that
-// isn't plain text as an array of bytes, and a repeated field as an array of values.
+// fieldOf returns the value of a journal entry's field, and whether the field exists.
+// journalctl prints a value that isn't plain text as an array of bytes, and a repeated
+// field as an array of values.
 func fieldOf(entry cjson.Value, name string) (string, bool) {
 	value := entry.Get(name)
 	for first := range value.All() {

@@ -52,7 +52,7 @@ type Collector struct {
 	o        Options
 	sections []*section
 	files    *follower
-	journal  *journal // nil if no section reads it
+	journal  *journal // nil if no section reads the journal
 	warnings logging.Refusals
 	host     string
 	started  time.Time

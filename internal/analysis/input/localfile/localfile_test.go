@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 // itself unless it calls run.
 type rig struct {
 	testing.TB
-	dir     string // the home; DIR in sections and events stands for it
+	dir     string // the home directory, written as DIR in sections and events
 	options Options
 	c       *Collector
 	log     bytes.Buffer

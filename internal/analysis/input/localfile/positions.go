@@ -25,7 +25,7 @@ const (
 // positions is the content of positionsFile.
 type positions struct {
 	Version int       `json:"version"`
-	Scanned time.Time `json:"scanned"` // when the locations were last expanded
+	Scanned time.Time `json:"scanned"` // when the locations were last scanned for files
 	// Hidden maps each scanned location to its unreadable paths; see noteHidden.
 	Hidden map[string][]string `json:"locations"`
 	Files  []*tail             `json:"files"` // a log's rotated files come oldest first

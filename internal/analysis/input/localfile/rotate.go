@@ -193,8 +193,9 @@ func isRotated(name, log string) bool {
 
 var numbers = regexp.MustCompile(`[0-9]+`)
 
-// namePattern returns what the names of a log's generations have in common, such as
-// "app.#.log" for app.1.log and app.2.log.gz.
+// namePattern returns a file's base name without ".gz" and with each number replaced by
+// "#". Rotated copies of a log share this pattern: app.1.log and app.2.log.gz both give
+// "app.#.log".
 func namePattern(name string) string {
 	return numbers.ReplaceAllString(strings.TrimSuffix(filepath.Base(name), ".gz"), "#")
 }

@@ -19,9 +19,9 @@ type section struct {
 	*config.LocalFile
 	home             string
 	ignore, restrict []*match.Pattern
-	filters          []*match.Pattern // one for each of Filters
+	filters          []*match.Pattern // compiled patterns of LocalFile.Filters
 	multiline        *match.Pattern
-	template         []field // nil without <out_format>
+	template         []field // parsed <out_format>; nil if there is none
 }
 
 func newSection(f *config.LocalFile, home string) (*section, error) {
@@ -99,7 +99,7 @@ const maxMessage = 65535
 type sender struct {
 	c       *Collector
 	ctx     context.Context // ends stopTime after Run's context
-	err     error           // why the analysis takes no more events; nothing is sent afterwards
+	err     error           // set once the analysis stops accepting events; nothing is sent afterwards
 	message []byte
 }
 

@@ -22,7 +22,7 @@ const (
 	// readBytes is the size of one read. It is more than maxMessage characters in every
 	// encoding, so a line that fills a whole read is always reported as too long.
 	readBytes = 4 * (maxMessage + 1)
-	// unfinishedTime is how long a file's last line may wait for its line end.
+	// unfinishedTime is how long to wait for the newline of an incomplete last line.
 	unfinishedTime = 10 * time.Second
 )
 
@@ -36,7 +36,8 @@ type position struct {
 	Sent       int    `json:"sent,omitempty"`         // bytes of the next line that were already sent, although it had no line end
 }
 
-// positionAfter returns the position at offset. data holds the file's bytes before it.
+// positionAfter returns the position for offset, with its checksum. data holds the bytes of
+// the file that precede offset.
 func positionAfter(data []byte, offset int64) position {
 	return position{Offset: offset, Sum: crc32.ChecksumIEEE(data[max(0, len(data)-sumBytes):])}
 }
@@ -148,8 +149,8 @@ func (t *tail) seek(offset int64) {
 // errTruncated says that a file no longer has the content that was read from it.
 var errTruncated = errors.New("the file was truncated")
 
-// read sends the lines in the next readBytes of the open file, and reports whether there may
-// be more. buffer must have sumBytes+readBytes bytes.
+// read reads up to readBytes more bytes from the open file and sends the lines in them. It
+// reports whether there may be more to read. buffer must be sumBytes+readBytes long.
 func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 	// Read the checksummed bytes and the new bytes in one system call, so that the file
 	// can't be truncated between the two reads.
@@ -184,8 +185,9 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 	return more, nil
 }
 
-// split passes on the lines of text, which starts at t.at, and returns the number of bytes
-// consumed. isFull says that text has readBytes bytes.
+// split splits text into lines, hands them to the sender and returns the number of bytes
+// consumed. text starts at position t.at in the file. isFull means that the read filled the
+// buffer (readBytes).
 func (t *tail) split(s *sender, text string, isFull bool) (used int) {
 	for t.partial = ""; used < len(text) && s.err == nil; {
 		rest := text[used:]

@@ -157,7 +157,8 @@ func cpuTime() time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// BenchmarkFile measures one line from the file to the call of Submit.
+// BenchmarkFile measures the cost per line of reading a file and passing its lines to
+// Submit.
 func BenchmarkFile(b *testing.B) {
 	for format, line := range map[string]string{
 		"syslog": "Dec 20 10:15:01 web1 sshd[811]: Failed password for invalid user admin from 203.0.113.9 port 4242 ssh2\n",

@@ -25,11 +25,11 @@ import (
 type Options struct {
 	Env      module.Env
 	Settings *config.Analysis
-	Home     string // "" to write no files
+	Home     string // installation directory; if "", no files are written
 	UID, GID int    // owner of new files; -1 means the process's own user or group
 }
 
-// Set holds what the decoders of all analysis workers share.
+// Set holds the state shared by the decoders of all analysis workers.
 type Set struct {
 	o     Options
 	hosts *hostinfo.Decoder

@@ -17,7 +17,8 @@ import (
 	"testudo/internal/platform/fold"
 )
 
-// maxMessage is the size in bytes of the largest database request or reply to an agent.
+// maxMessage is the maximum size in bytes of a request to the database, and of a reply to
+// an agent.
 const maxMessage = 65535
 
 // components maps each table that an agent may synchronise to the socket of the module that
@@ -73,7 +74,7 @@ func New(env module.Env) *Decoder { return &Decoder{env: env} }
 // message is a valid synchronisation message.
 type message struct {
 	agent     string
-	component string // a key of components
+	component string // a key in the components map
 	verb      string // the database command for the message's type
 	data      cjson.Value
 }

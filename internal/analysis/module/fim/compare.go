@@ -7,7 +7,8 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// comparison describes the differences between two sums of an old agent's file.
+// comparison describes the differences between two sums of a file, as reported by an agent
+// that uses the legacy format.
 type comparison struct {
 	fields  *event.FIM
 	text    []byte // the event's summary
@@ -73,8 +74,8 @@ func (c *comparison) compare(old, current *sum, zone *time.Location) bool {
 	return c.changed != 0
 }
 
-// differentNumbers returns a numeric part of two sums, and whether both are known and
-// differ.
+// differentNumbers returns the values of one numeric part in the old and the current sum.
+// ok is true if both values are known (non-zero) and they differ.
 func differentNumbers(old, current *sum, part int) (before, after int64, ok bool) {
 	before, after = old.number(part), current.number(part)
 	return before, after, before != 0 && after != 0 && before != after

@@ -81,7 +81,8 @@ var (
 	valueDecoders = newDecoders("syscheck_registry_value_added", "syscheck_registry_value_modified", "syscheck_registry_value_deleted")
 )
 
-// decoderFor returns the decoder of an event, or nil if either type is unknown.
+// decoderFor returns the decoder for the given entry type and event type, or nil if either
+// is unknown.
 func decoderFor(entryType, eventType string) *event.Decoder {
 	var d *decoders
 	switch entryType {

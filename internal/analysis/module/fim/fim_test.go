@@ -16,7 +16,7 @@ import (
 
 // fakeDatabase records requests and answers them from a table.
 type fakeDatabase struct {
-	requests []string          // without "agent 001 syscheck "
+	requests []string          // recorded without the prefix "agent 001 syscheck "
 	answers  map[string]string // by request; the default is "ok "
 	err      error
 }
@@ -76,7 +76,7 @@ func decode(t *testing.T, db *fakeDatabase, settings config.FileIntegrity, text 
 	return got
 }
 
-// changeOf returns the message about a change whose data has these members.
+// changeOf returns a change event whose "data" object contains the given JSON members.
 func changeOf(members string) string { return `{"type":"event","data":{` + members + `}}` }
 
 func TestDecode_JSON(t *testing.T) {

@@ -91,7 +91,7 @@ func TestDecode_AutoIgnore(t *testing.T) {
 	tests := []struct {
 		name       string
 		isOn       bool
-		extra      string // changes and date of the row
+		extra      string // the stored row's change count and date
 		wantChange string // "" if the change is ignored
 	}{
 		{"off", false, "3:999999", "1"},

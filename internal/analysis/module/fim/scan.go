@@ -9,8 +9,8 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// maxScanEnds is the number of old agents for which a Decoder caches the end of the last
-// scan.
+// maxScanEnds is the maximum number of legacy agents for which a Decoder caches the end
+// time of the last scan.
 const maxScanEnds = 1 << 14
 
 var errScanMark = errors.New("(1277): Invalid syscheck message received")

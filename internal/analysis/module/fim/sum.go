@@ -48,7 +48,8 @@ func (s *sum) has(part int) bool { return part < s.count }
 // number returns a numeric part, or 0 if it is missing or not a number.
 func (s *sum) number(part int) int64 { return toNumber(s.parts[part]) }
 
-// windowsPermissions returns the permissions unless they are a Unix file mode.
+// windowsPermissions returns the Windows permissions, or "" if the sum has a Unix file mode
+// instead.
 func (s *sum) windowsPermissions() string {
 	if startsWithDigit(s.parts[partPerm]) {
 		return ""

@@ -44,7 +44,8 @@ var (
 	}
 )
 
-// permChanged replaces a line about permissions that would be too long.
+// permChanged is shown instead of the old and new permissions if that line would be too
+// long.
 const permChanged = "Permissions changed.\n"
 
 func (l changeLine) append(dst []byte, before, after string) []byte {

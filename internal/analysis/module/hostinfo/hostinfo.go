@@ -38,7 +38,7 @@ type Decoder struct {
 	added, changed event.Decoder
 
 	mu       sync.Mutex
-	ports    map[string]string // by address; nil until the file has been read
+	ports    map[string]string // each host's ports, by address; nil until the file has been read
 	size     int               // total size of each host's latest line, in bytes
 	fileSize int64             // file size after the last write; if it differs, the file is rewritten
 }

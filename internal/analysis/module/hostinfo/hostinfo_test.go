@@ -19,7 +19,8 @@ func newHome(t *testing.T, file string) string {
 	return home
 }
 
-// decode returns the name of the message's decoder, or "" if the rules don't see it.
+// decode decodes a message and returns the name of its decoder, or "" if the event isn't
+// passed to the rules.
 func decode(t *testing.T, d *Decoder, message string) (string, error) {
 	t.Helper()
 	e := &event.Event{Log: message}

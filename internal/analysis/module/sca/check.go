@@ -98,8 +98,9 @@ var ruleTypes = [256]string{
 	'f': "file", 'd': "directory", 'r': "registry", 'c': "command", 'p': "process", 'n': "numeric",
 }
 
-// insert stores a new check with its compliance standards and rules. It skips rules of
-// unknown type and items beyond the limits; it then stores the rest and returns an error.
+// insert stores a new check with its compliance standards and rules. If a rule has an
+// unknown type or a limit is exceeded, it skips the affected items, stores the rest and
+// returns an error.
 func (d *Decoder) insert(ctx context.Context, agentID string, c *check) (skipped error) {
 	if err := d.request.Start(agentID, "sca insert").Append(c.appendMessage).Post(ctx, d.database); err != nil {
 		return err

@@ -40,7 +40,8 @@ func (m *members) text(object cjson.Value, name string) string {
 	return value.Text()
 }
 
-// optionalText returns a member that is a string or is missing.
+// optionalText returns an optional member. It rejects a member that is present but isn't a
+// string.
 func (m *members) optionalText(object cjson.Value, name string) cjson.Value {
 	value := object.Get(name)
 	if value.Exists() && !value.IsString() {

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/platform/cjson"
 )
 
-// requestDump asks an agent to send all checks of a policy. If first is set, the agent
-// follows them with its summary, marked to raise an alert.
+// requestDump asks an agent to send all checks of a policy. If first is set, the agent then
+// also sends its scan summary, flagged to raise an alert.
 func (d *Decoder) requestDump(agentID, policyID string, first bool) error {
 	// Reject an id with a colon. The agent splits the request at colons, so it would dump
 	// the wrong policy or none.

@@ -51,8 +51,8 @@ func (s *summary) read(message cjson.Value) error {
 	return m.err
 }
 
-// summary stores a scan and its policy, and asks for a dump unless the stored results
-// have the scan's hash.
+// summary stores a scan and its policy. It requests a dump of the results if the hash of
+// the stored results differs from the scan's hash.
 func (d *Decoder) summary(ctx context.Context, e *event.Event, message cjson.Value) error {
 	var s summary
 	if err := s.read(message); err != nil {

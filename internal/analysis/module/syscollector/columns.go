@@ -8,8 +8,8 @@ type column struct {
 	format        format // used only in scans
 }
 
-// format is the type that a member of a scan's row must have. A member of another type
-// counts as missing.
+// format is the expected type of a JSON member in a scan result. A member of another type
+// is treated as missing.
 type format uint8
 
 const (
@@ -88,7 +88,8 @@ var deltaColumns = map[string][]column{
 		service_target_address`),
 }
 
-// The columns of the rows in old agents' scans, in the order of the request's arguments.
+// These are the columns of the scan results that old agents send, in the order of the
+// database request's arguments.
 var (
 	portColumns = columns("port.", `protocol local_ip local_port:int remote_ip
 		remote_port:int tx_queue:int rx_queue:int inode:int state PID=pid:int process`)

@@ -10,8 +10,9 @@ import (
 	"testudo/internal/platform/cjson"
 )
 
-// delta stores a changed row. It adds a field for every column of the table, even an
-// empty one. The change goes on to the rules even if it can't be stored.
+// delta stores a changed row. It adds a field to the event for every column of the table,
+// including empty columns. The event is passed to the rules even if the row can't be
+// stored.
 func (d *Decoder) delta(ctx context.Context, e *event.Event, table string, message cjson.Value) (toRules bool, err error) {
 	columns, ok := deltaColumns[table]
 	if !ok {
@@ -50,7 +51,8 @@ func (d *Decoder) delta(ctx context.Context, e *event.Event, table string, messa
 	return true, nil
 }
 
-// protocolName returns the name for an agent's number of a network protocol.
+// protocolName converts the protocol number that an agent sends to a name: "ipv4" for 0,
+// otherwise "ipv6".
 func protocolName(number cjson.Value) string {
 	if number.Int() == 0 {
 		return "ipv4"

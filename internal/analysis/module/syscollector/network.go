@@ -15,8 +15,8 @@ import (
 // limits how many database requests one message can cause.
 const maxAddresses = 512
 
-// protocols describes the members of an interface in a scan. The index is the protocol's
-// number in requests.
+// protocols describes the IPv4 and IPv6 members of a scanned interface. Database requests
+// identify a protocol by its index in this array.
 var protocols = [...]struct {
 	member   string
 	settings []column
@@ -50,8 +50,8 @@ func (d *Decoder) saveProtocols(ctx context.Context, e *event.Event, message, if
 	return nil
 }
 
-// saveAddresses stores an interface's addresses of one protocol, up to the first that
-// isn't a string.
+// saveAddresses stores an interface's addresses for one protocol. It stops at the first
+// address that isn't a string.
 func (d *Decoder) saveAddresses(ctx context.Context, e *event.Event, message, iface cjson.Value, number int) error {
 	protocol := &protocols[number]
 	settings, name := iface.Get(protocol.member), iface.Get("name")

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/cjson"
 )
 
-// scanKind describes one type of the messages of old agents.
+// scanKind describes one type of scan message that old agents send.
 type scanKind struct {
 	object  string // the member that holds the row
 	columns []column
@@ -175,7 +175,7 @@ func texts(array cjson.Value) []string {
 	return all
 }
 
-// formatted returns an array as the value of a field: `["-a", "-b"]`.
+// formatted formats an array for use as a field value, such as `["-a", "-b"]`.
 func formatted(array cjson.Value) string {
 	text := []byte{'['}
 	for element := range array.All() {

@@ -25,8 +25,8 @@ var identity = &event.Decoder{Name: name, Type: module.Type}
 type Decoder struct {
 	database module.Database
 	document cjson.Document
-	buffer   []byte         // the request of a delta
-	request  module.Request // the requests of a scan
+	buffer   []byte         // reused to build the database request for a delta
+	request  module.Request // builds the database requests for a scan
 	failed   map[scanKey]int
 }
 

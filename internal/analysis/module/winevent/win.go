@@ -7,7 +7,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// win collects the object "win" from the XML of one event.
+// win builds the JSON object "win" from the XML of one event.
 type win struct {
 	system, eventData object
 	other             object // texts of all other blocks, such as UserData
@@ -47,7 +47,8 @@ func (w *win) read(event *rulexml.Element) {
 	}
 }
 
-// systemAttributes maps the attributes of elements in <System> to members.
+// systemAttributes maps the attributes of each element in <System> to the names of their
+// JSON members.
 var systemAttributes = map[string]map[string]string{
 	"Provider":    {"Name": "providerName", "Guid": "providerGuid", "EventSourceName": "eventSourceName"},
 	"TimeCreated": {"SystemTime": "systemTime"},

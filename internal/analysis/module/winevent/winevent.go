@@ -40,7 +40,7 @@ func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err e
 	if !xml.Exists() {
 		return false, errors.New(`expected JSON with a member "Event"`)
 	}
-	// Like Wazuh, parse the XML without removing the escapes of JSON. Rules rely on the
+	// Like Wazuh, parse the XML without decoding its JSON escapes. Rules rely on the
 	// doubled backslashes in paths.
 	d.buffer = xml.Append(d.buffer[:0])
 	roots, err := rulexml.ParseText(string(d.buffer))

@@ -10,7 +10,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Source is one of the two files of alerts. Its value is the file's extension.
+// Source selects the alert file to read: alerts.json or alerts.log. Its value is the file's
+// extension.
 type Source string
 
 // The sources.
@@ -26,11 +27,11 @@ type Alert struct {
 
 	Stamp       string   // the time, as the source writes it
 	Description string   // the rule's description
-	Groups      []string // the rule's groups; for Text, one string with commas
+	Groups      []string // the rule's groups; the source Text gives one comma-separated string
 	Location    string   // where the event was logged, such as "/var/log/auth.log"
 	Origin      string   // agent and location, such as "(web-01) 10.0.0.5->/var/log/auth.log"
 
-	// Only the source Text sets these fields.
+	// These fields are set only if the alert's source is Text.
 	SrcIP, SrcPort, DstIP, DstPort, User string
 	Lines                                []string // the other lines: labels, log and decoded fields
 }

@@ -36,7 +36,7 @@ func parseFileName(name string) (day time.Time, number int) {
 
 // unreadableDir is a directory that may hold day files, but can't be listed.
 type unreadableDir struct {
-	from, until time.Time // the year or month that it covers
+	from, until time.Time // the year or month that the directory covers
 	err         error
 }
 
@@ -96,9 +96,9 @@ func checkGap(unreadable []unreadableDir, file, next string) error {
 	return nil
 }
 
-// findCurrent returns the day file that the analysis is writing, to which alerts.json or
-// alerts.log is a hard link. Without such a link it returns the newest file, and "" if
-// there is none.
+// findCurrent returns the daily file that the analysis is writing, which is the file that
+// alerts.json or alerts.log is hard-linked to. If there is no such link, it returns the
+// newest file. If there are no files, it returns "".
 func findCurrent(dir string, source Source, names []string) string {
 	if link, err := os.Stat(linkPath(dir, source)); err == nil {
 		for _, name := range slices.Backward(names) {

@@ -59,7 +59,7 @@ type unavailableError struct {
 
 func (e *unavailableError) Unwrap() error { return e.error }
 
-// Rejected marks an error of Send that a retry wouldn't change.
+// Rejected marks an error from Send as permanent, so that the delivery isn't retried.
 func Rejected(err error) error { return &rejectedError{err} }
 
 type rejectedError struct{ error }

@@ -61,7 +61,7 @@ func (s *testHome) path(name string) string {
 	return filepath.Join(s.home.Name(), "logs/alerts", name+"."+string(s.source))
 }
 
-// rotate makes an empty file the current one.
+// rotate creates an empty file with the given name and makes it the current alerts file.
 func (s *testHome) rotate(name string) {
 	check.Must(s.t, os.MkdirAll(filepath.Dir(s.path(name)), 0o750))
 	check.Must(s.t, os.WriteFile(s.path(name), nil, 0o640))

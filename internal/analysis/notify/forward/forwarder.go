@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	pollInterval = 200 * time.Millisecond // pause at the end of the file
-	firstPause   = time.Second            // before the first retry; it doubles up to maxPause
+	pollInterval = 200 * time.Millisecond // how often to check for new alerts at the end of the file
+	firstPause   = time.Second            // delay before the first retry; doubles up to maxPause
 	maxPause     = time.Minute
 	stopGrace    = 2 * time.Second // time that a delivery gets to finish when the node stops
 

@@ -14,7 +14,8 @@ import (
 
 var errTest = errors.New("no")
 
-// inVirtualTime runs a test with the source JSON.
+// inVirtualTime runs a test in a synctest bubble, with a new home whose alert source is
+// JSON.
 func inVirtualTime(t *testing.T, test func(s *testHome)) {
 	synctest.Test(t, func(t *testing.T) { test(newTestHome(t, JSON)) })
 }

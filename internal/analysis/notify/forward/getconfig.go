@@ -38,7 +38,8 @@ func (lookUp Sections) Answer(request string) []byte {
 	return append([]byte("ok "), text...)
 }
 
-// ConfigSections returns the sections of a service that sends alerts.
+// ConfigSections returns a function that looks up the configuration sections of the
+// notification service s by name.
 func ConfigSections(n *config.Notifications, s config.Service) Sections {
 	return func(name string) *jsontext.Object { return configSection(n, s, name) }
 }
@@ -72,7 +73,7 @@ func number(yes bool) int {
 	return 0
 }
 
-// section is an object in a reply.
+// section builds one JSON object of a getconfig reply.
 type section struct{ jsontext.Object }
 
 // addText adds a member unless its value is empty.

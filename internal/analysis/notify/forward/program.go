@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// Program is a command that a destination runs for a delivery.
+// Program is a command that a destination runs to deliver alerts.
 type Program struct {
 	Args    []string // the program and its arguments
 	Dir     string   // the working directory

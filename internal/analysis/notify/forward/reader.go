@@ -19,7 +19,7 @@ import (
 const (
 	readSize  = 64 << 10
 	maxRecord = 8 << 20 // a longer record is cut into pieces, which are then unreadable
-	headBytes = 128     // length of the start of a file that identifies it
+	headBytes = 128     // number of leading bytes used to identify a file
 
 	// endOffset stands for the end of a file that couldn't be opened yet.
 	endOffset = math.MaxInt64
@@ -27,8 +27,8 @@ const (
 
 // position is a place in the sequence of day files.
 type position struct {
-	File   string `json:"file"`   // relative to logs/alerts, without ".gz"; "" is before all files
-	Offset int64  `json:"offset"` // in the uncompressed file
+	File   string `json:"file"`   // relative to logs/alerts, without ".gz"; "" sorts before all files
+	Offset int64  `json:"offset"` // byte offset in the uncompressed file
 	// Head is the CRC-32 of the file's first headBytes, or of the bytes before Offset if
 	// there are fewer. It reveals that a file was replaced by another of the same name.
 	Head uint32 `json:"head"`
@@ -52,7 +52,7 @@ type reader struct {
 // seekEnd moves past all existing alerts.
 func (r *reader) seekEnd(ctx context.Context) error {
 	r.close()
-	names, _ := listFiles(r.dir, r.source) // next reports unreadable directories
+	names, _ := listFiles(r.dir, r.source) // ignore unreadable directories: the next method reports them
 	r.at = position{File: findCurrent(r.dir, r.source, names), Offset: endOffset}
 	if r.at.File == "" {
 		r.at.Offset = 0
@@ -254,8 +254,8 @@ func (r *reader) discardPartial() (err error) {
 	return err
 }
 
-// recordLength returns the length of the first record in text, or 0 if it is
-// incomplete. atEnd says that the file has no more text so far.
+// recordLength returns the length of the first record in text, or 0 if it is incomplete.
+// atEnd means that text reaches the current end of the file.
 func (s Source) recordLength(text []byte, atEnd bool) (length int) {
 	if s == JSON {
 		length = bytes.IndexByte(text, '\n') + 1

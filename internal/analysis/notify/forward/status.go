@@ -12,7 +12,7 @@ import (
 type Status struct {
 	Name       string  `json:"name"`
 	Delivered  uint64  `json:"delivered"`       // alerts that the destination accepted
-	Failed     uint64  `json:"failed"`          // alerts that it refused
+	Failed     uint64  `json:"failed"`          // alerts that the destination refused
 	Skipped    uint64  `json:"skipped"`         // alerts that became too old
 	Unreadable uint64  `json:"unreadable"`      // damaged records, and files that vanished unread
 	Errors     uint64  `json:"errors"`          // failed attempts, including retries
@@ -92,7 +92,8 @@ func (f *Forwarder) reportRead(err error) {
 		"Check the permissions in logs/alerts.")
 }
 
-// reportGap records that an unknown number of alerts was lost with a file.
+// reportGap records that a file couldn't be read, so an unknown number of alerts may have
+// been lost.
 func (f *Forwarder) reportGap(file string, err error) {
 	f.lose(&f.status.Unreadable, 1, "A destination may have missed alerts.", fmt.Sprintf("%s: %v", file, err))
 }

@@ -112,7 +112,7 @@ func (i *integration) findProgram() ([]string, error) {
 // minSecret is the minimum length at which a string in <options> counts as a secret.
 const minSecret = 8
 
-// secretsOf returns the texts that errors must not show. Programs often print only a
+// secretsOf returns the strings to redact from error messages. Programs often print only a
 // part of a URL or a single option, so the parts are listed too.
 func secretsOf(c *config.Integration) []string {
 	secrets := []string{c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal()}

@@ -20,7 +20,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// maxReply is how much of a reply is read so that the connection can be reused.
+// maxReply limits how many bytes of a reply are read. The reply is drained so that the
+// connection can be reused.
 const maxReply = 64 << 10
 
 func newClient() *http.Client {
@@ -78,7 +79,8 @@ func (i *integration) post(ctx context.Context, a *forward.Alert) error {
 	return statusError(reply)
 }
 
-// statusError returns nil for a reply that reports success.
+// statusError converts the HTTP status of a reply to an error. It returns nil for a 2xx
+// status.
 func statusError(reply *http.Response) error {
 	code := reply.StatusCode
 	if code >= 200 && code < 300 {
@@ -95,8 +97,9 @@ func statusError(reply *http.Response) error {
 	return forward.Rejected(err)
 }
 
-// payload returns the body of the request. The members of <options> replace or add to
-// those of the alert or of Slack's attachment.
+// payload returns the request body, which contains the alert or, for Slack, an attachment.
+// The JSON members in <options> are merged into that object and override members of the
+// same name.
 func (i *integration) payload(a *forward.Alert) ([]byte, error) {
 	record := []byte(strings.ToValidUTF8(a.Record, "\uFFFD"))
 	members := map[string]any{}
@@ -135,7 +138,8 @@ func addMembers(to map[string]any, object []byte) error {
 // insert disguised links.
 var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
 
-// slackAttachment returns the members that Wazuh's program for Slack sends.
+// slackAttachment returns the Slack attachment for an alert, with the same JSON members as
+// Wazuh's Slack integration.
 func slackAttachment(a *forward.Alert) map[string]any {
 	root := a.Tree()
 	var fields []map[string]string

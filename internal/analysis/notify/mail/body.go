@@ -57,9 +57,10 @@ func logOf(a *forward.Alert, fromText bool) string {
 	return b.String()
 }
 
-// writeFileChange describes the object "syscheck" of an alert.
+// writeFileChange writes the "syscheck" object of an alert to b as readable text.
 func writeFileChange(b *strings.Builder, file cjson.Value) {
-	// lines writes pairs of a title and the path of a member, such as "audit.user.name".
+	// lines takes pairs of a title and a JSON path, such as "audit.user.name". For each
+	// path that holds a string or a number, it writes the title and the value.
 	lines := func(pairs ...string) {
 		for i := 0; i+1 < len(pairs); i += 2 {
 			value := file

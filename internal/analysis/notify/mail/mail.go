@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	groupDelay = 5 * time.Second // how long an alert waits for others to share its mail
+	groupDelay = 5 * time.Second // how long to collect alerts so that they go out in one mail
 	sendTime   = 2 * time.Minute // timeout for sending one mail
 	exitBadMsg = 65              // sendmail's exit status for a malformed message
 )
@@ -87,7 +87,8 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 	return d
 }
 
-// Send sends one mail with any text. dir is the working directory of a sendmail program.
+// Send sends one mail with the given subject and body. dir is the working directory for
+// sendmail, if that is used.
 func Send(ctx context.Context, c *config.Mail, dir, to, subject, body string) error {
 	return deliver(ctx, c, dir, to, encode(c, recipient{address: to}, cut(subject, maxSubject), body, []byte(to+body), time.Now()))
 }

@@ -21,7 +21,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// alert returns an alert with the given level and further members.
+// alert returns an alert with the given level and description. The argument members holds
+// extra JSON members to include.
 func alert(t *testing.T, level int, description, members string) *forward.Alert {
 	t.Helper()
 	a, ok := forward.JSON.Parse(fmt.Sprintf(`{"timestamp":"2026-12-18T21:38:02.882+0000","rule":{"level":%d,"description":%s,"id":"5712","mail":true,"groups":["sshd"]},`+

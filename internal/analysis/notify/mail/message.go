@@ -15,7 +15,7 @@ import (
 
 const (
 	maxSubject = 126 // bytes
-	maxSMS     = 127 // bytes of the log in the format sms
+	maxSMS     = 127 // maximum bytes of the log in the "sms" format
 	maxLine    = 998 // bytes that SMTP allows in a line, without its end
 )
 

@@ -12,7 +12,7 @@ import (
 
 // server is an SMTP server on the loopback address.
 type server struct {
-	replies   map[string]string // by command, and "." for the end of the data; the default is success
+	replies   map[string]string // keyed by SMTP command, or "." for the end of the data; the default reply is success
 	offersTLS bool
 	breaksTLS bool // answer the handshake with plain text
 

@@ -23,8 +23,8 @@ const (
 
 var errTLS = errors.New("STARTTLS failed")
 
-// sendSMTP delivers a message to one address. It encrypts the connection if the server
-// offers that, and tries again without encryption if that fails.
+// sendSMTP delivers a message to one address. It uses STARTTLS if the server offers it. If
+// STARTTLS fails, it tries again without encryption.
 func sendSMTP(ctx context.Context, c *config.Mail, to, message string) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTime)
 	defer cancel()
@@ -110,7 +110,8 @@ func (t *transaction) send(client *smtp.Client) error {
 	return nil
 }
 
-// limitedConn is a connection that reads through another reader.
+// limitedConn is a connection whose reads go through the field reader, so that they can be
+// limited.
 type limitedConn struct {
 	net.Conn
 	reader io.Reader

@@ -13,7 +13,7 @@ import (
 const (
 	priority    = "<132>" // facility local0, severity warning
 	headLimit   = 2048    // maximum length in bytes of everything before the log
-	logLimit    = 61440   // a message with a longer log is cut to this length
+	logLimit    = 61440   // maximum message length in bytes; the log is truncated to fit
 	maxDatagram = 65507
 
 	placeholder = "(none)" // a value that counts as missing
@@ -117,7 +117,8 @@ func (m *message) port(before, value, after string) {
 	}
 }
 
-// log appends the last value, and marks it with "..." if it has to be cut.
+// log appends the event's log, which is the last field of the message. If the value has to
+// be truncated, it ends with "...".
 func (m *message) log(before, value, after string) {
 	if value == placeholder {
 		return

@@ -13,12 +13,12 @@ type anywhere struct {
 
 const pairBits = 1 << 10
 
-// minAnywhere is the number of literals from which an [anywhere] is faster than
+// minAnywhere is the minimum number of literals for which an [anywhere] is faster than
 // searching for each literal separately.
 const minAnywhere = 3
 
-// newAnywhere returns nil if there are too few literals or one is shorter than two
-// bytes.
+// newAnywhere returns a searcher for the literals. It returns nil if there are too few of
+// them or one is shorter than two bytes.
 func newAnywhere(literals []string) *anywhere {
 	if len(literals) < minAnywhere {
 		return nil

@@ -114,8 +114,8 @@ func (p *Pattern) Find(text string, groups []string) (end int, found []string, o
 	return p.program.Find(text, groups)
 }
 
-// Literals returns lower-case strings of which every matching text contains at least
-// one, ignoring ASCII case. It returns nil if there is no such list.
+// Literals returns a list of lower-case strings such that every matching text contains at
+// least one of them, ignoring ASCII case. It returns nil if there is no such list.
 func (p *Pattern) Literals() []string {
 	if len(p.needs) == 0 {
 		return nil

@@ -11,7 +11,7 @@ const (
 // so that the search can skip them. This is valid because, until its next failure, the
 // search depends only on the step, the position and the number of backtrack points.
 type deadEnds struct {
-	visits   map[level][]int32        // by position: 1 + index in failures, or 0
+	visits   map[level][]int32        // for each text position: 1 + an index into failures, or 0 if none
 	failures []failure                // shared by all visits that ended in the same failure
 	pending  [maxBacktracks + 1]int32 // indexed by number of backtrack points: the next failure, encoded as in visits
 	known    failure                  // the result of the last successful call of has
@@ -54,7 +54,8 @@ func (d *deadEnds) has(a *alternative, l level, text string, s int, restarts boo
 	return false
 }
 
-// fail notes a failure with the given number of backtrack points.
+// fail records f as the outcome for the positions that has marked at this number of
+// backtrack points.
 func (d *deadEnds) fail(backs int, f failure) {
 	if d.pending[backs] != 0 {
 		d.failures[d.pending[backs]-1], d.pending[backs] = f, 0

@@ -45,7 +45,7 @@ type alternative struct {
 
 	steps  []step
 	prefix string      // fixed text that every match starts with; "" if none
-	needle fold.Needle // string that every match contains: prefix, if there is one; "" if none is known
+	needle fold.Needle // a substring of every match (prefix, if set); "" if none is known
 }
 
 // parseOSRegex parses a pattern into its alternatives.

@@ -22,7 +22,7 @@ type backtrack struct{ step, at int }
 // compiler keeps it in memory, which leaves the registers free for the inner loop.
 type history struct {
 	backtracks [maxBacktracks]backtrack
-	reread     int       // characters read again
+	reread     int       // number of characters reread after backtracking
 	deadEnds   *deadEnds // nil until reread exceeds freeReread
 }
 
@@ -34,10 +34,11 @@ func (h *history) goBack(s, at, backs int, f failure) (position int, ok bool) {
 	return at, h.reread <= freeReread || h.limit(backs, f)
 }
 
-// gaveUp reports whether the search has ended at maxReread.
+// gaveUp reports whether the search was aborted because it exceeded maxReread.
 func (h *history) gaveUp() bool { return h.reread > maxReread }
 
-// limit remembers a failure of a long search, and reports whether the search may go on.
+// limit records a failed attempt of a long search as a dead end. It reports whether the
+// search is still within maxReread and may continue.
 func (h *history) limit(backs int, f failure) bool {
 	if h.deadEnds == nil {
 		h.deadEnds = &deadEnds{visits: make(map[level][]int32)}

@@ -101,7 +101,7 @@ func (m *machine) step(s int) (int, result) {
 	}
 }
 
-// accept consumes the character c at s, which the class at m.p accepts.
+// accept consumes the character c at position s. The character class at m.p must match c.
 func (m *machine) accept(s int, c byte) {
 	quantifier := m.kind(m.p + 1)
 	switch {

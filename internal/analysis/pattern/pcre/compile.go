@@ -14,7 +14,7 @@ const (
 	opText                        // match text
 	opFoldedText                  // match text, ignoring ASCII case
 	opSet                         // match one character in set
-	opRun                         // match up to "max" characters in "set" (-1: no limit), as "greed" directs
+	opRun                         // match up to "max" characters in "set" (-1: no limit); "greed" sets the greediness
 	opSplit                       // branch: try the next instruction, then "to"; the reverse if lazy
 	opJump                        // jump to instruction "to"
 	opSave                        // save the position in slot
@@ -37,7 +37,7 @@ type instruction struct {
 	join      bool  // several paths can reach the instruction at the same position
 	loop      int32 // slot of the innermost enclosing loop, not looking beyond an opLook or opAtomic; -1 if none
 	to        int32
-	slot      int32 // index of a saved position; a group's start is even, its end is the next
+	slot      int32 // index of a saved position; a group starts in an even slot and ends in the next slot
 	max       int32
 	text      string
 	set       *set
@@ -53,7 +53,7 @@ var errTooBig = unsupported("the pattern needs more than %d instructions; use sm
 type compiler struct {
 	program []instruction
 	slots   int32 // number of slots: two per group, one per unbounded loop
-	inLoop  int32 // instruction.loop of the next instruction
+	inLoop  int32 // the value that emit stores in instruction.loop
 	full    bool  // the program has reached maxProgram
 }
 
@@ -246,7 +246,7 @@ func (n *node) characters() (s set, ok bool) {
 	return s, true
 }
 
-// run compiles the repetition n of a character in s.
+// run compiles n, a repetition of a single character from the set s.
 func (c *compiler) run(n *node, s set) {
 	if n.min > 0 {
 		for range n.min {

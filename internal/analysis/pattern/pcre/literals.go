@@ -31,8 +31,8 @@ func (n need) lists() [][]string {
 	return lists[:min(len(lists), maxLists)]
 }
 
-// texts returns the first, most selective, of n.lists. It returns nil if no literal is
-// known to be required.
+// texts returns the first list of n.lists, which is the most selective one. It returns nil
+// if no literal is known to be required.
 func (n need) texts() []string {
 	if lists := n.lists(); len(lists) > 0 {
 		return lists[0]
@@ -40,7 +40,7 @@ func (n need) texts() []string {
 	return nil
 }
 
-// rarity returns the lowest rarity of texts, 0 for an empty list.
+// rarity returns the lowest fold.Rarity score among texts, or 0 for an empty list.
 func rarity(texts []string) int {
 	if len(texts) == 0 {
 		return 0

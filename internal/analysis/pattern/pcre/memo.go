@@ -25,18 +25,20 @@ type memo struct {
 // allocated when first needed.
 type row struct {
 	failed    bitset  // positions that are known to fail, indexed by matcher.index
-	succeeded []int32 // by position: 1 + index in memo.outcomes, or 0
+	succeeded []int32 // for each position, 1 + index in memo.outcomes; 0 if no success is recorded
 	members   bitset  // for opRun: the positions whose character is in the set
 }
 
-// outcome is an element of a list that describes how a state succeeded: the slots that
-// were set on the way, and then the end of the match.
+// outcome is an element of a linked list that records a successful match from some state.
+// The list holds the slots that were set along the way, followed by the end position of the
+// match.
 type outcome struct {
 	slot, value int32
 	next        int32 // 1 + index in memo.outcomes; 0 if value is the end of the match
 }
 
-// markJoins sets instruction.join.
+// markJoins sets the join flag on each instruction that several paths can reach at the same
+// text position.
 func markJoins(program []instruction) {
 	for i, in := range program {
 		switch in.op {
@@ -131,7 +133,8 @@ func (m *matcher) recall(in *instruction, pc int32, pos int) (end int, ok bool) 
 	return int(o.value), true
 }
 
-// isGeneral reports whether the result of the state in f holds for every path to it.
+// isGeneral reports whether the result of the state in f is the same however the matcher
+// reached that state, so that it can be memoised.
 func (m *matcher) isGeneral(f frame) bool {
 	return int(f.end) == m.references || f.at <= m.regexp.firstReferenced
 }
@@ -143,7 +146,8 @@ func (m *matcher) noteFailure(f frame) {
 	}
 }
 
-// noteSuccess stores that the states above index base of the stack lead to end.
+// noteSuccess memoises a successful match: the states on the stack from index base upwards
+// lead to a match that ends at position end.
 func (m *matcher) noteSuccess(base, end int) {
 	first := len(m.outcomes)
 	m.outcomes = append(m.outcomes, outcome{slot: -1, value: int32(end)})
@@ -203,7 +207,8 @@ func (m *matcher) takeUntried(kind frameKind, pc int32, pos, last int) (int, boo
 	return 0, false
 }
 
-// bitset is a set of small numbers that skips long ranges of members quickly.
+// bitset is a set of small numbers. Its nextMissing method skips long runs of consecutive
+// members quickly.
 type bitset struct {
 	words []uint64
 	full  []uint64 // one bit for each word that has all bits set

@@ -45,7 +45,7 @@ type greed uint8
 const (
 	greedy     greed = iota // longest first
 	lazy                    // shortest first
-	possessive              // longest only
+	possessive              // longest match, without backtracking
 )
 
 // assertion is a condition on a position in the text.
@@ -87,7 +87,7 @@ func (s *set) addAll(other set) {
 // inverse returns the characters that aren't in s.
 func (s set) inverse() set { return set{^s[0], ^s[1], ^s[2], ^s[3]} }
 
-// folded returns s with both cases of its ASCII letters.
+// folded returns s with the other case of each of its ASCII letters added.
 func (s set) folded() set {
 	for c := byte('a'); c <= 'z'; c++ {
 		if capital := c - 'a' + 'A'; s.has(c) || s.has(capital) {

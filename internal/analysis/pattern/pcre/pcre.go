@@ -39,8 +39,8 @@ type Regexp struct {
 	firstReferenced int32 // up to this instruction, no back-referenced group has been captured
 }
 
-// GaveUp is the end that End and Find return, with ok == false, if the search has reached
-// a limit. The text may or may not match.
+// GaveUp is the end position that End and Find return, with ok == false, if the search has
+// reached a limit. The text may or may not match.
 const GaveUp = math.MinInt32
 
 // Compile compiles a pattern. A syntax error includes the byte position in the pattern.
@@ -91,7 +91,7 @@ func Compile(pattern string) (*Regexp, error) {
 // Bits of Regexp.starts.
 const (
 	isFirst  = 1 << iota // the byte can be the first of a match
-	isSecond             // the byte can be the second of a match
+	isSecond             // the byte can be the second byte of a match
 )
 
 // startTable builds Regexp.starts from the possible first and second characters. A nil

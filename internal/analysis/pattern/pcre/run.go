@@ -325,8 +325,8 @@ func (m *matcher) step() bool {
 	return m.steps <= freeSteps && len(m.stack) <= maxFrames || m.limit()
 }
 
-// limit keeps a long search from backtracking without end. It turns on memoising, and
-// returns false once the search has to give up.
+// limit bounds the backtracking of a long search. It turns on memoising, and returns false
+// once the search has to give up.
 func (m *matcher) limit() bool {
 	if !m.memoising {
 		m.startMemoising()

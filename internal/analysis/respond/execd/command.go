@@ -154,7 +154,8 @@ func programInput(root cjson.Value, program string) (before, after string) {
 	return before, string(text) + "}"
 }
 
-// appendWith appends an object in which the given member comes last.
+// appendWith appends a copy of object with name set to value. That member comes last, and
+// replaces any member of the same name, ignoring case.
 func appendWith(dst []byte, object cjson.Value, name, value string) []byte {
 	dst = append(dst, '{')
 	for member := range object.All() {
@@ -167,7 +168,7 @@ func appendWith(dst []byte, object cjson.Value, name, value string) []byte {
 }
 
 // keysOf returns the keys in a program's check_keys message, which identify the offender.
-// Any other line has no keys.
+// It returns nil for any other line.
 func keysOf(line string) (keys []string) {
 	var document cjson.Document
 	root, _ := document.Parse(line)

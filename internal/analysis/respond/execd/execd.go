@@ -26,7 +26,7 @@ const (
 	maxDatagram = 64 << 10
 	// maxProcesses is the number of programs that can run at once.
 	maxProcesses = 8
-	// maxQueued is the number of commands that can wait for one program.
+	// maxQueued is the maximum number of queued commands per program.
 	maxQueued = 512
 	// stopTime is how long programs can run after the service is told to stop.
 	stopTime = 20 * time.Second
@@ -39,7 +39,7 @@ type Config struct {
 	Home              string
 	Disabled          bool            // refuse all responses, but still undo earlier ones
 	RepeatedOffenders []time.Duration // timeouts for an offender's second and later responses
-	TimeLimit         time.Duration   // for one run of a program
+	TimeLimit         time.Duration   // timeout for one run of a program
 	// AsRoot says that the process is root. The service then refuses programs and state
 	// files that another account could have written.
 	AsRoot bool
@@ -48,7 +48,7 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Stats describes the work since the start.
+// Stats counts the responses that the Service has handled since it started.
 type Stats struct {
 	Done     uint64 `json:"done"`     // responses whose program succeeded
 	Repeated uint64 `json:"repeated"` // responses that were already in force and were only extended

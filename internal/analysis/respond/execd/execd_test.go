@@ -42,7 +42,7 @@ outside0 - ../../outside - 0
 malformed line
 `
 
-// fixture is a home with programs.
+// fixture is a temporary home directory with test programs for active responses.
 type fixture struct {
 	*testing.T
 	Config
@@ -346,7 +346,7 @@ func TestRunner_LimitsResponsesInForce(t *testing.T) {
 	}
 }
 
-// A sender can't choose the action or the program by repeating a member.
+// A sender can't override the action or the program by sending a duplicate JSON member.
 func TestReadCommand_RepeatedMembers(t *testing.T) {
 	s, _ := New(newFixture(t).Config)
 	c, refused := s.readCommand([]byte(`{"Command":"!plain","command":"delete","parameters":{"program":"x","a":1},"origin":7}`))

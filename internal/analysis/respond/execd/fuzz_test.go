@@ -7,8 +7,8 @@ import (
 	"testudo/internal/platform/cjson"
 )
 
-// FuzzProgramInput checks that every command becomes one line of JSON with our action
-// and our program in it.
+// FuzzProgramInput checks that a program's input is always one line of JSON, and that its
+// action and program are the ones that we set, whatever the command contains.
 func FuzzProgramInput(f *testing.F) {
 	f.Add(request("block1", "a\\n"))
 	f.Add(`{"origin":{},"COMMAND":"x","command":1,"parameters":{"Program":"y"},"parameters":[]}`)

@@ -23,8 +23,8 @@ const (
 )
 
 // execute runs a program and writes input to it. If the program prints a line and reply
-// isn't nil, the result of reply is written too. At the time limit, or when ctx ends,
-// execute kills the program's process group.
+// isn't nil, execute passes the line to reply and writes the result to the program. At the
+// time limit, or when ctx ends, execute kills the program's process group.
 func (s *Service) execute(ctx context.Context, program, input string, reply func(line string) string) error {
 	s.slots <- struct{}{}
 	defer func() { <-s.slots }()

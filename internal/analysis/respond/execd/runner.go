@@ -19,7 +19,7 @@ const (
 	maxPendingBytes = 32 << 20
 	// maxOffenders is the number of offenders that are remembered for one program.
 	maxOffenders = 100_000
-	// retryTime is the pause after a program couldn't be run to undo a response.
+	// retryTime is the delay before retrying an undo whose program couldn't be run.
 	retryTime = time.Minute
 )
 
@@ -29,10 +29,10 @@ var (
 	errStopping  = errors.New("the service is stopping")
 )
 
-// pending is a response that is in force.
+// pending is an active response that is still in force and must be undone later.
 type pending struct {
-	message string    // the program's input for undoing it
-	due     time.Time // when to undo it
+	message string    // the input that makes the program undo the response
+	due     time.Time // when to undo the response
 }
 
 // runner runs one program. Its goroutine owns the maps.

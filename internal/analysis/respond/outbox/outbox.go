@@ -20,8 +20,8 @@ import (
 const (
 	// sendTime is how long Send waits for a socket whose receiver is behind.
 	sendTime = 3 * time.Second
-	// stuckTime replaces sendTime after a timeout, until a message gets through. So a
-	// receiver that hangs holds up the analysis only once.
+	// stuckTime is the timeout used instead of sendTime after a send has timed out, until a
+	// message gets through. A hung receiver therefore delays the analysis only once.
 	stuckTime = time.Millisecond
 )
 

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxQueued is the capacity of each of the queues for Run.
+	// maxQueued is the capacity of the broadcast queue and of the relay queue.
 	maxQueued = 256
 	// relayers is the number of commands that can be relayed to other nodes at once.
 	relayers = 4
@@ -23,7 +23,8 @@ const (
 	pageSize = 200
 	// lookupTime is how long an analysis worker waits for the database.
 	lookupTime = 2 * time.Second
-	// requestTime is the timeout for a page of agents, and for another node's answer.
+	// requestTime is the timeout for reading one page of agents from the database, and for
+	// a request to another node.
 	requestTime = 30 * time.Second
 )
 

@@ -18,7 +18,8 @@ const (
 	// maxAlert is the size above which an alert's texts are shortened. It leaves room
 	// for the rest of the command.
 	maxAlert = 60000
-	// maxText is the length of a shortened text. The longest Linux path still fits.
+	// maxText is the length to which an alert's texts are truncated. The longest Linux path
+	// still fits.
 	maxText = 4096
 	// minText replaces maxText if the alert is still too long. JSON's escapes can make a
 	// text six times as long.
@@ -27,7 +28,7 @@ const (
 	maxLine = 1023
 )
 
-// Versions of the agent.
+// Agent versions that changed how commands are handled.
 var (
 	jsonSince      = dotted.Number{4, 2, 0} // first version that understands commands in JSON
 	shellSafeSince = dotted.Number{4, 2, 5} // first version whose programs don't pass the alert to a shell

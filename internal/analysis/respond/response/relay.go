@@ -15,7 +15,7 @@ import (
 // Command is a response for an agent of another node.
 type Command struct {
 	Agent     int
-	Name      string // as in ar.conf
+	Name      string // the response's name in ar.conf
 	Arguments []string
 	Alert     json.RawMessage
 }

@@ -1,8 +1,8 @@
-// Package response sends active responses: commands that run on an agent or on this
-// node when a rule fires (docs/active-response.md).
+// Package response sends active responses: commands that run on an agent or on this node
+// when a rule fires (docs/active-response.md).
 //
-// An analysis worker sends a command for one machine itself. Commands for all agents and
-// for agents of other nodes take longer, so they wait in bounded queues for
+// A command for a single machine is sent directly by the analysis worker. Commands for all
+// agents or for agents of other nodes take longer, so they wait in bounded queues for
 // [Responder.Run].
 package response
 
@@ -56,7 +56,7 @@ type Alert struct {
 
 // Stats counts commands since the start.
 type Stats struct {
-	Sent        uint64 `json:"sent"`         // passed to a local socket or to another node; one for each receiver
+	Sent        uint64 `json:"sent"`         // passed to a local socket or to another node; counted once per receiver
 	WhiteListed uint64 `json:"white_listed"` // not sent, because the source is on the white list
 	Refused     uint64 `json:"refused"`      // not sent, because the user or source has suspicious characters
 	Failed      uint64 `json:"failed"`       // not sent for another reason, which is logged

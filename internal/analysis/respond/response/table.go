@@ -45,8 +45,8 @@ type table struct {
 	settings    *config.Analysis
 	definitions []*definition
 	networks    []*match.Networks // the addresses in the white list
-	hosts       []*match.Pattern  // the other entries of the white list
-	byRule      sync.Map          // results of the method "of", from *event.Rule to []*definition
+	hosts       []*match.Pattern  // the white list entries that aren't addresses
+	byRule      sync.Map          // caches the results of table.of: *event.Rule to []*definition
 }
 
 // newTable compiles the settings. It logs invalid patterns, which then match nothing.

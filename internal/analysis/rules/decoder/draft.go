@@ -136,7 +136,8 @@ func offsetOf(e *rulexml.Element) (from offset, known bool) {
 	return wholeLog, false
 }
 
-// language parses the type attribute of a pattern. Only <program_name> may use the
+// language returns the pattern language that e's type attribute names. It returns the
+// default, normal, if the attribute is missing or invalid. Only <program_name> may use the
 // OS_Match syntax.
 func (d *draft) language(e *rulexml.Element, normal match.Language) match.Language {
 	word, ok := e.Attr("type")

@@ -33,7 +33,7 @@ type Step struct {
 // recorder collects the steps of one event.
 type recorder struct {
 	top   *node  // the top-level decoder that matched
-	below []Step // steps after that match: its regex or plugin, or its child decoders
+	below []Step // steps after top matched: its regex or plugin, or its child decoders
 }
 
 // Explain calls decode and returns the steps that the decoders took. The decode

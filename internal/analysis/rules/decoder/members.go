@@ -22,7 +22,7 @@ type member struct {
 
 	// These fields predict the next key from the previous log, because programs tend to
 	// write their keys in the same order every time.
-	first *member // first key of this member's object value
+	first *member // the first key last seen in this member's value, if that is an object
 	next  *member // the key that came after this one last time
 }
 

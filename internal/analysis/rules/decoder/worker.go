@@ -23,7 +23,7 @@ type Worker struct {
 
 	decoders *Set
 	programs map[string][]*node   // cache: program name to the top-level decoders that match it
-	names    map[[2]string]string // cache: element and parameter of structured data to the field's name
+	names    map[[2]string]string // cache of field names, keyed by structured-data element and parameter
 	chosen   []*node
 	groups   []string
 	paths    paths
@@ -84,8 +84,8 @@ func (w *Worker) find(e *event.Event, hasProgram bool, program, log string, foun
 	return nil, ""
 }
 
-// forProgram returns the decoders to try for a program name of e, in order. The list ends
-// at the first decoder without a prematch, since that one always matches.
+// forProgram returns the decoders to try, in order, for events with the given program name.
+// The list ends at the first decoder without a prematch, since that decoder always matches.
 func (w *Worker) forProgram(e *event.Event, name string) []*node {
 	fitting, known := w.programs[name]
 	if known {
@@ -211,7 +211,7 @@ func (d *decoding) match(n *node) bool {
 			d.event.Static.Set(t.static, group)
 		}
 	}
-	clear(groups) // these substrings would keep the buffer of a whole batch of events alive
+	clear(groups) // drop the substrings, so that the event batch's buffer can be freed
 	return true
 }
 

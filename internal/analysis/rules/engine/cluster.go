@@ -64,7 +64,7 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	return e, event.Verdict{}, nil
 }
 
-// fire repeats a node's attempts at frequency rules for the current event, this time
+// fire re-evaluates the frequency rules that a node tried for the current event, this time
 // counting the events of all nodes. It returns the rule that fires, or nil.
 func (c *Correlator) fire(attempts []attempt) *rule.Rule {
 	w := c.worker

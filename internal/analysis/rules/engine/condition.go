@@ -73,8 +73,8 @@ func (w *Worker) fits(r *rule.Rule, c *rule.Condition, text string) bool {
 	return false
 }
 
-// search reports whether text matches a pattern of rule r. It notes in the event if the
-// search gives up.
+// search reports whether text matches a pattern of rule r. If the matcher gives up, search
+// records that in the event.
 func (w *Worker) search(r *rule.Rule, p *match.Pattern, text string) bool {
 	end, ok := p.End(text)
 	if end == match.GaveUp {

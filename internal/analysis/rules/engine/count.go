@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/rules/rule"
 )
 
-// maxEarlier is the maximum number of earlier logs in a verdict.
+// maxEarlier is the maximum number of earlier events whose logs a verdict includes.
 const maxEarlier = 11
 
 // counter is scratch space for evaluating frequency rules on one event.

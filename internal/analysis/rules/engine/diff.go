@@ -33,7 +33,7 @@ type lastLogs struct {
 	mu     sync.Mutex
 	root   confine.Dir // the installation directory; nil to keep the logs in memory
 	owner  owner
-	memory map[string]string // the logs if root is nil, keyed by the directory they would be in
+	memory map[string]string // holds the logs if root is nil, keyed by the directory they would have on disk
 	count  int
 }
 

@@ -37,7 +37,7 @@ type Options struct {
 	// events.
 	Share func(record []byte)
 
-	FTSListSize   int // recent first-time-seen keys to compare with (analysisd.fts_list_size); 0 means 32
+	FTSListSize   int // number of recent first-time-seen keys to compare with (analysisd.fts_list_size); 0 means 32
 	FTSMinSizeStr int // bytes to which similar keys are cut (analysisd.fts_min_size_for_str); 0 means 14
 
 	// DropFirewall drops a firewall event if it lacks any of the fields action, srcip,
@@ -62,7 +62,7 @@ type Engine struct {
 	failures logging.Recurring
 
 	accumulatorMu sync.Mutex
-	accumulator   *decoder.Accumulator // for agent 000
+	accumulator   *decoder.Accumulator // shared by all workers for the events of agent 000
 }
 
 // New returns an engine for a ruleset. It loads the first-time-seen keys from the

@@ -46,8 +46,8 @@ func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
 	return v, x
 }
 
-// Steps calls analyse, which passes one event to Process or Evaluate, and returns the
-// root rules that were tried.
+// Steps calls analyse and returns the root rules that were tried during the call. analyse
+// must pass one event to Process or Evaluate.
 func (w *Worker) Steps(analyse func()) []*Step { return w.recorded(analyse).Roots }
 
 func (w *Worker) recorded(analyse func()) *Explanation {

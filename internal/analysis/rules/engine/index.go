@@ -21,16 +21,17 @@ type node struct {
 	index    *index // selects the children to try; if nil, all of them are tried
 }
 
-// index finds the children of a node that an event could match, so that the others
-// needn't be tried. Each child is filed under keys: properties, such as a field's
-// value, of which a matching event must have at least one.
+// index finds the children of a node that an event could match, so that the others needn't
+// be tried. Each child is indexed by keys. A key is a property of an event, such as a
+// field's value. An event can match a child only if it has at least one of that child's
+// keys.
 type index struct {
 	always   bitmap // children without keys, which are always tried
 	decoders map[string]positions
 	subjects []subjectIndex // one per event field, sorted by rule.Subject (dynamic fields last)
 }
 
-// subjectIndex is the part of an index for the keys on one field of the event.
+// subjectIndex holds an index's keys for one event field.
 type subjectIndex struct {
 	subject  rule.Subject
 	present  positions
@@ -145,8 +146,8 @@ func (w *Worker) tryCandidates(n *node, candidates bitmap) *rule.Rule {
 	return nil
 }
 
-// find adds to candidates every child that the index files under one of the event's
-// keys.
+// find looks up the event's keys in the index, and adds the matching child rules to
+// candidates.
 func (w *Worker) find(x *index, candidates bitmap) {
 	candidates.add(x.decoders[w.decoder()]...)
 	for i := range x.subjects {

@@ -23,8 +23,8 @@ const (
 )
 
 // memories holds the event stores (frequency.Memory) in which frequency rules keep recent
-// events. Each [Worker] has its own store, and all share another for rules with
-// global_frequency and for the events of agent 000.
+// events. Each [Worker] has its own store. All workers also share one global store, which
+// serves rules with global_frequency and the events of agent 000.
 type memories struct {
 	seed  maphash.Seed // seed of all hashes kept in the event stores
 	limit int64        // size limit of each event store, in bytes

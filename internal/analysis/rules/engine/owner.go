@@ -6,7 +6,8 @@ import (
 	"os"
 )
 
-// owner is the user and group of new files. An id of -1 is left unchanged.
+// owner is the user and group of new files. An id of -1 leaves the file's user or group
+// unchanged.
 type owner struct{ uid, gid int }
 
 // chown changes the owner of files, using os.Lchown or os.Root.Lchown.

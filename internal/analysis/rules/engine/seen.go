@@ -58,7 +58,7 @@ func newSeen(o Options) (*seen, error) {
 	return s, s.open()
 }
 
-// load reads the keys of a file. A missing file has none.
+// load reads the keys from a file. A missing file is treated as empty.
 func (s *seen) load(path string, keys *map[uint64]bool) error {
 	*keys = make(map[uint64]bool)
 	file, err := os.Open(path)

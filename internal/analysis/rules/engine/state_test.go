@@ -45,8 +45,8 @@ func send(t *testing.T, w *Worker, agent, second int, log string) event.Verdict 
 	return w.Process(e)
 }
 
-// fired processes logs from one agent, a second apart, and returns "ID/HITS" of the
-// rule that fired for each, or "-".
+// fired processes logs from one agent, a second apart. For each log it returns "ID/HITS" of
+// the rule that fired, or "-" if no rule fired.
 func fired(t *testing.T, w *Worker, logs ...string) string {
 	t.Helper()
 	var all []string

@@ -26,11 +26,11 @@ type Worker struct {
 	// State of the current event.
 	event    *event.Event
 	now      int64     // arrival time in Unix seconds
-	found    match.Set // fixed strings from patterns that the scanner found in the log
+	found    match.Set // the patterns' literal strings that the scanner found in the log
 	scanned  bool      // found is up to date
 	texts    texts
 	parent   *rule.Rule // parent of the rule that fired
-	mark     int        // level of the last frequency rule whose count this event completed, or 0
+	mark     int        // level of the last frequency rule that reached its threshold with this event, or 0
 	earlier  []string   // texts for Verdict.Earlier
 	previous *string    // the previous log found by check_diff, for Verdict.Previous
 	counter  counter

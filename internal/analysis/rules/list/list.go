@@ -28,7 +28,7 @@ func Parse(text string) *List {
 	return l
 }
 
-// add stores the entry of a line.
+// add parses a line of the list and stores its key and value. It ignores a malformed line.
 func (l *List) add(line string) {
 	if end := strings.IndexAny(line, "\r\n\x00"); end >= 0 {
 		line = line[:end]

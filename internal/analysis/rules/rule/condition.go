@@ -43,7 +43,7 @@ type Condition struct {
 	Decisive bool
 
 	Text     string         // text of the XML element, such as a decoder name or a value to compare with
-	Pattern  *match.Pattern // for InList, this is the check_value pattern, and nil matches no value
+	Pattern  *match.Pattern // for InList, the check_value pattern; if it is nil, no value matches
 	Networks *match.Networks
 	Check    func(e *event.Event) bool
 	Size     int

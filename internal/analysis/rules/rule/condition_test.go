@@ -81,7 +81,7 @@ func TestCondition_Compiled(t *testing.T) {
 	for _, test := range []struct {
 		name         string
 		field        event.Field
-		holds, fails string // both the log and the field
+		holds, fails string // each text is used as both the event's log and the field's value
 	}{
 		{"comp_srcuser_dstuser", event.DstUser, "ann", "bob"},
 		{"check_id_size", event.ID, "0123456789", "012345678"},

@@ -148,8 +148,9 @@ func (f *file) negate(d *draft, e *rulexml.Element) bool {
 	return strings.EqualFold(value, "yes")
 }
 
-// language returns the pattern language that the element's type attribute names. If the
-// attribute is missing or invalid, it returns normal, with isDefault set.
+// language returns the pattern language named by the element's type attribute. If the
+// attribute is missing or invalid, it returns the default language, normal, and sets
+// isDefault.
 func (f *file) language(d *draft, e *rulexml.Element, normal match.Language) (language match.Language, isDefault bool) {
 	value, ok := e.Attr("type")
 	if !ok {

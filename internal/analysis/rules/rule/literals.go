@@ -47,8 +47,8 @@ func (l *Loader) setLiterals(c *Condition, texts []string) {
 // literalUsers maps each literal to the number of patterns that require it.
 type literalUsers map[string]int
 
-// fewUsers is the number of patterns that may require the same literal without
-// leastShared counting that against the literal.
+// fewUsers is the threshold for leastShared: it treats all literals that at most this many
+// patterns require as equally rare.
 const fewUsers = 8
 
 func (u literalUsers) add(p *match.Pattern) {

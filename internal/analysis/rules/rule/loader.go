@@ -166,7 +166,8 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	return nil
 }
 
-// compile returns the compiled pattern. Rules that have the same one share it.
+// compile returns the compiled pattern. It caches the result, so rules with identical
+// patterns share one instance.
 func (l *Loader) compile(language match.Language, text string) (*match.Pattern, error) {
 	key := patternKey{language, text}
 	c, ok := l.patterns[key]

@@ -17,7 +17,7 @@ const base = `<group name="base,">
 <rule id="2" level="0" noalert="1"><category>firewall</category><description>all firewall</description></rule>
 </group>`
 
-// read loads base and one more file.
+// read loads the rules in the constant base, followed by a file with the given text.
 func read(t testing.TB, text string) (*Loader, bool) {
 	t.Helper()
 	l := NewLoader(Options{Lists: map[string]*list.List{"etc/lists/a": list.Parse("a:b")}})

@@ -54,9 +54,9 @@ func (f *file) watch(d *draft) {
 	}
 }
 
-// watchGroup links the frequency rule d to every rule in or below places whose groups
-// match d's <if_matched_group>, so that d counts their events. As in Wazuh, if a rule
-// occurs n times in the tree, each of its events counts n times.
+// watchGroup searches the subtrees in places for rules whose groups match the
+// <if_matched_group> of the frequency rule d, and makes d count their events. As in Wazuh,
+// if a rule occurs n times in the tree, each of its events counts n times.
 func (f *file) watchGroup(places []*place, d *draft) {
 	for _, p := range places {
 		if d.group.Match(p.groups) {

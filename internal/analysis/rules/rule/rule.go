@@ -60,8 +60,8 @@ type Counts struct {
 	SID   int            // rule id in if_matched_sid; 0 if there is none
 	Group *match.Pattern // pattern in if_matched_group; nil if there is none
 
-	// Pattern is the if_matched_regex that the log of an earlier event must match. If
-	// it is nil, every log does.
+	// Pattern is the if_matched_regex that the log of an earlier event must match. If it is
+	// nil, any log matches.
 	Pattern *match.Pattern
 
 	Same      []Subject // fields that must be present and equal in both events
@@ -75,7 +75,7 @@ type Counts struct {
 // Counter is a frequency rule that counts the events of another rule.
 type Counter struct {
 	Counts *Counts
-	Times  int // weight of each event: 1, or with if_matched_group how often its rule occurs in the tree
+	Times  int // weight of each event: 1, or for if_matched_group, the number of times the counted rule occurs in the tree
 }
 
 // SplitGroups splits a rule's Groups into names.

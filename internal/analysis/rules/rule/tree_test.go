@@ -90,8 +90,8 @@ func TestTree_Overwrite(t *testing.T) {
 	}
 }
 
-// An <if_matched_group> rule counts only rules that were loaded before it, so not rule 12.
-// It also doesn't count a rule that an <if_matched_sid> refers to, so not rule 10.
+// An <if_matched_group> rule counts only rules that were loaded before it, which excludes
+// rule 12. It also skips rule 10, because an <if_matched_sid> refers to that rule.
 func TestTree_Counters(t *testing.T) {
 	const till = "<group>tills,</group>"
 	tree, _ := load(t, ruleXML("10 3", till), ruleXML("11 3", till),

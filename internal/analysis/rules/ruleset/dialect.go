@@ -1,6 +1,6 @@
 package ruleset
 
-// Dialect lists the ways in which later releases of Wazuh read the same rules and decoders
+// Dialect lists the differences in how later releases of Wazuh parse rules and decoders
 // (docs/reference/wazuh.md#the-homes-release). The zero value is the dialect of 4.7.5.
 type Dialect struct {
 	JoinGroups bool // line breaks in a rule's <group> are dropped

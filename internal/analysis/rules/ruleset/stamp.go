@@ -11,7 +11,7 @@ import (
 // Stamp is a snapshot of a ruleset's settings and file metadata, used to detect
 // changes.
 type Stamp struct {
-	settings Settings // without Release
+	settings Settings // the settings, with Release cleared
 	dialect  Dialect
 	files    []FileStamp
 }

@@ -15,8 +15,8 @@ import (
 // declaredEncoding extracts the encoding from an XML declaration.
 var declaredEncoding = regexp.MustCompile(`^\s*<\?(?i:xml[^>]*\sencoding)\s*=\s*["']([^"']+)`)
 
-// Decode is textfile.Decode for a decoder or rule file. It also converts from a legacy
-// code page if the XML declaration names one. Valid UTF-8 is left as it is, because
+// Decode is like textfile.Decode, for a decoder or rule file. It also converts from a
+// legacy code page if the XML declaration names one. Valid UTF-8 is left as it is, because
 // editors convert files without updating their declarations.
 func Decode(data []byte) (string, textfile.Form, error) {
 	text, form, err := textfile.Decode(data)
@@ -119,7 +119,7 @@ const (
 	quotesAdvice = ` Replace typographic quotes and no-break spaces with " and a plain space.`
 )
 
-// ParseText is ParseStrict for text that doesn't come from a file, such as an event.
+// ParseText is like ParseStrict, for text that doesn't come from a file, such as an event.
 func ParseText(text string) ([]*Element, error) {
 	p := parser{text: text, line: 1, strict: true}
 	return p.roots()

@@ -9,7 +9,7 @@ const (
 	maxReplaced = 1 << 26 // maximum total length of a file's substituted texts, in bytes
 )
 
-// variables substitutes the variables of one file.
+// variables holds the <var> definitions of one file and substitutes them into its elements.
 type variables struct {
 	defined  map[string]string // values by name in lower case; the first definition wins
 	line     int               // line of the current element
@@ -69,7 +69,8 @@ func (v *variables) replaceIn(e *Element) (err error) {
 }
 
 // replace substitutes the variables in text. It returns a text of one or two characters
-// unchanged. It also leaves "$(field)" as it is, and a '$' that no name follows.
+// unchanged. It also leaves "$(field)" unchanged, and any '$' that isn't followed by a
+// name.
 func (v *variables) replace(text string) (string, error) {
 	if len(v.defined) == 0 || len(text) <= 2 || strings.IndexByte(text, '$') < 0 {
 		return text, nil

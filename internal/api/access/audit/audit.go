@@ -18,7 +18,8 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// ArchiveDir receives the rotated logs of the API, relative to the node's home directory.
+// ArchiveDir is the directory for the API's rotated logs, relative to the node's home
+// directory.
 const ArchiveDir = "logs/api"
 
 // Maximum lengths of an entry's texts; longer ones are truncated.
@@ -33,12 +34,12 @@ type Entry struct {
 	User    string     `json:"user,omitempty"` // empty if the caller is unknown
 	Address netip.Addr `json:"address,omitzero"`
 	Action  string     `json:"action,omitempty"` // what was tried, such as "DELETE /agents"
-	Object  string     `json:"object,omitempty"` // what it was tried on
+	Object  string     `json:"object,omitempty"` // the target of the action
 	Status  int        `json:"status,omitempty"` // the HTTP status of the answer
 	Code    int        `json:"code,omitempty"`   // the error number, or 0
 }
 
-// line is the form of an Entry in the file.
+// line is the JSON record that is written to the audit file for an Entry.
 type line struct {
 	Time string `json:"time"`
 	Entry
@@ -89,7 +90,8 @@ func (l *Log) Record(e Entry) {
 	l.write(line{Entry: e})
 }
 
-// Run rotates the file at midnight and reports omitted refusals, until ctx ends.
+// Run rotates the file at midnight and periodically logs how many refusals the rate limit
+// has suppressed, until ctx ends.
 func (l *Log) Run(ctx context.Context) error {
 	var rotation sync.WaitGroup
 	defer rotation.Wait()
@@ -106,7 +108,8 @@ func (l *Log) Run(ctx context.Context) error {
 	}
 }
 
-// Close reports the omitted refusals and closes the file.
+// Close writes a summary of the refusals that weren't logged individually, and closes the
+// file.
 func (l *Log) Close() error {
 	if l == nil {
 		return nil

@@ -17,7 +17,8 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// run opens and runs an audit log. The function returns the file's content.
+// run opens and runs an audit log. The returned read function gives the content of the log
+// file.
 func run(t *testing.T) (l *Log, home string, read func() string) {
 	t.Helper()
 	home = t.TempDir()

@@ -29,7 +29,7 @@ func (e Entry) canFlood() bool {
 	return e.Code == codeBlocked
 }
 
-// source identifies refusals that are counted together.
+// source is the key by which refusals are grouped for counting.
 type source struct {
 	address      netip.Addr
 	status, code int
@@ -39,7 +39,7 @@ type source struct {
 type flood struct {
 	mu      sync.Mutex
 	counts  map[source]int
-	unknown int // refusals from sources that didn't fit into counts
+	unknown int // refusals from new sources once counts is full
 }
 
 // admit counts e and reports whether it should be logged individually.

@@ -48,7 +48,7 @@ type Identity struct {
 	Roles       []int  // shared between callers: read only
 	Permissions rbac.Permissions
 	Expires     time.Time // when the token expires, by this node's clock
-	Stale       bool      // from LastKnown: the master hasn't confirmed it
+	Stale       bool      // returned by LastKnown, without confirmation from the master
 
 	// Receipt is a secret from CheckPassword that proves the login to NewToken and Renew.
 	// It is empty in an identity from a token.
@@ -59,9 +59,9 @@ type Identity struct {
 type Config struct {
 	Home confine.Dir
 
-	Users  *userdb.Store    // on the master; nil on a worker; see also Service.SetUsers
-	Hasher *password.Hasher // on the master
-	Calls  dapi.Caller      // on a worker: reaches the master
+	Users  *userdb.Store    // set on the master, nil on a worker; see also Service.SetUsers
+	Hasher *password.Hasher // used only on the master
+	Calls  dapi.Caller      // used by a worker to call the master
 
 	MaxAttempts int           // access.max_login_attempts of api.yaml
 	BlockTime   time.Duration // access.block_time of api.yaml; 0 turns the login limits off
@@ -77,14 +77,15 @@ type Config struct {
 type authority interface {
 	// checkPassword returns a receipt for newToken, or ErrCredentials.
 	checkPassword(ctx context.Context, user, password string) (receipt string, err error)
-	// newToken returns a new token. If the password has changed since the receipt, it
-	// returns ErrCredentials or a revoked token.
+	// newToken returns a new token. If the password has changed since the receipt was
+	// issued, it returns either ErrCredentials or a token that is already revoked.
 	newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error)
 	// checkToken returns the verdict about a valid token, or ErrToken.
 	checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error)
 }
 
-// role is the part of a Service that SetUsers replaces.
+// role holds the state of a Service that depends on whether the node is master or worker.
+// SetUsers replaces it.
 type role struct {
 	master  *master // nil on a worker
 	changes uint64  // sum of the final database versions of earlier roles, so that version never decreases
@@ -161,7 +162,8 @@ func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Co
 	}
 }
 
-// currentAuthority fails with error 3023 on a worker without a master.
+// currentAuthority returns the local master or, on a worker, the client that asks the
+// master. It fails with error 3023 if the worker isn't connected.
 func (s *Service) currentAuthority() (authority, error) {
 	if m := s.master(); m != nil {
 		return m, nil

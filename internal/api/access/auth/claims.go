@@ -114,8 +114,8 @@ func decodePart(part string, into any) bool {
 	return err == nil && json.Unmarshal(text, into) == nil
 }
 
-// contextHash returns Wazuh's digest of a valid authorization context: BLAKE2b-128 of
-// the text that Python's json.dumps makes of it.
+// contextHash returns Wazuh's digest of a valid authorization context: the BLAKE2b-128 of
+// the context as Python's json.dumps serialises it.
 func contextHash(authContext json.RawMessage) string {
 	h, _ := blake2b.New(16, nil) // fails only for an invalid size or key
 	s := jsontext.NewScanner([]byte(authContext), jsontext.Strict)

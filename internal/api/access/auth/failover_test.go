@@ -12,7 +12,7 @@ import (
 	"testudo/internal/testkit/ledgertest"
 )
 
-// elect makes a Service the world's master, and the former master its worker.
+// elect makes s the master, and turns the former master into a worker.
 func (w *world) elect(l *ledgertest.Ledger, s *Service, home string) {
 	w.t.Helper()
 	w.master.SetUsers(nil, nil)
@@ -27,7 +27,7 @@ func (w *world) elect(l *ledgertest.Ledger, s *Service, home string) {
 	w.master, w.home, w.link.functions = s, home, s.Functions()
 }
 
-// failOver elects a node with an empty home.
+// failOver makes a new node with an empty home directory the master.
 func (w *world) failOver(l *ledgertest.Ledger) {
 	w.t.Helper()
 	home := w.t.TempDir()

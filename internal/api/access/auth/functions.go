@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
-// Modules of the functions. Only Testudo nodes know moduleOwn.
+// Module names of the distributed API functions. moduleOwn exists only on Testudo nodes.
 const (
 	moduleOwn            = "testudo.auth"
 	moduleAuthentication = "api.authentication"
@@ -24,8 +24,8 @@ const (
 
 const actionRevoke = "security:revoke"
 
-// Functions returns the functions that revoke tokens, and those with which workers
-// authenticate their callers (docs/internals/token-functions.md).
+// Functions returns the API functions for revoking tokens, and the API functions that
+// workers call to authenticate their clients (docs/internals/token-functions.md).
 func (s *Service) Functions() []dapi.Function {
 	revoke := dapi.Function{Module: moduleCore, Name: "revoke_tokens", Type: dapi.DistributedMaster}
 	revokeIfPermitted := dapi.Function{
@@ -48,7 +48,8 @@ func (s *Service) Functions() []dapi.Function {
 	}
 }
 
-// onMaster returns a function whose answer is a plain object. It fails on a worker.
+// onMaster wraps serve as a distributed API function that answers with a plain object. The
+// function fails if it runs on a worker.
 func onMaster[Args, Answer any](s *Service, module, name string, serve func(*master, context.Context, *dapi.Call, Args) (Answer, error)) dapi.Function {
 	f := dapi.Function{Module: module, Name: name, Type: dapi.LocalMaster}
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args Args) (result.Result, error) {
@@ -150,8 +151,8 @@ func (m *master) serveUser(ctx context.Context, _ *dapi.Call, args passwordArgs)
 	return userAnswer{err == nil}, ignore(ErrCredentials, err)
 }
 
-// waitOutRevocation waits for the next second if tokens of the user were revoked in this
-// one, and reports whether it did.
+// waitOutRevocation sleeps until the next second if the user's tokens were revoked during
+// the current second. It reports whether it slept.
 func (m *master) waitOutRevocation(ctx context.Context, name string) bool {
 	db, err := m.users.Read(ctx)
 	if err != nil || db.User(name) == nil {

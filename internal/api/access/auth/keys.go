@@ -131,8 +131,8 @@ func (k *keyFiles) write(name string, text []byte) error {
 	return atomicfile.Write(k.home, name, text, o)
 }
 
-// report tells the operator about a failure or its end, and returns the error for the
-// caller.
+// report logs a key failure, raises the health condition and returns err wrapped as
+// fault.TokenKey. If err is nil, it logs any recovery and clears the condition.
 func (k *keyFiles) report(err error) error {
 	if err == nil {
 		k.failing.Recovered(k.log, "The key for API tokens is usable again.")

@@ -17,8 +17,8 @@ const (
 	// maxFamiliar bounds loginLimits.familiar, the table of users and the addresses from
 	// which they have authenticated.
 	maxFamiliar = 1 << 14
-	// userFactor multiplies the limit of an address to give the limit of a user, so
-	// that one address alone can't get a user blocked.
+	// userFactor is the ratio of the per-user limit to the per-address limit. The per-user
+	// limit is higher, so that one address alone can't get a user blocked.
 	userFactor = 2
 )
 
@@ -65,13 +65,13 @@ func (c *counters[K]) finish(key K, failed bool, period time.Duration) bool {
 	return f.count == c.limit
 }
 
-// login is a user at an address.
+// login is a pair of a user and a client address.
 type login struct {
 	user   digest
 	client netip.Addr
 }
 
-// loginLimits decides which login attempts may be checked
+// loginLimits rate-limits login attempts by address and by user
 // (docs/reference/access.md#failed-logins).
 type loginLimits struct {
 	period time.Duration

@@ -30,8 +30,8 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string, from
 	return Identity{User: user, Address: from, Receipt: receipt}, nil
 }
 
-// checkWithinLimits asks the authority about a password if the limits allow it, and
-// counts the outcome.
+// checkWithinLimits verifies a password if the login limits allow another attempt, and
+// records the outcome for those limits.
 func (s *Service) checkWithinLimits(ctx context.Context, user, password string, client netip.Addr) (string, error) {
 	ctx, cancel := withAnswerTime(ctx)
 	defer cancel()
@@ -132,7 +132,7 @@ func (s *Service) Renew(ctx context.Context, token, receipt string, from netip.A
 	} else if who.RunAs {
 		return "", ErrToken
 	}
-	a, _ := s.currentAuthority() // askForToken reports a missing master
+	a, _ := s.currentAuthority() // if there is no master, askForToken fails below
 	if _, isWazuh := a.(wazuhMaster); !isWazuh {
 		who.Receipt = receipt
 	}

@@ -30,7 +30,8 @@ const (
 	maxRemembered = 1 << 12
 )
 
-// master is the authority on the master node.
+// master implements authority on the master node, where it checks passwords and tokens
+// itself.
 type master struct {
 	users   *userdb.Store
 	hasher  *password.Hasher
@@ -53,7 +54,8 @@ func newMaster(users *userdb.Store, hasher *password.Hasher, keys *keyFiles, log
 	}
 }
 
-// checkPassword returns a digest of the user's password hash as the receipt.
+// checkPassword verifies a user's password. On success it returns a receipt, which is a
+// digest of the user's password hash.
 func (m *master) checkPassword(ctx context.Context, name, given string) (string, error) {
 	db, err := m.users.Read(ctx)
 	if err != nil {
@@ -120,7 +122,7 @@ func (m *master) upgrade(ctx context.Context, u *userdb.User, given string) (str
 	var db *userdb.Snapshot
 	hash, err := m.hasher.Hash(ctx, given)
 	if err == nil {
-		db, _ = m.users.Update(ctx, func(tx *userdb.Tx) error { return tx.UpgradeHash(u.ID, u.Hash, hash) }) // the store logs its failures
+		db, _ = m.users.Update(ctx, func(tx *userdb.Tx) error { return tx.UpgradeHash(u.ID, u.Hash, hash) }) // ignore the error: the store logs it
 	}
 	if db == nil {
 		return u.Hash, nil
@@ -248,7 +250,8 @@ func isRevoked(db *userdb.Snapshot, c claims) bool {
 	return c.NotBefore < created.Unix() && !created.After(time.Now())
 }
 
-// permissionsOf returns the merged policies of the roles, with the mode.
+// permissionsOf returns the permissions of the roles as JSON: their merged policies and the
+// RBAC mode.
 func (m *master) permissionsOf(db *userdb.Snapshot, roles []int) (json.RawMessage, error) {
 	id := digestOf(fmt.Sprint(db.Version, roles))
 	m.mu.Lock()

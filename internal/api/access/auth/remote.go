@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// Arguments and answers of the functions that a Testudo master has for its workers
+// Arguments and answers of the functions that workers call on a Testudo master
 // (docs/internals/token-functions.md).
 type (
 	passwordArgs struct {
@@ -38,7 +38,8 @@ type (
 	}
 )
 
-// testudoMaster is the authority of a worker whose master is a Testudo node.
+// testudoMaster implements authority on a worker by forwarding each call to a Testudo
+// master.
 type testudoMaster struct{ calls dapi.Caller }
 
 func (m testudoMaster) checkPassword(ctx context.Context, user, password string) (string, error) {
@@ -68,8 +69,9 @@ func (m testudoMaster) checkToken(ctx context.Context, token string, client neti
 	return *a.Verdict, nil
 }
 
-// call runs a function on the master, and decodes its answer. The function needs no
-// other daemon, so that operators can log in to see why one is down.
+// call runs a function on the master and decodes its answer. The request requires only the
+// cluster daemon to be running, so that operators can log in to find out why another daemon
+// is down.
 func call[Answer any](ctx context.Context, calls dapi.Caller, module, name string, args any) (decoded Answer, err error) {
 	text, err := json.Marshal(args)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// Sizes of a key's tables.
+// Maximum numbers of entries in a key's tables of signatures and forgers.
 const (
 	maxSignatures = 1 << 16
 	maxForgers    = 1 << 12

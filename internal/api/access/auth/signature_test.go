@@ -110,7 +110,8 @@ func TestNewToken_IsAnOrdinaryJWT(t *testing.T) {
 	})
 }
 
-// The digests are Python's: hashlib.blake2b(json.dumps(json.loads(TEXT)).encode(), digest_size=16).
+// The expected digests were computed in Python:
+// hashlib.blake2b(json.dumps(json.loads(TEXT)).encode(), digest_size=16).
 func TestContextHash(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"username":"elastic"}`:                   "7e3bd7c5ea0e07beb34e9dbef70eae6d",

@@ -39,8 +39,8 @@ func (t *table[K, V]) remove(key K) {
 	delete(t.old, key)
 }
 
-// digest stands for a token or a name in a table, so that keys have a fixed size and a
-// table holds no secrets.
+// digest is the SHA-256 of a token or a name. Tables use it as their key, so that keys have
+// a fixed size and contain no secrets.
 type digest [sha256.Size]byte
 
 func digestOf(text string) digest { return sha256.Sum256([]byte(text)) }

@@ -15,10 +15,11 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// verdictTime is how long a node relies on a verdict, counted from when it asked.
+// verdictTime is how long a node caches the master's verdict on a token, counted from when
+// the node sent its request.
 const verdictTime = 500 * time.Millisecond
 
-// Sizes of the tables of verdicts.
+// Size limits of the caches of token verdicts and of their permissions.
 const (
 	maxVerdicts    = 1 << 14
 	maxPermissions = 1 << 8
@@ -31,7 +32,7 @@ type verdict struct {
 	ContextHash string          `json:"context_hash"`
 	Roles       []int           `json:"roles"`
 	Permissions json.RawMessage `json:"permissions"`
-	Remaining   time.Duration   `json:"remaining_ns"` // until the token expires; the nodes' clocks may differ
+	Remaining   time.Duration   `json:"remaining_ns"` // time until the token expires; relative, because the nodes' clocks may differ
 	Revision    uint64          `json:"revision"`     // changes with the master's database, and when the master restarts
 }
 
@@ -43,10 +44,10 @@ func newVerdict(c claims, permissions json.RawMessage) verdict {
 	}
 }
 
-// question is one check of a token by the authority.
+// question is one request to the authority to check a token, together with its result.
 type question struct {
 	asked   time.Time
-	changes uint64 // Service.changes at that time
+	changes uint64 // Service.changes when the check started
 	epoch   uint64 // verdicts.epoch at that time
 
 	done      chan struct{} // closed when the fields below are set
@@ -63,14 +64,15 @@ func (q *question) answers(arrived time.Time, changes uint64) bool {
 	return q.changes >= changes && arrived.Sub(q.asked) < verdictTime
 }
 
-// verdicts holds what a node knows about tokens.
+// verdicts caches the results of successful token checks, and tracks the checks in
+// progress.
 type verdicts struct {
 	forgotten atomic.Uint64 // incremented to invalidate all verdicts
 
 	mu          sync.Mutex
 	good        table[digest, *question]
 	open        map[digest]*question
-	permissions table[digest, rbac.Permissions] // by their JSON, so that tokens share them
+	permissions table[digest, rbac.Permissions] // keyed by the digest of their JSON, so that tokens share them
 	revision    uint64                          // Revision of the most recent verdict
 	epoch       uint64                          // counts the changes of the authority
 }
@@ -82,8 +84,8 @@ func newVerdicts() *verdicts {
 	}
 }
 
-// CheckToken returns the identity that a token proves, or ErrToken. It asks the master
-// unless it has done so within the last half second.
+// CheckToken returns the identity that a token proves, or ErrToken. It asks the master, and
+// caches a positive answer for half a second.
 func (s *Service) CheckToken(ctx context.Context, token string, from netip.Addr) (Identity, error) {
 	if len(token) > maxTokenBytes {
 		return Identity{}, ErrToken
@@ -140,16 +142,18 @@ func (v *verdicts) find(token digest, arrived time.Time, changes uint64) (q *que
 	return q, true
 }
 
-// expire makes the next check of each token ask the authority. The verdicts stay for
-// LastKnown, so that an operator can still see a node that has lost its master.
+// expire marks all cached verdicts as stale, so that each token is checked with the
+// authority again. The verdicts remain available to LastKnown, so that an operator can
+// still view a node that has lost its master.
 func (v *verdicts) expire() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.epoch++
 }
 
-// settle records the outcome of a question. A failure to ask leaves the last verdict in
-// place, for LastKnown.
+// settle caches the master's answer to the token check q and wakes the callers that wait
+// for it. If the master couldn't be asked, the previous verdict stays in the cache for
+// LastKnown.
 func (v *verdicts) settle(token digest, q *question) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -163,8 +167,8 @@ func (v *verdicts) settle(token digest, q *question) {
 	close(q.done)
 }
 
-// askAboutToken returns the identity that a token proves, without an address, and the
-// revision of the master's database.
+// askAboutToken has the master verify a token. It returns the token's identity, with the
+// client address unset, and the revision of the master's database.
 func (s *Service) askAboutToken(ctx context.Context, token string, asked time.Time, client netip.Addr) (Identity, uint64, error) {
 	if _, ok := parseToken(token); !ok {
 		return Identity{}, 0, ErrToken
@@ -240,8 +244,8 @@ func (s *Service) LastKnown(token string, from netip.Addr) (Identity, bool) {
 	return who, true
 }
 
-// changes returns a number that grows whenever this node knows that a verdict may have
-// become wrong.
+// changes returns a counter that increases whenever this node learns that its cached token
+// verdicts may be stale.
 func (s *Service) changes() uint64 {
 	return s.verdicts.forgotten.Load() + s.role.Load().version()
 }

@@ -72,7 +72,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// startMaster starts a master that knows only what is in its files.
+// startMaster starts a new master, which loads all its state from its files.
 func (w *world) startMaster() {
 	w.users = newStore(w.t, w.home, w.hasher)
 	w.master = w.newService(w.home, w.users)

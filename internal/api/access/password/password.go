@@ -19,13 +19,13 @@ var (
 	ErrFormat = errors.New("the password hash has an unknown format or excessive parameters")
 )
 
-// Cost is the work that goes into a new hash.
+// Cost holds the work factors for computing a new hash.
 type Cost struct {
 	MemoryKiB, Passes uint32 // argon2id
-	Rounds            int    // PBKDF2
+	Rounds            int    // iteration count for PBKDF2
 }
 
-// Costs of new hashes.
+// Cost parameters for new password hashes.
 var (
 	// Default has OWASP's parameters for argon2id, and Wazuh's for PBKDF2.
 	Default = Cost{MemoryKiB: 19 << 10, Passes: 2, Rounds: 260_000}
@@ -40,7 +40,7 @@ const (
 
 // Config holds the settings of a Hasher. The zero value is right for production.
 type Config struct {
-	Cost     Cost // the default is Default
+	Cost     Cost // defaults to [Default]
 	Parallel int  // hashes computed at once; the default is half of the processors, 1 to 4
 	Waiting  int  // callers that may wait for their turn; the default is 256
 
@@ -49,8 +49,8 @@ type Config struct {
 	Shared func() bool
 }
 
-// Hasher computes a bounded number of hashes at once, which also bounds their memory.
-// It is safe for concurrent use.
+// Hasher computes password hashes. It limits how many run concurrently, and so their memory
+// use. It is safe for concurrent use.
 type Hasher struct {
 	cfg     Config
 	running chan struct{}
@@ -113,7 +113,8 @@ func (h *Hasher) newScheme() scheme {
 	return argon2id{memoryKiB: h.cfg.Cost.MemoryKiB, passes: h.cfg.Cost.Passes, lanes: 1, salt: salt}
 }
 
-// derive waits for its turn and computes the key of a password.
+// derive waits for a free hashing slot and derives the key from a password. It returns
+// ErrBusy if too many callers are already waiting.
 func (h *Hasher) derive(ctx context.Context, s scheme, password string) ([]byte, error) {
 	defer h.callers.Add(-1)
 	if h.callers.Add(1) > int64(h.cfg.Parallel+h.cfg.Waiting) {

@@ -71,7 +71,8 @@ type argon2id struct {
 
 const argon2Params = "m=%d,t=%d,p=%d"
 
-// parseArgon2id returns a nil key for invalid input.
+// parseArgon2id parses the parts of an argon2id hash. The decoded key is nil if the input
+// is invalid.
 func parseArgon2id(params, salt, key string) (a argon2id, decoded []byte) {
 	_, err := fmt.Sscanf(params, argon2Params, &a.memoryKiB, &a.passes, &a.lanes)
 	if err != nil || a.memoryKiB > maxMemoryKiB || a.passes < 1 || a.passes > maxPasses || a.lanes < 1 || a.lanes > maxLanes {
@@ -95,8 +96,8 @@ func (a argon2id) encode(key []byte) string {
 	return fmt.Sprintf("$argon2id$v=%d$"+argon2Params+"$%s$%s", argon2.Version, a.memoryKiB, a.passes, a.lanes, text(a.salt), text(key))
 }
 
-// pbkdf2SHA256 is stored as Wazuh stores it: pbkdf2:sha256:ROUNDS$SALT$HEX. The salt is
-// used as text.
+// pbkdf2SHA256 is a password hash scheme in Wazuh's format: pbkdf2:sha256:ROUNDS$SALT$HEX.
+// The salt is used as text, without decoding.
 type pbkdf2SHA256 struct {
 	rounds int
 	salt   string
@@ -104,7 +105,8 @@ type pbkdf2SHA256 struct {
 
 const pbkdf2Prefix = "pbkdf2:sha256:"
 
-// parsePBKDF2 returns a nil key for invalid input.
+// parsePBKDF2 parses the parts of a PBKDF2 hash into its parameters and the decoded key.
+// The key is nil if the input is invalid.
 func parsePBKDF2(method, salt, key string) (p pbkdf2SHA256, decoded []byte) {
 	rounds, err := strconv.Atoi(strings.TrimPrefix(method, pbkdf2Prefix))
 	if err != nil || rounds < 1 || rounds > maxRounds {
@@ -124,8 +126,8 @@ func (p pbkdf2SHA256) encode(key []byte) string {
 	return fmt.Sprintf("%s%d$%s$%x", pbkdf2Prefix, p.rounds, p.salt, key)
 }
 
-// scryptHash is stored as Wazuh stores it since 4.9: scrypt:N:R:P$SALT$HEX. The salt is
-// used as text.
+// scryptHash is a password hash scheme in the format that Wazuh has used since 4.9:
+// scrypt:N:R:P$SALT$HEX. The salt is used as text, without decoding.
 type scryptHash struct {
 	n, r, p int
 	salt    string

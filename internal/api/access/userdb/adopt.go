@@ -116,7 +116,8 @@ func (s *Store) rewriteFiles(ctx context.Context) error {
 	return nil
 }
 
-// restoreMissing writes the files again after the database has vanished during a term.
+// restoreMissing recreates the files from the replicated users if the database file has
+// disappeared during this node's term as master.
 func (s *Store) restoreMissing(ctx context.Context) error {
 	if err := s.commit(ctx); err != nil { // an empty commit confirms that this node is still the master
 		return err

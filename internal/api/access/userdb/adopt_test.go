@@ -22,8 +22,8 @@ import (
 
 const someKey = "-----BEGIN ANYTHING-----\nAAAA\n-----END ANYTHING-----\n"
 
-// elect makes the node with the home of the given Store the master, and returns its Store
-// for the term.
+// elect starts a new term with node as the master. It returns the lease and a new Store
+// that uses it, opened in the same directory as node.
 func elect(t *testing.T, l *ledgertest.Ledger, node *Store) (*Store, *ledgertest.Lease) {
 	t.Helper()
 	lease := l.Elect()
@@ -39,7 +39,8 @@ func adopted(t *testing.T, lease ledger.Lease, node *Store) *Store {
 	return s
 }
 
-// successor elects a node with an empty home.
+// successor makes a new node with an empty home directory the master, and returns its
+// Store.
 func successor(t *testing.T, l *ledgertest.Ledger) *Store {
 	t.Helper()
 	s, _ := elect(t, l, newStore(t))

@@ -21,8 +21,8 @@ var smallFiles = []string{SettingsFile, PrivateKeyFile, PublicKeyFile}
 
 func fileKey(name string) string { return filePrefix + path.Base(name) }
 
-// IsReplicated reports whether the Store has a ledger, and so whether other masters may
-// have written its content and issued tokens.
+// IsReplicated reports whether the Store has a ledger. If it does, other masters may have
+// written its content and issued tokens.
 func (s *Store) IsReplicated() bool { return s.cfg.Ledger != nil }
 
 // Watch polls the files until ctx ends, and commits other programs' changes to the ledger.
@@ -48,8 +48,8 @@ func (s *Store) Sync(ctx context.Context) error {
 	})
 }
 
-// commit commits changes, if there is a ledger. Without changes it confirms that this node
-// is still the master.
+// commit writes the changes to the ledger, if there is one. Called without changes, it only
+// confirms that this node is still the master.
 func (s *Store) commit(ctx context.Context, changes ...ledger.Change) error {
 	if !s.IsReplicated() {
 		return nil
@@ -124,9 +124,9 @@ func (s *Store) refreshFiles(ctx context.Context) error {
 	return s.commit(ctx, changes...)
 }
 
-// usableFiles returns the settings as last read, and the key files; nil stands for a
-// missing file. It leaves out a key that is unreadable or half written, which package auth
-// reports.
+// usableFiles returns the contents of the settings file, as last read, and of the key
+// files. A missing file has nil content. A key that is unreadable or half written is left
+// out; package auth reports such keys.
 func (s *Store) usableFiles() map[string][]byte {
 	files := map[string][]byte{SettingsFile: s.settingsText}
 	for _, name := range []string{PrivateKeyFile, PublicKeyFile} {

@@ -103,7 +103,7 @@ func defaults(of release.Release, hashes [2]string) *Snapshot {
 	for i, name := range DefaultUsers {
 		s.Users[i+1] = &User{ID: i + 1, Name: name, Hash: hashes[i], RunAs: true, Roles: []int{administrator}}
 	}
-	ids := map[int]int{} // by position in defaultPolicies; a policy that is left out leaves no gap
+	ids := map[int]int{} // maps a position in defaultPolicies to a policy id; ids stay consecutive if a policy is skipped
 	for i, p := range defaultPolicies {
 		if !of.HasIndexer() || !strings.HasPrefix(p.actions, "vulnerability:") {
 			id := len(s.Policies) + 1

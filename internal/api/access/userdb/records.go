@@ -35,7 +35,7 @@ const unknownCreation = "1970-01-01 00:00:00.000000"
 // entry is the JSON value of a record about the database.
 type entry struct {
 	Name       string `json:"name,omitempty"`
-	Created    string `json:"created,omitempty"` // in timeLayout
+	Created    string `json:"created,omitempty"` // creation time, formatted with timeLayout
 	Hash       string `json:"hash,omitempty"`
 	RunAs      bool   `json:"run_as,omitempty"`
 	Roles      []int  `json:"roles,omitempty"`
@@ -45,7 +45,7 @@ type entry struct {
 	Until      int64  `json:"until,omitempty"`      // microseconds since 1970
 }
 
-// records holds the values of records by their keys.
+// records maps each record's key to its value.
 type records map[string]string
 
 // records returns the content of the database, without the settings.

@@ -11,7 +11,7 @@ import (
 // subject names the tokens that a revocation applies to.
 type subject struct {
 	scope string // one of the following constants
-	id    int    // of the user or role; 0 for run_as tokens
+	id    int    // user or role id; 0 for run_as tokens
 }
 
 const (
@@ -49,8 +49,9 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// loadRevocations reads Wazuh's tables, and refines each time for which we have recorded
-// the microseconds. Any other revocation covers its whole second.
+// loadRevocations reads the token revocations from Wazuh's tables, which store whole
+// seconds. It uses the exact time from testudo_revocations where one is recorded. Any other
+// revocation covers its whole second.
 func (s *Snapshot) loadRevocations(c *sqlitedb.Conn) error {
 	exact := map[subject]time.Time{}
 	columns, err := sqlitedb.Columns(c, "testudo_revocations")

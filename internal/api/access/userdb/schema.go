@@ -55,7 +55,7 @@ func (r Relation) sql(format string) string {
 	return fmt.Sprintf(format, r.table, r.Owner.Singular()+"_id", r.Member.Singular()+"_id")
 }
 
-// order returns the SQL order of an owner's members.
+// order returns the ORDER BY columns for listing an owner's members.
 func (r Relation) order() string {
 	if r.ordered {
 		return "level, id"

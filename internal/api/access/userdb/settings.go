@@ -29,7 +29,7 @@ type Settings struct {
 	Mode         rbac.Mode `json:"rbac_mode" yaml:"rbac_mode"`
 }
 
-// DefaultSettings returns the values of the keys that security.yaml leaves out.
+// DefaultSettings returns the defaults for the settings in security.yaml.
 func DefaultSettings() Settings { return Settings{TokenSeconds: 900, Mode: rbac.White} }
 
 func (s Settings) validate() error {
@@ -53,8 +53,9 @@ func parseSettings(text []byte) (Settings, error) {
 	return s, s.validate()
 }
 
-// refreshSettings reads security.yaml, and parses it if it has changed. Reading so small
-// a file costs little more than checking its time, and misses no change.
+// refreshSettings reads security.yaml, and parses it if it has changed. The file is so
+// small that reading it costs little more than checking its modification time, and
+// comparing the content can't miss a change.
 func (s *Store) refreshSettings() error {
 	text, err := readSmallFile(s.path(SettingsFile))
 	if err == nil && !bytes.Equal(text, s.settingsText) {
@@ -84,7 +85,8 @@ func readSmallFile(path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, maxSettingsBytes))
 }
 
-// SetSettings replaces security.yaml durably. Invalid settings give fault.SecurityConfig.
+// SetSettings replaces security.yaml durably. It returns fault.SecurityConfig if the
+// settings are invalid.
 func (s *Store) SetSettings(ctx context.Context, settings Settings) error {
 	if err := settings.validate(); err != nil {
 		return fault.New(fault.SecurityConfig, err.Error())

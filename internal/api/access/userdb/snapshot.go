@@ -40,8 +40,8 @@ type Role struct {
 	ID       int
 	Name     string
 	Policies []int // in the order in which they apply
-	Rules    []int // ascending
-	Users    []int // ascending
+	Rules    []int // ids in ascending order
+	Users    []int // user ids in ascending order
 
 	created string
 }
@@ -51,7 +51,7 @@ type Definition struct {
 	ID    int
 	Name  string
 	JSON  json.RawMessage
-	Roles []int // ascending
+	Roles []int // role ids, in ascending order
 
 	created string
 }
@@ -59,7 +59,7 @@ type Definition struct {
 // Snapshot is the content of the database and the settings at one moment. It is shared,
 // so callers must not modify any part of it. The maps are keyed by id.
 type Snapshot struct {
-	// Version differs between any two snapshots of a Store that differ in content.
+	// Version changes whenever the content of the Store changes.
 	Version  uint64
 	Settings Settings
 
@@ -131,9 +131,9 @@ func (s *Snapshot) RolesFor(u *User, context *rbac.Context) []int {
 	return slices.Compact(roles)
 }
 
-// Permissions merges the policies of the roles, in the mode of the settings. It skips
-// roles that don't exist. The error is fault.BadResources. It decodes each policy, so
-// callers should keep the result until Version changes.
+// Permissions merges the policies of the given roles, using the RBAC mode from the
+// settings. It skips roles that don't exist. The error is fault.BadResources. It decodes
+// each policy, so callers should cache the result until Version changes.
 func (s *Snapshot) Permissions(roles []int) (rbac.Permissions, error) {
 	var policies []rbac.Policy
 	size := 0

@@ -88,7 +88,7 @@ type Store struct {
 	settings     Settings
 	settingsText []byte
 	leading      bool    // Adopt has succeeded, and the term hasn't ended
-	committed    records // the database as the ledger has it
+	committed    records // the database's content as committed to the ledger
 }
 
 // New returns a Store. It opens no file until its first use, which creates a missing
@@ -115,7 +115,8 @@ func (s *Store) Close() {
 // fault.SecurityStorage or the error of ctx.
 //
 // With a ledger, Read first commits what other programs have written, including the key
-// files. After the term, it and all other methods fail with fault.MasterChanged.
+// files. Once this node's term as master has ended, Read and all other methods fail with
+// fault.MasterChanged.
 func (s *Store) Read(ctx context.Context) (snapshot *Snapshot, err error) {
 	err = s.locked(ctx, func(ctx context.Context) (err error) {
 		snapshot, err = s.read(ctx)
@@ -198,8 +199,8 @@ func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot
 	return after, cmp.Or(err, refusal)
 }
 
-// prepareCommit returns the content that the open transaction has produced, after
-// committing it to the ledger.
+// prepareCommit reads the state that the open transaction has produced, commits it to the
+// ledger and returns it.
 func (s *Store) prepareCommit(ctx context.Context, c *sqlitedb.Conn) (*Snapshot, error) {
 	loaded, err := load(c)
 	if err != nil {
@@ -221,7 +222,8 @@ func isRefusal(err error) bool {
 	return numbered || errors.Is(err, ErrNotFound) || errors.Is(err, ErrExists) || errors.Is(err, ErrReserved) || errors.Is(err, ErrNoLink)
 }
 
-// locked runs one operation at a time, and reports its failure to the operator.
+// locked runs operation while holding the store's lock, and reports a failure to the
+// operator.
 func (s *Store) locked(ctx context.Context, operation func(context.Context) error) error {
 	select {
 	case s.lock <- struct{}{}:
@@ -253,7 +255,7 @@ func (s *Store) locked(ctx context.Context, operation func(context.Context) erro
 	return s.report(err)
 }
 
-// failureOf returns the error that the API's user gets for a failure of the files.
+// failureOf converts an error from the Store's files into the error that API clients see.
 func failureOf(err error) *fault.Error {
 	switch {
 	case fault.Has(err, fault.SecurityConfig):
@@ -264,7 +266,8 @@ func failureOf(err error) *fault.Error {
 	return fault.Wrap(fault.SecurityStorage, atomicfile.Advice(err, nil), err)
 }
 
-// report logs a failure, raises the condition and returns the error for the API's user.
+// report logs a failure, raises the store's health condition and returns the error to send
+// to the API client.
 func (s *Store) report(err error) *fault.Error {
 	failure := failureOf(err)
 	remedy := Remedy(failure.Code)
@@ -377,8 +380,8 @@ func (s *Store) reload(ctx context.Context, c *sqlitedb.Conn) (err error) {
 	return s.commitLoaded(ctx, s.current)
 }
 
-// snapshot returns s.current, after giving it a new version if it or the settings have
-// changed.
+// snapshot returns s.current. If the snapshot or the settings have changed, it first
+// assigns a new version.
 func (s *Store) snapshot() *Snapshot {
 	if s.current.Version == 0 || s.current.Settings != s.settings {
 		next := *s.current

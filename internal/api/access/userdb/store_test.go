@@ -186,7 +186,7 @@ func TestStore_KeepsRollbackJournal(t *testing.T) {
 		return addUser("alice")(tx)
 	})
 	s.Close()
-	const writeVersion = 18 // offset in the header: 1 for a rollback journal, 2 for a log
+	const writeVersion = 18 // offset of the header byte that is 1 for a rollback journal and 2 for a write-ahead log
 	if got := content(t, s.path(File))[writeVersion]; got != 1 {
 		t.Errorf("the file has write version %d", got)
 	}

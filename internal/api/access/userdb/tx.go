@@ -14,11 +14,11 @@ import (
 // Limits on what the API may add. A larger database that Wazuh has written stays usable.
 const (
 	maxObjects   = 10000    // maximum number of objects of each kind
-	maxMembers   = 1000     // roles of a user; policies or rules of a role
-	maxFileBytes = 32 << 20 // the whole content is held in memory
+	maxMembers   = 1000     // maximum roles per user, and policies or rules per role
+	maxFileBytes = 32 << 20 // maximum file size; the whole file is held in memory
 )
 
-// Errors of Tx. After one of them the transaction is unchanged and can go on.
+// Errors returned by the methods of Tx. They leave the transaction unchanged and usable.
 var (
 	ErrNotFound = errors.New("no such object")
 	ErrExists   = errors.New("the name, definition or link exists already")
@@ -276,7 +276,7 @@ func (tx *Tx) insertLink(r Relation, owner, member, level int) error {
 	return tx.change(r.sql("INSERT INTO %[1]s (%[2]s, %[3]s, level, created_at) VALUES (?, ?, ?, ?)"), owner, member, level, tx.createdAt(""))
 }
 
-// createdAt returns a known creation time, or else the time of the transaction.
+// createdAt returns known, or the time of the transaction if known is empty.
 func (tx *Tx) createdAt(known string) string { return cmp.Or(known, tx.now.UTC().Format(timeLayout)) }
 
 // change runs a statement that must change a row.

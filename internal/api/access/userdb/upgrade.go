@@ -125,8 +125,9 @@ func (s *Snapshot) adopt(old *Snapshot, k Kind) map[int]int {
 	return newIDs
 }
 
-// adoptDefinition copies a policy or a rule and returns its id. If a default has the same
-// definition, it returns that one's id instead, because definitions are unique.
+// adoptDefinition copies a policy or a rule and returns its id. If a default policy or rule
+// has the same definition, it returns the default's id instead, because definitions are
+// unique.
 func (s *Snapshot) adoptDefinition(k Kind, name string, d *Definition) int {
 	all := s.definitions(k)
 	for id := 1; id < firstKeptID && all[id] != nil; id++ {

@@ -20,7 +20,7 @@ type QueueConfig struct {
 
 	Open      int   // maximum open requests per sender; 0 means 2,048
 	OpenAll   int   // maximum open requests in total; 0 means 4 times Open
-	OpenBytes int64 // maximum bytes in open requests (per sender: half); 0 means 128 MiB
+	OpenBytes int64 // maximum bytes in open requests, of which one sender may use half; 0 means 128 MiB
 }
 
 // minOpen is the number of unfinished requests that each sender may always have, even

@@ -37,10 +37,10 @@ type Daemons interface {
 // Readiness configures the check that the daemons needed by a request are running.
 type Readiness struct {
 	Daemons   Daemons                  // if nil, all daemons count as running
-	Installed func(daemon string) bool // only installed daemons must run; if nil, all count as installed
+	Installed func(daemon string) bool // daemons that aren't installed needn't run; if nil, all count as installed
 	Embedded  []string                 // daemons that this process replaces; always ready
 	Local     bool                     // the installation has type "local", and so no wazuh-remoted
-	Release   *release.Current         // decides the class of error 1017; may be nil
+	Release   *release.Current         // decides whether error 1017 is an internal error; may be nil
 }
 
 // readiness caches the states of the daemons for a short time (readyFor), because

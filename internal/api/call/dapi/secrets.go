@@ -22,7 +22,8 @@ var (
 	showsGroupSecrets = []string{"wazuh.agent.get_agent_conf", "wazuh.agent.get_file_conf"}
 )
 
-// MaySeeGroupSecrets reports whether the user may change a group's configuration.
+// MaySeeGroupSecrets reports whether the user may see the secrets in a group's
+// configuration. That requires permission to change the configuration.
 func (c *Call) MaySeeGroupSecrets(group string) bool {
 	return c.Permissions.Allows("group:update_config", "group:id:"+group)
 }

@@ -227,8 +227,8 @@ const (
 	// answerMark is the prefix of an immediate reply that carries the API result
 	// instead of an acknowledgement (docs/internals/extensions.md).
 	answerMark = "="
-	// replyWait is how long the acknowledgement is delayed, in the hope of sending the
-	// answer in its place.
+	// replyWait is how long the acknowledgement is held back, so that a quick answer can be
+	// sent instead.
 	replyWait = 100 * time.Millisecond
 )
 

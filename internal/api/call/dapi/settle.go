@@ -8,7 +8,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// actionAddAgent is the permission of the function that enrols an agent.
+// actionAddAgent is the RBAC action required to enrol an agent.
 const actionAddAgent = "agent:create"
 
 // changingActions are the permissions of the functions that can change replicated state.

@@ -87,7 +87,7 @@ func (h *Hop) UnmarshalJSON(data []byte) error {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// maxRecords is the number of records that a node keeps.
+// maxRecords is the maximum number of request records that a node keeps.
 const maxRecords = 64
 
 // ring is a ring buffer of the latest records.

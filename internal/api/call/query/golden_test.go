@@ -24,7 +24,7 @@ type recordedList struct {
 	Ascending, Negated, Distinct         bool
 	Offset, Limit                        json.RawMessage
 	Answer                               map[string]any
-	Better                               string // set if Wazuh crashed
+	Better                               string // not empty if this case crashed Wazuh
 }
 
 // run returns our answer in the form of the recorded one.

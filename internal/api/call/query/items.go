@@ -69,7 +69,7 @@ func (r *Request) paginate(items []json.RawMessage) (page []json.RawMessage, tot
 // sortable returns the field names that items may be sorted by: the item's own members, and
 // the wanted fields that are nested in them. It returns nil if the item isn't an object.
 func sortable(item json.RawMessage, wanted []string) (names []string) {
-	object, _ := result.SplitObject(item) // empty for other values
+	object, _ := result.SplitObject(item) // empty if item isn't an object
 	for _, m := range object {
 		names = append(names, m.Name)
 	}
@@ -185,8 +185,8 @@ func decode(raw json.RawMessage) (v any, err error) {
 	return v, nil
 }
 
-// found reports whether any searched field of the item contains the search text, which
-// must be folded.
+// found reports whether any searched field of the item contains the search text, lower. The
+// caller must have case-folded that text.
 func (s *Search) found(item any, lower string) bool {
 	if object, ok := item.(map[string]any); ok && len(s.In) > 0 {
 		return slices.ContainsFunc(s.In, func(name string) bool { return leafContains(object[name], lower) })

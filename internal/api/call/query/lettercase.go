@@ -16,7 +16,8 @@ func folded(text string) string {
 	return strings.Map(fold.Rune, text)
 }
 
-// maxGlob is SQLite's limit on the bytes of a pattern, less four for wildcards and commas.
+// maxGlob is SQLite's maximum pattern length in bytes, minus four bytes for the added
+// wildcards and commas.
 const maxGlob = 50_000 - 4
 
 // caseless returns a GLOB pattern for comparing lower(column) with text, ignoring case. The
@@ -58,11 +59,11 @@ func caseless(text string, wildcards bool) (pattern string, ok bool) {
 	return b.String(), ok && b.Len() <= maxGlob
 }
 
-// compareCaseless returns the SQL for a clause on a text and appends its parameter, if the
-// value needs a pattern from caseless.
+// compareCaseless returns the SQL for a case-insensitive text comparison and appends its
+// parameter. ok is false unless the comparison needs a pattern from caseless.
 func (w *Where) compareCaseless(f *Field, c Clause) (sql string, ok bool) {
 	column, value := "lower("+f.Column+")", c.Value
-	if c.Op == Equal && strings.ContainsAny(value, `'"`) { // either quote matches both
+	if c.Op == Equal && strings.ContainsAny(value, `'"`) { // treat single and double quotes as equal
 		column, value = "replace("+column+", char(34), char(39))", strings.ReplaceAll(value, `"`, "'")
 	}
 	pattern, ok := caseless(value, false)

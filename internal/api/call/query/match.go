@@ -36,7 +36,8 @@ func matcher(text string) (func(item any) bool, error) {
 	}, nil
 }
 
-// parseBareClause parses a text without separators, ignoring the parentheses at its ends.
+// parseBareClause parses a single clause, ignoring any enclosing parentheses. text must not
+// contain separators.
 func parseBareClause(text string) (*Clause, error) {
 	bare := strings.TrimLeft(text, "(")
 	for extra := strings.Count(bare, ")") - strings.Count(bare, "("); extra > 0; extra-- {

@@ -50,8 +50,8 @@ type Table struct {
 	// support. Such statements are longer.
 	Plain bool
 
-	// Value, if set, returns the value to use in place of a clause's own. isFilter is
-	// false for a clause of `q`.
+	// Value, if set, rewrites the value of each clause before it is compared. isFilter is
+	// false for a clause that comes from the `q` parameter.
 	Value func(c Clause, isFilter bool) string
 	Now   func() time.Time // nil means time.Now
 }
@@ -261,7 +261,7 @@ func (w *Where) compare(f *Field, c Clause, isFilter bool) (string, error) {
 	case c.Op == Contains:
 		w.args = append(w.args, c.Value)
 		return "instr(lower(" + f.Column + "), lower(?)) > 0", nil
-	case c.Op == Equal && strings.ContainsAny(c.Value, `'"`): // as in Wazuh, either quote matches both
+	case c.Op == Equal && strings.ContainsAny(c.Value, `'"`): // as in Wazuh, single and double quotes compare as equal
 		w.args = append(w.args, strings.ReplaceAll(c.Value, `"`, "'"))
 		return "replace(" + f.Column + ", char(34), char(39)) COLLATE NOCASE = ?", nil
 	case f.Version != nil && (c.Op == Less || c.Op == Greater):

@@ -248,9 +248,9 @@ func expressions(order []*Field, s *Sort) (list []string) {
 	return list
 }
 
-// Selected returns the fields that either list names, in table order. If the first list
-// is nil, it returns all fields. It returns fault.BadSelect if the first list has an
-// unknown name.
+// Selected returns the fields listed in names or in always, in table order. If names is
+// nil, it returns all fields. It returns fault.BadSelect if names contains an unknown
+// field.
 func (t *Table) Selected(names, always []string) (fields []*Field, err error) {
 	var wrong []string
 	for _, name := range names {

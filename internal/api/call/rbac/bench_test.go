@@ -7,8 +7,8 @@ import (
 	"testudo/internal/api/call/rbac"
 )
 
-// BenchmarkPermissions_RoundTrip measures permissions of an administrator's size, which
-// a worker sends to the master with every request.
+// BenchmarkPermissions_RoundTrip measures the round trip of a permission set as large as an
+// administrator's. A worker sends the permissions to the master with every request.
 func BenchmarkPermissions_RoundTrip(b *testing.B) {
 	text := []byte(`{"rbac_mode": "white"`)
 	for i := range 50 {

@@ -40,8 +40,8 @@ type Query struct {
 	Named []string
 	// All returns the existing resources. It is called only if Named is nil.
 	All func() ([]string, error)
-	// Members returns the IDs of a group's agents; the group "*" has every agent but the
-	// manager. Only queries about agents need it.
+	// Members returns the IDs of a group's agents. The group "*" contains every agent
+	// except the manager. Members is needed only for queries about agents.
 	Members func(group string) ([]string, error)
 }
 

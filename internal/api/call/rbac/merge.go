@@ -70,7 +70,7 @@ func usable(resource string) bool {
 type mergedAction struct {
 	added   []entry
 	singles map[string]map[string]int // by resource type, then by value
-	pairs   map[string]int            // by resource
+	pairs   map[string]int            // keyed by the whole resource pair, "first&second"
 }
 
 // add appends an entry and removes the earlier entries that it replaces.

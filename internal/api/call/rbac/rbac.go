@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Mode is the default for resources that no entry matches.
+// Mode decides whether access is allowed or denied when no entry matches a resource.
 type Mode string
 
 // White denies by default; Black allows by default.
@@ -30,7 +30,7 @@ const (
 	maxBytes   = 16 << 20
 	maxActions = 1000
 	maxEntries = 200000
-	maxJoined  = 1000 // maximum total of '&' that join resources; such entries can't be indexed
+	maxJoined  = 1000 // maximum number of '&' separators in all resources; entries with one can't be indexed
 )
 
 // Permissions holds the permissions of one user. The zero value allows nothing.
@@ -141,7 +141,7 @@ func (p Permissions) Mode() Mode { return cmp.Or(p.mode, White) }
 
 // JSON encodes the permissions for a request.
 func (p Permissions) JSON() json.RawMessage {
-	const typicalAction = 80 // bytes
+	const typicalAction = 80 // estimated size of one encoded action, in bytes
 	b := append(make([]byte, 0, typicalAction*(1+len(p.actions))), `{"rbac_mode": `...)
 	b = jsontext.AppendUTF8(b, string(p.Mode()))
 	for _, a := range p.actions {

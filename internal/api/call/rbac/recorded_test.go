@@ -126,7 +126,8 @@ func TestParsePolicy_Recorded(t *testing.T) {
 	}
 }
 
-// Where Wazuh fails with an exception, the rule must not match.
+// Each rule must match the same contexts as in the Wazuh recording. Where Wazuh fails with
+// an exception, the rule must not match.
 func TestRule_Recorded(t *testing.T) {
 	for _, d := range decisions(t, "rule") {
 		if got := ruleMatches(t, string(d.Rule), string(d.Context)); got != decode[struct{ Match bool }](t, d.Answer).Match {
@@ -138,11 +139,11 @@ func TestRule_Recorded(t *testing.T) {
 	}
 }
 
-// outcome is what the permission check of one call decides.
+// outcome is the result of the permission check for one call.
 type outcome struct {
 	Called  map[string][]string // the function's arguments; nil if it isn't called
 	Refused []string            // failed items with error 4000
-	Denied  []string            // ids of error 4000, if that is the whole answer
+	Denied  []string            // the denied ids, if the whole call fails with error 4000
 }
 
 // check applies the permissions to a call, as the API's functions do.

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// This file holds a plain and slow implementation of docs/reference/access.md#how-policies-combine,
-// which shares no code with the package, and compares the two.
+// This file compares the package with a simple, slow reference implementation of
+// docs/reference/access.md#how-policies-combine. The two share no code.
 
 // referenceMerge returns the resources and effects of one action, in order.
 func referenceMerge(policies []Policy, action string) (list [][2]string) {
@@ -85,7 +85,8 @@ func referenceAllowed(s system, mode Mode, entries [][2]string, kind string, nam
 
 var (
 	testActions = []string{"agent:read", "cluster:read"}
-	// testValues lists each type's values in policies and requests. The last one doesn't exist.
+	// testValues lists, for each resource type, the values used in policies and requests.
+	// The last value of each list names a resource that doesn't exist.
 	testValues = map[string][]string{
 		"agent:id": {"000", "001", "002", "003", "999"}, "agent:group": {"web", "db", "gone"},
 		"group:id": {"web", "db", "gone"}, "node:id": {"m", "w", "gone"},

@@ -116,11 +116,12 @@ func (r *Rule) Matches(c *Context) bool {
 // evaluation is the state of one call of Rule.Matches.
 type evaluation struct {
 	context value
-	steps   int // remaining
+	steps   int // number of steps left before the evaluation fails
 	failed  bool
 }
 
-// spend uses up steps, and reports whether the evaluation may go on.
+// spend subtracts steps from the remaining budget, and reports whether the evaluation may
+// continue.
 func (e *evaluation) spend(steps int) bool {
 	e.steps -= steps
 	e.failed = e.failed || e.steps < 0
@@ -169,7 +170,8 @@ func (e *evaluation) count(operand value) (n int) {
 	return n
 }
 
-// find reports whether want fits an object, one of its members, or a nested object.
+// find reports whether want matches object itself, one of its members, or an object nested
+// in it.
 func (e *evaluation) find(want, object value, exact bool) bool {
 	if e.fits(want, object, exact) {
 		return true
@@ -183,8 +185,8 @@ func (e *evaluation) find(want, object value, exact bool) bool {
 	})
 }
 
-// fits reports whether a value of the context satisfies a value of the rule. If exact is
-// set, a list of the context may have no further elements.
+// fits reports whether got, a value from the context, satisfies want, a value from the
+// rule. If exact is set, a list in the context must have no extra elements.
 func (e *evaluation) fits(want, got value, exact bool) bool {
 	if !e.spend(1 + len(want.items) + len(got.items)) {
 		return false

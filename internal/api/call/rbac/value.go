@@ -30,7 +30,7 @@ type value struct {
 	text  string   // the content of a string; the JSON of any other scalar
 	keys  []value  // the member names of an object, as strings
 	items []value  // the members of an object or the elements of a list
-	regex *pattern // set for a string of a rule that is a regular expression
+	regex *pattern // set if the value is a regular expression in a rule
 }
 
 // parseValue decodes JSON that has already been validated.

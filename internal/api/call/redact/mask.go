@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Mask replaces a credential.
+// Mask is the placeholder that is shown instead of a credential.
 const Mask = "***"
 
 // secretName matches the options whose whole value is a credential, or may hold one.

@@ -8,7 +8,7 @@ import (
 
 func identity(text string) string { return text }
 
-// Each text has "sesame" where a credential is.
+// withCredentials lists texts that contain a credential. The credential is always "sesame".
 var withCredentials = []string{
 	`<integration><name>slack</name><hook_url>https://example.com/sesame</hook_url><options>{"to": "<b>sesame</b>"}</options></integration>`,
 	"<API_KEY kind='x'>\n  sesame\n</API_KEY>", `<api_key>a<!-- was sesame -->b</api_key>`, `<password>a<b sesame</password>`,

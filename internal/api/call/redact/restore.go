@@ -118,8 +118,8 @@ func byOption(values []*value) map[valueKey][]*value {
 	return found
 }
 
-// entriesOf returns the entries that have masked values. mask gives a token's text as a
-// reader sees it.
+// entriesOf returns the entries that have masked values. The function mask returns a
+// token's text after redaction.
 func entriesOf(tokens []token, mask func(token) string) (entries []*element) {
 	document := new(element)
 	at, line := document, 1
@@ -224,8 +224,8 @@ func (e *element) likenesses() (keys [4]likeness) {
 	return keys
 }
 
-// describe returns a text that is equal for elements with the same content, whatever their
-// comments, their layout and the order of different options.
+// describe returns a digest of the element's content. The digest ignores comments, layout
+// and the order of options with different names.
 func (e *element) describe(onlyDestination bool) string {
 	if e.parent == nil {
 		return ""

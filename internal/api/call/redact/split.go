@@ -20,7 +20,7 @@ const comment = "!--"
 
 type token struct {
 	kind tokenKind
-	name string // of a tag, in lower case
+	name string // the tag's name in lower case, if the token is a tag
 	text string // as written
 }
 
@@ -38,8 +38,9 @@ func (t token) masked() string {
 // markup matches a well-formed tag on one line, or the start or end of a comment.
 var markup = regexp.MustCompile(`<!--|-->|</?([\w:.-]+)(?:[ \t]+[\w:.-]+[ \t]*=[ \t]*(?:"[^"<\n]*"|'[^'<\n]*'))*[ \t]*/?>`)
 
-// anyTag is laxer than markup, so that a broken tag doesn't expose a credential. It also
-// matches <!--name>, with which people comment an option out. The group is the name.
+// anyTag matches a tag more loosely than markup does, so that a broken tag doesn't expose a
+// credential. It also matches <!--name>, which people write to comment an option out. Its
+// capture group is the tag's name.
 var anyTag = regexp.MustCompile(`<(?:/|!--\s*)?([\w.-]+)[^<>]*>?`)
 
 // split cuts a text into tokens. Tags inside comments are tokens too.
@@ -69,8 +70,9 @@ func splitMarkup(tokens []token, text string) []token {
 	return append(tokens, token{text: text[done:]})
 }
 
-// findSecrets returns the start and end of each value of a secret option. A value runs to
-// its end tag, across anything that looks like markup, or else to the next tag.
+// findSecrets returns the start and end offsets of each secret option's value. A value
+// extends to the option's end tag, even if it contains text that looks like markup. If
+// there is no end tag, the value ends at the next tag.
 func findSecrets(text string) (found [][2]int) {
 	tags := anyTag.FindAllStringSubmatchIndex(text, -1)
 	ends, next := make([]int, len(tags)), map[string]int{} // the index of the next tag with the same name

@@ -58,8 +58,8 @@ func (l Limits) check(data []byte) error {
 	return nil
 }
 
-// undecodable returns error 1000 for a result or other wire object that can't be
-// decoded. The arguments format the reason.
+// undecodable returns error 1000 for a result or other wire object that can't be decoded.
+// The reason is formatted as by fmt.Sprintf.
 func undecodable(format string, a ...any) *fault.Error {
 	return fault.New(fault.Unspecified, "result: "+fmt.Sprintf(format, a...))
 }

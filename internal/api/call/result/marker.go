@@ -9,8 +9,8 @@ import (
 )
 
 // A type marker is a member name that makes Wazuh's Python code turn a JSON object into
-// another value (docs/internals/dapi.md#results). The code markers make it import or call
-// whatever the object names.
+// another value (docs/internals/dapi.md#results). Code markers are the type markers that
+// make Wazuh import or call whatever the object names.
 var (
 	codeMarkers = []string{"__callable__", "__wazuh_exception__", "__wazuh_result__", "__unhandled_exc__"}
 	typeMarkers = append([]string{"__wazuh_datetime__"}, codeMarkers...)
@@ -34,8 +34,8 @@ func (o Outcome) HasCode() bool {
 	return false
 }
 
-// AnswerHasCode is like [Outcome.HasCode] for an encoded answer. It decodes the answer
-// only if it has a code marker besides the outermost one, and returns true if that fails.
+// AnswerHasCode is like [Outcome.HasCode] for an encoded answer. It decodes the answer only
+// if it has a code marker besides the outermost one. It returns true if decoding fails.
 func AnswerHasCode(answer []byte, l Limits) bool {
 	if _, rest, _ := nextString(answer); !hasMember(rest, codeMarkers) {
 		return false
@@ -64,8 +64,8 @@ func hasMember(text []byte, names []string) bool {
 	}
 }
 
-// mayMention returns false if text has neither one of the names nor an escape that could
-// hide one. This lets most results skip the slower search for members.
+// mayMention reports whether text contains one of the names, or an escape sequence that
+// could hide a name. This quick check lets most results skip the slower search for members.
 func mayMention(text []byte, names []string) bool {
 	if bytes.Contains(text, []byte(`\u00`)) {
 		return true

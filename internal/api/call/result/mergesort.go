@@ -130,7 +130,7 @@ func (o ordering) keys(item json.RawMessage) ([]sortKey, error) {
 		if !o.whole {
 			value = lookUp(item, f.path)
 		}
-		if value == nil && len(f.path) > 1 { // some items have the field "a.b" under that name
+		if value == nil && len(f.path) > 1 { // some items use the literal key "a.b" instead of nesting
 			value = lookUp(item, []string{strings.Join(f.path, ".")})
 		}
 		var err error

@@ -90,7 +90,8 @@ type Outcome struct {
 	Err    *fault.Error
 }
 
-// Size returns the number of bytes in the items or the body of the outcome's result.
+// Size returns the size of the result in bytes: the body of a Plain, or all items of an
+// Affected.
 func (o Outcome) Size() (n int) {
 	switch r := o.Result.(type) {
 	case *Plain:

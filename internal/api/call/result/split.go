@@ -12,7 +12,7 @@ import (
 // the limit of encoding/json.
 const anyDepth = 10_000
 
-// fewMembers is the number of members up to which an object is searched linearly
+// fewMembers is the largest number of members for which an object is searched linearly
 // instead of through a map.
 const fewMembers = 16
 

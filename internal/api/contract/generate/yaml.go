@@ -50,7 +50,7 @@ func text(n *yaml.Node, key string) string {
 	return ""
 }
 
-// texts returns the sequence of scalars under a key.
+// texts returns the list of strings under key in the YAML mapping n.
 func texts(n *yaml.Node, key string) []string {
 	list := items(get(n, key))
 	values := make([]string, 0, len(list))
@@ -94,7 +94,8 @@ func (g *generator) allowKeys(n *yaml.Node, allowed string) {
 	}
 }
 
-// choice returns the scalar under a key, which must be absent or one of the choices.
+// choice returns the value of an optional key. It reports an error if the value isn't one
+// of the space-separated choices.
 func (g *generator) choice(n *yaml.Node, key, choices string) string {
 	value := text(n, key)
 	if value != "" && !slices.Contains(strings.Fields(choices), value) {

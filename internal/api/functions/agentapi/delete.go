@@ -20,7 +20,7 @@ import (
 
 type deleteArgs struct {
 	Agents  nameList      `json:"agent_list"`
-	Purge   bool          `json:"purge"` // don't keep the agent in client.keys marked as removed
+	Purge   bool          `json:"purge"` // drop the line from client.keys instead of marking it as removed
 	Filters query.Filters `json:"filters"`
 	Q       string        `json:"q"`
 }

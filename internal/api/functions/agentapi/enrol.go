@@ -28,8 +28,8 @@ const (
 // daemon accepts any name, even one that would corrupt client.keys.
 var agentName = regexp.MustCompile(`^[A-Za-z0-9_.%-]+$`)
 
-// enrolKey matches valid agent keys. Like a name, an unchecked key could corrupt
-// client.keys.
+// enrolKey matches valid agent keys. Keys are validated for the same reason as names: an
+// invalid one could corrupt client.keys.
 var enrolKey = regexp.MustCompile(`^[A-Za-z0-9]+$`)
 
 // askEnrolment sends one request to the enrolment daemon on a new connection. It fails

@@ -56,7 +56,8 @@ var agentVersion = query.Version{Text: "ltrim(substr(version, instr(version, 'v'
 var versionForm = regexp.MustCompile(`(?i)^(wazuh ?)?v?(\d+\.\d+\.\d+)$`)
 
 // normaliseValue converts a version to the stored form, "Wazuh v4.7.5", and returns other
-// values unchanged. As in Wazuh, "=" in a query needs the word "Wazuh".
+// values unchanged. As in Wazuh, a version compared with "=" in a query is converted only
+// if it starts with "Wazuh".
 func normaliseValue(c query.Clause, isFilter bool) string {
 	if c.Field != "version" {
 		return c.Value

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// maxTop is the number of platforms, and of groups, in the answer of get_agents_summary.
+// maxTop is how many of the most frequent platforms and groups get_agents_summary lists.
 const maxTop = 5
 
 // summary implements get_agents_summary: it counts agents by connection status, and by

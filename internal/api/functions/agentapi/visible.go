@@ -48,7 +48,8 @@ func (a *API) Visible(ctx context.Context, p rbac.Permissions, group string) (fu
 	}, nil
 }
 
-// GroupsOf returns the groups of the agents among ids that have any. It checks no permissions.
+// GroupsOf returns the groups of each agent in ids. Agents without groups are left out. It
+// doesn't check permissions.
 func (a *API) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error) {
 	groups := map[agent.ID][]string{}
 	if a.cfg.Database == nil || len(ids) == 0 {

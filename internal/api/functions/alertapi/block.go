@@ -32,11 +32,11 @@ type block struct {
 	lastUsed uint64      // number of the last search that used the block
 
 	entries []entry
-	newest  int64 // the latest time of an entry
+	newest  int64 // time of the newest entry
 	skipped int   // lines that aren't alerts, or are too long
 
-	searches map[string]*matches // by matcher.key
-	rows     map[uint32]Row      // by entry.offset
+	searches map[string]*matches // cached search results, keyed by matcher.key
+	rows     map[uint32]Row      // keyed by entry.offset
 }
 
 func newBlock(id blockID, size int64, f *file) *block {
@@ -55,7 +55,7 @@ func (b *block) describes(f *file) bool {
 	return f.size >= b.fileSize && (f.compressed || b.source == nil || os.SameFile(b.source, f.info))
 }
 
-// update indexes the complete lines that the file has gained.
+// update indexes the complete lines that were appended to the file since the last update.
 func (b *block) update(f *file) error {
 	if b.next >= b.end || b.fileSize == f.size {
 		return nil
@@ -103,8 +103,8 @@ type matches struct {
 
 func (m *matches) has(i int) bool { return m.bits[i/64]&(1<<(i%64)) != 0 }
 
-// search tests the entries that m hasn't seen yet, so that repeating a search reads only
-// the new alerts.
+// search returns the block's entries that match m. It caches the result, so repeating a
+// search reads only the new alerts.
 func (b *block) search(f *file, m *matcher) (*matches, error) {
 	found := b.searches[m.key]
 	if found == nil {

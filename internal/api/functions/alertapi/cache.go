@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// cache shares the result of a computation between the callers that ask for the same key
-// while it runs, or shortly afterwards. Errors aren't kept.
+// cache lets callers share one computation for each key. A caller gets the shared result if
+// it asks while the computation runs, or shortly afterwards. Errors aren't cached.
 type cache[V any] struct {
 	keep  time.Duration
-	limit int // number of keys
+	limit int // maximum number of keys
 
 	mu      sync.Mutex
 	results map[string]*cached[V]

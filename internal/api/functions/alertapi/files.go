@@ -93,18 +93,18 @@ func listFiles(dir string, since, until time.Time) ([]fileID, error) {
 	return slices.Compact(files), failure
 }
 
-// file reads the lines of an open file of alerts.
+// file is an open alerts file that is read line by line.
 type file struct {
 	id         fileID
 	os         *os.File
 	info       fs.FileInfo
 	compressed bool
-	size       int64 // uncompressed, when the file was opened
+	size       int64 // uncompressed size at the time the file was opened
 
 	in     *bufio.Reader // nil before the first seek
 	offset int64         // position in the file of the next byte to be read
 	long   []byte        // holds a line that exceeds the buffer of in
-	cost   int64         // bytes read so far, with a discount for skipped ones
+	cost   int64         // bytes read so far; skipped bytes count for less
 }
 
 // openFile opens a file of alerts in its plain form, or else in its compressed form.
@@ -129,7 +129,7 @@ func openFile(dir string, id fileID) (*file, error) {
 	return f, nil
 }
 
-func (f *file) close() { _ = f.os.Close() } // nothing was written
+func (f *file) close() { _ = f.os.Close() } // the file was only read, so the error doesn't matter
 
 // tooLarge reports whether the file is compressed and too large to be read. The gzip
 // trailer stores the uncompressed size modulo 4 GiB, so a size well below the compressed
@@ -163,8 +163,8 @@ func (f *file) seek(offset int64) error {
 	return err
 }
 
-// line returns the next line, which is valid until the next call. It returns nil for a
-// line above maxLine, and io.EOF if no complete line is left.
+// line returns the next line, which is valid until the next call. It returns nil for a line
+// longer than maxLine, and io.EOF if no complete line is left.
 func (f *file) line() ([]byte, error) {
 	f.long = f.long[:0]
 	for start := f.offset; ; {

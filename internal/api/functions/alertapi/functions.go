@@ -33,12 +33,12 @@ type alertArgs struct {
 	Position Position `json:"position" required:"true"`
 }
 
-// answer is the result of each function.
+// answer wraps the result of each of this package's API functions.
 type answer[T any] struct {
 	Data T `json:"data"`
 }
 
-// Functions offers a Store to the nodes of the cluster.
+// Functions exposes a Store to the cluster's nodes through the distributed API.
 type Functions struct {
 	Store *Store
 	Nodes func() []Node // returns the master and all its known workers; nil on a worker

@@ -13,11 +13,11 @@ const maxCursorNodes = 1024
 // Result holds the alerts of all nodes that match a Query.
 type Result struct {
 	Rows     []Row  // the newest first
-	Counts   Counts // all matching alerts that were searched, including Rows
+	Counts   Counts // counts of all matches in the searched alerts, including those in Rows
 	AnyLevel Counts // like Counts, but ignoring Filter.Level
 	Bars     []Bar
 	FirstBar time.Time // start of Bars[0]
-	Older    string    // cursor for the following alerts; empty if there are none
+	Older    string    // cursor for the next page of older alerts; empty if there are none
 	Cuts     []Cut
 	Gaps     []Gap
 }
@@ -35,7 +35,7 @@ type Cut struct {
 // Gap names a node whose alerts are missing.
 type Gap struct {
 	Node    string // empty means all other nodes
-	Partial bool   // only some of its alerts are missing
+	Partial bool   // only some of the node's alerts are missing
 	Reason  string // one or two sentences
 }
 
@@ -45,7 +45,7 @@ type part struct {
 	before Position
 	reply
 	err   error
-	taken int // number of rows that are in the result
+	taken int // number of this node's rows merged into the result
 }
 
 // merge combines the answers of the nodes. It keeps the order of each node's rows, even
@@ -87,7 +87,7 @@ func merge(r *request, parts []part) *Result {
 	return out
 }
 
-// add adds the counts and the problems of a node.
+// add merges one node's counts and problems into r.
 func (r *Result) add(p *part) {
 	if p.err != nil {
 		r.Gaps = append(r.Gaps, Gap{Node: p.node.Name, Reason: p.err.Error()})
@@ -122,7 +122,7 @@ func (p *part) next() (Position, bool) {
 	return p.Next, p.Next != Position{}
 }
 
-// ErrCursor means that a cursor doesn't come from Result.Older.
+// ErrCursor is returned for an invalid cursor. Valid cursors come from Result.Older.
 var ErrCursor = errors.New("the link to older alerts is damaged")
 
 // parseCursor returns the position of each node in a cursor, or nil for an empty cursor.

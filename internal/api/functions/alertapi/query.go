@@ -17,7 +17,7 @@ const (
 
 // Limits of a Query.
 const (
-	MaxText   = 1024 // bytes of a text or of a field's value
+	MaxText   = 1024 // maximum size of a search text or a field's value, in bytes
 	MaxFields = 8
 	maxRows   = 100
 	maxBars   = 200
@@ -25,11 +25,11 @@ const (
 
 // Filter selects alerts. The zero value selects all.
 type Filter struct {
-	Level  int         `json:"level,omitempty"` // lowest level
+	Level  int         `json:"level,omitempty"` // minimum alert level
 	Rule   int         `json:"rule,omitempty"`
-	Agent  string      `json:"agent,omitempty"` // an ID if it is a number, otherwise a whole name in any case
+	Agent  string      `json:"agent,omitempty"` // an ID if numeric, otherwise a full name (case-insensitive)
 	Group  string      `json:"group,omitempty"` // a group that the agent is in at present
-	Text   string      `json:"text,omitempty"`  // part of any value of the alert, ignoring ASCII case
+	Text   string      `json:"text,omitempty"`  // a substring of any value in the alert, ignoring ASCII case
 	Fields []Condition `json:"fields,omitempty"`
 }
 
@@ -77,7 +77,7 @@ func (q *Query) Validate() error {
 // is compressed. The zero value stands for the end of the newest file.
 type Position struct {
 	Day    int   `json:"day"`    // such as 20260514
-	Number int   `json:"number"` // of the file within its day, from 0
+	Number int   `json:"number"` // the file's sequence number within its day, from 0
 	Offset int64 `json:"offset"` // in bytes of the uncompressed file
 }
 
@@ -104,12 +104,12 @@ type Row struct {
 	Rule        int       `json:"rule"`
 	Description string    `json:"description"`
 	Hint        string    `json:"hint"`  // the most informative value, such as a path or an address
-	Agent       agent.ID  `json:"agent"` // 0 also for a device without an agent
+	Agent       agent.ID  `json:"agent"` // 0 for a manager or a device without an agent
 	AgentName   string    `json:"agent_name"`
 	Groups      []string  `json:"groups"` // the agent's groups at present
 }
 
-// Alert is one alert in full.
+// Alert holds the full details of one alert.
 type Alert struct {
 	Row
 	Log      string  `json:"log"`
@@ -144,7 +144,7 @@ func (c *Counts) count(level uint8) {
 	}
 }
 
-// Bar counts the matching alerts of one Query.Step.
+// Bar holds the counts of matching alerts in one interval of length Query.Step.
 type Bar struct {
 	All  int `json:"all,omitempty"`
 	High int `json:"high,omitempty"`
@@ -171,8 +171,8 @@ type reply struct {
 	Counts   Counts    `json:"counts"`
 	AnyLevel Counts    `json:"any_level"`
 	Bars     []Bar     `json:"bars"`
-	Next     Position  `json:"next"`     // continues after Rows; zero if there is nothing more
+	Next     Position  `json:"next"`     // cursor for the next page; zero on the last page
 	Cut      bool      `json:"cut"`      // the search ended before the start of the period
 	Reached  time.Time `json:"reached"`  // the oldest time that was searched; zero if unknown
-	Problems []string  `json:"problems"` // sentences about files that weren't searched in full
+	Problems []string  `json:"problems"` // messages about files that weren't fully searched
 }

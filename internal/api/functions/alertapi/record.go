@@ -17,16 +17,16 @@ const (
 	maxDepth       = 64
 	maxShownFields = 200
 
-	// Lengths of a Row's texts, in bytes.
+	// Maximum lengths of a Row's description and hint, in bytes.
 	maxDescription = 300
 	maxHint        = 120
 )
 
-// entry is what the index knows about an alert.
+// entry is the index entry of one alert.
 type entry struct {
 	time   int64  // milliseconds since 1970
 	name   uint64 // hashName of the agent's name
-	offset uint32 // from the start of the block
+	offset uint32 // byte offset within the block
 	rule   int32
 	agent  agent.ID
 	level  uint8
@@ -172,7 +172,7 @@ func shorten(text []byte, limit int) string {
 	return strings.ToValidUTF8(string(text[:limit]), "") + "…"
 }
 
-// readAlert returns the whole alert in line, whose entry is e.
+// readAlert parses a line into a complete Alert. e is the line's index entry.
 func readAlert(line []byte, e entry, at Position) *Alert {
 	a := &Alert{Row: readRow(line, e, at), JSON: string(bytes.TrimSpace(line))}
 	eachValue(line, func(path, value []byte) {
@@ -195,13 +195,14 @@ type matcher struct {
 	key     string // equal for matchers that accept the same lines
 	text    []byte // in lower case
 	fields  []Condition
-	needles [][]byte // texts that every matching line contains, as JSON in lower case
+	needles [][]byte // substrings that a matching line must contain; JSON-escaped and in lower case
 	lower   []byte   // scratch space
 
 	allScripts bool // the text has characters beyond ASCII
 }
 
-// newMatcher returns nil if the index alone can answer f.
+// newMatcher returns a matcher for f's text and field conditions. It returns nil if f has
+// neither, because the index is then sufficient.
 func newMatcher(f *Filter) *matcher {
 	if f.Text == "" && len(f.Fields) == 0 {
 		return nil

@@ -41,7 +41,7 @@ func newSearch(store *Store, r *request, visible func(agent.ID) bool) *search {
 	return s
 }
 
-// run fills in s.reply.
+// run searches the alert files and stores the results in s.reply.
 func (s *search) run() {
 	if s.store.cfg.Off {
 		s.report("It doesn’t write alerts.json. Set jsonout_output to yes in its ossec.conf.")
@@ -170,7 +170,8 @@ func (s *search) isOfAgent(e *entry) bool {
 	return e.name == s.name
 }
 
-// count counts the matching entries, and returns the newest ones for which the reply has room.
+// count counts the matching entries and returns the newest ones, as many as still fit in
+// the reply.
 func (s *search) count(entries []entry, found *matches) (shown []*entry) {
 	room := s.request.Rows - len(s.Rows)
 	for i := len(entries) - 1; i >= 0; i-- {

@@ -23,13 +23,13 @@ type Agents interface {
 	// Visible returns a predicate that accepts the agents that the user may read and that
 	// are in group. An empty group selects all. The result is nil if every agent passes.
 	Visible(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error)
-	// GroupsOf returns the groups of the agents among ids that have any.
+	// GroupsOf returns the groups of the given agents. Agents without a group are omitted.
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
 }
 
 // Limits bounds the work of one search on one node. A search checks them after each block.
 type Limits struct {
-	BlockBytes int64 // part of a file that is indexed at once; 0 means 8 MiB
+	BlockBytes int64 // bytes of a file that are indexed at a time; 0 means 8 MiB
 	ReadBytes  int64 // bytes read from files; 0 means 64 MiB
 	Alerts     int   // alerts examined; 0 means 300,000. The index holds up to 1.5 times as many
 }

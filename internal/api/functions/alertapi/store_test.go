@@ -299,7 +299,8 @@ func FuzzLine(f *testing.F) {
 	})
 }
 
-// BenchmarkSearch measures a search among 300,000 alerts, after 100 new ones.
+// BenchmarkSearch measures a search among 300,000 alerts. It appends 100 new alerts before
+// each search.
 func BenchmarkSearch(b *testing.B) {
 	w := newWorld(b, Limits{}, "master")
 	n, a := w.nodes[0], testAlert{level: 7, agent: 1, log: strings.Repeat("Failed password ", 25), data: `{"srcip":"192.0.2.7"}`}

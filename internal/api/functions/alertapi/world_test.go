@@ -88,7 +88,7 @@ type testNode struct {
 	silent  bool         // the node never answers
 }
 
-// daysAgo returns the first file of a day.
+// daysAgo returns the ID of the first alerts file of the day n days ago.
 func daysAgo(n int) fileID { return fileID{day: dayOf(time.Now().AddDate(0, 0, -n))} }
 
 func (n *testNode) path(id fileID) string { return filepath.Join(n.cfg.Dir, id.name()) }

@@ -145,7 +145,8 @@ func (p *Pool) failedLocked() {
 	p.resume = time.Now().Add(pause)
 }
 
-// Serve stops idle processes until ctx ends, then closes the pool.
+// Serve periodically stops the processes that have been idle for Config.IdleTime. When ctx
+// ends, it closes the pool.
 func (p *Pool) Serve(ctx context.Context) error {
 	tick := time.NewTicker(max(p.cfg.IdleTime/4, 10*time.Millisecond))
 	defer tick.Stop()

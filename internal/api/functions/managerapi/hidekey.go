@@ -76,7 +76,8 @@ func (a *API) messageHider() func(string) string {
 	return redact.MessageMasker(string(stored), password, a.cfg.Key.Reveal())
 }
 
-// hideQuoted masks the credentials in the findings of a validation.
+// hideQuoted masks any credentials that the details of a validation error quote, and
+// returns the error.
 func (a *API) hideQuoted(err error) error {
 	if e, ok := fault.As(err); ok {
 		if extra, isText := e.Extra.(string); isText {

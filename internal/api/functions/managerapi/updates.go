@@ -16,7 +16,8 @@ import (
 	"testudo/internal/platform/atomicfile"
 )
 
-// The file with the UUID by which the dashboard tells installations apart, and its size limit.
+// idFile holds the UUID that identifies this installation to the dashboard. maxIDBytes
+// limits the file's size.
 const (
 	idFile     = "api/configuration/security/installation_uid"
 	maxIDBytes = 256

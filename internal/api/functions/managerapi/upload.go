@@ -180,7 +180,8 @@ func virusTotalKeys(roots []*ossecxml.Element) (keys []string) {
 	return keys
 }
 
-// checkVirusTotal refuses keys that have the hourly quota of a free account.
+// checkVirusTotal returns an error if one of the keys belongs to a free VirusTotal account.
+// It recognises such a key by its hourly quota, which equals public.
 func (a *API) checkVirusTotal(ctx context.Context, keys []string, public int) error {
 	ctx, cancel := context.WithTimeout(ctx, virusTotalTime)
 	defer cancel()

@@ -44,8 +44,8 @@ func (a *API) validation(ctx context.Context, c *dapi.Call, _ noArgs) (result.Re
 	})
 }
 
-// hasExecutor reports whether the real wazuh-execd is available: it is installed, or
-// another process has created its socket, and this node doesn't replace it.
+// hasExecutor reports whether the real wazuh-execd is available. It is if this node doesn't
+// replace it, and either it is installed or another process has created its socket.
 func (a *API) hasExecutor() bool {
 	return !a.ownsComSocket && !slices.Contains(a.cfg.Embedded, executorDaemon) && (a.daemons.Installed(executorDaemon) || exists(a.path(comSocket)))
 }
@@ -65,9 +65,9 @@ func (a *API) validate(ctx context.Context) error {
 	return a.checkOwn(ctx, text)
 }
 
-// askExecutor asks wazuh-execd to validate the stored configuration. Errors:
-// fault.ValidationFailed if the configuration is invalid; ExecQueueMissing,
-// SocketMissing, SocketTalk, BadAnswer.
+// askExecutor asks wazuh-execd to validate the stored configuration. It returns
+// fault.ValidationFailed if the configuration is invalid, and ExecQueueMissing,
+// SocketMissing, SocketTalk or BadAnswer if the request itself fails.
 func (a *API) askExecutor(ctx context.Context) error {
 	answer, err := a.ask(ctx, comSocket, []byte("check-manager-configuration"))
 	switch {

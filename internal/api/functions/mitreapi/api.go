@@ -103,8 +103,9 @@ func (a *API) list(ctx context.Context, k *kind, args *listArgs) (result.Result,
 	return r, err
 }
 
-// withoutDatabase returns the items that a node without the database knows, and
-// explains that in r's messages.
+// withoutDatabase is the fallback for a node that has no MITRE database. It returns the ids
+// of the ruleset's techniques, or nothing for other kinds, and gives the reason in r's
+// messages.
 func (a *API) withoutDatabase(ctx context.Context, k *kind, r *result.Affected) ([]result.Object, error) {
 	const reason = "this node has no MITRE database (var/db/mitre.db)"
 	r.AllMsg = "Only the IDs of the MITRE techniques in the ruleset were returned: " + reason

@@ -18,8 +18,9 @@ import (
 	"testudo/internal/testkit/sqlfile"
 )
 
-// ask runs a call such as `tactics "limit": 1`. It returns the items without quotes and
-// their total, or the error's number, and the message of the answer.
+// ask runs a call such as `tactics "limit": 1`. summary holds the items, without quotes,
+// and their total; if the call fails, it holds the error code. message is the answer's
+// message.
 func ask(t *testing.T, a *API, p rbac.Permissions, call string) (summary, message string) {
 	t.Helper()
 	name, args, _ := strings.Cut(call, " ")

@@ -6,8 +6,8 @@ import "strings"
 type kind struct {
 	name    string // the function's name without "mitre_"
 	table   string
-	columns string // separated by spaces; the first identifies an item
-	order   string // terms of ORDER BY
+	columns string // space-separated column names; the first column identifies an item
+	order   string // the content of the ORDER BY clause
 
 	// relations describes the members that list related items. A kind that has relations
 	// also has external references.
@@ -16,7 +16,7 @@ type kind struct {
 	allMsg, noneMsg string
 }
 
-// A relation is a member of an item that lists the IDs of other items.
+// A relation is a field of an item. It lists the IDs of related items.
 type relation struct {
 	name string
 	sql  string // selects the ID of an item and the ID of a related item

@@ -43,7 +43,7 @@ type Config struct {
 	AnswerBytes int
 }
 
-// API implements the functions for the data of agents' modules.
+// API implements the API functions for the data that agents' modules collect.
 type API struct{ cfg Config }
 
 // New returns an API for the node that cfg describes.
@@ -73,7 +73,7 @@ func (a *API) Functions() []dapi.Function {
 	}
 }
 
-// agentArgs is the argument that all functions have.
+// agentArgs holds the agent_list argument, which every function takes.
 type agentArgs struct {
 	Agents []string `json:"agent_list"`
 }

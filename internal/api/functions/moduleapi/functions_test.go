@@ -164,7 +164,7 @@ func manyFiles(n string) string {
 		INSERT INTO fim_entry (full_path, file, type, size, mtime, sha256) SELECT i, '/bulk/' || i, 'file', 1000 + i, i * 7919 % 1000, hex(zeroblob(150)) FROM n`
 }
 
-// A page that needs many replies of the database has every row once, in order.
+// A page that spans many database replies contains every row exactly once, in order.
 func TestLargePage(t *testing.T) {
 	f := newFixture(t, manyFiles("2500"), `UPDATE fim_entry SET sha256 = hex(zeroblob(20000)) WHERE size BETWEEN 3000 AND 3005`)
 	const call = `syscheck.files "q": "file~bulk", "sort": {"fields": ["size"], "order": "desc"}, "offset": 100, "limit": 2300`

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// scanView returns a view of a table that a scan fills. The first name must be the ID of
-// the scan. Such a table stores its dates as text.
+// scanView returns a view of a table that inventory scans fill. The first field in names
+// must be the scan ID. These tables store their dates as text.
 func scanView(table, names string, aliases map[string]string) *view {
 	v := &view{from: table, key: "rowid", fields: fields(names), aliases: aliases, formats: map[string]format{}}
 	v.order = v.fields[0].Name
@@ -155,8 +155,8 @@ func (a *API) ciscat(ctx context.Context, s *agentapi.Selection, args listArgs) 
 	return r, a.addAgents(ctx, r, s, l, nil)
 }
 
-// addAgents adds the requested page of each selected agent to r, and sorts the items.
-// If fieldsOf isn't nil, it chooses the fields for each agent.
+// addAgents queries each selected agent's database, adds the requested page of rows to r,
+// and sorts the items. If fieldsOf isn't nil, it chooses the fields for each agent.
 func (a *API) addAgents(ctx context.Context, r *result.Affected, s *agentapi.Selection, l *listing, fieldsOf func(agent.ID) ([]*query.Field, error)) error {
 	add := func(id agent.ID) (err error) {
 		if fieldsOf != nil {

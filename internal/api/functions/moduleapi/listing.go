@@ -70,7 +70,8 @@ func (a *API) newListing(v *view, args *listArgs) (*listing, error) {
 	return l, nil
 }
 
-// sorting completes the requested order, which may be nil, with the view's defaults.
+// sorting returns the requested sort order, filling in missing parts from the view's
+// defaults. asked may be nil.
 func (v *view) sorting(asked *query.Sort) *query.Sort {
 	switch {
 	case asked == nil && v.descending:
@@ -95,7 +96,8 @@ func (l *listing) addTo(ctx context.Context, r *result.Affected, db query.SQLQue
 	return err
 }
 
-// charge counts n more bytes of the answer, and fails once it is too large.
+// charge adds n bytes to the size of the answer. It returns an error once the size exceeds
+// l.maxBytes.
 func (l *listing) charge(n int) error {
 	if l.used += n; l.used > l.maxBytes {
 		return fault.New(fault.LimitTooHigh, fmt.Sprintf("the answer exceeds %d bytes; ask for fewer items, fields or agents", l.maxBytes))

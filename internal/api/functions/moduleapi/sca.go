@@ -37,7 +37,8 @@ var checkLists = []checkList{
 }
 
 var (
-	// checkView has one row for each check, without its lists.
+	// checkView has one row for each check, without the check's compliance entries and
+	// rules.
 	checkView = &view{from: "sca_check", key: "id", fields: checkFields, order: "id", always: []string{"id"}}
 
 	// joinedCheckView has one row for each combination of a check, one of its compliance
@@ -105,7 +106,8 @@ func (a *API) checks(ctx context.Context, s *agentapi.Selection, args checksArgs
 		return r, joined.addTo(ctx, r, db)
 	}
 
-	// Return each check that has a matching row in the joined view, with all its lists.
+	// Return each check that has a matching row in the joined view, together with all of
+	// its nested lists.
 	own := listArgs{Args: query.Args{Page: args.Page, Sort: joined.request.Sort, Select: []string{"id"}}}
 	for _, f := range joined.fields {
 		if !strings.Contains(f.Name, ".") {
@@ -120,7 +122,8 @@ func (a *API) checks(ctx context.Context, s *agentapi.Selection, args checksArgs
 	return r, addChecks(ctx, r, db, l, joined.fields)
 }
 
-// addChecks adds the checks of l to r, each with the selected fields of its lists.
+// addChecks adds the checks that l selects to r. Each check includes the selected fields of
+// its nested lists (see checkLists).
 func addChecks(ctx context.Context, r *result.Affected, db query.SQLQuerier, l *listing, selected []*query.Field) (err error) {
 	var checks []result.Object
 	r.Total, err = l.each(ctx, db, func(check result.Object) error {

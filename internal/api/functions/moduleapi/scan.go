@@ -21,8 +21,8 @@ func readScan(ctx context.Context, db query.SQLQuerier, sql string) (s scan, err
 	return s, err
 }
 
-// answer returns the scan as the result of a module's function. The end is null while
-// the scan is running.
+// answer converts the scan to an API result with the members "start" and "end". "end" is
+// null while the scan is running.
 func (s scan) answer(module string, convert format) *result.Affected {
 	item := result.Object{{Name: "start", Value: null}, {Name: "end", Value: null}}
 	if start, ok := unixTime(s.start); ok && start.Unix() > 0 {

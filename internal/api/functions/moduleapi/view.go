@@ -18,14 +18,14 @@ type view struct {
 	fields []query.Field
 
 	order      string            // the field to sort by if the request names none
-	descending bool              // the direction if the request has no sort argument
-	always     []string          // fields that are added to every selection, unless it is distinct
-	aliases    map[string]string // other names of fields in filters
-	formats    map[string]format // by field; other fields are returned as stored
+	descending bool              // default sort direction, used if the request has no sort argument
+	always     []string          // fields added to every selection, except in a distinct query
+	aliases    map[string]string // alternative field names that filters may use
+	formats    map[string]format // output format of each field; other fields are returned as stored
 	flat       bool              // return a field "a.b" under that name, not as member b of an object a
 	loneFlat   bool              // like flat, but only if "a.b" is the item's sole field under "a", and "a" isn't "scan"
 	optional   bool              // databases of earlier releases lack the table
-	keepEmpty  bool              // a distinct list also has the rows in which a selected field is empty
+	keepEmpty  bool              // with "distinct", keep the rows in which a selected field is empty
 }
 
 // A format converts a stored value to its form in an answer. Both are JSON.
@@ -79,7 +79,8 @@ func (v *view) item(selected []*query.Field, row []json.RawMessage) result.Objec
 // isMissing reports whether a stored value is NULL, or a text that Wazuh treats as NULL.
 func isMissing(stored json.RawMessage) bool { return stored == nil || string(stored) == `"(null)"` }
 
-// countMembers returns how many fields "outer.NAME" have a value in a row.
+// countMembers returns how many of the selected fields named "outer.NAME" have a value in
+// row.
 func countMembers(outer string, selected []*query.Field, row []json.RawMessage) (n int) {
 	for i, f := range selected {
 		if rest, ok := strings.CutPrefix(f.Name, outer); ok && strings.HasPrefix(rest, ".") && !isMissing(row[i]) {

@@ -53,7 +53,8 @@ var sectionRules = map[string]sectionRule{
 	"vulnerability-detector": {lists: []string{"feed"}},
 }
 
-// ruleOf returns the rule of a section, if the API of the given release shows it.
+// ruleOf returns the conversion rule for a section. known is false if the API of the given
+// release doesn't show the section.
 func ruleOf(of release.Release, section string) (rule sectionRule, known bool) {
 	rule, known = sectionRules[section]
 	switch section {
@@ -214,9 +215,9 @@ const maxParts = 200_000
 // at maxParts. It is negative once the limit is exceeded.
 type budget int
 
-// split calls f for each comma-separated part of text. It subtracts "values" from the
-// budget for each part. If the budget isn't enough for all parts, split doesn't call f
-// at all.
+// split calls f for each comma-separated part of text. The parameter values is the cost of
+// one part, which is charged to the budget. If the budget can't cover all parts, split
+// doesn't call f at all.
 func (b *budget) split(text string, values int, f func(part string)) {
 	*b -= budget(values * (1 + strings.Count(text, ",")))
 	if *b < 0 {

@@ -18,7 +18,7 @@ import (
 
 const module = "wazuh.security"
 
-// The actions that the functions need.
+// The RBAC actions that this package's functions require permission for.
 const (
 	actionRead         = "security:read"
 	actionCreate       = "security:create"

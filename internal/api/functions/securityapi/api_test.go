@@ -19,7 +19,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// fixture is a master with a new database, and the user who calls it.
+// fixture is a master's security API with a new user database. It also holds the identity
+// of the calling user.
 type fixture struct {
 	*API
 	t    *testing.T
@@ -71,8 +72,8 @@ func summary(r result.Result, err error) string {
 	return strings.ReplaceAll(text, `"`, "'")
 }
 
-// step is a call and the summary of its answer. Both use single quotes for double ones.
-// An empty answer means that the call must succeed.
+// step is a call and the expected summary of its answer. In args and want, single quotes
+// stand for double quotes. An empty want means that the call must succeed.
 type step struct{ function, args, want string }
 
 func (f *fixture) play(steps ...step) {

@@ -42,7 +42,7 @@ func (id objectID) number() int {
 	return math.MaxInt
 }
 
-// failed returns the id as it appears in errors.
+// failed converts the id to the form used in a result's list of failed items.
 func (id objectID) failed() result.ID {
 	if n, err := strconv.ParseInt(string(id), 10, 64); err == nil {
 		return result.NumberID(n)
@@ -77,7 +77,7 @@ func (l idList) one(k *kind) (objectID, error) {
 	return l[0], nil
 }
 
-// The arguments that name objects.
+// Arguments that select security objects, such as users, roles and policies, by id.
 type (
 	oneUser struct {
 		ID idList `json:"user_id" required:"true"`

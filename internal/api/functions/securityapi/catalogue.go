@@ -13,7 +13,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// exampleValues completes a resource type in the example policies. Other types get "*".
+// exampleValues maps a resource type to the value that the example policies use for it.
+// Other types get "*".
 var exampleValues = map[string]string{
 	"agent:id": "001", "agent:group": "default", "group:id": "default", "node:id": "worker1",
 	"decoder:file": "local_decoder.xml", "list:file": "audit-keys", "rule:file": "0610-win-ms_logs_rules.xml",
@@ -23,7 +24,8 @@ type actionsArgs struct {
 	Endpoint string `json:"endpoint"` // such as "GET /agents"
 }
 
-// getActions returns the catalogue of actions, or those that one operation needs.
+// getActions returns all RBAC actions or, if args names an endpoint, only the actions that
+// the endpoint needs.
 func getActions(_ context.Context, _ *dapi.Call, args actionsArgs) (result.Result, error) {
 	if method, path, _ := strings.Cut(args.Endpoint, " "); args.Endpoint != "" && contract.Find(method, path) == nil {
 		return nil, fault.New(fault.UnknownEndpoint, nil)

@@ -10,7 +10,7 @@ import (
 // kind describes how the API presents users, roles, policies or rules.
 type kind struct {
 	userdb.Kind
-	one, many string     // nouns for messages
+	one, many string     // singular and plural noun, for messages
 	fields    []string   // an item's fields; a list can be sorted by the first two
 	absent    fault.Code // error for an id that doesn't exist
 	reserved  fault.Code // error for a reserved id, which can't be deleted
@@ -41,8 +41,8 @@ var (
 // resource returns the resource type in policies, such as "user:id".
 func (k *kind) resource() string { return k.Singular() + ":id" }
 
-// userJSON is a user in an answer. Lists are searched and sorted in this form, so that no
-// query can reach a password hash. R is a role's id or the whole role.
+// userJSON is a user as shown in an API response. Lists are searched and sorted in this
+// form, so that no query can reach a password hash. R is either a role id or a whole role.
 type userJSON[R any] struct {
 	ID    int    `json:"id"`
 	Name  string `json:"username"`
@@ -56,7 +56,7 @@ type definitionJSON struct {
 	Name   string          `json:"name"`
 	Policy json.RawMessage `json:"policy,omitzero"`
 	Rule   json.RawMessage `json:"rule,omitzero"`
-	Roles  []int           `json:"roles,omitzero"` // nil inside a role
+	Roles  []int           `json:"roles,omitzero"` // nil when the object is nested in a role
 }
 
 func userItem(s *userdb.Snapshot, id int) any {

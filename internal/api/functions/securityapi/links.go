@@ -25,7 +25,7 @@ var (
 	roleRules    = relation{userdb.RoleRules, roles, rules, fault.RuleLinked, fault.RuleNotLinked}
 )
 
-// The arguments of the functions for links.
+// Argument types of the functions that link roles to users, and policies or rules to roles.
 type (
 	userRolesArgs struct {
 		oneUser
@@ -76,7 +76,8 @@ func (a *API) linkFunctions() []dapi.Function {
 	}
 }
 
-// link links members to their owner, starting at a position or at the end.
+// link links members to their owner. It inserts them at position, or appends them if
+// position is nil.
 func (a *API) link(ctx context.Context, c *dapi.Call, rel relation, named, members idList, position *int) (result.Result, error) {
 	if members == nil { // an omitted list must never mean all objects
 		return nil, &dapi.ArgumentError{Function: module, Reason: "expected the ids of the " + rel.member.many}

@@ -11,7 +11,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// messages returns an empty result for creating or updating one object.
+// messages returns an empty result with the success and failure messages for creating or
+// updating one object.
 func messages(noun, verb string) *result.Affected {
 	return &result.Affected{AllMsg: noun + " was successfully " + verb, NoneMsg: noun + " was not " + verb}
 }
@@ -63,7 +64,7 @@ func (a *API) updateRole(ctx context.Context, c *dapi.Call, args updateRoleArgs)
 // definitionKind describes how policies or rules are created and updated.
 type definitionKind struct {
 	*kind
-	noun                      string // starts a message
+	noun                      string // the kind's name in result messages, such as "Policy"
 	takenOnAdd, takenOnUpdate fault.Code
 
 	// normalise validates a user's JSON and returns the text to store.

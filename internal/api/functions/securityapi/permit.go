@@ -26,8 +26,8 @@ func needs(action string, kinds ...*kind) []dapi.Permission {
 	return list
 }
 
-// checkResourceless returns error 4000 if the caller lacks a needed permission that has
-// no object.
+// checkResourceless checks the needed permissions that aren't tied to a resource. It
+// returns error 4000 if the caller lacks one of them.
 func checkResourceless(c *dapi.Call, needed []dapi.Permission) error {
 	for _, p := range needed {
 		if p.Resource == noResource && !c.Permissions.Allows(p.Action, noResource+":*") {
@@ -40,16 +40,17 @@ func checkResourceless(c *dapi.Call, needed []dapi.Permission) error {
 // selection holds the objects that a request is about.
 type selection struct {
 	allowed []objectID
-	denied  *fault.Error // error 4000 for the named objects that are denied; nil if none is
+	denied  *fault.Error // error 4000, listing the denied objects; nil if no named object is denied
 	named   bool         // false if the request is for all objects
 
-	// textIDs makes fail report missing objects and links as text. Wazuh does so when it
-	// lists or unlinks rules, and clients expect it.
+	// textIDs makes the fail method report the ids of missing objects and links as strings.
+	// Wazuh does so when it lists or unlinks rules, and clients expect it.
 	textIDs bool
 }
 
-// permit splits the named objects by the caller's permissions. If named is nil, it selects
-// all allowed objects of s. It fails with error 4000 if every named object is denied.
+// permit splits the named objects into those that the caller may access and those that are
+// denied. If named is nil, it selects all allowed objects of s. It fails with error 4000 if
+// every named object is denied.
 func permit(c *dapi.Call, action string, k *kind, named idList, s *userdb.Snapshot) (selection, error) {
 	ask := rbac.Query{Action: action, Type: k.resource(), All: func() ([]string, error) {
 		ids := s.IDs(k.Kind)
@@ -94,7 +95,8 @@ func permitOne(c *dapi.Call, action string, k *kind, named idList) (objectID, er
 	return id, err
 }
 
-// fail reports an object as failed if the request named it.
+// fail adds id to the failed items of r, but only if the request named its objects
+// explicitly.
 func (s selection) fail(r *result.Affected, err *fault.Error, id objectID) {
 	switch {
 	case !s.named:

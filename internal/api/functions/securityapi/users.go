@@ -123,8 +123,8 @@ type meArgs struct {
 	} `json:"token" required:"true"`
 }
 
-// getMe returns the token's user with the token's roles, which differ from the linked
-// roles after a run_as login.
+// getMe returns the token's user, with the roles listed in the token. After a run_as login,
+// these differ from the roles linked to the user.
 func (a *API) getMe(ctx context.Context, _ *dapi.Call, args meArgs) (result.Result, error) {
 	s, err := a.users.Read(ctx)
 	if err != nil {

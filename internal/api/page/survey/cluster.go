@@ -17,7 +17,7 @@ const (
 	reuseFor = time.Second
 	// surveyTimeout bounds a survey on the master, whose database may be stuck.
 	surveyTimeout = 10 * time.Second
-	// maxAsked is the number of workers that the master asks at a time.
+	// maxAsked is the maximum number of workers that the master queries concurrently.
 	maxAsked = 32
 )
 
@@ -33,14 +33,14 @@ type Cluster struct {
 	// field then omits disconnected workers, the state of files, and the vitals of other
 	// nodes.
 	Basic bool `json:"-"`
-	// NoMaster is set if this worker can't reach its master. The other nodes are then
-	// those of the last survey, if there was one, in the state why.Unknown.
+	// NoMaster is set if this worker can't reach its master. The other nodes then come from
+	// the last survey, if there was one, and have the state why.Unknown.
 	NoMaster *Outage `json:"-"`
 }
 
 // Outage describes why a worker can't reach its master.
 type Outage struct {
-	Address        string // the master's, as HOST:PORT
+	Address        string // the master's address, as HOST:PORT
 	Since          time.Time
 	Reason, Remedy string // may be empty
 }
@@ -49,11 +49,12 @@ type Outage struct {
 type Node struct {
 	Name    string `json:"name"`
 	Address string `json:"address"`
-	Version string `json:"version"` // of the cluster protocol, such as "4.7.5"
+	Version string `json:"version"` // cluster protocol version, such as "4.7.5"
 	Master  bool   `json:"master"`
 	Testudo bool   `json:"testudo"` // false if it runs Wazuh, or if that isn't known
 
-	// State is why.Well for every connected node; its problems are in the other fields.
+	// State is why.Well for every connected node, even one with problems. The other fields
+	// report those problems.
 	State why.State `json:"state"`
 	// Since is when the node connected, left or was first refused; zero if unknown.
 	Since time.Time `json:"since,omitzero"`
@@ -121,7 +122,7 @@ func (s *Service) Cluster(ctx context.Context) (*Cluster, error) {
 	return s.last, nil
 }
 
-// surveyWorkers takes a survey on the master.
+// surveyWorkers gathers the state of the cluster's nodes. It runs on the master.
 func (s *Service) surveyWorkers(ctx context.Context) (*Cluster, error) {
 	health, err := s.cfg.Health(ctx)
 	if err != nil {
@@ -234,7 +235,7 @@ func (s *Service) askWorkers(ctx context.Context, c *Cluster) {
 	_ = group.Wait() // no task fails
 }
 
-// fromMaster gets a survey on a worker.
+// fromMaster asks the master for the state of the cluster. It runs on a worker.
 func (s *Service) fromMaster(ctx context.Context) *Cluster {
 	link := s.cfg.Worker.Link()
 	if link.Connected().IsZero() {
@@ -260,7 +261,8 @@ func (s *Service) fromMaster(ctx context.Context) *Cluster {
 	return c
 }
 
-// withoutMaster returns what a worker knows by itself.
+// withoutMaster builds the state of the cluster on a worker that can't reach its master,
+// from its own vitals and the last survey.
 func (s *Service) withoutMaster(outage Outage) *Cluster {
 	c := &Cluster{At: time.Now(), NoMaster: &outage}
 	if s.last != nil {

@@ -21,22 +21,22 @@ import (
 const (
 	maxFiles      = 2000     // files in one answer
 	excerptLines  = 3        // lines of a broken file before and after the faulty one
-	maxLineLength = 300      // bytes of each such line
+	maxLineLength = 300      // maximum bytes per excerpt line
 	maxSearched   = 16 << 20 // bytes of a broken file that are searched for the faulty line
 )
 
 // FileQuery selects synchronised files.
 type FileQuery struct {
-	Prefixes []string `json:"prefixes"`         // of paths in the home, such as "etc/rules/"
+	Prefixes []string `json:"prefixes"`         // path prefixes relative to the home, such as "etc/rules/"
 	Behind   string   `json:"behind,omitempty"` // if set, only files that this node lacks
 }
 
 // Files is the answer to a FileQuery.
 type Files struct {
 	List      []File `json:"list"`      // sorted by path
-	Truncated bool   `json:"truncated"` // more files match
-	// Local means that these are a worker's own copies, because the master doesn't support
-	// surveys. Nothing is known about other nodes then.
+	Truncated bool   `json:"truncated"` // more files match than List holds
+	// Local is true if List describes only a worker's own copies of the files, because the
+	// master doesn't support surveys. Nothing is known about other nodes then.
 	Local bool `json:"local"`
 }
 
@@ -62,7 +62,7 @@ type Fault struct {
 	Path   string `json:"path"` // empty if the error isn't in a particular file
 	Line   int    `json:"line"` // 0 if it isn't on a particular line
 	Reason string `json:"reason"`
-	Held   bool   `json:"held"` // the master keeps the file from the workers
+	Held   bool   `json:"held"` // the master withholds the file from the workers
 }
 
 // Line is a line of a file.
@@ -73,8 +73,9 @@ type Line struct {
 
 var heldDetail = regexp.MustCompile(`^(?:line (\d+): )?(.*)$`)
 
-// HeldFile returns the error behind a condition about a broken file that the master
-// holds back (docs/files.md#repair-a-file-that-is-held-back), or nil for any other condition.
+// HeldFile extracts the file's error from a condition that reports a broken file held back
+// by the master (docs/files.md#repair-a-file-that-is-held-back). It returns nil for any
+// other condition.
 func HeldFile(c status.Condition) *Fault {
 	file, ok := strings.CutPrefix(c.Name, "broken-file-held:")
 	if !ok {
@@ -83,7 +84,7 @@ func HeldFile(c status.Condition) *Fault {
 	f := &Fault{Path: file, Reason: c.Detail, Held: true}
 	if _, detail, ok := strings.Cut(c.Detail, file+", "); ok {
 		if m := heldDetail.FindStringSubmatch(detail); m != nil {
-			f.Line, _ = strconv.Atoi(m[1]) // 0 without a line
+			f.Line, _ = strconv.Atoi(m[1]) // 0 if the detail has no line number
 			f.Reason = m[2]
 		}
 	}
@@ -104,7 +105,8 @@ func (v *Vitals) Faults() (faults []*Fault) {
 	return faults
 }
 
-// Files returns the state of files. basic is Cluster.Basic.
+// Files returns the state of the files that q selects. Pass Cluster.Basic as basic: if it
+// is true, a worker reads its own files instead of asking the master.
 func (s *Service) Files(ctx context.Context, q FileQuery, basic bool) (Files, error) {
 	if s.cfg.Master != nil || basic {
 		return s.readFiles(ctx, q)
@@ -213,7 +215,7 @@ func (s *Service) excerpt(fault *Fault) (lines []Line) {
 		return nil
 	}
 	defer file.Close()
-	text, _ := io.ReadAll(io.LimitReader(file, maxSearched)) // after an error the excerpt is shorter
+	text, _ := io.ReadAll(io.LimitReader(file, maxSearched)) // a read error only shortens the excerpt
 	for i, line := range redact.Lines(string(text)) {
 		if n := i + 1; n >= fault.Line-excerptLines && n <= fault.Line+excerptLines {
 			lines = append(lines, Line{n, cut(strings.TrimRight(line, "\r\n"), maxLineLength)})

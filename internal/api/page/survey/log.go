@@ -16,7 +16,7 @@ import (
 const (
 	logTail      = 512 << 10 // bytes at the end of the log that are searched
 	maxLogLines  = 15
-	maxLogLength = 600 // bytes of one line
+	maxLogLength = 600 // maximum bytes per line
 )
 
 // important matches warnings and errors in both formats of the log (docs/reference/log-lines.md).

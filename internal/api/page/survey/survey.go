@@ -42,7 +42,8 @@ type Config struct {
 	States *filestate.Store
 	Calls  func() dapi.Caller
 	Health func(context.Context) (nodeinfo.Health, error) // the master's answer to get_health
-	// Own returns the vitals that other components know. The Service adds the rest.
+	// Own returns the part of this node's vitals that comes from other components. The
+	// Service fills in the rest.
 	Own func() Vitals
 	// Events returns the number of events since the start. It is nil if another program
 	// analyses them.
@@ -52,7 +53,7 @@ type Config struct {
 	Worker *WorkerConfig // nil on the master
 }
 
-// MasterConfig holds what only the master knows.
+// MasterConfig provides the data that is available only on the master.
 type MasterConfig struct {
 	Workers func() []nodeinfo.Snapshot
 	Absent  func() []member.Departure
@@ -84,7 +85,8 @@ func (s *Service) With(cfg Config) *Service {
 	return &Service{cfg: cfg, started: s.started, meter: s.meter}
 }
 
-// Functions returns the functions through which the nodes ask each other.
+// Functions returns the distributed API functions that nodes use to query each other's
+// state.
 func (s *Service) Functions() []dapi.Function {
 	return []dapi.Function{
 		function("vitals", dapi.DistributedMaster, func(context.Context, struct{}) (*Vitals, error) { return s.vitals(), nil }),
@@ -109,7 +111,8 @@ var needs = []dapi.Permission{
 	{Action: "lists:read", Resource: "list:file"},
 }
 
-// reader returns the permissions with which a node calls the functions: those in needs.
+// reader returns the permissions that a node uses to call the survey functions. They allow
+// exactly the actions listed in needs.
 var reader = sync.OnceValues(func() (rbac.Permissions, error) {
 	text := `{"rbac_mode":"white"`
 	for _, need := range needs {

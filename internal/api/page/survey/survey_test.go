@@ -219,7 +219,7 @@ func TestFiles(t *testing.T) {
 
 	late := File{Path: "etc/rules/late.xml", Size: 4, Behind: []Lag{{Node: "w1", Reason: "disk full"}}}
 	want := []File{
-		{Path: "etc/client.keys", Size: 17, Fault: &Fault{"etc/client.keys", 1, "wrong", true}}, // no excerpt: it has keys
+		{Path: "etc/client.keys", Size: 17, Fault: &Fault{"etc/client.keys", 1, "wrong", true}}, // no excerpt, because the file contains secret keys
 		{
 			Path: "etc/rules/bad.xml", Size: 18, Fault: &Fault{"etc/rules/bad.xml", 5, "wrong", true},
 			Behind:  []Lag{{Node: "w1", Reason: "held back: wrong"}},

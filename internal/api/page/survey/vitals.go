@@ -16,7 +16,7 @@ import (
 const (
 	sampleEvery      = 5 * time.Second
 	samplesPerMinute = int(time.Minute / sampleEvery)
-	// HistoryMinutes is the greatest length of Vitals.History.
+	// HistoryMinutes is the maximum length of Vitals.History.
 	HistoryMinutes = 60
 )
 
@@ -28,9 +28,9 @@ type Vitals struct {
 	Certificate time.Time         `json:"certificate,omitzero"` // when the enrolment port's certificate expires
 	Ruleset     *Ruleset          `json:"ruleset,omitempty"`    // nil if another program analyses events
 	Election    *why.Election     `json:"election,omitempty"`   // nil unless the node is master-eligible
-	Eligible    []string          `json:"eligible,omitempty"`   // the master-eligible nodes that a plain worker knows
+	Eligible    []string          `json:"eligible,omitempty"`   // on a worker that isn't master-eligible: the eligible nodes that it knows
 
-	Version   string    `json:"version"` // Testudo's
+	Version   string    `json:"version"` // the Testudo version
 	Started   time.Time `json:"started"`
 	DiskFree  int64     `json:"disk_free"`  // bytes, on the file system of logs/
 	DiskTotal int64     `json:"disk_total"` // 0 if unknown
@@ -38,7 +38,7 @@ type Vitals struct {
 	Measured bool    `json:"measured"` // false until there are two samples for Events and CPU
 	Events   float64 `json:"events"`   // recent events per second
 	CPU      float64 `json:"cpu"`      // the process's share of the processors it may use, from 0 to 1
-	// History has the events per second for each minute, the latest last.
+	// History holds the average events per second of each minute, oldest first.
 	History []float32 `json:"history,omitempty"`
 }
 
@@ -96,7 +96,7 @@ func (s sample) eventRate(earlier sample) float64 {
 // meter keeps the samples of the last hour.
 type meter struct {
 	mu      sync.Mutex
-	samples []sample // the latest last
+	samples []sample // oldest first
 }
 
 func (m *meter) add(s sample) {

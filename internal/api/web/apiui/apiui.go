@@ -17,7 +17,8 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// policy allows only the reference's own style sheet and script, and requests to this node.
+// policy is the Content-Security-Policy of the API reference pages. It allows only their
+// own style sheet and script, and requests to this node.
 const policy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src data:; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
@@ -85,8 +86,8 @@ type view struct {
 	*reference
 	Title     string
 	Search    string
-	Found     []section  // on the index
-	Operation *operation // on an operation's page
+	Found     []section  // search results, shown on the index page
+	Operation *operation // set only on an operation's page
 	Origin    string     // the scheme and host that the browser used
 }
 
@@ -136,7 +137,7 @@ func send(w http.ResponseWriter, status int, contentType, body string) {
 	}
 }
 
-// prose converts a description to HTML. Of Markdown, it knows only `code`.
+// prose converts a description to HTML. The only Markdown that it supports is `code`.
 func prose(text string) template.HTML {
 	var out strings.Builder
 	for i, part := range strings.Split(text, "`") {

@@ -79,7 +79,8 @@ func (n node) items() []node {
 	return items
 }
 
-// text returns a scalar, or "".
+// text returns the value of a YAML scalar as a string, or "" if the node is missing or
+// isn't a scalar.
 func (n node) text() string {
 	if n.value == nil {
 		return ""

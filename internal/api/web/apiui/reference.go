@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// reference is the contract in the form that the templates need.
+// reference holds the API contract, prepared for the templates of the API reference pages.
 type reference struct {
 	Version  string
 	Lead     string // the introduction's first paragraph

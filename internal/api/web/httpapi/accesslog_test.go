@@ -20,7 +20,8 @@ var (
 	loggedSeconds = regexp.MustCompile(`\d+\.\d{3}s`)
 )
 
-// logged stops the server, and returns a log file without its times.
+// logged stops the server and returns the content of a log file, with timestamps and
+// durations replaced by fixed text.
 func (f *fixture) logged(name string) string {
 	f.stop()
 	return loggedSeconds.ReplaceAllString(loggedTime.ReplaceAllString(f.read(name), "TIME"), "0.000s")

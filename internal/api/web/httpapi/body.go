@@ -101,7 +101,8 @@ func (s *Server) readBody(c *call) *operation.Answer {
 	return nil
 }
 
-// receive reads the body, or one byte more than the largest accepted body.
+// receive reads the request body. It reads at most one byte more than the maximum body
+// size.
 func (s *Server) receive(c *call) ([]byte, error) {
 	first := c.r.ContentLength
 	if first < 0 {

@@ -62,9 +62,9 @@ type Limits struct {
 	// credentials, the threshold is four times as high.
 	Requests    int
 	Clients     int // maximum users, and maximum addresses, that the rate limiter tracks
-	HeaderBytes int // request line and headers
-	// BodyBytes bounds the request bodies in memory. One user may have half of it. It is
-	// raised to twice max_upload_size if that is more.
+	HeaderBytes int // maximum size of the request line and headers
+	// BodyBytes limits the total size of the request bodies in memory. One user may use
+	// half of that. The limit is raised to twice max_upload_size if it is lower.
 	BodyBytes int64
 
 	HeaderTime time.Duration // time limit for the TLS handshake, and for a request's headers

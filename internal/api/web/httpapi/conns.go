@@ -106,8 +106,8 @@ func (t *connections) closeAll() {
 	}
 }
 
-// peerOf returns the key under which an address is counted. One IPv6 machine usually has
-// a whole /64.
+// peerOf returns the key under which an address is counted. For IPv6 the key is the /64
+// prefix, because one machine usually has a whole /64.
 func peerOf(address netip.Addr) netip.Addr {
 	if !address.Is6() {
 		return address
@@ -120,7 +120,7 @@ type connection struct {
 	net.Conn
 	table   *connections
 	gate    *proxy.Gate  // nil after the first Read
-	address netip.Addr   // the client's; the first Read may change it, under table.mu
+	address netip.Addr   // client address; the first Read may change it while holding table.mu
 	closed  bool         // guarded by table.mu
 	trusted atomic.Bool  // a request on it had valid credentials
 	running atomic.Int32 // number of running requests on this connection
@@ -198,7 +198,8 @@ type admitting struct {
 	gate  *proxy.Gate
 }
 
-// Accept returns the next connection that gets a place in the table.
+// Accept returns the next connection that the connection table admits. It closes rejected
+// connections.
 func (l *admitting) Accept() (net.Conn, error) {
 	for {
 		raw, err := l.Listener.Accept()

@@ -57,7 +57,7 @@ func (c *cors) preflight(r *http.Request) *operation.Answer {
 	return &operation.Answer{Status: http.StatusOK, Header: header}
 }
 
-// allow adds the headers that let the page which sent r read the answer.
+// allow adds the CORS response headers if the request's origin is allowed.
 func (c *cors) allow(r *http.Request, header http.Header) {
 	if c == nil {
 		return

@@ -182,10 +182,11 @@ func (f *fixture) client(change func(*http.Transport)) *client {
 
 func onlyHTTP1(t *http.Transport) { t.ForceAttemptHTTP2 = false }
 
-// protocols holds the changes that make a client use each protocol.
+// protocols maps each HTTP version to a function that configures a transport for it; nil
+// keeps the default.
 var protocols = map[string]func(*http.Transport){"HTTP/1.1": onlyHTTP1, "HTTP/2.0": nil}
 
-// reply is a complete response, or the error in its place.
+// reply holds a complete response, or an error if the request failed.
 type reply struct {
 	status      int
 	proto, body string
@@ -219,7 +220,7 @@ func (c *client) do(request string, body io.Reader, headers ...string) reply {
 	return reply{response.StatusCode, response.Proto, string(text), response.Header, err}
 }
 
-// want fails the test unless r has the status, and the text in its body.
+// want fails the test unless r has the given status and its body contains text.
 func (r reply) want(t testing.TB, status int, text string) reply {
 	t.Helper()
 	if r.err != nil || r.status != status || !strings.Contains(r.body, text) {

@@ -30,7 +30,7 @@ type call struct {
 	conn  *connection
 	start time.Time
 
-	address netip.Addr // the client's, also behind a load balancer
+	address netip.Addr // the client's own address, even behind a load balancer
 
 	source *pacedBody // nil if the request has no body
 	body   []byte
@@ -147,7 +147,8 @@ func notFound() *operation.Answer { return operation.Refusal(http.StatusNotFound
 
 var slashes = regexp.MustCompile(`//+`)
 
-// redirect answers a path that has doubled slashes.
+// redirect handles a path with repeated slashes. It redirects to the cleaned path, or
+// returns 404 if the API has no such path.
 func redirect(r *http.Request) *operation.Answer {
 	if len(contract.Methods(slashes.ReplaceAllString(r.URL.Path, "/"))) == 0 {
 		return notFound()
@@ -188,8 +189,8 @@ func (s *Server) checkPassword(c *call) *operation.Answer {
 	return nil
 }
 
-// fromLatin1 converts text unless it is valid UTF-8. Python's requests library sends
-// credentials in Latin-1.
+// fromLatin1 converts text from Latin-1 to UTF-8, unless it is already valid UTF-8.
+// Python's requests library sends credentials in Latin-1.
 func fromLatin1(text string) string {
 	if utf8.ValidString(text) {
 		return text
@@ -206,8 +207,8 @@ func (c *call) accept(who auth.Identity) {
 	c.conn.trusted.Store(true)
 }
 
-// checkLimits counts the request, and returns a refusal if there are too many, if its
-// address is blocked, or if its body is too large.
+// checkLimits counts the request against the rate limits. It returns an error answer if the
+// client has exceeded a limit, its address is blocked or the request body is too large.
 func (s *Server) checkLimits(c *call) *operation.Answer {
 	var excess int
 	var wait time.Duration
@@ -237,8 +238,9 @@ func (s *Server) checkLimits(c *call) *operation.Answer {
 
 func isEvents(path string) bool { return strings.TrimSuffix(path, "/") == "/events" }
 
-// tooMany returns the refusal of a request beyond a limit per minute. Only the first of
-// these in a minute gets a line in the access log, so that a flood can't fill the disk.
+// tooMany returns the response to a request that exceeds a per-minute rate limit. Only the
+// first such request in a minute is written to the access log, so that a flood can't fill
+// the disk.
 func (c *call) tooMany(err error, excess int, wait time.Duration) *operation.Answer {
 	if excess > 1 {
 		c.level = slog.LevelDebug
@@ -275,7 +277,7 @@ func (s *Server) survivePanic(c *call) {
 	clear(c.w.Header())
 	c.w.Header().Set("Content-Type", "application/problem+json; charset=utf-8")
 	c.w.WriteHeader(http.StatusInternalServerError)
-	_, _ = c.w.Write([]byte(internalError)) // the client may be gone
+	_, _ = c.w.Write([]byte(internalError)) // ignore the error: the client may have disconnected
 }
 
 // finish logs and counts a request, and releases what it holds.

@@ -33,7 +33,8 @@ func isSecret(name string) bool {
 		strings.HasSuffix(name, "authorization")
 }
 
-// appendPair appends a member of an object that began with '{'.
+// appendPair appends a name and its value to the open JSON object in b. It masks the value
+// if the name suggests a secret.
 func appendPair(b []byte, name, value string) []byte {
 	if b[len(b)-1] != '{' {
 		b = append(b, ", "...)
@@ -77,8 +78,9 @@ func appendHeaders(b []byte, header http.Header) []byte {
 	return append(b, '}')
 }
 
-// appendBody appends a body that is a JSON object, without its secrets. Any other body
-// appears as {}, and a long one as its size. Events are only counted, unless debug is set.
+// appendBody appends the request body for the log, with its secrets masked. A body that
+// isn't a JSON object is logged as {}, and for a long body only the size is logged. For a
+// batch of events only their number is logged, unless debug is set.
 func appendBody(b []byte, c *call, debug bool) []byte {
 	if !bytes.HasPrefix(bytes.TrimSpace(c.body), []byte("{")) {
 		return append(b, "{}"...)
@@ -103,7 +105,8 @@ type skipped struct{}
 
 func (*skipped) UnmarshalJSON([]byte) error { return nil }
 
-// appendMasked copies the next value of valid JSON, as Python would print it.
+// appendMasked appends the scanner's next value to b, formatted as Python would print it
+// and with secrets masked. The input must be valid JSON.
 func appendMasked(b []byte, s *jsontext.Scanner[[]byte]) []byte {
 	opening := s.Peek()
 	if opening == '"' {

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// eventsPerMinute limits each user's calls of /events, unless requests are unlimited.
+// eventsPerMinute limits each user's calls of /events. It doesn't apply if the API's
+// request limit is turned off.
 const eventsPerMinute = 30
 
 // rates holds the per-minute rate limiters. Unauthenticated clients are counted in a
@@ -26,8 +27,8 @@ func newRates(perMinute, clients int) *rates {
 	}
 }
 
-// counter counts each client's requests in a minute that begins with its first request.
-// A nil counter allows everything.
+// counter counts each client's requests in a one-minute window, which starts with the
+// client's first request. A nil counter allows everything.
 type counter[K comparable] struct {
 	limit, clients int
 

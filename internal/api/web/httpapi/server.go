@@ -41,14 +41,14 @@ type Server struct {
 	access *accessLog
 	conns  *connections
 	rates  *rates
-	bodies admit.Quota[string] // by user
+	bodies admit.Quota[string] // memory reserved for request bodies, per user
 
 	listeners []net.Listener         // one for each address; nil while the port isn't open
 	address   atomic.Pointer[string] // address of the first listener
 	unserved  logging.Recurring
 	refusals  logging.Refusals
 
-	life     context.Context // ends when running requests must give up
+	life     context.Context // cancelled to abort the running requests
 	handlers sync.RWMutex    // each running request holds a read lock
 	running  atomic.Int64
 }
@@ -90,7 +90,8 @@ func (s *Server) listen(ctx context.Context) {
 	}
 }
 
-// open opens all addresses or none.
+// open listens on all configured addresses. If one fails, it closes the others and returns
+// the error with a remedy.
 func (s *Server) open(ctx context.Context) (listeners []net.Listener, remedy string, err error) {
 	if s.tls != nil {
 		if err := s.tls.start(); err != nil {

@@ -22,13 +22,13 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Names of the conditions about the certificate.
+// Names of the health conditions that report certificate problems.
 const (
 	certificateExpires  = "api-certificate-expires"
 	certificateUnusable = "api-certificate-unusable"
 )
 
-// expiryNotice is how long before a certificate expires the operator is told.
+// expiryNotice is how far in advance the operator is warned that a certificate will expire.
 const expiryNotice = 30 * 24 * time.Hour
 
 // oldestVersions maps https.ssl_protocol to the oldest TLS version that clients may use.
@@ -76,8 +76,8 @@ func LoadTLS(settings *config.APIConfTLS) (c *tls.Config, warnings []string, err
 	return c, warnings, nil
 }
 
-// ExpiryWarning returns a sentence about a certificate of the API that has expired or
-// soon will, and otherwise "".
+// ExpiryWarning returns a warning if the API's certificate has expired or will expire soon,
+// and "" otherwise.
 func ExpiryWarning(notAfter, now time.Time) string {
 	day := notAfter.UTC().Format(time.DateOnly)
 	switch {
@@ -112,7 +112,8 @@ func (f *tlsFiles) start() error {
 	return f.reload()
 }
 
-// reload reads the files if they have changed. After an error the old ones stay in use.
+// reload reads the TLS files again if they have changed. After an error, the previous TLS
+// configuration stays in use.
 func (f *tlsFiles) reload() error {
 	settings := &f.cfg.Settings.HTTPS
 	stamp := stampOf(settings.Certificate, settings.Key, settings.CA)
@@ -173,7 +174,7 @@ func (f *tlsFiles) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	return c, nil
 }
 
-// stampOf returns a text that changes when one of the files does.
+// stampOf returns a fingerprint of the files' sizes and modification times.
 func stampOf(paths ...string) string {
 	var stamp strings.Builder
 	for _, path := range paths {

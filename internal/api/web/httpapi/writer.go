@@ -12,7 +12,7 @@ import (
 // pieceBytes is how much of an answer is written under one deadline.
 const pieceBytes = 128 << 10
 
-// secureHeaders are part of every successful answer of an operation.
+// secureHeaders are the security headers that are added to every successful API response.
 var secureHeaders = http.Header{ // read-only
 	"Strict-Transport-Security": {"max-age=63072000; includeSubdomains"},
 	"X-Frame-Options":           {"DENY"},
@@ -69,7 +69,8 @@ func newWriter(w http.ResponseWriter, limits *Limits) *writer {
 	return &writer{ResponseWriter: w, control: http.NewResponseController(w), limits: limits}
 }
 
-// WriteHeader begins the answer.
+// WriteHeader sends the status code and starts the write deadline. Only the first call has
+// an effect.
 func (w *writer) WriteHeader(status int) {
 	if w.status != 0 {
 		return
@@ -104,7 +105,7 @@ func (w *writer) renew() {
 // Limits.Requests.
 func (w *writer) flush() {
 	w.WriteHeader(http.StatusOK)
-	_ = w.control.Flush() // the client may be gone
+	_ = w.control.Flush() // ignore the error: the client may have disconnected
 }
 
 // Unwrap returns the underlying writer, for http.ResponseController.

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// adjustments check or complete the arguments of the functions that need more than the
-// contract can express.
+// adjustments maps API functions to extra steps that validate or complete their arguments,
+// where the contract alone can't express the rules.
 var adjustments = map[string]func(b *binder, args *result.Object) error{
 	"wazuh.agent.add_agent":                    completeNewAgent,
 	"wazuh.agent.delete_agents":                guardAgentChange,
@@ -56,7 +56,8 @@ func guardAgentQuery(b *binder, args *result.Object) error {
 	return err
 }
 
-// bareVersion matches a clause that excludes a version without the word "Wazuh".
+// bareVersion matches a "version!=" clause whose value lacks the "Wazuh" prefix, such as
+// "version!=4.7.5".
 var bareVersion = regexp.MustCompile(`(?:^|[(;,])version!=[vV]?(\d[\d.]*)`)
 
 // guardAgentChange is like guardAgentQuery, for requests that change agents. It also
@@ -104,7 +105,8 @@ func completeNewAgent(b *binder, args *result.Object) error {
 	return err
 }
 
-// memberSchema returns the schema of a member that the operation's body has.
+// memberSchema returns the schema of the named member of the operation's body. The member
+// must exist.
 func memberSchema(op *contract.Operation, name string) *contract.Schema {
 	members := op.Body.Members
 	return &members[slices.IndexFunc(members, func(m contract.Member) bool { return m.Name == name })].Schema
@@ -137,7 +139,7 @@ func withDefaults(s *contract.Schema, v json.RawMessage) (json.RawMessage, error
 	return complete.JSON(), nil
 }
 
-// configurations lists the parts of its configuration that each component can report.
+// configurations maps each component to the configuration sections that it can report.
 var configurations = map[string][]string{
 	"agent":        {"anti_tampering", "buffer", "client", "internal", "labels"},
 	"agentless":    {"agentless"},
@@ -177,7 +179,8 @@ func checkEventCount(_ *binder, args *result.Object) error {
 	return nil
 }
 
-// addAnyStatus asks for solved and outstanding findings unless the request names a status.
+// addAnyStatus sets the status filter to "all" unless the request has one, so that both
+// solved and outstanding findings are returned.
 func addAnyStatus(_ *binder, args *result.Object) error {
 	filters, err := result.SplitObject(args.Get("filters"))
 	if !filters.Has("status") {

@@ -35,8 +35,8 @@ func allFunctions() map[string]dapi.Function {
 	return byKey
 }
 
-// argumentError returns the error with which f refuses the arguments of a request, once the
-// master has routed it.
+// argumentError calls f with the request's arguments, minus those that the master removes
+// when routing. It returns the ArgumentError if f rejects them, and nil otherwise.
 func argumentError(ctx context.Context, f dapi.Function, r *dapi.Request) (refused *dapi.ArgumentError) {
 	args := slices.Clone(r.Args)
 	set(&args, "node_id", nil)

@@ -28,7 +28,7 @@ type Answer struct {
 	size    int // the length of a large body, once it is known
 	release func()
 
-	err      *fault.Error // the error of an error answer, for Do
+	err      *fault.Error // set if the answer is an error; Do returns it
 	itemCode fault.Code   // the error of the failed items, for the audit log
 }
 
@@ -67,8 +67,8 @@ func (a *Answer) Bytes() []byte {
 	return b.Bytes()
 }
 
-// Done stops counting the answer against the node's memory bound. It must be called for
-// every answer of Run, after the body has been written. Further calls do nothing.
+// Done releases the answer's share of the node's memory limit. Call it for every answer
+// that Run returns, after the body has been written. Further calls do nothing.
 func (a *Answer) Done() {
 	if a.release != nil {
 		a.release()
@@ -81,8 +81,8 @@ func (a *Answer) Done() {
 // to write it.
 const maxKept = 1 << 20
 
-// jsonAnswer returns a successful answer whose body comes from the function body. size
-// estimates its length.
+// jsonAnswer returns a successful JSON answer. The body callback prints its content, and
+// size is the estimated length in bytes.
 func jsonAnswer(pretty bool, size int, body func(*printer)) *Answer {
 	a := &Answer{Status: http.StatusOK, ContentType: typeJSON, pretty: pretty}
 	if size > maxKept || pretty && size > pieceSize { // indentation can multiply the size

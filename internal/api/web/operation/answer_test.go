@@ -302,7 +302,8 @@ func TestAnswer_CountsAgainstMemoryUntilDone(t *testing.T) {
 	}
 }
 
-// BenchmarkRun measures GET /agents without the function: checking, binding and rendering.
+// BenchmarkRun measures the validation, binding and rendering of GET /agents. The API
+// function itself is faked.
 func BenchmarkRun(b *testing.B) {
 	for _, n := range []int{1, 500, 100000} {
 		b.Run(fmt.Sprintf("agents=%d", n), func(b *testing.B) {

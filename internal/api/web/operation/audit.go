@@ -29,8 +29,8 @@ func (r *Runner) audit(q *request, a *Answer) {
 var (
 	// unaudited lists the parameters that are secret, or only shape the answer.
 	unaudited = []string{"token", "pretty", "wait_for_complete", "wait_for_sync", "offset", "limit"}
-	// auditedMembers lists the members of bodies that name an object or a setting. Other
-	// members may be secret.
+	// auditedMembers lists the JSON members of a request body that the audit log records.
+	// They name an object or a setting; other members may be secret.
 	auditedMembers = []string{"name", "username", "group_id", "id", "ip", "command", "rbac_mode", "auth_token_exp_timeout"}
 )
 

@@ -43,7 +43,8 @@ func (b *binder) bind(call *contract.Call) (result.Object, error) {
 	return args, err
 }
 
-// broadcastLists names the argument that decides whether a call goes to all nodes.
+// broadcastLists maps each kind of broadcast to the list argument that decides whether a
+// call goes to all nodes.
 var broadcastLists = map[contract.Broadcast]string{
 	contract.BroadcastAllAgents: "agent_list",
 	contract.BroadcastAllNodes:  "node_list",
@@ -93,7 +94,8 @@ func (b *binder) argument(a *contract.Argument) (json.RawMessage, error) {
 	return json.RawMessage(a.Value), nil
 }
 
-// claims returns the claims of the caller's token that functions read.
+// claims returns the claims from the caller's token that API functions need: sub, run_as
+// and rbac_roles.
 func (b *binder) claims() result.Object {
 	roles := jsontext.AppendArray(nil, b.who.Roles, func(dst []byte, id int) []byte { return strconv.AppendInt(dst, int64(id), 10) })
 	return result.Object{
@@ -134,7 +136,8 @@ func fromParam(a *contract.Argument, v json.RawMessage) (json.RawMessage, error)
 
 func isAll(item json.RawMessage) bool { return string(item) == `"all"` }
 
-// parseForm returns the whole or a part of a "sort" or "search" parameter, which isn't empty.
+// parseForm converts a "sort" or "search" parameter to JSON. form selects the whole
+// parameter or one of its parts. text must not be empty.
 func parseForm(form contract.Form, text string) json.RawMessage {
 	text, minus := strings.CutPrefix(text, "-")
 	switch form {
@@ -158,7 +161,7 @@ func parseForm(form contract.Form, text string) json.RawMessage {
 	return result.Object{{Name: "fields", Value: fields}, {Name: "order", Value: quote(order)}}.JSON()
 }
 
-// dateArgument returns a date as a timestamp of the cluster protocol.
+// dateArgument converts a date to the timestamp format of the cluster protocol.
 func dateArgument(date string) (json.RawMessage, error) {
 	day, err := result.ParseTime(date)
 	if err != nil {

@@ -13,8 +13,9 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// body checks the encoding of any body, and a JSON body against its schema. It returns the
-// members of a JSON body. want is nil if the operation takes no body.
+// body checks that a request body is valid UTF-8. If the operation takes a JSON object, it
+// also validates the body against the schema and returns its members. want is nil if the
+// operation takes no body.
 func (c checker) body(want *contract.Body, body []byte) (result.Object, error) {
 	if !utf8.Valid(body) {
 		return nil, fault.New(fault.NotUTF8, nil)
@@ -40,7 +41,8 @@ func (c checker) body(want *contract.Body, body []byte) (result.Object, error) {
 	return result.SplitObject(body)
 }
 
-// checkContentType returns error 6002 unless the header names the body's content type.
+// checkContentType returns error 6002 unless the Content-Type header matches the type that
+// the operation expects.
 func checkContentType(want *contract.Body, header string) error {
 	given, _, _ := strings.Cut(header, ";")
 	given = cmp.Or(strings.TrimSpace(given), "application/octet-stream")
@@ -63,7 +65,7 @@ func checkUpload(want *contract.Body, body []byte) error {
 	return fault.New(fault.EmptyUpload, nil)
 }
 
-// checkKnown refuses the members of an object that the schema doesn't list.
+// checkKnown returns an error if the object has members that the schema doesn't list.
 func checkKnown(s *contract.Schema, members result.Object) error {
 	var unknown []string
 	for _, given := range members {

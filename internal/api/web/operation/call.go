@@ -95,7 +95,7 @@ func (r *Runner) send(ctx context.Context, request *dapi.Request) reply {
 	return reply{Answer: answer}
 }
 
-// answer returns the answer for the last call of an operation.
+// answer builds the HTTP answer from the reply to an operation's last call.
 func (r *Runner) answer(q *request, last reply) (a *Answer, err error) {
 	if last.err != nil {
 		return nil, last.err

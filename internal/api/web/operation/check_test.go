@@ -131,8 +131,9 @@ func TestRun_NumberedRefusals(t *testing.T) {
 	}
 }
 
-// FuzzRun checks that any query and body give a valid answer without an internal error, and
-// a request that another node can read and that carries no code.
+// FuzzRun checks that every query and body gets a valid answer without an internal error.
+// It also checks that another node can decode the resulting requests, and that no argument
+// other than "date" contains a type marker.
 func FuzzRun(f *testing.F) {
 	ops := contract.All()
 	for i, op := range ops {

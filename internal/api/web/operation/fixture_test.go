@@ -66,7 +66,7 @@ func (*fakeCluster) NewToken(_ context.Context, who auth.Identity, authContext j
 	return "token of " + who.User + string(authContext), nil
 }
 
-// ask runs a request such as "GET /agents?limit=1" and forgets the calls of earlier ones.
+// ask clears the recorded calls, and then runs a request such as "GET /agents?limit=1".
 func (c *fakeCluster) ask(t testing.TB, who auth.Identity, line, body string) *Answer {
 	t.Helper()
 	op, in := parseRequest(t, line, body)

@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// overviewParts lists the members of the overview of agents, each with the function of
-// wazuh.agent that returns it, and that function's arguments.
+// overviewParts lists the members of the agent overview. Each entry names the wazuh.agent
+// function that returns the member, and gives its arguments.
 var overviewParts = []struct{ name, function, args string }{
 	{"nodes", "get_distinct_agents", `{"q": "id!=000", "fields": ["node_name"]}`},
 	{"groups", "get_agent_groups", `{}`},
@@ -22,8 +22,8 @@ var overviewParts = []struct{ name, function, args string }{
 	{"last_registered_agent", "get_agents", `{"q": "id!=000", "limit": 1, "sort": {"fields": ["dateAdd"], "order": "desc"}}`},
 }
 
-// overview returns the overview of agents. If the master's release doesn't run
-// get_full_overview for other nodes, overview asks the master for each part.
+// overview returns the overview of agents. If the master's release doesn't accept
+// get_full_overview from other nodes, overview asks the master for each part separately.
 func (r *Runner) overview(ctx context.Context, q *request) (*Answer, error) {
 	request, err := r.prepare(ctx, q, &q.op.Calls[0], nil)
 	if err != nil {
@@ -36,7 +36,7 @@ func (r *Runner) overview(ctx context.Context, q *request) (*Answer, error) {
 	for _, part := range overviewParts {
 		call := *request
 		call.Function = dapi.Callable(request.Function.Module, part.function)
-		call.Args, _ = result.SplitObject([]byte(part.args)) // the table has valid objects
+		call.Args, _ = result.SplitObject([]byte(part.args)) // can't fail: overviewParts holds valid JSON objects
 		found := r.send(ctx, &call)
 		if found.err != nil {
 			return nil, found.err

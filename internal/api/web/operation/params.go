@@ -23,7 +23,8 @@ func (p params) text(name string) string { return unquote(p[name]) }
 // flag reports whether a boolean parameter is true.
 func (p params) flag(name string) bool { return string(p[name]) == "true" }
 
-// anyCase lists the query parameters whose values are read in lower case.
+// anyCase lists the query parameters whose values are case-insensitive. Their values are
+// converted to lower case.
 var anyCase = []string{"component", "configuration", "hash", "requirement", "status", "type", "section", "tag", "level", "resource"}
 
 // params checks and converts the parameters of a request: first the query, then the path.
@@ -81,7 +82,8 @@ func parseQuery(raw string) (map[string][]string, error) {
 	return given, nil
 }
 
-// unescape decodes a part of a query. It keeps a percent sign that starts no escape.
+// unescape percent-decodes a part of a query string. A percent sign that doesn't start a
+// valid escape is left as it is.
 func unescape(s string) string {
 	if !strings.ContainsAny(s, "%+") {
 		return s
@@ -117,8 +119,8 @@ func checkNames(op *contract.Operation, given map[string][]string) error {
 	return invalid("Extra query parameter(s) %s not in spec", clip(strings.Join(unknown, ", ")))
 }
 
-// param converts and checks the texts that were sent for one parameter. It returns nil for
-// an absent parameter without a default.
+// param validates the values that were sent for one parameter and converts them to JSON. It
+// returns nil for an absent optional parameter without a default.
 func (c checker) param(p *contract.Param, texts []string) (json.RawMessage, error) {
 	switch {
 	case len(texts) > 0:
@@ -147,7 +149,8 @@ func (c checker) param(p *contract.Param, texts []string) (json.RawMessage, erro
 	return v, c.value(&p.Schema, p.Name, v)
 }
 
-// convert returns the JSON for a parameter's text, or false if it isn't of the type.
+// convert converts a parameter's text to a JSON value of type t. It returns false if the
+// text isn't valid for that type.
 func convert(t contract.Type, text string) (json.RawMessage, bool) {
 	switch t {
 	case contract.Boolean:

@@ -19,9 +19,9 @@ type printer struct {
 
 	buf     []byte
 	written int64
-	err     error // the first error of w
+	err     error // first error from writing to w
 	depth   int
-	opened  bool // the last token was an opening bracket; only kept if pretty
+	opened  bool // the last token was an opening bracket; tracked only if pretty is set
 }
 
 // print formats the next part of a valid JSON text. A part must not end within a token.

@@ -13,7 +13,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// refusal is an error that has a status but no number, such as an invalid parameter.
+// refusal is an error with an HTTP status but no error number, for example for an invalid
+// parameter.
 type refusal struct {
 	status        int
 	title, detail string
@@ -21,7 +22,7 @@ type refusal struct {
 
 func (e *refusal) Error() string { return e.detail }
 
-// invalid returns the refusal of a request that violates the contract.
+// invalid returns a 400 Bad Request error, for a request that violates the contract.
 func invalid(format string, args ...any) error {
 	return &refusal{http.StatusBadRequest, "Bad Request", fmt.Sprintf(format, args...)}
 }
@@ -131,7 +132,7 @@ func statusOf(e *fault.Error) int {
 
 // pathCutter makes the paths in a text relative to the home directory of their node.
 type pathCutter struct {
-	home string // of this node; may be empty
+	home string // this node's home directory; may be empty
 }
 
 // otherHome matches the start of a path in the home directory of another node: below

@@ -143,8 +143,8 @@ func (r *Runner) run(ctx context.Context, q *request) (*Answer, error) {
 	return r.answer(q, r.call(ctx, q, &q.op.Calls[0], nil))
 }
 
-// fail returns the answer for an operation's error. It logs an error that has no number,
-// because the answer hides the text of such an error.
+// fail converts an operation's error into an answer. It logs errors that have no error
+// code, because the answer doesn't show their text.
 func (r *Runner) fail(op *contract.Operation, err error) *Answer {
 	_, numbered := fault.As(err)
 	if _, refused := errors.AsType[*refusal](err); !numbered && !refused && !errors.Is(err, context.Canceled) {

@@ -26,14 +26,14 @@ const (
 
 var numericFormats = []contract.Format{"numbers", "numbers_or_all", "range", "timeframe", "wazuh_version"}
 
-// checker checks values against the schemas of the contract. Its texts follow those of
-// Wazuh's validator.
+// checker validates values against the contract's schemas. Its error messages follow the
+// wording of Wazuh's validator.
 type checker struct {
-	home string // the node's home directory, for the formats of paths
+	home string // the node's home directory, used to validate paths
 }
 
-// value checks a valid JSON value. name is the parameter, or the dotted path of the
-// member of a body.
+// value validates v, which must be well-formed JSON, against the schema s. The argument
+// name is the parameter's name, or the dotted path of a member in the request body.
 func (c checker) value(s *contract.Schema, name string, v json.RawMessage) error {
 	if t := typeOf(v); s.Type != "" && s.Type != t && (s.Type != contract.Number || t != contract.Integer) {
 		return violation(name, v, "is not of type '"+string(s.Type)+"'")
@@ -148,8 +148,8 @@ func (c checker) object(s *contract.Schema, name string, v json.RawMessage) erro
 	return nil
 }
 
-// violation returns the refusal of a value that breaks a rule. It shows neither secrets,
-// nor arrays and objects, which may hold them.
+// violation returns the error for a value that breaks a schema rule. The message never
+// quotes a password or key, or an array or object, which may contain one.
 func violation(name string, v json.RawMessage, rule string) error {
 	shown := clip(string(v))
 	switch t := typeOf(v); {

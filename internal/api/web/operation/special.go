@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// specials run the operations that aren't a single call of a function.
+// specials holds the handlers of the operations that need more than a single function call.
 var specials = map[string]func(*Runner, context.Context, *request) (*Answer, error){
 	"GET /":                                    (*Runner).info,
 	"GET /agents/stats/distinct":               (*Runner).distinctAgents,
@@ -38,7 +38,7 @@ func (r *Runner) info(_ context.Context, q *request) (*Answer, error) {
 		return nil, err
 	}
 	presented := r.cfg.Release.Get()
-	revision, _ := json.Marshal(presented.Revision()) // a number or a string
+	revision, _ := json.Marshal(presented.Revision()) // can't fail: the revision is a number or a string
 	data := result.Object{
 		{Name: "title", Value: quote("Wazuh API REST")},
 		{Name: "api_version", Value: quote(presented.String())},
@@ -51,7 +51,8 @@ func (r *Runner) info(_ context.Context, q *request) (*Answer, error) {
 	return renderObject(result.Object{{Name: "data", Value: data.JSON()}}, q.params.flag("pretty")), nil
 }
 
-// distinctAgents removes the agents' keys from the answer of a Wazuh master.
+// distinctAgents runs the operation's call and removes the agents' keys from the result,
+// because a Wazuh master may include them.
 func (r *Runner) distinctAgents(ctx context.Context, q *request) (*Answer, error) {
 	found := r.call(ctx, q, &q.op.Calls[0], nil)
 	if list, ok := found.Result.(*result.Affected); ok {
@@ -66,7 +67,8 @@ func (r *Runner) distinctAgents(ctx context.Context, q *request) (*Answer, error
 	return r.answer(q, found)
 }
 
-// groupFile returns a group's file, parsed or as text. The text's type depends on the name.
+// groupFile returns a group's file, either parsed or, with the "raw" parameter, as text.
+// The content type of the text depends on the file name.
 func (r *Runner) groupFile(ctx context.Context, q *request) (*Answer, error) {
 	op := *q.op
 	switch name := q.params.text("file_name"); {

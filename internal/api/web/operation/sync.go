@@ -95,7 +95,8 @@ func (r *Runner) await(ctx context.Context, q *request, paths []string) []functi
 	return nodes
 }
 
-// renderMessageWithNodes returns the answer for a result that is only a message.
+// renderMessageWithNodes renders a result that has only a message, and adds each node's
+// synchronisation status to it.
 func renderMessageWithNodes(res *result.Plain, nodes []functions.Arrival, pretty bool) (*Answer, error) {
 	body, err := result.SplitObject(res.Body)
 	if err != nil {

@@ -128,7 +128,8 @@ func TestInvalidMessages(t *testing.T) {
 	}
 }
 
-// FuzzMessage checks that a list that the worker accepts can be read again once it is saved.
+// FuzzMessage checks that every valid list of masters survives a round trip through encode
+// and parseMessage.
 func FuzzMessage(f *testing.F) {
 	f.Add(message{Masters: three, Address: "w1:1516"}.encode())
 	f.Add([]byte(`{"masters":[{"name":"a","address":"[::1]:1516","later":1}]}`))

@@ -17,15 +17,15 @@ const (
 	// failover.
 	directTime = 2 * time.Second
 
-	// A worker without a master probes each node every quickPause. After quickTime, an
-	// election is no longer the likely cause, and it slows down to slowPause.
+	// A worker without a master probes each node every quickPause. After quickTime the
+	// cause is unlikely to be an election, so the worker slows down to slowPause.
 	quickPause = 50 * time.Millisecond
 	quickTime  = 30 * time.Second
 	slowPause  = 250 * time.Millisecond
 )
 
-// Find implements member.Finder. Without a list and seeds, it returns the configured
-// address and sends no probe.
+// Find implements member.Finder. If the worker has neither a list of masters nor seeds,
+// Find returns the configured address without probing.
 func (w *Worker) Find(ctx context.Context, configured string) (member.Route, error) {
 	w.configured = configured
 	if better := w.better; better != nil {
@@ -55,7 +55,7 @@ func (w *Worker) Find(ctx context.Context, configured string) (member.Route, err
 // errChanged ends a search or a watch, so that it restarts with the new list or session.
 var errChanged = errors.New("the list or the session has changed")
 
-// search probes the nodes until one is the master, for at most directTime.
+// search probes the nodes until it finds the master. It gives up after directTime.
 func (w *Worker) search(ctx context.Context, all targets, changed <-chan struct{}) (member.Route, error) {
 	pause := quickPause
 	if time.Since(w.searchBegan) >= quickTime {

@@ -30,7 +30,7 @@ const (
 
 const (
 	maxMasters = 32
-	maxText    = 300       // bytes in a name or an address
+	maxText    = 300       // maximum length of a name or an address, in bytes
 	maxMessage = 128 << 10 // bytes; enough for the longest list, even if JSON escapes every byte
 )
 
@@ -45,7 +45,7 @@ func (m message) encode() []byte {
 	if m.Masters == nil {
 		m.Masters = []Master{}
 	}
-	data, _ := json.Marshal(m) // strings and booleans can't fail
+	data, _ := json.Marshal(m) // encoding strings and booleans can't fail
 	return data
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	resendTime       = 5 * time.Second // pause after a request that the peer didn't confirm
+	resendTime       = 5 * time.Second // delay before resending a request that the peer didn't confirm
 	introductionTime = 5 * time.Second // how long a new worker may take to announce its features
 )
 
@@ -77,7 +77,8 @@ func (a *Announcer) Offer(s *session.Session, mux *session.Mux) func(context.Con
 	}
 }
 
-// announce sends the list and each change of it, until ctx ends.
+// announce sends the list of masters to a worker, and sends it again after each change,
+// until ctx ends.
 func (a *Announcer) announce(ctx context.Context, s *session.Session) {
 	var failures logging.Recurring
 	confirmed := 0
@@ -166,7 +167,8 @@ func (a *Announcer) awaitWorker(ctx context.Context, name string) (*session.Sess
 	}
 }
 
-// printable returns the beginning of a worker's text, on one line.
+// printable truncates text from a worker to 2000 bytes, and replaces its control characters
+// with spaces.
 func printable(text []byte) string {
 	const limit = 2000
 	return strings.Map(func(r rune) rune {

@@ -16,8 +16,8 @@ import (
 
 const (
 	probeTimeout = 2 * time.Second
-	// maxPlainPause bounds the growing pause between the probes of a master without
-	// failover, which may log each of them as an error.
+	// maxPlainPause is the maximum backoff between probes of a master that doesn't use
+	// failover. Such a master may log every probe as an error.
 	maxPlainPause = time.Minute
 )
 
@@ -45,9 +45,9 @@ func (t target) route() member.Route {
 // targets is what the worker knows about the nodes, in the order of the list.
 type targets []target
 
-// newTargets returns the nodes of the list, the seeds and the given addresses, each once
-// and without this node. It returns nil if there is neither a list nor a seed. The caller
-// holds w.mu.
+// newTargets returns the nodes to probe: those in w.list, the seeds and the given
+// addresses. It leaves out duplicates and this node. It returns nil if there is neither a
+// list nor a seed. The caller holds w.mu.
 func (w *Worker) newTargets(addresses ...string) targets {
 	known := slices.Concat(w.list, w.cfg.Seeds)
 	if len(known) == 0 {
@@ -70,7 +70,8 @@ func (all targets) index(address string) int {
 	return slices.IndexFunc(all, func(t target) bool { return t.Address == address })
 }
 
-// best returns the first node that has the role in the highest term.
+// best returns the node with the highest term among the nodes that have the given role. The
+// first wins a tie.
 func (all targets) best(role masterport.Role) (best target, found bool) {
 	for _, t := range all {
 		if t.Role == role && (!found || t.Term > best.Term) {

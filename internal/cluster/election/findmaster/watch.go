@@ -15,8 +15,9 @@ import (
 // watchPause is the time between two probes of a node while the worker has a route.
 const watchPause = time.Second
 
-// Watch implements member.Finder. A dead machine doesn't close its connections, so Watch
-// keeps asking the other nodes. It sends no probes while the master has no failover.
+// Watch implements member.Finder. It keeps probing the other nodes, because a master whose
+// machine has died doesn't close its connections. It sends no probes while the master runs
+// without failover.
 func (w *Worker) Watch(ctx context.Context, route member.Route, learn func(member.Route)) error {
 	for {
 		w.mu.Lock()
@@ -111,7 +112,8 @@ func (v *view) noteOwn(t target) {
 	}
 }
 
-// lost reports whether the node of the route answers neither probes nor pings.
+// lost reports whether the node that the route leads to has stopped answering both probes
+// and pings.
 func (v *view) lost() bool {
 	if v.failing.IsZero() || time.Since(v.failing) < probeTimeout {
 		return false

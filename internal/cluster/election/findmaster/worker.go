@@ -27,7 +27,7 @@ const ListPath = "queue/db/testudo-masters.json"
 // Invitation asks a worker to become a master-eligible node.
 type Invitation struct {
 	Address string   // where the other masters will reach the worker, as given to Invite
-	Masters []Master // the nodes that it can ask to join
+	Masters []Master // the nodes that the worker can contact in order to join
 }
 
 // WorkerConfig configures a Worker.

@@ -18,7 +18,7 @@ type listener struct {
 	onClose  func() // if set, runs at each call of Close
 }
 
-// offer is a connection on its way to Accept.
+// offer is a connection that is waiting to be returned by Accept.
 type offer struct {
 	conn   net.Conn
 	detach func() bool // see visitor.detach

@@ -117,7 +117,7 @@ func (p *Port) refuseHandshake(v *visitor, err error) {
 // secureConn is an authenticated connection between two masters.
 type secureConn struct {
 	net.Conn          // the TLS connection
-	raw      net.Conn // the connection below it
+	raw      net.Conn // the underlying connection
 	release  func()   // if set, frees the connection's place in the quota
 }
 

@@ -24,7 +24,7 @@ const (
 	Master  Role = "master"  // it accepts workers
 	Standby Role = "standby" // it relays workers to the master; a witness also reports this role
 	Waiting Role = "waiting" // it knows no master that is ready
-	Foreign Role = "foreign" // it belongs to a cluster of another name
+	Foreign Role = "foreign" // it belongs to a cluster with a different name
 
 	// Plain means that the node accepted the connection but didn't answer as a
 	// master-eligible node. A master without failover does that.
@@ -38,8 +38,9 @@ type Answer struct {
 }
 
 const (
-	// probeTail follows the four bytes that identify the cluster. Together they are the
-	// header of an empty frame, so a master without failover closes the connection at once.
+	// probeTail is the end of a probe, after the four bytes that identify the cluster. The
+	// whole probe looks like the header of an empty frame, so a master without failover
+	// closes the connection at once.
 	probeTail    = "\x00\x00\x00\x00" + session.ProbeCommand + " ----"
 	answerPrefix = "testudo"
 	maxAnswer    = 256

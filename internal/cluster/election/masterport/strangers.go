@@ -17,7 +17,7 @@ type visitor struct {
 
 	ctx    context.Context // ends on eviction or when Serve stops; conn is then closed
 	cancel context.CancelFunc
-	detach func() bool // keeps conn open when ctx ends; false if it is too late
+	detach func() bool // stops the end of ctx from closing conn; returns false if too late
 }
 
 // admit registers a new, unauthenticated connection. At the limit it evicts another

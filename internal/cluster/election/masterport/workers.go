@@ -82,7 +82,8 @@ func (p *Port) Lead(term uint64) net.Listener {
 	return l
 }
 
-// stopLeading closes the listener of Lead, if there is one. The caller holds p.mu.
+// stopLeading closes the listener that Lead returned, if there is one. The caller holds
+// p.mu.
 func (p *Port) stopLeading() {
 	if p.workers != nil {
 		p.workers.shut()
@@ -91,11 +92,12 @@ func (p *Port) stopLeading() {
 	}
 }
 
-// Follow relays workers' connections to the master of a term, which is another node. An
-// empty address means that there is no master: a connection then waits up to 3 s for one.
-// A change of term or address closes the relayed connections.
+// Follow relays workers' connections to another node, the master of the given term. An
+// empty address means that there is no master: a connection then waits up to 3 s for a
+// master. A change of term or address closes the relayed connections.
 //
-// While the listener of Lead is open, the call takes effect when that listener is closed.
+// If the listener that Lead returned is still open, Follow takes effect only when that
+// listener is closed.
 func (p *Port) Follow(term uint64, address string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

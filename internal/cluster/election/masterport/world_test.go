@@ -60,7 +60,7 @@ func (w world) run(serve func(context.Context) error) (stop func()) {
 	return stop
 }
 
-// start serves NAME:1516.
+// start starts a Port that listens on port 1516 of the named host.
 func (w world) start(name string, change ...func(*Config)) node {
 	w.Helper()
 	l, err := w.network.Host(name).Listen("tcp", ":1516")

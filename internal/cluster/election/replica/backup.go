@@ -18,7 +18,7 @@ import (
 const (
 	backupHeaderName = "backup.json"
 	backupTablesName = "tables"
-	backupContents   = "contents/" // followed by the digest
+	backupContents   = "contents/" // name prefix; the content's digest follows
 )
 
 const (

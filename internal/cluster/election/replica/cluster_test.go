@@ -47,7 +47,8 @@ type node struct {
 	stop   func()
 }
 
-// simulate runs a test with a list of seeds, none of which is started yet.
+// simulate runs test in a synctest bubble, on a cluster with the given seed nodes. It
+// doesn't start any node.
 func simulate(t *testing.T, seeds []string, test func(*testing.T, *cluster)) {
 	t.Helper()
 	t.Parallel()
@@ -98,7 +99,8 @@ func (c *cluster) within(d time.Duration) context.Context {
 	return ctx
 }
 
-// eventually waits for a condition, and ends the test after limit.
+// eventually polls until condition is true. It fails the test if that takes longer than
+// limit.
 func (c *cluster) eventually(what string, limit time.Duration, condition func() bool) {
 	c.t.Helper()
 	if !check.Poll(limit, 10*time.Millisecond, condition) {

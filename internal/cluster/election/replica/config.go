@@ -21,13 +21,14 @@ import (
 const (
 	ProtocolRaft     = "testudo-raft"     // votes, log entries and snapshots
 	ProtocolControl  = "testudo-control"  // joining, operators' commands and health
-	ProtocolContents = "testudo-contents" // files by digest
+	ProtocolContents = "testudo-contents" // fetches file contents by digest
 )
 
 // Network connects the master-eligible nodes. It must authenticate both ends.
 type Network interface {
-	// Listen returns the connections that other nodes dial with protocol. A Replica calls
-	// it once for each protocol, and closes the listener when it stops.
+	// Listen returns a listener for the connections that other nodes open with the given
+	// protocol. A Replica calls it once for each protocol, and closes the listener when it
+	// stops.
 	Listen(protocol string) net.Listener
 	Dial(ctx context.Context, address, protocol string) (net.Conn, error)
 }
@@ -54,7 +55,8 @@ type Config struct {
 
 	NoSync bool                  // for tests: don't wait for the disk
 	Disk   func(op string) error // for tests: called before each write or sync; may fail or block
-	// CompactBytes, for tests, is the growth of the log that causes a snapshot; 0 means 8 MiB.
+	// CompactBytes is how much the log may grow before a snapshot is taken; 0 means 8 MiB.
+	// It is for tests.
 	CompactBytes int64
 
 	Log     *slog.Logger     // may be nil

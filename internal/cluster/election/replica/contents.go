@@ -67,8 +67,9 @@ func (l *leadership) spreadAndLock(ctx context.Context, digests []digest) error 
 	}
 }
 
-// spread returns when a majority of voters has the contents on disk. This node must be one
-// of the voters. The other members fetch the contents after the commit.
+// spread replicates the contents, and returns once a majority of voters has them on disk.
+// This node must be one of the voters. The other members fetch the contents after the
+// commit.
 func (in *instance) spread(ctx context.Context, digests []digest, voters []server) error {
 	if err := in.r.contents.Sync(digests...); err != nil {
 		return err

@@ -39,7 +39,7 @@ type controlRequest struct {
 }
 
 type controlResponse struct {
-	Node   report // the node that answers
+	Node   report // report from the responding node
 	Tables digest // the result of opExport
 
 	Error     string
@@ -64,7 +64,7 @@ func (r *Replica) askReport(ctx context.Context, address string) (report, error)
 		err = errors.New(response.Error)
 	}
 	peer := response.Node
-	if !peer.LastContact.IsZero() { // the peer's clock may be wrong
+	if !peer.LastContact.IsZero() { // convert to our clock, because the peer's may be wrong
 		peer.LastContact = time.Now().Add(peer.LastContact.Sub(peer.Now))
 	}
 	return peer, err
@@ -197,26 +197,28 @@ func (r *Replica) askLeader(ctx context.Context, request controlRequest) (respon
 	return response, err == nil
 }
 
-// Allow lets a removed node join again. Like the other commands it works at any node, and
-// returns ErrNoMaster if none is elected within five seconds.
+// Allow lets a removed node join again. Like the other commands, it can be called on any
+// node. It returns ErrNoMaster if no master is elected within five seconds.
 func (r *Replica) Allow(ctx context.Context, name string) error {
 	return r.command(ctx, opAllow, name)
 }
 
-// WasRemoved reports whether an operator has removed the named node, and not allowed it since.
+// WasRemoved reports whether an operator has removed the named node and hasn't readmitted
+// it with Allow.
 func (r *Replica) WasRemoved(name string) bool {
 	_, removed := r.Get(tableRemoved, name)
 	return removed
 }
 
-// Remove removes a member, which deletes its copy of the ledger. If that is the master, it
-// hands over first. Remove refuses if the remaining voters would have no majority.
+// Remove removes a member, which then deletes its copy of the ledger. If the member is the
+// master, it first hands its role over. Remove fails if the remaining voters would have no
+// majority.
 func (r *Replica) Remove(ctx context.Context, name string) error {
 	return r.command(ctx, opRemove, name)
 }
 
-// Transfer makes a member the master, and returns when it has the lease. With an empty name
-// it chooses the most suitable standby.
+// Transfer makes a member the master, and returns once that member holds the lease. If name
+// is empty, Transfer chooses the most suitable standby.
 func (r *Replica) Transfer(ctx context.Context, name string) error {
 	return r.command(ctx, opTransfer, name)
 }

@@ -19,13 +19,15 @@ const (
 	// because raft would send that entry to a follower without checking that the logs
 	// match.
 	firstIndex = 2
-	// entryOverhead is what an entry costs on disk and in a replay, in bytes besides its data.
+	// entryOverhead is the cost of an entry on disk and in a replay, in bytes, on top of
+	// the size of its data.
 	entryOverhead = 256
-	// probeSize is how many bytes a failed disk must accept before the node uses it again.
+	// probeSize is the size of a test write, in bytes. After a disk failure, that write
+	// must succeed before the node uses the disk again.
 	probeSize = 1 << 20
 )
 
-// keyCurrentTerm is where raft keeps its term in the vote file.
+// keyCurrentTerm is the key under which raft stores its term in the vote file.
 var keyCurrentTerm = []byte("CurrentTerm")
 
 // disk holds the log, the vote and the snapshot of one identity.
@@ -38,8 +40,8 @@ func (cfg Config) storeOptions() logstore.Options {
 	return logstore.Options{NoSync: cfg.NoSync, Fault: cfg.Disk}
 }
 
-// createDisk creates the files of a new identity. If t isn't nil, they hold a lineage that
-// begins in term with these tables, and with this node as its only member.
+// createDisk creates the files for a new identity. If t isn't nil, it also starts a new
+// lineage at the given term, with t as the initial tables and this node as the only member.
 func createDisk(cfg Config, id identity, t *tables, term uint64) (err error) {
 	dir := cfg.raftDir(id)
 	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, dirMode)); err != nil {
@@ -65,8 +67,8 @@ func createDisk(cfg Config, id identity, t *tables, term uint64) (err error) {
 	return sink.Close()
 }
 
-// openDisk opens and verifies the files of an identity. It returns logstore.ErrDamaged if
-// the node may have forgotten anything.
+// openDisk opens and verifies the Raft files of an identity. It returns logstore.ErrDamaged
+// if any stored state may have been lost.
 func openDisk(cfg Config, id identity) (*disk, error) {
 	dir := cfg.raftDir(id)
 	// The log may be empty after a snapshot, so the store alone can't detect a missing vote
@@ -162,7 +164,7 @@ func (*guardedLog) IsMonotonic() bool { return true }
 func (g *guardedLog) GetLog(index uint64, e *raft.Log) error {
 	err := g.Store.GetLog(index, e)
 	if errors.Is(err, raft.ErrLogNotFound) {
-		return raft.ErrLogNotFound // raft compares with ==
+		return raft.ErrLogNotFound // return it unwrapped, because raft compares errors with ==
 	}
 	if err != nil {
 		g.fail(err)

@@ -13,7 +13,7 @@ import (
 type entryKind byte
 
 const (
-	kindChange  entryKind = iota + 1 // applies its changes
+	kindChange  entryKind = iota + 1 // applies the entry's changes
 	kindStage                        // applies its changes to the staged tables of a restore
 	kindDiscard                      // forgets the staged tables
 	kindRestore                      // activates the staged tables, then applies its changes

@@ -96,9 +96,9 @@ func (l *leadership) chooseSuccessor(ctx context.Context, name string) (server, 
 	return best.server, best.err
 }
 
-// awaitCaughtUp waits until a member has the entries and contents that are committed now.
-// It fails as soon as the member is unreachable or reports a problem; with
-// needsStores, also if its stores fail.
+// awaitCaughtUp waits until a member has all entries and contents committed so far. It
+// fails as soon as the member is unreachable or reports a problem. If needsStores is set, a
+// failure of the member's stores also counts as a problem.
 func (l *leadership) awaitCaughtUp(ctx context.Context, s server, needsStores bool) error {
 	goal, _ := l.in.machine.progress()
 	if f := l.in.transport.follower(s.ID, l.term); !f.contact.IsZero() && !l.in.transport.isReachable(s.ID, l.term) {
@@ -190,8 +190,8 @@ func (r *Replica) Yield(ctx context.Context, cause error) error {
 	return err
 }
 
-// leave hands over before the node stops, if it is the master. It waits until the
-// successor no longer needs this node's vote.
+// leave transfers leadership to another node before this node stops, if this node is the
+// master. It waits until the successor no longer needs this node's vote.
 func (r *Replica) leave(ctx context.Context) {
 	r.markUnfit("it is stopping")
 	_, in := r.current()

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// The names in Config.Dir.
+// Names of the files and directories in Config.Dir.
 const (
 	identityFile = "identity.json"
 	contentsDir  = "contents"
@@ -32,7 +32,7 @@ const (
 	fileMode        = 0o600
 )
 
-// The operations that Config.Disk receives, besides those of packages logstore and content.
+// Operation names passed to Config.Disk. Packages logstore and content define more.
 const (
 	OpIdentity = "identity.write"
 	OpSnapshot = "snapshot.write"

@@ -43,7 +43,7 @@ const (
 
 var errStalled = errors.New("the disk has stalled")
 
-// instance is one run of raft. A node starts another after a failure of its disk, and
+// instance is one run of raft. A node starts a new instance after a disk failure, and
 // whenever its identity changes.
 type instance struct {
 	r   *Replica
@@ -53,7 +53,7 @@ type instance struct {
 	ctx     context.Context
 	stop    context.CancelCauseFunc
 	tasks   sync.WaitGroup
-	started chan struct{} // closed when raft is set
+	started chan struct{} // closed once the raft field is set
 	wake    chan struct{}
 
 	disk      *disk
@@ -119,7 +119,8 @@ func (in *instance) raftConfig() *raft.Config {
 	return c
 }
 
-// debugWriter logs raft's own lines. They never show the data of an entry.
+// debugWriter forwards the raft library's log output at debug level. That output never
+// contains the data of an entry.
 type debugWriter struct{ log *slog.Logger }
 
 func (w debugWriter) Write(line []byte) (int, error) {
@@ -161,7 +162,7 @@ func (in *instance) watch() {
 	done := in.raft.Shutdown()
 	in.transport.client.close()
 	in.r.noteStop(context.Cause(in.ctx))
-	_ = done.Error() // always nil; it waits for raft's goroutines
+	_ = done.Error() // blocks until raft's goroutines have ended; always returns nil
 }
 
 func (in *instance) isStalled() bool { return in.disk.store.Stalled() > stallTimeouts*in.cfg.Timeout }
@@ -201,7 +202,7 @@ func (in *instance) leading() *leadership {
 	return nil
 }
 
-// leader returns raft's leader, which may be a witness. in may be nil.
+// leader returns raft's leader, which may be a witness. The receiver may be nil.
 func (in *instance) leader() (server, bool) {
 	if in == nil || in.ctx.Err() != nil {
 		return server{}, false
@@ -229,7 +230,7 @@ func (in *instance) servers() []server {
 // lastLogged returns the "index" or the "term" of the last entry that raft has appended, or
 // 0. Unlike raft.LastIndex, it ignores the snapshot.
 func (in *instance) lastLogged(field string) uint64 {
-	n, _ := strconv.ParseUint(in.raft.Stats()["last_log_"+field], 10, 64) // always a number
+	n, _ := strconv.ParseUint(in.raft.Stats()["last_log_"+field], 10, 64) // can't fail: the value is always a number
 	return n
 }
 

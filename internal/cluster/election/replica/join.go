@@ -47,7 +47,7 @@ type answers struct {
 	errs    map[string]error
 }
 
-// gather asks nodes for their state, all at once.
+// gather asks the nodes at the given addresses for their state, in parallel.
 func (r *Replica) gather(ctx context.Context, addresses []string) answers {
 	a := answers{reports: map[string]report{}, errs: map[string]error{}}
 	var mu sync.Mutex
@@ -83,8 +83,9 @@ func leaderAddress(id identity, a answers) string {
 	return best.Leader
 }
 
-// poll lets a leader watch the members, and a node without a leader find one. This is also
-// how a node learns of its removal or of a higher lineage.
+// poll queries the other nodes periodically until ctx ends. A leader polls to monitor the
+// members, and a node without a leader polls to find one. Polling also tells a node that it
+// has been removed, or that a higher lineage exists.
 func (r *Replica) poll(ctx context.Context) {
 	joining := retryDelay
 	for round := 0; ctx.Err() == nil; round++ {
@@ -101,7 +102,7 @@ func (r *Replica) poll(ctx context.Context) {
 			problem = r.react(ctx, id, leads, a)
 		}
 		if id.Removed {
-			_ = r.contents.Collect(func(digest) bool { return false }) // the next round tries again
+			_ = r.contents.Collect(func(digest) bool { return false }) // on error, the next round tries again
 		}
 		if retired {
 			delay = collectInterval
@@ -162,7 +163,8 @@ func textOf(err error) string {
 	return err.Error()
 }
 
-// describeErrors lists the errors in parentheses, each with the addresses that have it.
+// describeErrors lists the distinct errors in parentheses, each with the addresses that
+// failed with it.
 func (a answers) describeErrors() string {
 	addresses := map[string][]string{}
 	for address, err := range a.errs {
@@ -254,8 +256,9 @@ func (r *Replica) becomeRemoved(ctx context.Context, target raft.ServerID) error
 	})
 }
 
-// Rejoin makes a removed node ask to join again, at the given addresses as well as at those
-// it knows. Call Allow first. On any other node it only adds the addresses.
+// Rejoin makes a removed node ask to join again. It tries seeds as well as the addresses
+// that the node already knows. Call Allow first. If the node wasn't removed, Rejoin only
+// adds the addresses.
 func (r *Replica) Rejoin(ctx context.Context, seeds ...string) error {
 	r.mu.Lock()
 	r.seeds = slices.Concat(seeds, r.cfg.Seeds)

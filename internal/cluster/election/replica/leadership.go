@@ -16,8 +16,8 @@ import (
 const (
 	// keptChanges is how many changes of master the ledger remembers.
 	keptChanges = 8
-	// unfitDelay is how long a node that has resigned waits before it takes the lease again,
-	// if no other node can.
+	// unfitDelay is how long a node that has resigned waits before it takes the lease
+	// again, if no other node can take over.
 	unfitDelay = time.Second
 )
 
@@ -43,7 +43,7 @@ type leadership struct {
 
 	mu       sync.Mutex
 	sequence uint64
-	waiting  map[uint64]chan struct{} // by sequence; closed when the entry is applied
+	waiting  map[uint64]chan struct{} // keyed by sequence number; each is closed when its entry is applied
 	refusal  struct{ name, text string }
 }
 
@@ -123,12 +123,12 @@ func (l *leadership) isIdle() bool {
 	return len(l.waiting) == 0
 }
 
-// semaphore is a lock for which a caller can stop waiting. Its capacity is 1.
+// semaphore is a lock whose acquisition can be cancelled. The channel's capacity is 1.
 type semaphore chan struct{}
 
 func (s semaphore) release() { <-s }
 
-// acquire waits for s, until ctx or the leadership ends.
+// acquire acquires the semaphore s. It fails if ctx or the leadership ends first.
 func (l *leadership) acquire(ctx context.Context, s semaphore) error {
 	select {
 	case s <- struct{}{}:

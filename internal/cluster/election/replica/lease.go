@@ -35,7 +35,7 @@ type confirmation struct {
 	err  error
 }
 
-// resignation is the cause of a lease's end after Resign.
+// resignation is the error with which Resign ends a lease.
 type resignation struct{ reason error }
 
 func (r resignation) Error() string { return "this node has resigned: " + r.reason.Error() }
@@ -47,22 +47,23 @@ func newLease(l *leadership) *Lease {
 	return lease
 }
 
-// Term returns the lease's term. Each lease of a cluster has a higher one than the last.
+// Term returns the lease's term. Terms increase with each new lease in a cluster.
 func (s *Lease) Term() uint64 { return s.l.term }
 
-// Epoch is 0 at first. It becomes another random number whenever the ledger may have lost
-// acknowledged changes: in a forced promotion, and when a backup is restored.
+// Epoch returns the ledger's epoch, which starts at 0. The epoch changes to a new random
+// number whenever the ledger may have lost acknowledged changes: in a forced promotion, and
+// when a backup is restored.
 func (s *Lease) Epoch() uint64 {
 	record, _ := s.Get(tableCluster, keyEpoch)
-	epoch, _ := strconv.ParseUint(string(record.Value), 10, 64) // 0 without the record
+	epoch, _ := strconv.ParseUint(string(record.Value), 10, 64) // 0 if the record is missing
 	return epoch
 }
 
 // Done returns a channel that is closed when the term ends.
 func (s *Lease) Done() <-chan struct{} { return s.ctx.Done() }
 
-// Err returns nil during the term, and then why it has ended. That error matches
-// ledger.ErrDeposed.
+// Err returns nil while the term lasts. Afterwards it returns the reason why the term
+// ended, as an error that matches ledger.ErrDeposed.
 func (s *Lease) Err() error {
 	if cause := context.Cause(s.ctx); cause != nil {
 		return termEnded{cause}

@@ -22,12 +22,12 @@ import (
 type machine struct {
 	onEntry  func(term, sequence uint64) // called after an entry has taken effect
 	onError  func(error)                 // called for an entry that can't be read
-	notable  chan<- struct{}             // woken when the members or this package's tables change
+	notable  chan<- struct{}             // signalled when the members or this package's tables change
 	newWants chan struct{}               // woken when the set "wanted" grows
 
 	mu         sync.RWMutex
 	tables     *tables
-	configured uint64                   // the index of the last change of members applied
+	configured uint64                   // log index of the last applied membership change
 	wanted     map[manifest.Digest]bool // contents that this node may lack
 	changes    []Change                 // the records of tableChanges, decoded and sorted
 	err        error                    // set at an unreadable entry; no later entry is applied
@@ -145,8 +145,8 @@ func (m *machine) clone() *tables {
 	return m.tables.clone()
 }
 
-// progress returns the index of the last entry applied, and how many contents this node
-// may still lack.
+// progress returns the index of the last applied entry, and the number of content files
+// that this node may still be missing.
 func (m *machine) progress() (applied uint64, missing int) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -159,7 +159,8 @@ func (m *machine) lastConfigured() uint64 {
 	return m.configured
 }
 
-// history returns the last changes of master. The caller must not modify them.
+// history returns the records of the most recent master changes. The caller must not modify
+// them.
 func (m *machine) history() []Change {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -21,8 +21,9 @@ const (
 	// Smaller clusters have a single voter, because with two the failure of either would
 	// stop the cluster.
 	fewestVoters = 3
-	// spreadTimeout limits how long a change of the voters holds up commits with contents.
-	// The members normally have all contents already.
+	// spreadTimeout limits how long a change of voters may spend copying contents to other
+	// members. Commits that have contents wait meanwhile. Normally the members already have
+	// all contents.
 	spreadTimeout = 5 * time.Second
 )
 
@@ -87,8 +88,8 @@ func (l *leadership) drop(ctx context.Context, s server) error {
 	return l.changeVoters(ctx, holders, func(r *raft.Raft) { r.RemoveServer(s.ID, 0, writeTimeout) })
 }
 
-// admit adds a node as a non-voter, in place of its earlier identity if there is one. For a
-// member it only updates the address.
+// admit adds a node as a non-voter, replacing any earlier member with the same name. If the
+// node is already a member, admit only updates its address.
 func (l *leadership) admit(ctx context.Context, node report) (err error) {
 	name := nameOf(node.ID)
 	defer func() {
@@ -194,7 +195,8 @@ func (l *leadership) adjustMembers(ctx context.Context) {
 	}
 }
 
-// checkMajorityWithout fails if the cluster would stop after losing a member.
+// checkMajorityWithout returns an error if removing the given member would leave the
+// cluster without a reachable majority of voters.
 func (l *leadership) checkMajorityWithout(leaving server) error {
 	voters, reachable := 0, 0
 	for _, s := range l.in.servers() {
@@ -225,7 +227,7 @@ func (l *leadership) remove(ctx context.Context, name string) error {
 		if err := l.handOver(ctx, "", name+" was removed"); err != nil {
 			return fmt.Errorf("%s is the master and can't hand over: %w", name, err)
 		}
-		return ledger.ErrDeposed // the next master removes it
+		return ledger.ErrDeposed // the next master removes this node
 	}
 	if err := l.expel(ctx, s); err != nil {
 		return err

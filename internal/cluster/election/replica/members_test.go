@@ -245,7 +245,8 @@ func TestCommit_SpreadsContentsAgainForNewVoters(t *testing.T) {
 	})
 }
 
-// preventFetches keeps nodes from connecting to sources. The sources still reach them.
+// preventFetches blocks connections from nodes to sources. Connections in the other
+// direction still work.
 func (c *cluster) preventFetches(nodes, sources []string) {
 	for _, name := range nodes {
 		for _, source := range sources {

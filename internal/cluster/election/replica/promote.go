@@ -24,11 +24,11 @@ type survivors struct {
 	lineage lineage  // the highest lineage among the answers
 	term    uint64   // the highest term among the answers
 	others  []server // the other nodes of that lineage
-	newest  report   // the one of them with the newest log; LastIndex is 0 if none has a log
+	newest  report   // report of the node with the newest log; LastIndex is 0 if no node has a log
 }
 
-// askWithoutMaster asks all known nodes for their state. It fails if this node or one of
-// them follows a leader.
+// askWithoutMaster asks all known nodes for their state. It fails if any node, including
+// this one, knows of a leader.
 func (r *Replica) askWithoutMaster(ctx context.Context) (answers, error) {
 	var a answers
 	id, in := r.current()
@@ -66,7 +66,8 @@ func (a answers) survivors(base lineage) survivors {
 	return s
 }
 
-// hasNewerLog compares the logs of one lineage as an election does.
+// hasNewerLog reports whether p has the newer log, comparing first the last term and then
+// the last index, as an election does. Both logs must belong to the same lineage.
 func (p report) hasNewerLog(than report) bool {
 	return cmp.Or(cmp.Compare(p.LastTerm, than.LastTerm), cmp.Compare(p.LastIndex, than.LastIndex)) > 0
 }

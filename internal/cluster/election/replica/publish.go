@@ -40,8 +40,8 @@ const patience = 5 * time.Second
 // shown is the state that the node has last published.
 type shown struct {
 	status     Status
-	announced  uint64    // the last term whose master was logged
-	lost       time.Time // since when the node has had no master
+	announced  uint64    // the last Raft term for which we logged who the master is
+	lost       time.Time // when the node lost its master
 	lostReason string
 	warned     bool // the missing master has been logged
 	problem    string
@@ -136,7 +136,8 @@ func (r *Replica) raiseConditions(now *shown) {
 	}
 }
 
-// reportSilentMembers raises a condition at the master, and logs each member once.
+// reportSilentMembers raises a health condition on the master while it has no contact with
+// some members. It logs a warning once for each member that goes silent.
 func (r *Replica) reportSilentMembers(now *shown, l *leadership) {
 	s, board := now.status, r.cfg.Health
 	var down []string

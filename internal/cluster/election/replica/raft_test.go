@@ -16,7 +16,7 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// These tests cover the places where the library's behaviour needs a guard.
+// These tests cover our workarounds for the behaviour of the raft library.
 
 func (n *node) instance() *instance {
 	_, in := n.current()

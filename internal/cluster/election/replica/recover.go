@@ -42,8 +42,8 @@ func (r *Replica) setAside(damage error) error {
 	return nil
 }
 
-// readNewest stops raft, and returns the tables after all entries of the log, and the term.
-// The tables are nil if the node has none yet.
+// readNewest stops raft and replays the whole log. It returns the resulting tables and the
+// term. The tables are nil if the node has none yet.
 func (r *Replica) readNewest(id identity) (t *tables, term uint64, err error) {
 	if _, in := r.current(); len(membersOf(id, in)) == 0 {
 		return nil, 0, nil
@@ -121,8 +121,8 @@ func (r *Replica) saveBackup(name string, header backupHeader, t *tables) error 
 	return errors.Join(err, root.Close())
 }
 
-// Disband ends the term and deletes Config.Dir. Only the last member may do that. The
-// Replica is of no further use, but Run goes on until its context ends.
+// Disband ends the term and deletes Config.Dir. It fails unless this node is the last
+// member. The Replica is unusable afterwards, but Run continues until its context ends.
 func (r *Replica) Disband() error {
 	job := func(id identity) error {
 		_, in := r.current()

@@ -35,14 +35,14 @@ type Replica struct {
 	contents *content.Store
 	control  *client
 
-	jobs       chan func()   // for the goroutine of Run, which alone changes the identity
+	jobs       chan func()   // run by Run's goroutine, the only one that changes the identity
 	saveNow    chan struct{} // signalled when raft's members differ from the copy in the identity
 	pollNow    chan struct{}
 	stopped    chan struct{} // closed when Run returns
 	hasRun     atomic.Bool
 	disbanded  atomic.Bool
 	ailing     atomic.Bool // see SetStoresFailing
-	refreshing sync.Mutex  // orders the calls of refresh
+	refreshing sync.Mutex  // serialises calls of refresh
 
 	// Only the goroutine of Run uses these fields.
 	reason     string // why the next instance calls an election
@@ -65,7 +65,8 @@ type Replica struct {
 }
 
 // Open reads and verifies the node's state. It sets a damaged log aside, so that the node
-// copies the ledger again. If the node is the only member, it fails with instructions.
+// copies the ledger again. If the log is damaged and the node is the only member, Open
+// instead returns an error with recovery instructions.
 func Open(cfg Config) (*Replica, error) {
 	if cfg.Dir == "" || cfg.Name == "" || cfg.Address == "" || cfg.Net == nil {
 		return nil, errors.New("a master-eligible node needs a directory, a name, an address and a network")
@@ -111,8 +112,9 @@ func Open(cfg Config) (*Replica, error) {
 	return r, nil
 }
 
-// Run takes part in the election until ctx ends. A master hands over before Run returns,
-// which takes at most two seconds. Run fails if the only member finds its log damaged.
+// Run takes part in the election until ctx ends. If this node is the master, it hands over
+// leadership before Run returns, which takes at most two seconds. Run fails if this node is
+// the only member and its log is damaged.
 func (r *Replica) Run(ctx context.Context) error {
 	if r.hasRun.Swap(true) {
 		return ErrClosed
@@ -167,7 +169,8 @@ func (r *Replica) closeOpened() error {
 	return d.store.Close()
 }
 
-// supervise keeps an instance running while the node has a lineage, and runs the jobs.
+// supervise keeps a Raft instance running for as long as the node belongs to a cluster (has
+// a lineage). It also runs the queued jobs.
 func (r *Replica) supervise(ctx context.Context) error {
 	var retry <-chan time.Time
 	for ctx.Err() == nil {
@@ -241,7 +244,8 @@ func (r *Replica) start(ctx context.Context, id identity) (err error) {
 	return nil
 }
 
-// stopInstance returns why the instance has stopped, or nil if none was running.
+// stopInstance closes the Raft instance and saves the list of members. It returns the
+// reason why the instance stopped, or nil if no instance was running.
 func (r *Replica) stopInstance() (cause error) {
 	_, in := r.current()
 	if in == nil {
@@ -322,7 +326,7 @@ func (r *Replica) do(ctx context.Context, job func(identity) error) error {
 }
 
 // replace gives the node a new identity and deletes its old log. If t isn't nil, the node
-// begins a lineage with these tables in term.
+// starts a new lineage at the given term, with t as the initial tables.
 func (r *Replica) replace(next identity, t *tables, term uint64) error {
 	if err := r.halt(); err != nil {
 		return err
@@ -390,8 +394,8 @@ func (r *Replica) WaitLease(ctx context.Context) (*Lease, error) {
 	}
 }
 
-// Get returns a record as this node has applied it. A standby may be half a second behind,
-// and further after a restart.
+// Get returns a record from this node's applied state. A standby may lag by half a second,
+// or by more after a restart.
 func (r *Replica) Get(table ledger.Table, key string) (ledger.Record, bool) {
 	if _, in := r.current(); in != nil {
 		return in.machine.get(table, key)
@@ -407,7 +411,8 @@ func (r *Replica) All(table ledger.Table) iter.Seq[ledger.Record] {
 	return slices.Values([]ledger.Record(nil))
 }
 
-// markUnfit makes the node avoid the lease for a while.
+// markUnfit records why the node is unfit to hold the lease. The mark expires after
+// unfitTime.
 func (r *Replica) markUnfit(reason string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

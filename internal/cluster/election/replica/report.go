@@ -73,7 +73,8 @@ func stateOf(id identity, in *instance) State {
 	return StateStandby
 }
 
-// Status returns what this node knows. It never waits for the disk or the network.
+// Status returns this node's current view of the election. It never waits for the disk or
+// the network.
 func (r *Replica) Status() Status {
 	r.mu.Lock()
 	a := r.answers

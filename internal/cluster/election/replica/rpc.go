@@ -15,11 +15,12 @@ import (
 )
 
 const (
-	// maxMessage limits one request or response, without the snapshot that may follow it.
+	// maxMessage is the maximum size of a request or response, not counting a snapshot that
+	// follows it.
 	maxMessage = ledger.MaxCommit + maxBatch + 1<<20
 	// maxIdle limits the unused connections to one address.
 	maxIdle = 3
-	// dialTimeout covers connecting and the TLS handshake.
+	// dialTimeout is the time limit for connecting, including the TLS handshake.
 	dialTimeout = 2 * time.Second
 	// idleTimeout is how long a server waits for the next request.
 	idleTimeout = 5 * time.Minute
@@ -169,14 +170,15 @@ func (c *client) close() {
 	}
 }
 
-// serve answers requests until ctx ends. It then closes the listener and all connections.
-// The Network limits their number. answer may read what follows the request from body.
+// serve answers requests until ctx ends, then closes the listener and all connections. The
+// Network limits the number of connections. answer can read any data that follows the
+// request from body.
 func serve[Request, Response any](ctx context.Context, listener net.Listener, answer func(ctx context.Context, request *Request, body io.Reader) Response) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 	tasks.Go(func() {
 		<-ctx.Done()
-		_ = listener.Close() // Accept fails either way
+		_ = listener.Close() // ignore the error: Accept is unblocked either way
 	})
 	for {
 		conn, err := listener.Accept()

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// State is a node's part in the election.
+// State is a node's role in the election.
 type State string
 
-// The states.
+// The states that a node can have in the election.
 const (
 	StateJoining   State = "joining"   // not a member yet, or copying the ledger again
 	StateStandby   State = "standby"   // a member that isn't the master
@@ -23,7 +23,7 @@ type Status struct {
 	Name    string `json:"name"`
 	State   State  `json:"state"`
 	Lineage uint64 `json:"lineage"` // starts at 1 and grows with each forced promotion; 0 while joining
-	// Term grows with each election, also from one lineage to the next.
+	// Term increases with each election. It isn't reset when a new lineage starts.
 	Term uint64 `json:"term"`
 
 	// Master and MasterAddress are empty while this node knows of no master.
@@ -73,7 +73,7 @@ type Member struct {
 	LastTerm    uint64    `json:"last_term,omitempty"`   // the term of its newest log entry
 	LastIndex   uint64    `json:"last_index,omitempty"`  // the index of its newest log entry
 	Lag         uint64    `json:"lag"`                   // number of entries that it is behind the newest known log
-	LastContact time.Time `json:"last_contact,omitzero"` // its last contact with a master
+	LastContact time.Time `json:"last_contact,omitzero"` // when the member last had contact with a master
 	Problem     string    `json:"problem,omitempty"`
 }
 

@@ -22,12 +22,13 @@ import (
 // The tables that this package owns. A restore leaves them alone.
 const (
 	tableCluster ledger.Table = "masters.cluster" // keyReady, keyEpoch
-	tableRemoved ledger.Table = "masters.removed" // the names that an operator has removed
+	tableRemoved ledger.Table = "masters.removed" // names of the members that an operator has removed
 	tableChanges ledger.Table = "masters.changes" // a Change in JSON, by term
 
-	// keyReady exists once the founder has imported all tables.
+	// keyReady is the key of a record that exists once the founder has imported all tables.
 	keyReady = "ready"
-	// keyEpoch holds Lease.Epoch in decimal, unless that is 0.
+	// keyEpoch is the key of the record that holds Lease.Epoch in decimal. The record is
+	// absent while the epoch is 0.
 	keyEpoch = "epoch"
 
 	ownPrefix    = "masters."
@@ -107,7 +108,7 @@ func (t *tables) apply(e entry, index, term uint64) bool {
 	return true
 }
 
-// newEpoch returns the change that gives the ledger another epoch.
+// newEpoch returns a change that sets the ledger's epoch to a new random value.
 func newEpoch() ledger.Change {
 	var random [8]byte
 	_, _ = rand.Read(random[:]) // never fails
@@ -145,7 +146,8 @@ func (t *tables) replay(logs raft.LogStore) error {
 	return nil
 }
 
-// all returns every record as the change that stores it.
+// all returns one ledger.Change for each record. Applying the changes recreates the
+// records.
 func (t *tables) all() iter.Seq[ledger.Change] {
 	return func(yield func(ledger.Change) bool) {
 		for name, table := range t.records {

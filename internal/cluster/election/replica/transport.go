@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// maxBatch limits the bytes of the entries in one request, unless it has only one.
+	// maxBatch is the maximum total size in bytes of the log entries in one request. A
+	// request with a single entry may exceed it.
 	maxBatch = 4 << 20
 	// heartbeatInterval is the time between two heartbeats to one follower. It halves
 	// raft's own rate, because heartbeats are the main cost of an idle cluster.
@@ -55,8 +56,9 @@ type raftResponse struct {
 	NoDelay bool
 }
 
-// transport is a raft.Transport. Unlike the library's own, it checks who answers, knows
-// each follower's progress, and avoids the faults that receive.go describes.
+// transport is a raft.Transport. Unlike the library's own, it checks the identity of the
+// responding node, tracks each follower's progress, and avoids the problems described in
+// receive.go.
 type transport struct {
 	in     *instance
 	client *client
@@ -70,7 +72,7 @@ type transport struct {
 type follower struct {
 	term    uint64
 	contact time.Time // time of its last answer to a heartbeat
-	match   uint64    // its log equals the leader's up to this index
+	match   uint64    // the follower's log matches the leader's up to this index
 
 	// ctx ends when a heartbeat fails, so that a long request doesn't wait for a dead peer.
 	ctx    context.Context
@@ -84,7 +86,8 @@ func newTransport(in *instance) *transport {
 	}
 }
 
-// update changes what is known about a follower in term, and returns the result.
+// update applies change to the recorded state of a follower for the given term, and returns
+// the updated state.
 func (t *transport) update(id raft.ServerID, term uint64, change func(*follower)) follower {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -227,14 +230,16 @@ func (*transport) TimeoutNow(raft.ServerID, raft.ServerAddress, *raft.TimeoutNow
 	return errors.ErrUnsupported
 }
 
-// AppendEntriesPipeline implements raft.Transport. Without a pipeline, the entries that
-// arrive during a request share the next request and its sync.
+// AppendEntriesPipeline implements raft.Transport. It always reports that pipelining isn't
+// supported. Entries that arrive during a request are then batched into the next request,
+// and share one sync to disk.
 func (*transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-// SetHeartbeatHandler implements raft.Transport. The handler stays unused, because it would
-// change the term while raft's main goroutine relies on it. See instance.answerHeartbeat.
+// SetHeartbeatHandler implements raft.Transport. It ignores the handler, because the
+// handler would change the term while raft's main goroutine relies on it. See
+// instance.answerHeartbeat.
 func (*transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // Consumer implements raft.Transport.

@@ -50,8 +50,8 @@ func TestMaster_WorkerThatWasAway(t *testing.T) {
 	}
 }
 
-// The earlier master may have died before it sent a change, so a new master sends all
-// groups at once, also to a 4.7.5 worker.
+// The previous master may have died before it sent a change, so a new master immediately
+// sends all groups, even to a 4.7.5 worker.
 func TestMaster_AfterATakeover(t *testing.T) {
 	for _, plain := range []bool{false, true} {
 		inBubble(t, func(t *testing.T) {

@@ -37,8 +37,8 @@ const (
 	payload    = `{"mode": "override", "sync_status": "synced"}`
 )
 
-// Status describes the latest transfer of group assignments, either of the changed ones
-// or of all (docs/internals/agent-sync.md#status).
+// Status describes the latest transfer of group assignments, whether incremental or full
+// (docs/internals/agent-sync.md#status).
 type Status struct {
 	Started time.Time // zero if there has been no transfer yet
 	Ended   time.Time // when the transfer's result arrived; zero until then

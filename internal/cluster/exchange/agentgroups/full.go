@@ -21,7 +21,7 @@ type fullCache struct {
 
 // fullSync is the encoded groups of all agents.
 type fullSync struct {
-	number     uint64       // Master.number when the database was read: the last message built for workers
+	number     uint64       // number of the last message built for workers when the database was read
 	lastChange uint64       // Master.lastChange at that time: the last message that contained changes
 	groups     *assignments // nil when there are no agents
 	read       time.Time

@@ -43,7 +43,7 @@ type masterKeepAlives struct {
 func (*masterKeepAlives) Missing(context.Context, []agent.ID) ([]agent.ID, error) { return nil, nil }
 
 func (*masterKeepAlives) SetUpdates(context.Context, []agentreport.Update) error {
-	return errors.ErrUnsupported // the model's workers send lists
+	return errors.ErrUnsupported // not needed: the model's workers send lists, not updates
 }
 
 func (h *masterKeepAlives) SetSyncInfo(_ context.Context, list []byte) error {

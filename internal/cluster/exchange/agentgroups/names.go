@@ -30,7 +30,7 @@ func encode(list [][]byte) encoded {
 // assignments holds agents' groups in the forms that workers of different releases need
 // (docs/internals/agent-sync.md#agent-groups).
 type assignments struct {
-	list  [][]byte // the chunks of the Source
+	list  [][]byte // the chunks as read from the Source
 	plain encoded
 
 	mu    sync.Mutex

@@ -59,8 +59,9 @@ func recordedAgents(t *testing.T, text string) (agents []entry, hash string) {
 	return agents, hash
 }
 
-// Replays the recorded master to our worker. The worker must send the same results, and
-// the same request for a full sync after its groups were changed locally.
+// The test replays a recorded master's messages to our worker. The worker must reply with
+// the recorded results. After its groups are changed locally, it must also send the
+// recorded request for a full sync.
 func TestRecording_MasterToOurWorker(t *testing.T) {
 	frames := groupStrings(t)
 	inBubble(t, func(t *testing.T) {

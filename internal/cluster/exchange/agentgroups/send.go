@@ -50,9 +50,8 @@ func newWorkerLink(m *Master, s *session.Session) *workerLink {
 
 func (c *workerLink) isTestudo() bool { return c.s.PeerHas(session.FeatureAgents) }
 
-// confirmed reports in "has" whether the worker has stored the message with the given
-// number. "behind" is true if the worker has failed so often that the master no longer
-// waits for it.
+// confirmed reports whether the worker has stored the message with the given number. behind
+// is true if the worker has failed so often that the master no longer waits for it.
 func (c *workerLink) confirmed(number uint64) (has, behind bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -50,7 +50,7 @@ func NewWorker(cfg WorkerConfig, sink Sink) *Worker {
 	}}
 }
 
-// Status returns the latest transfer of changes and the latest full sync.
+// Status returns the status of the latest incremental transfer and of the latest full sync.
 func (w *Worker) Status() (changes, full Status) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 const (
 	maxBacklog    = 64 << 20        // bytes
 	stateOverhead = 256             // memory of a heldState in bytes, apart from its strings
-	retryPause    = 2 * time.Second // between two attempts to store the backlog
+	retryPause    = 2 * time.Second // delay between attempts to store the backlog
 	storeBatch    = 1000            // agents that are looked up at once
 	listBytes     = 60_000          // maximum size of one list; an external wazuh-db accepts 64 KiB per request
 	maxRefusals   = 8               // after this many failed rows of one list, assume that the database is down
@@ -209,7 +209,8 @@ func (b *backlog) writeRows(ctx context.Context, rows []agentreport.Row) (failed
 	return failed, first
 }
 
-// fitRows returns how many rows fit into one list, but at least one.
+// fitRows returns how many of the leading rows fit into listBytes. The first row counts
+// even if it is too large.
 func fitRows(rows []agentreport.Row) (n int) {
 	for size := 0; n < len(rows); n++ {
 		if size += len(rows[n].JSON) + 1; size > listBytes && n > 0 {

@@ -57,7 +57,8 @@ var (
 	briefTimes = regexp.MustCompile(`\d+ (\d+|-) [a-z] (\d+|-) [^;]*;`)
 )
 
-// toOwnTime converts a time of a clock that is lead seconds ahead, capped at now.
+// toOwnTime converts a timestamp from a clock that is lead seconds ahead to this node's
+// clock. The result is never later than now.
 func toOwnTime(at, lead, now int64) int64 { return min(max(at-lead, 1), now) }
 
 // toOwnClock returns the chunk with lead subtracted from its timestamps, capped at the

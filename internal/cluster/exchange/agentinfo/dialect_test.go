@@ -147,7 +147,8 @@ func TestWorker_LooksUpLabelledAgentsUnlessTheMasterRefusesThem(t *testing.T) {
 	}
 }
 
-// Agents that the master lacks don't block the others, and arrive once it has them.
+// Agents that are unknown to the master don't block the other agents. Their data arrives
+// once the master knows them.
 func TestExchange_AgentsThatTheMasterLacks(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(10), newSink()

@@ -37,7 +37,7 @@ type Status struct {
 	Free    bool      // no transfer is in progress
 	Started time.Time // start of the last finished exchange; zero if there was none
 	Ended   time.Time
-	Chunks  int // number of chunks stored in that exchange
+	Chunks  int // number of chunks stored in the last finished exchange
 
 	Problem status.Problem // on a master: failures to store the worker's data
 }

@@ -64,7 +64,7 @@ func (c *masterLink) unknownAtMaster(ctx context.Context, log *slog.Logger, list
 	return slices.DeleteFunc(doubtful, func(id agent.ID) bool { return c.known[id] }), nil
 }
 
-// lookUp returns the agents of ids that the master's wazuh-db has.
+// lookUp returns the ids, out of those given, that exist in the master's wazuh-db.
 func (c *masterLink) lookUp(ctx context.Context, ids []agent.ID) ([]agent.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
 	defer cancel()

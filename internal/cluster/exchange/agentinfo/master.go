@@ -99,7 +99,7 @@ type workerLink struct {
 	last  Status
 	clock workerClock
 
-	lastGrant, previousGrant time.Time // when the worker got its last two permissions
+	lastGrant, previousGrant time.Time // the last two times the worker was granted permission to send
 }
 
 // Offer implements member.Exchange.

@@ -133,7 +133,7 @@ type sink struct {
 	stored  int
 	bad     func(state) error // returns an error for an agent that can't be stored
 	slow    time.Duration
-	lacks   map[agent.ID]bool // agents that it skips without an error
+	lacks   map[agent.ID]bool // unknown agents, which are skipped without an error
 	updates []agentreport.Update
 }
 

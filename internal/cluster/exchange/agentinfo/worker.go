@@ -31,8 +31,8 @@ type WorkerConfig struct {
 	Agents int // agents read from the database per batch; 0 means 20,000
 	Bytes  int // approximate size of one upload; 0 means 4 MiB
 
-	// Ask sends a request to a daemon of the master, as sendsync.Worker.Ask does. Without
-	// it, the worker trusts a Wazuh master to have every agent.
+	// Ask sends a request to a daemon of the master, as sendsync.Worker.Ask does. If Ask is
+	// nil, the worker assumes that a Wazuh master knows every agent.
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
 }
 

@@ -28,7 +28,7 @@ type Kind struct {
 	// Store stores the chunks of one upload. It returns an error only if it stored
 	// nothing.
 	Store func(ctx context.Context, log *slog.Logger, chunks [][]byte) (Result, error)
-	// StoreObject, if set, is like Store for an upload with a String.Object.
+	// StoreObject, if set, is like Store, but handles an upload whose String.Object is set.
 	StoreObject func(ctx context.Context, log *slog.Logger, object []byte) (Result, error)
 	// After, if set, runs after the result is sent to the peer and before it is logged.
 	After func(ctx context.Context, log *slog.Logger, began time.Time, chunks [][]byte, r Result)

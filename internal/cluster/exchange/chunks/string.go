@@ -72,8 +72,8 @@ func Decode(data []byte) (String, error) {
 	return out, nil
 }
 
-// readInPlace decodes the next JSON string over its own bytes. Chunks make up nearly all
-// of the input, so a copy would double the memory.
+// readInPlace decodes the next JSON string in place, overwriting the input. Chunks make up
+// nearly all of the input, so a copy would double the memory use.
 func readInPlace(s *jsontext.Scanner[[]byte]) []byte {
 	return slices.Clip(s.AppendString(s.Rest()[:0]))
 }

@@ -43,9 +43,9 @@ func hasRows(c *sqlitedb.Conn, query string, args ...any) (found bool, err error
 	return found, err
 }
 
-// expand replaces the rows that a worker inherits with stored copies of its own. source
-// is the node whose rows are inherited. If node equals source, expand does this for all
-// workers.
+// expand gives a worker its own copies of the rows that it inherits from the node source,
+// and ends the inheritance. If node equals source, expand does this for all workers that
+// inherit from source.
 func expand(c *sqlitedb.Conn, source, node string) error {
 	if err := sqlitedb.Exec(c, copyInherited+` AND ?2 IN (?1, i.node)`, source, node); err != nil {
 		return err

@@ -32,7 +32,7 @@ func readNodeTable(ctx context.Context, db *sqlitedb.DB) (nodeTable, error) {
 	return r, err
 }
 
-// oldestAbsent returns the disconnected node that was written longest ago.
+// oldestAbsent returns the least recently updated of the disconnected nodes.
 func (r nodeTable) oldestAbsent() (node string, ok bool) {
 	var oldest time.Time
 	for name, k := range r {

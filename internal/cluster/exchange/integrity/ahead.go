@@ -23,7 +23,7 @@ type Ahead struct {
 type aheadTracker struct {
 	Ahead
 	masterDigest atomic.Pointer[manifest.Digest] // digest of the master's latest version
-	appended     atomic.Bool                     // the worker has appended to that version
+	appended     atomic.Bool                     // the worker has appended to the master's latest version
 
 	// These fields cache the last result of forComparison, with the worker's manifest
 	// and the master's digest that it was built from.
@@ -62,8 +62,8 @@ func (a *aheadTracker) forComparison(own *manifest.Manifest) *manifest.Manifest 
 	return a.result
 }
 
-// isEdited reports whether the file in own differs from the master's version although
-// the worker hasn't appended to it.
+// isEdited reports whether the tracked file has been edited locally: its digest in the
+// worker's manifest (own) differs from the master's, but the worker hasn't appended to it.
 func (a *aheadTracker) isEdited(own *manifest.Manifest) bool {
 	given := a.masterDigest.Load()
 	entry, found := own.Lookup(a.Path)

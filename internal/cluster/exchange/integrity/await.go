@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// Arrival tells whether a worker has a change.
+// Arrival reports whether a file change has reached a worker.
 type Arrival struct {
 	Worker  string
 	Pending string // why the worker doesn't have the change yet; empty if it has
@@ -24,10 +24,10 @@ type Arrival struct {
 // awaitInterval is how often Await looks at the workers.
 const awaitInterval = 10 * time.Millisecond
 
-// Await waits until all connected workers have the master's present version of some
-// files or directories, or until ctx ends. For a path that doesn't exist, the workers
-// must not have it either. Await returns the workers that are connected at the end,
-// sorted by name.
+// Await waits until all connected workers have the master's current version of the given
+// files or directories, or until ctx ends. If a path doesn't exist on the master, Await
+// waits until it is gone from the workers too. It returns the workers that are connected at
+// the end, sorted by name.
 func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
 	last := m.local.rescan(ctx)
 	g, err := last.offered, m.local.checkOffered(last, paths)
@@ -151,7 +151,8 @@ func (l *localTree) checkCovered(g *generation, path string) error {
 	return errors.New(path + " is excluded from synchronisation: " + refusal.Reason)
 }
 
-// firstBelow returns a file of d that is one of paths or lies below one, or "".
+// firstBelow returns the first file in d that is at or below one of the given paths, or ""
+// if there is none.
 func firstBelow(d manifest.Difference, paths []string) string {
 	for _, entries := range [][]manifest.Entry{d.Missing, d.Shared, d.Extra} {
 		for _, e := range entries {

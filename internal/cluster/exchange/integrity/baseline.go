@@ -92,8 +92,8 @@ type localEdits struct {
 	deleted []string
 }
 
-// findEdits returns the local edits that d undoes. own lists the node's files, and
-// received is its baseline.
+// findEdits returns the local edits that applying d would undo. own lists the node's
+// current files, and received is the baseline that they are compared with.
 func findEdits(received, own *manifest.Manifest, d manifest.Difference) (found localEdits) {
 	for i, wanted := range slices.Concat(d.Extra, d.Shared, d.Missing) {
 		if !isEditable(wanted.Path) {

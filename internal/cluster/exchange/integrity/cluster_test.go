@@ -43,8 +43,9 @@ func run(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
 	}
 }
 
-// oneIfShort returns all cases, or with -short only the named one. It serves tables whose
-// cases run the same goroutines, so that the race detector needs only one.
+// oneIfShort returns all cases, or only the named case under -short. Use it for test tables
+// whose cases all run the same goroutines, so that one case is enough for the race
+// detector.
 func oneIfShort[T any](cases map[string]T, name string) map[string]T {
 	if testing.Short() {
 		return map[string]T{name: cases[name]}

@@ -30,12 +30,12 @@ const (
 )
 
 // Commit scans the master's files at once, and returns when the ledger has them. It also
-// proves that this node was still the master when the call began. Without a ledger it
-// does nothing.
+// proves that this node was still the master when the call began. Without a ledger it does
+// nothing.
 //
-// Held-back files keep their committed version. That is an error only for the given
-// files and directories. The error is ledger.ErrDeposed, fault.NotReplicated or that of
-// ctx.
+// Held-back files keep their committed version. Commit treats a held-back file as an error
+// only if paths covers it. The possible errors are ledger.ErrDeposed, fault.NotReplicated
+// and ctx.Err().
 func (m *Master) Commit(ctx context.Context, paths ...string) error {
 	if m.cfg.Ledger == nil {
 		return nil
@@ -163,7 +163,8 @@ func (c *committer) publishLocked() (published *generation, behind bool) {
 	return c.local.accept(&g), behind
 }
 
-// answerWhenCommitted sends the outcome of committing the latest generation to askers.
+// answerWhenCommitted queues the channels in askers. Each receives the result once the
+// latest generation has been committed, or the commit has failed.
 func (c *committer) answerWhenCommitted(askers []chan<- scanned) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -63,8 +63,8 @@ func (c *copies) load(accepted *manifest.Manifest) {
 	})
 }
 
-// inherit makes the selected files of the ledger the last good versions, and deletes all
-// other copies.
+// inherit adopts the selected files from the ledger as the last good versions. It deletes
+// the saved copies whose content doesn't match the ledger.
 func (c *copies) inherit(files *committedFiles, selected func(path string) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,13 +18,14 @@ import (
 // to its workers. If a worker's new master has the same history as the previous one, it has
 // all acknowledged changes, so its deletions are deliberate.
 const (
-	// historyFile holds the history of the master from which this node has its files. It
+	// historyFile holds the history of the master that supplied this node's files. The file
 	// doesn't exist if that master wasn't elected.
 	historyFile = "queue/db/testudo-history"
 	maxHistory  = 128
 )
 
-// history returns the history of the committer's ledger.
+// history returns a string that identifies the ledger's history: the ledger's id and the
+// epoch.
 func (c *committer) history() string {
 	id, _ := c.lease.Get(ledger.Files, idKey)
 	return fmt.Sprintf("%.64s %d", id.Value, c.local.cfg.Epoch)

@@ -228,7 +228,8 @@ func (l *localTree) accept(next *generation) *generation {
 	return next
 }
 
-// recordLocked saves the master's own state, once it has a generation.
+// recordLocked saves the master's own sync state. It does nothing until the first
+// generation of files exists.
 func (l *localTree) recordLocked() {
 	g := l.current
 	if g == nil {

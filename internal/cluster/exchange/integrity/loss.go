@@ -135,10 +135,10 @@ func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir s
 	return found
 }
 
-// isFirstMerge reports whether a group has just got its first merged.mg. If such a
-// group loses its other files, that is not taken for an accident, even though its
-// directory still exists. The merged.mg may have been generated while "rm -r" was
-// deleting the directory, and no agent has received the group's files yet.
+// isFirstMerge reports whether a group has just got its first merged.mg. If such a group
+// loses its other files, the loss isn't treated as accidental, even though the directory
+// still exists. The merged.mg may have been generated while "rm -r" was deleting the
+// directory, and no agent has received the group's files yet.
 func isFirstMerge(before, now *manifest.Manifest, group string) bool {
 	_, had := before.Lookup(group + mergedName)
 	_, has := now.Lookup(group + mergedName)

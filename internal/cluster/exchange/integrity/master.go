@@ -42,7 +42,7 @@ type MasterConfig struct {
 	HoldShrink  bool
 	ShrinkRatio float64
 	Decision    func(ctx context.Context) (accepted bool, err error) // reports, only once, that the operator has accepted the held-back changes
-	Held        func(ctx context.Context, h *filestate.Held) error   // records the change that is held back from workers (h == nil: none); may be nil
+	Held        func(ctx context.Context, h *filestate.Held) error   // records the change held back from workers, or that there is none if h is nil; may be nil
 	KeysRemoved func() bool                                          // reports whether all agents were removed on purpose; may be nil
 	Members     func(hash string) []string                           // returns the groups that a multigroup combines (nil if unknown); may be nil
 
@@ -54,11 +54,12 @@ type MasterConfig struct {
 	// Epoch starts at 0, and must change whenever the ledger may have lost acknowledged
 	// changes. Workers then back up the files that this master removes.
 	Epoch uint64
-	// KeysChanged commits hand edits of client.keys. With a Ledger, it is called before
-	// workers get another version of that file. It may be nil.
+	// KeysChanged commits manual edits of client.keys. If Ledger is set, it is called
+	// before a new version of that file is sent to the workers. It may be nil.
 	KeysChanged func(ctx context.Context) error
-	// HasKeys reports whether the Ledger has keys of agents. The key store then restores an
-	// empty or missing client.keys, so workers never get such a version. It may be nil.
+	// HasKeys reports whether the Ledger holds any agent keys. If it does, the key store
+	// restores an empty or missing client.keys, so workers never receive an empty file or a
+	// deletion. HasKeys may be nil.
 	HasKeys func() bool
 
 	Home    confine.Dir
@@ -73,7 +74,8 @@ type Master struct {
 	cfg   MasterConfig
 	local *localTree
 	pack  packer
-	// history is set by Adopt, and empty without a ledger.
+	// history identifies the ledger's history. Adopt sets it; it is empty if there is no
+	// ledger.
 	history string
 
 	mu      sync.Mutex
@@ -124,7 +126,7 @@ type masterSession struct {
 	arrival  sync.Once         // calls c.arrived at the start of run or of the first check, whichever comes first
 	changed  chan struct{}     // signalled when the master's files change
 	failing  logging.Recurring // logs failed integrity checks without repeating itself
-	unsent   logging.Recurring // likewise for packages of files that couldn't be sent
+	unsent   logging.Recurring // logs packages that couldn't be sent, without repeating itself
 	leftOut  logging.Recurring // files that are too large or unreadable
 	unsteady atomic.Int32      // number of consecutive packages from which files had to be left out
 
@@ -280,8 +282,8 @@ func (c *masterSession) checkFailed(ctx context.Context, log *slog.Logger, err e
 	c.failing.Fail(log, slog.LevelError, "Error in synchronization process: "+logging.Quote(err.Error()))
 }
 
-// compare reads a worker's file list and returns how it differs from the master's files
-// in g, and the number of the worker's files.
+// compare reads a worker's file list and compares it with the master's files in g. It
+// returns the difference and the number of files that the worker has.
 func (c *masterSession) compare(ctx context.Context, u *session.Upload, g *generation) (manifest.Difference, int, error) {
 	theirs, err := readMetadata(ctx, u, c.m.cfg.Limits)
 	if err != nil {

@@ -63,11 +63,12 @@ type outgoing struct {
 	inflated  int64 // bytes after decompression, with the metadata
 	files     int
 	shared    int  // number of entries of difference.Shared written or left out so far
-	missing   int  // the same for difference.Missing
+	missing   int  // number of entries of difference.Missing written or left out so far
 	full      bool // the size limit was reached; the remaining files go in the next package
 }
 
-// pack prepares a package that fits into room. The caller must release it.
+// pack prepares a package that stays within the size limits in room. The caller must
+// release the package.
 func (p *packer) pack(ctx context.Context, d manifest.Difference, room packageRoom) (*outgoing, error) {
 	out := &outgoing{
 		packer: p, difference: d, room: room, remaining: room.packed,

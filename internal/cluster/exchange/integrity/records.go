@@ -70,12 +70,12 @@ func decodeRecord(r *ledger.Record) (e manifest.Entry, content []byte, err error
 // stays consistent while later generations are committed.
 type committedFiles struct {
 	manifest *manifest.Manifest
-	inline   map[string][]byte // the contents that the records hold, by path
+	inline   map[string][]byte // file contents stored inline in the records, by path
 	contents ledger.Contents
 }
 
-// readCommitted returns the ledger's files. It skips those that items doesn't
-// synchronise; they stay in the ledger for a master that does.
+// readCommitted returns the files in the ledger. It skips files that items doesn't cover;
+// they stay in the ledger for any later master that synchronises them.
 func readCommitted(lease ledger.Lease, items manifest.Items) (*committedFiles, error) {
 	var records []*ledger.Record // sort pointers, which is much faster than sorting records
 	for r := range lease.All(ledger.Files) {
@@ -104,7 +104,7 @@ func readCommitted(lease ledger.Lease, items manifest.Items) (*committedFiles, e
 	return f, err
 }
 
-// open returns the content of one of the files.
+// open returns a reader for the content of the committed file e.
 func (f *committedFiles) open(ctx context.Context, e manifest.Entry) (io.ReadCloser, error) {
 	if content, ok := f.inline[e.Path]; ok {
 		return io.NopCloser(bytes.NewReader(content)), nil
@@ -112,7 +112,7 @@ func (f *committedFiles) open(ctx context.Context, e manifest.Entry) (io.ReadClo
 	return f.contents.Open(ctx, e.Digest)
 }
 
-// after returns the files as they are once p is committed.
+// after returns the set of files that results from committing p.
 func (f *committedFiles) after(p *proposal) *committedFiles {
 	next := &committedFiles{manifest: p.edits.apply(f.manifest), inline: maps.Clone(f.inline), contents: f.contents}
 	for _, c := range p.changes {
@@ -135,16 +135,16 @@ func (f *committedFiles) changesTo(g *generation) manifest.Difference {
 // proposal is one commit that is being prepared.
 type proposal struct {
 	changes   []ledger.Change
-	edits     edits             // the same changes, for a manifest
+	edits     edits             // the same changes, as edits to a manifest
 	unsettled map[string]string // files left out because they have changed since the scan: path to reason
-	inline    int64             // bytes of content in changes
+	inline    int64             // total bytes of file content embedded in the changes
 }
 
 // errUnsettled is returned for a file that has changed since the scan.
 var errUnsettled = errors.New(reasonChanged)
 
-// propose reads the files that g changes, and stores the large ones in the ledger's
-// contents.
+// propose builds the ledger changes that turn base into generation g. It reads the new and
+// changed files, and puts the large ones into the ledger's content store.
 func (l *localTree) propose(ctx context.Context, base *committedFiles, g *generation) (*proposal, error) {
 	d := base.changesTo(g)
 	p := &proposal{edits: edits{}, unsettled: map[string]string{}}

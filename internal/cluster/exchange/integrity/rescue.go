@@ -25,7 +25,7 @@ type damage struct {
 	files   *manifest.Manifest // the worker's versions of the files that are deleted or replaced
 	keys    int                // number of agent keys removed
 	deleted int                // number of files deleted
-	most    bool               // more than half of the keys, or of a directory's files, are removed
+	most    bool               // the package removes over half of the keys, or of a directory's files
 }
 
 // rescue archives the files that a package from the master is about to delete or
@@ -47,8 +47,8 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 	if d.files.Len() == 0 || !first && !d.most || d.files.Sum() == w.rescued {
 		return nil
 	}
-	// Decide whether to alert the operator to a large loss. Don't if the worker has no
-	// keys, because then it is new. Also don't for a Testudo master's later packages,
+	// Decide whether to alert the operator to a large loss. A worker without keys is new,
+	// so it raises no alert. Later packages from a Testudo master raise no alert either,
 	// because they contain only intended deletions.
 	alarming := d.most && d.keys+d.deleted > 1 && hasKeys(own) && (first || !c.s.PeerIsTestudo())
 	series := seriesReplaced

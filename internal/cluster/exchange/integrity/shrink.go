@@ -109,9 +109,9 @@ func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 func (g *shrinkGuard) losses(now *manifest.Manifest) losses {
 	found := findLosses(g.accepted, now, g.ratio, g.exists)
 	for dir := range found {
-		// It is no accident if a directory's files were replaced by new ones. This
-		// applies only if the new files appear in the same scan in which the old ones
-		// vanish.
+		// Don't treat the loss as accidental if the directory's files were replaced by new
+		// ones. This applies only if the new files appear in the same scan in which the old
+		// ones vanish.
 		if g.lost != nil && g.lost[dir] == "" && isReplacement(g.accepted, now, dir) {
 			delete(found, dir)
 		}

@@ -88,8 +88,8 @@ func mergeRows(entries []manifest.Entry, at func(manifest.Entry) filestate.Row, 
 }
 
 // failedRows returns a "failed" row for each file that the master can't or won't send
-// (g.withheld), unless the manifest lists the file. That happens for a file that keeps
-// changing: the manifest still lists its previous version.
+// (g.withheld). It skips files that are also in the manifest, such as a file that keeps
+// changing, whose previous version is still listed there.
 func failedRows(node string, g *generation) []filestate.Row {
 	var rows []filestate.Row
 	for path, reason := range g.withheld {

@@ -18,8 +18,8 @@ func (w *Worker) standby() (master string, ok bool) {
 	return w.cfg.Standby()
 }
 
-// saveEdits saves the local edits of a standby that diff is about to undo. The caller
-// must hold w.apply.
+// saveEdits backs up a standby's locally edited files before applying diff reverts them.
+// The caller must hold w.apply.
 func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff manifest.Difference) error {
 	c.mu.Lock()
 	w, own := c.w, c.own
@@ -55,7 +55,8 @@ func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff ma
 	return nil
 }
 
-// recordReceived adds the files that a standby has got from its master to its baseline.
+// recordReceived updates a standby's baseline with the changes that it has received from
+// the master. Files with problems are skipped.
 func (w *Worker) recordReceived(diff manifest.Difference, problems []filetree.Problem) {
 	if _, ok := w.standby(); !ok {
 		return

@@ -20,7 +20,7 @@ type Status struct {
 	Missing, Extra, Shared int  // files to create, delete and update in the last synchronisation
 
 	Ready       bool      // the master has scanned its own files
-	InStepSince time.Time // zero unless the worker is known to be in step
+	InStepSince time.Time // zero unless the worker is known to be in sync
 	BehindSince time.Time // zero unless the worker is known to be behind
 	Compared    bool      // Missing, Extra and Shared describe the present state, not an earlier sync
 	Busy        time.Time // start of the running check; zero if there is none

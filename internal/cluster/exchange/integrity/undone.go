@@ -101,7 +101,7 @@ func (u undoer) prune() {
 	}
 }
 
-// size returns the bytes of the readable files below dir.
+// size returns the total size in bytes of the files below dir. It ignores errors.
 func (u undoer) size(dir string) (total int64) {
 	entries, _ := fs.ReadDir(u.home.FS(), dir)
 	for _, e := range entries {

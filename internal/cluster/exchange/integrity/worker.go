@@ -70,7 +70,7 @@ type Worker struct {
 	unread     logging.Recurring
 	mismatches logging.Recurring
 
-	rescued     manifest.Digest        // digest of the files last archived before being lost, so that a retry doesn't archive them again; guarded by apply
+	rescued     manifest.Digest        // digest of the last files backed up before a sync deleted or replaced them, so that a retry skips the backup; guarded by apply
 	lossArchive atomic.Pointer[string] // path of the archive of lost files, while a health warning (condLost) names it
 
 	history  atomic.Pointer[string] // the content of historyFile, once catchUp has written it
@@ -274,7 +274,8 @@ func (c *workerSession) sendMetadata(ctx context.Context, own *manifest.Manifest
 	return err
 }
 
-// inStep handles the master's message that the worker's files equal its own.
+// inStep handles the master's message that the worker's files are in sync with the
+// master's.
 func (c *workerSession) inStep(context.Context, *session.Session, []byte) (session.Reply, error) {
 	c.mu.Lock()
 	own, began := c.own, c.asked

@@ -18,7 +18,7 @@ type Snapshot struct {
 	Info   agentinfo.Status
 	Groups agentgroups.WorkerStatus
 
-	HasInfo bool // false if Info is a placeholder, because there is no status for it yet
+	HasInfo bool // false while the worker has no agent-info status; Info is then a placeholder
 }
 
 // Snapshot returns the state of a connected worker. A synchronisation that has no

@@ -171,8 +171,8 @@ func (c *workerSession) failLater(client, daemon string, why error) (session.Rep
 	return session.OK(textQueued), nil
 }
 
-// enter counts a request to d until leave is called. It returns fault.Busy if the
-// worker has too many.
+// enter counts a request to d as open until leave is called. It returns fault.Busy if the
+// worker already has d.maxOpen open requests to d.
 func (c *workerSession) enter(d *daemon) (leave func(), err error) {
 	return c.open.Take(d, 0, func(own, _ admit.Usage) error {
 		if own.Requests >= d.maxOpen {

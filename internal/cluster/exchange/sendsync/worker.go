@@ -217,8 +217,8 @@ func (w *Worker) handleError(_ context.Context, _ *session.Session, payload []by
 	return session.OK(textErrorForwarded), nil
 }
 
-// undelivered logs an answer whose client has stopped waiting. The master may have
-// carried out the request, and the client won't learn of it.
+// undelivered logs that an answer couldn't be delivered because its client has stopped
+// waiting. The master may have carried out the request without the client knowing.
 func (w *Worker) undelivered(client string) {
 	w.refusals.Log(w.log, slog.LevelError, "Error sending sendsync response to local client: it has disconnected or timed out",
 		slog.String("client", logging.Cut(client)))

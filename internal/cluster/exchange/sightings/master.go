@@ -27,7 +27,7 @@ type Master struct {
 	lastBatch map[string]uint64 // ID of the last batch counted for each worker, to detect a resent batch
 }
 
-// NewMaster returns a Master that passes the records to count.
+// NewMaster returns a Master that passes the records it receives to the given Counter.
 func NewMaster(count Counter) *Master {
 	return &Master{count: count, lastBatch: make(map[string]uint64)}
 }

@@ -27,7 +27,7 @@ const (
 // individually.
 const maxLost = 10
 
-// Lost returns those findings in reports that are about lost nodes (see Kind).
+// Lost returns the findings that concern lost nodes (see Kind).
 func Lost(reports []Report) (lost []Finding) {
 	for _, r := range reports {
 		for _, f := range r.Findings {

@@ -60,7 +60,8 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// Ask answers Command.
+// Ask handles a Command request. It returns the report on the named node, or on all nodes
+// if the name is empty.
 func (m *Master) Ask(_ context.Context, payload []byte) ([]byte, error) {
 	name, err := parseName(payload)
 	if err != nil {

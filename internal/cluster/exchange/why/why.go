@@ -60,8 +60,8 @@ type Finding struct {
 	Election bool `json:"election,omitempty"` // the finding comes from Election.Findings
 	Version  bool `json:"version,omitempty"`  // the finding is about the node's version
 
-	// These fields are set only in a master's findings about other nodes, and Kind only
-	// for absent or rejected ones.
+	// These fields are set only in a master's findings about other nodes. Kind is set only
+	// if that node is absent or rejected.
 	Kind    Kind   `json:"kind,omitempty"`
 	Node    string `json:"node,omitempty"`
 	Address string `json:"address,omitempty"`

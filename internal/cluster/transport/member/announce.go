@@ -18,7 +18,7 @@ import (
 // (docs/internals/extensions.md#the-clusters-version).
 const cmdVersion = "t_version"
 
-// resendTime is the pause after an announcement that the worker didn't confirm.
+// resendTime is the delay before resending an announcement that the worker didn't confirm.
 const resendTime = 5 * time.Second
 
 // offerVersion registers the command that lets the worker of s adopt the master's version.

@@ -8,8 +8,8 @@ import (
 // ErrConnected is returned by Forget for a worker that is connected.
 var ErrConnected = errors.New("the worker is connected")
 
-// Expect records the workers known from before a restart as absent until they connect.
-// Call it before Serve.
+// Expect takes the workers that were known before a restart, and lists them as absent until
+// they connect. Call it before Serve.
 func (m *Master) Expect(workers []Departure) {
 	m.history.mu.Lock()
 	defer m.history.mu.Unlock()

@@ -115,7 +115,8 @@ func (m *history) knewOlder(h session.Hello) bool {
 	return err == nil && before.Compare(r) < 0
 }
 
-// Refused returns the last refused hello with this name. An accepted hello clears it.
+// Refused returns the most recent refusal of the named node's hello. The record is cleared
+// when a hello from that node is accepted.
 func (m *Master) Refused(name string) (r Refusal, ok bool) {
 	m.history.mu.Lock()
 	defer m.history.mu.Unlock()
@@ -150,7 +151,7 @@ func (m *Master) Undecryptable() []Stranger {
 	return slices.SortedFunc(maps.Values(m.history.undecryptable), func(a, b Stranger) int { return strings.Compare(a.Address, b.Address) })
 }
 
-// expireLocked drops the peers that have stopped trying.
+// expireLocked forgets rejected peers whose last attempt is older than retryWindow.
 func (m *history) expireLocked() {
 	limit := time.Now().Add(-retryWindow)
 	maps.DeleteFunc(m.refused, func(_ string, r Refusal) bool { return r.Last.Before(limit) })

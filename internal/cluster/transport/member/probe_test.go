@@ -145,7 +145,7 @@ func TestProbe_TwoLiveWorkersOfOneName(t *testing.T) {
 		if n := second.lines.Count("Error 3028"); n > 8 {
 			t.Errorf("the reason was written %d times in an hour", n)
 		}
-		// When the first leaves, the second takes the name.
+		// When the first worker disconnects, the second can connect under the same name.
 		first.stop()
 		time.Sleep(20 * time.Second)
 		synctest.Wait()

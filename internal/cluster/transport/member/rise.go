@@ -57,8 +57,9 @@ type Peer struct {
 	counts time.Time // if connected, when it may begin to raise the master's version
 }
 
-// peers returns the known workers that don't follow the master's version, the oldest
-// release first, and the sorted names of the others.
+// peers splits the known workers into two lists. The first holds the workers that don't
+// follow the master's version, oldest release first. The second holds the sorted names of
+// the workers that do.
 func (m *Master) peers() (peers []Peer, followers []string) {
 	isNew := m.hasNewHome()
 	m.rise.mu.Lock()

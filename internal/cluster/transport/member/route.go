@@ -103,7 +103,8 @@ func (w *Worker) connectWatched(ctx context.Context) (welcome, moved bool) {
 	return welcome, reason != nil
 }
 
-// wait pauses between two attempts, or until the Finder has a better route.
+// wait sleeps for pause between connection attempts. It returns early if the Finder finds a
+// better route.
 func (w *Worker) wait(ctx context.Context, pause time.Duration) {
 	if w.cfg.Finder == nil {
 		lifecycle.Sleep(ctx, pause)

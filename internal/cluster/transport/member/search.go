@@ -38,7 +38,8 @@ func (w *Worker) hello() session.Hello {
 	return h
 }
 
-// askTime is how long a master that has refused the hello gets to name its version.
+// askTime is the timeout for asking a master for its version after it has refused the
+// hello.
 const askTime = 5 * time.Second
 
 // askVersion asks a master that has refused the hello for its version, and returns the zero
@@ -102,7 +103,7 @@ func (w *Worker) chooseNext(try *attempt) (hopeful bool) {
 	return hopeful
 }
 
-// versionAdvice returns what the worker knows about error 3031, and what to do.
+// versionAdvice returns an explanation and a remedy for error 3031 (version mismatch).
 func (w *Worker) versionAdvice(try *attempt) (fact, remedy string) {
 	switch {
 	case try.hopeful:

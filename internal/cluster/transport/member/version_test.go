@@ -175,7 +175,8 @@ func TestMaster_IgnoresItsFollowers(t *testing.T) {
 	})
 }
 
-// usedWorld starts a master in the home of an earlier Testudo, with few timers.
+// usedWorld starts a master in a home that an earlier Testudo has already used. It sets a
+// long CheckEvery, so that few timers fire.
 func usedWorld(t *testing.T) (*world, *release.Chooser) {
 	dir := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(dir, "queue/db/cluster.db"), 0o700); err != nil {

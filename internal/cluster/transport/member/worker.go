@@ -30,7 +30,8 @@ type WorkerConfig struct {
 	MaxFailed int           // disconnect after this many failed keep-alives in a row; at least 1
 	Retry     time.Duration // longest pause before connecting again; 0 means 10 s
 
-	// Chooser, if set, decides the version in Hello, and learns the master's.
+	// Chooser, if set, selects the version that the worker sends in Hello. It also learns
+	// the master's version.
 	Chooser *release.Chooser
 
 	// Finder, if set, chooses the address of each attempt.
@@ -118,8 +119,9 @@ func (w *Worker) Run(ctx context.Context) error {
 	return nil
 }
 
-// electedPause is the first pause after a connection to an elected master. It can be short,
-// because the worker connects only to a node that has just answered a probe.
+// electedPause caps the initial reconnection delay after a session with an elected master.
+// The delay can be short, because the worker connects only to a node that has just answered
+// a probe.
 const electedPause = 30 * time.Millisecond
 
 func (w *Worker) resetPause(pause *backoff.ExponentialBackOff, term uint64) {
@@ -139,7 +141,7 @@ type attempt struct {
 	held     bool          // the peer closed the connection after at least heldTime, without an answer
 
 	hello   session.Hello
-	master  release.Release // the version that a master named after error 3031; otherwise zero
+	master  release.Release // the version that the master reported after error 3031; otherwise zero
 	hopeful bool            // after error 3031, the worker has another version to try
 }
 

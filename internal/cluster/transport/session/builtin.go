@@ -52,7 +52,7 @@ func (c *Capabilities) has(feature string) bool { return slices.Contains(c.Featu
 const (
 	FeaturePush   = "push"   // the master tells workers at once that files have changed (t_changed)
 	FeatureDigest = "digest" // a worker may send a hash of its file list (t_in_step) instead of the list
-	FeatureLarge  = "large"  // a file above the size limit of a package is sent alone in one
+	FeatureLarge  = "large"  // a file that exceeds the package size limit is sent in a package of its own
 	FeatureAgents = "agents" // a worker may send more agent data before its previous batch is stored
 	FeatureSealed = "sealed" // file contents travel in sealed (AES-GCM) frames
 )

@@ -172,7 +172,8 @@ func (t *deliveries) process(ctx context.Context, d *Delivery, receive func(cont
 	}
 }
 
-// advance ends d and returns the next delivery of its kind, or nil.
+// advance closes d and returns the next queued delivery of the same kind, or nil if there
+// is none.
 func (t *deliveries) advance(d *Delivery) *Delivery {
 	t.mu.Lock()
 	defer t.mu.Unlock()

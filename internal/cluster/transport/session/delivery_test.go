@@ -227,7 +227,7 @@ func TestDelivery_OneAfterTheOther(t *testing.T) {
 	})
 }
 
-// Wait ends with the session.
+// Wait returns ErrClosed when the session ends.
 func TestDelivery_SessionEnds(t *testing.T) {
 	got := make(chan received, 1)
 	fx := newFixture(t, Config{}).run(waitForPackage(time.Hour, got, open()))

@@ -26,7 +26,7 @@ const cmdHello = "hello"
 // (docs/internals/masters-port.md#probe).
 const ProbeCommand = "t_probe"
 
-// ErrProbe is the error of AcceptHello for a connection that begins with ProbeCommand.
+// ErrProbe is returned by AcceptHello if the connection begins with ProbeCommand.
 var ErrProbe = errors.New("a probe instead of a hello")
 
 // FieldsError is the error for a hello message that doesn't have exactly four fields.

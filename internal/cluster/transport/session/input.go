@@ -37,7 +37,7 @@ func (in *input) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// begun and ended start and clear the deadline of a partly received frame.
+// begun sets the deadline for a partly received frame; ended clears it.
 func (in *input) begun() { in.due = time.Now().Add(in.s.cfg.Limits.FrameTimeout) }
 func (in *input) ended() { in.due = time.Time{} }
 

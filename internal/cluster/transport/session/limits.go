@@ -20,8 +20,8 @@ type Limits struct {
 	DividedAge      time.Duration // time for a multi-frame message to arrive completely
 
 	Uploads     int           // number of uploaded files that are incomplete or not yet processed
-	UploadBytes int64         // size of one uploaded file
-	UploadAge   time.Duration // time an upload may stay without progress
+	UploadBytes int64         // maximum size of one uploaded file
+	UploadAge   time.Duration // idle timeout of an upload
 
 	Strings     int           // number of "strings" (payloads sent in chunks) that are incomplete or not yet processed
 	StringBytes int64         // total size that the peer has announced for those payloads

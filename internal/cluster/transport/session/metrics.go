@@ -13,5 +13,6 @@ var (
 		"Frames exchanged with other nodes, by direction (in, out).", status.By("direction", "in", "out"))
 )
 
-// RefusedFrames counts refused frames. The local socket, which uses the same frames, adds to it.
+// RefusedFrames counts refused frames. That includes frames on the local socket, which uses
+// the same format.
 var RefusedFrames = Metrics.Counter("refused_frames_total", "Frames of other nodes that were refused, by reason.", status.By("reason"))

@@ -20,7 +20,7 @@ type fixture struct {
 	t     *testing.T
 	lines *check.Log
 	home  string
-	as    Hello      // the worker of the session
+	as    Hello      // the worker's identity, passed to Establish
 	ended chan error // receives the result of Run
 }
 

@@ -60,8 +60,9 @@ func (s *Session) start(ctx context.Context, command string, payload []byte, con
 	return s.startFrame(ctx, wire.Frame{Command: command, Payload: payload}, control)
 }
 
-// peerMessageBytes is the size of an encrypted message above which later Wazuh nodes close
-// the connection (docs/internals/wire.md#limits-of-later-releases).
+// peerMessageBytes is the maximum size of an encrypted message that later Wazuh releases
+// accept. They close the connection if a message is larger
+// (docs/internals/wire.md#limits-of-later-releases).
 const peerMessageBytes = 256 << 20
 
 func (s *Session) startFrame(ctx context.Context, f wire.Frame, control bool) (*call, error) {

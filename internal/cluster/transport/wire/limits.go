@@ -18,7 +18,8 @@ func DefaultLimits() Limits {
 	return Limits{FrameBytes: MaxFrame, DividedMessages: 10, DividedBytes: 256 << 20, DividedAge: time.Minute}
 }
 
-// Reasons of a RefusedError. The set is small and fixed, so it can label metrics.
+// Values of RefusedError.Reason. The set is small and fixed, so they can be used as metric
+// labels.
 const (
 	ReasonTooLarge     = "too_large"     // a frame longer than Limits.FrameBytes
 	ReasonDividedCount = "divided_count" // more incomplete messages than Limits.DividedMessages
@@ -37,7 +38,7 @@ type RefusedError struct {
 	Err     error  // ErrToken, ErrSealed or ErrTokenPolicy for a bad payload; otherwise nil
 }
 
-// Error includes the command unescaped; escape the text before you log it.
+// Error returns a message that contains the unescaped command. Escape it before logging it.
 func (e *RefusedError) Error() string {
 	s := fmt.Sprintf("frame '%s' of %d bytes refused: %s", e.Command, e.Length, e.Reason)
 	if e.Err != nil {

@@ -100,8 +100,8 @@ func (k *Key) stampOf(token []byte) (s stamp, ok bool) {
 	return s, true
 }
 
-// refuses returns the reason to refuse a token. If there is none, it remembers the
-// token and returns "".
+// refuses returns the reason to refuse a token. If the token is acceptable, refuses
+// remembers it and returns "".
 func (p *TokenPolicy) refuses(s stamp, now time.Time) string {
 	// Compare in whole seconds, because token timestamps are truncated.
 	if off := now.Truncate(time.Second).Sub(s.at); off > p.age || off < -p.age {

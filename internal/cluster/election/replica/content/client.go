@@ -7,11 +7,12 @@ import (
 	"slices"
 )
 
-// Send copies the files that the store at the other end of conn lacks, and returns once it
-// has all of them on disk. It returns ErrMissing if neither store has one of them.
+// Send copies files to the store at the other end of conn, skipping those that it already
+// has. It returns once the remote store has all the files on disk. It returns ErrMissing if
+// a file is in neither store.
 //
 // Send and Fetch need exclusive use of conn. They close it if they fail or ctx ends. After
-// success it can serve another call within a minute.
+// a successful call, conn can be reused within a minute.
 func (s *Store) Send(ctx context.Context, conn net.Conn, digests []Digest) error {
 	return inBatches(ctx, conn, digests, func(l *link, batch []Digest) error {
 		lacking, err := l.missing(batch)
@@ -76,7 +77,8 @@ func (s *Store) lacking(digests []Digest) ([]Digest, error) {
 	return lacking, s.Sync(present...)
 }
 
-// inBatches calls f with as many distinct digests at a time as fit into a request.
+// inBatches removes duplicate digests, splits the rest into batches that fit into one
+// request, and calls f for each batch.
 func inBatches(ctx context.Context, conn net.Conn, digests []Digest, f func(*link, []Digest) error) error {
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()

@@ -15,9 +15,9 @@ const (
 	idleTimeout = 2 * time.Minute
 )
 
-// Serve answers Send and Fetch of other nodes, which the listener must have
-// authenticated. It returns nil when ctx ends, or the listener's error. By then it has
-// closed the listener and all connections.
+// Serve handles the Send and Fetch requests of other nodes. The listener must authenticate
+// its connections. Serve returns nil when ctx ends, or the listener's error. It closes the
+// listener and all connections before it returns.
 func (s *Store) Serve(ctx context.Context, listener net.Listener) error {
 	var handlers sync.WaitGroup
 	defer handlers.Wait()

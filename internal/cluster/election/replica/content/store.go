@@ -44,7 +44,7 @@ var ErrMissing = fmt.Errorf("no content with this digest: %w", fs.ErrNotExist)
 
 // Options holds the settings of a Store. The zero value is right for production.
 type Options struct {
-	// MaxSize limits the bytes of one file.
+	// MaxSize is the maximum size of one file, in bytes.
 	MaxSize int64
 	// NoSync skips all syncs, for tests.
 	NoSync bool
@@ -64,9 +64,9 @@ type Store struct {
 
 // file is the state of one stored file.
 type file struct {
-	idle    int  // calls of Collect since its last use
+	idle    int  // number of Collect calls since the file was last used
 	renamed bool // its data is on disk, and it has its final name
-	durable bool // that name is on disk too
+	durable bool // the rename has been synced to disk too
 }
 
 // Open opens the store in dir, which it creates if necessary. It deletes the files that
@@ -109,8 +109,8 @@ func (s *Store) fault(op string) error {
 	return s.opts.Fault(op)
 }
 
-// use returns the state of a file and protects it from Collect. It returns nil if the file
-// isn't there, also if somebody else has deleted it. The caller holds s.mu.
+// use returns the state of a file and resets its idle count, so that Collect keeps it. It
+// returns nil if the file is unknown or has vanished from the disk. The caller holds s.mu.
 func (s *Store) use(digest Digest) *file {
 	f := s.files[digest]
 	if f == nil {
@@ -124,15 +124,16 @@ func (s *Store) use(digest Digest) *file {
 	return f
 }
 
-// Has reports whether the store has a file, synced or not, and counts as a use for Collect.
+// Has reports whether the store has a file, whether or not it is synced to disk. It marks
+// the file as used, so that Collect keeps it.
 func (s *Store) Has(digest Digest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.use(digest) != nil
 }
 
-// Put stores the content of r, without syncing it. It returns ledger.ErrMismatch if the
-// content doesn't have this digest, also if the store has the file already.
+// Put stores the content of r, without syncing it to disk. It returns ledger.ErrMismatch if
+// the content doesn't have this digest, even if the store already has the file.
 func (s *Store) Put(digest Digest, r io.Reader) error {
 	if err := s.put(digest, r); err != nil {
 		return fmt.Errorf("store a file in %s: %w", s.dir, err)
@@ -187,8 +188,9 @@ func (s *Store) tooLarge() error {
 	return fmt.Errorf("%w: a file exceeds %d bytes", ledger.ErrTooLarge, s.opts.MaxSize)
 }
 
-// Collect deletes the files that keep has rejected three times in a row, and that nobody
-// has used meanwhile. Call it regularly. keep runs without any lock held.
+// Collect deletes a file once the keep callback has rejected it in three consecutive calls,
+// provided nobody used the file meanwhile. Call it regularly. keep runs without any lock
+// held.
 func (s *Store) Collect(keep func(Digest) bool) error {
 	s.mu.Lock()
 	digests := make([]Digest, 0, len(s.files))

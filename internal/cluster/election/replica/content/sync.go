@@ -74,7 +74,8 @@ func (s *Store) sync(pending map[Digest]*file) error {
 	return nil
 }
 
-// syncFile syncs the data of a file and gives it its final name, unless another call has.
+// syncFile syncs a file's data to disk and renames the file to its final name, unless
+// another call has already renamed it.
 func (s *Store) syncFile(digest Digest, f *file) error {
 	err := s.syncPath(s.path(digest, false))
 	s.mu.Lock()

@@ -18,13 +18,13 @@ import (
 // size "absent". A result is the length of an error text in two bytes, and the text; it is
 // empty for success.
 const (
-	// askMissing is answered by a result and, after success, one byte for each digest: 1
-	// if the file is on disk, 0 if not.
+	// askMissing asks which files the peer has. The reply is a result and, on success, one
+	// byte for each digest: 1 if the file is on disk, 0 if not.
 	askMissing = 'M'
-	// askStore is followed by a file for each digest, and answered by a result once all
-	// are on disk.
+	// askStore asks the peer to store files. The client then sends one file for each
+	// digest, and the peer replies with a result once all files are on disk.
 	askStore = 'S'
-	// askFetch is answered by a file for each digest.
+	// askFetch asks the peer for files. The peer replies with one file for each digest.
 	askFetch = 'F'
 
 	absent = math.MaxUint64
@@ -32,7 +32,7 @@ const (
 
 const (
 	maxDigests = 1024 // maximum number of digests in one request
-	maxText    = 1024 // bytes of an error text
+	maxText    = 1024 // maximum length of an error text, in bytes
 
 	// progressTimeout limits the wait for the next bytes of a request or file.
 	progressTimeout = 10 * time.Second
@@ -79,7 +79,7 @@ func (l *link) await(timeout time.Duration) error {
 	return err
 }
 
-// write buffers b. The next Flush reports a failure.
+// write buffers b. If the write fails, the next Flush returns the error.
 func (l *link) write(b []byte) { _, _ = l.w.Write(b) }
 
 func (l *link) read(n int) ([]byte, error) {
@@ -122,7 +122,7 @@ func (l *link) writeResult(result error) {
 	l.write(append(binary.BigEndian.AppendUint16(nil, uint16(len(text))), text...))
 }
 
-// readResult sends what is buffered, and returns the peer's result.
+// readResult flushes the write buffer and returns the peer's result.
 func (l *link) readResult() error {
 	if err := l.w.Flush(); err != nil {
 		return err
@@ -181,7 +181,7 @@ func (s *Store) readFiles(l *link, digests []Digest) (result, err error) {
 	return result, nil
 }
 
-// readFile is readFiles for one file, without the sync.
+// readFile receives and stores one file for readFiles. It doesn't sync the file to disk.
 func (s *Store) readFile(l *link, digest Digest) (result, err error) {
 	header, err := l.read(8)
 	if err != nil {

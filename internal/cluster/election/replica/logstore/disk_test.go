@@ -13,7 +13,7 @@ import (
 	"testudo/internal/testkit/filelimit"
 )
 
-// failing returns a store on which op fails while the returned switch is on.
+// failing returns a store and a flag. While the flag is set, op fails with EIO.
 func failing(t *testing.T, op string) (*logstore.Store, *atomic.Bool) {
 	t.Helper()
 	broken := new(atomic.Bool)
@@ -31,7 +31,8 @@ func background(f func() error) <-chan error {
 	return done
 }
 
-// wantStalled lets three seconds of virtual time pass, in which the write must not end.
+// wantStalled checks that the write is still blocked after three seconds of virtual time,
+// and that Stalled reports this.
 func wantStalled(t *testing.T, s *logstore.Store, done <-chan error) {
 	t.Helper()
 	select {

@@ -60,7 +60,8 @@ func encodeEntry(entry *raft.Log) []byte {
 	return seal(append(b, entry.Extensions...))
 }
 
-// decodeEntry fills entry with a copy of value, which must be the entry with this index.
+// decodeEntry decodes value into entry, copying its data. It returns ErrDamaged if value is
+// corrupt or holds an entry with another index.
 func decodeEntry(index uint64, value []byte, entry *raft.Log) error {
 	b := unseal(value)
 	if len(b) < entryHeader || binary.BigEndian.Uint64(b) != index ||

@@ -28,7 +28,8 @@ func boltOptions(noSync bool) *bbolt.Options {
 	}
 }
 
-// createLog creates an empty log. A crash leaves a whole file at path, or none.
+// createLog creates an empty log atomically: after a crash, the file at path is either
+// complete or absent.
 func createLog(path string, noSync bool) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return err
@@ -49,7 +50,8 @@ func createLog(path string, noSync bool) error {
 	})
 }
 
-// createFile lets fill write a temporary file, and then renames it durably to path.
+// createFile calls fill to write a temporary file, and then durably renames that file to
+// path.
 func createFile(path string, noSync bool, fill func(temporary string) error) error {
 	temporary := path + ".new"
 	if err := os.Remove(temporary); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -170,8 +172,8 @@ func (s *Store) LastIndex() (index uint64, err error) {
 	return index, err
 }
 
-// GetLog reads an entry. It returns raft.ErrLogNotFound if the log doesn't reach index,
-// and ErrDamaged if the entry fails its checksum.
+// GetLog reads an entry. It returns raft.ErrLogNotFound if index is outside the log, and
+// ErrDamaged if the entry fails its checksum.
 func (s *Store) GetLog(index uint64, entry *raft.Log) error {
 	return s.read(func(b *bbolt.Bucket, held span) error {
 		if !held.has(index) {
@@ -184,9 +186,9 @@ func (s *Store) GetLog(index uint64, entry *raft.Log) error {
 // StoreLog is StoreLogs for one entry.
 func (s *Store) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs stores consecutive entries durably, all or none. They become the end of the
-// log. If they don't adjoin the log, they replace it: raft leaves a gap only after it has
-// installed a snapshot, and entries before the gap may never have been committed.
+// StoreLogs stores consecutive entries durably and atomically. They become the end of the
+// log. If they would leave a gap, they replace the whole log: raft leaves a gap only after
+// it has installed a snapshot, and entries before the gap may never have been committed.
 //
 // The caller must stop raft after a failure, because raft may go on believing that it has
 // entries which it has just deleted.

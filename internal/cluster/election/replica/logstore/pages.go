@@ -7,8 +7,8 @@ import (
 	"os"
 )
 
-// Offsets and values in version 2 of bbolt's file format, whose numbers have the
-// machine's byte order.
+// Offsets and values in version 2 of bbolt's file format. The format stores numbers in
+// native byte order.
 const (
 	pageFlags    = 8
 	pageCount    = 10
@@ -26,7 +26,7 @@ const (
 	leafPage     = 0x02
 	freelistPage = 0x10
 	bucketLeaf   = 0x01   // flag of an element whose value is a bucket
-	longFreelist = 0xffff // count of a list whose first element is the real count
+	longFreelist = 0xffff // special count value: the freelist's first element holds the real count
 )
 
 var native = binary.NativeEndian
@@ -109,7 +109,7 @@ func (c *pageChecker) claim(id uint64) error {
 	return nil
 }
 
-// load claims and returns a page together with the pages into which it overflows.
+// load reads a page and its overflow pages, and marks them as seen.
 func (c *pageChecker) load(id uint64) ([]byte, error) {
 	if err := c.claim(id); err != nil {
 		return nil, err
@@ -133,7 +133,8 @@ func (c *pageChecker) load(id uint64) ([]byte, error) {
 	return c.read(id, 1+overflow)
 }
 
-// checkTree claims the pages of the tree below id, including its buckets.
+// checkTree checks the B-tree rooted at page id, including nested buckets, and marks its
+// pages as seen.
 func (c *pageChecker) checkTree(id uint64) error {
 	page, err := c.load(id)
 	if err != nil {
@@ -163,8 +164,9 @@ func (c *pageChecker) checkNode(id uint64, node []byte) error {
 	return nil
 }
 
-// checkValue checks the element of a leaf in page id. A bucket's value is the number of
-// its root page and a counter. If the number is 0, the bucket's only leaf follows.
+// checkValue checks one leaf element of page id. If the element is a bucket, its value
+// holds the bucket's root page number and a counter. A root page number of 0 means that the
+// bucket's only leaf is stored inline after them.
 func (c *pageChecker) checkValue(id uint64, element []byte) error {
 	start := uint64(native.Uint32(element[4:])) + uint64(native.Uint32(element[8:]))
 	end := start + uint64(native.Uint32(element[12:]))

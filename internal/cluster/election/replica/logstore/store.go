@@ -62,8 +62,8 @@ type Store struct {
 	damaged chan struct{}
 
 	mu       sync.Mutex
-	writes   map[*time.Time]struct{} // the starts of the writes under way
-	failures map[string]error        // by file, if the last write to it failed
+	writes   map[*time.Time]struct{} // start times of the writes in progress
+	failures map[string]error        // the error of each file whose last write failed
 	damage   error
 }
 
@@ -132,8 +132,8 @@ func (s *Store) Stalled() time.Duration {
 	return longest
 }
 
-// Problem returns the damage that the store has found, or else the error of the last
-// write to either file, if it failed.
+// Problem returns an error if the store has found damage, or if the last write to the vote
+// file or the log file failed. Damage takes precedence.
 func (s *Store) Problem() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,8 +145,8 @@ func (s *Store) Problem() error {
 	return nil
 }
 
-// write runs one write to a file and records its duration and outcome. It repeats a
-// write of the vote until it succeeds or writes are stopped.
+// write performs one file write and records its duration and outcome. A failed write of the
+// vote is retried until it succeeds or writes are stopped.
 func (s *Store) write(op, file string, do func() error) error {
 	start := time.Now()
 	s.mu.Lock()

@@ -33,7 +33,7 @@ type voteState struct {
 
 type voteFile struct {
 	noSync bool
-	state  atomic.Pointer[voteState] // what is on disk; never modified
+	state  atomic.Pointer[voteState] // the state on disk; replaced, never modified in place
 
 	mu    sync.Mutex // held while writing
 	file  *os.File
@@ -93,7 +93,7 @@ func openVote(path string, mayCreate, noSync bool) (*voteFile, error) {
 	return v, nil
 }
 
-// with returns the state that follows s when key is set.
+// with returns a copy of s with key set to value and with the next serial number.
 func (s *voteState) with(key string, value []byte) *voteState {
 	next := &voteState{Serial: s.Serial + 1, Values: map[string][]byte{}}
 	maps.Copy(next.Values, s.Values)
@@ -162,7 +162,7 @@ func (s *Store) Get(key []byte) ([]byte, error) {
 	return bytes.Clone(s.vote.state.Load().Values[string(key)]), nil
 }
 
-// SetUint64 is Set for a number.
+// SetUint64 is like Set, but stores a number.
 func (s *Store) SetUint64(key []byte, value uint64) error {
 	return s.Set(key, binary.BigEndian.AppendUint64(nil, value))
 }
