@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 
 // longScripts run only with TESTUDO_LONG=1, because every line of a script starts a process.
 var longScripts = strings.Fields(`agent agentdata agents agentsetup agentsnoun apipassword apipasswordelected check ctl db
-	enroll examples files groups init initapi initmasters initports initunattended lost masters moved operating pidfiles
+	demo enroll examples files fleet groups init initapi initmasters initports initunattended lost masters moved operating pidfiles
 	released ruleset rulesetinstall simulate unused`)
 
 // TestCommandLine runs the scripts in testdata. They can use the commands from

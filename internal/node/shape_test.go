@@ -25,6 +25,7 @@ import (
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -136,6 +137,7 @@ func newShapeHome(t *testing.T, role config.Role) shapeHome {
 		Port: freeport.New(t), APIPort: freeport.New(t), SyslogFrom: []netip.Prefix{netip.MustParsePrefix(here + "/32")},
 	}, false)
 	h.must(err)
+	long.SampleRuleset(t, h.dir)
 	conf, err := os.ReadFile(filepath.Join(h.dir, config.ConfPath))
 	h.must(err)
 	h.write(config.ConfPath, string(conf)+shapeSections)

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"testing"
 
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 
 	"github.com/google/go-cmp/cmp"
@@ -95,7 +96,7 @@ func TestPython_ReadsOurPackages(t *testing.T) {
 	}
 	// Add a file that is larger than Wazuh's read buffer.
 	files = append(files, file{"etc/lists/large", string(noise(11 << 20))}, file{MetadataName, "{}"})
-	for _, level := range []int{1, 9} {
+	for _, level := range long.Pick([]int{1}, []int{1, 9}) {
 		cmd := exec.CommandContext(t.Context(), python, "-c", cutAndInflate)
 		cmd.Stdin = bytes.NewReader(written(t, level, files))
 		cmd.Stderr = os.Stderr

@@ -12,6 +12,7 @@ import (
 )
 
 func TestAgents_MeasuresRealNodes(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	runs := long.Pick(1, 2)
 	var steps []string

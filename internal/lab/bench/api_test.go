@@ -10,9 +10,11 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/lab/bench"
+	"testudo/internal/testkit/long"
 )
 
 func TestAPI_MeasuresARealCluster(t *testing.T) {
+	long.Only(t)
 	takeTurns(t)
 	report, err := bench.API(t.Context(), bench.APIOptions{Agents: 600, Clients: []int{2}, Crowd: 20, Pagers: 3, Time: 20 * time.Millisecond})
 	if err != nil {

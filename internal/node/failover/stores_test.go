@@ -31,6 +31,7 @@ func (c cluster) waitLog(n *apitest.Node, text string) {
 }
 
 func TestStores_MasterHandsOverOnlyToAHealthyNode(t *testing.T) {
+	long.Only(t)
 	c := start(t, 3)
 	old := c.master(c.Nodes...)
 	rest := c.others(old)

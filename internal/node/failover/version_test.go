@@ -8,6 +8,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // A new master gets the cluster's version from the ledger, even if it never saw that
@@ -38,6 +39,7 @@ func TestFailover_KeepsTheVersion(t *testing.T) {
 }
 
 func TestFailover_KeepsTheVersionOfANewCluster(t *testing.T) {
+	long.Only(t)
 	c := startWith(t, apitest.Options{Eligible: 3, Newest: true})
 	c.waitMembers(c.Nodes[0], 3)
 	first := c.master(c.Nodes...)

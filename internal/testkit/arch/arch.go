@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/parser"
+	"go/printer"
 	"go/token"
 	"io/fs"
 	"os"
@@ -113,4 +114,11 @@ func modulePath(root string) (string, error) {
 func (m *project) position(n ast.Node) string {
 	p := m.set.Position(n.Pos())
 	return fmt.Sprintf("%s:%d", p.Filename, p.Line)
+}
+
+// exprText returns an expression as Go source.
+func exprText(e ast.Expr) string {
+	var text strings.Builder
+	_ = printer.Fprint(&text, token.NewFileSet(), e) // a Builder can't fail
+	return text.String()
 }

@@ -5,21 +5,35 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/fstest"
+
+	"testudo/internal/testkit/check"
 )
+
+// root is the top directory of the module.
+const root = "../../.."
+
+var loadOnce = sync.OnceValues(func() (*project, error) {
+	module, err := modulePath(root)
+	if err != nil {
+		return nil, err
+	}
+	return load(os.DirFS(root), module)
+})
+
+// thisModule returns the parsed module, which all tests share.
+func thisModule(t *testing.T) *project {
+	t.Helper()
+	m, err := loadOnce()
+	check.Must(t, err)
+	return m
+}
 
 // TestRules checks the whole module against the rules.
 func TestRules(t *testing.T) {
-	const root = "../../.."
-	module, err := modulePath(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	m, err := load(os.DirFS(root), module)
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := thisModule(t)
 	folders, err := os.ReadFile("folders.txt")
 	if err != nil {
 		t.Fatal(err)

@@ -11,15 +11,12 @@ import (
 // TestLogLines checks that the code still has every log line that
 // docs/reference/log-lines.md quotes.
 func TestLogLines(t *testing.T) {
-	const root, name = "../../..", "docs/reference/log-lines.md"
+	const name = "docs/reference/log-lines.md"
 	text, err := os.ReadFile(root + "/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := load(os.DirFS(root), "testudo")
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := thisModule(t)
 	var literals []string
 	m.each(func(s *source) {
 		// Skip tests and lab tools: they contain log lines only in order to search for

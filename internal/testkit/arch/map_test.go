@@ -3,7 +3,6 @@ package arch
 import (
 	"fmt"
 	"go/doc"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,11 +14,7 @@ import (
 // TestDocs_Packages checks that the list of packages has every package, with the first
 // sentence of its comment.
 func TestDocs_Packages(t *testing.T) {
-	const root = "../../.."
-	m, err := load(os.DirFS(root), "testudo")
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := thisModule(t)
 	var want, folder string
 	for _, pack := range slices.SortedFunc(slices.Values(m.packages), func(a, b *pkg) int { return strings.Compare(a.dir, b.dir) }) {
 		name, inside := strings.CutPrefix(pack.dir, "internal/")

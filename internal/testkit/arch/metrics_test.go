@@ -3,8 +3,6 @@ package arch
 import (
 	"fmt"
 	"go/ast"
-	"go/types"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,11 +21,7 @@ var labelName = regexp.MustCompile(`^(?:(?:status\.)?By\()?"(\w+)"`)
 // TestDocs_Metrics checks that docs/reference/metrics.md lists every metric. It reads the
 // source, because a registry shows many metrics only once they have a value.
 func TestDocs_Metrics(t *testing.T) {
-	const root = "../../.."
-	m, err := load(os.DirFS(root), "testudo")
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := thisModule(t)
 	var rows []string
 	m.each(func(s *source) {
 		if s.test {
@@ -57,7 +51,7 @@ func metricRow(node ast.Node) string {
 	}
 	var labels []string
 	for _, arg := range call.Args[2:] {
-		if match := labelName.FindStringSubmatch(types.ExprString(arg)); match != nil {
+		if match := labelName.FindStringSubmatch(exprText(arg)); match != nil {
 			labels = append(labels, "`"+match[1]+"`")
 		}
 	}

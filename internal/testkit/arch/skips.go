@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
-	"go/types"
 	"path"
 	"slices"
 	"strings"
@@ -33,7 +32,7 @@ func (m *project) checkSkips() (problems []string) {
 				problems = append(problems, fmt.Sprintf("%s: skip through testkit/need, or begin the reason with %q", m.position(call), notApplicable))
 			}
 			branch, ok := n.(*ast.IfStmt)
-			return !ok || !slices.Contains(sizeConditions, types.ExprString(branch.Cond))
+			return !ok || !slices.Contains(sizeConditions, exprText(branch.Cond))
 		})
 	})
 	return problems
@@ -41,7 +40,7 @@ func (m *project) checkSkips() (problems []string) {
 
 func isUnlistedSkip(call *ast.CallExpr) bool {
 	method, ok := call.Fun.(*ast.SelectorExpr)
-	if !ok || !slices.Contains([]string{"Skip", "Skipf", "SkipNow"}, method.Sel.Name) || strings.HasPrefix(types.ExprString(method.X), "need.") {
+	if !ok || !slices.Contains([]string{"Skip", "Skipf", "SkipNow"}, method.Sel.Name) || strings.HasPrefix(exprText(method.X), "need.") {
 		return false
 	}
 	if len(call.Args) == 0 {

@@ -33,7 +33,7 @@ func (n *node) waitLog(parts ...string) {
 func TestProxy_RealAddressCounts(t *testing.T) {
 	n := start(t, boundKey, trusting("127.0.0.0/8"))
 	stalled := n.dial("tcp", boundKey).conn
-	defer stalled.Close()                            // close it, or the listener would wait for it at shutdown
+	defer io.WriteString(stalled, proxyHeader[20:])  // or the listener would wait for the rest when it stops
 	_, _ = io.WriteString(stalled, proxyHeader[:20]) // an incomplete header must not delay other agents
 	direct := n.dial("tcp", boundKey)
 	direct.send("1:a:x")

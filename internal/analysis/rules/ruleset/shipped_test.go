@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
@@ -82,7 +83,7 @@ func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
 	if err != nil || len(problems) > 0 {
 		t.Fatal(problems, err)
 	}
-	for _, r := range append(runCases(t, later, w.Tests), results...) {
+	for _, r := range append(runCases(t, later, long.Sample(w.Tests, 8)), results...) {
 		for _, f := range r.Failures {
 			t.Errorf("%s:%d: [%s] expected %s, got %s", filepath.Base(r.File), f.Line, r.Name, f.Expected, f.Got)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -202,7 +203,7 @@ func TestLargeAnswer(t *testing.T) {
 		w := newWorld(t, nil)
 		w3 := w.join("w3", plain, nil)
 		w4 := w.join("w4", plain, nil)
-		const size = 50 << 20
+		size := long.Pick(12, 50) << 20
 		answer, err := w3.Ask(t.Context(), "7", ask{"test.large", fmt.Sprintf(`{"bytes": %d, "node_id": "w4"}`, size), DistributedMaster, allNodes}.JSON())
 		if len(mustAsk(t, answer, err)) < size {
 			t.Errorf("got %d bytes", len(answer))

@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/memnet"
 )
 
@@ -156,7 +157,7 @@ func TestHostile_Row21_TokensPlayedBack(t *testing.T) {
 		// synchronised clocks.
 		fx := newFixture(t, Config{}).run()
 		recording := fx.p.Frame(1, "echo", "recorded")
-		time.Sleep(365 * 24 * time.Hour)
+		time.Sleep(long.Pick[time.Duration](7, 365) * 24 * time.Hour)
 		for range 2 {
 			fx.p.Raw(recording)
 			if f := fx.p.Next(); string(f.Payload) != "recorded" {
