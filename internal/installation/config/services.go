@@ -182,7 +182,7 @@ func defaultChoices() (choices [serviceCount]string) {
 
 // serviceFields returns the settings in the section "services" of testudo.yaml.
 func serviceFields() []field {
-	var fields []field
+	fields := make([]field, 0, serviceCount)
 	for s := range serviceCount {
 		f := field{path: s.Setting(), check: checkChoice, at: func(c *Config) any { return &c.Testudo.Services.Choice[s] }}
 		f.doc = cmp.Or(serviceTable[s].doc, fmt.Sprintf("%s: \"embedded\", \"external\" (%s) or \"auto\"\n"+

@@ -30,7 +30,7 @@ func Check(t *testing.T, file, part, want string) {
 	case !*update:
 		t.Errorf("%s is out of date; run this package's tests with: -run %s -update", file, t.Name())
 	default:
-		if err := os.WriteFile(file, []byte(before+begin+want+end+after), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(before+begin+want+end+after), 0o600); err != nil { //nolint:gosec // the test names the page
 			t.Fatal(err)
 		}
 	}

@@ -65,7 +65,7 @@ func programs(names ...string) func() (string, error) {
 // opens returns a find function that requires path to be readable.
 func opens(path string) func() (string, error) {
 	return func() (string, error) {
-		f, err := os.Open(path)
+		f, err := os.Open(path) //nolint:gosec // the developer names the path
 		if err != nil {
 			return "", errors.New("no " + path)
 		}
@@ -137,7 +137,7 @@ func findNginx() (string, error) {
 // NginxPreamble returns the configuration line that loads the stream module of the nginx
 // at program, or "" if the module is built in. It fails if there is no such module.
 func NginxPreamble(program string) (string, error) {
-	built, err := exec.Command(program, "-V").CombinedOutput() //nolint:gosec // the nginx on the PATH
+	built, err := exec.Command(program, "-V").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("%s doesn't start: %w", program, err)
 	}
