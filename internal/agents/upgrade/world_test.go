@@ -26,8 +26,8 @@ const taskFile = "queue/tasks/tasks.db"
 // content is the upgrade package that all tests use. It is sent in three chunks.
 var content = strings.Repeat("wpk \x00\xff", 30)
 
-// world is an Upgrader with a real task database, a repository on loopback, and agents
-// that keep what they are sent.
+// world is an Upgrader with a real task database, a repository on loopback, and fake agents
+// that record the messages they receive.
 type world struct {
 	t      *testing.T
 	config Config

@@ -58,7 +58,7 @@ func TestFilter_Match(t *testing.T) {
 	}
 }
 
-// FuzzParse checks that an alert of alerts.log has the fields that formats rely on.
+// FuzzParse checks that every parsed alert has the fields that the output formats need.
 func FuzzParse(f *testing.F) {
 	f.Add(jsonAlert)
 	f.Add(textAlert)

@@ -43,9 +43,10 @@ func (p *pruner) add(values []uint64) {
 	}
 }
 
-// accepted returns a lower bound on the number of newer entries that the rule would
-// count whenever it would also count an older entry. values holds the older entry's
-// values of the different_* fields.
+// accepted helps to decide whether an older entry can be dropped. values holds that entry's
+// values of the different_* fields. The result is the minimum number of newer entries that
+// count for any future event for which the older entry would count. If they are enough for
+// the rule to fire, the older entry is redundant.
 func (p *pruner) accepted(values []uint64) int {
 	accepted := p.entries
 	for i, value := range values {

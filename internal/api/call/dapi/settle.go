@@ -46,7 +46,7 @@ func (e *engine) mustSettle(f *Function, o result.Outcome) bool {
 // fails. written lists the paths that the function has changed.
 func (e *engine) settle(ctx context.Context, j *job, o result.Outcome, written []string) result.Outcome {
 	err := e.cfg.Settle(ctx, written...)
-	if err == nil || len(written) == 0 && fault.Has(err, fault.NotReplicated) { // if this request wrote no file, unreplicated files aren't its failure
+	if err == nil || len(written) == 0 && fault.Has(err, fault.NotReplicated) { // a failed replication only fails a request that wrote a file
 		return o
 	}
 	return e.failed(j.Request, causeOf(ctx, err))
