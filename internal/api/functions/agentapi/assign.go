@@ -49,6 +49,10 @@ func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) 
 		return nil, err
 	}
 	defer w.unlock()
+	// Check again under the lock, or ensureRow would bring back a group that was just deleted.
+	if !x.isGroup(group) {
+		return nil, fault.New(fault.GroupAbsent, nil)
+	}
 	mode := agentdb.GroupsAppend
 	if a.Replace {
 		mode = agentdb.GroupsOverride
