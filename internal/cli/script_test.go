@@ -42,15 +42,15 @@ func TestMain(m *testing.M) {
 }
 
 // longScripts run only with TESTUDO_LONG=1, because every line of a script starts a process.
-var longScripts = strings.Fields(`agent agentdata agents agentsetup agentsnoun apipassword apipasswordelected check ctl db
-	demo enroll examples files fleet groups init initapi initmasters initports initunattended lost masters moved operating pidfiles
+var longScripts = strings.Fields(`account agent agentdata agents agentsetup agentsnoun apipassword apipasswordelected check ctl db
+	demo doctor enroll examples files fleet groups init initapi initmasters initports initunattended lost masters moved operating pidfiles
 	released ruleset rulesetinstall simulate unused`)
 
 // TestCommandLine runs the scripts in testdata. They can use the commands from
 // scriptCommands and the condition [account], which is true if the test runs as root
 // and the wazuh account exists.
 func TestCommandLine(t *testing.T) {
-	long.TempInMemory()                   // in TestMain, this would make testscript copy the test binary into memory
+	long.UseMemory()                      // in TestMain, this would make testscript copy the test binary into memory
 	t.Setenv("TMPDIR", shortdir.Parent()) // socket paths have a length limit, so use a short directory
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {

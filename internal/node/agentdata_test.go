@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // storeHotfix gives an agent a database with one committed and one queued command.
@@ -54,6 +55,7 @@ func (s site) editKeys(c *config.Config, id agent.ID, replacement string) {
 }
 
 func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()

@@ -8,9 +8,11 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/preflight"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()

@@ -26,7 +26,7 @@ import (
 
 func TestMain(m *testing.M) {
 	long.Parallel(8)
-	long.TempInMemory()
+	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

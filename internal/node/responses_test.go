@@ -20,6 +20,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -159,6 +160,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 // "__marker__", which must be removed, because the distributed API would take it for an
 // encoded object.
 func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
-	long.TempInMemory()
+	long.UseMemory()
 	long.Parallel(long.Pick(10, 1))
 	os.Exit(m.Run())
 }
@@ -36,6 +36,7 @@ func takeTurns(t *testing.T) {
 }
 
 func TestIntegrity_MeasuresARealCluster(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	var steps []string
 	parts := 0

@@ -14,6 +14,7 @@ import (
 )
 
 func TestEnrol_MeasuresRealNodes(t *testing.T) {
+	long.Only(t)
 	takeTurns(t)
 	dir := shortdir.New(t)
 	var steps []string

@@ -13,6 +13,7 @@ import (
 )
 
 func TestFailover_KillsARealMaster(t *testing.T) {
+	long.Only(t)
 	t.Parallel() // most of the time is spent waiting for the election
 	dir := shortdir.New(t)
 	r, err := bench.Failover(t.Context(), bench.FailoverOptions{Kills: 1, Enrolments: 20, Uploads: 2, Agents: 6, Events: 50, Dir: dir})

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
-	long.TempInMemory()
+	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	if os.Args[0] == "testudo" {
 		os.Exit(actAsNode(os.Args[1:]))
 	}
-	long.TempInMemory()
+	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

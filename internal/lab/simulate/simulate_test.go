@@ -22,7 +22,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	long.TempInMemory()
+	long.UseMemory()
 	long.Parallel(long.Pick(6, 1))
 	goleak.VerifyTestMain(m)
 }

@@ -17,7 +17,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	long.TempInMemory()
+	long.UseMemory()
 	long.Parallel(long.Pick(6, 1))
 	m.Run()
 }

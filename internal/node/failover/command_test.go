@@ -12,9 +12,11 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
+	long.Only(t)
 	c := startWith(t, apitest.Options{Alone: true})
 	master, add := c.Master(), failover.Request{Op: failover.OpAdd}
 	c.enrol(master, "before")
@@ -43,6 +45,7 @@ func TestAdd_AFailedImportKeepsTheFixedMaster(t *testing.T) {
 }
 
 func TestAdd_CorrectsAWrongAddress(t *testing.T) {
+	long.Only(t)
 	c := start(t, 1)
 	master, worker := c.Nodes[0], c.Nodes[1]
 	worker.Write(home.MastersKeyPath, master.Read(home.MastersKeyPath))

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/long"
 )
 
 const ruleFile = "etc/rules/own.xml"
@@ -68,6 +69,7 @@ func TestFailover_KeepsWhatWasAcknowledged(t *testing.T) {
 }
 
 func TestFailover_EditsCountOnlyOnTheMaster(t *testing.T) {
+	long.Only(t)
 	c := start(t, 3)
 	first := c.master(c.Nodes...)
 	next := c.others(first)[0]
@@ -153,6 +155,7 @@ func TestAdd_MigratesARunningClusterAndBack(t *testing.T) {
 }
 
 func TestPromote_OvercomesALostMajority(t *testing.T) {
+	long.Only(t)
 	c := start(t, 3)
 	master := c.master(c.Nodes...)
 	survivor, lost := c.others(master)[0], c.others(master)[1]

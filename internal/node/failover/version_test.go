@@ -14,6 +14,7 @@ import (
 // A new master gets the cluster's version from the ledger, even if it never saw that
 // version as a standby.
 func TestFailover_KeepsTheVersion(t *testing.T) {
+	long.Only(t)
 	c := start(t, 3)
 	pinned := c.others(c.master(c.Nodes...))[0]
 	pinned.Stop()

@@ -8,7 +8,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	long.TempInMemory()
+	long.UseMemory()
 	long.Parallel(4)
 	m.Run()
 }

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/api/contract"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // bombSize is the approximate size in bytes of the large documents from xmlBombs.
@@ -62,6 +63,7 @@ func allocated() uint64 {
 // timeout, whose status 500 fails the test. The test isn't parallel, because it measures
 // the allocations of the whole process.
 func TestXMLBombs(t *testing.T) {
+	long.Only(t)
 	const mostBytes = 1000 * bombSize // generous, since the nodes parse a stored file about ten times in all
 	w := start(t, apitest.Users{})
 	outside, check := w.plantCanaries()
@@ -102,6 +104,7 @@ var markers = []string{
 }
 
 func TestTypeMarkers(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	w := start(t, apitest.Users{})
 	w.addOperator()

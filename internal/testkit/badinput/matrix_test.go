@@ -105,6 +105,7 @@ func TestNodeGone(t *testing.T) {
 }
 
 func TestMasterGone(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	w := start(t, apitest.Users{})
 	s := w.logIn(w.Nodes[1], apitest.User, apitest.UserPassword)

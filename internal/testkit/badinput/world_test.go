@@ -24,7 +24,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	long.TempInMemory()
+	long.UseMemory()
 	long.Parallel(long.Pick(4, 1))
 	m.Run()
 }

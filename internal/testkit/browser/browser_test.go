@@ -35,7 +35,7 @@ func TestBrowser(t *testing.T) {
 	if t.Failed() {
 		return
 	}
-	b.step("every view", func() { everyView(b) })
+	b.longStep("every view", func() { everyView(b) })
 	b.step("hostile text stays text", func() { hostileText(b) })
 	b.step("filters", func() { filters(b) })
 	b.longStep("keyboard", func() { keyboard(b) })

@@ -29,7 +29,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	long.TempInMemory()
+	long.UseMemory()
 	long.Parallel(3)
 	m.Run()
 }

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "testudo" {
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
-	long.TempInMemory()
+	long.UseMemory()
 	long.Parallel(long.Pick(16, 1)) // with TESTUDO_LONG=1, run one test at a time: each then needs all CPUs
 	goleak.VerifyTestMain(m)
 }

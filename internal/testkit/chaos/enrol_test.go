@@ -264,6 +264,7 @@ func TestEnrolment_History(t *testing.T) {
 
 // New keys reach the other nodes even while agents enrol continuously.
 func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	e := newEnrolTest(t, 2, 1)
 	rounds := long.Pick(2, 5)

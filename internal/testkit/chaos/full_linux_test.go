@@ -77,6 +77,7 @@ func randomBytes(t *testing.T, size int) []byte {
 // the log and in the recorded file sync states, and the worker recovers when space is
 // available again.
 func TestFull_DiskOfTheWorker(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	for i, tc := range []struct {
 		name, sub string

@@ -21,6 +21,7 @@ import (
 // A node removes crash leftovers from queue/cluster, even if it is repeatedly killed
 // while doing so.
 func TestLife_KilledWhileCleaning(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	f := newCluster(t, fleet.Options{})
 	master := f.Master()
@@ -134,6 +135,7 @@ func TestLife_TerminatedDuringASync(t *testing.T) {
 }
 
 func TestLife_LogIsReopenedOnHangup(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master := f.Master()

@@ -153,6 +153,7 @@ func TestEnrolment_ThroughNginx(t *testing.T) {
 // The worker that answers an enrolment knows the new key immediately, without waiting
 // for the next file synchronisation.
 func TestEnrolment_KnownAtOnce(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	e := newEnrolTest(t, 1, 1)
 	w, late := e.f.Workers()[0], 0

@@ -17,7 +17,7 @@ import (
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400) // collect less often: loading rulesets creates a lot of garbage
-	long.TempInMemory()
+	long.UseMemory()
 	long.Parallel(long.Pick(4, 1))
 	m.Run()
 }

@@ -3,6 +3,7 @@ package long
 import (
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
@@ -39,10 +40,14 @@ func SampleRuleset(t testing.TB, home string) {
 	}
 }
 
-// TempInMemory points TMPDIR at /dev/shm, so that nodes don't wait for fsync. It does
-// nothing with TESTUDO_LONG=1, if TMPDIR is set, or if /dev/shm is missing, small or
-// mounted noexec. Call it in TestMain.
-func TempInMemory() {
+// UseMemory trades memory for time, unless TESTUDO_LONG=1 is set. It collects garbage less
+// often, and points TMPDIR at /dev/shm so that nothing waits for fsync. It leaves TMPDIR alone
+// if that is set, or if /dev/shm is missing, small or mounted noexec. Call it in TestMain.
+func UseMemory() {
+	if Enabled() {
+		return
+	}
+	debug.SetGCPercent(500)
 	const (
 		dir      = "/dev/shm"
 		room     = 1 << 30
@@ -50,7 +55,7 @@ func TempInMemory() {
 		writable = 2 // W_OK
 	)
 	var fs syscall.Statfs_t
-	if Enabled() || os.Getenv("TMPDIR") != "" || syscall.Access(dir, writable) != nil || syscall.Statfs(dir, &fs) != nil {
+	if os.Getenv("TMPDIR") != "" || syscall.Access(dir, writable) != nil || syscall.Statfs(dir, &fs) != nil {
 		return
 	}
 	if fs.Flags&noExec == 0 && float64(fs.Bavail)*float64(fs.Bsize) >= room {

@@ -21,7 +21,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	long.TempInMemory()
+	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

@@ -20,7 +20,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	long.TempInMemory()
+	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

@@ -3,7 +3,12 @@ package dapi
 import (
 	"testing"
 
+	"testudo/internal/testkit/long"
+
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	long.UseMemory()
+	goleak.VerifyTestMain(m)
+}

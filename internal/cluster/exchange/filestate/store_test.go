@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 		writeUntilKilled(path)
 	}
 	long.SampleProperties(15)
-	long.TempInMemory()
+	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 

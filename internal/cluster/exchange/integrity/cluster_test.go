@@ -18,7 +18,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	long.TempInMemory()
+	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }
 
@@ -30,7 +30,8 @@ const inStep = 30 * time.Second
 // and once with the plain Wazuh 4.7.5 protocol.
 func run(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
 	t.Parallel()
-	for _, plain := range []bool{false, true} {
+	// A sample uses one of the protocols, which the length of the test's name selects.
+	for _, plain := range long.Pick([]bool{len(t.Name())%2 == 1}, []bool{false, true}) {
 		name := map[bool]string{false: "extended", true: "plain"}[plain]
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -1,0 +1,12 @@
+package pcre
+
+import (
+	"testing"
+
+	"testudo/internal/testkit/long"
+)
+
+func TestMain(m *testing.M) {
+	long.UseMemory()
+	m.Run()
+}

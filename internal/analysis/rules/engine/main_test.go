@@ -1,0 +1,12 @@
+package engine
+
+import (
+	"testing"
+
+	"testudo/internal/testkit/long"
+)
+
+func TestMain(m *testing.M) {
+	long.UseMemory()
+	m.Run()
+}
