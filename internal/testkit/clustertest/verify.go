@@ -46,7 +46,14 @@ func (c *Cluster) Wait(limit time.Duration, problem func() string) {
 func (c *Cluster) poll(limit, every time.Duration, problem func() string) {
 	c.T.Helper()
 	var last string
-	if !check.Poll(limit, every, func() bool { last = problem(); return last == "" }) {
+	solved := func() bool {
+		// The fake clock advances only when every goroutine waits. So this pause keeps problem
+		// from seeing a node in the middle of a step.
+		<-time.After(time.Nanosecond)
+		last = problem()
+		return last == ""
+	}
+	if !check.Poll(limit, every, solved) {
 		c.dump()
 		c.T.Fatalf("after %v: %s", limit, last)
 	}
