@@ -104,6 +104,7 @@ func (s site) nextCommand(commands <-chan string) string {
 }
 
 func TestResponses_FromEventToCommand(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()
@@ -183,6 +184,7 @@ func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 }
 
 func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	ln, port := listenOnFreePort(t)
 	ln.Close()

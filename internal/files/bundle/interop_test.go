@@ -86,6 +86,7 @@ json.dump(out, sys.stdout)
 `
 
 func TestPython_ReadsOurPackages(t *testing.T) {
+	long.Only(t)
 	if testing.Short() {
 		t.Skip("slow; skipped with -short")
 	}
@@ -96,7 +97,7 @@ func TestPython_ReadsOurPackages(t *testing.T) {
 	}
 	// Add a file that is larger than Wazuh's read buffer.
 	files = append(files, file{"etc/lists/large", string(noise(11 << 20))}, file{MetadataName, "{}"})
-	for _, level := range long.Pick([]int{1}, []int{1, 9}) {
+	for _, level := range []int{1, 9} {
 		cmd := exec.CommandContext(t.Context(), python, "-c", cutAndInflate)
 		cmd.Stdin = bytes.NewReader(written(t, level, files))
 		cmd.Stderr = os.Stderr

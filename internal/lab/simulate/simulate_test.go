@@ -179,6 +179,7 @@ func TestSimulation_Converges(t *testing.T) {
 
 // The simulation detects a cluster that doesn't synchronise.
 func TestSimulation_DoesNotConverge(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	master, w1 := serve(t, "m", true), serve(t, "w1", false)
 	o := options(master, w1)

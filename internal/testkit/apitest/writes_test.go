@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // change is the API's answer to a request that modifies something.
@@ -45,6 +46,7 @@ const (
 )
 
 func TestWrite_WaitsForEveryNode(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	cluster := apitest.Start(t, apitest.Options{FewRules: true})
 	client := cluster.Nodes[1].Admin()

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/api/contract"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // forge returns flawed variants of a valid token, keyed by a description of the flaw. It
@@ -59,6 +60,7 @@ func (w *world) forge(good string) (bad map[string]string, correct string) {
 }
 
 func TestBadTokens(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	w := start(t, apitest.Users{})
 	w.addOperator()

@@ -24,6 +24,7 @@ const hurry = `if (location.hash === '#hurry') {
 }`
 
 func TestBrowser(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	b := openTab(t)
 	s := startSite(t)
@@ -35,14 +36,14 @@ func TestBrowser(t *testing.T) {
 	if t.Failed() {
 		return
 	}
-	b.longStep("every view", func() { everyView(b) })
+	b.step("every view", func() { everyView(b) })
 	b.step("hostile text stays text", func() { hostileText(b) })
 	b.step("filters", func() { filters(b) })
-	b.longStep("keyboard", func() { keyboard(b) })
-	b.longStep("without the script", func() { withoutScript(b) })
-	b.longStep("reference", func() { reference(b) }, "status of 400")
-	b.longStep("live alerts", func() { liveAlerts(b, s) })
-	b.longStep("slow, offline and expired", func() { connectionStates(b, s, n) }, "net::ERR_", "status of 401")
+	b.step("keyboard", func() { keyboard(b) })
+	b.step("without the script", func() { withoutScript(b) })
+	b.step("reference", func() { reference(b) }, "status of 400")
+	b.step("live alerts", func() { liveAlerts(b, s) })
+	b.step("slow, offline and expired", func() { connectionStates(b, s, n) }, "net::ERR_", "status of 401")
 }
 
 func signInByKeyboard(b *tab) {

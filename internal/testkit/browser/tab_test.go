@@ -20,7 +20,6 @@ import (
 
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
@@ -119,15 +118,6 @@ func (b *tab) step(name string, f func(), tolerated ...string) {
 		}
 		b.complaints = nil
 	})
-}
-
-// longStep is like step, but runs only with TESTUDO_LONG=1.
-func (b *tab) longStep(name string, f func(), tolerated ...string) {
-	if long.Enabled() {
-		b.step(name, f, tolerated...)
-	} else {
-		b.t.Run(name, func(t *testing.T) { long.Only(t) })
-	}
 }
 
 func run[T any](b *tab, action chromedp.Action[T]) T {

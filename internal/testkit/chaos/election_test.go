@@ -100,7 +100,7 @@ func TestElection_MasterFails(t *testing.T) {
 		cluster fleet.Options
 		faults  []fault
 	}{
-		{"three masters and a worker", fleet.Options{Workers: 3, Masters: 3}, long.Pick([]fault{kill, freeze}, []fault{kill, freeze, kill})},
+		{"three masters and a worker", fleet.Options{Workers: 3, Masters: 3}, long.Pick([]fault{kill}, []fault{kill, freeze, kill})},
 		{"two masters and a witness", fleet.Options{Workers: 1, Masters: 2, Witness: true}, []fault{kill}},
 	}
 	for _, tt := range tests {

@@ -72,6 +72,7 @@ func run(ctx context.Context, args ...string) (string, error) {
 }
 
 func TestLife_SecondInstanceIsRefused(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	f := startCluster(t, fleet.Options{Workers: 1})
 	master := f.Master()

@@ -60,6 +60,7 @@ func sampleLine(op *contract.Operation, more map[string]any) *line {
 // internal error or violate the contract. This shows that the API functions accept the
 // contract's arguments.
 func TestEveryParameter(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	p := newPlayer(t, apitest.FixtureOptions{Users: apitest.Users{Extra: true}})
 	p.client = p.fixture.Nodes[1].Client()

@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // holdLock runs statements on the file of agent 1 as another program would, and keeps
@@ -66,6 +67,7 @@ func TestCommit_AnotherProgramsLock(t *testing.T) {
 }
 
 func TestSQL_AnotherProgramsLock(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	s := openStore(t, Options{})
 	check.Must(t, addHotfix(t, s, 1, "0"))

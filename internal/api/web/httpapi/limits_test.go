@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
 
@@ -164,6 +165,7 @@ func TestHeaderLimits(t *testing.T) {
 }
 
 func TestIdleConnectionIsClosed(t *testing.T) {
+	long.Only(t)
 	f := start(t, "", func(c *Config) { c.Limits.IdleTime = moment })
 	for proto, change := range protocols {
 		c := f.client(change)
