@@ -16,6 +16,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/clustertest"
 	"testudo/internal/testkit/ledgertest"
+	"testudo/internal/testkit/pairtest"
 )
 
 // undone returns the latest saved version of each file in a node's backup/undone.
@@ -65,7 +66,7 @@ func TestAdopt_ALaggingStandbyCatchesUp(t *testing.T) {
 		first.Write(keys, twoKeys)
 		c.Elect("1", l.Elect())
 		second := startStandby(c, "2")
-		c.WaitEqual(inStep)
+		waitConfirmed(c)
 
 		second.Stop()
 		large := strings.Repeat("large", 10_000)
@@ -82,7 +83,7 @@ func TestAdopt_ALaggingStandbyCatchesUp(t *testing.T) {
 		wantUndone(t, second, map[string]string{"etc/decoders/mine.xml": "edited on the standby"})
 		before := l.Commits()
 		startStandby(c, "1")
-		c.WaitEqual(inStep)
+		waitConfirmed(c)
 		if conditions := second.Health.All(); len(conditions) > 0 || l.Commits() != before {
 			t.Errorf("the takeover caused %d commits and the conditions %v", l.Commits()-before, conditions)
 		}
@@ -148,7 +149,7 @@ func TestAdopt_WorkersSaveFilesOnlyForAnotherEpoch(t *testing.T) {
 			first.Write(ruleA, "old")
 			c.Elect("1", l.Elect())
 			worker := c.StartWorker("3")
-			c.WaitEqual(inStep)
+			waitConfirmed(c)
 			worker.Stop()
 			// This connection transfers no files, only digests. The worker must still keep
 			// its saved history (see historyFile).
@@ -199,9 +200,9 @@ func TestStandby_SavesLocalEdits(t *testing.T) {
 		c.Elect("1", l.Elect())
 		c.Node("2").Ahead = integrity.Ahead{Path: keys, Is: func() bool { return false }}
 		standby := c.StartWorker("2")
-		c.WaitEqual(inStep)
+		waitConfirmed(c)
 		standby.Write(ruleA, "edited on a plain worker")
-		c.WaitEqual(inStep)
+		waitConfirmed(c)
 
 		standby.Standby.Store(true)
 		for _, content := range []string{"two", "three"} {
@@ -209,14 +210,14 @@ func TestStandby_SavesLocalEdits(t *testing.T) {
 			master.Write(keys, content)
 			commit(t, master)
 		}
-		c.WaitEqual(inStep)
+		waitConfirmed(c)
 		wantUndone(t, standby, nil)
 
 		for _, path := range []string{ruleA, merged, keys, "etc/rules/new.xml"} {
 			standby.Write(path, "edited")
 		}
 		standby.Remove(someList)
-		c.WaitEqual(inStep)
+		waitConfirmed(c)
 		wantUndone(t, standby, map[string]string{ruleA: "edited", keys: "edited", "etc/rules/new.xml": "edited"})
 		for _, line := range []string{
 			`Undoing a local change to etc/rules/a.xml; the edited file is saved as backup/undone/files-\S+/etc/rules/a.xml. Make the change on the master, 1\.`,
@@ -241,7 +242,7 @@ func TestStandby_AFormerMasterSavesUncommittedEdits(t *testing.T) {
 		second.Write(ruleB, "newer")
 		commit(t, second)
 		startStandby(c, "1")
-		c.WaitEqual(inStep)
+		waitConfirmed(c)
 		wantUndone(t, first, map[string]string{ruleA: "too late"})
 	})
 }
@@ -259,7 +260,7 @@ func TestStandby_UndoneEditsAreBounded(t *testing.T) {
 		for i := range 22 {
 			standby.Write(fmt.Sprintf("etc/rules/%d.xml", i), "edited")
 		}
-		c.WaitEqual(inStep)
+		waitConfirmed(c)
 		if dirs, _ := filepath.Glob(filepath.Join(standby.Home, "backup/undone/files-*")); len(dirs) != 50 {
 			t.Errorf("%d directories, want 50", len(dirs))
 		}
@@ -268,4 +269,12 @@ func TestStandby_UndoneEditsAreBounded(t *testing.T) {
 			t.Error("want 20 files logged by name, and one line for the rest")
 		}
 	})
+}
+
+// waitConfirmed waits until all nodes have the same files and the workers' next check has
+// confirmed that. Only then does a standby have the baseline with which it finds local edits.
+func waitConfirmed(c *clustertest.Cluster) {
+	c.T.Helper()
+	c.WaitEqual(inStep)
+	pairtest.Quiet(2 * time.Second)
 }
