@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"slices"
+	"syscall"
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
@@ -77,12 +78,16 @@ func importGroups(ctx context.Context, lease ledger.Lease, own groupTables) erro
 
 // commitNewGroups adds the named groups to the ledger if it lacks them although they have a
 // directory. That happens if the previous master stopped after replicating a new group's
-// directory but before committing the group.
+// directory but before committing the group. An empty directory was never replicated: it is
+// left from a group that another master has deleted, so commitNewGroups removes it.
 func (s *Store) commitNewGroups(ctx context.Context, lease ledger.Lease, names []string) error {
 	var changes []ledger.Change
 	for _, name := range names {
 		if _, known := lease.Get(ledger.Groups, name); known {
 			continue
+		}
+		if name != agent.DefaultGroup && syscall.Rmdir(s.groupDir(name)) == nil {
+			s.log.Info("Removed the empty directory of a group that the cluster doesn't have.", "group", name)
 		}
 		if _, err := os.Stat(s.groupDir(name)); err == nil || name == agent.DefaultGroup {
 			changes = append(changes, agentrecord.PutGroup(name))

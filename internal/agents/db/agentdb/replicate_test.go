@@ -80,8 +80,10 @@ func TestLead_TheNextMasterHasEveryChange(t *testing.T) {
 	}
 
 	// Fail over to an outdated standby. It has old memberships and lacks the directory of
-	// the group "db". It also has a group "new" that the first master never inserted.
-	next := eligibleNode(t, "default", "web", "old", "new")
+	// the group "db". It also has a group "new" that the first master never inserted, and
+	// the empty directory of a deleted group.
+	next := eligibleNode(t, "default", "web", "old", "new", "deleted")
+	check.Must(t, os.WriteFile(filepath.Join(next.groupDir("new"), "agent.conf"), nil, 0o600))
 	check.Must(t, join(ctx, next, 2, "old"))
 	check.Must(t, join(ctx, next, 3, "web"))
 	check.Must(t, os.Remove(next.groupDir("old")))
@@ -92,6 +94,9 @@ func TestLead_TheNextMasterHasEveryChange(t *testing.T) {
 	}
 	if _, committed := lease.Get(ledger.Groups, "new"); !committed {
 		t.Error("the group of a replicated directory isn't in the ledger")
+	}
+	if _, err := os.Stat(next.groupDir("deleted")); err == nil {
+		t.Error("the empty directory is still there, and would bring its group back")
 	}
 }
 
