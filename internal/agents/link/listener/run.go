@@ -96,7 +96,21 @@ func New(c Config) (*Listener, error) {
 	return l, nil
 }
 
+// listen binds the port. Port 0 asks for any port that is free for both protocols. The
+// kernel picks it for TCP alone, so it may have to pick again.
 func (l *Listener) listen() error {
+	_, port, _ := net.SplitHostPort(l.c.Address) // bind reports an invalid address
+	for tries := 1; ; tries++ {
+		err := l.bind()
+		if port != "0" || l.tcp == nil || tries == 100 || !errors.Is(err, syscall.EADDRINUSE) {
+			return err
+		}
+		_ = l.tcp.Close()
+		l.tcp = nil
+	}
+}
+
+func (l *Listener) bind() error {
 	family := "4"
 	if l.c.IPv6 {
 		family = ""
