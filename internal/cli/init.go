@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -85,7 +84,7 @@ func (c *initCmd) Run(e *env) error {
 	if home.IsAgent(dir) {
 		return fmt.Errorf("%s holds a Wazuh agent; give the node another --home, such as %s", dir, home.BesideAgent)
 	}
-	made, err := c.create(e.ctx, dir, c.Force)
+	made, err := c.create(dir, c.Force)
 	switch {
 	case errors.Is(err, home.ErrNotEmpty):
 		return fmt.Errorf("%w; nothing was changed; --force adds missing files and keeps existing ones", err)
@@ -106,7 +105,7 @@ func (c *initCmd) Run(e *env) error {
 }
 
 // create creates the home directory as the flags specify.
-func (c *initCmd) create(ctx context.Context, dir string, force bool) (made *madeHome, err error) {
+func (c *initCmd) create(dir string, force bool) (made *madeHome, err error) {
 	made = &madeHome{isNew: !hasConf(dir)}
 	spec := home.Spec{Role: c.Role, Name: c.Name, Cluster: c.Cluster, Master: c.Master, Version: c.Version}
 	switch flag := c.newHomeFlag(); {
@@ -123,7 +122,7 @@ func (c *initCmd) create(ctx context.Context, dir string, force bool) (made *mad
 		spec.Logs, hasLogins = home.FindLogs()
 		made.logs, made.lacksLogins = spec.Logs, !hasLogins
 	}
-	if err := cmp.Or(c.addSecrets(&spec), c.addPorts(ctx, &spec, made.isNew), c.addMasters(&spec, made.isNew)); err != nil {
+	if err := cmp.Or(c.addSecrets(&spec), c.addPorts(&spec, made.isNew), c.addMasters(&spec, made.isNew)); err != nil {
 		return nil, err
 	}
 	if made.Report, err = home.Init(dir, spec, force); errors.Is(err, home.ErrSpec) {

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -66,7 +65,7 @@ func (f *initPortFlags) syslogNetworks() (networks []netip.Prefix, err error) {
 // enrolment port probably shares its machine with other nodes, so it gets free ports
 // instead of the standard ones. For an existing home, the API is enabled only if a flag
 // asks for it.
-func (f *initPortFlags) addPorts(ctx context.Context, spec *home.Spec, isNew bool) (err error) {
+func (f *initPortFlags) addPorts(spec *home.Spec, isNew bool) (err error) {
 	spec.Port, spec.Bind, spec.Metrics, spec.EnrolPort, spec.SyslogPort = f.Port, f.Bind, f.Metrics, portOrNone(f.Enrol), f.SyslogPort
 	if address := f.Listen; address != "" {
 		spec.Bind, spec.AgentBind = cmp.Or(f.Bind, address), address
@@ -85,10 +84,11 @@ func (f *initPortFlags) addPorts(ctx context.Context, spec *home.Spec, isNew boo
 	spec.APIPort = config.DefaultAPIPort
 	loopback := spec.Master == "localhost" || net.ParseIP(spec.Master).IsLoopback() || net.ParseIP(spec.Bind).IsLoopback()
 	if loopback && f.Enrol != 1515 && (f.Agents == nil || f.API == nil) {
-		free, err := tcpport.Free(ctx, 2)
+		free, release, err := tcpport.Reserve(2)
 		if err != nil {
 			return fmt.Errorf("%w; give --agent-port and --api-port", err)
 		}
+		release() // a reservation can't outlive this process
 		spec.AgentPort, spec.APIPort = free[0], free[1]
 	}
 	if f.Agents != nil {

@@ -45,7 +45,7 @@ func (c *initCmd) createUnattended(e *env, dir string) error {
 		return fmt.Errorf("%s has no %s, but the %w; restore ossec.conf, or write a new one with 'testudo init --force' and the flags of this node",
 			dir, config.ConfPath, err)
 	}
-	made, err := c.create(e.ctx, dir, true)
+	made, err := c.create(dir, true)
 	if err != nil {
 		return err
 	}

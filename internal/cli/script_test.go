@@ -26,8 +26,8 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/tcpport"
 	"testudo/internal/testkit/check"
-	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
@@ -146,11 +146,11 @@ func exitCode(ts *testscript.TestScript, _ bool, args []string) {
 
 // ports implements "ports NAME...", which sets each variable to a free port.
 func ports(ts *testscript.TestScript, _ bool, args []string) {
-	for _, name := range args {
-		port, release, err := freeport.Reserve()
-		ts.Check(err)
-		ts.Defer(release)
-		ts.Setenv(name, strconv.Itoa(port))
+	free, release, err := tcpport.Reserve(len(args))
+	ts.Check(err)
+	ts.Defer(release)
+	for i, name := range args {
+		ts.Setenv(name, strconv.Itoa(free[i]))
 	}
 }
 

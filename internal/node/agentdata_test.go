@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
 )
 
@@ -57,8 +58,7 @@ func (s site) editKeys(c *config.Config, id agent.ID, replacement string) {
 func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	m, stopMaster := s.start(s.home("m", config.Master))
 	w, _ := s.start(s.home("w", config.Worker))
@@ -91,8 +91,7 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 
 func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.home("m", config.Master))
 	s.must(m.db.rows.Insert(t.Context(), newcomer(7)))
@@ -106,8 +105,7 @@ func TestAgentData_IsNotInheritedByANewAgent(t *testing.T) {
 
 func TestAgentData_ArrivesBeforeTheRow(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.home("m", config.Master))
 	key, err := enrol(t, m, enrolment.Request{Name: "host"})

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/freeport"
 )
 
 // localClient returns a function that sends a command to a node's local socket.
@@ -26,8 +27,7 @@ func localClient(t *testing.T, c *config.Config) func(command, payload string) (
 // the master, it answers with the error NotConnected.
 func TestLocalPrograms(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	w := homeOf(t, "w1", config.Worker, port)
 	w.Intervals.Worker.ConnectionRetry = 100 * time.Millisecond
 	run(t, w)
@@ -89,8 +89,7 @@ func TestLocalPrograms(t *testing.T) {
 // /status shows the counters of the local socket.
 func TestStatus_LocalSocket(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	c := homeOf(t, "m", config.Master, port)
 	n := run(t, c)
 	ask := localClient(t, c)
@@ -108,8 +107,7 @@ func TestStatus_LocalSocket(t *testing.T) {
 // answer to the t_why command.
 func TestStatus_NoKeysWithoutAMaster(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	c := enrolmentHome(t, "w1", config.Worker, port)
 	n := run(t, c)
 	const text = "Agents can't enrol at this node"

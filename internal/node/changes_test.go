@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 )
 
 // apiRequest returns a distributed API request for a function of the module
@@ -27,8 +28,7 @@ func apiRequest(function, kind, args string) string {
 // worker sends the restart message itself.
 func TestChanges_AskedOnAWorker(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
 	for _, c := range []*config.Config{m, w} {
 		if err := os.MkdirAll(filepath.Join(c.Home, "queue/alerts"), 0o770); err != nil {

@@ -43,8 +43,7 @@ func correlationHome(t *testing.T, name string, role config.Role, port int) *con
 // active response.
 func TestCorrelation_OverFourNodes(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	var nodes []*Node
 	for i, role := range []config.Role{config.Master, config.Worker, config.Worker, config.Worker} {
 		nodes = append(nodes, run(t, correlationHome(t, fmt.Sprint("n", i), role, port)))

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 )
 
 // enrolmentHome creates a node directory and returns its configuration, with enrolment
@@ -96,8 +97,7 @@ func rowOf(t *testing.T, n *Node, id agent.ID) string {
 
 func TestEnrolment_AtMasterAndWorker(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	m, w := enrolmentHome(t, "m", config.Master, port), enrolmentHome(t, "w1", config.Worker, port)
 	master, worker := run(t, m), run(t, w)
 	check.Eventually(t, "the worker has its master", func() bool { return worker.ready() && !statusOf(t, worker).Connected.IsZero() })
@@ -173,8 +173,7 @@ func checkRemoval(t *testing.T, master, worker *Node, k agent.Key) {
 // An enrolment that starts while the master is down succeeds once the master is up.
 func TestEnrolment_WithoutMaster(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	w := enrolmentHome(t, "w1", config.Worker, port)
 	w.Intervals.Worker.ConnectionRetry = 100 * time.Millisecond
 	worker := run(t, w)
@@ -196,7 +195,7 @@ func TestEnrolment_CannotStart(t *testing.T) {
 		change func(t *testing.T, c *config.Config)
 		want   string
 	}{
-		{"port in use", func(t *testing.T, c *config.Config) { _, c.Auth.Port = listenOnFreePort(t) }, "set services.enrolment to external"},
+		{"port in use", func(t *testing.T, c *config.Config) { c.Auth.Port = takenPort(t) }, "set services.enrolment to external"},
 		{"no certificate", func(t *testing.T, c *config.Config) {
 			if err := os.Remove(filepath.Join(c.Home, layout.EnrolCertificate)); err != nil {
 				t.Fatal(err)
@@ -218,8 +217,7 @@ func TestEnrolment_CannotStart(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			ln, port := listenOnFreePort(t)
-			ln.Close()
+			port := freeport.New(t)
 			c := enrolmentHome(t, "m", config.Master, port)
 			test.change(t, c)
 			_, err := build(t, c)
@@ -242,8 +240,7 @@ func TestEnrolment_NotEmbedded(t *testing.T) {
 	}
 	for name, change := range tests {
 		t.Run(name, func(t *testing.T) {
-			ln, port := listenOnFreePort(t)
-			ln.Close()
+			port := freeport.New(t)
 			m, w := enrolmentHome(t, "m", config.Master, port), enrolmentHome(t, "w1", config.Worker, port)
 			change(m)
 			change(w)
@@ -287,8 +284,7 @@ func daemon(t *testing.T, path, answer string) {
 // With remote enrolment disabled, the local socket works and there is no port.
 func TestEnrolment_LocalOnly(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	c := enrolmentHome(t, "m", config.Master, port)
 	c.Auth.RemoteEnrollment = false
 	n := run(t, c)
@@ -313,8 +309,7 @@ func TestEmbedded_Daemons(t *testing.T) {
 		"wazuh-clusterd wazuh-db wazuh-authd wazuh-analysisd wazuh-monitord": true,
 		"wazuh-clusterd wazuh-db wazuh-analysisd wazuh-monitord":             false,
 	} {
-		ln, port := listenOnFreePort(t)
-		ln.Close()
+		port := freeport.New(t)
 		c := enrolmentHome(t, "m", config.Master, port)
 		c.Auth.Present = present
 		if got := strings.Join(run(t, c).plan.Daemons(), " "); got != want {
@@ -326,9 +321,8 @@ func TestEmbedded_Daemons(t *testing.T) {
 // If New can't open the enrolment port, it closes the cluster port again.
 func TestNew_LeavesNoListener(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
-	_, used := listenOnFreePort(t)
+	port := freeport.New(t)
+	used := takenPort(t)
 	c := enrolmentHome(t, "m", config.Master, port)
 	c.Auth.Port = used
 	if _, err := build(t, c); err == nil {

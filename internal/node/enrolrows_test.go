@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -63,8 +64,7 @@ func TestEnrolRows(t *testing.T) {
 	for _, external := range []bool{false, true} {
 		name := map[bool]string{false: "embedded", true: "external"}[external]
 		t.Run(name, func(t *testing.T) {
-			ln, port := listenOnFreePort(t)
-			ln.Close()
+			port := freeport.New(t)
 			c := enrolmentHome(t, "m", config.Master, port)
 			var store *agentdb.Store
 			if external {
@@ -89,8 +89,7 @@ func TestEnrolRows(t *testing.T) {
 // remove the groups of the agent that replaces it.
 func TestEnrolRows_OnAnElectedMaster(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	n := run(t, enrolmentHome(t, "m", config.Master, port))
 	awaitReady(t, n)
 	var l ledgertest.Ledger

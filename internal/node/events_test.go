@@ -22,6 +22,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 )
 
 const (
@@ -36,8 +37,7 @@ const (
 // and the given rules.
 func eventHome(t *testing.T, rules string) *config.Config {
 	t.Helper()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	c := homeOf(t, "m", config.Master, port)
 	for _, below := range []string{"var/run", "queue/sockets", "queue/alerts", "queue/rids", "queue/diff", "queue/fts", "logs", "stats", "ruleset/decoders", "ruleset/rules"} {
 		if err := os.MkdirAll(filepath.Join(c.Home, below), 0o770); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/freeport"
 )
 
 // An API function that the node doesn't implement runs in the external executor if one
@@ -17,8 +18,7 @@ func TestExecutor(t *testing.T) {
 	const answer = `{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"by": "the program"}}}}`
 	const request = `{"f": {"__callable__": {"__name__": "last_scan", "__module__": "wazuh.vulnerability", "__qualname__": "last_scan", "__type__": "function"}}, "request_type": "local_any"}`
 	for _, with := range []bool{true, false} {
-		ln, port := listenOnFreePort(t)
-		ln.Close()
+		port := freeport.New(t)
 		m := homeOf(t, "m", config.Master, port)
 		if with {
 			// The script writes its answer before it reads the request; the pipe

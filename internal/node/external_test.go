@@ -8,20 +8,19 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/freeport"
 )
 
 // With an external agent database, API functions read the agents from that database.
 func TestAgentFunctions_ExternalDatabase(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	keeper := homeOf(t, "keeper", config.Master, port)
 	store := run(t, keeper).db.store
 	if err := store.UpdateKeepalive(t.Context(), 0, "active", "synced"); err != nil {
 		t.Fatal(err)
 	}
-	ln, port = listenOnFreePort(t)
-	ln.Close()
+	port = freeport.New(t)
 	m := homeOf(t, "m", config.Master, port)
 	m.Testudo.Services.Choice[config.AgentDBService] = config.External
 	if err := os.Symlink(filepath.Join(keeper.Home, layout.DatabaseSocket), filepath.Join(m.Home, layout.DatabaseSocket)); err != nil {

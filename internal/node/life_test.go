@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -147,8 +148,7 @@ func (s site) edit(path string) {
 
 func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	s.log.SetLevel(slog.LevelWarn)
 	t.Cleanup(func() { // runs after the nodes have stopped
@@ -158,7 +158,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	})
 	m, stopMaster := s.start(s.home("m", config.Master))
 	w1, stopW1 := s.start(s.home("w1", config.Worker))
-	s.probe(ln.Addr().String(), m.enrol.port.Addresses()[0], m.listen.listener.Addr().String())
+	s.probe(fmt.Sprint("127.0.0.1:", port), m.enrol.port.Addresses()[0], m.listen.listener.Addr().String())
 
 	var keys []agent.Key
 	for i := range 8 {

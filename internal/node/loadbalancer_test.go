@@ -8,14 +8,14 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/preflight"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
 )
 
 func TestHAProxy_MasterReachesAgentsOfWorkers(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	incomplete := config.DefaultHAProxy() // has no address, so the helper never connects
 	incomplete.AgentPort = 1514

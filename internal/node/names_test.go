@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 )
 
 func TestReservedNames_AreRefused(t *testing.T) {
@@ -49,8 +50,7 @@ func TestReservedNames_AreRefused(t *testing.T) {
 
 func TestReservedNames_InOldDataDoNoHarm(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s, c := site{T: t}, enrolmentHome(t, "m", config.Master, port)
 	for _, dir := range []string{"etc/shared/all", "etc/shared/agent-template.conf", "etc/shared/ar.conf", "queue/diff/file"} {
 		s.must(os.Mkdir(filepath.Join(c.Home, dir), 0o770))

@@ -81,22 +81,22 @@ func run(t *testing.T, c *config.Config) *Node {
 	return n
 }
 
-// listenOnFreePort returns a listener on a free port, and the port's number.
-func listenOnFreePort(t *testing.T) (ln net.Listener, port int) {
+// takenPort returns a port on which the test listens until it ends.
+func takenPort(t *testing.T) int {
 	t.Helper()
-	port = freeport.New(t)
+	port := freeport.New(t)
 	ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { ln.Close() })
-	return ln, port
+	return port
 }
 
 // If New fails, it leaves no stale socket behind.
 func TestNew_LeavesNoSocket(t *testing.T) {
 	t.Parallel()
-	_, port := listenOnFreePort(t)
+	port := takenPort(t)
 	c := homeOf(t, "m", config.Master, port)
 	if _, err := build(t, c); err == nil {
 		t.Fatal("New succeeded although the port is taken")
@@ -109,7 +109,7 @@ func TestNew_LeavesNoSocket(t *testing.T) {
 // New deletes the leftovers of a group removal that a crash interrupted.
 func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
 	t.Parallel()
-	_, port := listenOnFreePort(t)
+	port := takenPort(t)
 	c := homeOf(t, "m", config.Master, port)
 	left := filepath.Join(c.Home, "etc/.testudo-removed-"+strings.Repeat("A", 26))
 	if err := os.MkdirAll(filepath.Join(left, "sub"), 0o770); err != nil {
@@ -126,8 +126,7 @@ func TestNew_CleansUpAfterRemovedGroups(t *testing.T) {
 // The master's /status shows the transfers of agent states and groups for each worker.
 func TestStatus_Agents(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	master := run(t, homeOf(t, "m", config.Master, port))
 	worker := run(t, homeOf(t, "w1", config.Worker, port))
 	soon := time.Now().Add(time.Minute)
@@ -157,8 +156,7 @@ func TestStatus_Agents(t *testing.T) {
 // Once a node is ready, every group directory has its row in the database.
 func TestReady_GroupsOfAFirstStart(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	master, worker := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
 	for i := range 100 {
 		dir := filepath.Join(master.Home, "etc/shared", fmt.Sprintf("group-%02d", i))

@@ -10,14 +10,14 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
+	"testudo/internal/testkit/freeport"
 )
 
 // Unless a service is configured explicitly, the node doesn't run it if a Wazuh daemon
 // already does.
 func TestNew_BesideOtherDaemons(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	c := homeOf(t, "m", config.Master, port)
 	otherAnalysis(t, c.Home)
 	problems := preflight.Check(t.Context(), c, true)

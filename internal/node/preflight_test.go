@@ -18,7 +18,7 @@ import (
 
 func TestCheck_AgreesWithStart(t *testing.T) {
 	t.Parallel()
-	_, tcp := listenOnFreePort(t)
+	tcp := takenPort(t)
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestCheckConf_RefusesWhatTheStartRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer hold.Release()
-	_, own := listenOnFreePort(t)
+	own := takenPort(t)
 	good := fmt.Sprintf("<cluster><key>%s</key><port>%d</port><bind_addr>127.0.0.1</bind_addr><nodes><node>127.0.0.1</node></nodes></cluster>",
 		c.Cluster.Key.Reveal(), own)
 	os.WriteFile(filepath.Join(c.Home, layout.Settings), []byte("enrolment: {address: 127.0.0.1}\nmetrics: {address: ''}"), 0o600)

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -71,8 +72,7 @@ func unpackReleased(t *testing.T, port int) (dir string) {
 // of their data.
 func TestReleasedHomes(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	dir := unpackReleased(t, port)
 	for _, name := range []string{"master", "worker"} {
 		if _, err := home.Prepare(filepath.Join(dir, name)); err != nil {

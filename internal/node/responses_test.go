@@ -20,6 +20,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 )
@@ -106,8 +107,7 @@ func (s site) nextCommand(commands <-chan string) string {
 func TestResponses_FromEventToCommand(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.responseHome("m", config.Master))
 	w, _ := s.start(s.responseHome("w", config.Worker))
@@ -163,8 +163,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.home("m", config.Master))
 	w, _ := s.start(s.home("w", config.Worker))
@@ -186,8 +185,7 @@ func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 func TestRestart_OnlyWithAValidConfiguration(t *testing.T) {
 	long.Only(t)
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	s.log.SetLevel(slog.LevelWarn)
 	c := s.home("m", config.Master)

@@ -13,14 +13,14 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 )
 
 // A rule and a list uploaded through a worker are written on the master and then
 // synchronised to the worker.
 func TestRuleset_UploadedOnAWorker(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
 	const conf = "<ossec_config><ruleset><rule_dir>etc/rules</rule_dir></ruleset></ossec_config>"
 	for _, dir := range []string{"etc/rules", "etc/decoders", "etc/lists"} {
@@ -68,8 +68,7 @@ func TestRuleset_UploadedOnAWorker(t *testing.T) {
 // worker's ruleset unchanged.
 func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
 	write := func(c *config.Config, name, text string) {
 		t.Helper()

@@ -11,14 +11,14 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/freeport"
 )
 
 // get_nodes, get_health, t_why and get_config are answered while writes to the agent
 // database are blocked.
 func TestHealth_WhileTheDatabaseIsStuck(t *testing.T) {
 	t.Parallel()
-	ln, port := listenOnFreePort(t)
-	ln.Close()
+	port := freeport.New(t)
 	c := homeOf(t, "m", config.Master, port)
 	run(t, c)
 	ask := localClient(t, c)

@@ -68,12 +68,13 @@ type Fleet struct {
 	password  string          // the password of APIUser
 	life      context.Context // all node processes stop when this context ends
 	end       context.CancelFunc
+	freePorts func() // ends the reservation of the nodes' ports
 }
 
 // New creates the nodes' directories but starts no node. Nodes started later stop when
 // ctx ends. The caller must call Close.
 func New(ctx context.Context, o Options) (f *Fleet, err error) {
-	f = &Fleet{options: o, dir: o.Dir, program: o.Program}
+	f = &Fleet{options: o, dir: o.Dir, program: o.Program, freePorts: func() {}}
 	f.life, f.end = context.WithCancel(ctx)
 	defer func() {
 		if err != nil {
@@ -91,7 +92,7 @@ func New(ctx context.Context, o Options) (f *Fleet, err error) {
 		}
 		f.temporary = true
 	}
-	if err := f.makeHomes(ctx); err != nil || !o.API {
+	if err := f.makeHomes(); err != nil || !o.API {
 		return f, err
 	}
 	return f, f.createUsers(ctx)
@@ -113,7 +114,7 @@ func TempDir() string {
 const portsPerNode = 5
 
 // plan returns the nodes of the fleet, followed by the witness if there is one.
-func (f *Fleet) plan(ctx context.Context) ([]*Node, error) {
+func (f *Fleet) plan() ([]*Node, error) {
 	o, count := f.options, f.options.Workers+1
 	if o.Masters > count || o.Witness && o.Masters == 0 {
 		return nil, fmt.Errorf("%d nodes can't have %d master-eligible ones and witness=%t", count, o.Masters, o.Witness)
@@ -121,10 +122,11 @@ func (f *Fleet) plan(ctx context.Context) ([]*Node, error) {
 	if o.Witness {
 		count++
 	}
-	ports, err := tcpport.Free(ctx, portsPerNode*count)
+	ports, release, err := tcpport.Reserve(portsPerNode * count)
 	if err != nil {
 		return nil, err
 	}
+	f.freePorts = release
 	nodes := make([]*Node, count)
 	for i := range nodes {
 		own := ports[portsPerNode*i:]
@@ -149,8 +151,8 @@ func (f *Fleet) plan(ctx context.Context) ([]*Node, error) {
 	return nodes, nil
 }
 
-func (f *Fleet) makeHomes(ctx context.Context) error {
-	nodes, err := f.plan(ctx)
+func (f *Fleet) makeHomes() error {
+	nodes, err := f.plan()
 	if err != nil {
 		return err
 	}
@@ -272,6 +274,7 @@ func (f *Fleet) Close() error {
 			<-p.ended
 		}
 	}
+	f.freePorts()
 	if f.options.Keep {
 		return nil
 	}

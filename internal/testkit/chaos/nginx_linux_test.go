@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/keyhistory"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
@@ -27,14 +28,7 @@ func balance(t *testing.T, nodes []string) string {
 	load, err := need.NginxPreamble(program)
 	check.Must(t, err)
 	dir := t.TempDir()
-	l, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // returns immediately
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	address := fmt.Sprint("127.0.0.1:", freeport.New(t))
 	var servers strings.Builder
 	for _, n := range nodes {
 		fmt.Fprintf(&servers, "    server %s max_fails=1 fail_timeout=2s;\n", n)

@@ -2,8 +2,6 @@ package interop
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/release"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -133,7 +132,7 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{t: t, plan: p, reference: p.reference(t, 0), program: executable, dir: dir, port: freePort(t), settings: fastIntervals(), dbMode: p.dbMode, enrols: p.enrols, listens: p.listens, servesAPI: p.servesAPI}
+	c := &cluster{t: t, plan: p, reference: p.reference(t, 0), program: executable, dir: dir, port: freeport.New(t), settings: fastIntervals(), dbMode: p.dbMode, enrols: p.enrols, listens: p.listens, servesAPI: p.servesAPI}
 	t.Cleanup(c.close)
 	c.explain(incompleteRuleset()...)
 	if p.releases != nil {
@@ -148,7 +147,7 @@ func newCluster(t *testing.T, p plan, change ...func(settings map[string]string)
 	for i := range p.eligible {
 		name, port := "m", c.port
 		if i > 0 {
-			name, port = fmt.Sprintf("w%d", i), freePort(t)
+			name, port = fmt.Sprintf("w%d", i), freeport.New(t)
 		}
 		c.masters = append(c.masters, config.MasterEntry{Name: name, Address: fmt.Sprint("127.0.0.1:", port)})
 	}
@@ -199,15 +198,15 @@ func (c *cluster) add(m impl, role, name, dir string) *node {
 func (c *cluster) makeOurs(n *node) error {
 	spec := home.Spec{Role: n.role, Name: n.name, Key: key, Master: "127.0.0.1", Bind: "127.0.0.1", Port: c.port, Metrics: "off", EnrolPort: -1, AgentPort: -1}
 	if c.enrols {
-		n.enrolPort = freePort(c.t)
+		n.enrolPort = freeport.New(c.t)
 		spec.EnrolPort, spec.EnrolBind = n.enrolPort, "127.0.0.1"
 	}
 	if c.listens {
-		n.agentPort = freePort(c.t)
+		n.agentPort = freeport.New(c.t)
 		spec.AgentPort, spec.AgentBind = n.agentPort, "127.0.0.1"
 	}
 	if c.servesAPI {
-		n.apiPort = freePort(c.t)
+		n.apiPort = freeport.New(c.t)
 		spec.APIPort = n.apiPort
 	}
 	if c.masters != nil {
@@ -342,20 +341,4 @@ func (c *cluster) close() {
 	if err := os.RemoveAll(c.dir); err != nil {
 		c.t.Error(err)
 	}
-}
-
-// freePort returns an unused port below the kernel's ephemeral range.
-func freePort(t *testing.T) int {
-	t.Helper()
-	for range 100 {
-		port := 12000 + rand.IntN(20000)
-		if l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
-			if err := l.Close(); err != nil {
-				t.Fatal(err)
-			}
-			return port
-		}
-	}
-	t.Fatal("no free port")
-	return 0
 }

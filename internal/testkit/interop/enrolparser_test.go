@@ -21,6 +21,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/need"
 )
 
@@ -67,7 +68,7 @@ type service struct {
 
 func startService(t *testing.T, c *cluster) *service {
 	t.Helper()
-	s := &service{T: t, node: c.master, socket: filepath.Join(c.master.home, "queue/sockets/auth"), port: fmt.Sprint(freePort(t))}
+	s := &service{T: t, node: c.master, socket: filepath.Join(c.master.home, "queue/sockets/auth"), port: fmt.Sprint(freeport.New(t))}
 	cmd := exec.Command(filepath.Join(c.reference, "authd"), c.master.home, s.port)
 	cmd.SysProcAttr = attributes()
 	if err := cmd.Start(); err != nil {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/need"
 )
 
@@ -33,7 +34,7 @@ const authSection = `
 
 // addAuth picks an enrolment port and appends authSection to the node's ossec.conf.
 func (n *node) addAuth() error {
-	n.enrolPort = freePort(n.cluster.t)
+	n.enrolPort = freeport.New(n.cluster.t)
 	f, err := os.OpenFile(filepath.Join(n.home, "etc/ossec.conf"), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err

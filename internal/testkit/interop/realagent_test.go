@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/need"
 )
 
@@ -146,7 +147,7 @@ func (c *cluster) startListeners(program string, groups ...string) {
 		for _, group := range groups {
 			n.exec("global insert-agent-group " + group)
 		}
-		n.agentPort = freePort(c.t)
+		n.agentPort = freeport.New(c.t)
 		n.stopListener = n.startDaemon(program, strconv.Itoa(n.agentPort))
 		n.waitForPort(n.agentPort)
 	}

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 )
 
 // Testudo takes over the homes of a Wazuh master and worker with all services, and changes
@@ -117,7 +118,7 @@ func (n *node) embedAll() {
 	t := n.cluster.t
 	t.Helper()
 	n.fakePIDs(os.RemoveAll)
-	n.agentPort, n.apiPort = freePort(t), freePort(t)
+	n.agentPort, n.apiPort = freeport.New(t), freeport.New(t)
 	n.replace("etc/ossec.conf", "<port>1514<", fmt.Sprintf("<port>%d<", n.agentPort))
 	if err := n.addAuth(); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/need"
 )
 
@@ -56,7 +57,7 @@ func (n *node) ownAPI() httpAPI {
 
 // startAPID runs wazuh-apid in the node's home.
 func (n *node) startAPID() (api httpAPI, stop func()) {
-	port := freePort(n.cluster.t)
+	port := freeport.New(n.cluster.t)
 	stop = n.startDaemon("apid", strconv.Itoa(port))
 	n.waitForPort(port)
 	return httpAPI{n, fmt.Sprintf("http://127.0.0.1:%d", port), &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}, stop
