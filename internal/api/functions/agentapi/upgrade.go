@@ -30,8 +30,10 @@ const (
 
 // Error codes of the upgrade module.
 const (
-	moduleTooMany = fault.Upgrade + 4 // forwarding to the task manager failed; retry with fewer agents
-	moduleNoTask  = fault.Upgrade + 3 // the agent has no upgrade task
+	moduleTooMany  = fault.Upgrade + 4 // forwarding to the task manager failed; retry with fewer agents
+	moduleNoTask   = fault.Upgrade + 3 // the agent has no upgrade task
+	moduleNoData   = fault.Upgrade + 6 // the agent was just removed, or hasn't described its system
+	moduleInactive = fault.Upgrade + 8 // the agent has left since we found it active
 )
 
 // perAgentErrors are the upgrade errors that fail one agent instead of the whole
@@ -225,14 +227,19 @@ func moduleError(number int, text string) *fault.Error {
 	return fault.New(fault.Upgrade+fault.Code(number), text)
 }
 
-// addTasks adds the tasks to r, sorted by agent. A task with one of the errors in
-// perAgent becomes a failed item; any other error is returned.
+// addTasks adds the tasks to r, sorted by agent. A task with one of the errors in perAgent
+// becomes a failed item. So does one that fails for its agent's state, because the other
+// agents' upgrades have started. Any other error is returned.
 func addTasks(r *result.Affected, tasks []upgradeTask, perAgent []fault.Code, zone *time.Location) error {
 	slices.SortFunc(tasks, func(a, b upgradeTask) int { return cmp.Compare(a.agent, b.agent) })
 	for _, t := range tasks {
+		if t.code == moduleInactive {
+			fail(r, fault.AgentInactive, t.agent.String())
+			continue
+		}
 		if t.code != 0 {
 			err := fault.New(t.code, t.message)
-			if !slices.Contains(perAgent, t.code) {
+			if t.code != moduleNoData && !slices.Contains(perAgent, t.code) {
 				return err
 			}
 			r.Fail(err, fault.TextID(t.agent.String()))

@@ -54,6 +54,18 @@ func TestUpgrade(t *testing.T) {
 	w.expect(apiCall{function: upgrade, args: `{"agent_list": ["099"]}`}, `| 1701 [099] `)
 }
 
+// The module looks at each agent again. If it refuses one, the answer still names the
+// upgrades that it has started.
+func TestUpgrade_AgentChangesMeanwhile(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
+	w.daemon(layout.UpgradeSocket, func(string) string {
+		return fmt.Sprintf(upgradeOK, `{"error":8,"message":"Agent is not active","agent":1},`+
+			`{"error":6,"message":"Agent information not found in database","agent":2},{"error":0,"message":"Success","agent":3,"task_id":40}`)
+	})
+	w.expect(apiCall{function: upgrade, args: `{"agent_list": ["001", "002", "003"]}`}, `{"agent":"003","task_id":40} | 1707 [001] | 1816 [002] `)
+	w.expect(apiCall{function: upgrade, args: `{}`}, `{"agent":"003","task_id":40} | 1816 [002] `)
+}
+
 func TestUpgradeResult(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
 	w.changes.cfg.Reader.cfg.Now = func() time.Time { return time.Now().In(time.FixedZone("JST", 9*3600)) }
