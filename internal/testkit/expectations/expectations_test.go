@@ -46,6 +46,9 @@ func TestExpectations(t *testing.T) {
 
 // TestOwnLines runs the expectations that we wrote from the specification, mostly about
 // changing agents and groups. They need no data from outside the repository.
+//
+// Upgrades come before restarts. A restarted agent can be "pending" for a moment after
+// Settle has seen its old state, and a request that upgrades some agents can't be repeated.
 func TestOwnLines(t *testing.T) {
 	t.Parallel()
 	playAll(t, readModules(t, "testdata/own.jsonl"))

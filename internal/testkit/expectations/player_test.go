@@ -1,6 +1,7 @@
 package expectations
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -54,10 +55,12 @@ func (p *player) play(l *line, expectFailure bool) (err error) {
 	ctx, cancel := context.WithTimeout(p.t.Context(), *patience)
 	defer cancel()
 	var body any
+	var first error
 	attempts := 0
 	_ = poll.UntilTrue(ctx, 25*time.Millisecond, func() bool { // ignore a timeout: err holds the last attempt's result
 		var status int
 		status, body, err = p.attempt(l)
+		first = cmp.Or(first, err)
 		if attempts++; l.MaxRetries > 0 {
 			return err == nil || attempts > l.MaxRetries
 		}
@@ -65,6 +68,8 @@ func (p *player) play(l *line, expectFailure bool) (err error) {
 	})
 	if attempts > 1 && err == nil {
 		p.t.Logf("%s passed at attempt %d", l.ID, attempts)
+	} else if attempts > 1 && first.Error() != err.Error() {
+		p.t.Logf("%s at the first of %d attempts: %v", l.ID, attempts, first)
 	}
 	p.revoked = p.revoked || l.Method != http.MethodGet && strings.HasPrefix(l.Path, "/security/")
 	if l.DelayAfter > 0 {
