@@ -14,7 +14,7 @@ import (
 // An API function that the node doesn't implement runs in the external executor if one
 // is configured, and is refused otherwise.
 func TestExecutor(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a starting program briefly holds the ports that other tests have closed.
 	const answer = `{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"by": "the program"}}}}`
 	const request = `{"f": {"__callable__": {"__name__": "last_scan", "__module__": "wazuh.vulnerability", "__qualname__": "last_scan", "__type__": "function"}}, "request_type": "local_any"}`
 	for _, with := range []bool{true, false} {

@@ -22,7 +22,7 @@ import (
 // Each kind of destination gets an alert exactly once, including a destination that is down
 // until after the node has restarted.
 func TestNotifications_ReachAllDestinations(t *testing.T) {
-	t.Parallel()
+	// Not parallel: a starting program briefly holds the ports that other tests have closed.
 	var hookIsUp atomic.Bool
 	posts := make(chan string, 16)
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -106,7 +106,7 @@ func (s site) nextCommand(commands <-chan string) string {
 
 func TestResponses_FromEventToCommand(t *testing.T) {
 	long.Only(t)
-	t.Parallel()
+	// Not parallel: a starting program briefly holds the ports that other tests have closed.
 	port := freeport.New(t)
 	s := site{t, port, check.NewLog()}
 	m, _ := s.start(s.responseHome("m", config.Master))
