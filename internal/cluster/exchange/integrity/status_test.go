@@ -86,7 +86,7 @@ func TestMaster_StatusWhileBehind(t *testing.T) {
 		c.Package.MemberBytes = 1000
 		worker := c.StartWorker("1")
 		c.WaitEqual(inStep)
-		time.Sleep(time.Second) // the worker repeats its confirmation if the master was still busy
+		time.Sleep(inStep) // a master that is still busy refuses the confirmation, and gets it with the next check
 		st, known := master.Master.Status("1")
 		if !known || !st.Ready || st.InStepSince.IsZero() || !st.BehindSince.IsZero() || st.Problem.Exists() || leftOut() > 0 {
 			t.Errorf("in step: %+v, %v", st, known)
