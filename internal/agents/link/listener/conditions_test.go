@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"testudo/internal/platform/status"
-	"testudo/internal/testkit/check"
 )
 
 func conditions(b *status.Board) string {
@@ -25,25 +24,12 @@ func TestWatch_Refused(t *testing.T) {
 	board := status.NewBoard()
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.Health = board })
 	wrong := strings.Replace(line(threeKeys, 1), "0f1e2d3c", "00000000", 1)
-	refuse := func(count uint64) {
-		before := n.l.Statistics().Refused[WrongKey]
-		for range count {
-			c := n.dial("tcp", wrong)
-			c.send("#!-agent startup ")
-			c.expectClosed()
-		}
-		if got := n.l.Statistics().Refused[WrongKey] - before; got != count {
-			t.Fatalf("%d refused, want %d", got, count)
-		}
-	}
-	ticks, stop, ended := make(chan time.Time), make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(ended)
-		n.l.watchHealth(ticks, stop)
-	}()
-	defer func() { close(stop); <-ended }()
+	// One message in 32,768 with a wrong key decrypts to something that looks damaged instead.
+	// All connections therefore repeat the same one.
+	message := n.dial("tcp", wrong).sealed("#!-agent startup ")
+	var last healthCounters
 	for _, step := range []struct {
-		refused uint64
+		refused int
 		want    string
 	}{
 		{10, ""},
@@ -51,9 +37,29 @@ func TestWatch_Refused(t *testing.T) {
 		{40, manyRefused},
 		{0, ""},
 	} {
-		refuse(step.refused)
+		for range step.refused {
+			c := n.dial("tcp", wrong)
+			c.sendWire(message)
+			c.expectClosed()
+		}
+		s := n.l.Statistics()
+		if got := s.Refused[WrongKey] - last.refused; got != uint64(step.refused) {
+			t.Fatalf("%d refused, want %d", got, step.refused)
+		}
+		if last = n.l.updateConditions(last, &s); conditions(board) != step.want {
+			t.Errorf("after %d refusals: conditions %q, want %q", step.refused, conditions(board), step.want)
+		}
+	}
+
+	// The watcher's first tick counts all refusals so far.
+	ticks, stop := make(chan time.Time), make(chan struct{})
+	go func() {
 		ticks <- time.Now()
-		check.Eventually(t, "condition after "+step.want, func() bool { return conditions(board) == step.want })
+		close(stop)
+	}()
+	n.l.watchHealth(ticks, stop)
+	if got := conditions(board); got != manyRefused {
+		t.Errorf("after a tick: conditions %q", got)
 	}
 }
 
