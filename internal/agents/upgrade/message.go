@@ -1,6 +1,6 @@
 // Package upgrade upgrades agents remotely by sending them installation packages. It
 // replaces the modules agent-upgrade and task-manager of wazuh-modulesd
-// (docs/agent-upgrades.md).
+// (docs/agents.md#upgrade-agents).
 //
 // An Upgrader runs on every node and serves the agents that report to it. The master's
 // TaskManager records the upgrades of all nodes. Both use Wazuh's messages.
