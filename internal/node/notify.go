@@ -13,7 +13,9 @@ import (
 	"testudo/internal/analysis/notify/syslogout"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/release"
 	"testudo/internal/node/preflight"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
@@ -32,19 +34,9 @@ var notifiers = []struct {
 func newNotifications(b *base) (*service, error) {
 	s, set := new(service), &b.cfg.Notifications
 	b.warnOfUnusable("notifications-unusable", "A destination of alerts isn't in use", set.Unusable)
-	var all []forward.Destination
-	counts := map[config.Service]int{}
-	for _, n := range notifiers {
-		destinations, err := n.destinations(b)
-		if err != nil {
-			return s, fmt.Errorf("send alerts: %w", err)
-		}
-		if b.plan.Embeds(n.service) { // skip a service that another process has taken over, although its settings were loaded
-			all, counts[n.service] = append(all, destinations...), len(destinations)
-		}
-	}
-	for _, socket := range set.Sockets {
-		all = append(all, socketout.Destination(socket, b.cfg.Home))
+	all, counts, err := allDestinations(b)
+	if err != nil {
+		return s, fmt.Errorf("send alerts: %w", err)
 	}
 	log := b.log.With(logging.Task("Notifications"))
 	forwarders, err := forward.New(forward.Options{
@@ -70,6 +62,38 @@ func newNotifications(b *base) (*service, error) {
 	}
 	config.LogNew(b.log, nil, preflight.Notifications(b.cfg))
 	return s, nil
+}
+
+// Destinations returns the destinations of alerts that a node with the configuration cfg has
+// in its home. It changes nothing, so commands may call it while a node runs.
+func Destinations(cfg *config.Config, home confine.Dir) ([]forward.Destination, error) {
+	choice, err := release.Choose(cfg.Home, cfg.Testudo.Version)
+	if err != nil {
+		return nil, err
+	}
+	b := newBase(Options{Config: cfg, Log: slog.New(slog.DiscardHandler), UID: -1, GID: -1})
+	b.home, b.releases = home, releases{presented: release.NewCurrent(choice.Presented), stored: release.NewCurrent(choice.Stored())}
+	all, _, err := allDestinations(b)
+	return all, err
+}
+
+// allDestinations builds every destination, those of the notifiers first, and counts them by
+// service. It must neither start anything nor change the home; see Destinations.
+func allDestinations(b *base) (all []forward.Destination, counts map[config.Service]int, err error) {
+	counts = map[config.Service]int{}
+	for _, n := range notifiers {
+		destinations, err := n.destinations(b)
+		if err != nil {
+			return nil, nil, err
+		}
+		if b.plan.Embeds(n.service) { // skip a service that another process has taken over, although its settings were loaded
+			all, counts[n.service] = append(all, destinations...), len(destinations)
+		}
+	}
+	for _, socket := range b.cfg.Notifications.Sockets {
+		all = append(all, socketout.Destination(socket, b.cfg.Home))
+	}
+	return all, counts, nil
 }
 
 func mailDestinations(b *base) ([]forward.Destination, error) {
