@@ -37,6 +37,13 @@ var (
 		remedy: "it must name the binary of a release without the election",
 		find:   variable("TESTUDO_PREVIOUS_BINARY"),
 	})
+	// OpenSearch is the directory in which micromamba has installed OpenSearch and Java.
+	OpenSearch = row(Need{
+		tests:  "delivery to a real OpenSearch",
+		remedy: "see CONTRIBUTING.md",
+		find:   variable("TESTUDO_OPENSEARCH"),
+		gaps:   holds("%s", "libexec/opensearch", "lib/jvm"),
+	})
 )
 
 // Installed programs. If a Need covers several programs, Find returns the path of the
