@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -17,7 +16,7 @@ import (
 type Program struct {
 	Args    []string // the program and its arguments
 	Dir     string   // the working directory
-	Env     []string // added to the node's environment
+	Env     []string // added to the variables that a program inherits; see inherited
 	Input   []byte
 	Timeout time.Duration
 	Secrets []string // texts that an error must not contain
@@ -30,6 +29,14 @@ const (
 	pipeTime = 100 * time.Millisecond // wait after exit for a background child to close the output
 )
 
+// inherited lists the variables that programs get besides those of child.Environment: the
+// user, the locale, proxies, certificate authorities and the places of libraries. Any other
+// variable may hold a secret of the node.
+var inherited = strings.Fields(`USER LOGNAME LANGUAGE LC_CTYPE LC_COLLATE LC_MESSAGES LC_NUMERIC LC_TIME
+	HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY http_proxy https_proxy all_proxy no_proxy
+	SSL_CERT_FILE SSL_CERT_DIR REQUESTS_CA_BUNDLE CURL_CA_BUNDLE AWS_CA_BUNDLE NODE_EXTRA_CA_CERTS
+	LD_LIBRARY_PATH PYTHONPATH PYTHONHOME PYTHONUTF8 PYTHONIOENCODING VIRTUAL_ENV PERL5LIB NODE_PATH JAVA_HOME`)
+
 // Run runs the program in a process group of its own, and kills that group when the
 // timeout expires or ctx ends. If the program fails, the error wraps an *exec.ExitError
 // and quotes its last line of output. If it can't be started, the error is marked as
@@ -40,7 +47,7 @@ func (p Program) Run(ctx context.Context) error {
 	var output tail
 	cmd := child.Command(ctx, pipeTime, p.Args[0], p.Args[1:]...)
 	cmd.Dir = p.Dir
-	cmd.Env = append(os.Environ(), p.Env...)
+	cmd.Env = append(child.Environment(inherited...), p.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(p.Input), &output, &output
 	if err := cmd.Start(); err != nil {
 		return Unavailable(err, 0)

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/child"
 	"testudo/internal/platform/confine"
 )
 
@@ -174,6 +175,7 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 	defer cancel()
 	output := &prefixWriter{}
 	run := exec.CommandContext(ctx, program, "-f", file.Name()) //nolint:gosec // a fixed program in the installation directory
+	run.Env = child.Environment("LD_LIBRARY_PATH")
 	run.Dir, run.Stdout, run.Stderr, run.WaitDelay = x.cfg.Dir, output, output, time.Second
 	var exit *exec.ExitError
 	switch err := run.Run(); {
