@@ -2,6 +2,7 @@ package forward
 
 import (
 	"bytes"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,9 @@ const (
 type Alert struct {
 	Record string // the complete text in the file, without the final newline
 	head
+
+	File   string // the day file, relative to logs/alerts and without ".gz"; empty if the alert was never in one
+	Offset int64  // where Record starts in the uncompressed file
 
 	Stamp       string   // the time, as the source writes it
 	Description string   // the rule's description
@@ -48,6 +52,16 @@ type head struct {
 func (a *Alert) Tree() cjson.Value {
 	root, _ := new(cjson.Document).Parse(a.Record)
 	return root
+}
+
+// Place returns the alert's position as the URLs of the operators' page have it, such as
+// "20260514-0-4711". It returns "" if the alert doesn't come from a file.
+func (a *Alert) Place() string {
+	if a.File == "" {
+		return ""
+	}
+	day, number := parseFileName(a.File)
+	return fmt.Sprintf("%s-%d-%d", day.Format("20060102"), number, a.Offset)
 }
 
 const (

@@ -37,7 +37,7 @@ type Destination struct {
 	Wants     func(*Alert) bool
 
 	// Send delivers one alert, or several if Group or PerHour is set. After an error it
-	// is called again up to Retries times; see also Unavailable and Rejected.
+	// is called again up to Retries times; see also Unavailable, Rejected and Ambiguous.
 	Send    func(ctx context.Context, alerts []*Alert) error
 	Retries int
 	Close   func() // called after the last Send; may be nil

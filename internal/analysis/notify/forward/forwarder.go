@@ -39,6 +39,7 @@ type Forwarder struct {
 	document cjson.Document
 	atEnd    bool // the reader has returned all records that exist
 	held     bool // the hourly limit has caused a backlog, which is sent in groups
+	ahead    []queued
 
 	stateFile string
 	state     state // current state; its position follows the last alert that was sent or dropped
@@ -63,11 +64,11 @@ func (f *Forwarder) run(ctx context.Context) {
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })()
 	defer f.stop()
 	for ctx.Err() == nil {
-		first := f.next(ctx)
+		first := f.nextInTurn(ctx)
 		if first != nil && !f.deliver(ctx, sending, f.gather(ctx, first)) {
 			return
 		}
-		f.state.position = f.in.at
+		f.state.position = f.finished()
 		f.saveIfDue()
 		f.warnOfLosses()
 		if first == nil && f.atEnd {
@@ -107,6 +108,7 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 		if !ok {
 			f.lose(&f.status.Unreadable, 1, "A record in the file of alerts is damaged; it is skipped.", "see "+f.in.at.File)
 		} else if f.d.Wants(a) && !f.skipIfOld(a) {
+			a.File, a.Offset = f.in.at.File, f.in.at.Offset-int64(len(record))-1
 			return a
 		}
 	}
@@ -181,7 +183,7 @@ func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 // ends first. Send is called with the context "sending", which outlasts ctx by stopGrace.
 func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool {
 	defer f.setOldest(time.Time{})
-	retries := f.d.Retries
+	retries, isOvertaken := f.d.Retries, false
 	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, maxPause) {
 		if alerts = slices.DeleteFunc(alerts, f.skipIfOld); len(alerts) == 0 {
 			return true
@@ -200,11 +202,15 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			f.wait(ctx, max(pause, min(unavailable.pause, time.Hour)))
 			continue
 		}
-		if _, isRejected := errors.AsType[*rejectedError](err); isRejected || retries == 0 {
+		if _, isRejected := errors.AsType[*rejectedError](err); !isRejected && retries > 0 {
+			retries--
+		} else if _, isAmbiguous := errors.AsType[*ambiguousError](err); !isAmbiguous || isOvertaken {
 			f.lose(&f.status.Failed, len(alerts), "A destination didn't accept an alert; it is not sent again.", err.Error())
 			return true
+		} else if isOvertaken = f.overtake(ctx, sending); isOvertaken {
+			retries, pause = f.d.Retries, firstPause/2
+			continue
 		}
-		retries--
 		f.wait(ctx, pause)
 	}
 	return false
