@@ -117,10 +117,16 @@ func TestService_LiveRecording(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(timeless(text, "vm"), timeless(string([]rune(string(got))), s.shortHost)); diff != "" || text == "" {
+		if diff := cmp.Diff(timeless(text, "vm"), timeless(asRecorded(got), s.shortHost)); diff != "" || text == "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
 	}
+}
+
+// asRecorded replaces the invalid bytes in a file, and their names in JSON, by U+FFFD, as
+// the recording does.
+func asRecorded(file []byte) string {
+	return strings.ReplaceAll(string([]rune(string(file))), `\\xff\\xfe`, "\ufffd\ufffd")
 }
 
 func joined(t *testing.T, objects []json.RawMessage) string {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 func TestAppend_Strings(t *testing.T) {
@@ -98,6 +99,9 @@ func FuzzAppend(f *testing.F) {
 				t.Fatalf("%s decodes to %q (%v)", out, got, err)
 			}
 		}
+		if got, want := AppendValid(nil, in), RepairUTF8(bytes.Clone(raw), 0); !bytes.Equal(got, want) || !utf8.Valid(got) || !json.Valid(got) {
+			t.Fatalf("AppendValid gives %q, RepairUTF8 %q", got, want)
+		}
 		if bytes.ContainsFunc(ascii, func(r rune) bool { return r < ' ' || r > '~' }) {
 			t.Fatalf("%q is not printable ASCII", ascii)
 		}
@@ -105,4 +109,17 @@ func FuzzAppend(f *testing.F) {
 			t.Fatal("IsPlain or IsPlainASCII disagrees with the Append functions")
 		}
 	})
+}
+
+func TestRepairUTF8(t *testing.T) {
+	const before = "\xff" // the repair begins after it
+	for in, want := range map[string]string{
+		`"ä🐢` + "\ufffd\"":         `"ä🐢` + "\ufffd\"",
+		"\"m\xfcller\"":            `"m\\xfcller"`,
+		"{\"\xf0\x9f\":\"ä\xc3\"}": `{"\\xf0\\x9f":"ä\\xc3"}`,
+	} {
+		if got := string(RepairUTF8([]byte(before+in), len(before))); got != before+want {
+			t.Errorf("%q: got %q, want %q", in, got, before+want)
+		}
+	}
 }

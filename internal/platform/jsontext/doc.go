@@ -2,12 +2,13 @@
 // too hot for encoding/json or must match another library byte for byte.
 //
 // A [Scanner] reads one token at a time, in one of three dialects. The Append functions
-// write strings in three forms, which differ only outside printable ASCII:
+// write strings in four forms, which differ only outside printable ASCII:
 //
 //	function     imitates             DEL      non-ASCII  invalid UTF-8
 //	AppendASCII  Python's json.dumps  escaped  escaped    \ufffd
 //	AppendUTF8   encoding/json        copied   copied     \ufffd
 //	AppendRaw    the C library cJSON  copied   copied     copied
+//	AppendValid  cJSON on valid text  copied   copied     the text \xfc
 package jsontext
 
 // Text is a string or a byte slice. Accepting both saves callers a copy.

@@ -1,6 +1,7 @@
 package logging
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -102,8 +103,8 @@ func (h *handler) appendObject(dst []byte, r slog.Record, level string, attrs []
 	return append(dst, '}', '\n')
 }
 
-// appendJSONText appends at most limit bytes of s as a JSON string. Invalid UTF-8
-// becomes U+FFFD, because JSON can't represent it.
+// appendJSONText appends at most limit bytes of s as a JSON string. A byte of invalid
+// UTF-8 becomes text such as \xfc, as in the plain format.
 func appendJSONText(dst []byte, s string, limit int) []byte {
 	s, left := shorten(s, limit)
 	if left > 0 {
@@ -112,11 +113,9 @@ func appendJSONText(dst []byte, s string, limit int) []byte {
 	if jsontext.IsPlainASCII(s) {
 		return jsontext.AppendRaw(dst, s)
 	}
-	quoted, err := json.Marshal(s)
-	if err != nil { // encoding a string never fails
-		return append(dst, `""`...)
-	}
-	return append(dst, quoted...)
+	escaped := bytes.NewBuffer(dst)
+	json.HTMLEscape(escaped, jsontext.AppendValid(nil, s)) // also escapes U+2028 and U+2029, which some readers take for line ends
+	return escaped.Bytes()
 }
 
 // appendJSONAny appends v as JSON. It appends v's text as a string instead if v is an
@@ -124,7 +123,7 @@ func appendJSONText(dst []byte, s string, limit int) []byte {
 func appendJSONAny(dst []byte, v any) []byte {
 	if _, isError := v.(error); !isError {
 		if encoded, ok := marshal(v); ok && len(encoded) <= maxValue {
-			return append(dst, encoded...)
+			return jsontext.RepairUTF8(append(dst, encoded...), len(dst)) // a json.RawMessage keeps its bytes
 		}
 	}
 	return appendJSONText(dst, formatAny(v), maxValue)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"testing/slogtest"
 	"time"
+	"unicode/utf8"
 )
 
 var noon = time.Date(2026, 11, 22, 11, 29, 1, 0, time.Local)
@@ -243,6 +244,13 @@ func TestCut(t *testing.T) {
 	}
 }
 
+func TestHandler_JSONNamesInvalidBytes(t *testing.T) {
+	got := line(t, true, slog.LevelInfo, "m\xfc", slog.Any("raw", json.RawMessage("\"\xe4\"")))
+	if want := `"msg":"m\\xfc","raw":"\\xe4"}`; !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func FuzzHandler(f *testing.F) {
 	f.Add("m", "t", "k", "v")
 	f.Add("a\nb", "]", "=", "\xff")
@@ -251,7 +259,7 @@ func FuzzHandler(f *testing.F) {
 		if strings.Count(got, "\n") != 1 || !anyLine.MatchString(strings.TrimSuffix(got, "\n")) {
 			t.Errorf("not one line of the log: %q", got)
 		}
-		if got := line(t, true, slog.LevelInfo, msg, Tag(tag), slog.String(key, value)); !json.Valid([]byte(got)) {
+		if got := line(t, true, slog.LevelInfo, msg, Tag(tag), slog.String(key, value)); !json.Valid([]byte(got)) || !utf8.ValidString(got) {
 			t.Errorf("not JSON: %q", got)
 		}
 	})

@@ -191,6 +191,7 @@ func (r *record) mask(text string) string {
 	if r.hasGaps {
 		text = fired.ReplaceAllString(text, "FIRED")
 	}
+	text = strings.ReplaceAll(text, `\\xff\\xfe`, "\xff\xfe") // the JSON files name invalid bytes
 	return string([]rune(mitre.ReplaceAllString(text, "")))
 }
 

@@ -1,6 +1,6 @@
 // Package alert formats alerts and archived events as JSON and text. It renders the records
 // of alerts.json, archives.json, alerts.log, archives.log and firewall.log, byte for byte
-// as a Wazuh 4.7.5 manager does.
+// as a Wazuh 4.7.5 manager does, except where other programs couldn't read them.
 //
 // A Renderer only appends to buffers. An alert's id includes its position in the file,
 // which only the file's writer knows. The rendering methods therefore leave the
@@ -51,13 +51,13 @@ func New(options Options) *Renderer {
 	}
 	r := &Renderer{
 		options: options,
-		name:    jsontext.AppendRaw(nil, options.Manager),
+		name:    jsontext.AppendValid(nil, options.Manager),
 		custom:  parseCustom(options.Custom),
 	}
 	r.manager = append(append([]byte(`"manager":{"name":`), r.name...), `},"id":"`...)
 	if c := options.Cluster; c != nil {
-		r.cluster = jsontext.AppendRaw([]byte(`,"cluster":{"name":`), c.Name)
-		r.cluster = append(jsontext.AppendRaw(append(r.cluster, `,"node":`...), c.Node), '}')
+		r.cluster = jsontext.AppendValid([]byte(`,"cluster":{"name":`), c.Name)
+		r.cluster = append(jsontext.AppendValid(append(r.cluster, `,"node":`...), c.Node), '}')
 	}
 	return r
 }

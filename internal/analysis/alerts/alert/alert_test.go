@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"testudo/internal/analysis/event"
 )
@@ -45,7 +46,7 @@ func rendered(e event.Event, v event.Verdict) string {
 func TestAppendJSON_Whole(t *testing.T) {
 	got := rendered(event.Event{AgentID: "000", Location: "/x", Full: "a \x01\t\"\\/\u00e9\xff"}, event.Verdict{})
 	want := `{"timestamp":"2026-12-18T21:38:04.134+0000","agent":{"id":"000","name":"vm"},"manager":{"name":"vm"},` +
-		`"id":"1797629884.7","full_log":"a \u0001\t\"\\/é` + "\xff" + `","decoder":{},"location":"/x"}`
+		`"id":"1797629884.7","full_log":"a \u0001\t\"\\/é\\xff","decoder":{},"location":"/x"}`
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -58,6 +59,7 @@ func TestAppendJSON_Data(t *testing.T) {
 		}
 		return fields
 	}
+	deep := strings.Repeat("[", 31) + strings.Repeat("]", 31)
 	var static event.Fields
 	static.Set(event.URL, "/u")
 	static.Set(event.Protocol, "")
@@ -78,7 +80,13 @@ func TestAppendJSON_Data(t *testing.T) {
 		{name: "array", dynamic: named("a", `[ "x\u0041\/", {"k" : 1.50}, -0.1e3, true, null, [] ]`), want: `{"a":["xA/",{"k":1.5},-100,true,null,[]]}`},
 		{name: "no array", dynamic: named("a", `[1,]`, "b", `[1] `, "c", `[x]`, "d", `["\ud800"]`, "e", `[`), want: `{"a":"[1,]","b":"[1] ","c":"[x]","d":"[\"\\ud800\"]","e":"["}`},
 		{name: "numbers", dynamic: named("a", `[12345678901234567890,1e999,0.1,1e-7,3.0000000000000001]`), want: `{"a":[1.2345678901234567e+19,null,0.1,1e-07,3]}`},
-		{name: "string that an escaped zero ends", dynamic: named("a", `["x\u0000y"]`), want: `{"a":["x"]}`},
+		{name: "text after an escaped zero", dynamic: named("a", `["x\u0000y"]`), want: `{"a":"[\"x\\u0000y\"]"}`},
+		{name: "not UTF-8", dynamic: named("k\xe4", "[\"\xe2\x82\"]", "s", "\\\xed\xa0\x80"), want: `{"k\\xe4":["\\xe2\\x82"],"s":"\\\\xed\\xa0\\x80"}`},
+		{
+			name: "too many dots", dynamic: named(strings.Repeat("a.", 32)+"b", "1", strings.Repeat("a.", 31)+"c", "2"),
+			want: strings.Repeat(`{"a":`, 30) + `{"a.a.b":"1","a.c":"2"` + strings.Repeat("}", 31),
+		},
+		{name: "too many brackets", dynamic: named("a", deep), want: `{"a":"` + deep + `"}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := rendered(event.Event{Static: c.static, Dynamic: c.dynamic}, event.Verdict{})
@@ -240,7 +248,7 @@ func FuzzAppendJSON(f *testing.F) {
 		}
 		rule := &event.Rule{Groups: "rootcheck,"}
 		text := rendered(e, event.Verdict{Rule: rule, Description: full, Earlier: []string{full, value}})
-		if strings.Count(name+other, ".") < 1000 && !json.Valid([]byte(text)) {
+		if !json.Valid([]byte(text)) || !utf8.ValidString(text) || !strings.Contains(text, `"id":"1797629884.7"`) {
 			t.Errorf("not JSON: %s", text)
 		}
 		if strings.ContainsAny(text, "\n\r") {

@@ -34,7 +34,7 @@ func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck b
 	for _, group := range groups {
 		i := indexFold(standards, group.name)
 		if i >= 0 && isRootcheck {
-			dst = append(jsontext.AppendRaw(append(dst, ','), group.name), ":["...)
+			dst = append(jsontext.AppendValid(append(dst, ','), group.name), ":["...)
 		} else {
 			dst = append(dst, group.open...)
 		}
@@ -46,7 +46,7 @@ func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck b
 	}
 	for _, standard := range standards {
 		start := len(dst)
-		dst = append(jsontext.AppendRaw(append(dst, ','), standard.Name), ":["...)
+		dst = append(jsontext.AppendValid(append(dst, ','), standard.Name), ":["...)
 		if dst = appendRequirements(dst, standard.Value); dst[len(dst)-1] == '[' {
 			dst = dst[:start]
 		} else {
@@ -94,7 +94,7 @@ func appendRequirements(dst []byte, list string) []byte {
 		if dst[len(dst)-1] != '[' {
 			dst = append(dst, ',')
 		}
-		dst = jsontext.AppendRaw(dst, item)
+		dst = jsontext.AppendValid(dst, item)
 	}
 	return dst
 }

@@ -22,7 +22,7 @@ func appendData(dst []byte, e *event.Event) []byte {
 			dst = append(dst, ',')
 		}
 		dst = append(append(append(dst, '"'), field.Name()...), `":`...)
-		dst = jsontext.AppendRaw(dst, value)
+		dst = jsontext.AppendValid(dst, value)
 	}
 	if len(e.Dynamic) > 0 && !e.IsFIM() { // appendSyscheck writes the fields of FIM events
 		dst = appendNested(dst, e.Dynamic, &e.Static)
@@ -32,6 +32,11 @@ func appendData(dst []byte, e *event.Event) []byte {
 	}
 	return append(dst, '}')
 }
+
+// maxLevels bounds the objects that the dots in a field's name create, and also the nesting
+// of an array in its value. An alert thus has at most 64 levels. JSON readers refuse deep
+// nesting, so an event could otherwise hide its alert from them.
+const maxLevels = 30
 
 // tree arranges fields with dotted names as nested objects. tree[0] is the top-level
 // object. Passing it by value keeps small trees off the heap.
@@ -67,6 +72,7 @@ func appendNested(dst []byte, fields []event.DynamicField, static *event.Fields)
 type objectRef struct {
 	prefix string // common prefix of the field names in the object, such as "a.b."
 	object int32
+	level  int32 // number of dots in prefix
 }
 
 // insert adds a field. The parameter last is the object that received the previous
@@ -74,14 +80,16 @@ type objectRef struct {
 // object.
 func (t tree) insert(field event.DynamicField, static *event.Fields, last *objectRef) tree {
 	rest, inLast := strings.CutPrefix(field.Name, last.prefix)
-	object := int32(0)
+	var object, level int32
 	if inLast {
-		object = last.object
+		object, level = last.object, last.level
 	}
-	for more := true; more; {
-		*last = objectRef{field.Name[:len(field.Name)-len(rest)], object}
-		var part string
-		part, rest, more = strings.Cut(rest, ".")
+	for more := true; more; level++ {
+		*last = objectRef{field.Name[:len(field.Name)-len(rest)], object, level}
+		part := rest
+		if more = level < maxLevels; more {
+			part, rest, more = strings.Cut(rest, ".")
+		}
 		if object == 0 && static != nil && !static.IsEmpty() && hasStatic(static, part) {
 			return t
 		}
@@ -124,14 +132,14 @@ func (t tree) link(object, i int32) {
 	o.last = i
 }
 
-// append appends node i and its later siblings. The recursion depth is the number of
-// dots in a name.
+// append appends node i and its later siblings. The recursion depth is at most
+// maxLevels.
 func (t tree) append(dst []byte, i int32) []byte {
 	for ; i != 0; i = t[i].next {
 		if dst[len(dst)-1] != '{' {
 			dst = append(dst, ',')
 		}
-		dst = append(jsontext.AppendRaw(dst, t[i].name), ':')
+		dst = append(jsontext.AppendValid(dst, t[i].name), ':')
 		if t[i].isField {
 			dst = appendValue(dst, t[i].value)
 		} else {

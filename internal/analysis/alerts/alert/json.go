@@ -24,6 +24,8 @@ const (
 // AppendJSON appends e as a JSON object, without a newline. An alert's id ends with the
 // alert's position in the file, which isn't known yet. The caller must insert it at
 // index gap of the returned slice, with [InsertPosition].
+//
+// The object is valid UTF-8, whatever bytes e has (docs/reference/alerts.md#valid-json).
 func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labels *Labels, form Form) (_ []byte, gap int) {
 	m := r.moment(e.Received)
 	dst = append(append(dst, `{"timestamp":"`...), m.json...)
@@ -93,7 +95,7 @@ func InsertPosition(text []byte, gap int, position int64) []byte {
 // appendMember appends name, which must include its quotes and punctuation, and then
 // value as a JSON string.
 func appendMember(dst []byte, name, value string) []byte {
-	return jsontext.AppendRaw(append(dst, name...), value)
+	return jsontext.AppendValid(append(dst, name...), value)
 }
 
 func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form Form) []byte {
@@ -101,7 +103,7 @@ func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form
 	if v.Description == t.description {
 		dst = append(dst, t.described...)
 	} else {
-		dst = jsontext.AppendRawContent(append(dst, t.open...), v.Description)
+		dst = jsontext.AppendValidContent(append(dst, t.open...), v.Description)
 	}
 	dst = append(dst, t.middle...)
 	if t.counter && v.Fired > 0 {
@@ -143,7 +145,7 @@ func appendEarlier(dst []byte, v *event.Verdict) []byte {
 		if i > 0 {
 			dst = append(dst, `\n`...)
 		}
-		dst = jsontext.AppendRawContent(dst, text)
+		dst = jsontext.AppendValidContent(dst, text)
 	}
 	return append(dst, '"')
 }

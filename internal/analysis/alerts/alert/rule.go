@@ -46,15 +46,15 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 		t.open = append(strconv.AppendInt(append(t.open, `"level":`...), int64(rule.Level), 10), ',')
 	}
 	t.open = append(t.open, `"description":"`...)
-	t.described = jsontext.AppendRawContent(slices.Clone(t.open), rule.Description)
+	t.described = jsontext.AppendValidContent(slices.Clone(t.open), rule.Description)
 
 	t.middle = append(strconv.AppendInt([]byte(`","id":"`), int64(rule.ID), 10), '"')
 	t.middle = appendMitre(t.middle, rule.Mitre, r.options.Techniques)
 	if rule.CVE != nil {
-		t.middle = jsontext.AppendRaw(append(t.middle, `,"cve":`...), *rule.CVE)
+		t.middle = jsontext.AppendValid(append(t.middle, `,"cve":`...), *rule.CVE)
 	}
 	if rule.Info != nil {
-		t.middle = jsontext.AppendRaw(append(t.middle, `,"info":`...), *rule.Info)
+		t.middle = jsontext.AppendValid(append(t.middle, `,"info":`...), *rule.Info)
 	}
 	if rule.Context {
 		t.middle = strconv.AppendInt(append(t.middle, `,"frequency":`...), int64(rule.Frequency), 10)
@@ -138,12 +138,12 @@ func splitGroups(text string) *arrays {
 
 // appendArray appends `,"name":["value",...]`.
 func appendArray(dst []byte, name string, values []string) []byte {
-	dst = append(jsontext.AppendRaw(append(dst, ','), name), ":["...)
+	dst = append(jsontext.AppendValid(append(dst, ','), name), ":["...)
 	for i, value := range values {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = jsontext.AppendRaw(dst, value)
+		dst = jsontext.AppendValid(dst, value)
 	}
 	return append(dst, ']')
 }

@@ -91,7 +91,7 @@ func (r *Renderer) appendAttribute(dst []byte, a titledField, suffix, value stri
 	case event.FIMWinAttributes:
 		dst = append(dst, '[')
 		for name := range strings.SplitSeq(value, ",") {
-			dst = append(jsontext.AppendRaw(dst, strings.TrimLeft(name, " ")), ',')
+			dst = append(jsontext.AppendValid(dst, strings.TrimLeft(name, " ")), ',')
 		}
 		return append(dst[:len(dst)-1], ']')
 	case event.FIMModTime:
@@ -99,7 +99,7 @@ func (r *Renderer) appendAttribute(dst []byte, a titledField, suffix, value stri
 	case event.FIMInode:
 		return strconv.AppendUint(dst, inodeNumber(value), 10)
 	}
-	return jsontext.AppendRaw(dst, value)
+	return jsontext.AppendValid(dst, value)
 }
 
 // fileTime converts a modification time in Unix seconds.
@@ -130,7 +130,7 @@ func appendList(dst []byte, list, separator string) []byte {
 		if dst[len(dst)-1] != '[' {
 			dst = append(dst, ',')
 		}
-		dst = jsontext.AppendRaw(dst, part)
+		dst = jsontext.AppendValid(dst, part)
 	}
 	return append(dst, ']')
 }

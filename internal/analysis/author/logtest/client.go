@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	"testudo/internal/analysis/author/explain"
@@ -82,7 +81,8 @@ func (c *Client) Try(ctx context.Context, location, line string, q explain.Quest
 	if err != nil {
 		return nil, fmt.Errorf("ask the test socket: %w", err)
 	}
-	a := &Answer{JSON: strings.ToValidUTF8(string(text), "\ufffd")}
+	text = jsontext.RepairUTF8(text, 0) // Wazuh's server copies invalid bytes
+	a := &Answer{JSON: string(text)}
 	if err := json.Unmarshal(text, a); err != nil {
 		return nil, fmt.Errorf("read the answer of the test socket: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -219,10 +220,11 @@ func FuzzAnswer(f *testing.F) {
 	f.Add(`{"command":"log_processing","parameters":{"event":"hit","log_format":"x","location":"[001] (a) any->x","options":{"rules_debug":true}}}`)
 	f.Add(`{"command":"remove_session","parameters":{"token":"00000000"}}`)
 	f.Add(`{"command":"log_processing","parameters":{"event":{"a":1},"log_format":"x","location":"[","token":5}}`)
+	f.Add(`{"command":"log_processing","parameters":{"event":"hit ` + "\xfc" + `","log_format":"x","location":"x","options":{"explain":{"steps":true}}}}`)
 	s := plainServer(f)
 	f.Fuzz(func(t *testing.T, request string) {
 		text, err := s.answer([]byte(request))
-		if err != nil || !json.Valid(text) {
+		if err != nil || !json.Valid(text) || !utf8.Valid(text) {
 			t.Errorf("%q: %v: %s", request, err, text)
 		}
 	})

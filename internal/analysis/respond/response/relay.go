@@ -28,7 +28,7 @@ func (m *message) forRelay(agent agentRow) (Command, error) {
 		return Command{}, errors.New("a command can't be forwarded to an agent older than 4.2.0")
 	}
 	var document cjson.Document
-	root, ok := document.Parse(strings.ToValidUTF8(m.alert, "\uFFFD")) // Wazuh's nodes refuse invalid UTF-8
+	root, ok := document.Parse(m.alert)
 	if !ok {
 		return Command{}, errors.New("the alert is nested too deeply")
 	}

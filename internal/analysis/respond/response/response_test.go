@@ -331,7 +331,6 @@ func TestForRelay(t *testing.T) {
 	for _, test := range []struct{ name, version, alert, want string }{
 		{"plain", "Wazuh v4.2.5", `{"a":["it's\n",1,{},[]],"b":null}`, `{"a":["it's\n",1,{},[]],"b":null}`},
 		{"markers", "Wazuh v4.7.5", `{"data":{"__wazuh_datetime__":"x","a":[{"_b":"__c","\u005f_d__":{}}]}}`, `{"data":{"a":[{"_b":"__c"}]}}`},
-		{"invalid UTF-8", "Wazuh v4.7.5", "{\"a\":\"\xff\"}", "{\"a\":\"\uFFFD\"}"},
 		{"4.2.4", "Wazuh v4.2.4", `{"a":"it's"}`, `{"a":"it\\x27s"}`},
 		{"unknown version", "", `{"a":"it's"}`, `{"a":"it\\x27s"}`},
 		{"4.1", "Wazuh v4.1.5", `{}`, ""},
