@@ -1,0 +1,94 @@
+// Package credential reads the files with which a client proves its identity and verifies
+// its server: passwords, certificates and keys.
+package credential
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/textfile"
+)
+
+// maxFileBytes is several times the size of a system's bundle of root certificates.
+const maxFileBytes = 4 << 20
+
+// TLS names the PEM files of a TLS client.
+type TLS struct {
+	CAFiles          []string // the authorities that may sign the server's certificate; none means the system's
+	Certificate, Key string   // the client's own certificate and its key; both or neither
+}
+
+// Config reads the files, and returns a configuration that verifies the server.
+func (t TLS) Config() (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if len(t.CAFiles) > 0 {
+		config.RootCAs = x509.NewCertPool()
+	}
+	for _, path := range t.CAFiles {
+		pem, err := read(path)
+		if err != nil {
+			return nil, fmt.Errorf("read the CA certificate: %w", err)
+		}
+		if !config.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("read the CA certificate: %s has no certificate in PEM format", path)
+		}
+	}
+	if t.Certificate == "" && t.Key == "" {
+		return config, nil
+	}
+	pair, err := t.pair()
+	if err != nil {
+		return nil, fmt.Errorf("read the client certificate: %w", err)
+	}
+	config.Certificates = []tls.Certificate{pair}
+	return config, nil
+}
+
+func (t TLS) pair() (pair tls.Certificate, err error) {
+	if t.Certificate == "" || t.Key == "" {
+		return pair, errors.New("it needs both a certificate and a key")
+	}
+	certificate, err := read(t.Certificate)
+	if err != nil {
+		return pair, err
+	}
+	key, err := read(t.Key)
+	if err != nil {
+		return pair, err
+	}
+	if pair, err = tls.X509KeyPair(certificate, key); err != nil {
+		return pair, fmt.Errorf("%s with %s: %w", t.Certificate, t.Key, err)
+	}
+	return pair, nil
+}
+
+// ReadSecret returns the first line of a file that holds a password or a token. An empty
+// line is an error.
+func ReadSecret(path string) (string, error) {
+	data, err := read(path)
+	if err != nil {
+		return "", err
+	}
+	secret, err := textfile.FirstLine(data)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	if secret == "" {
+		return "", fmt.Errorf("the first line of %s is empty", path)
+	}
+	return secret, nil
+}
+
+func read(path string) ([]byte, error) {
+	file, _, err := openfile.Regular(os.OpenFile, path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(io.LimitReader(file, maxFileBytes))
+}
