@@ -31,6 +31,8 @@ func (f *field) set(c *Config, n *node, numericSeconds bool) error {
 	switch at := f.at(c).(type) {
 	case *string:
 		return f.setText(at, n)
+	case *[]string:
+		return f.setTexts(at, n)
 	case *[]netip.Prefix:
 		return setNetworks(at, n)
 	case *bool:
@@ -75,6 +77,24 @@ func (f *field) setText(at *string, n *node) error {
 		return err
 	}
 	*at = n.text
+	return nil
+}
+
+// setTexts stores a list of strings. A single string counts as a list of one.
+func (f *field) setTexts(at *[]string, n *node) error {
+	items := []*node{n}
+	if n.kind == kindList || n.kind == kindNull {
+		items = n.list
+	}
+	var texts []string
+	for _, item := range items {
+		var text string
+		if err := f.setText(&text, item); err != nil {
+			return err
+		}
+		texts = append(texts, text)
+	}
+	*at = texts
 	return nil
 }
 
@@ -182,6 +202,8 @@ func show(at any) string {
 	switch v := at.(type) {
 	case *string:
 		return strconv.Quote(*v)
+	case *[]string:
+		return "[" + quoteAll(*v) + "]"
 	case *[]netip.Prefix:
 		return showNetworks(*v)
 	case *bool:

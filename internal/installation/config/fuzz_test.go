@@ -30,7 +30,7 @@ func checkUsable(t *testing.T, c *Config) {
 		for i := range fields {
 			f := &fields[i]
 			value := show(f.at(c))
-			if f.check != nil && f.check(*f.at(c).(*string)) != nil {
+			if text, ok := f.at(c).(*string); ok && f.check(*text) != nil {
 				t.Errorf("%s is %s", f.path, value)
 			}
 		}

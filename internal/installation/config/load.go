@@ -80,7 +80,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 
 	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,
 		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.mastersRelations(),
-		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), apiProblems, c.unusedSettings())
+		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), c.finishIndexer(), apiProblems, c.unusedSettings())
 }
 
 // check validates the <cluster> section, unless the cluster is disabled.

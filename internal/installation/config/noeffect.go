@@ -243,7 +243,7 @@ func (d *daemonReader) unusedOnlineServices(global *ossecxml.Element, sections m
 		return
 	}
 	for _, name := range []string{"vulnerability-detection", "indexer"} {
-		if all := sections[name]; len(all) > 0 && childText(all[len(all)-1], "enabled") == "yes" {
+		if all := sections[name]; len(all) > 0 && childText(all[len(all)-1], "enabled") == "yes" && (name != "indexer" || !d.config.Indexer.IsUsed()) {
 			d.warnf(all[len(all)-1].Line, name, "<%s> has no effect on the agents of this node, because only wazuh-remoted passes their inventory to wazuh-modulesd; "+
 				"set <enabled> to no, or %s to external", name, ListenerService.Setting())
 			d.config.demands = slices.DeleteFunc(d.config.demands, func(m demand) bool { return m.path == name }) // keep Unattended from warning about the section again

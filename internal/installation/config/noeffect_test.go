@@ -99,7 +99,7 @@ func TestLoad_WarnsOfUnusedOnlineServices(t *testing.T) {
 	files := map[string]string{
 		"bin/wazuh-control": control414, APIConfPath: "", layout.LocalInternalOptions: "remoted.control_msg_queue_size=9\n",
 		ConfPath: confWithSections(`<global><update_check>yes</update_check><cti-url>x</cti-url></global><anti_tampering><disabled>yes</disabled></anti_tampering>
-<indexer><enabled>yes</enabled></indexer><vulnerability-detection><enabled>yes</enabled></vulnerability-detection>
+<indexer><enabled>yes</enabled><hosts><host>https://idx1:9200</host></hosts></indexer><vulnerability-detection><enabled>yes</enabled></vulnerability-detection>
 <agent-upgrade><chunk_size>60000</chunk_size></agent-upgrade>`),
 	}
 	warned := func(o LoadOptions) (paths []string) {
@@ -113,7 +113,7 @@ func TestLoad_WarnsOfUnusedOnlineServices(t *testing.T) {
 		}
 		return paths
 	}
-	want := []string{"global.update_check", "global.cti-url", "vulnerability-detection", "indexer", "remoted.control_msg_queue_size"}
+	want := []string{"global.update_check", "global.cti-url", "vulnerability-detection", "remoted.control_msg_queue_size"}
 	if got := warned(LoadOptions{}); !slices.Equal(got, want) {
 		t.Errorf("a node that does all the work warns of %q, want %q", got, want)
 	}

@@ -58,6 +58,7 @@ func (d *daemonReader) notifications(roots []*ossecxml.Element) {
 	if d.config.Runs(AnalysisService) {
 		d.socketOutputs(global, sections["socket"], files)
 	}
+	d.indexer(sections["indexer"])
 	d.unusedOnlineServices(global, sections)
 	if d.config.Runs(MailService) {
 		d.mail(global, sections["email_alerts"], files)
