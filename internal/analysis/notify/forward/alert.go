@@ -11,14 +11,15 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Source selects the alert file to read: alerts.json or alerts.log. Its value is the file's
-// extension.
+// Source selects the files to read. Its value is part of the name of a saved position.
 type Source string
 
 // The sources.
 const (
 	JSON Source = "json" // alerts.json
 	Text Source = "log"  // alerts.log
+
+	Archives Source = "archives" // archives.json; only for a Bulk, because its records may lack a rule
 )
 
 // Alert is an alert as read from one of the sources.

@@ -12,11 +12,13 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"testudo/internal/installation/layout"
 )
 
 // dayFile matches the path of a file of alerts below logs/alerts, such as
 // "2026/Dec/ossec-alerts-25-001.json", without the extension.
-var dayFile = regexp.MustCompile(`^(\d{4}/[A-Za-z]{3}/ossec-alerts-\d\d)(?:-(\d+))?\.`)
+var dayFile = regexp.MustCompile(`^(\d{4}/[A-Za-z]{3}/ossec-(?:alerts|archive)-\d\d)(?:-(\d+))?\.`)
 
 // compareFiles orders the names of day files by the time at which they were written.
 // Other names, such as "", come first.
@@ -28,7 +30,7 @@ func compareFiles(a, b string) int {
 
 func parseFileName(name string) (day time.Time, number int) {
 	if parts := dayFile.FindStringSubmatch(name); parts != nil {
-		day, _ = time.Parse("2006/Jan/ossec-alerts-02", parts[1])
+		day, _ = time.Parse("2006/Jan/ossec-alerts-02", strings.Replace(parts[1], "archive", "alerts", 1))
 		number, _ = strconv.Atoi(parts[2]) // the first file of a day has no number
 	}
 	return day, number
@@ -62,7 +64,7 @@ func listFiles(dir string, source Source) (names []string, unreadable []unreadab
 			}
 			for _, file := range list(parent, from, from.AddDate(0, 1, 0)) {
 				name := parent + "/" + strings.TrimSuffix(file.Name(), ".gz")
-				if dayFile.MatchString(name) && strings.HasSuffix(name, "."+string(source)) {
+				if source.hasFile(name) {
 					names = append(names, name)
 				}
 			}
@@ -113,7 +115,28 @@ func findCurrent(dir string, source Source, names []string) string {
 	return names[len(names)-1]
 }
 
-func linkPath(dir string, source Source) string { return filepath.Join(dir, "alerts."+string(source)) }
+func linkPath(dir string, source Source) string {
+	return filepath.Join(dir, filepath.Base(source.link()))
+}
+
+// link returns the path below the home of the hard link to the source's current file.
+func (s Source) link() string {
+	switch s {
+	case Text:
+		return layout.AlertsLog
+	case Archives:
+		return layout.ArchivesJSON
+	}
+	return layout.AlertsJSON
+}
+
+// dir returns the path below the home of the directory with the source's files.
+func (s Source) dir() string { return filepath.Dir(s.link()) }
+
+// hasFile reports whether a name below s.dir is that of one of the source's day files.
+func (s Source) hasFile(name string) bool {
+	return dayFile.MatchString(name) && filepath.Ext(name) == filepath.Ext(s.link())
+}
 
 // isMissing reports whether err says that a file doesn't exist.
 func isMissing(err error) bool { return errors.Is(err, fs.ErrNotExist) }

@@ -9,13 +9,13 @@ package forward
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
 	"sync"
 	"time"
 
-	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 )
@@ -42,6 +42,13 @@ type Destination struct {
 	Retries int
 	Close   func() // called after the last Send; may be nil
 
+	// Answer returns the server's latest answer, such as "200 OK", without secrets. It may
+	// be nil.
+	Answer func() string
+
+	// Bulk, if set, takes the place of the filters, Send and the options below.
+	Bulk Bulk
+
 	Group   bool          // send all waiting alerts together
 	Delay   time.Duration // how long to wait for more alerts before a delivery
 	PerHour int           // deliveries in one clock hour; 0 means no limit
@@ -65,6 +72,25 @@ func Rejected(err error) error { return &rejectedError{err} }
 type rejectedError struct{ error }
 
 func (e *rejectedError) Unwrap() error { return e.error }
+
+// WithRemedy adds a sentence for the operator to an error of Send or Flush. It replaces the
+// general remedy of the health condition.
+func WithRemedy(err error, remedy string) error { return &remedyError{err, remedy} }
+
+type remedyError struct {
+	error
+	remedy string
+}
+
+func (e *remedyError) Unwrap() error { return e.error }
+
+// Remedy returns what an operator can do about an error of Send or Flush.
+func Remedy(err error) string {
+	if e, ok := errors.AsType[*remedyError](err); ok {
+		return e.remedy
+	}
+	return "Check the destination and its settings in ossec.conf."
+}
 
 // Options configures the delivery to all destinations.
 type Options struct {
@@ -95,16 +121,23 @@ func New(o Options, destinations []Destination) (Forwarders, error) {
 		if byName[d.Name] > 1 {
 			d.Name = fmt.Sprintf("%s #%d", d.Name, byName[d.Name])
 		}
-		f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), stateFile: file}
-		f.in = reader{dir: filepath.Join(o.Home.Name(), layout.AlertsDir), source: d.Source, lost: f.reportGap}
-		f.losses = status.Losses{Health: o.Health, Name: "alerts-lost:" + d.Name}
+		f := newForwarder(o, d)
+		f.stateFile = file
 		all = append(all, f)
 	}
 	err := all.tidyStateDir(o)
 	for _, f := range all {
 		f.restore()
+		f.done = f.state.position
 	}
 	return all, err
+}
+
+func newForwarder(o Options, d Destination) *Forwarder {
+	f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name)}
+	f.in = reader{dir: filepath.Join(o.Home.Name(), d.Source.dir()), source: d.Source, lost: f.reportGap, mayRepeat: d.Bulk != nil}
+	f.losses = status.Losses{Health: o.Health, Name: "alerts-lost:" + d.Name}
+	return f
 }
 
 // Run delivers alerts until ctx ends.

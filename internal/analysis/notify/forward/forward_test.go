@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -169,7 +170,11 @@ func (s *testHome) expect(after time.Duration, want ...string) {
 func (s *testHome) expectStatus(want Status, conditions ...string) {
 	s.t.Helper()
 	want.Name = "test"
-	if got := s.all.Status()[0]; got != want {
+	got := s.all.Status()[0]
+	if got.Behind > 0 && got.BacklogBytes > 0 && want.BacklogBytes == 0 { // the caller doesn't care for the size
+		got.BacklogBytes = 0
+	}
+	if !reflect.DeepEqual(got, want) {
 		s.t.Errorf("status is %+v, want %+v", got, want)
 	}
 	var names []string

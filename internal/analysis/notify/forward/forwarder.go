@@ -27,6 +27,8 @@ const (
 	// maxUnwanted is the number of unwanted records after which a Forwarder saves its position
 	// and checks whether it should stop.
 	maxUnwanted = 4096
+
+	damagedRecord = "A record in the file of alerts is damaged; it is skipped."
 )
 
 // Forwarder delivers alerts to one destination.
@@ -37,8 +39,9 @@ type Forwarder struct {
 
 	in       reader
 	document cjson.Document
-	atEnd    bool // the reader has returned all records that exist
-	held     bool // the hourly limit has caused a backlog, which is sent in groups
+	atEnd    bool  // the reader has returned all records that exist
+	readErr  error // why the reader has returned no record, if it failed
+	held     bool  // the hourly limit has caused a backlog, which is sent in groups
 	ahead    []queued
 
 	stateFile string
@@ -54,6 +57,7 @@ type Forwarder struct {
 	mu     sync.Mutex
 	status Status
 	oldest time.Time // the time of the first alert that is waiting for delivery, or zero
+	done   position  // a copy of state.position for other goroutines
 }
 
 func (f *Forwarder) run(ctx context.Context) {
@@ -63,19 +67,40 @@ func (f *Forwarder) run(ctx context.Context) {
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })()
 	defer f.stop()
+	if f.d.Bulk != nil {
+		_ = f.runBulk(ctx, sending, false) // it ends only with ctx
+		return
+	}
 	for ctx.Err() == nil {
 		first := f.nextInTurn(ctx)
 		if first != nil && !f.deliver(ctx, sending, f.gather(ctx, first)) {
 			return
 		}
-		f.state.position = f.finished()
-		f.saveIfDue()
-		f.warnOfLosses()
+		f.advance()
 		if first == nil && f.atEnd {
 			f.held = false
 			lifecycle.Sleep(ctx, pollInterval)
 		}
 	}
+}
+
+// advance moves the position past the finished records.
+func (f *Forwarder) advance() {
+	f.state.position = f.finished()
+	f.mu.Lock()
+	f.done = f.state.position
+	f.mu.Unlock()
+	f.saveIfDue()
+	f.warnOfLosses()
+}
+
+// read returns the next record. If there is none, it returns nil and sets f.atEnd.
+func (f *Forwarder) read(ctx context.Context) (record []byte) {
+	record, f.readErr = f.in.next(ctx)
+	if f.atEnd = record == nil; f.atEnd && ctx.Err() == nil {
+		f.reportRead(f.readErr)
+	}
+	return record
 }
 
 func (f *Forwarder) stop() {
@@ -90,11 +115,8 @@ func (f *Forwarder) stop() {
 // file, and then sets f.atEnd. It also returns nil after skipping maxUnwanted records.
 func (f *Forwarder) next(ctx context.Context) *Alert {
 	for range maxUnwanted {
-		record, err := f.in.next(ctx)
-		if f.atEnd = record == nil; f.atEnd {
-			if ctx.Err() == nil {
-				f.reportRead(err)
-			}
+		record := f.read(ctx)
+		if record == nil {
 			return nil
 		}
 		h, ok := f.d.Source.readHead(record)
@@ -106,9 +128,9 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 			a, ok = f.d.Source.readRest(string(record), h, &f.document)
 		}
 		if !ok {
-			f.lose(&f.status.Unreadable, 1, "A record in the file of alerts is damaged; it is skipped.", "see "+f.in.at.File)
+			f.lose(&f.status.Unreadable, 1, damagedRecord, "see "+f.in.at.File)
 		} else if f.d.Wants(a) && !f.skipIfOld(a) {
-			a.File, a.Offset = f.in.at.File, f.in.at.Offset-int64(len(record))-1
+			a.File, a.Offset = f.in.at.File, f.in.began
 			return a
 		}
 	}

@@ -36,10 +36,13 @@ type position struct {
 
 // reader returns the records of one source in order, from file to file.
 type reader struct {
-	dir    string // logs/alerts
+	dir    string // logs/alerts or logs/archives
 	source Source
 	lost   func(file string, err error) // reports that the rest of a file can't be read
+	// mayRepeat allows reading a file again, if that avoids a loss.
+	mayRepeat bool
 
+	began  int64       // the offset of the last record that next returned
 	at     position    // just after the last record that next returned
 	file   *os.File    // nil if at.File isn't open
 	info   os.FileInfo // identity of file
@@ -196,7 +199,14 @@ func (r *reader) moveOn(ctx context.Context, names []string, current string, cau
 	switch order := compareFiles(r.at.File, current); {
 	case current == "":
 		return false, nil
-	case order > 0: // the clock was set back, or the newest files were deleted
+	case order > 0 && r.mayRepeat: // the clock was set back, or the newest files were deleted
+		if cause != nil {
+			r.lost(r.at.File, cause)
+		}
+		r.close()
+		r.at = position{File: current}
+		return true, nil
+	case order > 0:
 		r.lost(r.at.File, errors.New("the analysis has returned to the older file "+current))
 		return false, r.seekEnd(ctx)
 	case order == 0:
@@ -228,7 +238,7 @@ func (r *reader) nextInFile(ctx context.Context) ([]byte, error) {
 	for atEnd := false; ; {
 		rest := r.buffer[r.used:]
 		if length := r.source.recordLength(rest, atEnd); length > 0 {
-			r.used += length
+			r.used, r.began = r.used+length, r.at.Offset
 			r.advance(rest[:length])
 			return rest[:length-1], nil
 		}
@@ -257,7 +267,7 @@ func (r *reader) discardPartial() (err error) {
 // recordLength returns the length of the first record in text, or 0 if it is incomplete.
 // atEnd means that text reaches the current end of the file.
 func (s Source) recordLength(text []byte, atEnd bool) (length int) {
-	if s == JSON {
+	if s != Text {
 		length = bytes.IndexByte(text, '\n') + 1
 	} else if i := bytes.Index(text, []byte("\n\n"+textStart)); i >= 0 {
 		length = i + 2

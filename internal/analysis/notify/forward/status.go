@@ -3,6 +3,7 @@ package forward
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"time"
 
 	"testudo/internal/platform/status"
@@ -18,6 +19,14 @@ type Status struct {
 	Errors     uint64  `json:"errors"`          // failed attempts, including retries
 	Behind     float64 `json:"behind_seconds"`  // age of the oldest waiting alert
 	Error      string  `json:"error,omitempty"` // why the latest attempt failed, if it did
+
+	// BacklogBytes is the size of the files from the oldest waiting alert on.
+	BacklogBytes int64 `json:"backlog_bytes"`
+	// Fallbacks counts the delivered alerts that the destination accepted only in a reduced
+	// form, by the field at fault.
+	Fallbacks map[string]uint64 `json:"fallbacks,omitempty"`
+
+	Known uint64 `json:"-"` // delivered alerts that the destination already had
 }
 
 // Statuses is a snapshot of all destinations.
@@ -27,11 +36,13 @@ type Statuses []Status
 func (all Forwarders) Status() (list Statuses) {
 	for _, f := range all {
 		f.mu.Lock()
-		s := f.status
-		if !f.oldest.IsZero() {
-			s.Behind = max(time.Since(f.oldest), 0).Round(time.Millisecond).Seconds()
-		}
+		s, oldest, at := f.status, f.oldest, f.done
+		s.Fallbacks = maps.Clone(s.Fallbacks)
 		f.mu.Unlock()
+		if !oldest.IsZero() {
+			s.Behind = max(time.Since(oldest), 0).Round(time.Millisecond).Seconds()
+			s.BacklogBytes = backlog(f.in.dir, f.d.Source, at)
+		}
 		s.Name = f.d.Name
 		list = append(list, s)
 	}
@@ -42,11 +53,16 @@ func (all Forwarders) Status() (list Statuses) {
 func (list Statuses) Measure(m status.Samples) {
 	for _, s := range list {
 		for result, n := range map[string]uint64{"delivered": s.Delivered, "failed": s.Failed, "skipped": s.Skipped, "unreadable": s.Unreadable} {
-			m.Counter("notification_alerts_total", "Alerts for a mail address, integration or syslog server, by result (delivered, failed, skipped, unreadable).",
+			m.Counter("notification_alerts_total", "Alerts for a destination, by result (delivered, failed, skipped, unreadable).",
 				float64(n), "destination", s.Name, "result", result)
 		}
 		m.Counter("notification_errors_total", "Failed attempts to deliver alerts.", float64(s.Errors), "destination", s.Name)
 		m.Gauge("notification_behind_seconds", "Age of the oldest alert that waits for a destination.", s.Behind, "destination", s.Name)
+		m.Gauge("notification_backlog_bytes", "Size of the alerts that wait for a destination.", float64(s.BacklogBytes), "destination", s.Name)
+		for field, n := range s.Fallbacks {
+			m.Counter("notification_fallbacks_total", "Alerts that the indexer accepted only in a reduced form, by the field at fault.",
+				float64(n), "destination", s.Name, "field", field)
+		}
 	}
 }
 
@@ -71,11 +87,35 @@ func (f *Forwarder) reportSend(alerts int, err error) {
 	switch {
 	case err != nil:
 		f.sendLog.Fail(f.log, slog.LevelError, "Can't deliver alerts.", slog.Any("error", err))
-		f.o.Health.Raise("alerts-undelivered:"+f.d.Name, status.Warning, fmt.Sprintf("Can't deliver alerts to %s: %v.", f.d.Name, err),
-			"Check the destination and its settings in ossec.conf.")
+		f.o.Health.Raise("alerts-undelivered:"+f.d.Name, status.Warning, fmt.Sprintf("Can't deliver alerts to %s: %v.", f.d.Name, err), Remedy(err))
 	case wasFailing:
 		f.sendLog.Recovered(f.log, "Alerts are delivered again.")
 		f.o.Health.Clear("alerts-undelivered:" + f.d.Name)
+	}
+}
+
+// maxFallbackFields bounds Status.Fallbacks, because agents choose the names of fields.
+const maxFallbackFields = 64
+
+// reportOutcome counts the records that a Bulk has finished with.
+func (f *Forwarder) reportOutcome(o Outcome) {
+	for _, cause := range o.Refused {
+		f.lose(&f.status.Failed, 1, "A destination didn't accept an alert; it is not sent again.", cause)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.status.Delivered += uint64(o.Delivered)
+	f.status.Known += uint64(o.Known)
+	if f.status.Fallbacks == nil && len(o.Fallbacks) > 0 {
+		f.status.Fallbacks = map[string]uint64{}
+	}
+	for _, field := range o.Fallbacks {
+		if f.status.Fallbacks[field] == 0 && len(f.status.Fallbacks) >= maxFallbackFields {
+			field = "other"
+		}
+		if f.status.Fallbacks[field]++; f.status.Fallbacks[field] == 1 {
+			f.log.Warn("A field doesn't fit the index's mapping; such alerts are indexed with their data as text.", "field", field)
+		}
 	}
 }
 

@@ -1,0 +1,148 @@
+package forward
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"testudo/internal/platform/lifecycle"
+)
+
+// bulkInterval is the shortest time between two deliveries of a Bulk that isn't full.
+const bulkInterval = time.Second
+
+// Bulk is a destination that takes every record, acknowledges each one separately, and
+// recognises a record that it gets twice. So its records never become too old, and are
+// never given up because of the destination's state. One goroutine calls its methods.
+type Bulk interface {
+	// Add copies a record for the next Flush. It returns the record's time, and whether
+	// Flush is due. An error means that the record is damaged.
+	Add(Record) (t time.Time, isFull bool, err error)
+	// Flush sends the added records. After an error, the records that weren't acknowledged
+	// remain for the next Flush; the Outcome is valid then too.
+	Flush(context.Context) (Outcome, error)
+}
+
+// Record is one line of a day file.
+type Record struct {
+	File   string // as in "2026/Dec/ossec-alerts-25.json", also if the file is compressed
+	Offset int64  // where the line begins in the uncompressed file
+	Text   []byte // without the newline
+}
+
+// Outcome counts the records that a Flush has finished with.
+type Outcome struct {
+	Delivered int
+	Known     int      // those of Delivered that the destination already had
+	Fallbacks []string // for each of Delivered that was accepted only in a reduced form, the field at fault
+	Refused   []string // for each record that was accepted in no form, its place and the reason
+}
+
+// runBulk delivers records to f.d.Bulk until ctx ends, or until none is left if isFinite is
+// set. See deliver for the two contexts.
+func (f *Forwarder) runBulk(ctx, sending context.Context, isFinite bool) error {
+	var flushed time.Time
+	for waiting := 0; ctx.Err() == nil; {
+		added, isFull := f.fill(ctx)
+		waiting += added
+		isLast := isFinite && f.atEnd
+		if waiting > 0 && (isFull || isLast || time.Since(flushed) >= bulkInterval) {
+			flushed = time.Now()
+			if err := f.flush(ctx, sending, isFinite); err != nil {
+				return err
+			}
+			waiting = 0
+		}
+		if waiting == 0 {
+			f.advance()
+		}
+		if isLast {
+			return f.readErr
+		}
+		if f.atEnd {
+			lifecycle.Sleep(ctx, pollInterval)
+		}
+	}
+	return ctx.Err()
+}
+
+// fill adds records to the Bulk until it is full, or there are no more, or it has read
+// maxUnwanted of them.
+func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
+	for range maxUnwanted {
+		text := f.read(ctx)
+		if text == nil {
+			break
+		}
+		r := Record{File: f.in.at.File, Offset: f.in.began, Text: text}
+		t, isFull, err := f.d.Bulk.Add(r)
+		if errors.Is(err, ErrUnwanted) {
+			continue
+		}
+		if err != nil {
+			f.lose(&f.status.Unreadable, 1, damagedRecord, fmt.Sprintf("%s at byte %d: %v", r.File, r.Offset, err))
+			continue
+		}
+		if added++; f.oldest.IsZero() { // only this goroutine writes it
+			f.setOldest(t)
+		}
+		if isFull {
+			return added, true
+		}
+	}
+	return added, false
+}
+
+// ErrUnwanted is returned by Bulk.Add for a record that it skips on purpose.
+var ErrUnwanted = errors.New("the record isn't wanted")
+
+// flush retries until every added record is finished, or ctx ends. If isFinite is set, it
+// gives up as long as the destination has never acknowledged anything.
+func (f *Forwarder) flush(ctx, sending context.Context, isFinite bool) error {
+	for pause := firstPause; ; pause = min(2*pause, maxPause) {
+		outcome, err := f.d.Bulk.Flush(sending)
+		if err != nil && ctx.Err() != nil {
+			return ctx.Err()
+		}
+		f.reportOutcome(outcome)
+		if err != nil && isFinite && f.status.Delivered == 0 {
+			return err
+		}
+		f.reportSend(0, err)
+		if err == nil {
+			f.hasSent = true
+			f.setOldest(time.Time{})
+			return nil
+		}
+		if outcome.Delivered > 0 { // the destination works, and only limits the rate
+			pause = firstPause
+		}
+		// The jitter keeps the nodes of a cluster from returning at the same moment.
+		f.wait(ctx, max(pause-rand.N(pause/2), firstPause)) //nolint:gosec // no secret
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+}
+
+// SendOne delivers one record of the destination's source at once, without retries,
+// filters or a saved position.
+func (d *Destination) SendOne(ctx context.Context, record string) error {
+	if d.Bulk == nil {
+		a, ok := d.Source.Parse(record)
+		if !ok {
+			return errors.New("the record isn't an alert")
+		}
+		return d.Send(ctx, []*Alert{a})
+	}
+	if _, _, err := d.Bulk.Add(Record{File: "sample", Text: []byte(record)}); err != nil {
+		return err
+	}
+	outcome, err := d.Bulk.Flush(ctx)
+	if err == nil && len(outcome.Refused) > 0 {
+		return errors.New(outcome.Refused[0])
+	}
+	return err
+}
