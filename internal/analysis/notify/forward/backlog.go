@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"testudo/internal/platform/openfile"
@@ -49,13 +50,37 @@ func plainSize(path string) int64 {
 // is below the home, and may end in ".gz".
 func (all Forwarders) WaitingFor(path string) (names []string) {
 	for _, f := range all {
-		name, isBelow := strings.CutPrefix(strings.TrimSuffix(path, ".gz"), f.d.Source.dir()+"/")
-		f.mu.Lock()
-		at := f.done
-		f.mu.Unlock()
-		if isBelow && f.d.Source.hasFile(name) && compareFiles(at.File, name) <= 0 {
+		if f.needs(path) {
 			names = append(names, f.d.Name)
 		}
 	}
 	return names
+}
+
+func (f *Forwarder) needs(path string) bool {
+	name, isBelow := strings.CutPrefix(strings.TrimSuffix(path, ".gz"), f.d.Source.dir()+"/")
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return isBelow && f.d.Source.hasFile(name) && compareFiles(f.done.File, name) <= 0
+}
+
+// IsSettled reports whether WaitingFor is exact. Soon after the start it also names
+// destinations that are still reading past alerts that they don't want.
+func (all Forwarders) IsSettled() bool {
+	return !slices.ContainsFunc(all, func(f *Forwarder) bool {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		return !f.isSettled
+	})
+}
+
+// CountDeleted counts a deleted day file as a loss of the named destinations.
+func (all Forwarders) CountDeleted(names []string) {
+	for _, f := range all {
+		f.mu.Lock()
+		if slices.Contains(names, f.d.Name) {
+			f.status.DeletedFiles++
+		}
+		f.mu.Unlock()
+	}
 }

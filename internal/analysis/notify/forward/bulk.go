@@ -86,7 +86,7 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 			continue
 		}
 		if added++; f.oldest.IsZero() { // only this goroutine writes it
-			f.setOldest(t)
+			f.setOldest(t, r.File, r.Offset)
 		}
 		if isFull {
 			return added, true
@@ -113,7 +113,7 @@ func (f *Forwarder) flush(ctx, sending context.Context, isFinite bool) error {
 		f.reportSend(0, err)
 		if err == nil {
 			f.hasSent = true
-			f.setOldest(time.Time{})
+			f.clearOldest()
 			return nil
 		}
 		if outcome.Delivered > 0 { // the destination works, and only limits the rate

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -111,26 +112,38 @@ type Forwarders []*Forwarder
 // they get no old alerts if they are configured again. An error means only that this
 // deletion failed; the Forwarders are still usable.
 func New(o Options, destinations []Destination) (Forwarders, error) {
-	all := make(Forwarders, 0, len(destinations))
-	byName, bySettings := map[string]int{}, map[[2]string]int{}
-	for _, d := range destinations {
-		key := [2]string{d.Name, d.Settings}
-		byName[d.Name]++
-		bySettings[key]++
-		file := stateFile(d, bySettings[key])
-		if byName[d.Name] > 1 {
-			d.Name = fmt.Sprintf("%s #%d", d.Name, byName[d.Name])
-		}
-		f := newForwarder(o, d)
-		f.stateFile = file
-		all = append(all, f)
-	}
+	all := newForwarders(o, destinations)
 	err := all.tidyStateDir(o)
 	for _, f := range all {
 		f.restore()
 		f.done = f.state.position
 	}
 	return all, err
+}
+
+// Numbered returns a copy of destinations with the unique names that a node gives them.
+func Numbered(destinations []Destination) []Destination {
+	destinations = slices.Clone(destinations)
+	byName := map[string]int{}
+	for i := range destinations {
+		d := &destinations[i]
+		if byName[d.Name]++; byName[d.Name] > 1 {
+			d.Name = fmt.Sprintf("%s #%d", d.Name, byName[d.Name])
+		}
+	}
+	return destinations
+}
+
+func newForwarders(o Options, destinations []Destination) (all Forwarders) {
+	bySettings := map[[2]string]int{}
+	for i, numbered := range Numbered(destinations) {
+		key := [2]string{destinations[i].Name, destinations[i].Settings}
+		bySettings[key]++
+		f := newForwarder(o, numbered)
+		f.stateFile = stateFile(destinations[i], bySettings[key])
+		all = append(all, f)
+	}
+	return all
 }
 
 func newForwarder(o Options, d Destination) *Forwarder {
@@ -145,6 +158,7 @@ func (all Forwarders) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	for _, f := range all {
 		running.Go(func() { f.run(ctx) })
+		running.Go(func() { f.watch(ctx) })
 	}
 	running.Wait()
 	return nil

@@ -174,6 +174,9 @@ func (s *testHome) expectStatus(want Status, conditions ...string) {
 	if got.Behind > 0 && got.BacklogBytes > 0 && want.BacklogBytes == 0 { // the caller doesn't care for the size
 		got.BacklogBytes = 0
 	}
+	if want.LastError == "" { // the caller doesn't care for earlier errors
+		got.LastError, got.LastErrorAt = "", time.Time{}
+	}
 	if !reflect.DeepEqual(got, want) {
 		s.t.Errorf("status is %+v, want %+v", got, want)
 	}

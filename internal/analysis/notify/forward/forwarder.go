@@ -57,7 +57,10 @@ type Forwarder struct {
 	mu     sync.Mutex
 	status Status
 	oldest time.Time // the time of the first alert that is waiting for delivery, or zero
-	done   position  // a copy of state.position for other goroutines
+	done   position  // the destination needs nothing before this place
+	// isSettled is false from the start until the reader has found a wanted alert, or that
+	// there is none.
+	isSettled bool
 }
 
 func (f *Forwarder) run(ctx context.Context) {
@@ -73,7 +76,9 @@ func (f *Forwarder) run(ctx context.Context) {
 	}
 	for ctx.Err() == nil {
 		first := f.nextInTurn(ctx)
-		if first != nil && !f.deliver(ctx, sending, f.gather(ctx, first)) {
+		if first == nil {
+			f.clearOldest()
+		} else if !f.deliver(ctx, sending, f.gather(ctx, first)) {
 			return
 		}
 		f.advance()
@@ -88,7 +93,7 @@ func (f *Forwarder) run(ctx context.Context) {
 func (f *Forwarder) advance() {
 	f.state.position = f.finished()
 	f.mu.Lock()
-	f.done = f.state.position
+	f.done, f.isSettled = f.state.position, f.isSettled || f.atEnd
 	f.mu.Unlock()
 	f.saveIfDue()
 	f.warnOfLosses()
@@ -150,7 +155,7 @@ func (f *Forwarder) skipIfOld(a *Alert) bool {
 // gather waits until the alert "first" may be sent. It returns that alert and any later
 // ones that go into the same delivery.
 func (f *Forwarder) gather(ctx context.Context, first *Alert) []*Alert {
-	f.setOldest(first.Time)
+	f.setOldest(first.Time, first.File, first.Offset)
 	if f.d.Delay > 0 {
 		f.wait(ctx, min(f.d.Delay, time.Until(first.Time.Add(f.d.Delay))))
 	}
@@ -204,12 +209,12 @@ func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 // deliver sends alerts, and retries until it succeeds or gives up. It reports false if ctx
 // ends first. Send is called with the context "sending", which outlasts ctx by stopGrace.
 func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool {
-	defer f.setOldest(time.Time{})
 	retries, isOvertaken := f.d.Retries, false
 	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, maxPause) {
 		if alerts = slices.DeleteFunc(alerts, f.skipIfOld); len(alerts) == 0 {
 			return true
 		}
+		f.setOldest(alerts[0].Time, alerts[0].File, alerts[0].Offset)
 		err := f.d.Send(sending, alerts)
 		if err != nil && ctx.Err() != nil {
 			break

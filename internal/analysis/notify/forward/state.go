@@ -44,11 +44,8 @@ func stateFile(d Destination, number int) string {
 // restore reads the saved position. If there is none, it saves the end of the source.
 func (f *Forwarder) restore() {
 	defer f.in.close() // run opens the file again, if it is ever called
-	data, err := f.o.Home.ReadFile(f.stateFile)
+	err := f.load()
 	if err == nil {
-		err = json.Unmarshal(data, &f.state)
-	}
-	if err == nil && f.state.Offset >= 0 && (f.state.File == "" || dayFile.MatchString(f.state.File)) {
 		f.saved, f.in.at = f.state, f.state.position
 		// Check the saved offset now, before the analysis appends to the file: after a
 		// power cut the file may be shorter than the offset. Errors are left for run to
@@ -65,6 +62,18 @@ func (f *Forwarder) restore() {
 	f.reportRead(f.in.seekEnd(context.Background()))
 	f.state = state{Destination: f.d.Name, position: f.in.at}
 	f.save()
+}
+
+// load reads f.state from its file.
+func (f *Forwarder) load() error {
+	data, err := f.o.Home.ReadFile(f.stateFile)
+	if err == nil {
+		err = json.Unmarshal(data, &f.state)
+	}
+	if err == nil && (f.state.Offset < 0 || f.state.File != "" && !dayFile.MatchString(f.state.File)) {
+		return errors.New("the position is no place in a day file")
+	}
+	return err
 }
 
 func (f *Forwarder) saveIfDue() {

@@ -25,6 +25,11 @@ type Status struct {
 	// Fallbacks counts the delivered alerts that the destination accepted only in a reduced
 	// form, by the field at fault.
 	Fallbacks map[string]uint64 `json:"fallbacks,omitempty"`
+	// DeletedFiles counts the files that retention deleted before the destination had finished them.
+	DeletedFiles uint64 `json:"deleted_files,omitempty"`
+	// LastError is like Error, but stays after the destination has recovered.
+	LastError   string    `json:"last_error,omitempty"`
+	LastErrorAt time.Time `json:"last_error_at,omitzero"`
 
 	Known uint64 `json:"-"` // delivered alerts that the destination already had
 }
@@ -35,18 +40,30 @@ type Statuses []Status
 // Status returns the state of each destination, or nil if there is none.
 func (all Forwarders) Status() (list Statuses) {
 	for _, f := range all {
-		f.mu.Lock()
-		s, oldest, at := f.status, f.oldest, f.done
-		s.Fallbacks = maps.Clone(s.Fallbacks)
-		f.mu.Unlock()
-		if !oldest.IsZero() {
-			s.Behind = max(time.Since(oldest), 0).Round(time.Millisecond).Seconds()
-			s.BacklogBytes = backlog(f.in.dir, f.d.Source, at)
-		}
-		s.Name = f.d.Name
-		list = append(list, s)
+		list = append(list, f.report())
 	}
 	return list
+}
+
+// report returns the whole Status. It reads the sizes of the waiting files.
+func (f *Forwarder) report() Status {
+	s, at := f.snapshot()
+	if s.Behind > 0 {
+		s.BacklogBytes = backlog(f.in.dir, f.d.Source, at)
+	}
+	return s
+}
+
+// snapshot returns the Status without BacklogBytes, and where the backlog begins.
+func (f *Forwarder) snapshot() (Status, position) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	s := f.status
+	s.Name, s.Fallbacks = f.d.Name, maps.Clone(s.Fallbacks)
+	if !f.oldest.IsZero() {
+		s.Behind = max(time.Since(f.oldest), time.Millisecond).Round(time.Millisecond).Seconds()
+	}
+	return s, f.done
 }
 
 // Measure implements status.Measurer.
@@ -57,6 +74,8 @@ func (list Statuses) Measure(m status.Samples) {
 				float64(n), "destination", s.Name, "result", result)
 		}
 		m.Counter("notification_errors_total", "Failed attempts to deliver alerts.", float64(s.Errors), "destination", s.Name)
+		m.Counter("notification_deleted_files_total", "Files that retention deleted before a destination had finished them.",
+			float64(s.DeletedFiles), "destination", s.Name)
 		m.Gauge("notification_behind_seconds", "Age of the oldest alert that waits for a destination.", s.Behind, "destination", s.Name)
 		m.Gauge("notification_backlog_bytes", "Size of the alerts that wait for a destination.", float64(s.BacklogBytes), "destination", s.Name)
 		for field, n := range s.Fallbacks {
@@ -66,10 +85,19 @@ func (list Statuses) Measure(m status.Samples) {
 	}
 }
 
-func (f *Forwarder) setOldest(t time.Time) {
+// setOldest records the time and the place of the oldest waiting alert. Earlier files hold
+// nothing that the destination wants, even if its position is still in one of them.
+func (f *Forwarder) setOldest(t time.Time, file string, offset int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.oldest = t
+	f.oldest, f.done, f.isSettled = t, position{File: file, Offset: offset}, true
+}
+
+// clearOldest records that no alert waits.
+func (f *Forwarder) clearOldest() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.oldest = time.Time{}
 }
 
 // reportSend records the result of an attempt to deliver a number of alerts.
@@ -82,6 +110,7 @@ func (f *Forwarder) reportSend(alerts int, err error) {
 	} else {
 		f.status.Errors++
 		f.status.Error = err.Error()
+		f.status.LastError, f.status.LastErrorAt = f.status.Error, time.Now()
 	}
 	f.mu.Unlock()
 	switch {

@@ -1,0 +1,119 @@
+package forward
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"log/slog"
+	"math"
+	"slices"
+	"time"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/confine"
+
+	"golang.org/x/sync/errgroup"
+)
+
+// This file has what commands do with destinations outside a node. None of it saves a position.
+
+// maxTrials is the number of destinations that Try waits for at once.
+const maxTrials = 8
+
+// Sample is one alert as a record of alerts.json and of alerts.log.
+type Sample struct{ JSON, Text string }
+
+// Trial is the result of sending a Sample to one destination.
+type Trial struct {
+	Destination string `json:"destination"`
+	OK          bool   `json:"ok"`
+	Answer      string `json:"answer,omitempty"`
+	Error       string `json:"error,omitempty"`
+	Filtered    bool   `json:"filtered"` // the destination's filters would stop the alert
+}
+
+// Try sends a sample to each destination once, whatever its filters and limits, and closes
+// the destination.
+func Try(ctx context.Context, destinations []Destination, sample Sample) []Trial {
+	trials := make([]Trial, len(destinations))
+	var group errgroup.Group
+	group.SetLimit(maxTrials)
+	for i := range destinations {
+		group.Go(func() error {
+			trials[i] = destinations[i].try(ctx, sample)
+			return nil
+		})
+	}
+	_ = group.Wait() // no task fails
+	return trials
+}
+
+func (d *Destination) try(ctx context.Context, sample Sample) Trial {
+	if d.Close != nil {
+		defer d.Close()
+	}
+	t, record := Trial{Destination: d.Name}, sample.JSON
+	if d.Source == Text {
+		record = sample.Text
+	}
+	if a, ok := d.Source.Parse(record); ok && d.Bulk == nil {
+		t.Filtered = !d.WantsRule(a.RuleID, a.Level, a.Mail) || !d.Wants(a)
+	}
+	if err := d.SendOne(ctx, record); err != nil {
+		t.Error = err.Error()
+		return t
+	}
+	if t.OK = true; d.Answer != nil {
+		t.Answer = d.Answer()
+	}
+	t.Answer = cmp.Or(t.Answer, "no answer confirms that it has arrived")
+	return t
+}
+
+// Backlog describes the alerts that wait for a destination of a stopped node.
+type Backlog struct {
+	Destination string
+	Oldest      time.Time // zero if no alert waits
+	Bytes       int64     // the size of the files from that alert on
+	Expires     bool      // alerts older than Options.MaxAge will be skipped
+	Err         error     // why the backlog is unknown
+}
+
+// Backlogs finds the first alert that each destination wants after its saved position.
+func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination) (list []Backlog) {
+	// Set no limit on the age, because alerts that are about to be skipped matter most.
+	all := newForwarders(Options{Home: home, MaxAge: math.MaxInt64, Log: slog.New(slog.DiscardHandler)}, destinations)
+	files, _ := fs.Glob(home.FS(), layout.NotifyPositions+"/*") // load reports an unreadable directory
+	for _, f := range all {
+		for _, file := range files { // as New would, if the settings have changed
+			if f.canInherit(file) && !slices.ContainsFunc(all, func(other *Forwarder) bool { return other.stateFile == file }) {
+				f.stateFile = file
+			}
+		}
+		b := Backlog{Destination: f.d.Name, Expires: f.d.Bulk == nil}
+		if b.Err = f.load(); b.Err == nil {
+			b.Err = f.findOldest(ctx)
+			b.Oldest, b.Bytes = f.oldest, f.report().BacklogBytes
+		} else if isMissing(b.Err) { // a new destination starts after the existing alerts
+			b.Err = nil
+		}
+		list = append(list, b)
+	}
+	return list
+}
+
+// findOldest reads from the saved position until it has set f.oldest, or no record is left.
+func (f *Forwarder) findOldest(ctx context.Context) error {
+	defer f.in.close()
+	for f.in.at = f.state.position; f.oldest.IsZero() && !f.atEnd && ctx.Err() == nil; {
+		if f.d.Bulk != nil {
+			f.fill(ctx)
+		} else if a := f.next(ctx); a != nil {
+			f.setOldest(a.Time, a.File, a.Offset)
+		}
+	}
+	if !f.oldest.IsZero() {
+		return nil
+	}
+	return cmp.Or(f.readErr, ctx.Err())
+}

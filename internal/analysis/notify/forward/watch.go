@@ -1,0 +1,84 @@
+package forward
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/screen"
+	"testudo/internal/platform/status"
+)
+
+const (
+	watchInterval = 5 * time.Second
+	farBehind     = 5 * time.Minute
+	recentTime    = 10 * time.Minute // how long a fallback is shown
+	namedFields   = 5                // the number of fields that a condition names
+)
+
+// watch raises the conditions that need no failed attempt, until ctx ends. It has a goroutine
+// of its own, because a slow destination blocks the one that delivers.
+func (f *Forwarder) watch(ctx context.Context) {
+	var (
+		behindLog logging.Recurring
+		counted   map[string]uint64
+		grown     = map[string]time.Time{} // by field
+	)
+	for lifecycle.Sleep(ctx, watchInterval) {
+		s, _ := f.snapshot()
+		f.warnIfBehind(&s, &behindLog)
+		for field, n := range s.Fallbacks {
+			if n > counted[field] {
+				grown[field] = time.Now()
+			}
+		}
+		maps.DeleteFunc(grown, func(_ string, at time.Time) bool { return time.Since(at) > recentTime })
+		counted = s.Fallbacks
+		f.warnOfFallbacks(slices.Collect(maps.Keys(grown)), counted)
+	}
+}
+
+// warnIfBehind explains a backlog that neither a failure nor the hourly limit explains.
+func (f *Forwarder) warnIfBehind(s *Status, log *logging.Recurring) {
+	condition, limit, age := "alerts-behind:"+s.Name, farBehind, time.Duration(s.Behind)*time.Second
+	if f.d.PerHour > 0 {
+		limit += time.Hour
+	}
+	if age < limit || s.Error != "" {
+		f.o.Health.Clear(condition)
+		return
+	}
+	remedy := "If the age doesn't fall, make the destination faster."
+	if f.d.Bulk == nil {
+		remedy = fmt.Sprintf("If the age doesn't fall, make the destination faster or select fewer alerts for it; alerts older than %s are skipped.", f.o.MaxAge)
+	}
+	log.Fail(f.log, slog.LevelWarn, "A destination of alerts is far behind, although no attempt fails. "+remedy, slog.Duration("age", age))
+	f.o.Health.Raise(condition, status.Warning, fmt.Sprintf("Alerts reach %s late: no attempt fails, but the oldest alert has waited for %s, and the backlog is %s.",
+		s.Name, age, screen.Size(f.report().BacklogBytes)), remedy)
+}
+
+// warnOfFallbacks names the most frequent of the fields that have recently caused a fallback.
+func (f *Forwarder) warnOfFallbacks(fields []string, counts map[string]uint64) {
+	condition := "alerts-reduced:" + f.d.Name
+	if len(fields) == 0 {
+		f.o.Health.Clear(condition)
+		return
+	}
+	slices.SortFunc(fields, func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
+	for i, field := range fields {
+		fields[i] = fmt.Sprintf("%.64s (%d)", field, counts[field])
+	}
+	if more := len(fields) - namedFields; more > 0 {
+		fields = append(fields[:namedFields], fmt.Sprintf("and %d more", more))
+	}
+	f.o.Health.Raise(condition, status.Warning,
+		fmt.Sprintf("Alerts reach %s only in a reduced form: these fields don't fit its mapping: %s.", f.d.Name, strings.Join(fields, ", ")),
+		"Search the index for testudo.error to see the reasons; the data is in testudo.data. Rename the field in its decoder, or change its type in the index template.")
+}
