@@ -13,7 +13,7 @@ import (
 
 // newDaily builds the service that runs the daily maintenance of old logs. The service only
 // uses the log files, so it also works with an external analysis engine.
-func newDaily(b *base) *service {
+func newDaily(b *base, deliveries daily.Deliveries) *service {
 	s, cfg := new(service), b.cfg
 	if !b.plan.Embeds(config.MonitorService) {
 		return s
@@ -22,7 +22,7 @@ func newDaily(b *base) *service {
 	options := daily.Options{
 		Home: cfg.Home, Settings: cfg.Daily, Retention: cfg.Testudo.Retention, UID: b.uid, GID: b.gid,
 		Log: b.log.With(logging.Task("Old logs")), Health: b.health, Metrics: b.metrics,
-		Reports: cfg.Reports.List,
+		Deliveries: deliveries, Reports: cfg.Reports.List,
 		Mail: func(ctx context.Context, to, subject, body string) error {
 			return mail.Send(ctx, &cfg.Reports.Mail, cfg.Home, to, subject, body)
 		},

@@ -79,6 +79,7 @@ type Node struct {
 	local     *localSocket
 	enrol     *enrolmentService
 	analysis  *analysis
+	notify    *notifications
 	monitor   *agentMonitor
 	listen    *agentListener
 	syslog    *syslogPorts
@@ -176,13 +177,13 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	}
 	events := n.analysis.events
 	n.add(newLocalLogs(b, n.analysis))
-	notifications, err := newNotifications(b)
-	if n.add(notifications); err != nil {
+	n.notify, err = newNotifications(b)
+	if n.add(n.notify); err != nil {
 		return err
 	}
 	n.monitor = newMonitor(b, n.db, events)
 	n.add(n.monitor)
-	n.add(newDaily(b))
+	n.add(newDaily(b, n.notify.forwarders))
 	n.add(newAgentless(b, events))
 	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports }) // Late: n.syslog is built later
 	if n.add(n.listen); err != nil {

@@ -29,10 +29,16 @@ var notifiers = []struct {
 	{config.SyslogOutputService, syslogDestinations},
 }
 
+// notifications delivers alerts to the node's destinations.
+type notifications struct {
+	service
+	forwarders forward.Forwarders
+}
+
 // newNotifications builds a task for each kind of destination configured in ossec.conf. The
 // tasks read the alert files, so they also work with an external analysis engine.
-func newNotifications(b *base) (*service, error) {
-	s, set := new(service), &b.cfg.Notifications
+func newNotifications(b *base) (*notifications, error) {
+	s, set := new(notifications), &b.cfg.Notifications
 	b.warnOfUnusable("notifications-unusable", "A destination of alerts isn't in use", set.Unusable)
 	all, counts, err := allDestinations(b)
 	if err != nil {
@@ -56,6 +62,7 @@ func newNotifications(b *base) (*service, error) {
 	if len(rest) > 0 {
 		s.run("alerts to sockets", rest.Run)
 	}
+	s.forwarders = forwarders
 	s.show(snapshotOf("notifications", forwarders.Status))
 	for _, destination := range forwarders.Status() {
 		log.Info("Sending alerts.", "destination", destination.Name)

@@ -27,9 +27,10 @@ var filesTotal = Metrics.Counter("old_log_files_total",
 
 // Options configures Run.
 type Options struct {
-	Home      string
-	Settings  config.DailyOptions
-	Retention config.RetentionSettings
+	Home       string
+	Settings   config.DailyOptions
+	Retention  config.RetentionSettings
+	Deliveries Deliveries // may be nil
 	// Unused lists the output files that the analysis is configured not to write, such as
 	// "archives.json". For all others, the day file that the name is hard-linked to is
 	// treated as still being written.
@@ -53,7 +54,8 @@ const (
 // worker holds the state of one job.
 type worker struct {
 	Options
-	pacer pacer
+	pacer     pacer
+	retention retention
 }
 
 // job is work that is due once a day.
@@ -69,7 +71,7 @@ const checkDisk = "Free disk space, or make the files and directories writable f
 
 var (
 	finishJob = job{
-		round: (*worker).finishDays, condition: "old-alerts-unfinished", remedy: checkDisk,
+		round: (*worker).finishDays, isUrgent: (*worker).hasNotices, condition: "old-alerts-unfinished", remedy: checkDisk,
 		failure: "Can't sign, compress or delete old alerts or archives", recovery: "The work on old alerts and archives succeeds again.",
 	}
 	rotateJob = job{

@@ -85,9 +85,12 @@ func (w *worker) removeDay(d *day) error {
 		return err
 	}
 	for _, p := range d.parts {
+		name := d.name(d.date, p.number)
+		waiting := w.waitingFor(name)
 		if err := w.removePart(d, p); err != nil {
 			return err
 		}
+		w.reportDeleted(name, waiting)
 	}
 	w.Log.Info("Deleted the logs of a day that is too old.", "path", d.name(d.date, 0))
 	return nil

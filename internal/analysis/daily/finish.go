@@ -21,6 +21,9 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 		failed  failures
 		waiting error
 	)
+	if w.beginNotices(ctx); ctx.Err() != nil {
+		return ctx.Err()
+	}
 	finished := make([][]*day, 0, len(journalSeries))
 	for _, s := range journalSeries {
 		days, err := w.list(s)
@@ -36,11 +39,12 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 			days = append(days, &day{series: s, date: yesterday})
 		}
 		if keep := w.keepDays(s); keep > 0 && len(days) > 0 {
-			days, err = w.expire(ctx, days, w.firstKept(days, today, keep))
+			days, err = w.retain(ctx, days, today, keep)
 			failed.add(err)
 		}
 		finished = append(finished, days)
 	}
+	failed.add(w.endNotices())
 	for _, days := range finished {
 		failed.add(w.finishSeries(ctx, days))
 	}
@@ -52,17 +56,6 @@ func (w *worker) keepDays(s series) int {
 	return map[string]int{
 		layout.AlertsDir: w.Retention.AlertDays, layout.ArchivesDir: w.Retention.ArchiveDays, layout.FirewallDir: w.Retention.FirewallDays,
 	}[s.dir]
-}
-
-// firstKept returns the oldest date to keep under a retention of keep days. If checksums
-// are enabled, every day on which the node ran has a file, so firstKept keeps the newest
-// keep entries of days and ignores today's date. A clock that jumps far ahead then deletes
-// only one day, not all of them.
-func (w *worker) firstKept(days []*day, today time.Time, keep int) time.Time {
-	if w.Settings.Sign {
-		return days[max(len(days)-keep, 0)].date
-	}
-	return today.AddDate(0, 0, -keep)
 }
 
 // linked returns the day file that the analysis is writing, by way of the hard link

@@ -1,0 +1,213 @@
+package daily
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/status"
+)
+
+const (
+	// noticeFile holds the announced times of deletion, so that a restart doesn't move them.
+	noticeFile    = "queue/db/testudo-retention.json"
+	noticeVersion = 1
+
+	maxNoticeDays = 3              // how early the warning comes; enough for a weekend
+	minNotice     = 24 * time.Hour // a file outlives its retention if the warning came later than this
+	lossShownFor  = 24 * time.Hour // files go at midnight, so the condition must last until someone is at work
+	maxSettleTime = 10 * time.Minute
+
+	expiringCondition = "alerts-expiring:"
+	deletedCondition  = "alerts-deleted:"
+	dueFormat         = "2006-01-02 15:04 MST"
+)
+
+// Deliveries tells which files the destinations of alerts still need. Paths are relative to
+// the home.
+type Deliveries interface {
+	// WaitingFor returns the destinations that haven't finished a file.
+	WaitingFor(path string) []string
+	// IsSettled reports whether WaitingFor is exact, which takes a moment after the start.
+	IsSettled() bool
+	// CountDeleted counts a deleted file as a loss of the destinations.
+	CountDeleted(destinations []string)
+}
+
+// savedNotices is the content of noticeFile.
+type savedNotices struct {
+	Version int                  `json:"version"`
+	Due     map[string]time.Time `json:"due"` // by file
+}
+
+// notices lists the unfinished files that retention will delete soon.
+type notices struct {
+	due   map[string]time.Time // by file
+	files map[string][]string  // by destination, the oldest first; nil before the first round
+}
+
+// retention is the state that the deletion of old days keeps between rounds.
+type retention struct {
+	last, next notices              // of the previous round, and of the running one
+	saved      map[string]time.Time // what noticeFile holds
+	lostAt     map[string]time.Time // the latest deletion of an unfinished file, by destination
+}
+
+// hasNotices reports whether a warning is raised. Rounds then follow each other closely, so
+// that the warning ends when the destination catches up.
+func (w *worker) hasNotices() bool { return len(w.retention.last.files) > 0 }
+
+// beginNotices prepares a round. The first call reads noticeFile, and waits until the
+// destinations know which files they need.
+func (w *worker) beginNotices(ctx context.Context) {
+	r := &w.retention
+	r.next = notices{map[string]time.Time{}, map[string][]string{}}
+	if r.lostAt != nil {
+		return
+	}
+	r.lostAt = map[string]time.Time{}
+	for end := time.Now().Add(maxSettleTime); w.Deliveries != nil && !w.Deliveries.IsSettled() && time.Now().Before(end); {
+		if !lifecycle.Sleep(ctx, time.Second) {
+			break
+		}
+	}
+	var saved savedNotices
+	switch text, err := os.ReadFile(w.path(noticeFile)); {
+	case errors.Is(err, fs.ErrNotExist):
+	case err != nil || json.Unmarshal(text, &saved) != nil || saved.Version != noticeVersion:
+		w.Log.Warn("The list of announced deletions can't be used; they are announced again.", "path", noticeFile)
+	default:
+		r.saved, r.last.due = saved.Due, saved.Due
+	}
+}
+
+// retain deletes the expired days of one series, and returns the others. A file that a
+// destination hasn't finished stays until the time that a warning has announced.
+func (w *worker) retain(ctx context.Context, days []*day, today time.Time, keep int) (kept []*day, err error) {
+	var failed failures
+	for i, d := range days {
+		// With checksums, every day on which the node ran has a file. Counting these days
+		// means that a clock that jumps far ahead deletes only one day, not all of them.
+		age := len(days) - i
+		if !w.Settings.Sign {
+			age = int(today.Sub(d.date) / (24 * time.Hour))
+		}
+		left, isHeld := keep+1-age, false
+		if left <= min(maxNoticeDays, (keep+1)/2) { // a short retention must leave time for ordinary deliveries
+			isHeld = w.announce(d, time.Date(today.Year(), today.Month(), today.Day()+left, 0, 0, 0, 0, time.Local))
+		}
+		if left > 0 || isHeld || len(kept) > 0 || ctx.Err() != nil { // a gap would break the chain of checksums
+			kept = append(kept, d)
+		} else {
+			failed.add(w.removeDay(d))
+		}
+	}
+	return kept, failed.first
+}
+
+func (w *worker) waitingFor(name string) []string {
+	if w.Deliveries == nil {
+		return nil
+	}
+	return w.Deliveries.WaitingFor(name)
+}
+
+// announce warns of each file of d that a destination hasn't finished. It reports whether
+// the announced time of such a file is still ahead.
+func (w *worker) announce(d *day, expiry time.Time) (isHeld bool) {
+	r, now := &w.retention, time.Now()
+	for _, name := range d.names() {
+		due, isKnown := r.last.due[name]
+		if !isKnown || due.After(now.AddDate(0, 0, maxNoticeDays+1)) { // the latter if the clock was set back
+			due = now.Add(minNotice)
+		}
+		if expiry.After(due) {
+			due = expiry
+		}
+		for _, destination := range w.waitingFor(name) {
+			if r.last.files == nil || !due.Equal(r.last.due[name]) {
+				w.Log.Warn("Retention will delete a file that a destination hasn't finished. "+keepRemedy(name),
+					"path", name, "destination", destination, "due", due.Local().Format(dueFormat))
+			}
+			r.next.due[name], r.next.files[destination] = due, append(r.next.files[destination], name)
+			isHeld = isHeld || now.Before(due)
+		}
+	}
+	return isHeld
+}
+
+func keepRemedy(name string) string {
+	setting := "retention.alert_days"
+	if strings.HasPrefix(name, layout.ArchivesDir) {
+		setting = "retention.archive_days"
+	}
+	return fmt.Sprintf("Repair the destination before then, or raise %s in %s and restart the node.", setting, layout.Settings)
+}
+
+// reportDeleted reports the loss of a file that the given destinations hadn't finished.
+func (w *worker) reportDeleted(name string, waiting []string) {
+	if len(waiting) == 0 {
+		return
+	}
+	r := &w.retention
+	w.Deliveries.CountDeleted(waiting)
+	delete(r.next.due, name)
+	for _, destination := range waiting {
+		remedy := "Repair the destination; it continues with the oldest file that is left."
+		w.Log.Error("Retention has deleted a file that a destination hadn't finished; its undelivered alerts are lost. "+remedy,
+			"path", name, "destination", destination)
+		w.Health.Raise(deletedCondition+destination, status.Warning,
+			fmt.Sprintf("Retention has deleted undelivered alerts: %s hadn't finished the files up to %s.", destination, name), remedy)
+		r.lostAt[destination] = time.Now()
+	}
+}
+
+// endNotices updates the conditions and noticeFile with the result of a round.
+func (w *worker) endNotices() error {
+	r := &w.retention
+	for destination, files := range r.next.files {
+		if files = slices.DeleteFunc(files, func(name string) bool { return r.next.due[name].IsZero() }); len(files) == 0 {
+			delete(r.next.files, destination) // this round has deleted them all
+			continue
+		}
+		later := ""
+		if len(files) > 1 {
+			later = fmt.Sprintf(" Later files that go soon: %d.", len(files)-1)
+		}
+		w.Health.Raise(expiringCondition+destination, status.Warning,
+			fmt.Sprintf("Retention will delete undelivered alerts: %s goes on %s, and %s hasn't finished it.%s",
+				files[0], r.next.due[files[0]].Local().Format(dueFormat), destination, later), keepRemedy(files[0]))
+	}
+	for destination := range r.last.files {
+		if r.next.files[destination] == nil {
+			w.Health.Clear(expiringCondition + destination)
+		}
+	}
+	for destination, at := range r.lostAt {
+		if time.Since(at) >= lossShownFor {
+			w.Health.Clear(deletedCondition + destination)
+			delete(r.lostAt, destination)
+		}
+	}
+	if r.last = r.next; maps.EqualFunc(r.last.due, r.saved, time.Time.Equal) {
+		return nil
+	}
+	text, err := json.Marshal(savedNotices{noticeVersion, r.last.due})
+	if err == nil {
+		err = w.write(noticeFile, bytes.NewReader(text))
+	}
+	if err == nil {
+		r.saved = r.last.due
+	}
+	return err
+}
