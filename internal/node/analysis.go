@@ -133,6 +133,7 @@ func ruleFiles() manifest.Items {
 func newLabels(b *base, db *database) *enrich.LabelCache {
 	set := &b.cfg.Analysis
 	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log}
+	o.Groups = b.cfg.Indexer.SuffixFrom == config.SuffixFromGroup
 	for _, l := range set.Labels {
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}

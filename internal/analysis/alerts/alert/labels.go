@@ -1,6 +1,9 @@
 package alert
 
-import "testudo/internal/analysis/event"
+import (
+	"testudo/internal/analysis/event"
+	"testudo/internal/platform/jsontext"
+)
 
 // Label is one label of an agent.
 type Label struct {
@@ -48,6 +51,11 @@ func NewLabels(labels []Label, showHidden bool) *Labels {
 		l.json = append(appendNested([]byte(`,"labels":{`), shown, nil), '}')
 	}
 	return l
+}
+
+// AddGroups makes the JSON of alerts name the agent's groups in agent.groups.
+func (l *Labels) AddGroups(groups []string) {
+	l.json = jsontext.AppendArray(append(l.json, `,"groups":`...), groups, jsontext.AppendValid)
 }
 
 func (l *Labels) address() string {

@@ -17,6 +17,7 @@ type LabelOptions struct {
 	Own        []alert.Label // <labels> in ossec.conf, which apply to agent 000
 	MaxAge     time.Duration // analysisd.label_cache_maxage
 	ShowHidden bool          // analysisd.show_hidden_labels
+	Groups     bool          // add the agent's groups, by which the indexer selects an index
 	Log        *slog.Logger  // nil disables logging
 }
 
@@ -125,7 +126,15 @@ func (c *LabelCache) read(ctx context.Context, id uint64) (*alert.Labels, error)
 			labels = append(labels, label)
 		}
 	}
-	return alert.NewLabels(labels, c.o.ShowHidden), nil
+	rendered := alert.NewLabels(labels, c.o.ShowHidden)
+	if c.o.Groups {
+		groups, _, err := Rows[string](ctx, c.db, "global select-group-belong "+strconv.FormatUint(id, 10))
+		if err != nil {
+			return nil, err
+		}
+		rendered.AddGroups(groups)
+	}
+	return rendered, nil
 }
 
 // parseLabelKey parses a label key as agents send it: in double quotes, preceded by ! for a
