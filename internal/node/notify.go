@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/analysis/notify/integration"
 	"testudo/internal/analysis/notify/mail"
 	"testudo/internal/analysis/notify/socketout"
@@ -60,7 +61,7 @@ func newNotifications(b *base) (*notifications, error) {
 		}
 	}
 	if len(rest) > 0 {
-		s.run("alerts to sockets", rest.Run)
+		s.run("alerts to sockets and the indexer", rest.Run)
 	}
 	s.forwarders = forwarders
 	s.show(snapshotOf("notifications", forwarders.Status))
@@ -100,7 +101,8 @@ func allDestinations(b *base) (all []forward.Destination, counts map[config.Serv
 	for _, socket := range b.cfg.Notifications.Sockets {
 		all = append(all, socketout.Destination(socket, b.cfg.Home))
 	}
-	return all, counts, nil
+	o := indexer.Options{Settings: &b.cfg.Indexer, Node: b.cfg.Cluster.NodeName, Log: b.log.With(logging.Task("Indexer")), Health: b.health}
+	return append(all, indexer.Destinations(o)...), counts, nil
 }
 
 func mailDestinations(b *base) ([]forward.Destination, error) {

@@ -40,17 +40,17 @@ type Outcome struct {
 	Refused   []string // for each record that was accepted in no form, its place and the reason
 }
 
-// runBulk delivers records to f.d.Bulk until ctx ends, or until none is left if isFinite is
-// set. See deliver for the two contexts.
-func (f *Forwarder) runBulk(ctx, sending context.Context, isFinite bool) error {
+// runBulk delivers records to f.d.Bulk until ctx ends, or until f.period is finished. See
+// deliver for the two contexts.
+func (f *Forwarder) runBulk(ctx, sending context.Context) error {
 	var flushed time.Time
 	for waiting := 0; ctx.Err() == nil; {
 		added, isFull := f.fill(ctx)
 		waiting += added
-		isLast := isFinite && f.atEnd
+		isLast := f.period != nil && f.atEnd
 		if waiting > 0 && (isFull || isLast || time.Since(flushed) >= bulkInterval) {
 			flushed = time.Now()
-			if err := f.flush(ctx, sending, isFinite); err != nil {
+			if err := f.flush(ctx, sending); err != nil {
 				return err
 			}
 			waiting = 0
@@ -76,11 +76,14 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 		if text == nil {
 			break
 		}
-		r := Record{File: f.in.at.File, Offset: f.in.began, Text: text}
-		t, isFull, err := f.d.Bulk.Add(r)
-		if errors.Is(err, ErrUnwanted) {
+		if f.period != nil && !f.isInPeriod(text) {
+			if f.atEnd {
+				break
+			}
 			continue
 		}
+		r := Record{File: f.in.at.File, Offset: f.in.began, Text: text}
+		t, isFull, err := f.d.Bulk.Add(r)
 		if err != nil {
 			f.lose(&f.status.Unreadable, 1, damagedRecord, fmt.Sprintf("%s at byte %d: %v", r.File, r.Offset, err))
 			continue
@@ -95,19 +98,16 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 	return added, false
 }
 
-// ErrUnwanted is returned by Bulk.Add for a record that it skips on purpose.
-var ErrUnwanted = errors.New("the record isn't wanted")
-
-// flush retries until every added record is finished, or ctx ends. If isFinite is set, it
-// gives up as long as the destination has never acknowledged anything.
-func (f *Forwarder) flush(ctx, sending context.Context, isFinite bool) error {
+// flush retries until every added record is finished, or ctx ends. Resend gives up at once
+// if the destination has acknowledged nothing yet, because its settings are probably wrong.
+func (f *Forwarder) flush(ctx, sending context.Context) error {
 	for pause := firstPause; ; pause = min(2*pause, maxPause) {
 		outcome, err := f.d.Bulk.Flush(sending)
 		if err != nil && ctx.Err() != nil {
 			return ctx.Err()
 		}
 		f.reportOutcome(outcome)
-		if err != nil && isFinite && f.status.Delivered == 0 {
+		if err != nil && f.period != nil && f.status.Delivered == 0 {
 			return err
 		}
 		f.reportSend(0, err)

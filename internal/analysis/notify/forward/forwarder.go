@@ -44,6 +44,8 @@ type Forwarder struct {
 	held     bool  // the hourly limit has caused a backlog, which is sent in groups
 	ahead    []queued
 
+	period *period // set only by Resend, which saves no position
+
 	stateFile string
 	state     state // current state; its position follows the last alert that was sent or dropped
 	saved     state // what stateFile holds
@@ -71,7 +73,7 @@ func (f *Forwarder) run(ctx context.Context) {
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })()
 	defer f.stop()
 	if f.d.Bulk != nil {
-		_ = f.runBulk(ctx, sending, false) // it ends only with ctx
+		_ = f.runBulk(ctx, sending) // it ends only with ctx
 		return
 	}
 	for ctx.Err() == nil {

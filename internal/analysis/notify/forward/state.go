@@ -85,7 +85,7 @@ func (f *Forwarder) saveIfDue() {
 
 // save writes the state if it has changed.
 func (f *Forwarder) save() {
-	if f.state == f.saved {
+	if f.state == f.saved || f.period != nil {
 		return
 	}
 	f.savedAt = time.Now()

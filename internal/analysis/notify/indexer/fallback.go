@@ -1,0 +1,101 @@
+package indexer
+
+import (
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/opensearch"
+)
+
+// form says how much of a document's structure is sent. If the index's mapping refuses one
+// form, the next is tried under the same id. No form omits any text.
+type form int
+
+const (
+	whole      form = iota
+	dataAsText      // "data" is replaced by its JSON text in testudo.data
+	essentials      // only fields that every template has, and the whole document as text in "message"
+)
+
+// essentialFields lists the members that the form essentials keeps, and which of their own
+// members. nil keeps the value as it is.
+var essentialFields = map[string][]string{
+	"timestamp": nil, "@timestamp": nil, "input": nil, "id": nil, "location": nil, "full_log": nil,
+	"rule":  {"id", "level", "description", "groups", "mitre"},
+	"agent": {"id", "name", "ip"}, "manager": {"name"}, "cluster": {"name", "node"},
+}
+
+type object = map[string]json.RawMessage
+
+// reduce returns a document of a converter in another form than whole. cause is the
+// indexer's answer to the whole document.
+func reduce(document []byte, to form, cause *opensearch.Error) []byte {
+	var root object
+	_ = json.Unmarshal(document, &root) // a converter writes valid objects
+	if to == dataAsText {
+		note := object{"error": jsontext.AppendUTF8(nil, cause.Error())}
+		if data, ok := root["data"]; ok {
+			note["data"] = appendKeyword(nil, data)
+		}
+		delete(root, "data")
+		root["testudo"] = encode(note)
+		return encode(root)
+	}
+	kept := object{"message": jsontext.AppendRaw(nil, document)}
+	for name, value := range root {
+		members, isEssential := essentialFields[name]
+		if inner := (object{}); members != nil && json.Unmarshal(value, &inner) == nil {
+			maps.DeleteFunc(inner, func(key string, _ json.RawMessage) bool { return !slices.Contains(members, key) })
+			value = encode(inner)
+		}
+		if isEssential {
+			kept[name] = value
+		}
+	}
+	return encode(kept)
+}
+
+func encode(o object) []byte {
+	text, _ := jsontext.Marshal(o) // its values are valid JSON
+	return text
+}
+
+// fieldInReason lists the ways in which OpenSearch names the field at fault, the most exact
+// one first.
+var fieldInReason = []*regexp.Regexp{
+	regexp.MustCompile(`mapping for \[([^\]]{1,200})\]`),
+	regexp.MustCompile(`(?:field|mapper|object mapping) \[([^\]]{1,200})\]`),
+	regexp.MustCompile(`field="([^"]{1,200})"`),
+}
+
+// Results of fieldAtFault that aren't names of fields.
+const (
+	tooManyFields = "(too many fields)"
+	unknownField  = "(unknown)"
+)
+
+// fieldAtFault returns the field that the indexer has refused.
+func fieldAtFault(refusal *opensearch.Error) string {
+	reasons := refusal.Reasons()
+	if strings.Contains(reasons, "Limit of total fields") && !strings.Contains(reasons, "Preview of field's value") {
+		return tooManyFields
+	}
+	for _, pattern := range fieldInReason {
+		if match := pattern.FindStringSubmatch(strings.SplitN(reasons, "Preview of field's value", 2)[0]); match != nil {
+			return match[1]
+		}
+	}
+	return unknownField
+}
+
+// isAboutIndex reports whether a refusal of the form essentials is the fault of the index,
+// such as a broken template or an alias without a write index. OpenSearch reports those
+// with the same types as a document that doesn't map.
+func isAboutIndex(refusal *opensearch.Error) bool {
+	return strings.HasPrefix(refusal.Reason, "Failed to parse mapping") ||
+		refusal.Type == "illegal_argument_exception" && fieldAtFault(refusal) == unknownField
+}

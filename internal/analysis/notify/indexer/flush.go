@@ -1,0 +1,134 @@
+package indexer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/platform/opensearch"
+)
+
+// request is one bulk request and its result.
+type request struct {
+	entries []*entry
+	size    int
+	items   []opensearch.Item
+	err     error
+}
+
+// Flush implements forward.Bulk. It sends fallbacks and smaller requests at once, and
+// returns when nothing waits or the indexer asks for patience.
+func (s *sender) Flush(ctx context.Context) (outcome forward.Outcome, err error) {
+	err = s.setup.ensure(ctx)
+	for len(s.waiting) > 0 && err == nil {
+		requests := s.split()
+		var running errgroup.Group
+		running.SetLimit(maxRequests)
+		for _, r := range requests {
+			running.Go(func() error {
+				r.items, r.err = s.client.Bulk(ctx, s.body(r), len(r.entries))
+				return nil
+			})
+		}
+		_ = running.Wait() // each request keeps its error
+		s.waiting, s.waitingBytes = nil, 0
+		for _, r := range requests {
+			err = cmp.Or(err, s.settle(r, &outcome))
+		}
+	}
+	if err != nil {
+		s.setup.forget()
+		return outcome, forward.WithRemedy(err, opensearch.Remedy(err))
+	}
+	return outcome, nil
+}
+
+// split divides the waiting entries into requests.
+func (s *sender) split() (requests []*request) {
+	r := &request{size: s.requestBytes}
+	for _, e := range s.waiting {
+		if r.size >= s.requestBytes {
+			r = &request{}
+			requests = append(requests, r)
+		}
+		r.entries, r.size = append(r.entries, e), r.size+actionBytes+len(e.document)
+	}
+	return requests
+}
+
+func (s *sender) body(r *request) []byte {
+	body := make([]byte, 0, r.size+r.size/16)
+	for _, e := range r.entries {
+		body = append(append(body, `{"create":{"_index":"`...), e.index...)
+		body = append(append(body, `","_id":"`...), e.id[:]...)
+		if e.address >= 0 && e.form == whole && s.setup.hasGeoIP {
+			body = append(append(append(body, `","pipeline":"`...), pipelinePrefix...), addressFields[e.address]...)
+		}
+		document := e.document
+		if e.form != whole {
+			document = reduce(document, e.form, e.refusal)
+		}
+		body = append(append(append(body, "\"}}\n"...), document...), '\n')
+	}
+	return body
+}
+
+// settle counts the finished entries of a request, and lets the others wait again. It
+// returns an error if one of them can't be sent again at once.
+func (s *sender) settle(r *request, outcome *forward.Outcome) (err error) {
+	if r.err != nil {
+		s.waiting = append(s.waiting, r.entries...)
+		if opensearch.StatusOf(r.err) == http.StatusRequestEntityTooLarge && len(r.entries) > 1 {
+			s.requestBytes = min(s.requestBytes, (r.size-len(r.entries[len(r.entries)-1].document))/2) // only a request's last entry exceeds the limit
+			return nil
+		}
+		return r.err
+	}
+	for i, e := range r.entries {
+		isFinished, refusal := e.settle(r.items[i], outcome)
+		if !isFinished {
+			s.waiting = append(s.waiting, e)
+		}
+		if refusal != nil && err == nil {
+			err = fmt.Errorf("%s: %w", e.index, refusal)
+		}
+	}
+	last := len(r.entries) - 1
+	s.answer = fmt.Sprintf("%d %s in %s", r.items[last].Status, http.StatusText(r.items[last].Status), r.entries[last].index)
+	return err
+}
+
+// settle acts on the answer to an entry. It returns the indexer's error if the entry has to
+// wait for the indexer.
+func (e *entry) settle(item opensearch.Item, outcome *forward.Outcome) (isFinished bool, wait *opensearch.Error) {
+	switch refusal := item.Err; {
+	case item.Status/100 == 2 && refusal == nil:
+		outcome.Delivered++
+		if e.form != whole {
+			outcome.Fallbacks = append(outcome.Fallbacks, fieldAtFault(e.refusal))
+		}
+		return true, nil
+	case refusal == nil:
+		return false, &opensearch.Error{Status: item.Status}
+	case item.Status == http.StatusConflict && refusal.Type == "version_conflict_engine_exception":
+		outcome.Delivered++
+		outcome.Known++
+		return true, nil
+	case !refusal.IsAboutDocument() || strings.HasPrefix(refusal.Reason, "pipeline with id"): // the next Flush installs the pipeline
+		return false, refusal
+	case e.form < essentials:
+		e.form, e.refusal = e.form+1, cmp.Or(e.refusal, refusal)
+		return false, nil
+	case isAboutIndex(refusal):
+		e.form, e.refusal = whole, nil
+		return false, refusal
+	default:
+		outcome.Refused = append(outcome.Refused, fmt.Sprintf("%s at byte %d: %v", e.file, e.offset, refusal))
+		return true, nil
+	}
+}

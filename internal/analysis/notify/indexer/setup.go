@@ -1,0 +1,152 @@
+package indexer
+
+import (
+	"context"
+	_ "embed" // for the template
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/opensearch"
+	"testudo/internal/platform/status"
+)
+
+const (
+	// setupInterval is how long a check of the template and the pipelines holds. The indexer
+	// may have been rebuilt since.
+	setupInterval = time.Minute
+
+	templateVersion = 1 // raise it with each change of template.json
+	pipelinePrefix  = "testudo-geoip-"
+)
+
+//go:embed template.json
+var templateJSON []byte
+
+// setup keeps the template and the pipelines of one kind of index installed.
+type setup struct {
+	client     *opensearch.Client
+	name       string // of the destination
+	kind       string // "alerts" or "archives"
+	wantsGeoIP bool
+	log        *slog.Logger
+	health     *status.Board
+
+	checkedAt time.Time
+	hasGeoIP  bool
+	warned    map[string]bool // the conditions that are raised
+}
+
+// forget makes the next call of ensure ask the indexer.
+func (s *setup) forget() { s.checkedAt = time.Time{} }
+
+// ensure installs what is missing. What the indexer forbids only causes a warning, because
+// the alerts matter more. The exception is a template that is known to be missing: an index
+// made without it would keep the wrong types.
+func (s *setup) ensure(ctx context.Context) error {
+	if time.Since(s.checkedAt) < setupInterval {
+		return nil
+	}
+	var templates []listedTemplate
+	err := s.client.Do(ctx, http.MethodGet, "/_cat/templates?format=json", nil, &templates)
+	if err != nil && opensearch.StatusOf(err) != http.StatusForbidden {
+		return err
+	}
+	s.warn("indexer-template", err, "Can't check that the indexer has a template", "Let the node's user read templates.")
+	if err == nil && !slices.ContainsFunc(templates, s.isSufficient) {
+		if err := s.installTemplate(ctx); err != nil {
+			return fmt.Errorf("install the template: %w", err)
+		}
+	}
+	if s.wantsGeoIP {
+		err := s.installPipelines(ctx)
+		if code := opensearch.StatusOf(err); err != nil && code != http.StatusBadRequest && code != http.StatusForbidden {
+			return fmt.Errorf("install the pipelines for GeoIP: %w", err)
+		}
+		s.hasGeoIP = err == nil
+		s.warn("indexer-geoip", err, "Alerts are indexed without GeoLocation", "Let the node's user manage ingest pipelines, or set indexer.geoip to false.")
+	}
+	s.checkedAt = time.Now()
+	return nil
+}
+
+// warn raises a condition while err isn't nil, and logs it once.
+func (s *setup) warn(condition string, err error, detail, remedy string) {
+	condition += ":" + s.name
+	if err == nil {
+		s.health.Clear(condition)
+		delete(s.warned, condition)
+		return
+	}
+	s.health.Raise(condition, status.Warning, fmt.Sprintf("%s: %v.", detail, err), remedy)
+	if !s.warned[condition] {
+		s.log.Warn(detail+". "+remedy, "error", err)
+	}
+	s.warned[condition] = true
+}
+
+// listedTemplate is a row of _cat/templates, which lists legacy and composable templates.
+type listedTemplate struct {
+	Name     string `json:"name"`
+	Patterns string `json:"index_patterns"` // as in "[a-*, b-*]"
+	Version  string `json:"version"`
+}
+
+// isSufficient reports whether t covers the indices, and isn't an outdated one of ours. A
+// template for all indices doesn't count, because it can't know their fields.
+func (s *setup) isSufficient(t listedTemplate) bool {
+	if version, _ := strconv.Atoi(t.Version); t.Name == s.templateName() && version < templateVersion {
+		return false
+	}
+	return slices.ContainsFunc(strings.Split(strings.Trim(t.Patterns, "[]"), ","), func(pattern string) bool {
+		pattern = strings.TrimSpace(pattern)
+		matches, _ := path.Match(pattern, "wazuh-"+s.kind+"-4.x-2000.01.01") // a bad pattern doesn't match
+		return matches && pattern != "*"
+	})
+}
+
+func (s *setup) templateName() string { return "testudo-" + s.kind }
+
+// installTemplate installs ours as a legacy template with a low order. A composable one
+// would silently override Wazuh's, if that is installed later.
+func (s *setup) installTemplate(ctx context.Context) error {
+	var template map[string]any
+	if err := json.Unmarshal(templateJSON, &template); err != nil {
+		return err
+	}
+	template["index_patterns"], template["version"] = []string{"wazuh-" + s.kind + "-4.x-*"}, templateVersion
+	if err := s.client.Do(ctx, http.MethodPut, "/_template/"+s.templateName(), template, nil); err != nil {
+		return err
+	}
+	s.log.Info("Installed a template in the indexer.", "template", s.templateName())
+	return nil
+}
+
+// installPipelines installs a pipeline for each of addressFields. Running one lookup for
+// the alerts that need it costs the indexer much less than trying all fields of all alerts.
+func (s *setup) installPipelines(ctx context.Context) error {
+	var installed map[string]json.RawMessage
+	err := s.client.Do(ctx, http.MethodGet, "/_ingest/pipeline/"+pipelinePrefix+"*", nil, &installed)
+	if err != nil && opensearch.StatusOf(err) != http.StatusNotFound {
+		return err
+	}
+	for _, field := range addressFields {
+		if installed[pipelinePrefix+field] != nil {
+			continue
+		}
+		processor := map[string]any{"geoip": map[string]any{
+			"field": field, "target_field": "GeoLocation", "ignore_missing": true, "ignore_failure": true,
+			"properties": []string{"city_name", "country_name", "region_name", "location"},
+		}}
+		if err := s.client.Do(ctx, http.MethodPut, "/_ingest/pipeline/"+pipelinePrefix+field, map[string]any{"processors": []any{processor}}, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
