@@ -12,8 +12,8 @@ import (
 // statePath is the file in which operators and monitoring tools find the counters.
 const statePath = "var/run/wazuh-remoted.state"
 
-// runStateFile rewrites the state file every StateInterval until ctx ends, and also
-// drops the counters of disconnected agents. It does neither if the interval is 0.
+// runStateFile writes the state file at once and every StateInterval until ctx ends, and
+// also drops the counters of disconnected agents. It does neither if the interval is 0.
 func (s *Server) runStateFile(ctx context.Context) {
 	interval := s.c.Settings.Options.StateInterval
 	if interval <= 0 {
@@ -23,11 +23,6 @@ func (s *Server) runStateFile(ctx context.Context) {
 	defer ticks.Stop()
 	forgotten := time.Now()
 	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticks.C:
-		}
 		if time.Since(forgotten) > forgetInterval {
 			forgotten = time.Now()
 			s.forgetAgents()
@@ -35,9 +30,14 @@ func (s *Server) runStateFile(ctx context.Context) {
 		err := atomicfile.Write(s.home, statePath, s.state(interval), atomicfile.Options{Mode: 0o640, UID: s.c.UID, GID: s.c.GID})
 		if err != nil {
 			s.failing.Fail(s.log, slog.LevelError, "Can't write the listener's state file; retrying", slog.String("file", statePath), slog.Any("err", err))
-			continue
+		} else {
+			s.failing.Recovered(s.log, "The listener's state file can be written again")
 		}
-		s.failing.Recovered(s.log, "The listener's state file can be written again")
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks.C:
+		}
 	}
 }
 
