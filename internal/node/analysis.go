@@ -44,8 +44,9 @@ type events interface {
 // newAnalysis builds the embedded analysis, or the client of an external one.
 func newAnalysis(ctx context.Context, b *base, files *files, db *database, sightings *sightingQueue, roles *roleSwitch) (*analysis, error) {
 	s, cfg := &analysis{service: service{stage: stageAnalysis}}, b.cfg
+	log := b.log.With(logging.Tag("Analysis"))
 	if !b.plan.Embeds(config.AnalysisService) {
-		socket := eventsocket.New(b.path(layout.EventSocket), b.log, b.metrics)
+		socket := eventsocket.New(b.path(layout.EventSocket), log, b.metrics)
 		s.events = socket
 		s.onClose(socket.Close)
 		s.show(snapshotOf("analysis", report.ExternalOf(cfg.Home, config.AnalysisService, "Another program analyses events")))
@@ -56,7 +57,6 @@ func newAnalysis(ctx context.Context, b *base, files *files, db *database, sight
 		return s, fmt.Errorf("open files of the ruleset: %w", err)
 	}
 	s.onClose(rules.Close)
-	log := b.log.With(logging.Tag("Analysis"))
 	sender := outbox.New(cfg.Home, log)
 	s.onClose(always(sender.Close))
 	modules := builtin.New(builtin.Options{
@@ -113,7 +113,7 @@ func (r *analysisReloads) read() (*config.Analysis, error) {
 
 // warnOfUnused logs the settings that have no effect with a new ruleset.
 func (r *analysisReloads) warnOfUnused(rules *ruleset.Ruleset) {
-	r.logged = config.LogNew(r.log, r.logged, preflight.Unused(rules, r.cfg, cmp.Or(r.latest.Load(), r.cfg)))
+	r.logged = config.LogNew(r.taskLog("Ruleset"), r.logged, preflight.Unused(rules, r.cfg, cmp.Or(r.latest.Load(), r.cfg)))
 }
 
 // ruleDirs are the usual directories of rules, decoders and lists.
@@ -132,7 +132,7 @@ func ruleFiles() manifest.Items {
 // newLabels returns the cache of agent labels for alerts.
 func newLabels(b *base, db *database) *enrich.LabelCache {
 	set := &b.cfg.Analysis
-	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log}
+	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log.With(logging.Tag("Analysis"))}
 	o.Groups = b.cfg.Indexer.SuffixFrom == config.SuffixFromGroup
 	for _, l := range set.Labels {
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})

@@ -53,6 +53,10 @@ func (b *base) adopt(plan services.Plan) {
 	b.plan, b.cfg = plan, plan.Config()
 }
 
+// taskLog returns the logger for a task. The API derives the tag of a line from its task
+// (docs/reference/log-format.md#the-log-in-the-api).
+func (b *base) taskLog(task string) *slog.Logger { return b.log.With(logging.Task(task)) }
+
 // path returns the full path of a file in the home.
 func (b *base) path(name string) string { return filepath.Join(b.cfg.Home, name) }
 
@@ -92,8 +96,8 @@ func (b *base) clusterSection() *config.Cluster {
 }
 
 // proxyGate returns the reader of PROXY headers for the named port.
-func (b *base) proxyGate(port string) *proxy.Gate {
-	return &proxy.Gate{Port: port, Trusted: b.cfg.Testudo.TrustedProxies, Metrics: b.metrics, Log: b.log}
+func (b *base) proxyGate(port, task string) *proxy.Gate {
+	return &proxy.Gate{Port: port, Trusted: b.cfg.Testudo.TrustedProxies, Metrics: b.metrics, Log: b.taskLog(task)}
 }
 
 // warnOfUnusable raises a health condition if a service had to skip invalid sections of

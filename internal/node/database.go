@@ -120,16 +120,16 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 func (db *database) useExternal(b *base) {
 	client := wdb.Dial(b.path(layout.DatabaseSocket), wdb.ClientOptions{})
 	db.onClose(client.Close)
-	external := wdb.NewExternal(client, b.log)
-	db.queries = wdb.NewRemote(client, b.log, b.metrics)
-	db.agents, db.rows, db.nodeOf = external, rows.External(external, b.home, b.log), external.EachNode
+	external := wdb.NewExternal(client, b.taskLog("Database"))
+	db.queries = wdb.NewRemote(client, b.taskLog("Database"), b.metrics)
+	db.agents, db.rows, db.nodeOf = external, rows.External(external, b.home, b.taskLog("Database")), external.EachNode
 	db.read = agentapi.Config{Database: agentapi.External{Foreign: external}, Tasks: external.Tasks()}
 	db.change = agentapi.ChangeConfig{Groups: external, States: external}
 	db.infoSource, db.infoSink, db.groupSource, db.groupSink = external, external, external, external
 	db.ready = func() bool { return true }
 	db.lead, db.follow = func(context.Context, ledger.Lease, bool) error { return nil }, func() {}
 	db.activeAgents = func(r *role) nodeinfo.Agents {
-		tally := nodeinfo.NewTally(external.CountAgents, b.log)
+		tally := nodeinfo.NewTally(external.CountAgents, b.taskLog("Database"))
 		r.group.Add("agents of other nodes", tally.Run)
 		return tally
 	}
@@ -137,7 +137,7 @@ func (db *database) useExternal(b *base) {
 
 func (db *database) useEmbedded(b *base) {
 	store := db.store
-	db.agents, db.rows, db.nodeOf = store, rows.Embedded(store, db.inventory, b.home, b.log), store.EachNode
+	db.agents, db.rows, db.nodeOf = store, rows.Embedded(store, db.inventory, b.home, b.taskLog("Database")), store.EachNode
 	db.read = agentapi.Config{Database: agentapi.Embedded{Store: store}, Tasks: db.tasks}
 	db.change = agentapi.ChangeConfig{Groups: store}
 	db.ready, db.backup = db.reconciler.Ready, store.Backup
@@ -156,7 +156,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		Path: b.path(layout.GlobalDB), Master: b.isMaster.Load(), Release: b.releases.stored,
 		AllowWrites: set.SQLWrites, QueryTime: set.QueryTime,
 		Backups: agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},
-		Log:     b.log, Metrics: b.metrics, Health: b.health,
+		Log:     b.taskLog("Database"), Metrics: b.metrics, Health: b.health,
 	})
 	if errors.Is(err, agentdb.ErrInUse) {
 		return err // the error already tells the operator what to do
@@ -167,7 +167,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 	db.run("agent database", db.store.Run)
 	db.inventory, err = inventory.Open(inventory.Options{
 		Dir: b.path(layout.DatabaseDir), Writable: set.SQLWrites, MaxIdle: cfg.Database.OpenFiles,
-		Timeout: set.QueryTime, Log: b.log, Health: b.health, Backups: b.path(layout.DatabaseBackupDir),
+		Timeout: set.QueryTime, Log: b.taskLog("Database"), Health: b.health, Backups: b.path(layout.DatabaseBackupDir),
 		FileBytes: int64(set.FileBytes), Release: b.releases.stored, Registered: db.store.Has,
 		Descriptors: b.budget, Metrics: b.metrics,
 		Register: func(ctx context.Context, id agent.ID) { db.reconciler.AddIfKeyed(ctx, id, db.store.Has) },
@@ -176,7 +176,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		return fmt.Errorf("open agents' own databases: %w", err)
 	}
 	db.onClose(db.inventory.Close)
-	followed := filetree.Options{Items: manifest.DefaultItems(), Log: b.log}
+	followed := filetree.Options{Items: manifest.DefaultItems(), Log: b.taskLog("Database")}
 	followed.Items.List = slices.DeleteFunc(followed.Items.List, func(i manifest.Item) bool { return i.Key != "etc/" && i.Key != layout.SharedDir+"/" })
 	if cfg.Testudo.Integrity.Watch {
 		followed.Log = nil // avoid duplicates: the synchronised tree also warns about unwatchable directories
@@ -195,7 +195,7 @@ func (db *database) serve(b *base) error {
 		Path: b.path(layout.DatabaseSocket), UID: b.uid, GID: b.gid,
 		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
 		SQLWrites: set.SQLWrites, Mitre: b.path(mitreFile), Tasks: b.path(taskDatabase),
-		Release: b.releases.stored, Backup: b.cfg.Backup, Internal: b.cfg.Database, Log: b.log, Metrics: b.metrics, Descriptors: b.budget,
+		Release: b.releases.stored, Backup: b.cfg.Backup, Internal: b.cfg.Database, Log: b.taskLog("Database"), Metrics: b.metrics, Descriptors: b.budget,
 	})
 	socket, err := server.Listen()
 	if err != nil {
@@ -206,7 +206,7 @@ func (db *database) serve(b *base) error {
 	db.keep(config.AgentDBService, socket)
 	db.run("agent database socket", func(ctx context.Context) error { return server.Serve(ctx, socket) })
 	web := wdbhttp.NewServer(db.store, wdbhttp.Options{
-		Path: b.path(wdbhttp.Socket), UID: b.uid, GID: b.gid, Release: b.releases.stored, Log: b.log, Health: b.health, Descriptors: b.budget,
+		Path: b.path(wdbhttp.Socket), UID: b.uid, GID: b.gid, Release: b.releases.stored, Log: b.taskLog("Database"), Health: b.health, Descriptors: b.budget,
 	})
 	db.keepChanging(config.AgentDBService, web.Sockets)
 	db.run("agent database HTTP socket", web.Run)
@@ -224,12 +224,12 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 		Databases: db.inventory, KeysArrived: roles.keysArrived,
 		Removed:  func(ctx context.Context, id agent.ID) error { return rows.RemoveInventory(ctx, db.inventory, id) },
 		Expected: func() map[agent.ID]bool { return roles.expectedAgents(b.isWorker()) },
-		Log:      b.log, Metrics: b.metrics, Health: b.health,
+		Log:      b.taskLog("Database"), Metrics: b.metrics, Health: b.health,
 	})
 	db.run("agents and groups follow files", db.reconciler.Run)
 	db.run("agents by state", census.New(census.Config{
 		Source: table, Silence: b.cfg.Agents.DisconnectionTime, Disconnected: disconnected,
-		IsWorker: b.isWorker, Node: b.cfg.Cluster.NodeName, Log: b.log, Metrics: b.metrics, Health: b.health,
+		IsWorker: b.isWorker, Node: b.cfg.Cluster.NodeName, Log: b.taskLog("Silent agents"), Metrics: b.metrics, Health: b.health,
 	}).Run)
 }
 

@@ -17,7 +17,6 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/report"
 	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -37,7 +36,7 @@ func newEnrolment(ctx context.Context, b *base, tooNew *versionRefusals, roles *
 	}
 	socket, err := registrar.Listen(registrar.SocketConfig{
 		Path: b.path(layout.EnrolSocket), UID: b.uid, GID: b.gid,
-		Answer: roles.answerEnrolment, ReadTime: b.cfg.Auth.ReadTime(), Log: b.log, Descriptors: b.budget, Metrics: b.metrics,
+		Answer: roles.answerEnrolment, ReadTime: b.cfg.Auth.ReadTime(), Log: b.taskLog("Enrolment"), Descriptors: b.budget, Metrics: b.metrics,
 	})
 	if err != nil {
 		return s, fmt.Errorf("serve enrolment on the local socket: %w%s", err, enrolHint(b.cfg, err))
@@ -57,12 +56,12 @@ func newEnrolment(ctx context.Context, b *base, tooNew *versionRefusals, roles *
 
 func (s *enrolmentService) openPort(ctx context.Context, b *base, tooNew *versionRefusals, roles *roleSwitch) (err error) {
 	c := enrolPortSettings(b.cfg)
-	c.Descriptors, c.Proxy = b.budget, b.proxyGate("enrolment")
+	c.Descriptors, c.Proxy = b.budget, b.proxyGate("enrolment", "Enrolment")
 	c.Line.Release, c.Line.TooNew = b.releases.presented, tooNew.usedBy(&s.service).Note
-	c.Registrar, c.Log, c.Metrics = roles, b.log, b.metrics
+	c.Registrar, c.Log, c.Metrics = roles, b.taskLog("Enrolment"), b.metrics
 	if c.Line.WantPassword {
 		owner := enrolport.Owner{UID: atomicfile.Keep, GID: b.gid}
-		if c.Line.Password, err = enrolport.Password(b.home, owner, b.log.With(logging.Task("Enrolment"))); err != nil {
+		if c.Line.Password, err = enrolport.Password(b.home, owner, b.taskLog("Enrolment")); err != nil {
 			return err
 		}
 	}

@@ -88,14 +88,14 @@ func (s *execdService) awaitRestart(ctx context.Context, b *base, requests <-cha
 			err = config.Error(preflight.Check(ctx, cfg, true))
 		}
 		if err == nil {
-			b.log.Info("Restarting, as the API has asked.")
+			b.log.With(logging.Tag("Execd")).Info("Restarting, as the API has asked.")
 			s.restarting = true
 			b.options.Restart(cfg, problems)
 			continue
 		}
 		b.health.Raise("restart-refused", status.Warning, "The node didn't restart, because it couldn't start with its new configuration.",
 			"Run 'testudo node -t', correct the errors and restart the node.")
-		b.log.Error("The node doesn't restart, because it couldn't start with its new configuration.", "err", err)
+		b.log.With(logging.Tag("Execd")).Error("The node doesn't restart, because it couldn't start with its new configuration.", "err", err)
 	}
 }
 

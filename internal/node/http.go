@@ -35,7 +35,7 @@ func newAuditLog(b *base) *auditLog {
 		}
 		return s
 	}
-	trail, err := audit.Open(audit.Config{Home: b.cfg.Home, UID: b.uid, GID: b.gid, Log: b.log})
+	trail, err := audit.Open(audit.Config{Home: b.cfg.Home, UID: b.uid, GID: b.gid, Log: b.taskLog("API")})
 	if err != nil {
 		reportAPILogs(b, err)
 		return s
@@ -49,7 +49,7 @@ func newAuditLog(b *base) *auditLog {
 func reportAPILogs(b *base, err error) {
 	const remedy = "Make the file writable for the node, and restart it."
 	b.health.Raise(httpapi.Unserved, status.Warning, fmt.Sprintf("The API isn't served: %v.", err), remedy)
-	b.log.Error("Can't serve the API without its logs. "+remedy, slog.Any("error", err))
+	b.taskLog("API").Error("Can't serve the API without its logs. "+remedy, slog.Any("error", err))
 }
 
 // httpAPI serves the HTTP API and the operators' page.
@@ -67,19 +67,19 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
 	dir, _ := filepath.Abs(cfg.Home) // ignore the error: Abs fails only if the home can't be opened either
 	operations := operation.New(operation.Config{
-		Calls: calls, Tokens: tokens, Audit: audit.trail, Log: b.log, Node: name, Home: dir, Cluster: !b.isAlone(),
+		Calls: calls, Tokens: tokens, Audit: audit.trail, Log: b.taskLog("API"), Node: name, Home: dir, Cluster: !b.isAlone(),
 		Nodes: roles.nodeNames, TestudoMaster: roles.masterIsTestudo, IsMaster: b.isMaster.Load,
 		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(), Release: b.releases.presented,
 	})
 	pages := page.New(page.Config{
 		Node: name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
-		Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.log,
+		Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.taskLog("API"),
 		Alerts: alertapi.NewCluster(alertapi.ClusterConfig{Node: name, Calls: calls, Alone: !cfg.DistributedAPI, WazuhMaster: roles.masterIsWazuh}),
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{
 		Dir: cfg.Home, Home: b.home, Node: name, UID: b.uid, GID: b.gid, Settings: cfg.API, Limits: httpapi.DefaultLimits(),
 		Auth: tokens, Operations: operations, Page: pages, Audit: audit.trail,
-		Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget, Proxy: b.proxyGate("API"),
+		Health: b.health, Metrics: b.metrics, Log: b.taskLog("API"), Descriptors: b.budget, Proxy: b.proxyGate("API", "API"),
 	})
 	if err != nil {
 		reportAPILogs(b, err)

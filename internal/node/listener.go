@@ -23,7 +23,6 @@ import (
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/report"
 	"testudo/internal/node/services"
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -62,7 +61,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	cfg, options, port := b.cfg, &b.cfg.Remote.Options, listenerConfig(b)
 	var keys *localcmd.KeyRequests // asks an external enrolment for the keys of unknown agents
 	if !b.plan.Embeds(config.EnrolmentService) {
-		keys = localcmd.NewKeyRequests(cfg.Home, b.log)
+		keys = localcmd.NewKeyRequests(cfg.Home, b.taskLog("Agents"))
 		port.UnknownKey = keys.Ask
 	}
 	if s.listener, err = listener.New(port); err != nil {
@@ -71,9 +70,9 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	s.onClose(always(s.listener.Close))
 	requests := request.New(request.Config{
 		MaxOpen: options.Requests, WaitTime: options.RequestTime, ResponseTime: options.ResponseTime,
-		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &s.counts, Log: b.log, Metrics: b.metrics,
+		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &s.counts, Log: b.taskLog("Agents"), Metrics: b.metrics,
 	})
-	s.files = push.New(push.Config{Home: b.home, Counts: &s.counts, Log: b.log})
+	s.files = push.New(push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")})
 	host, err := os.Hostname()
 	if err != nil {
 		return fmt.Errorf("name of this machine: %w", err)
@@ -86,7 +85,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 		Store: db.agents, Files: s.files, Groups: firstGroups{roles: roles, own: groups, mayAsk: true}, Events: events,
 		Counts: &s.counts, Answer: requests.Answer, Node: cfg.Cluster.NodeName, Host: cmp.Or(b.options.Host, host),
 		Release: b.releases.presented, IsWorker: b.isWorker, AllowHigher: cfg.Remote.Secure.HigherVersions,
-		TooNew: tooNew.usedBy(&s.service).Note, Log: b.log, Metrics: b.metrics,
+		TooNew: tooNew.usedBy(&s.service).Note, Log: b.taskLog("Agents"), Metrics: b.metrics,
 	})
 	requests.Attach(s.listener)
 	s.files.Attach(s.listener)
@@ -94,7 +93,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	s.server, err = localcmd.Listen(localcmd.Config{
 		Home: cfg.Home, UID: b.uid, GID: b.gid, Sender: s.listener, Agents: requests, Counts: &s.counts, Orphaned: handler.Orphaned,
 		Queue: handler.Queue, Release: b.releases.presented, Groups: firstGroups{roles: roles, own: groups},
-		Settings: cfg.Remote, Silence: cfg.Agents, Shared: cfg.Shared, Log: b.log, Descriptors: b.budget, Metrics: b.metrics,
+		Settings: cfg.Remote, Silence: cfg.Agents, Shared: cfg.Shared, Log: b.taskLog("Agents"), Descriptors: b.budget, Metrics: b.metrics,
 	})
 	if err != nil {
 		return err
@@ -123,7 +122,7 @@ func listenerConfig(b *base) listener.Config {
 		KeepAlive: net.KeepAliveConfig{
 			Enable: true, Idle: options.KeepAliveIdle, Interval: options.KeepAliveEvery, Count: options.KeepAliveProbes,
 		},
-		Descriptors: b.budget, Proxy: b.proxyGate("agents"), Health: b.health, Metrics: b.metrics, Log: b.log,
+		Descriptors: b.budget, Proxy: b.proxyGate("agents", "Agents"), Health: b.health, Metrics: b.metrics, Log: b.taskLog("Agents"),
 	}
 	if secure.Overtake == 0 {
 		c.OvertakeAfter = -1 // a new connection never replaces an existing one
@@ -163,7 +162,7 @@ type versionRefusals struct {
 }
 
 func newVersionRefusals(b *base) *versionRefusals {
-	return &versionRefusals{record: &versionrefusal.Refusals{Release: b.releases.presented, Health: b.health, Log: b.log.With(logging.Task("Agents"))}}
+	return &versionRefusals{record: &versionrefusal.Refusals{Release: b.releases.presented, Health: b.health, Log: b.taskLog("Agents")}}
 }
 
 // usedBy returns the shared record of refusals. The first call also adds the record's

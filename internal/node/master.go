@@ -115,7 +115,7 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 			Home: s.home, Source: storeadapter.Table{Store: s.db.store}, Reload: cfg.Shared.Reload,
 			Watch: s.db.watcher.Watch, Quiet: s.db.watcher.Quiet,
 			CheckConf: s.agentConfCheck(), Released: func(path string) ([]byte, bool) { return m.files.Released(path) },
-			Owner: groups.Owner{UID: s.uid, GID: s.gid}, Log: s.log, Metrics: s.metrics, Health: r.health,
+			Owner: groups.Owner{UID: s.uid, GID: s.gid}, Log: s.taskLog("Shared files"), Metrics: s.metrics, Health: r.health,
 		}
 		if spec.lease != nil {
 			merge.Excluded = cfg.Items.Excluded
@@ -174,7 +174,7 @@ func (s *roleRunner) masterKeys(r *role, lease ledger.Lease) (err error) {
 	if !s.plan.Embeds(config.EnrolmentService) && lease == nil {
 		return nil
 	}
-	o := keystore.Options{Purge: s.cfg.Auth.Purge, UID: s.uid, GID: s.gid, Ledger: lease, Log: s.log}
+	o := keystore.Options{Purge: s.cfg.Auth.Purge, UID: s.uid, GID: s.gid, Ledger: lease, Log: s.taskLog("Enrolment")}
 	if r.master.keys, err = keystore.Open(s.home, o); err != nil {
 		return fmt.Errorf("open agents' keys: %w", err)
 	}
@@ -188,7 +188,7 @@ func (s *roleRunner) masterUsers(ctx context.Context, r *role, lease ledger.Leas
 	m := r.master
 	m.hasher = newHasher(s.cfg, s.options.PasswordCost)
 	c := UsersConfig(s.cfg, m.hasher, s.uid, s.gid)
-	c.Ledger, c.Log, c.Health = lease, s.log, r.health
+	c.Ledger, c.Log, c.Health = lease, s.taskLog("API"), r.health
 	c.Release, c.Presented = s.homeRelease(), s.releases.presented
 	m.users = userdb.New(c)
 	if lease != nil {

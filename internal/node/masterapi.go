@@ -89,7 +89,7 @@ func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
 		c.Embedded[remoted] = func(ctx context.Context, _ string, message []byte) []byte { return s.askListener(ctx, message) }
 	}
 	if s.plan.Embeds(config.UpgradeService) {
-		m.tasks = &upgrade.TaskManager{DB: s.db.tasks.DB(), Timeout: s.cfg.Upgrades.TaskTimeout, Keep: s.cfg.Upgrades.KeepTasks, Log: s.log}
+		m.tasks = &upgrade.TaskManager{DB: s.db.tasks.DB(), Timeout: s.cfg.Upgrades.TaskTimeout, Keep: s.cfg.Upgrades.KeepTasks, Log: s.taskLog("Upgrade tasks")}
 		c.Embedded[upgrade.TaskDaemon] = func(ctx context.Context, _ string, message []byte) []byte { return m.tasks.Answer(ctx, message) }
 		r.group.Add("tasks of upgrades", m.tasks.Run)
 	}

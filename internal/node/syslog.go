@@ -22,11 +22,11 @@ func newSyslog(b *base, events events) (*syslogPorts, error) {
 	if !b.plan.Embeds(config.ListenerService) {
 		return s, nil
 	}
-	gate := b.proxyGate("syslog")
+	gate := b.proxyGate("syslog", "Syslog")
 	for i := range b.cfg.Remote.Syslog {
 		port, err := openSyslog(b, &b.cfg.Remote.Syslog[i], gate)
 		if errors.Is(err, syslogport.ErrNobodyAllowed) {
-			b.log.Error(err.Error())
+			b.taskLog("Syslog").Error(err.Error())
 			return s, nil
 		}
 		if err != nil {
@@ -46,6 +46,6 @@ func openSyslog(b *base, section *config.RemotePort, gate *proxy.Gate) (*syslogp
 	}
 	return syslogport.New(syslogport.Config{
 		Address: section.Address(), UDP: section.UDP, IPv6: section.IPv6, TLS: secure,
-		Allowed: b.cfg.Remote.Allowed, Denied: b.cfg.Remote.Denied, Proxy: gate, Descriptors: b.budget, Health: b.health, Log: b.log,
+		Allowed: b.cfg.Remote.Allowed, Denied: b.cfg.Remote.Denied, Proxy: gate, Descriptors: b.budget, Health: b.health, Log: b.taskLog("Syslog"),
 	})
 }

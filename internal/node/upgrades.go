@@ -8,7 +8,6 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -22,7 +21,7 @@ func newUpgrades(b *base, db *database, roles *roleSwitch) *service {
 	}
 	u := upgrade.New(upgrade.Config{
 		Home: b.home, Node: b.cfg.Cluster.NodeName, Release: b.releases.presented, Settings: set, Agents: db.store,
-		AskTasks: roles.askTaskManager, Downloads: b.options.Downloads, Log: b.log.With(logging.Task("Upgrades")),
+		AskTasks: roles.askTaskManager, Downloads: b.options.Downloads, Log: b.taskLog("Upgrades"),
 		AskAgent: func(ctx context.Context, id agent.ID, request []byte) ([]byte, error) { // use the socket, because the listener may be external
 			return unixsock.Ask(ctx, b.path(layout.ListenerSocket), unixsock.Limits{}, fmt.Appendf(nil, "%v %s", id, request))
 		},
@@ -30,7 +29,7 @@ func newUpgrades(b *base, db *database, roles *roleSwitch) *service {
 	s.run("upgrades of agents", u.Run)
 	socket, err := s.serveRequests(b, layout.UpgradeSocket, 1<<20, u.Answer)
 	if err != nil {
-		b.log.Warn("This node doesn't upgrade agents, because it can't serve "+layout.UpgradeSocket+
+		b.taskLog("Upgrades").Warn("This node doesn't upgrade agents, because it can't serve "+layout.UpgradeSocket+
 			". If another process does, set services.upgrades to external in "+layout.Settings+".", "err", err)
 		return new(service)
 	}

@@ -20,7 +20,7 @@ func newTokens(b *base, audit *auditLog, roles *roleSwitch) *auth.Service {
 	return auth.New(auth.Config{
 		Home: b.home, Calls: roles,
 		MaxAttempts: access.LoginAttempts, BlockTime: time.Duration(access.BlockTime) * time.Second,
-		Audit: audit.trail, Log: b.log, Metrics: b.metrics, Health: b.health,
+		Audit: audit.trail, Log: b.taskLog("API"), Metrics: b.metrics, Health: b.health,
 	})
 }
 

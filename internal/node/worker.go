@@ -96,9 +96,9 @@ func (s *roleRunner) workerKeys(r *role) {
 	}
 	w := r.worker
 	w.keys = keystore.OpenLocal(s.home)
-	w.keys.Log = s.log
+	w.keys.Log = s.taskLog("Enrolment")
 	if s.election.controller.Replica() != nil {
-		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{UID: s.uid, GID: s.gid, Log: s.log}))
+		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{UID: s.uid, GID: s.gid, Log: s.taskLog("Enrolment")}))
 	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.keys.Learn,

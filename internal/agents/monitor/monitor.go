@@ -81,7 +81,7 @@ func New(c Config) *Monitor {
 		c.IsWorker = func() bool { return false }
 	}
 	m := &Monitor{
-		c: c, log: c.Log.With(logging.Task("Agents")),
+		c: c, log: c.Log.With(logging.Task("Silent agents")),
 		silent: make(map[agent.ID]time.Time), names: make(map[agent.ID]listener.Peer),
 	}
 	m.noteRole(time.Now())

@@ -75,6 +75,9 @@ type tail struct {
 	last    []string // complete lines, newest first
 	partial []byte   // the end of a line that starts in a chunk not yet read
 	started bool     // prepend has been called
+
+	skip    func(line []byte) bool // selects the lines to leave out; may be nil
+	skipped int64                  // bytes in those lines
 }
 
 func (t *tail) full() bool { return len(t.last) >= maxLogLines }
@@ -93,8 +96,19 @@ func (t *tail) prepend(piece []byte) {
 			t.partial = truncateLine(slices.Concat(line, t.partial))
 			return
 		}
-		t.last = append(t.last, string(truncateLine(slices.Concat(line, t.partial))))
+		if len(t.partial) > 0 {
+			line = truncateLine(slices.Concat(line, t.partial))
+		}
+		t.add(line)
 		t.partial, piece = nil, piece[:at]
+	}
+}
+
+func (t *tail) add(line []byte) {
+	if t.skip != nil && t.skip(line) {
+		t.skipped += int64(len(line)) + 1
+	} else {
+		t.last = append(t.last, string(line))
 	}
 }
 
@@ -104,7 +118,7 @@ func truncateLine(line []byte) []byte { return line[:min(len(line), maxLineBytes
 // lines returns the collected lines, oldest first.
 func (t *tail) lines() [][]byte {
 	if !t.full() && len(t.partial) > 0 {
-		t.last = append(t.last, string(t.partial))
+		t.add(t.partial)
 	}
 	list := make([][]byte, 0, len(t.last))
 	for _, line := range slices.Backward(t.last) {

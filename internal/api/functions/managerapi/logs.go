@@ -21,9 +21,10 @@ import (
 
 const (
 	maxLogLines   = 2000
-	maxLineBytes  = 64 << 10 // longer lines are truncated
-	logChunkBytes = 64 << 10 // bytes per read
-	maxLogBytes   = 32 << 20 // only this much of the end of the file is read
+	maxLineBytes  = 64 << 10  // longer lines are truncated
+	logChunkBytes = 64 << 10  // bytes per read
+	maxLogBytes   = 32 << 20  // only this much of the end of the file is read, not counting skipped lines
+	maxSkipBytes  = 256 << 20 // reading also ends after this many bytes of skipped lines
 	logLimit      = 500
 )
 
@@ -134,8 +135,8 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines, err := a.readLog(name, parse)
-	own, ownErr := a.readLog(layout.ClusterLog, parseOwnLine)
+	lines, err := a.readLog(name, nil, parse)
+	own, ownErr := a.readLog(layout.ClusterLog, isRoutine, parseOwnLine)
 	if err != nil && (ownErr != nil || !isMissing(err)) {
 		return nil, fault.Wrap(fault.NoLogFile, nil, err)
 	}
@@ -146,9 +147,10 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 	return lines, nil
 }
 
-// readLog returns the last lines of a file, skipping lines that don't parse.
-func (a *API) readLog(name string, parse func([]byte, *time.Location) (logLine, bool)) ([]logLine, error) {
-	raw, err := lastLines(a.path(name))
+// readLog returns the last lines of a file, without those that skip selects or
+// that don't parse.
+func (a *API) readLog(name string, skip func([]byte) bool, parse func([]byte, *time.Location) (logLine, bool)) ([]logLine, error) {
+	raw, err := lastLines(a.path(name), skip)
 	if err != nil {
 		return nil, err
 	}
@@ -192,17 +194,18 @@ func (a *API) onlyJSONLog() bool {
 }
 
 // lastLines returns up to maxLogLines lines from the end of a file. It truncates long
-// lines and reads at most maxLogBytes.
-func lastLines(path string) ([][]byte, error) {
+// lines and reads at most maxLogBytes. Lines that skip selects count towards neither limit;
+// skip may be nil.
+func lastLines(path string, skip func([]byte) bool) ([][]byte, error) {
 	file, info, err := openfile.Regular(os.OpenFile, path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	t := tail{}
+	t := tail{skip: skip}
 	piece := make([]byte, logChunkBytes)
-	for end, least := info.Size(), max(info.Size()-maxLogBytes, 0); end > least && !t.full(); {
-		start := max(end-logChunkBytes, least)
+	for end := info.Size(); end > 0 && info.Size()-end-t.skipped < maxLogBytes && t.skipped < maxSkipBytes && !t.full(); {
+		start := max(end-logChunkBytes, 0)
 		n, err := file.ReadAt(piece[:end-start], start)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, err

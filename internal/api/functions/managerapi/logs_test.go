@@ -136,7 +136,7 @@ func TestLastLines(t *testing.T) {
 	if err := os.WriteFile(path, b.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	lines, err := lastLines(path)
+	lines, err := lastLines(path, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +163,7 @@ func TestLastLines_EdgeCases(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		lines, err := lastLines(path)
+		lines, err := lastLines(path, nil)
 		if err != nil || len(lines) != want {
 			t.Errorf("%q: %q, %v", text, lines, err)
 		}
@@ -180,11 +180,11 @@ func TestLastLines_EdgeCases(t *testing.T) {
 	if err := file.Close(); err != nil {
 		t.Fatal(err)
 	}
-	lines, err := lastLines(path)
+	lines, err := lastLines(path, nil)
 	if err != nil || len(lines) != 1 || len(lines[0]) != maxLineBytes {
 		t.Errorf("%d lines, %v", len(lines), err)
 	}
-	if _, err := lastLines(t.TempDir()); err == nil {
+	if _, err := lastLines(t.TempDir(), nil); err == nil {
 		t.Error("a directory is read as a log")
 	}
 }
