@@ -9228,7 +9228,7 @@ components:
         openssl_support: {type: string}
         tz_offset: {type: string}
         tz_name: {type: string}
-        uuid: {type: string, nullable: true, description: From version 4.13.0 on; null for a worker.}
+        uuid: {type: string, nullable: true, description: From version 4.13.0 on; null for a worker that is named in the path.}
 
     DaemonStats:
       description: The counters of one daemon.

@@ -589,7 +589,7 @@ type NodeInfo struct {
 	TzName          string `json:"tz_name,omitempty,omitzero"`
 	TzOffset        string `json:"tz_offset,omitempty,omitzero"`
 
-	// UUID From version 4.13.0 on; null for a worker.
+	// UUID From version 4.13.0 on; null for a worker that is named in the path.
 	UUID    string `json:"uuid,omitzero"`
 	Version string `json:"version,omitempty,omitzero"`
 }

@@ -45,8 +45,8 @@ type nodeState interface {
 	vitals() survey.Vitals
 }
 
-func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState) *apiFunctions {
-	s, cfg := &apiFunctions{manager: managerFunctions(b, state)}, b.cfg
+func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState, calls dapi.Caller) *apiFunctions {
+	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
 	agents, changes := agentFunctions(b, db)
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, Identity: home.Identity, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
@@ -130,7 +130,7 @@ func (s *apiFunctions) requestsConfig(b *base) dapi.Config {
 // readiness returns the daemons whose state the distributed API checks before it runs a
 // function.
 func readiness(b *base) dapi.Readiness {
-	daemons := managerapi.Daemons{Dir: b.cfg.Home, Embedded: b.plan.Daemons(), StandIns: b.plan.StandIns()}
+	daemons := managerapi.Daemons{Dir: b.cfg.Home, Embedded: b.plan.Daemons(), StandIns: b.plan.StandIns(), ExecServed: b.plan.IsExecServed}
 	embedded := b.plan.Daemons()
 	if b.cfg.Runs(config.UpgradeService) { // Wazuh's API needs wazuh-modulesd only for upgrades, so treat that daemon as embedded
 		embedded = append(embedded, home.ModulesDaemon)

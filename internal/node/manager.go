@@ -4,16 +4,18 @@ import (
 	"context"
 	"encoding/json"
 
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/node/preflight"
 )
 
 // managerFunctions builds the API functions about this node itself.
-func managerFunctions(b *base, state nodeState) (manager *managerapi.API) {
+func managerFunctions(b *base, state nodeState, calls dapi.Caller) (manager *managerapi.API) {
 	cfg := managerapi.Config{
 		Dir: b.cfg.Home, Home: b.home, Release: b.releases.presented, Stored: b.releases.stored,
-		Alone: b.isAlone(), Embedded: b.plan.Daemons(), StandIns: b.plan.StandIns(), Starting: state.isStarting,
+		Alone: b.isAlone(), Embedded: b.plan.Running(), StandIns: b.plan.StandIns(), Starting: state.isStarting,
+		ExecServed: b.plan.IsExecServed, Calls: calls,
 		Key: b.cfg.Cluster.Key, HideKey: !b.cfg.Testudo.Local.ShowKey, Log: b.log, Metrics: b.metrics,
 		Check:   func(ctx context.Context, text []byte) []config.Problem { return preflight.CheckConf(ctx, b.cfg, text) },
 		Section: func(component, name string) (any, bool) { return activeSection(b, manager, component, name) },
@@ -27,7 +29,7 @@ func managerFunctions(b *base, state nodeState) (manager *managerapi.API) {
 // the node doesn't do that component's work.
 func activeSection(b *base, manager *managerapi.API, component, name string) (section any, replaced bool) {
 	switch {
-	case component == "com" && b.plan.Embeds(config.ExecService):
+	case component == "com" && manager.ReplacesExecutor():
 		return execdSection(b, manager, name), true
 	case component == "wmodules" && b.plan.Embeds(config.UpgradeService):
 		return modulesSection(&b.cfg.Upgrades, name), true

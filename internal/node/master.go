@@ -82,6 +82,11 @@ func (s *roleRunner) takeOver(ctx context.Context, r *role, spec roleSpec) error
 	if err := s.db.lead(ctx, lease, replicated); err != nil {
 		return err
 	}
+	if lease != nil {
+		if err := s.functions.manager.AdoptID(ctx, lease); err != nil {
+			return err
+		}
+	}
 	return s.masterUsers(ctx, r, lease)
 }
 

@@ -147,7 +147,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	if n.add(n.db); err != nil {
 		return err
 	}
-	n.functions = newFunctions(b, n.files, n.db, n.tokens, n) // Late: n reports on the listener, analysis and HTTP API, which are built later
+	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles) // Late: n reports on the listener, analysis and HTTP API, which are built later
 	n.add(n.functions)
 	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: n.analysis is built later
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{

@@ -1,6 +1,7 @@
 package services
 
 import (
+	"context"
 	"slices"
 
 	"testudo/internal/installation/config"
@@ -9,7 +10,7 @@ import (
 )
 
 // Daemons returns the names of the Wazuh daemons that the node replaces, including any that
-// have no work to do. The first is home.Daemon. The API shows them all as running.
+// have no work to do. The first is home.Daemon.
 func (p Plan) Daemons() []string {
 	daemons := []string{home.Daemon}
 	add := func(s config.Service, replaced bool) {
@@ -24,6 +25,23 @@ func (p Plan) Daemons() []string {
 	add(config.ExecService, p.Embeds(config.ExecService))
 	add(config.APIService, p.Embeds(config.APIService))
 	return daemons
+}
+
+// Running returns the daemons that the API shows as running because the node does their work.
+// Unlike Daemons, it has wazuh-modulesd if the node upgrades agents: Wazuh's dashboard waits
+// for that daemon. A pid file would keep wazuh-control from starting it for its other modules.
+func (p Plan) Running() []string {
+	if p.Embeds(config.UpgradeService) {
+		return append(p.Daemons(), home.ModulesDaemon)
+	}
+	return p.Daemons()
+}
+
+// IsExecServed reports whether a process serves the socket for active responses.
+func (p Plan) IsExecServed() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), ProbeTime)
+	defer cancel()
+	return IsServed(ctx, p.cfg.Home, config.ExecService)
 }
 
 // StandIns returns the daemons that Wazuh's API expects to be running but that aren't

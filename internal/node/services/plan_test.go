@@ -96,6 +96,16 @@ func TestPlan_LeaveServed(t *testing.T) {
 	}
 }
 
+// wazuh-modulesd counts as running only if the node upgrades agents.
+func TestPlan_Running(t *testing.T) {
+	cfg := config.Default(t.TempDir())
+	for c, want := range map[*config.Config]bool{cfg: true, cfg.WithExternal(config.UpgradeService): false, cfg.WithExternal(config.AgentDBService): false} {
+		if got := NewPlan(c).Running(); slices.Contains(got, "wazuh-modulesd") != want {
+			t.Errorf("with the services %v: %v", c.Testudo.Services.Choice, got)
+		}
+	}
+}
+
 func TestPlan_PIDFiles(t *testing.T) {
 	cfg := config.Default(t.TempDir()).WithExternal(config.MonitorService)
 	got := strings.Join(NewPlan(cfg).PIDFiles([]config.Service{config.ExecService, config.MailService}), " ")

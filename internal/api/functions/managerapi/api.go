@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
 
@@ -43,6 +44,11 @@ type Config struct {
 	// Starting is nil, all of them count as running.
 	Starting func(daemon string) bool
 	StandIns []string // daemons that aren't installed, but for which this process writes pid files
+
+	// ExecServed reports whether a process serves the socket for active responses. It may be nil.
+	ExecServed func() bool
+
+	Calls dapi.Caller // lets a worker ask the master; may be nil
 
 	Key     config.Secret // the cluster key that the running node uses
 	HideKey bool          // replace the cluster key and the passwords for HAProxy with *** in replies
@@ -76,7 +82,9 @@ type API struct {
 
 	ownsComSocket bool // this process serves wazuh-execd's socket; see ListenAsExecutor
 
-	creatingID sync.Mutex // held while the installation's ID is read or created
+	idLock    sync.Mutex // held while the installation's UUID is read or created
+	electedID string     // the UUID in the ledger; empty without an election
+	idTrouble logging.Recurring
 
 	// writing is a lock, held while ossec.conf is replaced and validated.
 	writing chan struct{}
@@ -90,7 +98,7 @@ func New(cfg Config) *API {
 		cfg.Now = time.Now
 	}
 	return &API{
-		cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns},
+		cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns, ExecServed: cfg.ExecServed},
 		writing: make(chan struct{}, 1), dropped: dropped.New(cfg.Log, cfg.Metrics),
 	}
 }

@@ -45,6 +45,10 @@ type Daemons struct {
 	Starting func(daemon string) bool // reports whether an embedded daemon is still starting; may be nil
 	StandIns []string                 // daemons that don't run, although this process wrote pid files for them
 	Proc     string                   // mount point of procfs; defaults to /proc
+
+	// ExecServed reports whether a process serves the socket for active responses. That reveals
+	// "testudo execd", which writes no pid file. It may be nil.
+	ExecServed func() bool
 }
 
 // State returns the state of one daemon, or Stopped if var/run cannot be read.
@@ -116,6 +120,23 @@ func (d Daemons) files() (map[string]bool, error) {
 }
 
 func (d Daemons) state(name string, files map[string]bool) string {
+	if name == executorDaemon && d.hasSeparateExecd(files) {
+		return Running
+	}
+	return d.recordedState(name, files)
+}
+
+// hasSeparateExecd reports whether "testudo execd" runs the active responses.
+func (d Daemons) hasSeparateExecd(files map[string]bool) bool {
+	if d.ExecServed == nil || slices.Contains(d.Embedded, executorDaemon) {
+		return false
+	}
+	state := d.recordedState(executorDaemon, files)
+	return (state == Stopped || state == Failed) && d.ExecServed()
+}
+
+// recordedState returns a daemon's state according to the files in var/run.
+func (d Daemons) recordedState(name string, files map[string]bool) string {
 	switch {
 	case files[name+".failed"]:
 		return Failed

@@ -33,7 +33,7 @@ type basicInfo struct {
 	OpenSSL  string          `json:"openssl_support"`
 	TZOffset string          `json:"tz_offset"`
 	TZName   string          `json:"tz_name"`
-	ID       json.RawMessage `json:"uuid,omitempty"` // null on a worker
+	ID       json.RawMessage `json:"uuid,omitempty"` // null if unknown
 }
 
 func (a *API) info(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, error) {
@@ -58,7 +58,13 @@ func (a *API) info(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result, 
 			item.Date = new(result.Time(installDate(install.Date, now)))
 		}
 		if presented.HasInstallationID() {
-			item.ID, _ = json.Marshal(a.installationID(c, true)) // encoding a string can't fail
+			id := a.installationID(c, true)
+			// The dashboard may be connected to any node, and gives up if /manager/info has no
+			// UUID. Only /cluster/NODE/info lists the nodes.
+			if !c.Master && len(c.Nodes) == 0 && a.cfg.Calls != nil {
+				id = a.mastersID(ctx, c)
+			}
+			item.ID, _ = json.Marshal(id) // encoding a string can't fail
 		}
 		return r.Add(item)
 	})

@@ -1,10 +1,12 @@
 package managerapi
 
 import (
+	"os"
 	"strings"
 	"testing"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 )
 
 func TestAsExecutor(t *testing.T) {
@@ -30,5 +32,21 @@ func TestAsExecutor(t *testing.T) {
 	got, want := parseValidation(ask("check-manager-configuration")), h.api.validate(t.Context())
 	if !fault.Has(got, fault.ValidationFailed) || got.Error() != want.Error() {
 		t.Errorf("the socket says %v, the function %v", got, want)
+	}
+}
+
+// "testudo execd" has no pid file, and doesn't answer for the configuration or the log.
+func TestStatus_SeparateExecd(t *testing.T) {
+	h := newFixture(t)
+	if err := os.RemoveAll(h.api.path(layout.RunDir)); err != nil {
+		t.Fatal(err)
+	}
+	served := false
+	h.build(Config{ExecServed: func() bool { return served }})
+	for _, want := range []string{Stopped, Running} {
+		if got := h.items(h.call("wazuh.manager.get_status", `{}`)); !strings.Contains(got, `"wazuh-execd":"`+want+`"`) || h.api.hasExecutor() == served {
+			t.Errorf("socket served: %v; wazuh-execd available: %v; states: %s", served, h.api.hasExecutor(), got)
+		}
+		served = true
 	}
 }

@@ -2,48 +2,13 @@ package managerapi
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
 	"slices"
-	"strings"
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
-	"testudo/internal/platform/atomicfile"
 )
-
-// idFile holds the UUID that identifies this installation to the dashboard. maxIDBytes
-// limits the file's size.
-const (
-	idFile     = "api/configuration/security/installation_uid"
-	maxIDBytes = 256
-)
-
-// installationID returns the UUID of the master's installation. If there is none and create
-// is set, it creates one. It returns nil on a worker, or if the file can't be read or written.
-func (a *API) installationID(c *dapi.Call, create bool) *string {
-	if !c.Master {
-		return nil
-	}
-	a.creatingID.Lock()
-	defer a.creatingID.Unlock()
-	id, err := readFile(a.path(idFile), maxIDBytes)
-	if create && errors.Is(err, fs.ErrNotExist) {
-		var b [16]byte
-		_, _ = rand.Read(b[:])                      // never fails
-		b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80 // version 4 of RFC 9562
-		id = fmt.Appendf(nil, "%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
-		err = atomicfile.Write(a.cfg.Home, idFile, id, a.writeOptions(0o640))
-	}
-	if err != nil {
-		return nil
-	}
-	return new(strings.TrimSpace(string(id)))
-}
 
 type updatesArgs struct {
 	ID    *string       `json:"installation_uid"`

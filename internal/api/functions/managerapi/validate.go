@@ -44,10 +44,16 @@ func (a *API) validation(ctx context.Context, c *dapi.Call, _ noArgs) (result.Re
 	})
 }
 
-// hasExecutor reports whether the real wazuh-execd is available. It is if this node doesn't
+// hasExecutor reports whether the real wazuh-execd is available. It is if Testudo doesn't
 // replace it, and either it is installed or another process has created its socket.
 func (a *API) hasExecutor() bool {
-	return !a.ownsComSocket && !slices.Contains(a.cfg.Embedded, executorDaemon) && (a.daemons.Installed(executorDaemon) || exists(a.path(comSocket)))
+	return !a.ownsComSocket && !a.ReplacesExecutor() && (a.daemons.Installed(executorDaemon) || exists(a.path(comSocket)))
+}
+
+// ReplacesExecutor reports whether this node or "testudo execd" does the work of wazuh-execd.
+func (a *API) ReplacesExecutor() bool {
+	files, _ := a.daemons.files() // without var/run, no daemon has a pid file
+	return slices.Contains(a.cfg.Embedded, executorDaemon) || a.daemons.hasSeparateExecd(files)
 }
 
 // validate checks the stored configuration in the same way that update_ossec_conf

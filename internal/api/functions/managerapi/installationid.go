@@ -1,0 +1,116 @@
+package managerapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/atomicfile"
+)
+
+const (
+	// idFile holds the UUID that identifies this installation to the dashboard.
+	idFile     = "api/configuration/security/installation_uid"
+	maxIDBytes = 256
+	// idKey is the key of the UUID in the table ledger.Cluster.
+	idKey = "installation_uid"
+	// askIDTime is how long a worker waits for the master's UUID.
+	askIDTime = 5 * time.Second
+)
+
+// AdoptID makes the UUID survive a failover. An elected master calls it at the start of its
+// term. The first master commits its own UUID, and later masters take that one.
+func (a *API) AdoptID(ctx context.Context, lease ledger.Lease) error {
+	a.idLock.Lock()
+	defer a.idLock.Unlock()
+	own, _ := a.readID() // an unreadable file is replaced below
+	record, committed := lease.Get(ledger.Cluster, idKey)
+	if a.electedID = string(record.Value); !committed {
+		if a.electedID = own; own == "" {
+			a.electedID = uuid.NewString()
+		}
+		if err := lease.Commit(ctx, ledger.Put(ledger.Cluster, idKey, []byte(a.electedID))); err != nil {
+			return fmt.Errorf("replicate the installation's UUID: %w", err)
+		}
+	}
+	if own != a.electedID {
+		a.logID(a.writeID(a.electedID)) // the file matters only after a return to a fixed master
+	}
+	return nil
+}
+
+// installationID returns the UUID of the cluster, or nil if it is unknown. With create, a
+// master without a UUID makes one.
+func (a *API) installationID(c *dapi.Call, create bool) *string {
+	if !c.Master {
+		return nil
+	}
+	a.idLock.Lock()
+	defer a.idLock.Unlock()
+	if a.electedID != "" {
+		return new(a.electedID)
+	}
+	id, err := a.readID()
+	if create && id == "" && err == nil {
+		id = uuid.NewString()
+		err = a.writeID(id)
+	}
+	if a.logID(err); id == "" || err != nil {
+		return nil
+	}
+	return &id
+}
+
+// mastersID asks the master for its UUID with the caller's permissions. It returns nil if
+// the master doesn't tell it.
+func (a *API) mastersID(ctx context.Context, c *dapi.Call) *string {
+	ctx, cancel := context.WithTimeout(ctx, askIDTime)
+	defer cancel()
+	answer := a.cfg.Calls.Call(ctx, &dapi.Request{
+		Function: dapi.Callable(moduleManager, "get_basic_info"), Args: result.Object{}, Type: dapi.LocalMaster,
+		Services: []string{home.Daemon}, Permissions: c.Permissions, User: c.User,
+	})
+	defer answer.Done()
+	var info struct {
+		ID *string `json:"uuid"`
+	}
+	if r, ok := answer.Result.(*result.Affected); !ok || len(r.Items) == 0 || json.Unmarshal(r.Items[0], &info) != nil {
+		return nil
+	}
+	return info.ID
+}
+
+// readID returns the content of idFile, or "" if there is no such file.
+func (a *API) readID() (string, error) {
+	id, err := readFile(a.path(idFile), maxIDBytes)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	return strings.TrimSpace(string(id)), err
+}
+
+func (a *API) writeID(id string) error {
+	if err := a.cfg.Home.MkdirAll(path.Dir(idFile), 0o750); err != nil {
+		return err
+	}
+	return atomicfile.Write(a.cfg.Home, idFile, []byte(id), a.writeOptions(0o640))
+}
+
+// logID logs an error of readID or writeID. It does nothing if err is nil.
+func (a *API) logID(err error) {
+	if err != nil && a.cfg.Log != nil {
+		a.idTrouble.Fail(a.cfg.Log, slog.LevelWarn, "Can't keep the UUID that Wazuh's dashboard asks for; check the permissions of "+idFile+".", slog.Any("error", err))
+	}
+}
