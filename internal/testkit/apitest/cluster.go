@@ -48,6 +48,8 @@ type Options struct {
 	Newest bool
 	// FewRules applies long.SampleRuleset, for tests that don't depend on the shipped rules.
 	FewRules bool
+	// LogFile makes each node also write logs/cluster.log, which the API then shows.
+	LogFile bool
 	// Prepare, if not nil, may change a node's files before its first start.
 	Prepare func(n *Node)
 	// Configure, if not nil, may change a node's settings before each start.

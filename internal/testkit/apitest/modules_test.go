@@ -56,7 +56,10 @@ func reportModules(t *testing.T, c *Cluster) {
 	for _, event := range policy.Initial() {
 		events = append(events, string(event.Append(nil)))
 	}
-	line, err := fakeagent.New(fakeagent.Config{Key: agentKey(1), Servers: []fakeagent.Server{{Address: c.Master().AgentAddress}}, RetryInterval: 50 * time.Millisecond})
+	line, err := fakeagent.New(fakeagent.Config{
+		Key: agentKey(1), Servers: []fakeagent.Server{{Address: c.Master().AgentAddress}}, Answer: new(fakeAgent).answer,
+		RetryInterval: 50 * time.Millisecond, NotifyTime: 100 * time.Millisecond,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

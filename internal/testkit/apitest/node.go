@@ -15,7 +15,9 @@ import (
 	"testudo/internal/api/access/password"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 )
@@ -72,6 +74,15 @@ func (n *Node) Start() {
 // restart. It sends the result of the first node.New to built.
 func (n *Node) serve(ctx context.Context, cfg *config.Config, built chan<- error) {
 	log := slog.New(slog.NewTextHandler(&n.log, nil))
+	if n.cluster.options.LogFile {
+		file, err := logging.Open(logging.Options{Path: n.Path(layout.ClusterLog), UID: -1, GID: -1})
+		if err != nil {
+			built <- err
+			return
+		}
+		defer file.Close()
+		log = slog.New(slog.NewMultiHandler(log.Handler(), file.Logger().Handler()))
+	}
 	for first := true; cfg != nil && ctx.Err() == nil; first = false {
 		n.configure(cfg)
 		run, stop := context.WithCancel(ctx)
