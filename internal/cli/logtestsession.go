@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/analysis/rules/engine"
@@ -68,9 +69,14 @@ func (s *logtestSession) useFiles(why string) error {
 	short, _, _ := strings.Cut(host, ".")
 	cfg, problems := config.Load(config.LoadOptions{Home: s.dir})
 	a := &cfg.Analysis
+	path := mitre.Find(s.dir)
+	techniques, err := mitre.Load(s.ctx, path)
+	if err != nil {
+		s.note("Using the built-in names of techniques (%s: %v).", path, err)
+	}
 	s.client = logtest.New(logtest.Config{
 		Home: s.dir, Host: short, MaxSessions: 1, Settings: s.settings, Position: func() int64 { return 0 },
-		Alert:  alert.Options{Manager: host, MailLevel: a.EmailAlertLevel},
+		Alert:  alert.Options{Manager: host, MailLevel: a.EmailAlertLevel, Techniques: techniques},
 		Engine: engine.Options{FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize, DropFirewall: a.Options.LogFirewall},
 	}).Client()
 	return config.Error(problems)

@@ -3,16 +3,14 @@ package node
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"path/filepath"
 	"sync/atomic"
-	"time"
 
 	"testudo/internal/agents/link/eventsocket"
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/enrich"
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/builtin"
 	"testudo/internal/analysis/respond/outbox"
@@ -42,7 +40,7 @@ type events interface {
 }
 
 // newAnalysis builds the embedded analysis, or the client of an external one.
-func newAnalysis(ctx context.Context, b *base, files *files, db *database, sightings *sightingQueue, roles *roleSwitch) (*analysis, error) {
+func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, roles *roleSwitch) (*analysis, error) {
 	s, cfg := &analysis{service: service{stage: stageAnalysis}}, b.cfg
 	log := b.log.With(logging.Tag("Analysis"))
 	if !b.plan.Embeds(config.AnalysisService) {
@@ -68,10 +66,10 @@ func newAnalysis(ctx context.Context, b *base, files *files, db *database, sight
 	c := analyser.Config{
 		Home: cfg.Home, Settings: &settings, NodeName: cfg.Cluster.NodeName,
 		UID: b.uid, GID: b.gid, Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
-		Database: db.queries, Labels: newLabels(b, db), Techniques: loadTechniques(ctx, b, db),
+		Database: db.queries, Labels: newLabels(b, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
 		Modules: modules.Worker, Responses: s.addResponses(b, db, sender, roles, log),
 		Watch: rules.Watch, Replacing: files.tree.IsApplying, ConfFile: cfg.ConfFile,
-		Reload: reloads.read, Loaded: reloads.warnOfUnused, MemoryBytes: int64(cfg.Testudo.Correlation.MemoryBytes),
+		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: int64(cfg.Testudo.Correlation.MemoryBytes),
 	}
 	if sightings != nil {
 		c.Share, c.CountsCluster = sightings.share, true
@@ -93,11 +91,13 @@ func newAnalysis(ctx context.Context, b *base, files *files, db *database, sight
 // analysis is external.
 func (s *analysis) ready() bool { return s.analyser == nil || s.analyser.Running() }
 
-// analysisReloads reads the configuration again whenever the analysis reloads its ruleset.
+// analysisReloads reads the configuration and the MITRE database again whenever the analysis
+// reloads its ruleset.
 type analysisReloads struct {
 	*base
 	latest atomic.Pointer[config.Config] // the last valid result of read; nil before the first
-	logged []config.Problem              // the problems that warnOfUnused found last time, so that they aren't logged again
+	names  atomic.Pointer[mitre.Names]   // set before the first ruleset comes into use
+	logged []config.Problem              // the problems that prepare found last time, so that they aren't logged again
 }
 
 // read rereads the configuration files and returns the settings of the analysis.
@@ -111,18 +111,30 @@ func (r *analysisReloads) read() (*config.Analysis, error) {
 	return &settings, config.Error(problems)
 }
 
-// warnOfUnused logs the settings that have no effect with a new ruleset.
-func (r *analysisReloads) warnOfUnused(rules *ruleset.Ruleset) {
-	r.logged = config.LogNew(r.taskLog("Ruleset"), r.logged, preflight.Unused(rules, r.cfg, cmp.Or(r.latest.Load(), r.cfg)))
+// prepare loads the names of MITRE techniques for a new ruleset. It logs the techniques that
+// have no name, and the settings that have no effect.
+func (r *analysisReloads) prepare(rules *ruleset.Ruleset) {
+	names, problems := preflight.Techniques(rules, r.cfg.Home)
+	r.names.Store(&names)
+	r.logged = config.LogNew(r.taskLog("Ruleset"), r.logged, append(problems, preflight.Unused(rules, r.cfg, cmp.Or(r.latest.Load(), r.cfg))...))
+}
+
+// Technique implements alert.Techniques.
+func (r *analysisReloads) Technique(id string) (name string, tactics []alert.Tactic, known bool) {
+	return r.names.Load().Technique(id)
 }
 
 // ruleDirs are the usual directories of rules, decoders and lists.
 var ruleDirs = []string{layout.DecodersDir + "/", layout.ListsDir + "/", layout.RulesDir + "/", layout.ShippedDecodersDir + "/", layout.ShippedRulesDir + "/"}
 
-// ruleFiles returns the files to watch for ruleset changes: ossec.conf and ruleDirs.
-// Ruleset files in other directories aren't watched; the analysis service polls them.
+// ruleFiles returns the files to watch for ruleset changes: ossec.conf, ruleDirs and the
+// synchronised MITRE database. Files in other directories aren't watched; the analysis
+// service polls them.
 func ruleFiles() manifest.Items {
-	items := manifest.Items{List: []manifest.Item{{Key: "etc/", Files: []string{filepath.Base(config.ConfPath)}}}}
+	items := manifest.Items{List: []manifest.Item{
+		{Key: "etc/", Files: []string{filepath.Base(config.ConfPath)}},
+		{Key: layout.SharedDir + "/", Files: []string{filepath.Base(layout.SharedMitreDB)}},
+	}}
 	for _, dir := range ruleDirs {
 		items.List = append(items.List, manifest.Item{Key: dir, Files: []string{manifest.AllFiles}, Recursive: dir == layout.ListsDir+"/"})
 	}
@@ -138,27 +150,4 @@ func newLabels(b *base, db *database) *enrich.LabelCache {
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}
 	return enrich.NewLabelCache(db.queries, o)
-}
-
-// mitreFile is the database of MITRE techniques.
-const mitreFile = "var/db/mitre.db"
-
-// techniquesTime is the timeout for loading the MITRE data at start-up.
-const techniquesTime = 10 * time.Second
-
-// loadTechniques loads the MITRE data for alerts. It returns nil if the data isn't available.
-func loadTechniques(ctx context.Context, b *base, db *database) alert.Techniques {
-	ctx, cancel := context.WithTimeout(ctx, techniquesTime)
-	defer cancel()
-	const missing = "Alerts lack the names of MITRE techniques. To get them, copy " + mitreFile + " from a 4.7.5 installation and restart the node."
-	if _, err := b.home.Stat(mitreFile); errors.Is(err, fs.ErrNotExist) {
-		b.log.Info(missing)
-		return nil
-	}
-	techniques, err := enrich.LoadTechniques(ctx, db.queries)
-	if err != nil {
-		b.log.Warn(missing, "err", err)
-		return nil
-	}
-	return techniques
 }

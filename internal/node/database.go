@@ -16,6 +16,7 @@ import (
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/enrol/rows"
 	"testudo/internal/agents/link/control"
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/cluster/exchange/agentgroups"
@@ -194,7 +195,7 @@ func (db *database) serve(b *base) error {
 	server := wdb.NewServer(db.store, db.inventory, wdb.Options{
 		Path: b.path(layout.DatabaseSocket), UID: b.uid, GID: b.gid,
 		Connections: set.Connections, MessageBytes: int(set.MessageBytes), MessageTime: set.MessageTime, QueryTime: set.QueryTime,
-		SQLWrites: set.SQLWrites, Mitre: b.path(mitreFile), Tasks: b.path(taskDatabase),
+		SQLWrites: set.SQLWrites, Mitre: func() string { return mitre.Find(b.cfg.Home) }, Tasks: b.path(taskDatabase),
 		Release: b.releases.stored, Backup: b.cfg.Backup, Internal: b.cfg.Database, Log: b.taskLog("Database"), Metrics: b.metrics, Descriptors: b.budget,
 	})
 	socket, err := server.Listen()

@@ -53,7 +53,7 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 	s.parts = []functions.Part{
 		agents, changes, s.manager, ruleset, tokens,
 		moduleapi.New(moduleapi.Config{Home: b.home, Database: db.queries, Agents: changes, Release: b.releases.presented}),
-		mitreapi.New(mitreapi.Config{Path: b.path(mitreFile), Techniques: ruleset.Techniques, Release: b.releases.presented}),
+		mitreapi.New(mitreapi.Config{Home: cfg.Home, Release: b.releases.presented}),
 		// Requests about vulnerabilities are refused, unless an executor may be able to answer them.
 		moduleapi.NoScanner{Agents: changes, Off: cfg.Testudo.Executor.Program != ""},
 	}

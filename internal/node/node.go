@@ -171,7 +171,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	if n.add(n.enrol); err != nil {
 		return err
 	}
-	n.analysis, err = newAnalysis(ctx, b, n.files, n.db, n.sightings, roles)
+	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, roles)
 	if n.add(n.analysis); err != nil {
 		return err
 	}

@@ -10,7 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
@@ -121,4 +123,53 @@ func TestRuleset_ChangedOnTheMaster(t *testing.T) {
 	if !strings.Contains(alerts(), "Saved once") || metricValues(worker)["ruleset_broken"] != "0" || slices.ContainsFunc(worker.health.All(), func(c status.Condition) bool { return c.Name == "ruleset-broken" }) {
 		t.Errorf("conditions after the repair: %+v", worker.health.All())
 	}
+}
+
+// A MITRE database written on the master gives a running worker's alerts other names.
+func TestRuleset_MitreDatabase(t *testing.T) {
+	t.Parallel()
+	port := freeport.New(t)
+	m, w := homeOf(t, "m", config.Master, port), homeOf(t, "w1", config.Worker, port)
+	write := func(c *config.Config, name, text string) {
+		t.Helper()
+		path := filepath.Join(c.Home, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o770), os.WriteFile(path+".tmp", []byte(text), 0o660), os.Rename(path+".tmp", path)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []*config.Config{m, w} {
+		write(c, "ruleset/decoders/0001.xml", `<decoder name="app"><program_name>^app$</program_name></decoder><decoder name="plain"><prematch>^plain</prematch></decoder>`)
+		write(c, "ruleset/rules/0001.xml", `<group name="syslog,"><rule id="1" level="5"><category>syslog</category><description>Any</description>`+
+			`<mitre><id>T1110</id></mitre></rule></group>`)
+		write(c, "etc/shared/default/agent.conf", "<agent_config/>")
+		for _, dir := range []string{"queue/sockets", "logs/alerts", "var/run"} {
+			if err := os.MkdirAll(filepath.Join(c.Home, dir), 0o770); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	run(t, m)
+	worker := run(t, w)
+	expect := func(name string) {
+		t.Helper()
+		check.Eventually(t, "an alert has the name "+name, func() bool {
+			if err := worker.analysis.events.Submit(t.Context(), []byte("1:/x:Dec 18 21:00:00 h app: hello")); err != nil {
+				t.Fatal(err)
+			}
+			text, _ := os.ReadFile(filepath.Join(w.Home, layout.AlertsJSON))
+			return strings.Contains(string(text), `"technique":["`+name+`"]`)
+		})
+	}
+	expect("Brute Force")
+	bundle, err := os.Open("../analysis/alerts/mitre/testdata/bundle.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer bundle.Close()
+	content, _, err := mitre.Convert(bundle)
+	if err != nil {
+		t.Fatal(err)
+	}
+	write(m, layout.SharedMitreDB, string(content))
+	expect("Trying Doors")
 }

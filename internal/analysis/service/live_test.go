@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/enrich"
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/recording"
 )
@@ -39,14 +40,6 @@ func (a answers) Query(_ context.Context, request string) (string, error) {
 		return answer, nil
 	}
 	return "ok []", nil
-}
-
-// attackNames provides the MITRE techniques that occur in the recorded alerts.
-type attackNames map[string][2]string
-
-func (a attackNames) Technique(id string) (string, []alert.Tactic, bool) {
-	known, ok := a[id]
-	return known[0], []alert.Tactic{{Name: known[1]}}, ok
 }
 
 // liveHome recreates the installation directory that Wazuh had during the recording,
@@ -91,7 +84,7 @@ func TestService_LiveRecording(t *testing.T) {
 		own = append(own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}
 	c.Database, c.Labels = known, enrich.NewLabelCache(known, enrich.LabelOptions{Own: own, MaxAge: c.Settings.Options.LabelCacheAge})
-	c.Techniques = attackNames{"T1110.001": {"Password Guessing", "Credential Access"}, "T1021.004": {"SSH", "Lateral Movement"}}
+	c.Techniques = mitre.BuiltIn()
 	c.Settings.Options.EventThreads = 1 // one worker keeps the output in input order
 	s, stop := start(t, c)
 	conn := dial(t, "unixgram", c.Home, "queue")

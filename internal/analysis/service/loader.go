@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -54,9 +55,12 @@ type loader struct {
 type files struct {
 	conf  ruleset.FileStamp // ossec.conf
 	rules ruleset.Stamp
+	extra []ruleset.FileStamp // Config.Extra
 }
 
-func (f files) equal(other files) bool { return f.conf.Equal(other.conf) && f.rules.Equal(other.rules) }
+func (f files) equal(other files) bool {
+	return f.conf.Equal(other.conf) && f.rules.Equal(other.rules) && slices.EqualFunc(f.extra, other.extra, ruleset.FileStamp.Equal)
+}
 
 // candidate is the result of compiling one version of the ruleset files.
 type candidate struct {
@@ -78,7 +82,11 @@ func newLoader(c *Config, log *slog.Logger) *loader {
 }
 
 func (l *loader) stamp() files {
-	return files{ruleset.NewFileStamp(l.c.ConfFile), ruleset.NewStamp(l.c.Home, l.settings)}
+	now := files{conf: ruleset.NewFileStamp(l.c.ConfFile), rules: ruleset.NewStamp(l.c.Home, l.settings)}
+	for _, path := range l.c.Extra {
+		now.extra = append(now.extra, ruleset.NewFileStamp(path))
+	}
+	return now
 }
 
 // watch runs Config.Watch until ctx ends.

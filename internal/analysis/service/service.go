@@ -81,6 +81,9 @@ type Config struct {
 	// session. If Reload is nil, sessions use Settings.
 	ConfFile string
 	Reload   func() (*config.Analysis, error)
+	// Extra lists further files whose change reloads the ruleset, so that Loaded can read
+	// them again and alerts are rendered anew.
+	Extra []string
 	// Loaded is called with each ruleset before it comes into use, one call at a time. It may be nil.
 	Loaded func(*ruleset.Ruleset)
 

@@ -25,6 +25,12 @@ const (
 	MultigroupsDir     = "var/multigroups" // a directory for each combination of groups
 )
 
+// The MITRE ATT&CK database (docs/internals/mitre.md).
+const (
+	MitreDB       = "var/db/mitre.db"     // comes with a Wazuh installation
+	SharedMitreDB = "etc/shared/mitre.db" // made by "testudo ruleset mitre"; synchronised, and preferred
+)
+
 // Programs.
 const (
 	ControlScript       = "bin/wazuh-control"

@@ -2,12 +2,17 @@ package preflight
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"testudo/internal/agents/enrol/keyadmin"
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/mitre"
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/analysis/unused"
@@ -45,8 +50,39 @@ func (c *check) ruleset() {
 		c.add(config.SeverityError, "ruleset", "", err.Error())
 	}
 	if err == nil {
-		c.problems = append(c.problems, Unused(rules, c.cfg, c.cfg)...)
+		_, unnamed := Techniques(rules, c.cfg.Home)
+		c.problems = slices.Concat(c.problems, unnamed, Unused(rules, c.cfg, c.cfg))
 	}
+}
+
+// Techniques returns the names of the MITRE techniques that a home knows. It warns if the
+// home's database can't be read, and about each technique or tactic that alerts can't name,
+// at the first rule that has it.
+func Techniques(rules *ruleset.Ruleset, home string) (names mitre.Names, problems []config.Problem) {
+	warn := func(file string, line int, format string, args ...any) {
+		problems = append(problems, config.Problem{Severity: config.SeverityWarning, File: file, Line: line, Path: "mitre", Text: fmt.Sprintf(format, args...)})
+	}
+	path := mitre.Find(home)
+	names, err := mitre.Load(context.Background(), path)
+	if err != nil {
+		warn(path, 0, "%v; alerts have the built-in names until you replace the file with 'testudo ruleset mitre FILE' on the master", err)
+	}
+	seen := map[event.Technique]bool{}
+	for _, r := range rules.Rules.Rules {
+		for _, t := range r.Mitre {
+			_, tactics, known := names.Technique(t.ID)
+			switch {
+			case seen[t], strings.HasPrefix(t.ID, "$("): // one of Wazuh's own rules has a field's name there
+			case !known:
+				warn(ruleset.InHome(home, r.File), r.Line, "alerts of rule %d have the id %.64q without a name, because no such technique is known; "+
+					"correct the id, or get newer techniques with 'testudo ruleset mitre FILE' on the master", r.ID, t.ID)
+			case t.Tactic != "" && !slices.ContainsFunc(tactics, func(of alert.Tactic) bool { return of.ID == t.Tactic }):
+				warn(ruleset.InHome(home, r.File), r.Line, "alerts of rule %d lack the tactic %.64q, because it isn't a tactic of %s; correct <tacticID>", r.ID, t.Tactic, t.ID)
+			}
+			seen[t] = true
+		}
+	}
+	return names, problems
 }
 
 // Unused returns warnings about settings that have no effect with the given ruleset.

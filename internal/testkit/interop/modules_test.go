@@ -174,7 +174,7 @@ func (n *node) waitAlerts(part string, count int) {
 // stablePart returns an alert without the parts that differ between any two managers.
 func stablePart(alert string) string {
 	// Drop the MITRE data. Without a MITRE database, Wazuh omits the techniques, whereas
-	// Testudo lists their IDs.
+	// Testudo has built-in names.
 	alert = regexp.MustCompile(`,"mitre":\{[^}]*\}`).ReplaceAllString(alert, "")
 	// Mask the decoder's name. In Wazuh, file events share one name, which the next event
 	// may overwrite.

@@ -181,7 +181,6 @@ const agentTimeout = 2 * time.Minute
 func agentWarnings() []explanation {
 	return []explanation{
 		{"our", `WARNING: \[[^\]]+\] \[Enrolment\] (Refused a request for a new agent\.|Refused to register )`, "an agent without a node asks for a new key"},
-		{"our", `WARNING: .* Alerts lack the names of MITRE techniques`, "the test home has no MITRE database"},
 		{theirs.node(), `Can't open SQLite database 'var/db/mitre\.db'`, "the test home has no MITRE database"},
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/enrich"
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/builtin"
@@ -56,7 +57,9 @@ func newPipeline(t *testing.T, isLive bool, records []record, realDatabase bool)
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { e.Close() })
-	p := &pipeline{engine: e.Worker(), renderer: alert.New(alert.Options{Manager: host, Zone: time.UTC, LogLevel: settings.LogAlertLevel, MailLevel: settings.EmailAlertLevel})}
+	p := &pipeline{engine: e.Worker(), renderer: alert.New(alert.Options{
+		Manager: host, Zone: time.UTC, LogLevel: settings.LogAlertLevel, MailLevel: settings.EmailAlertLevel, Techniques: mitre.BuiltIn(),
+	})}
 	var own []alert.Label
 	if isLive {
 		own = []alert.Label{{Key: "site", Value: "hq"}, {Key: "hid", Value: "zz", Hidden: true}}

@@ -169,12 +169,10 @@ var (
 	escape  = regexp.MustCompile(`\\(\\|u[0-9a-f]{4})`)
 	fired   = regexp.MustCompile(`"firedtimes":\d+`)
 	epoch   = regexp.MustCompile(`\b\d{10}\b`)
-	mitre   = regexp.MustCompile(`"mitre":\{[^}]*\},`)
 )
 
 // mask hides the details that this test can't reproduce: the file offset in alert ids, the
-// exact second at which Wazuh read its clock, the MITRE data, and invalid UTF-8 (recorded
-// as U+FFFD).
+// exact second at which Wazuh read its clock, and invalid UTF-8 (recorded as U+FFFD).
 func (r *record) mask(text string) string {
 	text = alertID.ReplaceAllStringFunc(text, func(id string) string {
 		if r.isNow(id[:10]) {
@@ -192,7 +190,7 @@ func (r *record) mask(text string) string {
 		text = fired.ReplaceAllString(text, "FIRED")
 	}
 	text = strings.ReplaceAll(text, `\\xff\\xfe`, "\xff\xfe") // the JSON files name invalid bytes
-	return string([]rune(mitre.ReplaceAllString(text, "")))
+	return string([]rune(text))
 }
 
 func (r *record) isNow(seconds string) bool {

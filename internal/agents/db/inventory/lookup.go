@@ -9,7 +9,7 @@ import (
 )
 
 // Lookup runs one statement on a read-only database, such as the MITRE data in
-// var/db/mitre.db, and returns the rows as Store.SQL does. It opens the file for each
+// mitre.db, and returns the rows as Store.SQL does. It opens the file for each
 // call, because the file may appear later or be replaced. It returns ErrOpen, ErrQuery,
 // ErrWriteRefused or the context's error.
 func Lookup(ctx context.Context, path, statement string) (rows []byte, err error) {

@@ -3,7 +3,6 @@ package wdb
 import (
 	"context"
 	"errors"
-	"os"
 
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/platform/sqlitedb"
@@ -12,7 +11,7 @@ import (
 // handleMitre answers "mitre VERB ..." (docs/internals/agentdb-socket.md#other-actors).
 // If the database file is missing, the reply says so even if VERB is invalid.
 func (s *Server) handleMitre(ctx context.Context, rest string) reply {
-	if _, err := os.Stat(s.o.Mitre); err != nil {
+	if s.o.Mitre == nil || s.o.Mitre() == "" {
 		return fail("Couldn't open DB mitre")
 	}
 	return s.actors["mitre"].answer(ctx, 0, rest)
@@ -25,7 +24,7 @@ func (s *Server) mitreSQL(ctx context.Context, statement string) reply {
 		return fail(text + err.Error())
 	}
 	defer release()
-	rows, err := inventory.Lookup(ctx, s.o.Mitre, statement)
+	rows, err := inventory.Lookup(ctx, s.o.Mitre(), statement)
 	switch {
 	case errors.Is(err, inventory.ErrOpen):
 		s.o.Log.Warn("Can't open the MITRE database.", "err", err)

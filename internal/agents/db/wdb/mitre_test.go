@@ -9,9 +9,10 @@ import (
 )
 
 func TestServer_Mitre(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "mitre.db")
-	w := newWorld(t, Options{Mitre: path})
+	path := ""
+	w := newWorld(t, Options{Mitre: func() string { return path }})
 	w.want("mitre sql SELECT name FROM tactic", "err Couldn't open DB mitre")
+	path = filepath.Join(t.TempDir(), "mitre.db")
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{Path: path, Rollback: true, Setup: func(c *sqlitedb.Conn) error {
 		if err := sqlitedb.Exec(c, "CREATE TABLE tactic(id TEXT PRIMARY KEY, name TEXT)"); err != nil {
 			return err

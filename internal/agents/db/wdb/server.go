@@ -37,7 +37,7 @@ type Options struct {
 	Queries      int           // limit on concurrent "global sql" and "mitre sql" requests; default 3
 	AgentQueries int           // limit on concurrent "agent ID sql" requests; default 8
 	SQLWrites    bool          // allow "sql" to modify the database
-	Mitre        string        // path of the MITRE database, HOME/var/db/mitre.db; "" for none
+	Mitre        func() string // returns the path of the MITRE database, or "" for none; may be nil
 	Tasks        string        // path of the task database, HOME/queue/tasks/tasks.db; "" for none
 
 	// Release decides the replies that differ between Wazuh's releases. It may be nil.

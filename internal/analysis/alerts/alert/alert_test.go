@@ -167,10 +167,10 @@ func TestAppendMitre(t *testing.T) {
 	}{
 		{"none", nil, ``},
 		{"ids", []event.Technique{{ID: "T1110"}, {ID: "T9"}, {ID: "T1021"}},
-			`,"mitre":{"id":["T1110","T9","T1021"],"tactic":["Credential Access","Lateral Movement"],"technique":["Brute Force","Remote Services"]}`},
-		{"unknown", []event.Technique{{ID: "T9"}}, ``},
+			`,"mitre":{"id":["T1110","T1021","T9"],"tactic":["Credential Access","Lateral Movement"],"technique":["Brute Force","Remote Services"]}`},
+		{"unknown", []event.Technique{{ID: "T9"}}, `,"mitre":{"id":["T9"]}`},
 		{"pairs", []event.Technique{{ID: "T1021", Tactic: "TA0006"}, {ID: "T1021", Tactic: "TA0008"}, {ID: "T1110", Tactic: "TA0008"}},
-			`,"mitre":{"id":["T1021"],"tactic":["Credential Access","Lateral Movement"],"technique":["Remote Services"]}`},
+			`,"mitre":{"id":["T1021","T1110"],"tactic":["Credential Access","Lateral Movement"],"technique":["Remote Services","Brute Force"]}`},
 	} {
 		if got := string(appendMitre(nil, c.entries, known)); got != c.want {
 			t.Errorf("%s: got  %s\nwant %s", c.name, got, c.want)

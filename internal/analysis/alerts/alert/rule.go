@@ -148,48 +148,37 @@ func appendArray(dst []byte, name string, values []string) []byte {
 	return append(dst, ']')
 }
 
-// appendMitre appends `,"mitre":{...}`, looking up the names of techniques and tactics
-// in known. It appends nothing if no lookup succeeds. If known is nil, it appends only
-// the ids.
+// appendMitre appends `,"mitre":{...}` with the ids of all entries, and with the names of
+// their tactics and techniques. The ids that known lacks come last, so that each name in
+// "technique" has the index of its id. known may be nil.
 func appendMitre(dst []byte, entries []event.Technique, known Techniques) []byte {
 	if len(entries) == 0 {
 		return dst
 	}
-	var ids, tactics, names []string
+	var ids, unknown, tactics, names []string
 	for _, entry := range entries {
-		if known == nil {
-			ids = appendNew(ids, entry.ID)
+		name, all, ok := "", []Tactic(nil), false
+		if known != nil {
+			name, all, ok = known.Technique(entry.ID)
+		}
+		if !ok {
+			unknown = appendNew(unknown, entry.ID)
 			continue
 		}
-		name, all, ok := known.Technique(entry.ID)
-		if entry.Tactic == "" {
-			ids = append(ids, entry.ID)
-			if !ok {
-				continue
-			}
-			names = append(names, name)
-			for _, tactic := range all {
-				tactics = appendNew(tactics, tactic.Name)
-			}
-			continue
-		}
-		i := slices.IndexFunc(all, func(t Tactic) bool { return t.ID == entry.Tactic })
-		if !ok || i < 0 {
-			continue
-		}
-		tactics = appendNew(tactics, all[i].Name)
-		if !slices.Contains(names, name) {
+		if !slices.Contains(ids, entry.ID) {
 			ids, names = append(ids, entry.ID), append(names, name)
 		}
-	}
-	if known != nil && len(tactics) == 0 {
-		return dst
+		for _, tactic := range all {
+			if entry.Tactic == "" || entry.Tactic == tactic.ID {
+				tactics = appendNew(tactics, tactic.Name)
+			}
+		}
 	}
 	dst = append(dst, `,"mitre":{`...)
 	start := len(dst)
-	dst = appendArray(dst, "id", ids)
+	dst = appendArray(dst, "id", append(ids, unknown...))
 	dst = slices.Delete(dst, start, start+1) // remove the comma before the first member
-	if known != nil {
+	if names != nil {
 		dst = appendArray(appendArray(dst, "tactic", tactics), "technique", names)
 	}
 	return append(dst, '}')

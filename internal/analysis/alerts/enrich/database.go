@@ -1,5 +1,5 @@
-// Package enrich looks up the agent labels and MITRE technique names that alerts show. It
-// asks the agent database, which is either this node's own or a wazuh-db daemon.
+// Package enrich looks up the agent labels that alerts show. It asks the agent database,
+// which is either this node's own or a wazuh-db daemon.
 package enrich
 
 import (

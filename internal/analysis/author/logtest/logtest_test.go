@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/testkit/recording"
 )
@@ -49,16 +50,8 @@ func newServer(t testing.TB, files map[string]string) *Server {
 			}, LogLevel: 3}, nil
 		},
 		Position: func() int64 { return 7 },
-		Alert:    alert.Options{Manager: "vm", MailLevel: 12, Techniques: bruteForce{}}, Log: slog.New(slog.DiscardHandler),
+		Alert:    alert.Options{Manager: "vm", MailLevel: 12, Techniques: mitre.BuiltIn()}, Log: slog.New(slog.DiscardHandler),
 	})
-}
-
-// bruteForce is a fake MITRE database. It knows only T1110 ("Brute Force"), the one
-// technique in the recordings.
-type bruteForce struct{}
-
-func (bruteForce) Technique(id string) (name string, tactics []alert.Tactic, known bool) {
-	return "Brute Force", []alert.Tactic{{ID: "TA0006", Name: "Credential Access"}}, id == "T1110"
 }
 
 func writeFile(t testing.TB, home, name, text string) {
@@ -204,6 +197,7 @@ func TestAnswer_RecordedRulesets(t *testing.T) {
 					t.Fatal(err)
 				}
 				want, got := stamp.ReplaceAllString(output.String(), "STAMP"), stamp.ReplaceAllString(string(r.Data.Output), "STAMP")
+				got = strings.Replace(got, `"mitre":{"id":["T9999"]},`, "", 1) // Wazuh drops a rule's only id if it is unknown
 				if diff := cmp.Diff(want, got); diff != "" {
 					t.Errorf("%q (-want +got):\n%s", a.Event, diff)
 				}

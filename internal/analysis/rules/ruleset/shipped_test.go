@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/author/ruletest"
 	"testudo/internal/analysis/author/workspace"
 	"testudo/internal/analysis/rules/ruleset"
@@ -91,6 +92,17 @@ func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
 	for _, r := range ruletest.Untested(rules.Rules, results) {
 		if !strings.HasSuffix(r.File, home.ExampleRules) {
 			t.Errorf("rule %d has no test", r.ID)
+		}
+	}
+}
+
+func TestShipped_TechniquesHaveNames(t *testing.T) {
+	_, rules := shipped(t)
+	for _, r := range rules.Rules.Rules {
+		for _, entry := range r.Mitre {
+			if name, tactics, _ := mitre.BuiltIn().Technique(entry.ID); name == "" || len(tactics) == 0 {
+				t.Errorf("rule %d names %s, which isn't in analysis/alerts/mitre/enterprise.tsv", r.ID, entry.ID)
+			}
 		}
 	}
 }

@@ -1,23 +1,20 @@
 // Package mitreapi implements the API functions for the MITRE ATT&CK knowledge base
-// (docs/internals/module-functions.md#mitre). It reads the database of a Wazuh
-// installation. Without one, it lists the IDs of the techniques that the rules name.
+// (docs/internals/module-functions.md#mitre). It reads the home's database. Without one, it
+// lists the built-in techniques and tactics.
 package mitreapi
 
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"io/fs"
-	"os"
 	"slices"
 
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/release"
-	"testudo/internal/platform/jsontext"
 )
 
 const (
@@ -30,10 +27,8 @@ const (
 
 // Config describes the node that the functions run on.
 type Config struct {
-	Path string // the database file, which may be missing
-	// Techniques returns the IDs of the techniques that the node's rules name.
-	Techniques func(ctx context.Context) ([]string, error)
-	Release    *release.Current // the version that the node presents; may be nil
+	Home    string
+	Release *release.Current // the version that the node presents; may be nil
 }
 
 // API implements the functions of the module wazuh.mitre.
@@ -84,12 +79,12 @@ func (a *API) list(ctx context.Context, k *kind, args *listArgs) (result.Result,
 	if k.name == "metadata" && a.cfg.Release.Get().CapitalisesMetadata() {
 		r.AllMsg = "MITRE Metadata information was returned"
 	}
-	var objects []result.Object
-	if _, statErr := os.Stat(a.cfg.Path); errors.Is(statErr, fs.ErrNotExist) {
-		objects, err = a.withoutDatabase(ctx, k, r)
-	} else {
-		objects, err = k.read(ctx, a.cfg.Path)
+	path := mitre.Find(a.cfg.Home)
+	if path == "" {
+		const reason = ": only the names of techniques and tactics are built in; 'testudo ruleset mitre FILE' on the master adds the rest"
+		r.AllMsg, r.NoneMsg = r.AllMsg+reason, r.NoneMsg+reason
 	}
+	objects, err := k.read(ctx, path)
 	if err != nil {
 		return nil, err
 	}
@@ -101,25 +96,6 @@ func (a *API) list(ctx context.Context, k *kind, args *listArgs) (result.Result,
 	}
 	r.Items, r.Total, err = query.Items(&request, items, query.Rules{Sort: names, Select: names, Always: names[:1]})
 	return r, err
-}
-
-// withoutDatabase is the fallback for a node that has no MITRE database. It returns the ids
-// of the ruleset's techniques, or nothing for other kinds, and gives the reason in r's
-// messages.
-func (a *API) withoutDatabase(ctx context.Context, k *kind, r *result.Affected) ([]result.Object, error) {
-	const reason = "this node has no MITRE database (var/db/mitre.db)"
-	r.AllMsg = "Only the IDs of the MITRE techniques in the ruleset were returned: " + reason
-	r.NoneMsg += ": " + reason
-	if k.table != "technique" {
-		return nil, nil
-	}
-	ids, err := a.cfg.Techniques(ctx)
-	items := make([]result.Object, len(ids))
-	for i, id := range ids {
-		text := jsontext.AppendUTF8(nil, id)
-		items[i] = result.Object{{Name: "id", Value: text}, {Name: "external_id", Value: text}}
-	}
-	return items, err
 }
 
 // passes reports whether each filtered field of the item has one of its filter's values.

@@ -1,7 +1,6 @@
 package mitreapi
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -38,9 +38,10 @@ func ask(t *testing.T, a *API, p rbac.Permissions, call string) (summary, messag
 }
 
 func TestFunctions(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "mitre.db")
+	home := t.TempDir()
+	path := databasePath(t, home)
 	sqlfile.Exec(t, path, sqlfile.Read(t, "testdata/mitre.sql")...)
-	a := New(Config{Path: path})
+	a := New(Config{Home: home})
 	for call, want := range map[string]string{
 		`metadata`: `[{key:db_version, value:1} {key:mitre_version, value:2.0}] of 2`,
 		`techniques "limit": 1, "sort_ascending": false`: `[{id:tech-1, name:Brute Force, description:Many attempts, created_time:2017-05-31T21:31:22.767000Z, ` +
@@ -66,20 +67,35 @@ func TestFunctions(t *testing.T) {
 		t.Errorf("without the permission: %s", got)
 	}
 	for presented, want := range map[release.Release]string{release.Baseline: "MITRE Metadata", release.Newest: "MITRE metadata"} {
-		if _, got := ask(t, New(Config{Path: path, Release: release.NewCurrent(presented)}), rbac.All(), "metadata"); !strings.HasPrefix(got, want) {
+		if _, got := ask(t, New(Config{Home: home, Release: release.NewCurrent(presented)}), rbac.All(), "metadata"); !strings.HasPrefix(got, want) {
 			t.Errorf("%s has the message %q", presented, got)
 		}
 	}
 }
 
+func databasePath(t *testing.T, home string) string {
+	t.Helper()
+	path := filepath.Join(home, layout.MitreDB)
+	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// Without a database, the requests of the dashboard's MITRE views get the built-in names.
 func TestWithoutDatabase(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "mitre.db")
-	a := New(Config{Path: path, Techniques: func(context.Context) ([]string, error) { return []string{"T1078", "T1110"}, nil }})
+	home := t.TempDir()
+	path, a := databasePath(t, home), New(Config{Home: home})
 	for call, want := range map[string]string{
-		`techniques "search_text": "t11"`: `[{id:T1110, external_id:T1110}] of 1`,
-		`tactics`:                         `[] of 0`,
+		`techniques "q": "external_id=T1021.004"`: `[{id:T1021.004, name:SSH, description:See https://attack.mitre.org/techniques/T1021/004, deprecated:0, network_requirements:0, remote_support:0, subtechnique_of:T1021, ` +
+			`tactics:[TA0008], mitigations:[], software:[], groups:[], source:mitre-attack, external_id:T1021.004, url:https://attack.mitre.org/techniques/T1021/004, references:[]}] of 1`,
+		`techniques "search_text": "password guess", "select": ["name"], "sort_by": ["description"]`: `[{name:Password Guessing, id:T1110.001}] of 1`,
+		`tactics "q": "description~Lateral,name~Lateral", "select": ["name"]`:                        `[{name:Lateral Movement, id:TA0008}] of 1`,
+		`tactics "limit": 1, "select": ["short_name"]`:                                               `[{short_name:initial-access, id:TA0001}] of 14`,
+
+		`groups`: `[] of 0`,
 	} {
-		if got, message := ask(t, a, rbac.All(), call); got != want || !strings.Contains(message, "no MITRE database") {
+		if got, message := ask(t, a, rbac.All(), call); got != want || !strings.Contains(message, "testudo ruleset mitre") {
 			t.Errorf("%s gives %s, %q; want %s", call, got, message, want)
 		}
 	}

@@ -3,34 +3,30 @@ package mitreapi
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/sqlitedb"
 )
 
-// read returns all items of the kind. It opens the database for each call, because an
-// upgrade may replace the file.
+// read returns all items of the kind from the database at path, or the built-in ones if
+// path is "".
 func (k *kind) read(ctx context.Context, path string) (items []result.Object, err error) {
-	db, err := sqlitedb.Open(ctx, sqlitedb.Options{Path: path, ReadOnly: true, Readers: 1, Setup: sqlitedb.AnySchema})
-	if err == nil {
-		err = db.Read(ctx, func(c *sqlitedb.Conn) (err error) {
-			items, err = k.readItems(c)
-			return err
-		})
-		err = errors.Join(err, db.Close())
-	}
+	err = mitre.Read(ctx, path, func(c *sqlitedb.Conn) (err error) {
+		items, err = k.readItems(c)
+		return err
+	})
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case err != nil:
-		return nil, fault.Wrap(fault.DatabaseRefused, "can't read var/db/mitre.db; check its permissions, or copy it again from a Wazuh installation", err)
+		return nil, fault.Wrap(fault.DatabaseRefused, "can't read mitre.db; check its permissions, or replace it with 'testudo ruleset mitre FILE' on the master", err)
 	}
 	return items, nil
 }

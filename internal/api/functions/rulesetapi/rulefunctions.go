@@ -9,7 +9,6 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
-	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
 )
@@ -231,23 +230,6 @@ func (a *API) distinctValues(ctx context.Context, c *dapi.Call, r *result.Affect
 		items[i] = appendText(nil, value)
 	}
 	return setPage(r, args, items, stringQueryRules)
-}
-
-// Techniques returns the sorted IDs of the MITRE techniques that enabled rules name.
-func (a *API) Techniques(ctx context.Context) (ids []string, err error) {
-	enabled := func(f file) bool { return !f.disabled }
-	rules, err := a.permittedRules(ctx, &dapi.Call{Permissions: rbac.All()}, new(result.Affected), enabled)
-	if err != nil {
-		return nil, err
-	}
-	mitre := slices.Index(requirements[:], "mitre")
-	for i := range rules {
-		if enabled(rules[i].file) {
-			ids = append(ids, rules[i].requirements[mitre]...)
-		}
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids), nil
 }
 
 type filesArgs struct {
