@@ -93,6 +93,8 @@ func Remedy(err error) string {
 		return "Open the index."
 	case e.Type == "index_not_found_exception":
 		return "Allow action.auto_create_index for the index, or create it."
+	case e.Status == http.StatusRequestEntityTooLarge:
+		return "Raise http.max_content_length of the indexer, or the limit of the proxy before it."
 	case e.Status == http.StatusUnauthorized:
 		return "Set indexer.username and indexer.password_file to an account of the indexer."
 	case e.Status == http.StatusForbidden:

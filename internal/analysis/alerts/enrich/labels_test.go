@@ -106,3 +106,20 @@ func BenchmarkLabels(b *testing.B) {
 		c.Labels("001", now)
 	}
 }
+
+type queryFunc func(request string) string
+
+func (f queryFunc) Query(_ context.Context, request string) (string, error) { return f(request), nil }
+
+func TestLabels_Groups(t *testing.T) {
+	c := NewLabelCache(queryFunc(func(request string) string {
+		if request == "global select-group-belong 1" {
+			return `ok ["default","acme"]`
+		}
+		return `ok [{"key":"\"groups\"","value":"forged"}]`
+	}), LabelOptions{Groups: true})
+	text, _ := alert.New(alert.Options{}).AppendJSON(nil, &event.Event{AgentID: "001"}, &event.Verdict{}, c.Labels("001", time.Unix(100, 0)), alert.Alert)
+	if want := `"agent":{"id":"001","labels":{"groups":"forged"},"groups":["default", "acme"]}`; !strings.Contains(string(text), want) {
+		t.Errorf("%s lacks %s", text, want)
+	}
+}
