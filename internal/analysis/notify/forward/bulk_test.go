@@ -119,10 +119,10 @@ func TestBulk_FallbackFieldsAreBounded(t *testing.T) {
 func TestResend(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
 		start := time.Now()
-		for day := 1; day <= 9; day++ {
+		for day := 2; day <= 9; day++ {
+			time.Sleep(24 * time.Hour)
 			s.rotate(fmt.Sprintf("2000/Jan/ossec-alerts-%02d", day))
 			s.alert(fmt.Sprint(day))
-			time.Sleep(24 * time.Hour)
 		}
 		s.compress("2000/Jan/ossec-alerts-05")
 		for _, outside := range []string{"01", "09"} { // reading these would count as a loss
