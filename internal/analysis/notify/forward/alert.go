@@ -39,6 +39,9 @@ type Alert struct {
 	// These fields are set only if the alert's source is Text.
 	SrcIP, SrcPort, DstIP, DstPort, User string
 	Lines                                []string // the other lines: labels, log and decoded fields
+
+	Withheld bool     // the destination has refused this alert; see Destination.Splits
+	end      position // just after the record
 }
 
 // head holds the values at the start of a record, which are cheap to read.

@@ -53,6 +53,11 @@ type Destination struct {
 	Group   bool          // send all waiting alerts together
 	Delay   time.Duration // how long to wait for more alerts before a delivery
 	PerHour int           // deliveries in one clock hour; 0 means no limit
+
+	// Splits makes a Rejected group go out in halves, even beyond PerHour. An alert that is
+	// rejected alone is marked as Withheld, and Send must then deliver a notice in its place.
+	// If the destination rejects the notice too, it counts as Unavailable.
+	Splits bool
 }
 
 // Unavailable marks an error of Send as a problem of the destination, not of the alerts,

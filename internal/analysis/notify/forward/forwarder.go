@@ -137,7 +137,7 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 		if !ok {
 			f.lose(&f.status.Unreadable, 1, damagedRecord, "see "+f.in.at.File)
 		} else if f.d.Wants(a) && !f.skipIfOld(a) {
-			a.File, a.Offset = f.in.at.File, f.in.began
+			a.File, a.Offset, a.end = f.in.at.File, f.in.began, f.in.at
 			return a
 		}
 	}
@@ -211,6 +211,9 @@ func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 // deliver sends alerts, and retries until it succeeds or gives up. It reports false if ctx
 // ends first. Send is called with the context "sending", which outlasts ctx by stopGrace.
 func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool {
+	if f.d.Splits {
+		return f.deliverInParts(ctx, sending, alerts)
+	}
 	retries, isOvertaken := f.d.Retries, false
 	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, maxPause) {
 		if alerts = slices.DeleteFunc(alerts, f.skipIfOld); len(alerts) == 0 {
@@ -234,7 +237,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 		if _, isRejected := errors.AsType[*rejectedError](err); !isRejected && retries > 0 {
 			retries--
 		} else if _, isAmbiguous := errors.AsType[*ambiguousError](err); !isAmbiguous || isOvertaken {
-			f.lose(&f.status.Failed, len(alerts), "A destination didn't accept an alert; it is not sent again.", err.Error())
+			f.lose(&f.status.Failed, len(alerts), refusedMessage, err.Error())
 			return true
 		} else if isOvertaken = f.overtake(ctx, sending); isOvertaken {
 			retries, pause = f.d.Retries, firstPause/2
