@@ -142,6 +142,8 @@ func cut(text string, limit int) string {
 	return strings.ToValidUTF8(text[:limit], "")
 }
 
+const dumpTitle = "Log dump:\n"
+
 // Text returns the report, or "" if no alert has matched.
 func (r *report) Text() string {
 	if r.matched == 0 {
@@ -160,7 +162,7 @@ func (r *report) Text() string {
 		}
 	}
 	if r.c.ShowLogs {
-		b.WriteString("Log dump:\n" + tableRule + r.dump.String())
+		b.WriteString(dumpTitle + tableRule + r.dump.String())
 		if left := r.matched - r.dumped; left > 0 {
 			fmt.Fprintf(&b, "%d more alerts are left out.\n", left)
 		}

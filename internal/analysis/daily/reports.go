@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
@@ -126,17 +127,37 @@ func (w *worker) sendReport(ctx context.Context, i int, d *day, sent *sentDays) 
 	for _, address := range to {
 		key := w.sentKey(i, address)
 		if text != "" {
-			if err := w.Mail(ctx, address, c.Title, text); err != nil {
+			if err := w.mailReport(ctx, address, c.Title, date, text); err != nil {
 				sent.failing[key] = true
 				failed.add(fmt.Errorf("report %q of %s to %s: %w", c.Title, date, address, err))
 				continue
 			}
-			w.Log.Info(fmt.Sprintf("Report '%s' completed.", c.Title), "day", date, "to", address)
 		}
 		sent.last[key] = date
 		failed.add(w.saveSent(sent))
 	}
 	return failed.first
+}
+
+// mailReport mails a report. If the server refuses its text, it tries without the logs, and
+// then with a mere notice, so that one log can't hold up the reports of later days.
+func (w *worker) mailReport(ctx context.Context, to, title, date, text string) error {
+	refusal := w.Mail(ctx, to, title, text)
+	if refusal == nil {
+		w.Log.Info(fmt.Sprintf("Report '%s' completed.", title), "day", date, "to", to)
+	}
+	notice := "The mail server refused the whole report of " + date + ". That day's alerts are in logs/alerts on the node.\n"
+	err := refusal
+	if tables, _, hasLogs := strings.Cut(text, "\n"+dumpTitle); hasLogs && forward.IsRejected(err) {
+		err = w.Mail(ctx, to, title, notice+tables)
+	}
+	if forward.IsRejected(err) {
+		err = w.Mail(ctx, to, title, notice)
+	}
+	if refusal != nil && err == nil {
+		w.Log.Warn("The mail server refused a report's text; the recipient got only a part of it, or a notice.", "report", title, "day", date, "to", to, "error", refusal)
+	}
+	return err
 }
 
 func (w *worker) reportText(ctx context.Context, c *config.Report, d *day) (string, error) {

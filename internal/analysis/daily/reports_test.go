@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/check"
 )
@@ -68,5 +69,22 @@ func TestSendReports_StoppedBeforeAQuietDay(t *testing.T) {
 	}
 	if check.Must(t, runRound(t, w.sendReports, today)); mails != 1 {
 		t.Errorf("sent %d mails, want 1", mails)
+	}
+}
+
+func TestMailReport_LeavesOutWhatTheServerRefuses(t *testing.T) {
+	const report = "a table\n" + dumpTitle + "a log"
+	for refused, want := range map[string]string{"nothing": report, "a log": "node.\na table", "a table": "on the node.\n", " ": ""} {
+		w, got := newWorker(t, nil), ""
+		w.Mail = func(_ context.Context, _, _, body string) error {
+			if strings.Contains(body, refused) {
+				return forward.Rejected(os.ErrInvalid)
+			}
+			got += body
+			return nil
+		}
+		if err := w.mailReport(t.Context(), "ops", "Daily", "2026-12-17", report); (err != nil) != (want == "") || !strings.HasSuffix(got, want) {
+			t.Errorf("a server that refuses %q got %q: %v", refused, got, err)
+		}
 	}
 }
