@@ -28,16 +28,17 @@ type NotificationSettings struct {
 // Mail holds the mail options of <global>, the <email_alerts> sections and the internal
 // options maild.*.
 type Mail struct {
-	Enabled    bool     // <email_notification> is yes, and the settings are usable
-	Server     string   // HOST, HOST:PORT, or a command line that begins with a slash
-	From       string   // the sender's address
-	To         []string // addresses that get all alerts that are marked for mail
-	ReplyTo    string
-	IDSName    string // value of the header X-IDS-OSSEC
-	Helo       string // the name with which the node greets the server
-	MaxPerHour int    // maximum number of mails per hour to one address
-	FromText   bool   // read alerts.log instead of alerts.json
-	Rules      []MailRule
+	Enabled      bool     // <email_notification> is yes, and the settings are usable
+	Server       string   // HOST, HOST:PORT, or a command line that begins with a slash
+	From         string   // the sender's address
+	To           []string // addresses that get all alerts that are marked for mail
+	ReplyTo      string
+	IDSName      string // value of the header X-IDS-OSSEC
+	Helo         string // the name with which the node greets the server
+	MaxPerHour   int    // maximum number of mails per hour to one address
+	FromText     bool   // read alerts.log instead of alerts.json
+	Rules        []MailRule
+	MailSettings // with absolute paths
 
 	StrictChecking bool // treat a server's refusal of a complete message as an error
 	Grouping       bool // put alerts that arrive close together into one mail

@@ -33,7 +33,7 @@ func TestNotifications_EveryOption(t *testing.T) {
 	want := Notifications{
 		Mail: Mail{
 			Enabled: true, Server: "[::1]:2525", From: "from@example.com", To: []string{"ops@example.com", "root"}, ReplyTo: "r@example.com",
-			IDSName: "hq", Helo: "m", MaxPerHour: 100, FromText: true, FullSubject: true,
+			IDSName: "hq", Helo: "m", MaxPerHour: 100, FromText: true, FullSubject: true, MailSettings: MailSettings{TLS: MailOpportunisticTLS},
 			Rules: []MailRule{
 				{[]string{"a@example.com", "b@example.com"}, MailNoGroup, AlertFilter{9, []int{1, 2, 3}, "sshd|web", "web-01"}},
 				{To: []string{"c@example.com"}, Format: MailSMS},
@@ -115,5 +115,27 @@ func TestLoad_ForwardTo(t *testing.T) {
 	}
 	if len(c.Notifications.Unusable) != 2 || !strings.Contains(problems, `no <socket> has the name "lost"`) || !strings.Contains(problems, "must be udp or tcp") {
 		t.Errorf("problems:\n%s", problems)
+	}
+}
+
+func TestMail_TLSMode(t *testing.T) {
+	for _, test := range []struct {
+		server   string
+		settings MailSettings
+		want     string
+	}{
+		{"relay", Default("").Testudo.Mail, MailOpportunisticTLS},
+		{"relay:465", Default("").Testudo.Mail, MailImplicitTLS},
+		{"relay", MailSettings{TLS: MailOpportunisticTLS, Username: "u"}, MailStartTLS},
+		{"relay", MailSettings{TLS: Auto}, MailStartTLS},
+		{"relay:2465", MailSettings{TLS: MailImplicitTLS}, MailImplicitTLS},
+		{"localhost", MailSettings{TLS: Auto, Username: "u"}, MailOpportunisticTLS},
+		{"::1", MailSettings{TLS: Auto}, MailOpportunisticTLS},
+		{"127.0.0.2:25", MailSettings{TLS: Auto, CAFile: "ca.pem"}, MailStartTLS},
+		{"localhost:465", MailSettings{TLS: MailStartTLS}, MailStartTLS},
+	} {
+		if got := (&Mail{Server: test.server, MailSettings: test.settings}).TLSMode(); got != test.want {
+			t.Errorf("%s with %+v: got %s, want %s", test.server, test.settings, got, test.want)
+		}
 	}
 }

@@ -1,12 +1,88 @@
 package config
 
 import (
+	"fmt"
 	"net"
 	"regexp"
+	"slices"
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
 )
+
+// MailSettings is the "mail" section of testudo.yaml.
+type MailSettings struct {
+	TLS, CAFile            string
+	Username, PasswordFile string
+}
+
+// Values of mail.tls.
+const (
+	MailStartTLS         = "starttls"      // required and verified
+	MailImplicitTLS      = "implicit"      // verified, from the first byte
+	MailOpportunisticTLS = "opportunistic" // STARTTLS if it works, without verification
+)
+
+// MailPasswordVariable names the environment variable that replaces mail.password_file.
+const MailPasswordVariable = "TESTUDO_MAIL_PASSWORD" //nolint:gosec // only the name
+
+func mailFields() []field {
+	anyText := func(string) error { return nil }
+	checkTLS := func(text string) error {
+		if !slices.Contains([]string{Auto, MailStartTLS, MailImplicitTLS, MailOpportunisticTLS}, text) {
+			return fmt.Errorf("%.64q is not auto, starttls, implicit or opportunistic", text)
+		}
+		return nil
+	}
+	return []field{
+		{path: "mail.tls", check: checkTLS, at: func(c *Config) any { return &c.Testudo.Mail.TLS },
+			doc: "Encryption towards <smtp_server>. auto requires verified TLS, except on this machine;\nstarttls and implicit always do. opportunistic, the default, verifies nothing."},
+		{path: "mail.ca_file", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.CAFile },
+			doc: "The CA certificate that signed the mail server's; \"\" uses the system's."},
+		{path: "mail.username", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.Username },
+			doc: "Log in to the mail server as this user."},
+		{path: "mail.password_file", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.PasswordFile },
+			doc: "The file with that user's password; \"\" uses the variable " + MailPasswordVariable + "."},
+	}
+}
+
+func (c *Config) mailSettings() MailSettings {
+	s := c.Testudo.Mail
+	s.CAFile, s.PasswordFile = c.Abs(s.CAFile), c.Abs(s.PasswordFile)
+	return s
+}
+
+// IsProgram reports whether Server is a command line.
+func (m *Mail) IsProgram() bool { return strings.HasPrefix(m.Server, "/") }
+
+// HostPort splits Server. The default port is 25.
+func (m *Mail) HostPort() (host, port string) {
+	host, port, err := net.SplitHostPort(m.Server)
+	if err != nil {
+		return m.Server, "25"
+	}
+	return host, port
+}
+
+// IsLocal reports whether Server names this machine.
+func (m *Mail) IsLocal() bool {
+	host, _ := m.HostPort()
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
+}
+
+// TLSMode resolves mail.tls for Server; the result is never Auto. A CA file, and a login
+// on another machine, turn verification on.
+func (m *Mail) TLSMode() string {
+	switch _, port := m.HostPort(); {
+	case m.TLS == MailStartTLS || m.TLS == MailImplicitTLS:
+		return m.TLS
+	case port == "465":
+		return MailImplicitTLS
+	case m.CAFile != "" || !m.IsLocal() && (m.TLS == Auto || m.Username != ""):
+		return MailStartTLS
+	}
+	return MailOpportunisticTLS
+}
 
 var mailRuleOptions = strings.Fields("do_not_delay do_not_group email_to event_location format group level rule_id")
 
@@ -25,7 +101,7 @@ func (d *daemonReader) mail(global *ossecxml.Element, rules []*ossecxml.Element,
 	m.Server, m.IDSName, m.Helo = r.text("smtp_server"), r.text("email_idsname"), r.text("helo_server")
 	m.MaxPerHour = r.number("email_maxperhour", m.MaxPerHour, 1, 1e6)
 	m.From, m.To = childText(global, "email_from"), r.recipients()
-	m.ReplyTo = childText(global, "email_reply_to")
+	m.ReplyTo, m.MailSettings = childText(global, "email_reply_to"), d.config.mailSettings()
 	r.checkMailServer(m.Server)
 	if !mailAddress.MatchString(m.From) {
 		r.reject("email_from", notAnAddress, m.From)
@@ -76,10 +152,7 @@ func (r *destinationReader) checkMailServer(server string) {
 		}
 		return
 	}
-	host, port, err := net.SplitHostPort(server)
-	if err != nil {
-		host, port = server, "25"
-	}
+	host, port := (&Mail{Server: server}).HostPort()
 	if number, err := parseDigits(port); err != nil || number == 0 || number > 65535 || !isHost(host) {
 		r.reject("smtp_server", "must be HOST, HOST:PORT or the absolute path of a program, not %.64q", server)
 	}

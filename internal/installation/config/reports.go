@@ -46,7 +46,7 @@ func (d *daemonReader) reports(global *ossecxml.Element, sections []*ossecxml.El
 	r := &destinationReader{daemonReader: d, section: options, consequence: "no reports are sent", unusable: &all.Unusable}
 	all.Mail = Mail{
 		Server: r.text("smtp_server"), From: r.text("email_from"), IDSName: r.text("email_idsname"), Helo: r.text("helo_server"),
-		StrictChecking: true,
+		StrictChecking: true, MailSettings: d.config.mailSettings(),
 	}
 	r.checkMailServer(all.Mail.Server)
 	if !mailAddress.MatchString(all.Mail.From) {

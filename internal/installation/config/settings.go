@@ -31,6 +31,7 @@ type Settings struct {
 	Limits      Limits
 
 	Notifications NotificationSettings
+	Mail          MailSettings
 	Retention     RetentionSettings
 	Agentless     AgentlessSettings
 	Users         UserSettings
@@ -204,6 +205,7 @@ func defaultSettings() Settings {
 		},
 		Agentless:     AgentlessSettings{TimeLimit: 15 * time.Minute},
 		Notifications: NotificationSettings{MaxAge: 24 * time.Hour},
+		Mail:          MailSettings{TLS: MailOpportunisticTLS},
 		Correlation:   CorrelationSettings{MemoryBytes: 128 << 20},
 		Limits: Limits{
 			HelloTimeout: 30 * time.Second, HelloBytes: 4 << 10, FrameTimeout: time.Minute,

@@ -72,7 +72,7 @@ func settingFields() []field {
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },
 			doc: "Format of logs/cluster.log: \"text\" (as in Wazuh) or \"json\"."},
 	}
-	return slices.Concat(general, serviceFields(), componentFields(), notificationFields(), indexerFields(), retentionFields(), agentlessFields(), execdFields(), limitFields())
+	return slices.Concat(general, serviceFields(), componentFields(), notificationFields(), mailFields(), indexerFields(), retentionFields(), agentlessFields(), execdFields(), limitFields())
 }
 
 // componentFields returns the settings in those sections of testudo.yaml that configure

@@ -153,7 +153,9 @@ func TestInit_WhatItWritesLoads(t *testing.T) {
 			if diff := cmp.Diff(want, c.Cluster); diff != "" {
 				t.Errorf("section (-want +got):\n%s", diff)
 			}
-			if diff := cmp.Diff(config.Default("").Testudo, c.Testudo); diff != "" {
+			settings := config.Default("").Testudo
+			settings.Mail.TLS = config.Auto // the default is for older homes
+			if diff := cmp.Diff(settings, c.Testudo); diff != "" {
 				t.Errorf("settings (-want +got):\n%s", diff)
 			}
 		})

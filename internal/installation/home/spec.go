@@ -227,7 +227,7 @@ func (s Spec) conf() ([]byte, error) {
 }
 
 func (s Spec) settings() ([]byte, error) {
-	set := map[string]string{"version": release.Auto}
+	set := map[string]string{"version": release.Auto, "mail.tls": config.Auto}
 	if s.Version != "" && s.Version != release.Auto {
 		if _, err := release.Parse(s.Version); err != nil {
 			return nil, fmt.Errorf("%w: version: %w", ErrSpec, err)

@@ -60,6 +60,11 @@ var (
 		remedy: "install nginx with its stream module",
 		find:   findNginx,
 	})
+	Postfix = row(Need{
+		tests:  "mail through Postfix",
+		remedy: "install postfix, sasl2-bin and libsasl2-modules",
+		find:   programs("/usr/sbin/postfix", "/usr/sbin/saslpasswd2"),
+	})
 	Journal = row(Need{
 		tests:  "reading systemd's journal",
 		remedy: "install systemd and systemd-journal-remote",

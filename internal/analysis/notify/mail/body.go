@@ -16,6 +16,7 @@ const maxLog = 64 << 10
 const (
 	startMarker = "Wazuh Notification."
 	endMarker   = "--END OF NOTIFICATION"
+	footer      = "\r\n\r\n\r\n " + endMarker + "\r\n\r\n\r\n"
 )
 
 // oneLine replaces line ends with spaces.
@@ -32,11 +33,13 @@ func writeNotification(b *strings.Builder, a *forward.Alert, fromText bool) {
 		}
 	}
 	log := logOf(a, fromText)
-	log = log[:min(len(log), maxLog)]
+	if len(log) > maxLog {
+		log = cut(log, maxLog) + shortened
+	}
 	if strings.Contains(log, startMarker) || strings.Contains(log, endMarker) {
 		log = "> " + strings.ReplaceAll(lineEnds.Replace(log), "\n", "\n> ")
 	}
-	b.WriteString("Portion of the log(s):\r\n\r\n" + log + "\r\n\r\n\r\n " + endMarker + "\r\n\r\n\r\n")
+	b.WriteString("Portion of the log(s):\r\n\r\n" + log + footer)
 }
 
 // logOf returns the details of an alert: its log, the changes to a file, or else all of

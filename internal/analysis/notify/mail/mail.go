@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,9 +18,15 @@ import (
 
 const (
 	groupDelay = 5 * time.Second // how long to collect alerts so that they go out in one mail
-	sendTime   = 2 * time.Minute // timeout for sending one mail
-	exitBadMsg = 65              // sendmail's exit status for a malformed message
+
+	// The exit statuses with which sendmail programs refuse a mail's text.
+	exitDataError   = 65
+	exitUnavailable = 69
 )
+
+// saysTooLarge matches the complaint of a sendmail program. Postfix's exits as if the error
+// were temporary.
+var saysTooLarge = regexp.MustCompile(`(?i)too (big|large)`)
 
 // recipient is an address that gets alerts in one format.
 type recipient struct {
@@ -65,13 +72,16 @@ func matchesAny(filters []forward.Filter, a *forward.Alert) bool {
 }
 
 func newDestination(c *config.Mail, r recipient, dir string) forward.Destination {
+	var answer string
 	d := forward.Destination{
-		Name: "mail " + r.address, Source: forward.JSON, PerHour: c.MaxPerHour,
+		Name: "mail " + r.address, Source: forward.JSON, PerHour: c.MaxPerHour, Splits: true,
 		WantsRule: func(_, _ int, mail bool) bool { return mail },
 		Group:     c.Grouping && r.format <= config.MailNoDelay,
-		Send: func(ctx context.Context, alerts []*forward.Alert) error {
-			return deliver(ctx, c, dir, r.address, compose(c, r, alerts, time.Now()))
+		Send: func(ctx context.Context, alerts []*forward.Alert) (err error) {
+			answer, err = deliver(ctx, dir, compose(c, r, alerts, time.Now()))
+			return err
 		},
+		Answer: func() string { return answer },
 	}
 	if c.FromText {
 		d.Source = forward.Text
@@ -87,17 +97,30 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 	return d
 }
 
-// Send sends one mail with the given subject and body. dir is the working directory for
-// sendmail, if that is used.
+// Send sends one mail with the given subject and body, which it shortens if the server
+// demands that. dir is the working directory for sendmail, if that is used. The error is
+// marked as forward.Rejected if the server refuses the text.
 func Send(ctx context.Context, c *config.Mail, dir, to, subject, body string) error {
-	return deliver(ctx, c, dir, to, encode(c, recipient{address: to}, cut(subject, maxSubject), body, []byte(to+body), time.Now()))
+	_, err := deliver(ctx, dir, newMessage(c, recipient{address: to}, subject, body, "", time.Now()))
+	return err
 }
 
-func deliver(ctx context.Context, c *config.Mail, dir, to, message string) error {
-	if strings.HasPrefix(c.Server, "/") {
-		return sendmail(ctx, c.Server, dir, message)
+// deliver sends m and returns the server's answer. If m proves too large and can't be
+// split, deliver halves it until it is accepted.
+func deliver(ctx context.Context, dir string, m *message) (answer string, err error) {
+	for {
+		if m.settings.IsProgram() {
+			answer, err = "exit status 0", sendmail(ctx, m.settings.Server, dir, m.encode())
+		} else {
+			answer, err = sendSMTP(ctx, m.settings, m)
+		}
+		if err == nil {
+			return answer, nil
+		}
+		if _, isLarge := errors.AsType[sizeError](err); !isLarge || !m.fit(len(m.encode())/2) {
+			return "", err
+		}
 	}
-	return sendSMTP(ctx, c, to, message)
 }
 
 // sendmail writes a message to the standard input of a command.
@@ -108,13 +131,14 @@ func sendmail(ctx context.Context, command, dir, message string) error {
 		message = strings.ReplaceAll(message, "\n.\r\n", "\n .\r\n")
 	}
 	args := strings.Fields(command)
-	err := forward.Program{Args: args, Dir: dir, Input: []byte(message), Timeout: sendTime}.Run(ctx)
+	err := forward.Program{Args: args, Dir: dir, Input: []byte(message), Timeout: textTime}.Run(ctx)
 	if err == nil {
 		return nil
 	}
 	err = fmt.Errorf("%s: %w", args[0], err)
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitBadMsg {
-		return forward.Rejected(err)
+	exit, hasExited := errors.AsType[*exec.ExitError](err)
+	if hasExited && (exit.ExitCode() == exitDataError || exit.ExitCode() == exitUnavailable || saysTooLarge.MatchString(err.Error())) {
+		return forward.Rejected(sizeError{err}) // a status doesn't say whether the size is the reason
 	}
 	return forward.Unavailable(err, 0)
 }

@@ -13,12 +13,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/testkit/check"
 )
 
 // alert returns an alert with the given level and description. The argument members holds
@@ -50,7 +52,7 @@ func TestCompose(t *testing.T) {
 	c := settings("")
 	c.ReplyTo, c.IDSName = "reply@example.com", "hq"
 	alerts := []*forward.Alert{alert(t, 7, "Low.", `"full_log":"one"`), alert(t, 10, "High.", `"full_log":"two\nlines"`)}
-	got := compose(c, recipient{address: "ops@example.com"}, alerts, time.Date(2026, 12, 18, 21, 38, 7, 0, time.UTC))
+	got := compose(c, recipient{address: "ops@example.com"}, alerts, time.Date(2026, 12, 18, 21, 38, 7, 0, time.UTC)).encode()
 	const notification = "\nWazuh Notification.\n2026-12-18T21:38:02.882+0000\n\nReceived From: (web-01) 192.0.2.5->auth.log\n" +
 		"Rule: 5712 fired (level %d) -> %q\nPortion of the log(s):\n\n%s\n\n\n --END OF NOTIFICATION\n\n\n"
 	want := `To: <ops@example.com>
@@ -202,7 +204,7 @@ func TestSendmail(t *testing.T) {
 	if err := os.WriteFile(script, []byte(`cat > "$1"; echo trouble >&2; exit "$2"`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for status, kind := range map[string]error{"0": nil, "75": unavailable, "65": rejected} {
+	for status, kind := range map[string]error{"0": nil, "75": unavailable, "65": rejected, "69": rejected} {
 		err := send(t, settings("/bin/sh "+script+" "+out+" "+status), alert(t, 7, "d", `"full_log":"a\n.\n.\n.\nb"`))
 		if reflect.TypeOf(err) != reflect.TypeOf(kind) || err != nil && err.Error() != "/bin/sh: exit status "+status+": trouble" {
 			t.Errorf("exit status %s: error is %T: %v", status, err, err)
@@ -223,4 +225,88 @@ func TestContent_AnAlertCantEndItsNotification(t *testing.T) {
 	if !strings.Contains(body, `-> "d Rule: 1 User: x"`) {
 		t.Errorf("the body is %q", body)
 	}
+}
+
+func TestSMTP_LocalUsersAndTheAnswer(t *testing.T) {
+	s := &server{extensions: []string{"SMTPUTF8"}}
+	s.start(t)
+	c := settings(s.address)
+	c.From, c.To = "node", []string{"root", "jörg@example.com"}
+	destinations, err := Destinations(c, "")
+	check.Must(t, err)
+	for _, d := range destinations {
+		check.Must(t, d.Send(t.Context(), []*forward.Alert{alert(t, 7, "ö", `"full_log":"ö"`)}))
+	}
+	const want = "EHLO notify.ossec.net|MAIL FROM:<node>|RCPT TO:<root>|DATA|EHLO notify.ossec.net|MAIL FROM:<node> SMTPUTF8|RCPT TO:<jörg@example.com>|DATA"
+	if commands, _ := s.received(); commands != want || destinations[0].Answer() != "250 queued" {
+		t.Errorf("the server got %s, and answered %q", commands, destinations[0].Answer())
+	}
+}
+
+func TestSMTP_Size(t *testing.T) {
+	large := alert(t, 7, "Large.", `"full_log":"`+strings.Repeat("ä", 20000)+`"`)
+	for name, s := range map[string]*server{"announced": {extensions: []string{"SIZE 9000"}}, "not announced": {maxBytes: 9000}} {
+		t.Run(name, func(t *testing.T) {
+			s.start(t)
+			if err := send(t, settings(s.address), large, large); !forward.IsRejected(err) {
+				t.Errorf("a group must be split, but the error is %v", err)
+			}
+			check.Must(t, send(t, settings(s.address), large), Send(t.Context(), settings(s.address), "", "ops", "Report", strings.Repeat("a line\n", 9000)))
+			_, messages := s.received()
+			if len(messages) != 2 || !strings.Contains(messages[0], "Large.") || !strings.Contains(messages[0], endMarker) {
+				t.Fatalf("the server got %.500q", messages)
+			}
+			for _, m := range messages {
+				if len(m) > 9000 || len(m) < 3000 || !strings.Contains(m, "[Shortened here.") {
+					t.Errorf("a mail has %d bytes and ends with %q", len(m), m[len(m)-200:])
+				}
+			}
+		})
+	}
+}
+
+func TestCompose_ALongLogIsCutVisibly(t *testing.T) {
+	m := compose(settings(""), recipient{}, []*forward.Alert{alert(t, 7, "d", `"full_log":"`+strings.Repeat("x", maxLog)+`y"`)}, time.Now())
+	if !strings.HasSuffix(m.body, "x"+shortened+footer) {
+		t.Errorf("the body ends with %q", m.body[maxLog:])
+	}
+}
+
+func TestCompose_ANoticeReplacesWithheldAlerts(t *testing.T) {
+	bad, good := alert(t, 12, "spam", `"full_log":"spam"`), alert(t, 7, "d", `"full_log":"ham"`)
+	bad.Withheld = true
+	for _, format := range []config.MailFormat{config.MailFull, config.MailSMS} {
+		for _, alerts := range [][]*forward.Alert{{bad, bad}, {bad, bad, good}} {
+			text := compose(settings(""), recipient{format: format}, alerts, time.Now()).encode()
+			if strings.Contains(text, "spam") || strings.Contains(text, "ham") != (len(alerts) == 3) ||
+				!strings.Contains(text, "Number: 2\r\nHighest level: 12\r\nFirst: 2026-12-18T21:38:02.882+0000") {
+				t.Errorf("the mail is %q", text)
+			}
+		}
+	}
+}
+
+// FuzzMessage checks that any text arrives as the subject and as the body, and nowhere else.
+func FuzzMessage(f *testing.F) {
+	for _, text := range []string{"plain", strings.Repeat("äß ", 40), "=?utf-8?q?forged?=", "a\r\nBcc: x\n\n\x1b[2J\x00\u009b\xff"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		m := newMessage(settings(""), recipient{address: "ops"}, "Re "+text, text, "", time.Now())
+		parsed, err := mail.ReadMessage(strings.NewReader(m.encode()))
+		check.Must(t, err)
+		subject, err := new(mime.WordDecoder).DecodeHeader(parsed.Header.Get("Subject"))
+		visible := func(text string) string {
+			return strings.Join(strings.FieldsFunc(text, func(c rune) bool { return c == ' ' || unicode.IsControl(c) }), " ")
+		}
+		if err != nil || visible(subject) != visible(m.subject) || len(parsed.Header) != 5 && len(parsed.Header) != 8 || strings.ContainsAny(m.body, "\x00\x1b\u009b") {
+			t.Errorf("%v: the mail is %q", err, m.encode())
+		}
+		head, _, _ := strings.Cut(m.encode(), "\r\n\r\n")
+		for line := range strings.SplitSeq(head, "\r\n") {
+			if strings.Contains(line, "=?") && len(line) > 76 {
+				t.Errorf("%q isn't folded", line)
+			}
+		}
+	})
 }

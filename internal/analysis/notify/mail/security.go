@@ -1,0 +1,121 @@
+package mail
+
+import (
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/wneessen/go-mail/smtp"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/credential"
+)
+
+// security holds the encryption and the login of one connection.
+type security struct {
+	mode               string      // see config.Mail.TLSMode
+	tls                *tls.Config // nil after optional STARTTLS has failed
+	username, password string
+}
+
+// Check reports whether the CA certificate and the password can be read.
+func Check(c *config.Mail) error {
+	_, err := loadSecurity(c)
+	return err
+}
+
+// loadSecurity is called for each mail, so that new files take effect without a restart.
+func loadSecurity(c *config.Mail) (s security, err error) {
+	s = security{mode: c.TLSMode(), username: c.Username}
+	var files credential.TLS
+	if c.CAFile != "" {
+		files.CAFiles = []string{c.CAFile}
+	}
+	if s.tls, err = files.Config(); err != nil {
+		return s, fmt.Errorf("%w; check mail.ca_file in etc/testudo.yaml", err)
+	}
+	s.tls.ServerName, _ = c.HostPort()
+	s.tls.InsecureSkipVerify = s.mode == config.MailOpportunisticTLS
+	if s.username == "" {
+		return s, nil
+	}
+	if c.PasswordFile != "" {
+		if s.password, err = credential.ReadSecret(c.PasswordFile); err != nil {
+			return s, fmt.Errorf("read the password: %w; check mail.password_file in etc/testudo.yaml", err)
+		}
+	} else if s.password = os.Getenv(config.MailPasswordVariable); s.password == "" {
+		return s, errors.New("mail.username has no password; set mail.password_file in etc/testudo.yaml, or the variable " + config.MailPasswordVariable)
+	}
+	return s, nil
+}
+
+// secrets returns the password, and the forms in which login sends it.
+func (s *security) secrets() []string {
+	encode := base64.StdEncoding.EncodeToString
+	return []string{encode([]byte("\x00" + s.username + "\x00" + s.password)), encode([]byte(s.password)), s.password}
+}
+
+// startTLS returns errPlainly if the mail should be sent again without encryption.
+func (t *transaction) startTLS(client *smtp.Client) error {
+	offered, _ := client.Extension("STARTTLS")
+	switch {
+	case t.mode == config.MailOpportunisticTLS:
+		if offered && t.tls != nil && client.StartTLS(t.tls) != nil {
+			return errPlainly
+		}
+	case t.mode == config.MailImplicitTLS:
+	case !offered:
+		t.remedy = "; use a port that does, or allow unencrypted mail without a login: set mail.tls to opportunistic in etc/testudo.yaml"
+		return errors.New("the server doesn't offer STARTTLS")
+	default:
+		if err := client.StartTLS(t.tls); err != nil {
+			return t.tlsFailed(err)
+		}
+	}
+	return nil
+}
+
+func (t *transaction) tlsFailed(err error) error {
+	t.remedy = "; check that the port in <smtp_server> suits mail.tls in etc/testudo.yaml"
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		t.remedy = "; use the certificate's name in <smtp_server>, and name its CA in mail.ca_file in etc/testudo.yaml"
+	}
+	return fmt.Errorf("TLS handshake: %w", err)
+}
+
+// login logs in, if there is a user name. isLocal says that the connection stays on this
+// machine. The mechanisms with a challenge come last, because many servers offer them
+// without being able to check them.
+func (t *transaction) login(client *smtp.Client, isLocal bool) error {
+	if t.username == "" {
+		return nil
+	}
+	t.remedy = "; check mail.username, the password and mail.tls in etc/testudo.yaml"
+	if t.mode == config.MailOpportunisticTLS && !isLocal { // the name "localhost" leads elsewhere
+		return errors.New("the password isn't sent to another machine without verified TLS")
+	}
+	host, _ := t.settings.HostPort()
+	_, offered := client.Extension("AUTH")
+	var auth smtp.Auth
+	switch mechanisms := strings.Fields(strings.ToUpper(offered)); {
+	case slices.Contains(mechanisms, "PLAIN"):
+		auth = smtp.PlainAuth("", t.username, t.password, host, isLocal)
+	case slices.Contains(mechanisms, "LOGIN"):
+		auth = smtp.LoginAuth(t.username, t.password, host, isLocal)
+	case slices.Contains(mechanisms, "SCRAM-SHA-256"):
+		auth = smtp.ScramSHA256Auth(t.username, t.password)
+	case slices.Contains(mechanisms, "CRAM-MD5"):
+		auth = smtp.CRAMMD5Auth(t.username, t.password)
+	default:
+		return fmt.Errorf("the server offers no login with PLAIN, LOGIN, SCRAM-SHA-256 or CRAM-MD5, but %q", offered)
+	}
+	if err := client.Auth(auth); err != nil {
+		return fmt.Errorf("log in as %s: %w", t.username, err)
+	}
+	t.remedy = ""
+	return nil
+}
