@@ -114,7 +114,7 @@ func mailDestinations(b *base) ([]forward.Destination, error) {
 
 func integrationDestinations(b *base) (all []forward.Destination, err error) {
 	options := integration.Options{
-		Home: b.home, UID: b.uid, GID: b.gid, Release: b.homeRelease(),
+		Home: b.home, UID: b.uid, GID: b.gid, Release: b.homeRelease(), Node: b.cfg.Cluster.NodeName, PageURL: b.cfg.PageURL(),
 		Debug: func() bool { return b.log.Enabled(context.Background(), slog.LevelDebug) },
 	}
 	for i := range b.cfg.Notifications.Integrations {

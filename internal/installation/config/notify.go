@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -22,7 +21,8 @@ type Notifications struct {
 
 // NotificationSettings is the "notifications" section of testudo.yaml.
 type NotificationSettings struct {
-	MaxAge time.Duration // a destination skips the alerts that are older than this
+	MaxAge  time.Duration // a destination skips the alerts that are older than this
+	PageURL string        // see Config.PageURL
 }
 
 // Mail holds the mail options of <global>, the <email_alerts> sections and the internal
@@ -77,28 +77,6 @@ type AlertFilter struct {
 	Location string // an OS_Match pattern
 }
 
-// Integration is an <integration> section.
-type Integration struct {
-	Name            string // the program's name in the directory integrations
-	HookURL, APIKey Secret
-	Secrets         string // how the program gets HookURL and APIKey: "", SecretsInArguments or SecretsInEnvironment
-	Format          string // <alert_format>
-	MaxLog          int    // maximum length of the log if the format isn't JSON
-	Options         Secret // a JSON object, which may contain credentials
-	Timeout         time.Duration
-	Retries         int
-	AlertFilter
-}
-
-// Values of the attribute "secrets" of <integration>.
-const (
-	SecretsInArguments   = "arguments"
-	SecretsInEnvironment = "environment"
-)
-
-// IsJSON reports whether the integration's program gets alerts as JSON.
-func (i *Integration) IsJSON() bool { return strings.HasPrefix(i.Format, "json") }
-
 // SyslogOutput is a <syslog_output> section.
 type SyslogOutput struct {
 	Server  string
@@ -134,6 +112,9 @@ func notificationFields() []field {
 	return []field{{
 		path: "notifications.max_age", min: 1, max: year, at: func(c *Config) any { return &c.Testudo.Notifications.MaxAge },
 		doc: "How far a mail address, integration or syslog server may fall behind. Older alerts\nare skipped and counted.",
+	}, {
+		path: "notifications.page_url", check: checkPageURL, at: func(c *Config) any { return &c.Testudo.Notifications.PageURL },
+		doc: "The address of the operators' page, for the links in chat messages. Empty means this\nnode's API under the machine's host name.",
 	}}
 }
 

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 	"unicode"
 
 	"testudo/internal/installation/ossecxml"
@@ -16,8 +15,7 @@ import (
 
 // The valid options of the sections that describe a destination for alerts.
 var (
-	integrationOptions = strings.Fields("alert_format api_key event_location group hook_url level max_log name options retries rule_id timeout")
-	syslogOutOptions   = strings.Fields("format group level location port rule_id server use_fqdn")
+	syslogOutOptions = strings.Fields("format group level location port rule_id server use_fqdn")
 )
 
 // maxPatternBytes is the length of the longest valid OS_Match pattern.
@@ -132,7 +130,7 @@ func (r *destinationReader) rejectUnknown(known []string) {
 		switch last := section.Child(option.Name); {
 		case !slices.Contains(known, option.Name):
 			r.reject(option.Name, "there is no such option%s", strings.TrimSuffix(didYouMean(option.Name, known), "?"))
-		case last.Text != option.Text && !slices.Contains([]string{"email_to", "host", "rule", "rule_id"}, option.Name):
+		case last.Text != option.Text && !slices.Contains([]string{"email_to", "header", "header_file", "host", "rule", "rule_id"}, option.Name):
 			r.warnf(last.Line, section.Name+"."+option.Name, "overrides the value on line %d; remove one of the two", option.Line)
 		}
 	}
@@ -229,37 +227,6 @@ func (r *destinationReader) ruleIDs(name string) (ids []int) {
 		}
 	}
 	return ids
-}
-
-var programName = regexp.MustCompile(`^\w[\w.+@-]{0,127}$`)
-
-func (d *daemonReader) integration(section *ossecxml.Element, files alertFiles) {
-	r := d.destination(section, integrationOptions)
-	i := Integration{
-		Name: r.text("name"), HookURL: Secret(r.text("hook_url")), APIKey: Secret(r.text("api_key")),
-		Format: r.text("alert_format"), MaxLog: r.number("max_log", 165, 165, 1024), Options: Secret(childText(section, "options")),
-		Timeout: time.Duration(r.number("timeout", 30, 1, hour)) * time.Second, Retries: r.number("retries", 3, 0, 100),
-		AlertFilter: r.filter("event_location"),
-	}
-	if !programName.MatchString(i.Name) {
-		r.reject("name", "must be a file name such as slack or custom-chat, not %.32q", i.Name)
-	}
-	i.Secrets, _ = section.Attr("secrets")
-	if i.Secrets != "" && i.Secrets != SecretsInArguments && i.Secrets != SecretsInEnvironment {
-		r.reject("", "the attribute secrets must be %s or %s", SecretsInArguments, SecretsInEnvironment)
-	}
-	if i.HookURL == "" && slices.Contains([]string{"slack", "shuffle", "maltiverse"}, i.Name) {
-		r.reject("hook_url", "is missing")
-	}
-	if i.APIKey == "" && slices.Contains([]string{"pagerduty", "virustotal", "maltiverse"}, i.Name) {
-		r.reject("api_key", "is missing")
-	}
-	if !files.json {
-		r.reject("", needsJSON)
-	}
-	if list := &d.config.Notifications.Integrations; r.accept(len(*list)) {
-		*list = append(*list, i)
-	}
 }
 
 func (d *daemonReader) syslogOutput(section *ossecxml.Element, files alertFiles) {

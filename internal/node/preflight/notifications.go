@@ -27,8 +27,8 @@ func (c *check) notifications() {
 		c.mail(&c.cfg.Reports.Mail)
 	}
 	for i := range set.Integrations {
-		if err := integration.Check(&set.Integrations[i], c.cfg.Home); err != nil {
-			c.add(config.SeverityWarning, fmt.Sprintf("integration.%d", i+1), "", "gets no alerts: "+err.Error())
+		if finding, severity := integration.Check(&set.Integrations[i], c.cfg.Home); finding != "" {
+			c.add(severity, fmt.Sprintf("integration.%d", i+1), "", finding)
 		}
 	}
 }

@@ -33,6 +33,10 @@ type state struct {
 
 const stateSuffix = ".position"
 
+// ProgramMark ends the name of an empty file in layout.NotifyPositions, which records that an
+// integration has run a program.
+const ProgramMark = ".program"
+
 // stateFile returns the path of a destination's saved position. Its name has the form
 // NAME.SOURCE-SETTINGS.position, with hashes for the name and the settings. number
 // distinguishes identical destinations.
@@ -125,7 +129,7 @@ func (all Forwarders) tidyStateDir(o Options) error {
 	}
 	for _, entry := range entries {
 		name := path.Join(layout.NotifyPositions, entry.Name())
-		if slices.ContainsFunc(all, func(f *Forwarder) bool { return f.stateFile == name }) {
+		if path.Ext(name) == ProgramMark || slices.ContainsFunc(all, func(f *Forwarder) bool { return f.stateFile == name }) {
 			continue
 		}
 		if heir := slices.IndexFunc(all, func(f *Forwarder) bool { return f.canInherit(name) }); heir >= 0 {

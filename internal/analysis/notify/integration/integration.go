@@ -4,12 +4,7 @@ package integration
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,15 +23,19 @@ type Options struct {
 	Debug    func() bool // reports whether programs should get the argument "debug"
 
 	Release *release.Current // decides the programs' arguments; nil means 4.7.5
+
+	Node, PageURL string // for links to alerts; without PageURL there are none
 }
 
 // integration is one <integration> section.
 type integration struct {
 	*config.Integration
-	o       Options
-	home    string // made absolute, because paths below it are passed to programs
-	secrets []string
-	client  *http.Client
+	o    Options
+	home string // made absolute, because paths below it are passed to programs
+
+	hadProgram bool     // the program has existed since the node started
+	webhook    *webhook // nil until an alert needs it
+	answer     string   // the webhook's latest status
 }
 
 // Destination returns the destination for an <integration> section.
@@ -49,25 +48,21 @@ func Destination(c *config.Integration, o Options) (forward.Destination, error) 
 	}
 	groups := strings.FieldsFunc(c.Group, func(c rune) bool { return c == ',' || c == ' ' })
 	isListed := func(group string) bool { return slices.Contains(groups, group) }
-	i := &integration{Integration: c, o: o, secrets: secretsOf(c), client: newClient()}
+	i := &integration{Integration: c, o: o}
 	if i.home, err = filepath.Abs(o.Home.Name()); err != nil {
 		return forward.Destination{}, fmt.Errorf("integration %s: %w", c.Name, err)
 	}
+	_, err = os.Lstat(i.programPath())
+	i.hadProgram = err == nil
 	return forward.Destination{
 		Name: "integration " + c.Name, Source: forward.JSON, Retries: c.Retries,
-		Settings: fmt.Sprintf("%q %q %q %v", c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal(), c.AlertFilter),
-		Send:     i.send, Close: i.client.CloseIdleConnections, WantsRule: filter.MatchRule,
+		Settings: fmt.Sprintf("%q %q %q %v", c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal(), c.AlertFilter) + c.HookURLFile + c.APIKeyFile,
+		Send:     i.send, Close: i.close, Answer: func() string { return i.answer },
+		WantsRule: func(id, level int, mail bool) bool { return filter.MatchRule(id, level, mail) && !i.skips(id) },
 		Wants: func(a *forward.Alert) bool {
 			return filter.Match(a, a.Location) && (len(groups) == 0 || slices.ContainsFunc(a.Groups, isListed))
 		},
 	}, nil
-}
-
-// Check returns an error if an integration can't currently deliver alerts from the
-// installation in home, for instance because its program is missing. It sends nothing.
-func Check(c *config.Integration, home string) error {
-	_, err := (&integration{Integration: c, home: home}).findProgram()
-	return err
 }
 
 // send delivers an alert to the integration's program or webhook. It looks the program up
@@ -83,52 +78,35 @@ func (i *integration) send(ctx context.Context, alerts []*forward.Alert) error {
 	}
 }
 
-// needProgram lists the integrations that can't use the built-in webhook, because their
-// services don't accept a raw alert.
-var needProgram = []string{"maltiverse", "pagerduty", "virustotal"}
-
-// findProgram returns the command line that starts the program, without the arguments
-// for an alert. It returns nil if the integration is a built-in webhook.
-func (i *integration) findProgram() ([]string, error) {
-	path := filepath.Join(i.home, "integrations", i.Name)
-	info, err := os.Stat(path)
-	switch isMissing := errors.Is(err, fs.ErrNotExist); {
-	case isMissing && (i.HookURL == "" || slices.Contains(needProgram, i.Name)):
-		return nil, fmt.Errorf("there is no program %s; install it", path)
-	case isMissing:
-		return nil, i.checkWebhook()
-	case err != nil:
-		return nil, err
-	case !info.Mode().IsRegular() || info.Mode()&0o111 == 0:
-		return nil, fmt.Errorf("%s is not an executable file; run chmod 750 on it", path)
-	case info.Mode()&0o002 != 0:
-		return nil, fmt.Errorf("everyone may change %s; run chmod 750 on it", path)
-	case i.Secrets != "" || i.APIKey == "" && i.HookURL == "":
-		return []string{path}, nil
+// post sends an alert to the webhook. After a failure it reads the files of the settings
+// again, so that an operator can replace a key or a certificate without a restart.
+func (i *integration) post(ctx context.Context, a *forward.Alert) (err error) {
+	if i.webhook == nil {
+		if i.webhook, err = newWebhook(i.Integration, i.webhookType()); err != nil {
+			return forward.Unavailable(err, 0)
+		}
 	}
-	return hidingCommand(path, i.home)
+	ctx, cancel := context.WithTimeout(ctx, i.Timeout)
+	defer cancel()
+	if i.answer, err = i.webhook.post(ctx, newMessage(a, i.o.PageURL, i.o.Node)); err != nil {
+		i.close()
+	}
+	return err
 }
 
-// minSecret is the minimum length at which a string in <options> counts as a secret.
-const minSecret = 8
+func (i *integration) close() {
+	if i.webhook != nil {
+		i.webhook.transport.CloseIdleConnections()
+		i.webhook = nil
+	}
+}
 
-// secretsOf returns the strings to redact from error messages. Programs often print only a
-// part of a URL or a single option, so the parts are listed too.
-func secretsOf(c *config.Integration) []string {
-	secrets := []string{c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal()}
-	if u, err := url.Parse(c.HookURL.Reveal()); err == nil {
-		password, _ := u.User.Password()
-		secrets = append(secrets, password, u.RawQuery)
-		if len(u.Path) > len("/") {
-			secrets = append(secrets, u.EscapedPath(), u.Path)
-		}
+// skips reports whether the built-in Shuffle integration leaves out a rule. A rule that the
+// section names is never left out.
+func (i *integration) skips(rule int) bool {
+	if i.webhookType() != config.TypeShuffle || !slices.Contains(shuffleSkips, rule) || slices.Contains(i.RuleIDs, rule) {
+		return false
 	}
-	options := json.NewDecoder(strings.NewReader(c.Options.Reveal()))
-	for token, err := options.Token(); err == nil; token, err = options.Token() {
-		if text, _ := token.(string); len(text) >= minSecret {
-			secrets = append(secrets, text)
-		}
-	}
-	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // longest first, because one secret may contain another
-	return secrets
+	command, err := i.findProgram()
+	return command == nil && err == nil
 }

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -13,6 +14,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/child"
 )
 
 // run starts the program for one alert. Its arguments are the file with the alert, the
@@ -23,7 +25,8 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 	if !i.IsJSON() {
 		text = assignments(a, i.MaxLog)
 	}
-	if err := forward.MakeStateDir(i.o.Home, i.o.UID, i.o.GID); err != nil {
+	c, err := readCredentials(i.Integration)
+	if err := cmp.Or(err, forward.MakeStateDir(i.o.Home, i.o.UID, i.o.GID), i.markProgram()); err != nil {
 		return forward.Unavailable(err, 0)
 	}
 	base := fmt.Sprintf("%s/%s-%d-%d", layout.NotifyPositions, i.Name, time.Now().Unix(), rand.Int32()) //nolint:gosec // in a private directory
@@ -32,7 +35,7 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 		_ = i.o.Home.Remove(base + ".alert")
 		_ = i.o.Home.Remove(base + ".options")
 	}()
-	err := i.o.Home.WriteFile(base+".alert", []byte(text), 0o600)
+	err = i.o.Home.WriteFile(base+".alert", []byte(text), 0o600)
 	var options string
 	if err == nil && i.Options != "" {
 		options = filepath.Join(i.home, base+".options")
@@ -41,10 +44,10 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 	if err != nil {
 		return forward.Unavailable(err, 0)
 	}
-	p := forward.Program{Dir: i.home, Timeout: i.Timeout, Secrets: i.secrets}
-	key, hook := i.APIKey.Reveal(), i.HookURL.Reveal()
+	p := forward.Program{Dir: i.home, Timeout: i.Timeout, Secrets: c.secrets, Env: child.Environment(i.Environment...)}
+	key, hook := c.apiKey, c.hookURL
 	if i.Secrets != config.SecretsInArguments {
-		p.Env = []string{keyVariable + "=" + key, hookVariable + "=" + hook}
+		p.Env = append(p.Env, keyVariable+"="+key, hookVariable+"="+hook)
 		key, hook = "", ""
 	}
 	command = append(command, filepath.Join(i.home, base+".alert"), key, hook)

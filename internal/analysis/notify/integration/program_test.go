@@ -1,9 +1,13 @@
 package integration
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
-	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +17,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
 
@@ -23,37 +28,56 @@ const (
 	hook = "http://127.0.0.1:1/the/token"
 )
 
-var unavailable, rejected = forward.Unavailable(nil, 0), forward.Rejected(nil)
+// kind returns the marks that package forward has put on an error, such as "ambiguous rejected".
+func kind(err error) string {
+	var marks []string
+	for ; err != nil; err = errors.Unwrap(err) {
+		if mark, ok := strings.CutPrefix(fmt.Sprintf("%T", err), "*forward."); ok {
+			marks = append(marks, strings.TrimSuffix(mark, "Error"))
+		}
+	}
+	return strings.Join(marks, " ")
+}
+
+// newHome returns a home with the given programs.
+func newHome(t *testing.T, programs map[string]string) confine.Dir {
+	t.Helper()
+	home, err := confine.Open(t.TempDir())
+	check.Must(t, err)
+	t.Cleanup(func() { home.Close() })
+	check.Must(t, home.Mkdir("integrations", 0o750))
+	for name, text := range programs {
+		check.Must(t, home.WriteFile("integrations/"+name, []byte(text), 0o750))
+	}
+	return home
+}
+
+func newDestination(t *testing.T, c config.Integration, home confine.Dir) forward.Destination {
+	t.Helper()
+	c.Timeout = cmp.Or(c.Timeout, time.Minute)
+	d, err := Destination(&c, Options{Home: home, UID: -1, GID: -1, Debug: func() bool { return false }, Node: "n 1", PageURL: "https://page"})
+	check.Must(t, err)
+	t.Cleanup(d.Close)
+	return d
+}
+
+func deliver(t *testing.T, d forward.Destination, record string) error {
+	t.Helper()
+	a, ok := forward.JSON.Parse(record)
+	if !ok {
+		t.Fatalf("not an alert: %.200s", record)
+	}
+	a.File, a.Offset = "2026/Dec/ossec-alerts-18.json", 77
+	return d.Send(t.Context(), []*forward.Alert{a})
+}
 
 // send delivers record to an integration in a new home with the given programs. It
 // returns the content of the file "out" in that home.
 func send(t *testing.T, c config.Integration, programs map[string]string) (out string, err error) {
 	t.Helper()
-	dir := t.TempDir()
-	home, err := confine.Open(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer home.Close()
-	if err := home.Mkdir("integrations", 0o750); err != nil {
-		t.Fatal(err)
-	}
-	for name, text := range programs {
-		if err := home.WriteFile("integrations/"+name, []byte(text), 0o750); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if c.Timeout == 0 {
-		c.Timeout = time.Minute
-	}
-	d, err := Destination(&c, Options{Home: home, UID: -1, GID: -1, Debug: func() bool { return false }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer d.Close()
-	a, _ := forward.JSON.Parse(record)
-	err = d.Send(t.Context(), []*forward.Alert{a})
-	if left, _ := filepath.Glob(filepath.Join(dir, layout.NotifyPositions, "*")); left != nil {
+	home := newHome(t, programs)
+	err = deliver(t, newDestination(t, c, home), record)
+	if left, _ := filepath.Glob(filepath.Join(home.Name(), layout.NotifyPositions, "*-*-*")); left != nil {
 		t.Errorf("files are left: %q", left)
 	}
 	text, _ := home.ReadFile("out")
@@ -159,39 +183,85 @@ func TestProgram_Failures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := config.Integration{Name: "custom-x", APIKey: key, HookURL: hook, Format: "json", Options: `{"token": "the-option", "a": "bad"}`, Timeout: test.timeout}
 			_, err := send(t, c, map[string]string{"custom-x": test.script, "custom-x.py": ""})
-			if err == nil || !strings.HasSuffix(err.Error(), test.want) || (reflect.TypeOf(err) == reflect.TypeOf(unavailable)) != test.isUnavailable {
+			if err == nil || !strings.HasSuffix(err.Error(), test.want) || (kind(err) == "unavailable") != test.isUnavailable {
 				t.Errorf("error is %T: %v", err, err)
 			}
 		})
 	}
 }
 
+func TestProgram_SecretsFromFilesAndNamedVariables(t *testing.T) {
+	t.Setenv("WANTED", "yes")
+	t.Setenv("TESTUDO_KEY", "no")
+	c := config.Integration{Name: "x", Format: "json", APIKeyFile: writeFile(t, key+"\n"), HookURLFile: writeFile(t, hook), Environment: []string{"WANTED"}}
+	got, err := send(t, c, map[string]string{"x": "#!/bin/sh\necho \"$2|$3|$WANTED$TESTUDO_KEY\" > out"})
+	if want := key + "|" + hook + "|yes\n"; err != nil || got != want {
+		t.Errorf("got %q, want %q: %v", got, want, err)
+	}
+}
+
 func TestCheck(t *testing.T) {
-	home := t.TempDir()
-	if err := os.Mkdir(filepath.Join(home, "integrations"), 0o750); err != nil {
-		t.Fatal(err)
-	}
-	for name, mode := range map[string]os.FileMode{"good": 0o750, "plain": 0o640, "open": 0o777} {
-		path := filepath.Join(home, "integrations", name)
-		if os.WriteFile(path, nil, 0o600) != nil || os.Chmod(path, mode) != nil {
-			t.Fatal("can't write", path)
-		}
-	}
+	home := newHome(t, map[string]string{"good": "", "plain": "", "open": "", "script.py": "", "Shuffle.PY": "", "other-too": ""})
+	in := func(name string) string { return filepath.Join(home.Name(), "integrations", name) }
+	check.Must(t, errors.Join(os.Chmod(in("plain"), 0o640), os.Chmod(in("open"), 0o777), os.Symlink("nowhere", in("link"))))
 	for _, test := range []struct {
 		integration config.Integration
 		want        string
 	}{
-		{config.Integration{Name: "good"}, ""},
-		{config.Integration{Name: "hook", HookURL: hook}, ""},
-		{config.Integration{Name: "plain"}, "not an executable file"},
-		{config.Integration{Name: "open"}, "everyone may change"},
-		{config.Integration{Name: "missing"}, "there is no program"},
-		{config.Integration{Name: "maltiverse", HookURL: hook}, "there is no program"},
-		{config.Integration{Name: "hook", HookURL: "WEBHOOK_URL"}, "must be a URL"},
+		{config.Integration{Name: "good"}, "^$"},
+		{config.Integration{Name: "other", HookURL: hook}, "^warning: there is no program .*whole alerts.*<type>webhook</type>"},
+		{config.Integration{Name: "slack", HookURL: hook}, "^info: .*built-in message for slack"},
+		{config.Integration{Name: "pagerduty", APIKey: key}, "^info: "},
+		{config.Integration{Name: "hook", HookURL: hook, Webhook: &config.Webhook{Proxy: "none"}}, "^$"},
+		{config.Integration{Name: "script", HookURL: hook, Type: "webhook"}, "^$"},
+		{config.Integration{Name: "plain", HookURL: hook, Type: "teams"}, "^$"},
+		{config.Integration{Name: "plain", HookURL: hook}, "no alerts: .*not an executable file"},
+		{config.Integration{Name: "open"}, "no alerts: everyone may change"},
+		{config.Integration{Name: "missing"}, "no alerts: there is no program"},
+		{config.Integration{Name: "missing", HookURL: hook, Type: "program"}, "no alerts: there is no program"},
+		{config.Integration{Name: "missing", HookURL: hook, Secrets: "arguments"}, "no alerts: there is no program"},
+		{config.Integration{Name: "maltiverse", HookURL: hook}, "no alerts: there is no program"},
+		{config.Integration{Name: "script", HookURL: hook}, `no alerts: .*"script.py" is in its directory`},
+		{config.Integration{Name: "shuffle", HookURL: hook}, `no alerts: .*"Shuffle.PY" .*<type>shuffle</type>`},
+		{config.Integration{Name: "link", HookURL: hook}, "no alerts: .*broken link"},
+		{config.Integration{Name: "good", HookURL: hook, Webhook: new(config.Webhook)}, "no alerts: .*options of a webhook"},
+		{config.Integration{Name: "hook", HookURL: "WEBHOOK_URL"}, "no alerts: <hook_url> must be a URL"},
+		{config.Integration{Name: "hook", HookURLFile: in("none")}, "no alerts: <hook_url_file>: .*no such file"},
 		{config.Integration{Name: "hook", HookURL: hook, Options: "[]"}, "must be a JSON object"},
+		{config.Integration{Name: "hook", HookURL: hook, Webhook: &config.Webhook{Headers: []config.Secret{"A: b", "the-key"}}}, "header 2 must be"},
+		{config.Integration{Name: "hook", HookURL: hook, Webhook: &config.Webhook{Headers: []config.Secret{"A: the-key\nB: c"}}}, "header 1 must be"},
+		{config.Integration{Name: "hook", HookURL: hook, Webhook: &config.Webhook{Proxy: "u:the-key@proxy"}}, "<proxy_url> must be"},
+		{config.Integration{Name: "hook", HookURL: hook, Webhook: &config.Webhook{CAFile: in("good")}}, "no certificate"},
+		{config.Integration{Name: "hook", HookURL: hook, Webhook: &config.Webhook{Body: "{\n{{rule}", BodyLine: 40}}, "etc/ossec.conf, line 41: "},
+		{config.Integration{Name: "hook", HookURL: hook, Webhook: &config.Webhook{Body: "{{api_key}}", BodyLine: 1}}, "<api_key> is missing"},
 	} {
-		if err := Check(&test.integration, home); (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%s: error is %v, want %q", test.integration.Name, err, test.want)
+		got, severity := Check(&test.integration, home.Name())
+		if got != "" {
+			got = fmt.Sprint(severity, ": ", got)
+		}
+		if !regexp.MustCompile(test.want).MatchString(got) || strings.Contains(got, "the-key") {
+			t.Errorf("%s: got %q, want %q", test.integration.Name, got, test.want)
+		}
+	}
+}
+
+func TestProgram_NeverBecomesAWebhook(t *testing.T) {
+	s := newServer(t, nil)
+	c := config.Integration{Name: "custom-x", HookURL: config.Secret(s.URL), Format: "json"}
+	home := newHome(t, map[string]string{"custom-x": "#!/bin/sh\n"})
+	idle := newDestination(t, c, home)
+	check.Must(t, home.Rename("integrations/custom-x", "away"))
+	early := deliver(t, idle, record)
+	check.Must(t, home.Rename("away", "integrations/custom-x"))
+	check.Must(t, deliver(t, idle, record))
+	check.Must(t, home.Remove("integrations/custom-x"))
+
+	restarted := newDestination(t, c, home)
+	_, err := forward.New(forward.Options{Home: home, UID: -1, GID: -1, Log: slog.New(slog.DiscardHandler)}, nil)
+	check.Must(t, err)
+	for _, err := range []error{early, deliver(t, restarted, record)} {
+		if kind(err) != "unavailable" || !strings.Contains(err.Error(), "there was one earlier") || len(s.requests) > 0 {
+			t.Errorf("%d requests, and the error %v", len(s.requests), err)
 		}
 	}
 }

@@ -1,167 +1,176 @@
 package integration
 
 import (
-	"bytes"
-	"context"
+	"cmp"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
+	"maps"
 	"net/http"
-	"net/http/httptrace"
 	"net/url"
-	"strconv"
+	"regexp"
+	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
-	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/buildinfo"
+	"testudo/internal/platform/credential"
 	"testudo/internal/platform/jsontext"
-	"testudo/internal/platform/logging"
 )
 
-// maxReply limits how many bytes of a reply are read. The reply is drained so that the
-// connection can be reused.
-const maxReply = 64 << 10
+var userAgent = "Testudo/" + buildinfo.Version()
 
-func newClient() *http.Client {
-	return &http.Client{
-		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxReply},
-		// Don't follow redirects: that would turn the POST into a GET and lose the alert.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
+// webhook holds everything that is needed to post alerts to one URL.
+type webhook struct {
+	service
+	credentials
+	url       *url.URL
+	header    http.Header
+	transport *http.Transport
+	template  *template // nil for the service's own body
+	options   map[string]json.RawMessage
 }
 
-// checkWebhook validates <hook_url> and <options> for a built-in webhook. They aren't
-// validated for a program, which interprets them itself.
-func (i *integration) checkWebhook() error {
-	if u, err := url.Parse(i.HookURL.Reveal()); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return errors.New("<hook_url> must be a URL that begins with https:// or http://")
+// newWebhook reads the files that the settings name, and checks all values. Its errors
+// quote none of them.
+func newWebhook(c *config.Integration, kind string) (w *webhook, err error) {
+	set := cmp.Or(c.Webhook, new(config.Webhook))
+	w = &webhook{service: services[kind]}
+	if w.credentials, err = readCredentials(c); err != nil {
+		return nil, err
 	}
-	if i.Options != "" && json.Unmarshal([]byte(i.Options.Reveal()), new(map[string]json.RawMessage)) != nil {
-		return errors.New("<options> must be a JSON object")
+	if w.url = parseURL(cmp.Or(w.hookURL, w.defaultURL), "http", "https"); w.url == nil {
+		return nil, errors.New("<hook_url> must be a URL that begins with https:// or http://")
+	}
+	if c.Options != "" && json.Unmarshal([]byte(c.Options.Reveal()), &w.options) != nil {
+		return nil, errors.New("<options> must be a JSON object")
+	}
+	if err := cmp.Or(w.setHeaders(set), w.setTransport(set)); err != nil {
+		return nil, err
+	}
+	if w.template, err = loadTemplate(set, w.header.Get("Content-Type"), w.escape); err != nil {
+		return nil, err
+	}
+	usesKey := w.template != nil && w.template.uses("api_key")
+	if w.template != nil && c.Options != "" {
+		return nil, errors.New("<options> can't be added to a template; write its members into the template")
+	} else if usesKey && w.apiKey == "" {
+		return nil, errors.New("the template has {{api_key}}, but <api_key> is missing")
+	}
+	w.authorise(!usesKey && !w.hasKeyInBody)
+	if w.prepare != nil {
+		w.prepare(w.url, w.header)
+	}
+	return w, nil
+}
+
+// parseURL returns nil unless text is a URL with a host and one of the schemes.
+func parseURL(text string, schemes ...string) *url.URL {
+	if u, err := url.Parse(text); err == nil && u.Hostname() != "" && slices.Contains(schemes, u.Scheme) {
+		return u
 	}
 	return nil
 }
 
-// post sends one alert to the hook URL. Its errors quote neither the URL's path nor the
-// reply's body, which may repeat the request.
-func (i *integration) post(ctx context.Context, a *forward.Alert) error {
-	body, err := i.payload(a)
-	if err != nil {
-		return forward.Rejected(fmt.Errorf("encode the alert: %w", err))
-	}
-	ctx, cancel := context.WithTimeout(ctx, i.Timeout)
-	defer cancel()
-	var isSent atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(info httptrace.WroteRequestInfo) { isSent.Store(info.Err == nil) }})
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, i.HookURL.Reveal(), bytes.NewReader(body))
-	if err != nil {
-		return forward.Unavailable(errors.New("<hook_url> is not valid"), 0)
-	}
-	request.Header.Set("Content-Type", "application/json")
-	if i.APIKey != "" {
-		request.Header.Set("Authorization", "Bearer "+i.APIKey.Reveal())
-	}
-	reply, err := i.client.Do(request)
-	if err != nil {
-		if outer, ok := errors.AsType[*url.Error](err); ok {
-			err = outer.Err
+// headerLine matches a header as RFC 9110, section 5, defines it.
+var headerLine = regexp.MustCompile("^([\\w!#$%&'*+.^`|~-]+):[ \t]*([^\\x00-\\x08\\x0a-\\x1f\\x7f]*)$")
+
+func (w *webhook) setHeaders(set *config.Webhook) error {
+	lines := slices.Clone(set.Headers)
+	for _, file := range set.HeaderFiles {
+		line, err := readSecret("header", "", file)
+		if err != nil {
+			return err
 		}
-		err = errors.New(logging.Quote(forward.Redact(err.Error(), i.secrets)))
-		if isSent.Load() {
-			return err // allow only limited retries: the server may already have acted on the request
-		}
-		return forward.Unavailable(err, 0)
+		lines = append(lines, config.Secret(line))
 	}
-	defer reply.Body.Close()
-	_, _ = io.CopyN(io.Discard, reply.Body, maxReply) // only the status matters
-	return statusError(reply)
+	own := http.Header{}
+	for n, line := range lines {
+		parts := headerLine.FindStringSubmatch(line.Reveal())
+		if parts == nil {
+			return fmt.Errorf("header %d must be one line of the form NAME: VALUE", n+1)
+		}
+		own.Add(parts[1], parts[2])
+		w.hideParts(append(strings.Fields(parts[2]), parts[2])...)
+	}
+	for _, name := range []string{"Content-Length", "Transfer-Encoding"} {
+		if own[name] != nil {
+			return fmt.Errorf("the node sets the header %s itself; remove it", name)
+		}
+	}
+	w.header = http.Header{"Content-Type": {"application/json"}, "User-Agent": {userAgent}}
+	maps.Copy(w.header, own)
+	return nil
 }
 
-// statusError converts the HTTP status of a reply to an error. It returns nil for a 2xx
-// status.
-func statusError(reply *http.Response) error {
-	code := reply.StatusCode
-	if code >= 200 && code < 300 {
-		return nil
+// authorise moves the API key, or else the URL's user and password, into the header
+// Authorization, unless the settings have that header.
+func (w *webhook) authorise(withKey bool) {
+	var value string
+	if password, _ := w.url.User.Password(); withKey && w.apiKey != "" {
+		value = cmp.Or(w.keyScheme, "Bearer") + " " + w.apiKey
+	} else if w.url.User != nil {
+		pair := base64.StdEncoding.EncodeToString([]byte(w.url.User.Username() + ":" + password))
+		w.hide(pair)
+		value = "Basic " + pair
 	}
-	err := fmt.Errorf("the webhook answered %d %s", code, http.StatusText(code))
-	switch {
-	case code == http.StatusTooManyRequests, code == http.StatusBadGateway, code == http.StatusServiceUnavailable:
-		seconds, _ := strconv.ParseInt(reply.Header.Get("Retry-After"), 10, 32)
-		return forward.Unavailable(err, time.Duration(seconds)*time.Second)
-	case code >= 500, code == http.StatusRequestTimeout:
+	if w.url.User = nil; value != "" && w.header["Authorization"] == nil {
+		w.header.Set("Authorization", value)
+	}
+}
+
+func (w *webhook) setTransport(set *config.Webhook) error {
+	w.transport = &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxReply}
+	switch proxy, err := readSecret("proxy_url", set.Proxy, set.ProxyFile); {
+	case err != nil:
 		return err
-	}
-	return forward.Rejected(err)
-}
-
-// payload returns the request body, which contains the alert or, for Slack, an attachment.
-// The JSON members in <options> are merged into that object and override members of the
-// same name.
-func (i *integration) payload(a *forward.Alert) ([]byte, error) {
-	record := []byte(strings.ToValidUTF8(a.Record, "\uFFFD"))
-	members := map[string]any{}
-	switch {
-	case i.Name == "slack":
-		members = slackAttachment(a)
-	case i.Options == "":
-		return record, nil
-	default:
-		if err := addMembers(members, record); err != nil {
-			return nil, err
+	case proxy == "none":
+		w.transport.Proxy = nil
+	case proxy != "":
+		u := parseURL(proxy, "http", "https", "socks5", "socks5h")
+		if u == nil {
+			return errors.New("<proxy_url> must be none, or a URL that begins with http://, https:// or socks5://")
 		}
+		w.hideURL(proxy)
+		w.transport.Proxy = http.ProxyURL(u)
 	}
-	if i.Options != "" {
-		if err := addMembers(members, []byte(i.Options.Reveal())); err != nil {
-			return nil, err
-		}
+	var trust credential.TLS
+	if set.CAFile != "" {
+		trust.CAFiles = []string{set.CAFile}
 	}
-	if i.Name == "slack" {
-		return jsontext.Marshal(map[string]any{"attachments": []any{members}})
-	}
-	return jsontext.Marshal(members)
-}
-
-// addMembers copies the members of a JSON object into a map.
-func addMembers(to map[string]any, object []byte) error {
-	var members map[string]json.RawMessage
-	err := json.Unmarshal(object, &members)
-	for name, value := range members {
-		to[name] = value
-	}
+	var err error
+	w.transport.TLSClientConfig, err = trust.Config()
 	return err
 }
 
-// slackText escapes Slack's control characters, so that a log's text can't mention users or
-// insert disguised links.
-var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
+// hasSecretBody reports whether the body may contain a credential.
+func (w *webhook) hasSecretBody() bool {
+	return w.hasKeyInBody || w.template != nil || w.options != nil
+}
 
-// slackAttachment returns the Slack attachment for an alert, with the same JSON members as
-// Wazuh's Slack integration.
-func slackAttachment(a *forward.Alert) map[string]any {
-	root := a.Tree()
-	var fields []map[string]string
-	add := func(title, value string) {
-		fields = append(fields, map[string]string{"title": title, "value": slackText(value)})
+// payload returns the body of the request for an alert.
+func (w *webhook) payload(m *message) ([]byte, error) {
+	switch m.apiKey = w.apiKey; {
+	case w.template != nil:
+		return w.template.render(m), nil
+	case w.body == nil && w.options == nil:
+		return m.record, nil
 	}
-	if agent := root.Get("agent"); agent.Exists() {
-		add("Agent", "("+agent.Get("id").Text()+") - "+agent.Get("name").Text())
+	members := object{}
+	if w.body != nil {
+		members = w.body(m)
+	} else {
+		var own map[string]json.RawMessage
+		if err := json.Unmarshal(m.record, &own); err != nil {
+			return nil, err
+		}
+		members.add(own)
 	}
-	if device := root.Get("agentless"); device.Exists() {
-		add("Agentless Host", device.Get("host").Text())
+	members.add(w.options)
+	if w.wrap != nil {
+		members = w.wrap(members)
 	}
-	add("Location", a.Location)
-	add("Rule ID", fmt.Sprintf("%d _(Level %d)_", a.RuleID, a.Level))
-	colour := "danger"
-	if a.Level <= 4 {
-		colour = "good"
-	} else if a.Level <= 7 {
-		colour = "warning"
-	}
-	return map[string]any{
-		"color": colour, "pretext": "WAZUH Alert", "title": slackText(a.Description),
-		"text": slackText(root.Get("full_log").Text()), "fields": fields, "ts": root.Get("id").Text(),
-	}
+	return jsontext.Marshal(members)
 }

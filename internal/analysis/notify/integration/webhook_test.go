@@ -1,109 +1,222 @@
 package integration
 
 import (
-	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 )
 
-func decode(t *testing.T, text string) (value any) {
+type request struct {
+	*http.Request
+	body string
+}
+
+// server records requests before it passes them to a handler.
+type server struct {
+	*httptest.Server
+	requests chan request
+}
+
+func unstartedServer(t *testing.T, handler http.HandlerFunc) *server {
+	s := &server{requests: make(chan request, 100)}
+	s.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if s.requests <- (request{r, string(body)}); handler != nil {
+			handler(w, r)
+		}
+	}))
+	s.Config.ErrorLog = log.New(io.Discard, "", 0)
+	t.Cleanup(s.Close)
+	return s
+}
+
+func newServer(t *testing.T, handler http.HandlerFunc) *server {
+	s := unstartedServer(t, handler)
+	s.Start()
+	return s
+}
+
+// newTLSServer also returns a file with the server's certificate.
+func newTLSServer(t *testing.T, handler http.HandlerFunc) (*server, string) {
+	s := unstartedServer(t, handler)
+	s.StartTLS()
+	return s, writeFile(t, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})))
+}
+
+func writeFile(t *testing.T, text string) string {
+	path := filepath.Join(t.TempDir(), "file")
+	check.Must(t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+// posted returns the request with which an integration delivers an alert.
+func posted(t *testing.T, c config.Integration, record string) request {
 	t.Helper()
-	if err := json.Unmarshal([]byte(text), &value); err != nil {
-		t.Errorf("%v: %s", err, text)
-	}
-	return value
+	s := newServer(t, nil)
+	c.HookURL = config.Secret(s.URL) + c.HookURL
+	check.Must(t, deliver(t, newDestination(t, c, newHome(t, nil)), record))
+	return <-s.requests
 }
 
-func TestWebhook_Payloads(t *testing.T) {
+func TestWebhook_Headers(t *testing.T) {
+	got := posted(t, config.Integration{Name: "hook", HookURL: "/token", APIKey: "key", Webhook: &config.Webhook{
+		Headers: []config.Secret{"x-a: 1", "X-A:2", "Host: other"}, HeaderFiles: []string{writeFile(t, "X-Key: k\n")},
+	}}, record)
+	h := got.Header
+	summary := fmt.Sprintln(got.Method, got.Host, got.URL, h["Content-Type"], h["Authorization"], h["X-A"], h["X-Key"])
+	if summary != "POST other /token [application/json] [Bearer key] [1 2] [k]\n" || got.body != record {
+		t.Errorf("got %s%s", summary, got.body)
+	}
+}
+
+func TestWebhook_Answers(t *testing.T) {
+	const token = "t0ken-of-the-hook"
 	for _, test := range []struct {
-		integration config.Integration
-		want        string
+		name, body, want string
+		codes            []int
 	}{
-		{config.Integration{Name: "custom-hook"}, record},
-		{config.Integration{Name: "custom-hook", Options: `{"site": "hq"}`}, `{"site":"hq",` + record[1:]},
-		{config.Integration{Name: "slack", Options: `{"pretext": "Look"}`}, `{"attachments":[{"color":"danger","pretext":"Look",
-			"title":"It's &lt;bad&gt;","text":"a'b;c\\d $(e) &lt;!here&gt;","ts":"1797629882.0","fields":[
-			{"title":"Agent","value":"(001) - web-01"},{"title":"Location","value":"auth.log"},{"title":"Rule ID","value":"5712 _(Level 10)_"}]}]}`},
+		{"hook", "", "unavailable", []int{301, 302, 303, 307, 401, 402, 404, 405, 407, 408, 410, 415, 421, 429, 431, 503}},
+		{"hook", "", "ambiguous", []int{403, 406, 500, 501, 502, 504, 520}},
+		{"hook", "", "rejected", []int{400, 409, 413, 422}},
+		{"splunk", `{"text":"Incorrect index","code":7}`, "ambiguous rejected", []int{400}},
+		{"splunk", `{"text":"HEC is healthy","code":17}`, "ambiguous", []int{200}},
+		{"slack", "channel_is_archived", "unavailable", []int{410}},
+		{"slack", `{"ok":false}`, "ambiguous", []int{200}},
+		{"shuffle", `{"success": false}`, "ambiguous", []int{200}},
+		{"splunk", `{"text":"Success","code":0}`, "", []int{200}},
+		{"splunk", `{"text":"HEC queue is approaching its capacity limit","code":24}`, "", []int{200}},
+		{"hook", `{"ok":false}`, "", []int{200, 202, 204}},
 	} {
-		requests := make(chan [2]string, 1)
-		server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			body, _ := io.ReadAll(r.Body)
-			requests <- [2]string{strings.Join([]string{r.Method, r.URL.Path, r.Header.Get("Content-Type"), r.Header.Get("Authorization")}, " "), string(body)}
-		}))
-		test.integration.HookURL, test.integration.APIKey = config.Secret(server.URL+"/token"), "key"
-		_, err := send(t, test.integration, nil)
-		server.Close()
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := <-requests
-		if diff := cmp.Diff(decode(t, test.want), decode(t, got[1])); diff != "" || got[0] != "POST /token application/json Bearer key" {
-			t.Errorf("%s: %s (-want +got):\n%s", test.integration.Name, got[0], diff)
+		for _, code := range test.codes {
+			s := newServer(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, test.body+" "+token, code) })
+			d := newDestination(t, config.Integration{Name: test.name, HookURL: config.Secret(s.URL + "/hooks/" + token)}, newHome(t, nil))
+			err := deliver(t, d, record)
+			if kind(err) != test.want || (err == nil) != (test.want == "") || !strings.HasPrefix(d.Answer(), fmt.Sprint(code)) ||
+				err != nil && (strings.Contains(err.Error(), token) || !strings.Contains(err.Error(), test.body)) {
+				t.Errorf("%s, %d: the answer is %q, the error %s: %v", test.name, code, d.Answer(), kind(err), err)
+			}
 		}
 	}
 }
 
-func TestWebhook_Failures(t *testing.T) {
-	answer := func(code int) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Location", "/elsewhere")
-			http.Error(w, "no hook at "+r.URL.Path, code)
-		}
-	}
-	limited := errors.New("an error with a limited number of retries")
+func TestWebhook_NoAnswer(t *testing.T) {
+	untrusted, _ := newTLSServer(t, nil)
 	for name, test := range map[string]struct {
-		handler http.HandlerFunc
-		kind    error
+		url, kind, text string
+		timeout         time.Duration
 	}{
-		"nobody listens": {nil, unavailable},
-		"too many":       {answer(http.StatusTooManyRequests), unavailable},
-		"maintenance":    {answer(http.StatusServiceUnavailable), unavailable},
-		"a crash":        {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, limited},
-		"not found":      {answer(http.StatusNotFound), rejected},
-		"a redirection":  {answer(http.StatusFound), rejected},
+		"nobody listens":    {fmt.Sprint("http://127.0.0.1:", freeport.New(t)), "unavailable", "refused", 0},
+		"an unknown CA":     {untrusted.URL, "unavailable", "<ca_file>", 0},
+		"the server aborts": {newServer(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }).URL, "ambiguous", "", 0},
+		"the server hangs":  {newServer(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }).URL, "", "<timeout>", 50 * time.Millisecond},
 	} {
-		t.Run(name, func(t *testing.T) {
-			address := fmt.Sprintf("http://127.0.0.1:%d", freeport.New(t))
-			if test.handler != nil {
-				server := httptest.NewServer(test.handler)
-				defer server.Close()
-				address = server.URL
-			}
-			_, err := send(t, config.Integration{Name: "hook", HookURL: config.Secret(address + "/token?key=token")}, nil)
-			if reflect.TypeOf(err) != reflect.TypeOf(test.kind) || strings.Contains(err.Error(), "token") {
-				t.Errorf("error is %T: %v", err, err)
-			}
-		})
+		_, err := send(t, config.Integration{Name: "hook", HookURL: config.Secret(test.url + "/token?key=token"), Timeout: test.timeout}, nil)
+		if got := kind(err); got == "" || test.timeout == 0 && got != test.kind || strings.Contains(err.Error(), "token") || !strings.Contains(err.Error(), test.text) {
+			t.Errorf("%s: the error is %s: %v", name, got, err)
+		}
 	}
 }
 
-func TestWebhook_Timeout(t *testing.T) {
-	done := make(chan struct{})
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-done }))
-	defer server.Close()
-	defer close(done)
-	_, err := send(t, config.Integration{Name: "hook", HookURL: config.Secret(server.URL), Timeout: 50 * time.Millisecond}, nil)
-	if err == nil {
-		t.Error("an unanswered request counts as delivered")
+func TestWebhook_Redirections(t *testing.T) {
+	other := newServer(t, nil)
+	redirect := func(w http.ResponseWriter, r *http.Request) {
+		if to := map[string]string{"/here": "http://" + r.Host + "/new", "/away": other.URL, "/loop": "/loop"}[r.URL.Path]; to != "" {
+			http.Redirect(w, r, to, http.StatusPermanentRedirect)
+		}
+	}
+	s := newServer(t, redirect)
+	secure, ca := newTLSServer(t, redirect)
+	withUser := config.Secret(strings.Replace(s.URL, "//", "//user:secret@", 1))
+	own := &config.Webhook{Headers: []config.Secret{"X-Key: secret"}, CAFile: ca}
+
+	_, err := send(t, config.Integration{Name: "hook", HookURL: withUser + "/here", Webhook: own}, nil)
+	check.Must(t, err)
+	<-s.requests
+	got := <-s.requests
+	if _, password, _ := got.BasicAuth(); password != "secret" || got.Header.Get("X-Key") != "secret" || got.body != record {
+		t.Errorf("the same server gets %v and %s", got.Header, got.body)
+	}
+
+	for _, key := range []config.Secret{"", "secret"} {
+		_, err = send(t, config.Integration{Name: "hook", HookURL: withUser + "/away?secret", APIKey: key, Webhook: own}, nil)
+		check.Must(t, err)
+		if got = <-other.requests; got.Header["Authorization"] != nil || strings.Contains(fmt.Sprint(got.Header), "secret") || got.body != record {
+			t.Errorf("another server gets %v and %s", got.Header, got.body)
+		}
+	}
+
+	for want, c := range map[string]config.Integration{
+		"too many times":          {Name: "hook", HookURL: withUser + "/loop"},
+		"without TLS":             {Name: "hook", HookURL: config.Secret(secure.URL + "/away"), Webhook: own},
+		"credentials in the body": {Name: "pagerduty", HookURL: withUser + "/away", APIKey: key},
+		"to another host":         {Name: "hook", HookURL: withUser + "/away", Options: `{"token": "secret"}`},
+	} {
+		if _, err := send(t, c, nil); kind(err) != "unavailable" || !strings.Contains(err.Error(), want) || len(other.requests) > 0 {
+			t.Errorf("want %q, got %s: %v", want, kind(err), err)
+		}
 	}
 }
 
-func TestStatusError_RetryAfter(t *testing.T) {
-	err := statusError(&http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"30"}}})
-	if want := forward.Unavailable(errors.Unwrap(err), 30*time.Second); !reflect.DeepEqual(err, want) {
-		t.Errorf("error is %#v", err)
+func TestIsSameServer(t *testing.T) {
+	for to, want := range map[string]bool{"http://A:80/x": true, "https://a": true, "http://a:443": false, "https://a:8443": false, "http://b.a": false} {
+		if isSameServer(parseURL("http://a", "http"), parseURL(to, "http", "https")) != want {
+			t.Errorf("%s: want %t", to, want)
+		}
+	}
+}
+
+func TestWebhook_Proxy(t *testing.T) {
+	target, proxy := newServer(t, nil), newServer(t, nil)
+	set := &config.Webhook{ProxyFile: writeFile(t, strings.Replace(proxy.URL, "//", "//u:p@", 1))}
+	_, err := send(t, config.Integration{Name: "hook", HookURL: config.Secret(target.URL + "/x"), Webhook: set}, nil)
+	check.Must(t, err)
+	if len(proxy.requests) != 1 {
+		t.Fatal("the proxy got no request")
+	}
+	if got := <-proxy.requests; got.RequestURI != target.URL+"/x" || got.Header.Get("Proxy-Authorization") != "Basic dTpw" {
+		t.Errorf("the proxy got %s with %v", got.RequestURI, got.Header)
+	}
+}
+
+func TestWebhook_ReadsAReplacedKey(t *testing.T) {
+	s, ca := newTLSServer(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer new" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	})
+	c := config.Integration{Name: "hook", HookURL: config.Secret(s.URL), APIKeyFile: writeFile(t, "old"), Webhook: &config.Webhook{CAFile: ca}}
+	d := newDestination(t, c, newHome(t, nil))
+	if err := deliver(t, d, record); d.Answer() != "401 Unauthorized" {
+		t.Fatal(err)
+	}
+	check.Must(t, os.WriteFile(c.APIKeyFile, []byte("new\n"), 0o600))
+	check.Must(t, deliver(t, d, record))
+}
+
+func TestWebhook_RetryAfter(t *testing.T) {
+	for value, pause := range map[string]time.Duration{
+		"30": 30 * time.Second, "0.5": time.Second / 2, "1e99": time.Hour, "-1": 0, "NaN": 0, "soon": 0,
+		"Wed, 01 Jan 2020 00:02:00 GMT": 2 * time.Minute, "Tue, 31 Dec 2019 00:00:00 GMT": 0,
+	} {
+		header := http.Header{"Retry-After": {value}, "Date": {"Wed, 01 Jan 2020 00:00:00 GMT"}}
+		err := new(webhook).judge(&http.Response{StatusCode: http.StatusTooManyRequests, Header: header}, "429", "")
+		if !reflect.DeepEqual(err, forward.Unavailable(errors.Unwrap(err), pause)) {
+			t.Errorf("%s: the error is %#v", value, err)
+		}
 	}
 }

@@ -17,7 +17,7 @@ import (
 const Mask = "***"
 
 // secretName matches the options whose whole value is a credential, or may hold one.
-var secretName = regexp.MustCompile(`^(?:hook_url|options|arguments|secret_value|external_id|authd\.pass|` +
+var secretName = regexp.MustCompile(`^(?:hook_url|proxy_url|header|body|options|arguments|secret_value|external_id|authd\.pass|` +
 	`(?:api|access|secret|application|account|shared|auth|private)_?key|(?:\w+_)?(?:password|passphrase|secret|token))$`)
 
 var clusterKey = regexp.MustCompile(`^[0-9A-Za-z]{32}$`)

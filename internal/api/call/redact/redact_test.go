@@ -11,6 +11,7 @@ func identity(text string) string { return text }
 // withCredentials lists texts that contain a credential. The credential is always "sesame".
 var withCredentials = []string{
 	`<integration><name>slack</name><hook_url>https://example.com/sesame</hook_url><options>{"to": "<b>sesame</b>"}</options></integration>`,
+	`<header>X-Key: sesame</header><proxy_url>u:sesame@proxy</proxy_url><body>{"token": "sesame"}</body>`,
 	"<API_KEY kind='x'>\n  sesame\n</API_KEY>", `<api_key>a<!-- was sesame -->b</api_key>`, `<password>a<b sesame</password>`,
 	`<!-- <api_key>sesame</api_key> -->`, `<!--api_key>sesame</api_key-->`, `<!-- <api_key>sesame -->`, `<api_key>sesame</apikey>`, `<api_key> sesame`,
 	`<bucket><access_key>sesame</access_key><secret_key>sesame</secret_key></bucket>`,
@@ -93,6 +94,7 @@ func TestRestore_Edits(t *testing.T) {
 		section("custom-x", "5", other+"<api_key>K</api_key>"), section("custom-x", "5", both+other),
 		section("custom-x", "5", both+"<!-- !>"+other+"<! -->"), section("custom-x", "5", both+"<!-->"+other+"<!-- -->"),
 		section("custom-x", "5", both+`<group>\</group>`+other+`\<group></group>`), section("custom-x", "5", both+`<group a=">"/>`+other),
+		section("custom-x", "5", both+"<proxy_url>http://other.example</proxy_url>"), section("custom-x", "5", both+"<body>{{api_key}}</body>"),
 		section("custom-x", "5", "<hook_url>H</hook_url><password>K</password>"),
 		"<localfile><command>echo " + custom + "</command></localfile>", `<wodle name="aws-s3">` + bucket("c", "A") + "</wodle>",
 		"<host>https://u:P@other.example</host>",

@@ -231,7 +231,7 @@ func (e *element) describe(onlyDestination bool) string {
 		return ""
 	}
 	children := slices.DeleteFunc(slices.Clone(e.children), func(c *element) bool {
-		isOther := slices.Contains(harmless, c.name) || isSecret(c.name, Mask) && !slices.Contains([]string{"hook_url", "options", "arguments"}, c.name)
+		isOther := slices.Contains(harmless, c.name) || isSecret(c.name, Mask) && !slices.Contains([]string{"hook_url", "proxy_url", "header", "body", "options", "arguments"}, c.name)
 		return !c.isOdd && (c.name == comment || onlyDestination && isOther)
 	})
 	slices.SortStableFunc(children, func(a, b *element) int { return strings.Compare(a.name, b.name) })

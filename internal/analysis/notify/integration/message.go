@@ -1,0 +1,109 @@
+package integration
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode/utf16"
+
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/platform/cjson"
+)
+
+// message holds the values from which the body of a request is made.
+type message struct {
+	*forward.Alert
+	record []byte // Alert.Record as valid UTF-8
+	root   cjson.Value
+	link   string // the alert on the operators' page; "" if there is no page
+	apiKey string
+}
+
+func newMessage(a *forward.Alert, pageURL, node string) *message {
+	record := strings.ToValidUTF8(a.Record, "\uFFFD")
+	m := &message{Alert: a, record: []byte(record)}
+	m.root, _ = new(cjson.Document).Parse(record) // the forwarder has parsed it before
+	if pageURL != "" {
+		if m.link = pageURL + "/page/alerts"; a.Place() != "" {
+			m.link += "/" + url.PathEscape(node) + "/" + a.Place()
+		}
+	}
+	return m
+}
+
+func (m *message) title() string {
+	return cmp.Or(strings.TrimSpace(m.Description), fmt.Sprint("Rule ", m.RuleID))
+}
+
+func (m *message) log() string { return m.root.Get("full_log").Text() }
+
+// host returns the name of the machine that the alert is about.
+func (m *message) host() string {
+	return cmp.Or(m.root.Get("agentless").Get("host").Text(), m.root.Get("agent").Get("name").Text(), "unknown")
+}
+
+// grade returns how many of the ascending levels the alert reaches.
+func (m *message) grade(levels ...int) int {
+	n, _ := slices.BinarySearch(levels, m.Level+1)
+	return n
+}
+
+// severity returns 0, 1 or 2, with the boundaries of Wazuh's integrations.
+func (m *message) severity() int { return m.grade(5, 8) }
+
+type fact struct{ name, value string }
+
+// facts returns the lines that a chat message has besides the title and the log. No value is empty.
+func (m *message) facts() []fact {
+	var agent string
+	if a := m.root.Get("agent"); a.Exists() {
+		agent = "(" + a.Get("id").Text() + ") - " + a.Get("name").Text()
+	}
+	return slices.DeleteFunc([]fact{
+		{"Agent", agent}, {"Agentless Host", m.root.Get("agentless").Get("host").Text()},
+		{"Location", m.Location}, {"Rule ID", fmt.Sprintf("%d (Level %d)", m.RuleID, m.Level)},
+	}, func(f fact) bool { return strings.TrimSpace(f.value) == "" })
+}
+
+// fit escapes text, if escape isn't nil, and cuts the result to limit UTF-16 units. A cut text
+// ends in "…", after a whole character or escape.
+func fit(text string, limit int, escape func(string) string) string {
+	var out strings.Builder
+	units, end := 0, 0
+	for _, c := range text {
+		piece := string(c)
+		if escape != nil {
+			piece = escape(piece)
+		}
+		for _, c := range piece {
+			units += utf16.RuneLen(c)
+		}
+		if units > limit {
+			return out.String()[:end] + "…"
+		}
+		if out.WriteString(piece); units < limit {
+			end = out.Len()
+		}
+	}
+	return out.String()
+}
+
+// object is a JSON object.
+type object map[string]any
+
+// with adds a member unless its value is empty, and returns o.
+func (o object) with(name, value string) object {
+	if value != "" {
+		o[name] = value
+	}
+	return o
+}
+
+func (o object) add(members map[string]json.RawMessage) {
+	for name, value := range members {
+		o[name] = value
+	}
+}

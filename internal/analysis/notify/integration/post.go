@@ -1,0 +1,154 @@
+package integration
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/platform/logging"
+)
+
+const (
+	maxReply     = 64 << 10 // bytes of a reply that are read
+	maxRedirects = 5
+)
+
+// post sends one alert, and follows the redirections that keep the method and the body. It
+// returns the last status, or "" if there was no answer.
+func (w *webhook) post(ctx context.Context, m *message) (status string, err error) {
+	body, err := w.payload(m)
+	if err != nil {
+		return "", forward.Rejected(fmt.Errorf("encode the alert: %w", err))
+	}
+	target, header, where := w.url, w.header, ""
+	for redirects := 0; ; redirects++ {
+		reply, text, err := w.exchange(ctx, target, header, body)
+		if err != nil {
+			return "", err
+		}
+		status = strings.TrimSpace(fmt.Sprint(reply.StatusCode, " ", http.StatusText(reply.StatusCode))) + where
+		if reply.StatusCode != http.StatusTemporaryRedirect && reply.StatusCode != http.StatusPermanentRedirect {
+			return status, w.judge(reply, status, text)
+		}
+		next, err := reply.Location()
+		var obstacle string
+		switch {
+		case err != nil || parseURL(next.String(), "http", "https") == nil:
+			obstacle = "without a valid Location"
+		case redirects == maxRedirects:
+			obstacle = "too many times"
+		case target.Scheme == "https" && next.Scheme != "https":
+			obstacle = "to a URL without TLS"
+		case isSameServer(target, next):
+		case w.hasSecretBody():
+			obstacle = "to another host, which must not get the credentials in the body"
+		default:
+			header = http.Header{"Content-Type": header["Content-Type"], "User-Agent": {userAgent}}
+			where = " (redirected to another host, without credentials)"
+		}
+		if obstacle != "" {
+			return status, forward.Unavailable(fmt.Errorf("the webhook answered %s %s; correct <hook_url>", status, obstacle), 0)
+		}
+		target = next
+	}
+}
+
+// isSameServer reports whether credentials for one URL may go to another. They may also follow
+// the usual move from port 80 to TLS on port 443.
+func isSameServer(from, to *url.URL) bool {
+	port := func(u *url.URL) string {
+		return cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
+	}
+	return strings.EqualFold(from.Hostname(), to.Hostname()) && (port(from) == port(to) || port(from) == "80" && port(to) == "443" && to.Scheme == "https")
+}
+
+// exchange makes one request, and returns the reply with the start of its body. It bypasses
+// http.Client, whose errors and Referer headers would show the URL.
+func (w *webhook) exchange(ctx context.Context, target *url.URL, header http.Header, body []byte) (*http.Response, string, error) {
+	var isConnected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { isConnected.Store(true) }})
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
+	if err != nil {
+		return nil, "", forward.Unavailable(errors.New("<hook_url> is not valid"), 0)
+	}
+	request.Header, request.Host = header, cmp.Or(header.Get("Host"), request.Host)
+	reply, err := w.transport.RoundTrip(request)
+	if err != nil {
+		text := w.quote(err.Error())
+		if _, isUnknown := errors.AsType[x509.UnknownAuthorityError](err); isUnknown {
+			text += "; name the certificate of its authority in <ca_file>"
+		} else if errors.Is(err, context.DeadlineExceeded) {
+			text = "the webhook didn't answer within <timeout>"
+		}
+		if isConnected.Load() {
+			return nil, "", forward.Ambiguous(errors.New(text)) // the alert may have crashed or stalled the server
+		}
+		return nil, "", forward.Unavailable(errors.New(text), 0)
+	}
+	defer reply.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(reply.Body, maxReply)) // the status counts even if the body breaks off
+	return reply, string(text), nil
+}
+
+// quote makes a server's text safe for the log.
+func (w *webhook) quote(text string) string {
+	return logging.Quote(strings.TrimSpace(forward.Redact(text, w.secrets)))
+}
+
+// judge returns nil if a reply means that the alert has arrived. Otherwise its error says
+// whether the alert or the destination is at fault (docs/reference/notifications.md#answers).
+func (w *webhook) judge(reply *http.Response, status, text string) error {
+	code, isService := reply.StatusCode, w.body != nil
+	isSuccess := code >= 200 && code < 300
+	if isSuccess && (w.failure == nil || !w.failure.MatchString(text)) {
+		return nil
+	}
+	err := errors.New("the webhook answered " + status)
+	if isService && w.template == nil && text != "" && text[0] != '<' { // an unknown server may repeat the whole request
+		err = fmt.Errorf("%w: %s", err, w.quote(text))
+	}
+	switch pause := retryAfter(reply.Header); {
+	case code == http.StatusRequestEntityTooLarge && pause == 0:
+		return forward.Rejected(err)
+	case pause > 0, code == http.StatusServiceUnavailable:
+		return forward.Unavailable(err, pause)
+	case code == http.StatusBadRequest, code == http.StatusConflict, code == http.StatusUnprocessableEntity:
+		if isService { // they also answer so for a wrong key, index or channel, or a stopped workflow
+			return forward.Ambiguous(forward.Rejected(err))
+		}
+		return forward.Rejected(err)
+	case isSuccess, code >= 500, code == http.StatusForbidden, code == http.StatusNotAcceptable: // firewalls answer 403 or 406 to the log of an attack
+		return forward.Ambiguous(err)
+	}
+	return forward.Unavailable(err, 0)
+}
+
+// retryAfter returns the pause that a reply asks for, or 0. A date is compared with the
+// server's own clock.
+func retryAfter(header http.Header) time.Duration {
+	value := header.Get("Retry-After")
+	if seconds, err := strconv.ParseFloat(value, 64); err == nil && seconds > 0 {
+		return time.Duration(min(seconds, time.Hour.Seconds()) * float64(time.Second))
+	}
+	until, err := http.ParseTime(value)
+	if err != nil {
+		return 0
+	}
+	now, err := http.ParseTime(header.Get("Date"))
+	if err != nil {
+		now = time.Now()
+	}
+	return max(until.Sub(now), 0)
+}

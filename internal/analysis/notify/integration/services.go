@@ -1,0 +1,187 @@
+package integration
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+
+	"testudo/internal/installation/config"
+)
+
+// service describes a receiver's protocol (docs/reference/notifications.md#built-in-messages).
+// The zero value posts the alert itself.
+type service struct {
+	body    func(*message) object // <options> adds to the result
+	wrap    func(object) object   // puts that object into the request's body
+	escape  func(string) string   // keeps a value in a template from being read as markup
+	prepare func(*url.URL, http.Header)
+	failure *regexp.Regexp // matches a reply that reports an error despite a status 2xx
+
+	defaultURL   string
+	keyScheme    string // precedes the API key in the header Authorization; "" means Bearer
+	hasKeyInBody bool
+}
+
+var services = map[string]service{
+	config.TypeSlack: {
+		body: slackAttachment, escape: slackText, failure: regexp.MustCompile(`^\{\s*"ok":\s*false`),
+		wrap: func(attachment object) object { return object{"attachments": []object{attachment}} },
+	},
+	config.TypeTeams: {
+		body: teamsCard, escape: teamsText, failure: regexp.MustCompile(`Teams endpoint returned HTTP error`),
+		wrap: func(card object) object {
+			return object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "content": card}}}
+		},
+	},
+	config.TypeDiscord: {
+		body: discordMessage, escape: discordText,
+		prepare: func(u *url.URL, _ http.Header) { // without wait, Discord doesn't report a message that it couldn't save
+			if !u.Query().Has("wait") {
+				u.RawQuery = strings.TrimPrefix(u.RawQuery+"&wait=true", "&")
+			}
+		},
+	},
+	config.TypePagerDuty: {body: pagerDutyEvent, defaultURL: "https://events.pagerduty.com/v2/enqueue", hasKeyInBody: true},
+	config.TypeSplunk: {
+		body: splunkEvent, keyScheme: "Splunk", failure: regexp.MustCompile(`"code":\s*([1-9]|1\d)\b`), // later codes with 200 only warn of full queues
+		prepare: func(u *url.URL, header http.Header) {
+			if len(u.Path) <= len("/") {
+				u.Path = "/services/collector/event"
+			}
+			if header.Get("X-Splunk-Request-Channel") == "" && !u.Query().Has("channel") { // a token with acknowledgements needs one
+				header.Set("X-Splunk-Request-Channel", splunkChannel())
+			}
+		},
+	},
+	config.TypeShuffle: {body: shuffleMessage, failure: regexp.MustCompile(`^\{\s*"success":\s*false`)},
+}
+
+var splunkChannel = sync.OnceValue(uuid.NewString)
+
+// Limits for the texts of chat messages, in UTF-16 units. With them a message stays below
+// Discord's 256 for a title and 6,000 in all, and below Teams's 28 KB even if JSON needs six
+// bytes for each unit.
+const (
+	maxTitle = 256
+	maxFact  = 256
+	maxLog   = 3000
+)
+
+// slackText escapes Slack's control characters, so that a log's text can't mention users or
+// insert disguised links.
+var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace
+
+// slackAttachment has the members of Wazuh's Slack integration, because <options> overrides
+// them by name.
+func slackAttachment(m *message) object {
+	var fields []object
+	for _, f := range m.facts() {
+		fields = append(fields, object{"title": f.name, "value": fit(f.value, maxFact, slackText)})
+	}
+	title := fit(m.title(), maxTitle, slackText)
+	return object{
+		"color": []string{"good", "warning", "danger"}[m.severity()], "pretext": "WAZUH Alert", "title": title, "fallback": title,
+		"text": fit(m.log(), maxLog, slackText), "fields": fields, "ts": m.root.Get("id").Text(),
+		"mrkdwn_in": []string{"pretext"}, // the other members are plain text
+	}.with("title_link", m.link)
+}
+
+// teamsText breaks links, mentions and date functions with a zero-width space, because the
+// Markdown of Adaptive Cards has no escapes.
+var teamsText = strings.NewReplacer("]", "]\u200b", "<", "<\u200b", "{", "{\u200b").Replace
+
+// teamsCard uses only text runs, in which Teams reads no Markdown.
+func teamsCard(m *message) object {
+	run := func(text string, limit int) object { return object{"type": "TextRun", "text": fit(text, limit, nil)} }
+	block := func(runs ...object) object { return object{"type": "RichTextBlock", "inlines": runs} }
+	colour := []string{"Good", "Warning", "Attention"}[m.severity()]
+	body := []object{block(run(m.title(), maxTitle).with("weight", "Bolder").with("size", "Medium").with("color", colour))}
+	for _, f := range m.facts() {
+		body = append(body, block(run(f.name+": ", maxFact).with("weight", "Bolder"), run(f.value, maxFact)).with("spacing", "Small"))
+	}
+	if m.log() != "" {
+		body = append(body, block(run(m.log(), maxLog).with("fontType", "Monospace")))
+	}
+	card := object{"type": "AdaptiveCard", "version": "1.2", "body": body, "msteams": object{"width": "Full"}}
+	if m.link != "" {
+		card["actions"] = []object{{"type": "Action.OpenUrl", "title": "Open the alert", "url": m.link}}
+	}
+	return card.with("$schema", "http://adaptivecards.io/schemas/adaptive-card.json")
+}
+
+// discordText escapes Markdown. A backslash doesn't stop a mention, but a zero-width space does.
+var discordText = strings.NewReplacer(`\`, `\\`, "*", `\*`, "_", `\_`, "~", `\~`, "`", "\\`", "|", `\|`, "#", `\#`, "-", `\-`,
+	"[", `\[`, "]", `\]`, "<", `\<`, ">", `\>`, ":", `\:`, "@", "@\u200b").Replace
+
+func discordMessage(m *message) object {
+	var fields []object
+	for _, f := range m.facts() {
+		fields = append(fields, object{"name": f.name, "value": fit(f.value, maxFact, discordText), "inline": true})
+	}
+	if m.link != "" { // as text, because Discord refuses the whole message if it dislikes the host in an embed's url
+		fields = append(fields, object{"name": "Link", "value": m.link})
+	}
+	embed := object{
+		"title": fit(m.title(), maxTitle, discordText), "fields": fields,
+		"color": []int{0x2e8b57, 0xe0a000, 0xc03030}[m.severity()], "timestamp": m.Time.Format(time.RFC3339Nano),
+	}.with("description", fit(strings.TrimSpace(m.log()), maxLog, discordText))
+	return object{"embeds": []object{embed}, "allowed_mentions": object{"parse": []string{}}}
+}
+
+// pagerDutyEvent returns an event for the Events API v2. Its key makes a repeated delivery
+// harmless. It isn't the alert's id, which repeats across nodes.
+func pagerDutyEvent(m *message) object {
+	const maxSummary, maxSource, maxDetails = 1024, 255, 500_000 // an event may have 512 KB
+	var details any = json.RawMessage(m.record)
+	if len(m.record) > maxDetails {
+		details = object{"id": m.root.Get("id").Text(), "full_log": fit(m.log(), maxLog, nil), "note": "The whole alert is too large for PagerDuty."}
+	}
+	event := object{
+		"routing_key": m.apiKey, "event_action": "trigger", "dedup_key": fmt.Sprintf("%x", sha256.Sum256(m.record)), "client": "Testudo",
+		"payload": object{
+			"summary": fit(m.title(), maxSummary, nil), "source": fit(m.host(), maxSource, nil), "timestamp": m.Time.Format(time.RFC3339Nano),
+			"severity": []string{"info", "warning", "error", "critical"}[m.grade(7, 10, 13)], "custom_details": details,
+		}.with("group", fit(strings.Join(m.Groups, ", "), maxSource, nil)).with("class", fmt.Sprint("rule ", m.RuleID)),
+	}
+	if m.link != "" {
+		event["client_url"], event["links"] = m.link, []object{{"href": m.link, "text": "Open the alert"}}
+	}
+	return event
+}
+
+func splunkEvent(m *message) object {
+	event := m.record
+	if m.link != "" {
+		event = fmt.Appendf(nil, `{"link":"%s",%s`, jsonContent(m.link), bytes.TrimSpace(event)[1:])
+	}
+	return object{
+		"time": float64(m.Time.UnixMilli()) / 1000, "host": m.host(), "source": "testudo", "sourcetype": "_json",
+		"event": json.RawMessage(event),
+	}
+}
+
+// shuffleSkips lists the rules that Wazuh's program doesn't pass on. Most are about Docker:
+// Shuffle starts containers for its workflows, so each such alert would cause more.
+var shuffleSkips = []int{5710, 80710, 86001, 86002, 86003, 87900, 87901, 87902, 87903, 87904, 87924, 87928, 87929, 87932}
+
+// shuffleMessage has the members that workflows for Wazuh read.
+func shuffleMessage(m *message) object {
+	var log any
+	if m.root.Get("full_log").Exists() {
+		log = m.log()
+	}
+	return object{
+		"severity": m.severity() + 1, "pretext": "WAZUH Alert", "title": cmp.Or(m.Description, "N/A"), "text": log,
+		"rule_id": m.root.Get("rule").Get("id").Text(), "timestamp": m.Stamp, "id": m.root.Get("id").Text(), "all_fields": json.RawMessage(m.record),
+	}.with("link", m.link)
+}
