@@ -187,6 +187,14 @@ func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string, 
 	return nil
 }
 
+// Each calls f with every agent, including agent 0, by ascending id. It answers from
+// memory, and leaves out the groups and the keep-alive. f must not use the store.
+func (s *Store) Each(ctx context.Context, f func(Agent)) error {
+	return s.roster.scan(ctx, beforeAll, func(r *record) {
+		f(Agent{ID: r.id, Name: r.name, IP: r.ip, Status: r.status, Node: r.node, Version: r.version})
+	})
+}
+
 // Has reports whether the agent exists. It answers from memory.
 func (s *Store) Has(id agent.ID) bool {
 	s.roster.mu.RLock()

@@ -163,10 +163,16 @@ func (c *component) isSynchronised(s *session) bool {
 	if !incomplete {
 		return true
 	}
-	const afterAllKeys = "\xff" // no UTF-8 text contains this byte
-	if sum, rows, _ := c.checksum(s, text(""), text(afterAllKeys)); rows == 0 || sum != agentSum {
+	if !c.matches(s, agentSum) {
 		return false
 	}
 	s.exec(`UPDATE sync_info SET last_completion = ?2 WHERE component = ?1`, text(c.name), integer(s.now))
 	return true
+}
+
+// matches reports whether there are rows, and agentSum is the checksum of all of them.
+func (c *component) matches(s *session, agentSum string) bool {
+	const afterAllKeys = "\xff" // no UTF-8 text contains this byte
+	sum, rows, _ := c.checksum(s, text(""), text(afterAllKeys))
+	return rows > 0 && sum == agentSum
 }

@@ -54,6 +54,12 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 	return rows, nil
 }
 
+// Read calls fn with a read-only connection to the agent's database, which has all queued
+// commands. It is interrupted if it keeps the agent's events waiting.
+func (s *Store) Read(ctx context.Context, id agent.ID, fn func(*sqlitedb.Conn) error) error {
+	return s.withDB(ctx, id, func(ctx context.Context, f *file) error { return f.db.Read(ctx, fn) })
+}
+
 // Vacuum compacts the agent's database and returns the remaining fragmentation in
 // percent.
 func (s *Store) Vacuum(ctx context.Context, id agent.ID) (fragmentation int, err error) {

@@ -68,6 +68,10 @@ type Options struct {
 	// Register is called before a command is dropped because its agent isn't registered.
 	// It may register a new agent, and must not call the Store. It may be nil.
 	Register func(context.Context, agent.ID)
+	// Changed is called after a command that may have changed an agent's inventory. A Read
+	// that starts afterwards sees the change. Changed must be fast and must not call the
+	// Store. It may be nil.
+	Changed func(agent.ID, agenttable.Change)
 }
 
 // Store gives access to the databases of all agents. It is safe for concurrent use.

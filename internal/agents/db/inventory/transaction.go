@@ -156,6 +156,11 @@ func (s *Store) run(f *file, c command) (reply string, err error) {
 	if reply == replyFull {
 		s.noteFull(f)
 	}
+	if s.o.Changed != nil && strings.HasPrefix(reply, "ok") {
+		if change, ok := agenttable.ChangeOf(c.text); ok {
+			s.o.Changed(f.id, change)
+		}
+	}
 	if err != nil && sqlitedb.IsStatementError(err) && f.tx.Active() {
 		return "err Cannot execute SQL query; " + sqlitedb.Text(err), nil
 	}

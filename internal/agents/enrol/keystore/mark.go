@@ -61,6 +61,13 @@ func (o *Options) keepCrash(root confine.Dir, alone bool) error {
 	return o.writeMark(root, m)
 }
 
+// RecordedHighest returns the highest agent id in the state file of a home, or 0 if that
+// can't be read. The id is at least that of every agent that a Store has purged.
+func RecordedHighest(root confine.Dir) int {
+	m, _ := readMark(root) // the Store reports a damaged file
+	return m.Highest
+}
+
 // readMark reads the state file. If the file is missing, it returns the zero value.
 func readMark(root confine.Dir) (m mark, err error) {
 	data, err := root.ReadFile(markPath)
