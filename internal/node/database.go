@@ -7,12 +7,15 @@ import (
 	"slices"
 
 	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/agents/db/census"
 	"testudo/internal/agents/db/inventory"
+	"testudo/internal/agents/db/inventoryindex"
 	"testudo/internal/agents/db/reconcile"
 	"testudo/internal/agents/db/storeadapter"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/agents/db/wdbhttp"
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/enrol/rows"
 	"testudo/internal/agents/link/control"
@@ -28,6 +31,9 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/opensearch"
+	"testudo/internal/platform/status"
 )
 
 // taskDatabase is the path of the database that tracks agent upgrades.
@@ -66,6 +72,7 @@ type database struct {
 	// work that needs them.
 	store      *agentdb.Store
 	inventory  *inventory.Store
+	mirror     *inventoryindex.Mirror // nil unless indexer.inventory is on
 	tasks      wdb.EmbeddedTasks
 	reconciler *reconcile.Reconciler
 	watcher    *filetree.Tree // watches client.keys and etc/shared
@@ -105,6 +112,10 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 	db := &database{service: service{stage: stageDatabase}}
 	if !b.plan.Embeds(config.AgentDBService) {
 		db.useExternal(b)
+		if b.cfg.Indexer.Inventory {
+			b.health.Raise("inventory-index-off", status.Warning, "indexer.inventory has no effect, because wazuh-db has the agents' databases.",
+				"Let the node provide "+config.AgentDBService.Setting()+", or set indexer.inventory to false.")
+		}
 		return db, nil
 	}
 	if err := db.open(ctx, b); err != nil {
@@ -115,6 +126,7 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 	}
 	db.maintain(b, roles, disconnected)
 	db.useEmbedded(b)
+	db.indexInventory(b, roles)
 	return db, nil
 }
 
@@ -172,6 +184,11 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		FileBytes: int64(set.FileBytes), Release: b.releases.stored, Registered: db.store.Has,
 		Descriptors: b.budget, Metrics: b.metrics,
 		Register: func(ctx context.Context, id agent.ID) { db.reconciler.AddIfKeyed(ctx, id, db.store.Has) },
+		Changed: func(id agent.ID, c agenttable.Change) {
+			if db.mirror != nil {
+				db.mirror.Mark(id, c)
+			}
+		},
 	})
 	if err != nil {
 		return fmt.Errorf("open agents' own databases: %w", err)
@@ -232,6 +249,27 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 		Source: table, Silence: b.cfg.Agents.DisconnectionTime, Disconnected: disconnected,
 		IsWorker: b.isWorker, Node: b.cfg.Cluster.NodeName, Log: b.taskLog("Silent agents"), Metrics: b.metrics, Health: b.health,
 	}).Run)
+}
+
+// indexInventory adds the task that keeps the agents' inventory in the indexer, if that is on.
+func (db *database) indexInventory(b *base, roles *roleSwitch) {
+	if !b.cfg.Indexer.Inventory {
+		return
+	}
+	db.mirror = inventoryindex.New(inventoryindex.Config{
+		Cluster: b.cfg.Cluster.Name, Node: b.cfg.Cluster.NodeName, Client: opensearch.New(opensearch.Options(b.cfg.Indexer.Client)),
+		Databases: db.inventory, Agents: db.store.Each, Log: b.log.With(logging.Task("Indexer")), Health: b.health,
+		IsMaster: func() bool {
+			r := roles.latest()
+			return r.master != nil && !r.hasEnded() && db.ready()
+		},
+		AskMaster: func(ctx context.Context, request string) ([]byte, error) {
+			return roles.askMaster(ctx, "inventory", fmt.Appendf(nil, `{"daemon_name":"wazuh-db","message":%q}`, request))
+		},
+		HighestRemoved: func() int { return keystore.RecordedHighest(b.home) },
+	})
+	db.run("inventory in the indexer", db.mirror.Run)
+	db.show(snapshotOf("inventory_index", db.mirror.Status))
 }
 
 // takeOver switches the embedded database to the master role. If client.keys was restored

@@ -205,6 +205,14 @@ func (c *check) database(ctx context.Context) {
 	}
 }
 
+// inventory warns if the node can't read the inventory that it should index.
+func (c *check) inventory() {
+	if c.cfg.Indexer.Inventory && !c.cfg.Runs(config.AgentDBService) {
+		c.add(config.SeverityWarning, "indexer.inventory", layout.Settings, "has no effect, because wazuh-db has the agents' databases; "+
+			"let the node provide "+config.AgentDBService.Setting()+", or set it to false")
+	}
+}
+
 // otherFiles warns about files that the node doesn't need to start, but that some
 // requests need.
 func (c *check) otherFiles() {

@@ -38,3 +38,15 @@ func TestCheck_WithTheRightsOfTheAccount(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestInventory_NeedsTheEmbeddedDatabase(t *testing.T) {
+	c := newCheck(config.Default(t.TempDir()))
+	c.cfg.Indexer.Inventory = true
+	if c.inventory(); c.problems != nil {
+		t.Error(c.problems)
+	}
+	c.cfg = c.cfg.WithExternal(config.AgentDBService)
+	if c.inventory(); len(c.problems) != 1 || c.problems[0].Path != "indexer.inventory" {
+		t.Error(c.problems)
+	}
+}

@@ -1,0 +1,260 @@
+package inventoryindex
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/installation/agent"
+)
+
+const (
+	// A round takes at most this many agents with a change, and this many others. So
+	// comparing the whole fleet doesn't delay changes.
+	changedPerRound, othersPerRound = 100, 50
+
+	recheckEvery = 24 * time.Hour
+	// quietTime is the silence after which a synchronisation counts as over, although the
+	// checksums don't match.
+	quietTime = 30 * time.Second
+	// moveTime is how long it may take until all nodes know that an agent has moved or was
+	// removed.
+	moveTime = time.Minute
+)
+
+// fleet is the Mirror's state of all agents.
+type fleet struct {
+	entries map[agent.ID]*entry
+	waiting map[agent.ID]*entry // the entries with pending tables
+	master  bool                // at the last survey
+	highest agent.ID            // of all agents since the start
+
+	surveys                      uint32
+	unknown                      int // agents whose documents are kept although the master doesn't have them
+	masterSince                  time.Time
+	surveyAt, recheckAt, purgeAt time.Time // when survey, recheckAll and findRemoved are due
+}
+
+// entry is the state of one agent.
+type entry struct {
+	id agent.ID
+	identity
+	surveyed uint32 // fleet.surveys when the agent last had a row
+	purges   uint8  // how often the documents of a removed agent are still to be deleted
+	urgent   bool   // a pending table has a change
+	heard    bool   // the agent has sent inventory since the start
+
+	pending kindSet // tables to compare
+	synced  kindSet // tables that the agent has synchronised since their last comparison
+	held    kindSet // tables that wait for a synchronisation
+	refused kindSet // tables with rows that aren't in the index
+
+	syncedAt, notBefore time.Time
+	digests             [len(kinds)]uint64 // of the tables that the index is known to match; 0 for none
+}
+
+// identity holds the values whose change makes all tables of an agent due.
+type identity struct {
+	name, version, ip, node string
+	connected               bool
+}
+
+func (f *fleet) entry(id agent.ID) *entry {
+	if f.entries[id] == nil {
+		f.entries[id] = &entry{id: id}
+	}
+	return f.entries[id]
+}
+
+func (f *fleet) enqueue(e *entry, set kindSet) {
+	if e.pending |= set; e.pending != 0 {
+		f.waiting[e.id] = e
+	}
+}
+
+// recheck has tables compared with the index even if they haven't changed.
+func (m *Mirror) recheck(e *entry, set kindSet) {
+	for i := range kinds {
+		if set.has(i) {
+			e.digests[i] = 0
+		}
+	}
+	if e.node == m.Node || e.purges > 0 {
+		m.enqueue(e, set)
+	}
+}
+
+func (m *Mirror) recheckAll(set kindSet) {
+	if set != 0 {
+		for _, e := range m.entries {
+			m.recheck(e, set)
+		}
+	}
+}
+
+func (m *Mirror) takeMarks(now time.Time) {
+	m.mu.Lock()
+	marks := m.marks
+	m.marks = map[agent.ID]mark{}
+	m.mu.Unlock()
+	for id, marked := range marks {
+		e := m.entry(id)
+		if e.urgent, e.heard = true, true; marked.synced != 0 {
+			e.synced, e.syncedAt = e.synced|marked.synced, now
+		}
+		m.enqueue(e, marked.changed)
+	}
+}
+
+// survey finds the agents that have arrived, changed or been removed. It uses at most half
+// a percent of the time.
+func (m *Mirror) survey(ctx context.Context, now time.Time) {
+	master := m.IsMaster()
+	if now.Before(m.surveyAt) && master == m.master {
+		return
+	}
+	began := time.Now()
+	m.surveys++
+	err := m.Agents(ctx, func(a agentdb.Agent) {
+		e := m.entry(a.ID)
+		was, returned := e.identity, e.purges > 0
+		e.identity = identity{a.Name, a.Version, a.IP, a.Node, a.Status == agent.Active || a.Status == agent.Pending}
+		e.surveyed, e.purges, m.highest = m.surveys, 0, max(m.highest, a.ID)
+		if a.ID == agent.Manager && !master { // every node has an agent 000
+			e.node = ""
+		}
+		// An agent that connects again may have been at another node, unlike one that leaves.
+		if was.connected = was.connected && e.connected; was != e.identity || returned {
+			m.recheck(e, allKinds)
+		}
+	})
+	if err != nil {
+		return // ctx has ended
+	}
+	if master != m.master {
+		m.master, m.masterSince, m.purgeAt, m.unknown = master, now, now, 0
+	}
+	if !now.Before(m.recheckAt) {
+		m.recheckAt = now.Add(recheckEvery)
+		m.recheckAll(allKinds)
+	}
+	m.review(now)
+	m.surveyAt = now.Add(min(200*time.Since(began), 10*time.Second))
+}
+
+// review handles the entries without a row and the synchronisations that have gone quiet,
+// and counts the agents for Status.
+func (m *Mirror) review(now time.Time) {
+	held, refused := 0, 0
+	for id, e := range m.entries {
+		switch {
+		case e.surveyed != m.surveys && !m.master:
+			delete(m.entries, id)
+			delete(m.waiting, id)
+		case e.surveyed != m.surveys:
+			m.purge(e)
+		case e.node == m.Node:
+			if now.Sub(e.syncedAt) >= quietTime {
+				m.enqueue(e, e.held&e.synced)
+			}
+			held, refused = held+int(min(e.held, 1)), refused+int(min(e.refused, 1))
+		}
+	}
+	m.update(func(s *Status) { s.AgentsHeld, s.AgentsRefused = held, refused })
+}
+
+// choose returns the agents of this round. The map's random order keeps it fair.
+func (m *Mirror) choose(now time.Time, ready kindSet) (chosen []*entry) {
+	changed, others := changedPerRound, othersPerRound
+	for _, e := range m.waiting {
+		room := &others
+		if e.urgent {
+			room = &changed
+		}
+		if *room > 0 && e.pending&ready != 0 && !now.Before(e.notBefore) {
+			*room--
+			chosen = append(chosen, e)
+		}
+	}
+	return chosen
+}
+
+// release takes the finished agents of a round off the waiting list.
+func (m *Mirror) release(now time.Time, chosen []*entry) {
+	for _, e := range chosen {
+		if e.pending != 0 {
+			continue
+		}
+		delete(m.waiting, e.id)
+		switch e.urgent = false; {
+		case e.purges > 1:
+			e.purges, e.notBefore = e.purges-1, now.Add(moveTime)
+			m.recheck(e, allKinds)
+		case e.purges == 1:
+			delete(m.entries, e.id)
+		}
+	}
+}
+
+// keepOwn returns the agents whose documents this node may change. A worker asks the master,
+// because its own database doesn't show that an agent has moved on.
+func (m *Mirror) keepOwn(ctx context.Context, now time.Time, chosen []*entry) []*entry {
+	var nodes map[agent.ID]string
+	if !m.master && len(chosen) > 0 {
+		if nodes, m.masterErr = m.askNodes(ctx, chosen); m.masterErr != nil {
+			m.masterFailures++
+			return nil
+		}
+	}
+	m.masterFailures = 0
+	return slices.DeleteFunc(slices.Clone(chosen), func(e *entry) bool {
+		node, exists := nodes[e.id]
+		switch {
+		case e.purges > 0:
+			if m.IsMaster() && !m.Databases.Admit(ctx, e.id) { // Admit also looks into client.keys
+				return false
+			}
+			e.pending = 0
+		case e.node == m.Node && (m.master || exists && (node == m.Node || node == "" || node == "unknown")):
+			return false
+		case e.node == m.Node && e.connected: // the master may not know yet
+			e.notBefore = now.Add(min(max(now.Sub(e.syncedAt), roundPause), 10*time.Second))
+		default:
+			e.pending, e.held, e.refused = 0, 0, 0
+		}
+		if e.digests = [len(kinds)]uint64{}; now.Sub(e.syncedAt) > moveTime {
+			e.synced = 0
+		}
+		return true
+	})
+}
+
+// askNodes returns the node of each agent that the master knows.
+func (m *Mirror) askNodes(ctx context.Context, list []*entry) (map[agent.ID]string, error) {
+	ids := make([]string, len(list))
+	for i, e := range list {
+		ids[i] = strconv.Itoa(int(e.id))
+	}
+	reply, err := m.AskMaster(ctx, "global sql select id, node_name from agent where id in ("+strings.Join(ids, ",")+")")
+	if err != nil {
+		return nil, err
+	}
+	var rows []struct {
+		ID   int32
+		Node string `json:"node_name"`
+	}
+	if text, ok := bytes.CutPrefix(reply, []byte("ok ")); !ok || json.Unmarshal(text, &rows) != nil {
+		return nil, fmt.Errorf("its database answers %.200q", reply)
+	}
+	nodes := map[agent.ID]string{}
+	for _, row := range rows {
+		nodes[agent.ID(row.ID)] = row.Node
+	}
+	return nodes, nil
+}

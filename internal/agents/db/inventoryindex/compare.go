@@ -1,0 +1,155 @@
+package inventoryindex
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/platform/opensearch"
+	"testudo/internal/platform/sqlitedb"
+)
+
+// compareAgent brings the agent's documents up to date in the indices that are ready. A table
+// stays pending after an error.
+func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, ready kindSet) {
+	began := time.Now()
+	tables, err := m.tablesOf(ctx, e)
+	if err == nil {
+		e.pending, e.held = e.pending&tables, e.held&tables
+	}
+	for i := 0; i < len(kinds) && err == nil; i++ {
+		t, bit := &m.targets[i], kindSet(1)<<i
+		if e.pending&ready&bit == 0 || m.failureOf(t, nil) != nil {
+			continue
+		}
+		s, busy := snapshot{digest: 1}, false
+		if e.purges == 0 {
+			if s, busy, err = m.readTable(ctx, e, t, e.synced.has(i) && now.Sub(e.syncedAt) < quietTime); err != nil {
+				break
+			}
+		}
+		if !busy && s.digest != e.digests[i] {
+			var failure error
+			if busy, failure = m.compareTable(ctx, e, i, s); failure != nil {
+				_ = m.failureOf(t, failure)
+				continue
+			}
+		}
+		if e.pending &^= bit; busy {
+			e.held |= bit
+		} else {
+			e.held, e.synced, e.digests[i] = e.held&^bit, e.synced&^bit, s.digest
+		}
+	}
+	switch {
+	case err != nil && ctx.Err() == nil:
+		e.notBefore = now.Add(maxBackoff)
+		m.unreadable.Fail(m.Log, slog.LevelWarn, "Can't read an agent's inventory for the indexer; retrying.",
+			slog.String("agent", e.id.String()), slog.Any("error", err))
+	case e.pending == 0: // a busy agent gets at most a tenth of the time
+		e.notBefore = now.Add(min(10*time.Since(began), maxBackoff))
+	}
+}
+
+// tablesOf returns the tables that the agent's database has. A database without any
+// inventory has none: it may replace a lost one, and the agent has yet to synchronise it.
+func (m *Mirror) tablesOf(ctx context.Context, e *entry) (tables kindSet, err error) {
+	if e.purges > 0 {
+		return allKinds, nil
+	}
+	if !m.Databases.Exists(e.id) {
+		return 0, nil
+	}
+	used := e.heard
+	found := func(*sqlitedb.Stmt) error { used = true; return nil }
+	err = m.Databases.Read(ctx, e.id, func(c *sqlitedb.Conn) error {
+		err := sqlitedb.Select(c, "SELECT name FROM sqlite_master WHERE type = 'table'", func(row *sqlitedb.Stmt) error {
+			if i := slices.IndexFunc(kinds[:], func(k kind) bool { return k.table == row.ColumnText(0) }); i >= 0 {
+				tables |= 1 << i
+			}
+			return nil
+		})
+		for i := range kinds {
+			if err == nil && !used && tables.has(i) {
+				err = sqlitedb.SelectOnce(c, "SELECT 1 FROM "+kinds[i].table+" LIMIT 1", found)
+			}
+		}
+		return err
+	})
+	if !used {
+		return 0, err
+	}
+	return tables, err
+}
+
+// readTable returns the documents of a table, unless the agent is busy synchronising it.
+func (m *Mirror) readTable(ctx context.Context, e *entry, t *target, mayBeBusy bool) (s snapshot, busy bool, err error) {
+	from := origin{e.id.String(), e.name, strings.TrimPrefix(e.version, "Wazuh "), e.ip, m.Cluster, m.Node}
+	err = m.Databases.Read(ctx, e.id, func(c *sqlitedb.Conn) (err error) {
+		if mayBeBusy {
+			if busy, err = agenttable.IsSynchronising(c, t.table); busy || err != nil {
+				return err
+			}
+		}
+		s, err = t.read(c, from, t.accepts)
+		return err
+	})
+	return s, busy, err
+}
+
+// compareTable makes the agent's documents in an index equal to s. If another node has
+// written them, this node's table may be older. It is then held until the agent has
+// synchronised it.
+func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot) (held bool, err error) {
+	t, bit := &m.targets[i], kindSet(1)<<i
+	if e.digests[i] = 0; t.refreshed() != nil {
+		return false, t.refreshed()
+	}
+	missing := make(map[string][]byte, len(s.documents))
+	for _, d := range s.documents {
+		missing[d.id] = d.source
+	}
+	var stale []document
+	mayReplace := e.purges > 0 || e.synced.has(i)
+	err = t.each(ctx, e.id.String(), func(id string, source []byte) {
+		wanted, ok := missing[id]
+		if ok && bytes.Equal(source, wanted) {
+			missing[id] = nil
+			return
+		}
+		if !ok {
+			stale = append(stale, document{id: id})
+		}
+		held = held || !mayReplace && m.isForeign(source)
+	})
+	if err != nil || held {
+		return held, err
+	}
+	if e.refused &^= bit; s.excess > 0 {
+		e.refused |= bit
+		m.refuse(e, t, s.excess, fmt.Errorf("its documents exceed %d MiB", maxTableBytes>>20))
+	}
+	changes := append(slices.DeleteFunc(s.documents, func(d document) bool { return missing[d.id] == nil }), stale...)
+	return false, t.write(ctx, changes, func(d document, refusal *opensearch.Error) {
+		if refusal == nil {
+			m.count(e, t, d)
+			return
+		}
+		e.refused |= bit
+		m.refuse(e, t, 1, refusal)
+	})
+}
+
+// isForeign reports whether another node has written a document.
+func (m *Mirror) isForeign(source []byte) bool {
+	var d struct {
+		Wazuh struct{ Cluster struct{ Node string } }
+	}
+	return json.Unmarshal(source, &d) == nil && d.Wazuh.Cluster.Node != "" && d.Wazuh.Cluster.Node != m.Node
+}

@@ -1,0 +1,182 @@
+package inventoryindex
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/agents/db/inventory"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/opensearch"
+	"testudo/internal/platform/status"
+)
+
+const (
+	roundPause   = time.Second
+	parallel     = 4 // agents that are compared at once, each with one request at a time
+	inspectEvery = 15 * time.Second
+	maxBackoff   = time.Minute
+)
+
+// Config configures a Mirror.
+type Config struct {
+	Cluster, Node string
+	Client        *opensearch.Client
+	Databases     *inventory.Store
+	Agents        func(context.Context, func(agentdb.Agent)) error // see [agentdb.Store.Each]
+
+	// IsMaster reports whether this node is the master, and its agents match client.keys.
+	IsMaster func() bool
+	// AskMaster sends a worker's request to the master's database socket.
+	AskMaster func(ctx context.Context, request string) (reply []byte, err error)
+	// HighestRemoved returns at least the highest id that the master has ever purged.
+	HighestRemoved func() int
+
+	Log    *slog.Logger
+	Health *status.Board
+}
+
+// Mirror writes the inventory to the indexer. Its methods are safe for concurrent use.
+type Mirror struct {
+	Config
+
+	// Run owns these fields. During a round, each comparison owns its agent's entry.
+	fleet
+	targets        [len(kinds)]target
+	masterFailures int // in a row
+	masterErr      error
+
+	failing, refusing, leavingOut, unreadable logging.Recurring
+
+	mu     sync.Mutex
+	marks  map[agent.ID]mark // since the last round; only registered agents get one
+	status Status
+}
+
+// mark says which tables an agent has changed, and which of them in a synchronisation.
+type mark struct{ changed, synced kindSet }
+
+// target is an index with its retries, so that one blocked index doesn't stop the others.
+type target struct {
+	index
+	refreshed func() error // refreshes the index, once in a round
+	inspectAt time.Time
+	err       error // of the last attempt
+	backoff   time.Duration
+	failure   error // in this round; guarded by Mirror.mu
+}
+
+// New returns a Mirror. It doesn't connect yet.
+func New(c Config) *Mirror {
+	m := &Mirror{Config: c, marks: map[agent.ID]mark{}, status: Status{LeftOut: map[string]uint64{}}}
+	m.entries, m.waiting = map[agent.ID]*entry{}, map[agent.ID]*entry{}
+	for i := range kinds {
+		name := "wazuh-states-inventory-" + kinds[i].name + "-" + strings.ToLower(c.Cluster)
+		m.targets[i].index = index{kind: &kinds[i], name: name, client: c.Client}
+	}
+	return m
+}
+
+// Mark notes a change for the next round; see [inventory.Options.Changed].
+func (m *Mirror) Mark(id agent.ID, c agenttable.Change) {
+	var set kindSet
+	for i := range kinds {
+		if c.Affects(kinds[i].table) {
+			set |= 1 << i
+		}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	marked := m.marks[id]
+	if marked.changed |= set; c.Sync {
+		marked.synced |= set
+	}
+	m.marks[id] = marked
+}
+
+// Run compares tables and indices in rounds until ctx ends.
+func (m *Mirror) Run(ctx context.Context) error {
+	defer m.Client.Close()
+	for lifecycle.Sleep(ctx, roundPause) {
+		m.round(ctx, time.Now())
+	}
+	return nil
+}
+
+func (m *Mirror) round(ctx context.Context, now time.Time) {
+	m.survey(ctx, now)
+	m.takeMarks(now)
+	ready := m.prepare(ctx, now)
+	m.findRemoved(ctx, now, ready)
+	var group errgroup.Group
+	group.SetLimit(parallel)
+	chosen := m.choose(now, ready)
+	for _, e := range m.keepOwn(ctx, now, chosen) {
+		group.Go(func() error {
+			m.compareAgent(ctx, now, e, ready)
+			return nil
+		})
+	}
+	_ = group.Wait() // the comparisons record their errors
+	m.release(now, chosen)
+	for i := range m.targets {
+		switch t := &m.targets[i]; {
+		case t.failure != nil:
+			t.backoff = min(max(2*t.backoff, roundPause), maxBackoff)
+			t.err, t.failure, t.inspectAt = t.failure, nil, now.Add(t.backoff)
+		case ready.has(i):
+			t.err, t.backoff = nil, 0
+		}
+	}
+	if ctx.Err() == nil {
+		m.report()
+	}
+}
+
+// prepare inspects the indices that are due, and returns those that this round can use.
+func (m *Mirror) prepare(ctx context.Context, now time.Time) (ready kindSet) {
+	var unreachable error
+	var renewed kindSet
+	for i := range m.targets {
+		t := &m.targets[i]
+		if now.Before(t.inspectAt) && t.err != nil {
+			continue
+		}
+		if !now.Before(t.inspectAt) {
+			var isNew bool
+			if t.failure = unreachable; t.failure == nil {
+				isNew, t.failure = t.inspect(ctx)
+			}
+			if t.failure != nil {
+				if opensearch.StatusOf(t.failure) == 0 && t.failure != errMapping { //nolint:errorlint // inspect doesn't wrap it
+					unreachable = t.failure // don't wait for the same timeout 13 times
+				}
+				continue
+			}
+			if t.inspectAt = now.Add(inspectEvery); isNew {
+				renewed, m.purgeAt = renewed|1<<i, now
+			}
+		}
+		t.refreshed = sync.OnceValue(func() error { return t.refresh(ctx) })
+		ready |= 1 << i
+	}
+	m.recheckAll(renewed)
+	return ready
+}
+
+// failureOf records err, if it is the first of an index in this round, and returns the first.
+func (m *Mirror) failureOf(t *target, err error) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	t.failure = cmp.Or(t.failure, err)
+	return t.failure
+}

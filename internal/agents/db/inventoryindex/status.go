@@ -1,0 +1,119 @@
+package inventoryindex
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+
+	"testudo/internal/platform/opensearch"
+	"testudo/internal/platform/status"
+)
+
+const (
+	condFailing = "inventory-index-failing"
+	condRefused = "inventory-index-refused"
+	condUnknown = "inventory-index-unknown-agents"
+
+	// masterPatience is the number of rounds for which a worker may fail to ask the master
+	// before it reports that. It outlasts a start or an election.
+	masterPatience = 30
+)
+
+// Status is the state of a Mirror, as /status shows it. The counts of documents start with
+// the node.
+type Status struct {
+	AgentsWaiting int               `json:"agents_waiting"`
+	AgentsHeld    int               `json:"agents_awaiting_sync"`
+	AgentsRefused int               `json:"agents_incomplete"`
+	Written       uint64            `json:"written"`
+	Deleted       uint64            `json:"deleted"`
+	Refused       uint64            `json:"refused"`
+	LeftOut       map[string]uint64 `json:"left_out,omitempty"` // values, by field
+	LastRefusal   string            `json:"last_refusal,omitempty"`
+	Error         string            `json:"error,omitempty"`
+}
+
+// Status returns the current state.
+func (m *Mirror) Status() *Status {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.status
+	s.LeftOut = maps.Clone(s.LeftOut)
+	return &s
+}
+
+// Measure implements status.Measurer.
+func (s *Status) Measure(m status.Samples) {
+	m.Gauge("inventory_index_agents_waiting", "Agents whose inventory is still to be compared with the indexer's.", float64(s.AgentsWaiting))
+	m.Counter("inventory_index_written_total", "Documents of the inventory that were written to the indexer.", float64(s.Written))
+	m.Counter("inventory_index_deleted_total", "Documents of the inventory that were deleted from the indexer.", float64(s.Deleted))
+	m.Counter("inventory_index_refused_total", "Rows of the inventory that couldn't be indexed.", float64(s.Refused))
+	m.Counters("inventory_index_left_out_total", "Values that were left out of a document because they don't fit the index's mapping.", "field", s.LeftOut)
+}
+
+func (m *Mirror) update(change func(*Status)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	change(&m.status)
+}
+
+// count records a document that was written or deleted.
+func (m *Mirror) count(e *entry, t *target, d document) {
+	m.update(func(s *Status) {
+		if d.source == nil {
+			s.Deleted++
+			return
+		}
+		s.Written++
+		for _, path := range d.leftOut {
+			s.LeftOut[path]++
+		}
+	})
+	if len(d.leftOut) > 0 {
+		m.leavingOut.Fail(m.Log, slog.LevelInfo, "Indexed a row of the inventory without the values that don't fit the index's mapping.",
+			slog.String("agent", e.id.String()), slog.String("index", t.name), slog.Any("fields", d.leftOut))
+	}
+}
+
+// refuse records rows that can't be indexed.
+func (m *Mirror) refuse(e *entry, t *target, rows int, why error) {
+	text := fmt.Sprintf("agent %v in %s: %v", e.id, t.name, why)
+	m.update(func(s *Status) { s.Refused, s.LastRefusal = s.Refused+uint64(rows), text })
+	m.refusing.Fail(m.Log, slog.LevelWarn, "A row of the inventory can't be indexed; only the API shows it.", slog.String("why", text))
+}
+
+// report updates Status and the health conditions after a round.
+func (m *Mirror) report() {
+	var problem, remedy string
+	if m.masterFailures >= masterPatience {
+		problem, remedy = "ask the master which agents are this node's: "+m.masterErr.Error(), "Check this worker's connection to the master."
+	}
+	const rebuild = "the nodes create and fill a deleted index again."
+	for i := range m.targets {
+		if t := &m.targets[i]; t.err != nil && problem == "" {
+			if problem, remedy = t.name+": "+t.err.Error(), opensearch.Remedy(t.err); errors.Is(t.err, errMapping) {
+				remedy = "Delete the index; " + rebuild
+			}
+		}
+	}
+	m.update(func(s *Status) { s.AgentsWaiting, s.Error = len(m.waiting), problem })
+	if problem == "" {
+		m.failing.Recovered(m.Log, "Updating the inventory in the indexer works again.")
+	} else {
+		m.failing.Fail(m.Log, slog.LevelWarn, "Can't update the inventory in the indexer; retrying.", slog.String("error", problem))
+	}
+	set := func(name string, holds bool, detail, remedy string) {
+		if holds {
+			m.Health.Raise(name, status.Warning, detail, remedy)
+		} else {
+			m.Health.Clear(name)
+		}
+	}
+	s := m.Status()
+	set(condFailing, problem != "", "The inventory in the indexer isn't updated: "+problem, remedy)
+	set(condRefused, s.AgentsRefused > 0, fmt.Sprintf("The indexer lacks rows of the inventory of %d agents; last: %s", s.AgentsRefused, s.LastRefusal),
+		"If the index has a wrong mapping, delete it; "+rebuild)
+	set(condUnknown, m.unknown > 0, fmt.Sprintf("The indexer has the inventory of %d agents that this master lacks; it is kept, because they may not have been removed.", m.unknown),
+		"Restore client.keys if it was lost, and give each cluster its own name. Otherwise delete the indices wazuh-states-inventory-*; "+rebuild)
+}

@@ -1,0 +1,71 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/lab/fakeagent"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/indexertest"
+)
+
+// sendInventory connects an agent that sends messages of its inventory.
+func (s site) sendInventory(key agent.Key, at *Node, messages ...string) (stop func()) {
+	check.Eventually(s.T, "the node knows the agent", func() bool { return at.db.store.Has(key.ID) })
+	a, err := fakeagent.New(fakeagent.Config{
+		Key: key, Servers: []fakeagent.Server{{Address: at.listen.listener.Addr().String()}},
+		NotifyTime: 200 * time.Millisecond, RetryInterval: 200 * time.Millisecond,
+	})
+	s.must(err)
+	for _, message := range messages {
+		a.Offer([]byte(message))
+	}
+	return s.background(func(ctx context.Context) { a.Run(ctx) })
+}
+
+func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
+	server := indexertest.Start(t)
+	s := site{t, freeport.New(t), check.NewLog()}
+	start := func(name string, role config.Role) *Node {
+		c := s.home(name, role)
+		c.Indexer.Inventory, c.Indexer.Client.Hosts = true, []string{server.URL}
+		n, _ := s.start(c)
+		return n
+	}
+	await := func(want string) {
+		t.Helper()
+		check.Within(t, 2*time.Minute, func() string {
+			var found []string
+			for _, d := range server.Documents(t, "wazuh-states-inventory-hotfixes-*", "wazuh.cluster.node") {
+				found = append(found, d.ID+string(d.Source))
+			}
+			if slices.Sort(found); strings.Join(found, " ") != want {
+				return fmt.Sprintf("the index has %v, want %s", found, want)
+			}
+			return ""
+		})
+	}
+	m := start("m", config.Master)
+	w := start("w", config.Worker)
+	key, err := enrol(t, m, enrolment.Request{Name: "web"})
+	s.must(err)
+
+	leave := s.sendInventory(key, w, `d:syscollector:{"type":"dbsync_hotfixes","operation":"INSERTED","data":{"checksum":"c","hotfix":"KB1"}}`)
+	await(`001_KB1{"wazuh":{"cluster":{"node":"w"}}}`)
+	leave()
+	s.sendInventory(key, m, `5:syscollector:{"component":"syscollector_hotfixes","type":"state",`+
+		`"data":{"attributes":{"checksum":"c","hotfix":"KB2"},"index":"KB2","timestamp":""}}`)
+	await(`001_KB2{"wazuh":{"cluster":{"node":"m"}}}`)
+	if answer := callAuthSocket(t, m.cfg, `{"function":"remove","arguments":{"id":"001"}}`); !strings.Contains(answer, `"error":0`) {
+		t.Fatal(answer)
+	}
+	await("")
+}
