@@ -15,8 +15,9 @@ const maxFilesBehind = 20
 // nodesData is the data of the template "nodes".
 type nodesData struct {
 	*cluster
-	Title string
-	Rows  []nodeRow
+	Title        string
+	Rows         []nodeRow
+	Destinations []destinationRow
 }
 
 func (h *Handler) nodes(r *request) (content, error) {
@@ -25,6 +26,7 @@ func (h *Handler) nodes(r *request) (content, error) {
 		return content{}, err
 	}
 	data := nodesData{cluster: c, Rows: c.rows(), Title: c.allNodes("is running", "are connected") + "."}
+	data.Destinations = destinationRows(true, c.Nodes...)
 	var troubled []string
 	for _, row := range data.Rows {
 		if row.Status.Tone != good {
@@ -53,6 +55,8 @@ type nodeData struct {
 	MoreBehind bool
 	Syncs      []syncRow
 
+	Destinations []destinationRow
+
 	LogOf     string // the node whose log is shown, or ""
 	Log       []string
 	LogFailed bool
@@ -78,7 +82,7 @@ func (h *Handler) node(r *request) (content, error) {
 	if n == nil {
 		return content{}, &problem{http.StatusNotFound, h.cfg.Node + " knows no such node.", "Nodes lists those that it knows."}
 	}
-	data := nodeData{cluster: c, Node: c.row(n, 0), Tasks: c.nodeTasks(n), Syncs: syncRows(n.Syncs)}
+	data := nodeData{cluster: c, Node: c.row(n, 0), Tasks: c.nodeTasks(n), Syncs: syncRows(n.Syncs), Destinations: destinationRows(false, *n)}
 	data.Verdict = c.nodeVerdict(data.Node, data.Tasks)
 	if c.NoMaster != nil && (n.Master || n.Name == c.Here) {
 		data.Tasks = append(c.noMasterTasks(), data.Tasks...)

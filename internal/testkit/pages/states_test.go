@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cli"
 	"testudo/internal/cluster/election/replica"
@@ -55,6 +56,19 @@ func breakFile(w *world, i int, line, reason string) {
 	master := w.cluster.Nodes[0].Vitals
 	master.Conditions = append(master.Conditions, held)
 	f.Fault, f.Excerpt = survey.HeldFile(held), []survey.Line{{Number: 40, Text: "<rule>"}, {Number: 41, Text: line}}
+}
+
+// addDestinations gives the master two working destinations, and mgr-03 one that fails.
+func addDestinations(w *world) {
+	w.cluster.Nodes[0].Vitals.Destinations = forward.Statuses{
+		{Name: "indexer", Delivered: 48000, Fallbacks: map[string]uint64{"data.port": 1200, "data.id": 7}}, {Name: "mail ops"},
+	}
+	v := w.cluster.Nodes[2].Vitals
+	v.Conditions = status.Conditions{{Name: "alerts-undelivered:indexer", Detail: "Can't deliver alerts"}}
+	v.Destinations = forward.Statuses{{
+		Name: "indexer", Delivered: 12, Failed: 1, Skipped: 2, Unreadable: 3, DeletedFiles: 2, Behind: 11000, BacklogBytes: 15e8,
+		LastError: "the shard limit is reached", LastErrorAt: hourAgo(),
+	}}
 }
 
 // clusterStates lists cluster states, each with the texts that the page must show in that
@@ -121,6 +135,14 @@ var clusterStates = []struct {
 			"Can't deliver alerts to mail Timeout. Run testudo doctor there. Reported by mgr-01, mgr-02.",
 			"Only 2.0 MB of disk space is left", "The certificate for enrolment ends on", "mgr-03 Worker Works in part",
 		},
+	}},
+	{"destinations of alerts", addDestinations, map[string][]string{
+		"/page/nodes": {
+			"indexer on mgr-01 Works – – 48,000 0 data.id 7 data.port 1,200 –", "mail ops on mgr-01 Nothing sent yet",
+			"indexer on mgr-03 Fails 1.5 GB 3 h 12 6 and 2 files – the shard limit is reached 1 h ago",
+		},
+		"/page/nodes/mgr-02": {"!Destinations of alerts"},
+		"/page/nodes/mgr-03": {"Latest error indexer Fails 1.5 GB", "!mail ops"},
 	}},
 	{"many conditions", func(w *world) {
 		for i := range 20 {
@@ -224,6 +246,7 @@ func TestViews_EscapeHostileTexts(t *testing.T) {
 	w.files.List[0].Behind[0].Reason = hostile
 	w.cluster.Nodes[1] = survey.Node{Name: hostile, Address: hostile, State: why.Refused, Findings: []why.Finding{{Text: hostile}}}
 	w.cluster.Nodes[2].Vitals.Version = hostile
+	w.cluster.Nodes[2].Vitals.Destinations = forward.Statuses{{Name: hostile, LastError: hostile, Fallbacks: map[string]uint64{hostile: 1}}}
 	w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Detail: hostile, Remedy: "run 'testudo <img src=x>'"}}
 	v := w.visit(t)
 	pages := []shown{v.signIn(hostile, "wrong", "/page/"+hostile)}
@@ -242,6 +265,7 @@ func TestViews_ObeyPermissions(t *testing.T) {
 	troubled := func(permissions string) *visitor {
 		w := newWorld()
 		w.permissions = permissions
+		addDestinations(w)
 		lagBehind(w, hourAgo())
 		breakFile(w, 1, "secret line", "secret reason")
 		breakFile(w, 2, "secret line", "secret reason")
@@ -256,7 +280,7 @@ func TestViews_ObeyPermissions(t *testing.T) {
 	v = troubled(`{"rbac_mode":"white","cluster:read":{"node:id:mgr-02":"allow"},"lists:read":{"list:file:*":"allow"},
 		"group:read":{"group:id:default":"allow"}}`)
 	v.get("/").expect(200, "The part of the cluster that you may see is well.", "!mgr-01", "!mgr-03", "!Never connected")
-	v.get("/page/nodes").expect(200, "other nodes, which you may not see", "!mgr-01", "!mgr-03")
+	v.get("/page/nodes").expect(200, "other nodes, which you may not see", "!mgr-01", "!mgr-03", "!indexer")
 	v.get("/page/nodes/mgr-02").expect(200, "!mgr-01")
 	v.get("/page/nodes/mgr-01").expect(403)
 	v.get("/page/rules").expect(200, "blocked Behind on another node", "!mgr-03", "!local.xml", "!secret")

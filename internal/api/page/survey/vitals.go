@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/status"
@@ -29,6 +30,8 @@ type Vitals struct {
 	Ruleset     *Ruleset          `json:"ruleset,omitempty"`    // nil if another program analyses events
 	Election    *why.Election     `json:"election,omitempty"`   // nil unless the node is master-eligible
 	Eligible    []string          `json:"eligible,omitempty"`   // on a worker that isn't master-eligible: the eligible nodes that it knows
+
+	Destinations forward.Statuses `json:"destinations,omitempty"` // of alerts; also from Config.Own
 
 	Version   string    `json:"version"` // the Testudo version
 	Started   time.Time `json:"started"`
