@@ -19,6 +19,7 @@ import (
 // section of testudo.yaml, with defaults from <indexer> in ossec.conf.
 type Indexer struct {
 	Alerts, Archives, Inventory bool
+	Enabled                     bool // ossec.conf has an enabled <indexer>, so its operator expects alerts there
 
 	Period     string   // the time that one index covers: "day", "week" or "month"
 	SuffixFrom string   // "", SuffixFromGroup, or SuffixFromLabel and a label's key
@@ -123,6 +124,7 @@ func (d *daemonReader) indexer(sections []*ossecxml.Element) {
 		return
 	}
 	c, section := d.config, sections[len(sections)-1]
+	c.Indexer.Enabled = childText(section, "enabled") == "yes"
 	takes := func(name string, from *ossecxml.Element) bool {
 		if from == nil || !c.IsBuiltIn("indexer."+name) {
 			return false

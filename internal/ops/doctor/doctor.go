@@ -87,6 +87,8 @@ var checks = []struct {
 	{"content", (*exam).content, false},
 	{"rootcheck", (*exam).rootcheck, true},
 	{"analysis", (*exam).analysis, true},
+	{"alerts", (*exam).alerts, true},
+	{"indexer", (*exam).indexer, true},
 	{"files", (*exam).files, false},
 	{"disk", (*exam).disk, false},
 	{"databases", (*exam).databases, false},
