@@ -54,7 +54,7 @@ type root struct {
 	Doctor doctorCmd `cmd:"" group:"Node" help:"Check a node and its home for problems, and suggest fixes. The exit code is 1 for warnings, 2 for errors."`
 	Execd  execdCmd  `cmd:"" group:"Node" help:"Run active responses in a separate process, which can be root."`
 	DB     dbCmd     `cmd:"" group:"Node" name:"db" help:"Back up, restore and check a node's agent database."`
-	Alerts alertsCmd `cmd:"" group:"Node" help:"Verify the checksums of old alerts and archives."`
+	Alerts alertsCmd `cmd:"" group:"Node" help:"Test the delivery of alerts, and verify old ones."`
 
 	Ctl     ctlCmd     `cmd:"" group:"Cluster" help:"Show the cluster's nodes, health and problems."`
 	Files   filesCmd   `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`

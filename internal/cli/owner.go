@@ -34,6 +34,11 @@ func (r *runner) becomeOwner() error {
 	if err := handOverHome(r.cfg, r.owner); err != nil {
 		return err
 	}
+	return switchUser(uid, gid)
+}
+
+// switchUser gives up root for good.
+func switchUser(uid, gid int) error {
 	err := syscall.Setgroups(home.Groups(uid, gid))
 	if err == nil {
 		err = syscall.Setgid(gid)
@@ -42,7 +47,7 @@ func (r *runner) becomeOwner() error {
 		err = lowport.Setuid(uid)
 	}
 	if err != nil {
-		return fmt.Errorf("become user %s: %w", home.Account, err)
+		return fmt.Errorf("become user %s: %w", userName(uid), err)
 	}
 	return nil
 }

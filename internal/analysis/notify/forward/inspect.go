@@ -3,6 +3,7 @@ package forward
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io/fs"
 	"log/slog"
 	"math"
@@ -29,7 +30,8 @@ type Trial struct {
 	OK          bool   `json:"ok"`
 	Answer      string `json:"answer,omitempty"`
 	Error       string `json:"error,omitempty"`
-	Filtered    bool   `json:"filtered"` // the destination's filters would stop the alert
+	Remedy      string `json:"remedy,omitempty"` // set only if the destination knows one for the error
+	Filtered    bool   `json:"filtered"`         // the destination's filters would stop the alert
 }
 
 // Try sends a sample to each destination once, whatever its filters and limits, and closes
@@ -61,6 +63,9 @@ func (d *Destination) try(ctx context.Context, sample Sample) Trial {
 	}
 	if err := d.SendOne(ctx, record); err != nil {
 		t.Error = err.Error()
+		if known, ok := errors.AsType[*remedyError](err); ok {
+			t.Remedy = known.remedy
+		}
 		return t
 	}
 	if t.OK = true; d.Answer != nil {

@@ -23,8 +23,8 @@ func TestTry_IgnoresFiltersAndLimits(t *testing.T) {
 		}
 		try("a", Trial{Destination: "test", OK: true, Answer: "200 OK"}, Trial{Destination: "test #2", OK: true, Answer: "no answer confirms that it has arrived"})
 		try("unwanted", Trial{Destination: "test", OK: true, Answer: "200 OK", Filtered: true})
-		s.fail(func(string) error { return errors.New("down") })
-		try("b", Trial{Destination: "test", Error: "down"})
+		s.fail(func(string) error { return WithRemedy(errors.New("down"), "Start it.") })
+		try("b", Trial{Destination: "test", Error: "down", Remedy: "Start it."})
 		s.expect(0, "a", "a", "unwanted")
 		s.expectStatus(Status{})
 	})

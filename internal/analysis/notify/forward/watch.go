@@ -80,5 +80,5 @@ func (f *Forwarder) warnOfFallbacks(fields []string, counts map[string]uint64) {
 	}
 	f.o.Health.Raise(condition, status.Warning,
 		fmt.Sprintf("Alerts reach %s only in a reduced form: these fields don't fit its mapping: %s.", f.d.Name, strings.Join(fields, ", ")),
-		"Search the index for testudo.error to see the reasons; the data is in testudo.data. Rename the field in its decoder, or change its type in the index template.")
+		"Search the index for \"testudo.error:* OR message:*\" to see these alerts. Rename the field in its decoder, or change its type in the index template.")
 }

@@ -22,6 +22,7 @@ func Destination(c config.SocketOutput, home string) forward.Destination {
 	s := &sender{unixsock.OneWayClient{Path: filepath.Join(home, c.Path), Stream: c.Stream}}
 	return forward.Destination{
 		Name: "socket " + c.Name, Source: forward.JSON, Settings: c.Path, Send: s.send, Close: s.close,
+		Answer:    func() string { return "written to the socket, which gives no answer" },
 		WantsRule: func(int, int, bool) bool { return true }, Wants: func(*forward.Alert) bool { return true },
 	}
 }

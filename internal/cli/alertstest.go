@@ -1,0 +1,217 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/user"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/node"
+	"testudo/internal/node/preflight"
+	"testudo/internal/platform/confine"
+)
+
+// sampleRule is the rule id of the sample alert. No shipped rule has it.
+const sampleRule = 999999
+
+// alertsTestCmd implements "testudo alerts test".
+type alertsTestCmd struct {
+	homeFlag
+	Destination []string `arg:"" optional:"" help:"A destination's name, or words of it, such as mail or slack. Default: all."`
+	Level       int      `default:"12" help:"The level of the sample alert."`
+	Root        bool     `short:"r" help:"Stay root, as a stopped node would with --root. By default the sample is sent as the node's user."`
+	JSON        bool     `name:"json" help:"Write JSON."`
+}
+
+// sampleReport is the JSON output of "testudo alerts test".
+type sampleReport struct {
+	OK           bool            `json:"ok"`
+	User         string          `json:"user"` // the account that has sent the sample
+	Destinations []forward.Trial `json:"destinations"`
+	Off          []string        `json:"off,omitempty"` // the mistakes that turn sections off, with their lines
+	Notes        []string        `json:"notes,omitempty"`
+}
+
+// Validate rejects a level that no alert can have.
+func (c *alertsTestCmd) Validate() error {
+	if c.Level < 1 || c.Level > 16 {
+		return errors.New("--level must be from 1 to 16")
+	}
+	return nil
+}
+
+// Run sends the sample and prints the results. The exit code is 1 if a destination fails or
+// is off.
+func (c *alertsTestCmd) Run(e *env) error {
+	dir, err := c.locate("")
+	if err != nil {
+		return err
+	}
+	as := ""
+	if _, isRunning := home.LockHolder(dir); isRunning {
+		as = home.StartedAs(dir)
+	}
+	cfg, problems := home.ReadConfig(dir, as)
+	if cfg, problems = preflight.ReadAgain(e.ctx, cfg, problems); config.HasErrors(problems) {
+		return config.Error(problems)
+	}
+	var report sampleReport
+	if err := report.becomeNodeUser(dir, c.Root); err != nil {
+		return err
+	}
+	root, err := confine.Open(dir)
+	if err != nil {
+		return fmt.Errorf("open the home as user %s: %w", report.User, err)
+	}
+	defer root.Close()
+	all, err := node.Destinations(cfg, root)
+	if err != nil {
+		return err
+	}
+	chosen, names := c.choose(forward.Numbered(all))
+	if len(c.Destination) == 0 || len(chosen) == 0 {
+		report.addUntested(cfg)
+	}
+	if len(chosen) == 0 && (len(c.Destination) > 0 || report.Off == nil) {
+		reason := "the node has no destination of alerts; add one to " + config.ConfPath
+		if len(names) > 0 {
+			reason = fmt.Sprintf("no destination is named %q; the names are: %s", strings.Join(c.Destination, " "), strings.Join(names, ", "))
+		}
+		return errors.New(strings.Join(slices.Concat([]string{reason}, report.Off, report.Notes), "\n"))
+	}
+	sample, err := sampleAlert(cfg, c.Level)
+	if err != nil {
+		return err
+	}
+	if report.Destinations = forward.Try(e.ctx, chosen, sample); e.ctx.Err() != nil {
+		return e.ctx.Err()
+	}
+	report.OK = report.Off == nil && !slices.ContainsFunc(report.Destinations, func(t forward.Trial) bool { return !t.OK })
+	if c.JSON {
+		err = writeJSON(e.out, report)
+	} else {
+		err = e.print(report.text(c.Level))
+	}
+	if err == nil && !report.OK {
+		return codeError(exitFailed)
+	}
+	return err
+}
+
+// choose returns the destination with the given name, or else those whose names have all the
+// given words. It also returns the names of all.
+func (c *alertsTestCmd) choose(all []forward.Destination) (chosen []forward.Destination, names []string) {
+	words := strings.Fields(strings.Join(c.Destination, " "))
+	for _, d := range all {
+		own := strings.Fields(d.Name)
+		if slices.Equal(own, words) {
+			return []forward.Destination{d}, nil
+		}
+		if names = append(names, d.Name); !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(own, word) }) {
+			chosen = append(chosen, d)
+		}
+	}
+	return chosen, names
+}
+
+// becomeNodeUser gives up root if the node does, so that files and programs meet the same
+// permissions. Unlike the node, it changes no file's owner.
+func (r *sampleReport) becomeNodeUser(dir string, stayRoot bool) error {
+	uid, gid, hasAccount := home.Identity()
+	running := -1 // the user of the running node
+	if pid, isHeld := home.LockHolder(dir); isHeld {
+		if info, err := os.Stat("/proc/" + strconv.Itoa(pid)); err == nil {
+			if owner, ok := info.Sys().(*syscall.Stat_t); ok {
+				running, uid, gid, hasAccount = int(owner.Uid), int(owner.Uid), int(owner.Gid), true
+			}
+		}
+	}
+	if os.Geteuid() == 0 && hasAccount && uid != 0 && !stayRoot {
+		if err := switchUser(uid, gid); err != nil {
+			return err
+		}
+	}
+	if r.User = userName(os.Geteuid()); running >= 0 && running != os.Geteuid() {
+		r.Notes = append(r.Notes, "The node runs as user "+userName(running)+", who may have other permissions.")
+	}
+	return nil
+}
+
+func userName(uid int) string {
+	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
+		return u.Username
+	}
+	return strconv.Itoa(uid)
+}
+
+// addUntested lists the sections that the node has no destination for.
+func (r *sampleReport) addUntested(cfg *config.Config) {
+	for _, p := range cfg.Notifications.Unusable {
+		r.Off = append(r.Off, p.String())
+	}
+	for _, s := range []config.Service{config.MailService, config.IntegrationService, config.SyslogOutputService} {
+		if !cfg.Runs(s) {
+			r.Notes = append(r.Notes, fmt.Sprintf("The destinations of %s aren't tested, because %s is external.", s.Daemon(), s.Setting()))
+		}
+	}
+}
+
+// sampleAlert renders an alert of this node that says that it is a test.
+func sampleAlert(cfg *config.Config, level int) (forward.Sample, error) {
+	host, err := os.Hostname()
+	if err != nil {
+		return forward.Sample{}, err
+	}
+	var e event.Event
+	text := "This is a test of node " + cfg.Cluster.NodeName + ", sent with 'testudo alerts test'. Nothing has happened."
+	if err := e.Parse("1:testudo-alerts-test:"+text, time.Now(), host); err != nil {
+		return forward.Sample{}, err
+	}
+	rule := &event.Rule{ID: sampleRule, Level: level, Description: "TEST: sample alert from Testudo. No action is needed.", Groups: "testudo_test,"}
+	verdict := &event.Verdict{Rule: rule, Description: rule.Description, Fired: 1}
+	r := alert.New(alert.Options{
+		Manager: host, Cluster: &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName}, MailLevel: cfg.Analysis.EmailAlertLevel,
+	})
+	object, objectGap := r.AppendJSON(nil, &e, verdict, nil, alert.Alert)
+	lines, linesGap := r.AppendText(nil, &e, verdict, nil)
+	return forward.Sample{
+		JSON: string(alert.InsertPosition(object, objectGap, 0)),
+		Text: strings.TrimSuffix(string(alert.InsertPosition(lines, linesGap, 0)), "\n"),
+	}, nil
+}
+
+func (r *sampleReport) text(level int) string {
+	var b strings.Builder
+	line := func(mark, text string) { fmt.Fprintf(&b, "%-6s  %s\n", mark, printable(text)) }
+	fmt.Fprintf(&b, "Sample alert: rule %d, level %d, sent as user %s.\n", sampleRule, level, r.User)
+	for _, t := range r.Destinations {
+		if t.OK {
+			line("sent", t.Destination+": "+t.Answer)
+		} else {
+			line("FAILED", t.Destination+": "+t.Error)
+		}
+		if t.Remedy != "" {
+			line("", t.Remedy)
+		}
+		if t.Filtered {
+			line("", "Its filters would stop a real alert like this one.")
+		}
+	}
+	for _, problem := range r.Off {
+		line("OFF", problem)
+	}
+	for _, note := range r.Notes {
+		line("note", note)
+	}
+	return b.String()
+}
