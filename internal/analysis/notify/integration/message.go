@@ -84,7 +84,8 @@ func fit(text string, limit int, escape func(string) string) string {
 		if units > limit {
 			return out.String()[:end] + "…"
 		}
-		if out.WriteString(piece); units < limit {
+		out.WriteString(piece)
+		if units < limit { // there is still room for the mark
 			end = out.Len()
 		}
 	}

@@ -25,6 +25,13 @@ const (
 	maxRedirects = 5
 )
 
+// reply is a server's answer.
+type reply struct {
+	code   int
+	header http.Header
+	text   string // the start of the body
+}
+
 // post sends one alert, and follows the redirections that keep the method and the body. It
 // returns the last status, or "" if there was no answer.
 func (w *webhook) post(ctx context.Context, m *message) (status string, err error) {
@@ -34,18 +41,19 @@ func (w *webhook) post(ctx context.Context, m *message) (status string, err erro
 	}
 	target, header, where := w.url, w.header, ""
 	for redirects := 0; ; redirects++ {
-		reply, text, err := w.exchange(ctx, target, header, body)
+		r, err := w.exchange(ctx, target, header, body)
 		if err != nil {
 			return "", err
 		}
-		status = strings.TrimSpace(fmt.Sprint(reply.StatusCode, " ", http.StatusText(reply.StatusCode))) + where
-		if reply.StatusCode != http.StatusTemporaryRedirect && reply.StatusCode != http.StatusPermanentRedirect {
-			return status, w.judge(reply, status, text)
+		status = strings.TrimSpace(fmt.Sprint(r.code, " ", http.StatusText(r.code))) + where
+		if r.code != http.StatusTemporaryRedirect && r.code != http.StatusPermanentRedirect {
+			return status, w.judge(r, status)
 		}
-		next, err := reply.Location()
+		location := r.header.Get("Location")
+		next, err := target.Parse(location)
 		var obstacle string
 		switch {
-		case err != nil || parseURL(next.String(), "http", "https") == nil:
+		case location == "" || err != nil || parseURL(next.String(), "http", "https") == nil:
 			obstacle = "without a valid Location"
 		case redirects == maxRedirects:
 			obstacle = "too many times"
@@ -74,17 +82,17 @@ func isSameServer(from, to *url.URL) bool {
 	return strings.EqualFold(from.Hostname(), to.Hostname()) && (port(from) == port(to) || port(from) == "80" && port(to) == "443" && to.Scheme == "https")
 }
 
-// exchange makes one request, and returns the reply with the start of its body. It bypasses
-// http.Client, whose errors and Referer headers would show the URL.
-func (w *webhook) exchange(ctx context.Context, target *url.URL, header http.Header, body []byte) (*http.Response, string, error) {
+// exchange makes one request. It bypasses http.Client, whose errors and Referer headers
+// would show the URL.
+func (w *webhook) exchange(ctx context.Context, target *url.URL, header http.Header, body []byte) (*reply, error) {
 	var isConnected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { isConnected.Store(true) }})
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
 	if err != nil {
-		return nil, "", forward.Unavailable(errors.New("<hook_url> is not valid"), 0)
+		return nil, forward.Unavailable(errors.New("<hook_url> is not valid"), 0)
 	}
 	request.Header, request.Host = header, cmp.Or(header.Get("Host"), request.Host)
-	reply, err := w.transport.RoundTrip(request)
+	response, err := w.transport.RoundTrip(request)
 	if err != nil {
 		text := w.quote(err.Error())
 		if _, isUnknown := errors.AsType[x509.UnknownAuthorityError](err); isUnknown {
@@ -93,13 +101,13 @@ func (w *webhook) exchange(ctx context.Context, target *url.URL, header http.Hea
 			text = "the webhook didn't answer within <timeout>"
 		}
 		if isConnected.Load() {
-			return nil, "", forward.Ambiguous(errors.New(text)) // the alert may have crashed or stalled the server
+			return nil, forward.Ambiguous(errors.New(text)) // the alert may have crashed or stalled the server
 		}
-		return nil, "", forward.Unavailable(errors.New(text), 0)
+		return nil, forward.Unavailable(errors.New(text), 0)
 	}
-	defer reply.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(reply.Body, maxReply)) // the status counts even if the body breaks off
-	return reply, string(text), nil
+	defer response.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(response.Body, maxReply)) // the status counts even if the body breaks off
+	return &reply{response.StatusCode, response.Header, string(text)}, nil
 }
 
 // quote makes a server's text safe for the log.
@@ -109,23 +117,23 @@ func (w *webhook) quote(text string) string {
 
 // judge returns nil if a reply means that the alert has arrived. Otherwise its error says
 // whether the alert or the destination is at fault (docs/reference/notifications.md#answers).
-func (w *webhook) judge(reply *http.Response, status, text string) error {
-	code, isService := reply.StatusCode, w.body != nil
+func (w *webhook) judge(r *reply, status string) error {
+	code, text := r.code, r.text
 	isSuccess := code >= 200 && code < 300
 	if isSuccess && (w.failure == nil || !w.failure.MatchString(text)) {
 		return nil
 	}
 	err := errors.New("the webhook answered " + status)
-	if isService && w.template == nil && text != "" && text[0] != '<' { // an unknown server may repeat the whole request
+	if w.body != nil && w.template == nil && text != "" && text[0] != '<' { // an unknown server may repeat the whole request
 		err = fmt.Errorf("%w: %s", err, w.quote(text))
 	}
-	switch pause := retryAfter(reply.Header); {
+	switch pause := retryAfter(r.header); {
 	case code == http.StatusRequestEntityTooLarge && pause == 0:
 		return forward.Rejected(err)
 	case pause > 0, code == http.StatusServiceUnavailable:
 		return forward.Unavailable(err, pause)
 	case code == http.StatusBadRequest, code == http.StatusConflict, code == http.StatusUnprocessableEntity:
-		if isService { // they also answer so for a wrong key, index or channel, or a stopped workflow
+		if w.body != nil || w.template != nil { // the cause may be a wrong key, index, channel or template
 			return forward.Ambiguous(forward.Rejected(err))
 		}
 		return forward.Rejected(err)

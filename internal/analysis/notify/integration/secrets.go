@@ -65,7 +65,8 @@ func (s *credentials) hideURL(text string) {
 		return
 	}
 	password, _ := u.User.Password()
-	if s.hide(password, u.RawQuery); len(u.Path) > len("/") {
+	s.hide(password, u.RawQuery)
+	if len(u.Path) > len("/") {
 		s.hide(u.EscapedPath(), u.Path)
 	}
 	s.hideParts(strings.Split(u.Path, "/")...)

@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -59,14 +58,12 @@ var services = map[string]service{
 				u.Path = "/services/collector/event"
 			}
 			if header.Get("X-Splunk-Request-Channel") == "" && !u.Query().Has("channel") { // a token with acknowledgements needs one
-				header.Set("X-Splunk-Request-Channel", splunkChannel())
+				header.Set("X-Splunk-Request-Channel", uuid.NewString())
 			}
 		},
 	},
 	config.TypeShuffle: {body: shuffleMessage, failure: regexp.MustCompile(`^\{\s*"success":\s*false`)},
 }
-
-var splunkChannel = sync.OnceValue(uuid.NewString)
 
 // Limits for the texts of chat messages, in UTF-16 units. With them a message stays below
 // Discord's 256 for a title and 6,000 in all, and below Teams's 28 KB even if JSON needs six
@@ -84,8 +81,9 @@ var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Repl
 // slackAttachment has the members of Wazuh's Slack integration, because <options> overrides
 // them by name.
 func slackAttachment(m *message) object {
-	var fields []object
-	for _, f := range m.facts() {
+	facts := m.facts()
+	fields := make([]object, 0, len(facts))
+	for _, f := range facts {
 		fields = append(fields, object{"title": f.name, "value": fit(f.value, maxFact, slackText)})
 	}
 	title := fit(m.title(), maxTitle, slackText)
@@ -124,8 +122,9 @@ var discordText = strings.NewReplacer(`\`, `\\`, "*", `\*`, "_", `\_`, "~", `\~`
 	"[", `\[`, "]", `\]`, "<", `\<`, ">", `\>`, ":", `\:`, "@", "@\u200b").Replace
 
 func discordMessage(m *message) object {
-	var fields []object
-	for _, f := range m.facts() {
+	facts := m.facts()
+	fields := make([]object, 0, len(facts))
+	for _, f := range facts {
 		fields = append(fields, object{"name": f.name, "value": fit(f.value, maxFact, discordText), "inline": true})
 	}
 	if m.link != "" { // as text, because Discord refuses the whole message if it dislikes the host in an embed's url

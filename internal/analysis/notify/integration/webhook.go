@@ -116,7 +116,8 @@ func (w *webhook) authorise(withKey bool) {
 		w.hide(pair)
 		value = "Basic " + pair
 	}
-	if w.url.User = nil; value != "" && w.header["Authorization"] == nil {
+	w.url.User = nil
+	if value != "" && w.header["Authorization"] == nil {
 		w.header.Set("Authorization", value)
 	}
 }
@@ -152,7 +153,8 @@ func (w *webhook) hasSecretBody() bool {
 
 // payload returns the body of the request for an alert.
 func (w *webhook) payload(m *message) ([]byte, error) {
-	switch m.apiKey = w.apiKey; {
+	m.apiKey = w.apiKey
+	switch {
 	case w.template != nil:
 		return w.template.render(m), nil
 	case w.body == nil && w.options == nil:

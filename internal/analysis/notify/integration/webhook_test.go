@@ -114,6 +114,14 @@ func TestWebhook_Answers(t *testing.T) {
 	}
 }
 
+func TestWebhook_AWrongTemplateLosesNoAlerts(t *testing.T) {
+	s := newServer(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadRequest) })
+	_, err := send(t, config.Integration{Name: "hook", HookURL: config.Secret(s.URL), Webhook: &config.Webhook{Body: "{}", BodyLine: 1}}, nil)
+	if kind(err) != "ambiguous rejected" {
+		t.Errorf("the error is %s: %v", kind(err), err)
+	}
+}
+
 func TestWebhook_NoAnswer(t *testing.T) {
 	untrusted, _ := newTLSServer(t, nil)
 	for name, test := range map[string]struct {
@@ -214,7 +222,7 @@ func TestWebhook_RetryAfter(t *testing.T) {
 		"Wed, 01 Jan 2020 00:02:00 GMT": 2 * time.Minute, "Tue, 31 Dec 2019 00:00:00 GMT": 0,
 	} {
 		header := http.Header{"Retry-After": {value}, "Date": {"Wed, 01 Jan 2020 00:00:00 GMT"}}
-		err := new(webhook).judge(&http.Response{StatusCode: http.StatusTooManyRequests, Header: header}, "429", "")
+		err := new(webhook).judge(&reply{code: http.StatusTooManyRequests, header: header}, "429")
 		if !reflect.DeepEqual(err, forward.Unavailable(errors.Unwrap(err), pause)) {
 			t.Errorf("%s: the error is %#v", value, err)
 		}
