@@ -164,6 +164,7 @@ func Destinations(cfg *config.Config, tree *rule.Tree) []config.Problem {
 			groups = append(groups, selector{fmt.Sprintf("rule in the group %.64q", name), func(r *rule.Rule) bool { return slices.Contains(jsonGroups(r), name) }})
 		}
 		f.filter(fmt.Sprint("integration.", i+1), "the integration "+c.Name, c.AlertFilter, groups, logged)
+		f.verdicts(fmt.Sprint("integration.", i+1), c.Name)
 	}
 	for i, c := range n.Syslog {
 		groups := inGroups(match.OSMatch, c.Group, groupsIn[c.Format != "json"])
@@ -178,6 +179,15 @@ func Destinations(cfg *config.Config, tree *rule.Tree) []config.Problem {
 		f.filter(fmt.Sprint("reports.", i+1), fmt.Sprintf("the report %.64q", c.Title), config.AlertFilter{Level: c.Level, RuleIDs: c.RuleIDs}, groups, logged)
 	}
 	return f.problems
+}
+
+// verdicts warns if an integration sends its results back as events, and no rule of the
+// group with its name takes them.
+func (f *finder) verdicts(source, name string) {
+	takes := func(r *rule.Rule) bool { return slices.Contains(jsonGroups(r), name) }
+	if (name == "virustotal" || name == "maltiverse") && !slices.ContainsFunc(f.rules, takes) {
+		f.warn(source, "the verdicts of %s raise no alert, because the ruleset has no rule in that group; run 'testudo ruleset install' on each node", name)
+	}
 }
 
 func (f *finder) mail(logged []gate, groups func(*rule.Rule) []string) {

@@ -102,6 +102,14 @@ func TestReach(t *testing.T) {
 	}
 }
 
+func TestVerdicts(t *testing.T) {
+	const section = "<integration><name>virustotal</name><api_key>k</api_key></integration>"
+	wantOne(t, section, findings(t, section, nil), "ossec.conf:4: warning: integration.1: the verdicts of virustotal raise no alert")
+	wantOne(t, section, findings(t, section, map[string]string{
+		"ruleset/rules/more.xml": `<group name="virustotal,"><rule id="20" level="9"><if_sid>1</if_sid><description>Verdict.</description></rule></group>`,
+	}), "")
+}
+
 func TestFiles(t *testing.T) {
 	rule := func(condition string) string {
 		return `<group name="g,"><rule id="20" level="9"><if_sid>1</if_sid>` + condition + `<description>More.</description></rule></group>`

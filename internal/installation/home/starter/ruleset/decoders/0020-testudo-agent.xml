@@ -55,8 +55,44 @@
   <order>module</order>
 </decoder>
 
-<!-- An agent's active-responses.log: time, program, and its input as JSON. -->
+<!-- active-responses.log: time, program, and its input as JSON or a message. -->
 <decoder name="ar_log_json">
-  <prematch type="pcre2">^\d{4}/\d\d/\d\d [\d:]{8} active-response/bin/\S+: (?=\{)</prematch>
+  <prematch type="pcre2">^\d{4}/\d\d/\d\d [\d:]{8} (?=[^{]{0,200}?active-response[/\\]bin[/\\]\S+: )</prematch>
+</decoder>
+
+<decoder name="ar_log_json_input">
+  <parent>ar_log_json</parent>
+  <prematch type="pcre2" offset="after_parent">^[^{]+?: (?=\{)</prematch>
   <plugin_decoder offset="after_prematch">JSON_Decoder</plugin_decoder>
+</decoder>
+
+<!-- The address and the account that a response acts on. -->
+<decoder name="ar_log_json_input">
+  <parent>ar_log_json</parent>
+  <regex type="pcre2">"(?:srcip|ipAddress|destinationIp)": ?"([\da-fA-F.:]{2,45})"</regex>
+  <order>srcip</order>
+</decoder>
+
+<decoder name="ar_log_json_input">
+  <parent>ar_log_json</parent>
+  <regex type="pcre2">"dstuser": ?"([^"\\]+)"</regex>
+  <order>dstuser</order>
+</decoder>
+
+<decoder name="ar_log_json_message">
+  <parent>ar_log_json</parent>
+  <regex type="pcre2" offset="after_parent">active-response[/\\]bin[/\\](\S+): (.*)</regex>
+  <order>script, extra_data</order>
+</decoder>
+
+<!-- The same file from scripts that take arguments, as before Wazuh 4.2: the output of
+     "date", or Windows's date and time, then the program and its arguments. -->
+<decoder name="ar_log">
+  <prematch type="pcre2">^(?:\w{3} \w{3} +\d+ [\d:]{8} \S+ \d{4} \S*|(?:\w{3} )?\d\d/\d\d/\d{4} +[\d:.,]+ ")active-response/bin/</prematch>
+</decoder>
+
+<decoder name="ar_log_fields">
+  <parent>ar_log</parent>
+  <regex type="pcre2" offset="after_parent">^([^\s"]+)"?(?: (add|delete)(?: \S+ "?([^\s"]+)"?(?: "?(\d+\.\d+) (\d+))?)?)?</regex>
+  <order>script, type, srcip, id, extra_data</order>
 </decoder>

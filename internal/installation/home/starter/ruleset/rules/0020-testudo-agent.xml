@@ -143,24 +143,120 @@
     <description>Log of active responses.</description>
   </rule>
 
+  <rule id="600" level="0">
+    <decoded_as>ar_log</decoded_as>
+    <description>Log of active responses that take arguments.</description>
+  </rule>
+
+  <rule id="98120" level="5">
+    <if_sid>650</if_sid>
+    <extra_data type="pcre2">^(?:Cannot |Could ?n|Error |Invalid |Unable to (?!run curl, trying))|not accessible|does not exist|not found$</extra_data>
+    <description>The active response $(script) failed: $(extra_data)</description>
+  </rule>
+
+</group>
+
+<group name="ossec,active_response,pci_dss_11.4,gdpr_IV_35.7.d,nist_800_53_SI.4,tsc_CC7.4,">
+
   <rule id="651" level="3">
     <if_sid>650</if_sid>
-    <field name="parameters.program">/firewall-drop$</field>
+    <field name="parameters.program">firewall-drop</field>
     <field name="command">^add$</field>
-    <description>The agent blocks $(parameters.alert.data.srcip) in its firewall.</description>
+    <description>The agent blocks $(srcip) in its firewall.</description>
   </rule>
 
   <rule id="652" level="3">
     <if_sid>650</if_sid>
-    <field name="parameters.program">/firewall-drop$</field>
+    <field name="parameters.program">firewall-drop</field>
     <field name="command">^delete$</field>
-    <description>The agent lifts the firewall block of $(parameters.alert.data.srcip).</description>
+    <description>The agent lifts the firewall block of $(srcip).</description>
+  </rule>
+
+  <rule id="653" level="3">
+    <if_sid>650</if_sid>
+    <field name="parameters.program">host-deny</field>
+    <field name="command">^add$</field>
+    <description>The agent adds $(srcip) to hosts.deny.</description>
+  </rule>
+
+  <rule id="654" level="3">
+    <if_sid>650</if_sid>
+    <field name="parameters.program">host-deny</field>
+    <field name="command">^delete$</field>
+    <description>The agent removes $(srcip) from hosts.deny.</description>
+  </rule>
+
+  <rule id="655" level="3">
+    <if_sid>650</if_sid>
+    <field name="parameters.program">route-null</field>
+    <field name="command">^add$</field>
+    <description>The agent discards its traffic to $(srcip).</description>
+  </rule>
+
+  <rule id="656" level="3">
+    <if_sid>650</if_sid>
+    <field name="parameters.program">route-null</field>
+    <field name="command">^delete$</field>
+    <description>The agent routes traffic to $(srcip) again.</description>
   </rule>
 
   <rule id="657" level="3">
     <if_sid>650</if_sid>
     <field name="command">^add$|^delete$</field>
     <description>The agent runs $(parameters.program) ($(command)).</description>
+  </rule>
+
+  <rule id="658" level="5">
+    <if_sid>650</if_sid>
+    <status>^inactive$</status>
+    <description>The active response $(script) may block nothing, because the firewall is off.</description>
+  </rule>
+
+  <rule id="601" level="3">
+    <if_sid>600</if_sid>
+    <field name="script">firewall-drop</field>
+    <field name="type">^add$</field>
+    <description>The agent blocks $(srcip) in its firewall.</description>
+  </rule>
+
+  <rule id="602" level="3">
+    <if_sid>600</if_sid>
+    <field name="script">firewall-drop</field>
+    <field name="type">^delete$</field>
+    <description>The agent lifts the firewall block of $(srcip).</description>
+  </rule>
+
+  <rule id="603" level="3">
+    <if_sid>600</if_sid>
+    <field name="script">host-deny</field>
+    <field name="type">^add$</field>
+    <description>The agent adds $(srcip) to hosts.deny.</description>
+  </rule>
+
+  <rule id="604" level="3">
+    <if_sid>600</if_sid>
+    <field name="script">host-deny</field>
+    <field name="type">^delete$</field>
+    <description>The agent removes $(srcip) from hosts.deny.</description>
+  </rule>
+
+  <rule id="605" level="3">
+    <if_sid>600</if_sid>
+    <field name="script">route-null</field>
+    <field name="type">^add$</field>
+    <description>The agent discards its traffic to $(srcip).</description>
+  </rule>
+
+  <rule id="606" level="3">
+    <if_sid>600</if_sid>
+    <field name="script">route-null</field>
+    <field name="type">^delete$</field>
+    <description>The agent routes traffic to $(srcip) again.</description>
+  </rule>
+
+  <rule id="607" level="3">
+    <if_sid>600</if_sid>
+    <description>The agent runs $(script) ($(type)).</description>
   </rule>
 
 </group>
