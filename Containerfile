@@ -1,4 +1,4 @@
-# An image with the binary and nothing else (docs/install.md).
+# An image with the binary, root certificates for HTTPS, and nothing else (docs/install.md).
 ARG GO_IMAGE=golang:1.26
 FROM $GO_IMAGE AS build
 WORKDIR /src
@@ -12,6 +12,7 @@ RUN CGO_ENABLED=0 go build -trimpath -tags timetzdata \
       -ldflags "-s -X testudo/internal/platform/buildinfo.release=$VERSION" \
       -o /image/usr/bin/testudo ./cmd/testudo \
  && install -d /image/etc /image/var \
+ && install -D -m 644 /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ca-certificates.crt \
  && install -d -m 1777 /image/tmp \
  && echo 'wazuh:x:10001:10001::/var/ossec:/sbin/nologin' >/image/etc/passwd \
  && echo 'wazuh:x:10001:' >/image/etc/group \
