@@ -29,10 +29,10 @@ func nested(levels int, inner string) string {
 
 // repairs lists values of "data" that OpenSearch always refuses, and what is sent instead.
 var repairs = map[string]struct{ data, want string }{
-	"nothing":        {`{"a":[1,true,null,{"b":"\"\u00e9\n"}],"c":{},"e":[]}`, `{"a":[1,true,null,{"b":"\"\u00e9\n"}],"c":{},"e":[]}`},
+	"nothing":        {`{"a":[1,true,null,{"b":"\"\u00e9\n"}],"c":{},"f":[]}`, `{"a":[1,true,null,{"b":"\"\u00e9\n"}],"c":{},"f":[]}`},
 	"Latin-1":        {"{\"m\xfc\":\"m\xfcller\"}", `{"m\\xfc":"m\\xfcller"}`},
 	"duplicate keys": {`{"k":"1","k_3":"2","\u006b":"3","o":{"k":"4"}}`, `{"k":"1","k_3":"2","k_3_3":"3","o":{"k":"4"}}`},
-	"empty keys":     {`{"":"1"," ":"2","\u2003":"3"}`, "{\"_\":\"1\",\" _\":\"2\",\"\u2003_\":\"3\"}"},
+	"empty keys":     {`{"e":{"":"1"," ":"2","\u2003":"3"}}`, "{\"e\":{\"_\":\"1\",\" _\":\"2\",\"\u2003_\":\"3\"}}"},
 	"empty parts":    {`{"x..y":"1",".a":"2","b.":"3","c.d":"4"}`, `{"x._.y":"1","_.a":"2","b._":"3","c.d":"4"}`},
 	"only a dot":     {`{"dot":{".":"1"}}`, `{"dot":{"_._":"1"}}`},
 	"deep objects":   {nested(21, `"1"`), nested(19, `"{\"d\":{\"d\":\"1\"}}"`)},
