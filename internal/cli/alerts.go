@@ -10,6 +10,7 @@ import (
 // alertsCmd groups the subcommands of "testudo alerts".
 type alertsCmd struct {
 	Test   alertsTestCmd   `cmd:"" help:"Send a sample alert to each destination, and print its answer. The exit code is 1 if one fails."`
+	Resend alertsResendCmd `cmd:"" help:"Send stored alerts to the indexer. Those that a node has sent before aren't added again."`
 	Verify alertsVerifyCmd `cmd:"" help:"Compare old alerts and archives with their checksums. The exit code is 1 if they differ."`
 }
 

@@ -4,21 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/user"
 	"slices"
-	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/home"
 	"testudo/internal/node"
-	"testudo/internal/node/preflight"
-	"testudo/internal/platform/confine"
 )
 
 // sampleRule is the rule id of the sample alert. No shipped rule has it.
@@ -26,10 +20,9 @@ const sampleRule = 999999
 
 // alertsTestCmd implements "testudo alerts test".
 type alertsTestCmd struct {
-	homeFlag
+	senderFlags
 	Destination []string `arg:"" optional:"" help:"A destination's name, or words of it, such as mail or slack. Default: all."`
 	Level       int      `default:"12" help:"The level of the sample alert."`
-	Root        bool     `short:"r" help:"Stay root, as a stopped node would with --root. By default the sample is sent as the node's user."`
 	JSON        bool     `name:"json" help:"Write JSON."`
 }
 
@@ -53,28 +46,13 @@ func (c *alertsTestCmd) Validate() error {
 // Run sends the sample and prints the results. The exit code is 1 if a destination fails or
 // is off.
 func (c *alertsTestCmd) Run(e *env) error {
-	dir, err := c.locate("")
+	s, err := c.open(e)
 	if err != nil {
 		return err
 	}
-	as := ""
-	if _, isRunning := home.LockHolder(dir); isRunning {
-		as = home.StartedAs(dir)
-	}
-	cfg, problems := home.ReadConfig(dir, as)
-	if cfg, problems = preflight.ReadAgain(e.ctx, cfg, problems); config.HasErrors(problems) {
-		return config.Error(problems)
-	}
-	var report sampleReport
-	if err := report.becomeNodeUser(dir, c.Root); err != nil {
-		return err
-	}
-	root, err := confine.Open(dir)
-	if err != nil {
-		return fmt.Errorf("open the home as user %s: %w", report.User, err)
-	}
-	defer root.Close()
-	all, err := node.Destinations(cfg, root)
+	defer s.home.Close()
+	cfg, report := s.cfg, sampleReport{User: s.user, Notes: s.notes}
+	all, err := node.Destinations(cfg, s.home)
 	if err != nil {
 		return err
 	}
@@ -122,36 +100,6 @@ func (c *alertsTestCmd) choose(all []forward.Destination) (chosen []forward.Dest
 		}
 	}
 	return chosen, names
-}
-
-// becomeNodeUser gives up root if the node does, so that files and programs meet the same
-// permissions. Unlike the node, it changes no file's owner.
-func (r *sampleReport) becomeNodeUser(dir string, stayRoot bool) error {
-	uid, gid, hasAccount := home.Identity()
-	running := -1 // the user of the running node
-	if pid, isHeld := home.LockHolder(dir); isHeld {
-		if info, err := os.Stat("/proc/" + strconv.Itoa(pid)); err == nil {
-			if owner, ok := info.Sys().(*syscall.Stat_t); ok {
-				running, uid, gid, hasAccount = int(owner.Uid), int(owner.Uid), int(owner.Gid), true
-			}
-		}
-	}
-	if os.Geteuid() == 0 && hasAccount && uid != 0 && !stayRoot {
-		if err := switchUser(uid, gid); err != nil {
-			return err
-		}
-	}
-	if r.User = userName(os.Geteuid()); running >= 0 && running != os.Geteuid() {
-		r.Notes = append(r.Notes, "The node runs as user "+userName(running)+", who may have other permissions.")
-	}
-	return nil
-}
-
-func userName(uid int) string {
-	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
-		return u.Username
-	}
-	return strconv.Itoa(uid)
 }
 
 // addUntested lists the sections that the node has no destination for.

@@ -28,6 +28,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/tcpport"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/indexertest"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
@@ -42,7 +43,7 @@ func TestMain(m *testing.M) {
 }
 
 // longScripts run only with TESTUDO_LONG=1, because every line of a script starts a process.
-var longScripts = strings.Fields(`account agent agentdata agents agentsetup agentsnoun alerts alertstest apipassword apipasswordelected check clusterd ctl db
+var longScripts = strings.Fields(`account agent agentdata agents agentsetup agentsnoun alerts alertsresend alertstest apipassword apipasswordelected check clusterd ctl db
 	demo doctor enroll examples execd files fleet groups init initapi initmasters initports initunattended lost masters moved operating pidfiles
 	released ruleset rulesetinstall rulesetmitre simulate unused`)
 
@@ -110,8 +111,15 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 		"owned":      owned,
 		"agents":     createAgents,
 		"reported":   createAgentData,
+		"indexer":    startIndexer,
 		"watched":    watched,
 	}
+}
+
+// startIndexer implements "indexer VARIABLE", which starts a mock of OpenSearch and puts its
+// URL into the variable.
+func startIndexer(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Setenv(args[0], indexertest.NewMock(ts.Value(testingKey{}).(testing.TB)).URL)
 }
 
 // waitTimeout bounds every wait in a script. It must exceed 30 s, because a worker

@@ -51,7 +51,7 @@ func (f *Forwarder) isInPeriod(record []byte) bool {
 		if f.atEnd = day.After(p.until.Add(fileSlack)); f.atEnd {
 			return false
 		}
-		f.log.Debug("Reading " + p.file)
+		f.log.Info("Reading " + p.file)
 	}
 	h, _ := f.d.Source.readHead(record) // a record without a time is left to the Bulk, which reports it
 	return h.Time.IsZero() || !h.Time.Before(p.since) && h.Time.Before(p.until)

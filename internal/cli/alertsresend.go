@@ -1,0 +1,113 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/analysis/notify/indexer"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/logging"
+)
+
+// alertsResendCmd implements "testudo alerts resend".
+type alertsResendCmd struct {
+	senderFlags
+	Since    string `required:"" placeholder:"TIME" help:"The first day in UTC, such as 2026-05-01, or a time such as 2026-05-01T08:00:00+02:00."`
+	Until    string `placeholder:"TIME" help:"The last day, or the time before which to stop. Default: now."`
+	Archives bool   `help:"Send the archives in place of the alerts."`
+	JSON     bool   `name:"json" help:"Write JSON."`
+
+	since, until time.Time
+}
+
+// resendReport is the JSON output of "testudo alerts resend".
+type resendReport struct {
+	OK         bool              `json:"ok"`
+	Added      uint64            `json:"added"`
+	Known      uint64            `json:"known"` // the indexer had these already
+	Failed     uint64            `json:"failed"`
+	Unreadable uint64            `json:"unreadable"`
+	Fallbacks  map[string]uint64 `json:"fallbacks,omitempty"`
+}
+
+// Validate reads the two times.
+func (c *alertsResendCmd) Validate() (err error) {
+	parse := func(flag, text string, days int) (time.Time, error) {
+		if day, err := time.Parse(time.DateOnly, text); err == nil {
+			return day.AddDate(0, 0, days), nil
+		}
+		if t, err := time.Parse(time.RFC3339, text); err == nil || text == "" {
+			return t, nil
+		}
+		return time.Time{}, fmt.Errorf("%s: %.64q is neither a day such as 2026-05-01 nor a time such as 2026-05-01T08:00:00Z", flag, text)
+	}
+	if c.since, err = parse("--since", c.Since, 0); err != nil {
+		return err
+	}
+	if c.until, err = parse("--until", c.Until, 1); err != nil {
+		return err
+	}
+	if c.Until == "" {
+		c.until = time.Now()
+	}
+	if !c.since.Before(c.until) {
+		return errors.New("--since must be before --until, which is now by default")
+	}
+	return nil
+}
+
+// Run sends the records and prints how they fared. The exit code is 1 if one didn't arrive.
+func (c *alertsResendCmd) Run(e *env) error {
+	s, err := c.open(e)
+	if err != nil {
+		return err
+	}
+	defer s.home.Close()
+	name, noun := indexer.AlertsName, "alerts"
+	if c.Archives {
+		name, noun = indexer.ArchivesName, "archives"
+	}
+	log := slog.New(logging.NewHandler(e.err, slog.LevelInfo, false))
+	all := indexer.Destinations(indexer.Options{Settings: &s.cfg.Indexer, Node: s.cfg.Cluster.NodeName, Log: log})
+	at := slices.IndexFunc(all, func(d forward.Destination) bool { return d.Name == name })
+	if at < 0 {
+		return fmt.Errorf("the node sends no %s to an indexer; set indexer.%s to true in %s", noun, noun, layout.Settings)
+	}
+	got, err := forward.Resend(e.ctx, forward.Options{Home: s.home, Log: log}, all[at], c.since, c.until)
+	if e.ctx.Err() != nil {
+		return fmt.Errorf("stopped after %d %s; repeat the command to send the rest", got.Delivered, noun)
+	} else if err != nil {
+		return fmt.Errorf("send the %s as user %s: %w. %s", noun, s.user, err, forward.Remedy(err))
+	}
+	report := resendReport{got.Failed+got.Unreadable == 0, got.Delivered - got.Known, got.Known, got.Failed, got.Unreadable, got.Fallbacks}
+	if c.JSON {
+		err = writeJSON(e.out, report)
+	} else {
+		err = e.print(report.text(noun))
+	}
+	if err == nil && !report.OK {
+		return codeError(exitFailed)
+	}
+	return err
+}
+
+func (r *resendReport) text(noun string) string {
+	if r.OK && r.Added+r.Known == 0 {
+		return "This node has no " + noun + " of that time.\n"
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "Added to the index: %d. Already there: %d.\n", r.Added, r.Known)
+	for _, field := range slices.Sorted(maps.Keys(r.Fallbacks)) {
+		fmt.Fprintf(&b, "Added in a reduced form because of %s: %d.\n", printable(field), r.Fallbacks[field])
+	}
+	if !r.OK {
+		fmt.Fprintf(&b, "Refused: %d. Damaged records and files: %d.\n", r.Failed, r.Unreadable)
+	}
+	return b.String()
+}

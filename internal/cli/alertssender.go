@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"os/user"
+	"strconv"
+	"syscall"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/node/preflight"
+	"testudo/internal/platform/confine"
+)
+
+// senderFlags are the flags of the commands that send alerts in the node's place.
+type senderFlags struct {
+	homeFlag
+	Root bool `short:"r" help:"Stay root, as a stopped node would with --root. By default alerts are sent as the node's user."`
+}
+
+// sender is a command that has the node's configuration, home and account.
+type sender struct {
+	cfg   *config.Config
+	home  confine.Dir
+	user  string
+	notes []string // what the operator should know about the account
+}
+
+// open reads the configuration and becomes the node's user. The caller closes the home.
+func (f *senderFlags) open(e *env) (s sender, err error) {
+	dir, err := f.locate("")
+	if err != nil {
+		return s, err
+	}
+	as := ""
+	if _, isRunning := home.LockHolder(dir); isRunning {
+		as = home.StartedAs(dir)
+	}
+	cfg, problems := home.ReadConfig(dir, as)
+	if s.cfg, problems = preflight.ReadAgain(e.ctx, cfg, problems); config.HasErrors(problems) {
+		return s, config.Error(problems)
+	}
+	if err := s.becomeNodeUser(dir, f.Root); err != nil {
+		return s, err
+	}
+	if s.home, err = confine.Open(dir); err != nil {
+		return s, fmt.Errorf("open the home as user %s: %w", s.user, err)
+	}
+	return s, nil
+}
+
+// becomeNodeUser gives up root if the node does, so that files and programs meet the same
+// permissions. Unlike the node, it changes no file's owner.
+func (s *sender) becomeNodeUser(dir string, stayRoot bool) error {
+	uid, gid, hasAccount := home.Identity()
+	running := -1 // the user of the running node
+	if pid, isHeld := home.LockHolder(dir); isHeld {
+		if info, err := os.Stat("/proc/" + strconv.Itoa(pid)); err == nil {
+			if owner, ok := info.Sys().(*syscall.Stat_t); ok {
+				running, uid, gid, hasAccount = int(owner.Uid), int(owner.Uid), int(owner.Gid), true
+			}
+		}
+	}
+	if os.Geteuid() == 0 && hasAccount && uid != 0 && !stayRoot {
+		if err := switchUser(uid, gid); err != nil {
+			return err
+		}
+	}
+	if s.user = userName(os.Geteuid()); running >= 0 && running != os.Geteuid() {
+		s.notes = append(s.notes, "The node runs as user "+userName(running)+", who may have other permissions.")
+	}
+	return nil
+}
+
+func userName(uid int) string {
+	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
+		return u.Username
+	}
+	return strconv.Itoa(uid)
+}
