@@ -199,6 +199,8 @@ func (a *Alert) readText() bool {
 		rest = labels[1:] + "\n" + rest
 	}
 	a.Lines = strings.SplitN(rest, "\n", maxLines+1)
-	a.Lines = a.Lines[:min(len(a.Lines), maxLines)]
+	if len(a.Lines) > maxLines {
+		a.Lines = append(a.Lines[:maxLines-1], "[Further lines are left out.]")
+	}
 	return true
 }

@@ -310,3 +310,10 @@ func FuzzMessage(f *testing.F) {
 		}
 	})
 }
+
+func TestContent_ManyLinesAreCutVisibly(t *testing.T) {
+	a, _ := forward.Text.Parse("** Alert 1.0: mail  - sshd,\n2026 Dec 18 21:38:02 m->auth.log\nRule: 5712 (level 10) -> 'Bad.'\n" + strings.Repeat("line\n", 150))
+	if _, body := content(&config.Mail{FromText: true}, config.MailFull, []*forward.Alert{a}); !strings.Contains(body, "line\r\n[Further lines are left out.]") {
+		t.Errorf("the body is %q", body)
+	}
+}
