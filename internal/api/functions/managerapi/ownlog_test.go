@@ -64,6 +64,7 @@ func TestLogs_TagsOfDaemons(t *testing.T) {
 			"wazuh-analysisd":              {logging.Tag("Analysis")},
 			"wazuh-authd":                  {logging.Task("Enrolment"), "destination", "mail x"},
 			"wazuh-clusterd":               {logging.Tag("Worker x] [Enrolment"), "task", "Agents"},
+			"wazuh-csyslogd":               {logging.Task("Notifications"), "destination", "syslog 192.0.2.1:514 cef"},
 			"wazuh-db":                     {logging.Task("Database")},
 			"wazuh-integratord":            {logging.Task("Notifications"), "destination", "integration slack"},
 			"wazuh-maild":                  {logging.Task("Notifications"), "destination", "mail ann@example.org"},
