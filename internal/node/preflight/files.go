@@ -20,6 +20,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/filecheck"
+	"testudo/internal/platform/opensearch"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -205,8 +206,14 @@ func (c *check) database(ctx context.Context) {
 	}
 }
 
-// inventory warns if the node can't read the inventory that it should index.
-func (c *check) inventory() {
+// indexer warns if the node can't read its credentials for the indexer, or the inventory that
+// it should index.
+func (c *check) indexer() {
+	if client := opensearch.Options(c.cfg.Indexer.Client); c.cfg.Indexer.IsUsed() && len(client.Hosts) > 0 { // config.Load reports missing hosts
+		if err := client.Check(); err != nil {
+			c.add(config.SeverityWarning, "indexer", layout.Settings, "nothing reaches the indexer: "+err.Error()+". "+opensearch.Remedy(err))
+		}
+	}
 	if c.cfg.Indexer.Inventory && !c.cfg.Runs(config.AgentDBService) {
 		c.add(config.SeverityWarning, "indexer.inventory", layout.Settings, "has no effect, because wazuh-db has the agents' databases; "+
 			"let the node provide "+config.AgentDBService.Setting()+", or set it to false")

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 
 	"testudo/internal/installation/config"
@@ -39,14 +40,23 @@ func TestCheck_WithTheRightsOfTheAccount(t *testing.T) {
 	}
 }
 
-func TestInventory_NeedsTheEmbeddedDatabase(t *testing.T) {
+func TestIndexer_InventoryNeedsTheEmbeddedDatabase(t *testing.T) {
 	c := newCheck(config.Default(t.TempDir()))
 	c.cfg.Indexer.Inventory = true
-	if c.inventory(); c.problems != nil {
+	if c.indexer(); c.problems != nil {
 		t.Error(c.problems)
 	}
 	c.cfg = c.cfg.WithExternal(config.AgentDBService)
-	if c.inventory(); len(c.problems) != 1 || c.problems[0].Path != "indexer.inventory" {
+	if c.indexer(); len(c.problems) != 1 || c.problems[0].Path != "indexer.inventory" {
+		t.Error(c.problems)
+	}
+}
+
+func TestIndexer_NamesAnUnreadablePassword(t *testing.T) {
+	c := newCheck(config.Default(t.TempDir()))
+	c.cfg.Indexer.Client = config.IndexerClient{Hosts: []string{"http://localhost"}, Username: "u", PasswordFile: c.cfg.Abs("gone")}
+	c.cfg.Indexer.Inventory = true
+	if c.indexer(); len(c.problems) != 1 || !strings.Contains(c.problems[0].Text, c.cfg.Abs("gone")) {
 		t.Error(c.problems)
 	}
 }

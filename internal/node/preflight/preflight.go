@@ -41,7 +41,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.haproxy()
 		c.ruleset()
 		c.notifications()
-		c.inventory()
+		c.indexer()
 		c.localLogs()
 		c.httpAPI(time.Now())
 		c.otherFiles()
