@@ -1,5 +1,6 @@
 // Package rawsock makes the socket system calls that package net doesn't offer. It reads
-// and writes without involving Go's scheduler, and counts dropped datagrams.
+// and writes without involving Go's scheduler, and counts dropped datagrams and
+// unacknowledged bytes.
 //
 // If the process was idle, an ordinary system call wakes the runtime's monitor thread
 // (sysmon) in case the call blocks. A node that is idle between small messages spends a

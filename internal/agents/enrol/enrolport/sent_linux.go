@@ -3,6 +3,8 @@ package enrolport
 import (
 	"net"
 
+	"testudo/internal/platform/rawsock"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -11,16 +13,8 @@ import (
 // side: the kernel counts the FIN as one byte, and unacknowledged always subtracts that
 // byte.
 func unacknowledged(c *net.TCPConn) (int, error) {
-	raw, err := c.SyscallConn()
-	if err != nil {
-		return 0, err
-	}
-	var left int
-	var failed error
-	if err := raw.Control(func(fd uintptr) { left, failed = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) }); err != nil {
-		return 0, err
-	}
-	return max(left-1, 0), failed
+	left, err := rawsock.Unacknowledged(c)
+	return max(left-1, 0), err
 }
 
 // peerEnded reports whether the peer has closed or half-closed the connection.
