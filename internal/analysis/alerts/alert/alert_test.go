@@ -279,7 +279,7 @@ func TestAppendText_IndentsForgedLines(t *testing.T) {
 	text, _ := New(Options{Zone: time.UTC}).AppendText([]byte("before\n\n"), &e, &v, nil)
 	got := string(text)
 	_, rule, _ := strings.Cut(got, "\nRule: ")
-	if strings.Count(got, "\n** Alert ") != 1 || strings.Count(got, "\n ** Alert ") != 6 || !strings.HasPrefix(rule, "5712 ") {
+	if strings.Count(got, "\n** Alert ") != 1 || strings.Count(got, "\n ** Alert ") != 5 || !strings.HasPrefix(rule, "5712 ") {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -120,6 +120,9 @@ func appendOrNone(dst []byte, e *event.Event, field event.Field) []byte {
 // appendOneLine appends s with each newline and carriage return replaced by the two
 // characters \n.
 func appendOneLine(dst []byte, s string) []byte {
+	if strings.IndexByte(s, '\n') < 0 && strings.IndexByte(s, '\r') < 0 { // several times faster than IndexAny
+		return append(dst, s...)
+	}
 	for s != "" {
 		n := strings.IndexAny(s, "\r\n")
 		if n < 0 {

@@ -8,6 +8,18 @@ import (
 	"testudo/internal/platform/fold"
 )
 
+// titledLines lists the fields that alerts.log shows between the rule and the log.
+var titledLines = [...]struct {
+	field event.Field
+	title string
+}{
+	{event.SrcIP, "Src IP: "},
+	{event.SrcPort, "Src Port: "},
+	{event.DstIP, "Dst IP: "},
+	{event.DstPort, "Dst Port: "},
+	{event.DstUser, "User: "},
+}
+
 // AppendText appends e's record for alerts.log, or a single line if custom_alert_output
 // is set.
 //
@@ -26,22 +38,18 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 	dst = append(appendSource(dst, e), '\n')
 	dst = indentLines(append(dst, labels.lines()...), gap, "\nRule: ")
 	dst = append(dst, t.logTitle...)
-	dst = append(append(dst, v.Description...), '\'')
-	for _, f := range [...]struct {
-		field event.Field
-		title string
-	}{
-		{event.SrcIP, "\nSrc IP: "},
-		{event.SrcPort, "\nSrc Port: "},
-		{event.DstIP, "\nDst IP: "},
-		{event.DstPort, "\nDst Port: "},
-		{event.DstUser, "\nUser: "},
-	} {
+	dst = append(appendOneLine(dst, v.Description), '\'')
+	isImitation := false // the log begins like the line of a field
+	for _, f := range &titledLines {
+		isImitation = isImitation || strings.HasPrefix(e.Full, f.title)
 		if value, ok := e.Static.Get(f.field); ok {
-			dst = append(append(dst, f.title...), value...)
+			dst = appendOneLine(append(append(dst, '\n'), f.title...), value)
 		}
 	}
-	dst = append(append(append(dst, '\n'), e.Full...), '\n')
+	if dst = append(dst, '\n'); isImitation {
+		dst = append(dst, ' ')
+	}
+	dst = append(append(dst, e.Full...), '\n')
 	if e.IsFIM() {
 		dst = r.appendAttributeBlock(dst, e)
 	} else {
