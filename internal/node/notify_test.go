@@ -46,7 +46,7 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 	c.Notifications = config.Notifications{
 		Mail:         config.Mail{Enabled: true, Server: "/usr/bin/env tee -a mailbox", From: "node", To: []string{"ops"}, MaxPerHour: 12},
 		Integrations: []config.Integration{{Name: "hook", HookURL: config.Secret(hook.URL), Timeout: time.Minute, AlertFilter: filter}},
-		Syslog:       []config.SyslogOutput{{Server: "127.0.0.1", Port: syslog.LocalAddr().(*net.UDPAddr).Port, Format: "cef", AlertFilter: filter}},
+		Syslog:       []config.SyslogOutput{{Server: "127.0.0.1", Port: syslog.LocalAddr().(*net.UDPAddr).Port, Format: "cef", MaxSize: 8000, AlertFilter: filter}},
 	}
 	alarm := func(t *testing.T, n *Node, text string) {
 		t.Helper()

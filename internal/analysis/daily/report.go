@@ -79,7 +79,7 @@ func (r *report) Add(a *forward.Alert) {
 	}
 	if r.c.ShowLogs && r.dump.Len() < maxDump {
 		r.dumped++
-		fmt.Fprintf(&r.dump, "%s %s\nRule: %d (level %d) -> '%s'\n%s\n\n\n", a.Stamp, a.Origin, a.RuleID, a.Level, a.Description, a.Lines[0])
+		fmt.Fprintf(&r.dump, "%s %s\nRule: %d (level %d) -> '%s'\n%s\n\n\n", a.Stamp, a.Origin, a.RuleID, a.Level, a.Description, a.Log)
 	}
 }
 

@@ -18,6 +18,10 @@ type FTS struct {
 	Dynamic        []string
 }
 
+// CompliancePrefixes lists the prefixes of rule groups that name compliance
+// requirements. Alerts show these groups in a separate array for each standard.
+var CompliancePrefixes = []string{"pci_dss_", "cis_", "gdpr_", "gpg13_", "hipaa_", "nist_800_53_", "tsc_"}
+
 // Rule holds the properties of a rule that alerts need.
 type Rule struct {
 	ID          int

@@ -166,7 +166,8 @@ func Destinations(cfg *config.Config, tree *rule.Tree) []config.Problem {
 		f.filter(fmt.Sprint("integration.", i+1), "the integration "+c.Name, c.AlertFilter, groups, logged)
 		f.verdicts(fmt.Sprint("integration.", i+1), c.Name)
 	}
-	for i, c := range n.Syslog {
+	for i := range n.Syslog {
+		c := &n.Syslog[i]
 		groups := inGroups(match.OSMatch, c.Group, groupsIn[c.Format != "json"])
 		f.filter(fmt.Sprint("syslog_output.", i+1), "the syslog output to "+c.Server, c.AlertFilter, groups, logged)
 	}

@@ -77,15 +77,6 @@ type AlertFilter struct {
 	Location string // an OS_Match pattern
 }
 
-// SyslogOutput is a <syslog_output> section.
-type SyslogOutput struct {
-	Server  string
-	Port    int
-	Format  string // "default", "cef", "splunk" or "json"
-	UseFQDN bool   // send the node's host name with its domain
-	AlertFilter
-}
-
 // SocketOutput is a <socket> section that <forward_to> names.
 type SocketOutput struct {
 	Name   string
@@ -152,8 +143,8 @@ func (c *Config) explainNotifications(add func(path, value string)) {
 	for i, out := range n.Sockets {
 		add(numbered("socket", i), fmt.Sprintf("%q location=%q stream=%t", out.Name, out.Path, out.Stream))
 	}
-	for i, out := range n.Syslog {
-		add(numbered("syslog_output", i), fmt.Sprintf("%q port=%d format=%s%s", out.Server, out.Port, out.Format, out.describe()))
+	for i := range n.Syslog {
+		add(numbered("syslog_output", i), n.Syslog[i].explain())
 	}
 }
 

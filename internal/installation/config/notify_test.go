@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/credential"
 )
 
 const mailOn = `<global><email_notification>yes</email_notification><smtp_server>relay</smtp_server>` +
@@ -27,7 +28,8 @@ func TestNotifications_EveryOption(t *testing.T) {
 			`<integration secrets="arguments"><name>custom-x</name><hook_url>https://example.com/s3cret?a&b</hook_url><api_key>s3cret</api_key><group>a,b</group>`+
 				`<alert_format>json</alert_format><max_log>200</max_log><options>{"k": "s3cret"}</options><timeout>5</timeout><retries>0</retries></integration>`,
 			`<syslog_output><server>logs</server></syslog_output>`,
-			`<syslog_output><server>2001:db8::1</server><port>1514</port><format>cef</format><use_fqdn>yes</use_fqdn><location>auth</location></syslog_output>`),
+			`<syslog_output><server>2001:db8::1</server><port>1514</port><format>cef</format><use_fqdn>yes</use_fqdn><location>auth</location><protocol>tcp</protocol></syslog_output>`,
+			`<syslog_output><server>siem</server><protocol>tls</protocol><max_size>64000</max_size><ca_file>/ca</ca_file><certificate>/c</certificate><key>/k</key></syslog_output>`),
 	})
 	c, problems := Load(LoadOptions{Home: home})
 	want := Notifications{
@@ -43,7 +45,14 @@ func TestNotifications_EveryOption(t *testing.T) {
 			Name: "custom-x", HookURL: "https://example.com/s3cret?a&b", APIKey: "s3cret", Secrets: SecretsInArguments, Format: "json", MaxLog: 200,
 			Options: `{"k": "s3cret"}`, Timeout: 5 * time.Second, AlertFilter: AlertFilter{Group: "a,b"},
 		}},
-		Syslog: []SyslogOutput{{Server: "logs", Port: 514, Format: "default"}, {"2001:db8::1", 1514, "cef", true, AlertFilter{Location: "auth"}}},
+		Syslog: []SyslogOutput{
+			{Server: "logs", Port: 514, Protocol: "udp", Header: "rfc3164", Format: "default", MaxSize: 65507},
+			{Server: "2001:db8::1", Port: 1514, Protocol: "tcp", Framing: "line", Header: "rfc3164", Format: "cef", MaxSize: 8000, UseFQDN: true, AlertFilter: AlertFilter{Location: "auth"}},
+			{
+				Server: "siem", Port: 6514, Protocol: "tls", Framing: "octet-counting", Header: "rfc5424", Format: "default", MaxSize: 64000,
+				TLS: credential.TLS{CAFiles: []string{"/ca"}, Certificate: "/c", Key: "/k"},
+			},
+		},
 	}
 	if diff := cmp.Diff(want, c.Notifications); diff != "" || len(problems) != 2 { // the two problems concern the first <smtp_server> and <max_log>
 		t.Errorf("%v (-want +got):\n%s", problems, diff)
@@ -68,7 +77,11 @@ func TestNotifications_Mistakes(t *testing.T) {
 		{`<integration secrets="yes"><name>x</name></integration>`, "integration: the attribute secrets must be arguments or environment" + ignored},
 		{`<integration><name>x</name><rule_id>1-5</rule_id></integration>`, `integration.rule_id: must be numbers separated by commas, not "1-5"` + ignored},
 		{`<global><jsonout_output>no</jsonout_output></global><integration><name>x</name></integration>`, "integration: " + needsJSON + ignored},
-		{`<global><alerts_log>no</alerts_log></global><syslog_output><server>x</server></syslog_output>`, "syslog_output: " + needsText + ignored},
+		{`<syslog_output><server>x</server><framing>line</framing></syslog_output>`, "syslog_output.framing: needs the <protocol> tcp or tls" + ignored},
+		{`<syslog_output><server>x</server><protocol>tcp</protocol><ca_file>ca</ca_file></syslog_output>`, "syslog_output.ca_file: needs the <protocol> tls" + ignored},
+		{`<syslog_output><server>x</server><protocol>tls</protocol><key>k</key></syslog_output>`, "syslog_output: needs both <certificate> and <key>, or neither" + ignored},
+		{`<syslog_output><server>x</server><max_size>70000</max_size></syslog_output>`, `syslog_output.max_size: must be a whole number from 1024 to 65507, not "70000"` + ignored},
+		{`<global><jsonout_output>no</jsonout_output></global><syslog_output><server>x</server><format>json</format></syslog_output>`, "syslog_output: " + needsJSON + ignored},
 		{`<syslog_output><server>x</server><format>xml</format></syslog_output>`, `syslog_output.format: must be one of default, cef, splunk, json, not "xml"` + ignored},
 		{`<syslog_output/>`, `syslog_output.server: must be a host name or an IP address, not ""` + ignored},
 	} {

@@ -13,11 +13,6 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// The valid options of the sections that describe a destination for alerts.
-var (
-	syslogOutOptions = strings.Fields("format group level location port rule_id server use_fqdn")
-)
-
 // maxPatternBytes is the length of the longest valid OS_Match pattern.
 const maxPatternBytes = 20480
 
@@ -227,26 +222,6 @@ func (r *destinationReader) ruleIDs(name string) (ids []int) {
 		}
 	}
 	return ids
-}
-
-func (d *daemonReader) syslogOutput(section *ossecxml.Element, files alertFiles) {
-	r := d.destination(section, syslogOutOptions)
-	out := SyslogOutput{
-		Server: childText(section, "server"), Port: r.number("port", 514, 1, 65535),
-		Format: r.choice("format", "default", "cef", "splunk", "json"), UseFQDN: r.choice("use_fqdn", "no", "yes") == "yes",
-		AlertFilter: r.filter("location"),
-	}
-	if !isHost(out.Server) {
-		r.reject("server", "must be a host name or an IP address, not %.64q", out.Server)
-	}
-	if out.Format == "json" && !files.json {
-		r.reject("", needsJSON)
-	} else if out.Format != "json" && !files.text {
-		r.reject("", needsText)
-	}
-	if list := &d.config.Notifications.Syslog; r.accept(len(*list)) {
-		*list = append(*list, out)
-	}
 }
 
 // socketOutputs reads the <socket> sections that <forward_to> names. The other ones belong

@@ -26,6 +26,11 @@ func (c *check) notifications() {
 	} else if len(c.cfg.Reports.List) > 0 {
 		c.mail(&c.cfg.Reports.Mail)
 	}
+	for i := range set.Syslog {
+		if _, err := set.Syslog[i].TLS.Config(); err != nil {
+			c.add(config.SeverityWarning, fmt.Sprintf("syslog_output.%d", i+1), "", "gets no alerts: "+err.Error())
+		}
+	}
 	for i := range set.Integrations {
 		if finding, severity := integration.Check(&set.Integrations[i], c.cfg.Home); finding != "" {
 			c.add(severity, fmt.Sprintf("integration.%d", i+1), "", finding)

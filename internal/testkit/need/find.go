@@ -134,6 +134,13 @@ func findNginx() (string, error) {
 	return "", errors.New("no program nginx")
 }
 
+func findRsyslog() (string, error) {
+	if drivers, _ := filepath.Glob("/usr/lib/*/rsyslog/lmnsd_gtls.so"); drivers == nil {
+		return "", errors.New("no rsyslog with its TLS driver")
+	}
+	return programs("/usr/sbin/rsyslogd")()
+}
+
 // NginxPreamble returns the configuration line that loads the stream module of the nginx
 // at program, or "" if the module is built in. It fails if there is no such module.
 func NginxPreamble(program string) (string, error) {

@@ -70,6 +70,11 @@ var (
 		remedy: "install systemd and systemd-journal-remote",
 		find:   programs("journalctl", JournalWriter),
 	})
+	Rsyslog = row(Need{
+		tests:  "alerts to a real syslog server",
+		remedy: "install rsyslog and rsyslog-gnutls",
+		find:   findRsyslog,
+	})
 	OpenSSL = row(Need{tests: "comparisons with OpenSSL", remedy: "install openssl", find: programs("openssl")})
 	Python  = row(Need{tests: "integration scripts, and packages read by Python", remedy: "install python3", find: programs("python3")})
 	Curl    = row(Need{tests: "the demo's curl line", remedy: "install curl", find: programs("curl")})

@@ -77,10 +77,6 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 	return t
 }
 
-// compliancePrefixes lists the prefixes of rule groups that name compliance
-// requirements. Alerts show these groups in a separate array for each standard.
-var compliancePrefixes = []string{"pci_dss_", "cis_", "gdpr_", "gpg13_", "hipaa_", "nist_800_53_", "tsc_"}
-
 // maxGroups is the maximum length, in bytes, of a rule's group list in an alert.
 const maxGroups = 1023
 
@@ -123,7 +119,7 @@ func splitGroups(text string) *arrays {
 	a := &arrays{names: []string{"groups"}, values: map[string][]string{"groups": {}}}
 	for group := range strings.SplitSeq(text[:min(len(text), maxGroups)], ",") {
 		name := "groups"
-		for _, prefix := range compliancePrefixes {
+		for _, prefix := range event.CompliancePrefixes {
 			if rest, ok := strings.CutPrefix(group, prefix); ok {
 				name, group = strings.TrimSuffix(prefix, "_"), rest
 				break

@@ -36,8 +36,13 @@ type Alert struct {
 	Location    string   // where the event was logged, such as "/var/log/auth.log"
 	Origin      string   // agent and location, such as "(web-01) 10.0.0.5->/var/log/auth.log"
 
+	// CutTo is set by a destination that sends only a part of the alert, to the number of
+	// bytes that it had room for. The Forwarder counts such alerts and warns of them.
+	CutTo int
+
 	// These fields are set only if the alert's source is Text.
 	SrcIP, SrcPort, DstIP, DstPort, User string
+	Log                                  string   // the first line of the log
 	Lines                                []string // the other lines: labels, log and decoded fields
 
 	Withheld bool     // the destination has refused this alert; see Destination.Splits
@@ -195,6 +200,7 @@ func (a *Alert) readText() bool {
 			*field.value, rest, _ = strings.Cut(line, "\n")
 		}
 	}
+	a.Log, _, _ = strings.Cut(rest, "\n")
 	if labels != "" {
 		rest = labels[1:] + "\n" + rest
 	}

@@ -35,6 +35,7 @@ func TestSource_Parse(t *testing.T) {
 	compare(JSON)
 	want.Record, want.Stamp, want.Groups = textAlert, "2023 Nov 14 23:13:20", []string{"syslog,sshd,"}
 	want.SrcIP, want.User, want.Lines = "192.0.2.7", "root", []string{"site: hq", "Failed password", "User: forged", ""}
+	want.Log = "Failed password"
 	compare(Text)
 }
 

@@ -50,6 +50,10 @@ type Destination struct {
 	// Bulk, if set, takes the place of the filters, Send and the options below.
 	Bulk Bulk
 
+	// Unconfirmed, unless nil, reports whether the destination has to repeat deliveries that
+	// it took for successful. If no alert is waiting, Send is then called without any.
+	Unconfirmed func() bool
+
 	Group   bool          // send all waiting alerts together
 	Delay   time.Duration // how long to wait for more alerts before a delivery
 	PerHour int           // deliveries in one clock hour; 0 means no limit

@@ -52,9 +52,9 @@ type Forwarder struct {
 	savedAt   time.Time
 	hasSent   bool // there was a delivery since the last save
 
-	sendLog, readLog, saveLog, lossLog logging.Recurring
-	losses                             status.Losses
-	lastLoss                           string // why alerts were lost most recently
+	sendLog, readLog, saveLog, lossLog, cutLog logging.Recurring
+	losses                                     status.Losses
+	lastLoss                                   string // why alerts were lost most recently
 
 	mu     sync.Mutex
 	status Status
@@ -84,6 +84,9 @@ func (f *Forwarder) run(ctx context.Context) {
 			return
 		}
 		f.advance()
+		if first == nil && f.isUnconfirmed() {
+			f.confirm(ctx, sending)
+		}
 		if first == nil && f.atEnd {
 			f.held = false
 			lifecycle.Sleep(ctx, pollInterval)
@@ -110,7 +113,23 @@ func (f *Forwarder) read(ctx context.Context) (record []byte) {
 	return record
 }
 
+func (f *Forwarder) isUnconfirmed() bool { return f.d.Unconfirmed != nil && f.d.Unconfirmed() }
+
+// confirm lets the destination repeat its unconfirmed deliveries.
+func (f *Forwarder) confirm(ctx, sending context.Context) {
+	err := f.d.Send(sending, nil)
+	if ctx.Err() == nil {
+		f.reportSend(0, err)
+	}
+	if err != nil {
+		f.wait(ctx, firstPause)
+	}
+}
+
 func (f *Forwarder) stop() {
+	if f.isUnconfirmed() {
+		f.log.Warn("A destination's connection broke before the node stopped; it may lack the last alerts before that.")
+	}
 	f.save()
 	f.in.close()
 	if f.d.Close != nil {
@@ -226,6 +245,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 		}
 		f.reportSend(len(alerts), err)
 		if err == nil {
+			f.reportCuts(alerts)
 			f.state.Sent++
 			f.hasSent = true
 			return true

@@ -157,8 +157,8 @@ func integrationSections(integrations []config.Integration) []*section {
 
 func syslogSections(outputs []config.SyslogOutput) []*section {
 	list := make([]*section, len(outputs))
-	for n, out := range outputs {
-		s := new(section)
+	for n := range outputs {
+		out, s := &outputs[n], new(section)
 		s.Add("server", out.Server)
 		s.Add("port", out.Port)
 		s.Add("level", out.Level)
@@ -167,6 +167,9 @@ func syslogSections(outputs []config.SyslogOutput) []*section {
 		s.addPattern("location", out.Location)
 		s.Add("use_fqdn", map[bool]string{false: "no", true: "yes"}[out.UseFQDN])
 		s.Add("format", out.Format)
+		if out.Framing != "" { // Wazuh has only UDP
+			s.Add("protocol", out.Protocol)
+		}
 		list[n] = s
 	}
 	return list

@@ -51,6 +51,14 @@ func (f *Forwarder) restore() {
 	err := f.load()
 	if err == nil {
 		f.saved, f.in.at = f.state, f.state.position
+		if f.hasTextPosition() {
+			if err := f.convertPosition(context.Background()); err != nil {
+				f.reportGap(f.state.File, err)
+			}
+			f.state.position = f.in.at
+			f.save()
+			return
+		}
 		// Check the saved offset now, before the analysis appends to the file: after a
 		// power cut the file may be shorter than the offset. Errors are left for run to
 		// report. Skip a compressed file, because it can't grow and reading it would delay
@@ -132,7 +140,7 @@ func (all Forwarders) tidyStateDir(o Options) error {
 		if path.Ext(name) == ProgramMark || slices.ContainsFunc(all, func(f *Forwarder) bool { return f.stateFile == name }) {
 			continue
 		}
-		if heir := slices.IndexFunc(all, func(f *Forwarder) bool { return f.canInherit(name) }); heir >= 0 {
+		if heir := all.heirOf(name); heir >= 0 {
 			err = errors.Join(err, o.Home.Rename(name, all[heir].stateFile))
 			continue
 		}
@@ -143,6 +151,16 @@ func (all Forwarders) tidyStateDir(o Options) error {
 		err = errors.Join(err, o.Home.Remove(name))
 	}
 	return err
+}
+
+// heirOf returns the index of the destination that takes over a position file, or -1. A
+// reader of alerts.json also takes a position in alerts.log, preferably its own.
+func (all Forwarders) heirOf(file string) int {
+	asJSON := strings.Replace(file, "."+string(Text)+"-", "."+string(JSON)+"-", 1)
+	if own := slices.IndexFunc(all, func(f *Forwarder) bool { return f.stateFile == asJSON && f.canInherit(asJSON) }); own >= 0 {
+		return own
+	}
+	return slices.IndexFunc(all, func(f *Forwarder) bool { return f.canInherit(file) || f.canInherit(asJSON) })
 }
 
 // canInherit reports whether f has no saved position, and file holds the position of a

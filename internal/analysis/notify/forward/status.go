@@ -16,6 +16,7 @@ type Status struct {
 	Failed     uint64  `json:"failed"`          // alerts that the destination refused
 	Skipped    uint64  `json:"skipped"`         // alerts that became too old
 	Unreadable uint64  `json:"unreadable"`      // damaged records, and files that vanished unread
+	Cut        uint64  `json:"cut"`             // delivered alerts that had to be shortened
 	Errors     uint64  `json:"errors"`          // failed attempts, including retries
 	Behind     float64 `json:"behind_seconds"`  // age of the oldest waiting alert
 	Error      string  `json:"error,omitempty"` // why the latest attempt failed, if it did
@@ -73,6 +74,7 @@ func (list Statuses) Measure(m status.Samples) {
 			m.Counter("notification_alerts_total", "Alerts for a destination, by result (delivered, failed, skipped, unreadable).",
 				float64(n), "destination", s.Name, "result", result)
 		}
+		m.Counter("notification_cut_total", "Delivered alerts that were shortened to fit into a message.", float64(s.Cut), "destination", s.Name)
 		m.Counter("notification_errors_total", "Failed attempts to deliver alerts.", float64(s.Errors), "destination", s.Name)
 		m.Counter("notification_deleted_files_total", "Files that retention deleted before a destination had finished them.",
 			float64(s.DeletedFiles), "destination", s.Name)
@@ -144,6 +146,19 @@ func (f *Forwarder) reportOutcome(o Outcome) {
 		}
 		if f.status.Fallbacks[field]++; f.status.Fallbacks[field] == 1 {
 			f.log.Warn("A field doesn't fit the index's mapping; such alerts are indexed with their data as text.", "field", field)
+		}
+	}
+}
+
+// reportCuts counts the delivered alerts that the destination had to shorten.
+func (f *Forwarder) reportCuts(alerts []*Alert) {
+	for _, a := range alerts {
+		if a.CutTo > 0 {
+			f.mu.Lock()
+			f.status.Cut++
+			f.mu.Unlock()
+			f.cutLog.Fail(f.log, slog.LevelWarn, "An alert was too long for its destination and was sent shortened; logs/alerts has all of it.",
+				slog.Int("rule", a.RuleID), slog.Int("room", a.CutTo))
 		}
 	}
 }

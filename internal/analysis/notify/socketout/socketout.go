@@ -5,6 +5,7 @@ package socketout
 import (
 	"context"
 	"errors"
+	"math"
 	"path/filepath"
 	"syscall"
 	"time"
@@ -14,8 +15,10 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// writeTime is the timeout for writing one alert to the socket.
-const writeTime = 10 * time.Second
+const (
+	writeTime = 10 * time.Second // timeout for writing one alert to the socket
+	minSize   = 1024             // every system takes a datagram of this length
+)
 
 // Destination returns the destination for a socket below the directory home.
 func Destination(c config.SocketOutput, home string) forward.Destination {
@@ -30,17 +33,19 @@ func Destination(c config.SocketOutput, home string) forward.Destination {
 // sender writes alerts to one socket.
 type sender struct{ socket unixsock.OneWayClient }
 
-// send writes the alert's JSON object. Like Wazuh, it adds no separator.
+// send writes the alert's JSON object. Like Wazuh, it adds no separator. It shortens an
+// alert that the kernel refuses as too long for a datagram.
 func (s *sender) send(ctx context.Context, alerts []*forward.Alert) error {
-	err := s.socket.Send(ctx, []byte(alerts[0].Record), writeTime)
-	if err == nil {
-		return nil
+	message := alerts[0].JSON(math.MaxInt)
+	err := s.socket.Send(ctx, message, writeTime)
+	for limit := len(message) * 3 / 4; errors.Is(err, syscall.EMSGSIZE) && limit >= minSize; limit = limit * 3 / 4 {
+		err = s.socket.Send(ctx, alerts[0].JSON(limit), writeTime)
 	}
-	s.close()
-	if errors.Is(err, syscall.EMSGSIZE) {
-		return forward.Rejected(err)
+	if err != nil {
+		s.close()
+		return forward.Unavailable(err, 0)
 	}
-	return forward.Unavailable(err, 0)
+	return nil
 }
 
 func (s *sender) close() {

@@ -3,7 +3,10 @@ package socketout
 import (
 	"io"
 	"net"
+	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"testing"
 
 	"testudo/internal/analysis/notify/forward"
@@ -51,5 +54,25 @@ func listen(t *testing.T, path string, stream bool) (accept func() io.Reader) {
 		conn, err := listener.Accept()
 		keep(conn, err)
 		return conn
+	}
+}
+
+func TestDestination_ShortensAnAlertForADatagram(t *testing.T) {
+	home := shortdir.New(t)
+	d, accept := Destination(config.SocketOutput{Path: "s"}, home), listen(t, filepath.Join(home, "s"), false)
+	defer d.Close()
+	buffer, err := os.ReadFile("/proc/sys/net/core/wmem_default")
+	size, _ := strconv.Atoi(strings.TrimSpace(string(buffer)))
+	if err != nil {
+		size = 1 << 20
+	}
+	a := &forward.Alert{Record: `{"full_log":"` + "\xfc" + strings.Repeat("x", size) + `"}`}
+	if err := d.Send(t.Context(), []*forward.Alert{a}); err != nil {
+		t.Fatal(err)
+	}
+	got := make([]byte, size)
+	n, err := accept().Read(got)
+	if text := string(got[:n]); err != nil || a.CutTo == 0 || !strings.HasPrefix(text, `{"full_log":"\\xfcxx`) || !strings.HasSuffix(text, `x...[cut]","truncated":true}`) {
+		t.Errorf("received %d bytes, cut to %d: %v", n, a.CutTo, err)
 	}
 }
