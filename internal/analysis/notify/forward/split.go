@@ -56,6 +56,7 @@ func (f *Forwarder) settle(part []*Alert, cause error) {
 		f.lose(&f.status.Failed, withheld, refusedMessage, cause.Error())
 	}
 	f.reportSend(len(part)-withheld, nil)
+	f.reportCuts(part[withheld:])
 	f.state.position, f.hasSent = part[len(part)-1].end, true
 	f.state.Sent++
 	f.saveIfDue()

@@ -34,7 +34,7 @@ func writeNotification(b *strings.Builder, a *forward.Alert, fromText bool) {
 	}
 	log := logOf(a, fromText)
 	if len(log) > maxLog {
-		log = cut(log, maxLog) + shortened
+		log, a.CutTo = cut(log, maxLog)+shortened, maxLog
 	}
 	if strings.Contains(log, startMarker) || strings.Contains(log, endMarker) {
 		log = "> " + strings.ReplaceAll(lineEnds.Replace(log), "\n", "\n> ")

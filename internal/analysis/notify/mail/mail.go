@@ -78,7 +78,10 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 		WantsRule: func(_, _ int, mail bool) bool { return mail },
 		Group:     c.Grouping && r.format <= config.MailNoDelay,
 		Send: func(ctx context.Context, alerts []*forward.Alert) (err error) {
-			answer, err = deliver(ctx, dir, compose(c, r, alerts, time.Now()))
+			m := compose(c, r, alerts, time.Now())
+			if answer, err = deliver(ctx, dir, m); err == nil && m.cutTo > 0 {
+				alerts[len(alerts)-1].CutTo = m.cutTo // all earlier ones are withheld
+			}
 			return err
 		},
 		Answer: func() string { return answer },

@@ -248,12 +248,13 @@ func TestSMTP_Size(t *testing.T) {
 	for name, s := range map[string]*server{"announced": {extensions: []string{"SIZE 9000"}}, "not announced": {maxBytes: 9000}} {
 		t.Run(name, func(t *testing.T) {
 			s.start(t)
+			large.CutTo = 0
 			if err := send(t, settings(s.address), large, large); !forward.IsRejected(err) {
 				t.Errorf("a group must be split, but the error is %v", err)
 			}
 			check.Must(t, send(t, settings(s.address), large), Send(t.Context(), settings(s.address), "", "ops", "Report", strings.Repeat("a line\n", 9000)))
 			_, messages := s.received()
-			if len(messages) != 2 || !strings.Contains(messages[0], "Large.") || !strings.Contains(messages[0], endMarker) {
+			if large.CutTo == 0 || len(messages) != 2 || !strings.Contains(messages[0], "Large.") || !strings.Contains(messages[0], endMarker) {
 				t.Fatalf("the server got %.500q", messages)
 			}
 			for _, m := range messages {

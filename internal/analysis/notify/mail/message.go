@@ -39,6 +39,7 @@ type message struct {
 
 	isGroup bool   // it has several alerts, so it must be split instead of shortened
 	footer  string // the end of the body, which shortening keeps
+	cutTo   int    // the limit to which the mail was shortened, or 0
 }
 
 // newMessage derives the Message-ID from the content and from identity, so that a mailbox
@@ -90,6 +91,7 @@ func (m *message) fit(limit int) bool {
 			return false
 		}
 		short.body = strings.TrimSuffix(cut(m.body, keep), "\r") + shortened + m.footer
+		short.cutTo = limit
 	}
 	*m = short
 	return true

@@ -201,7 +201,7 @@ func TestPostfix(t *testing.T) {
 	t.Run("a size limit and a filter", func(t *testing.T) {
 		all := forwardLogs(t, settings(p.relay), append(append(logs[:20:20], "see unwanted.example"), logs[20:]...))
 		p.expect(t, "ops@example.com", append(want, "Number: 1\n")...)
-		check.Eventually(t, "the alerts are counted", func() bool { s := all.Status()[0]; return s.Delivered == 51 && s.Failed == 1 })
+		check.Eventually(t, "the alerts are counted", func() bool { s := all.Status()[0]; return s.Delivered == 51 && s.Failed == 1 && s.Cut == 1 })
 	})
 	t.Run("sendmail with a size limit", func(t *testing.T) {
 		c := settings("/usr/sbin/sendmail -C " + p.dir + " -t")
