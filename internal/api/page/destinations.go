@@ -15,7 +15,7 @@ type destinationRow struct {
 	Node  string // "" on the node's own view
 	State state
 	Age   string // of the oldest waiting alert; "" if none waits
-	Lost  uint64
+	Lost  string
 }
 
 // destinationRows returns a row for each destination of the nodes that report their state.
@@ -26,7 +26,7 @@ func destinationRows(withNode bool, nodes ...survey.Node) (rows []destinationRow
 			continue
 		}
 		for _, s := range n.Vitals.Destinations {
-			row := destinationRow{Status: s, State: destinationState(n.Vitals, &s), Lost: s.Failed + s.Skipped + s.Unreadable}
+			row := destinationRow{Status: s, State: destinationState(n.Vitals, &s), Lost: losses(&s)}
 			if withNode {
 				row.Node = n.Name
 			}
@@ -37,6 +37,18 @@ func destinationRows(withNode bool, nodes ...survey.Node) (rows []destinationRow
 		}
 	}
 	return rows
+}
+
+// losses counts the lost alerts, and the deleted files, whose number of alerts is unknown.
+func losses(s *forward.Status) string {
+	alerts, files := toInt(s.Failed+s.Skipped+s.Unreadable), count(toInt(s.DeletedFiles), "file", "files")
+	switch {
+	case s.DeletedFiles == 0:
+		return number(alerts)
+	case alerts == 0:
+		return files
+	}
+	return number(alerts) + " and " + files
 }
 
 // destinationStates labels a destination by its conditions, the most urgent first.

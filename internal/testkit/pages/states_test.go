@@ -66,7 +66,7 @@ func addDestinations(w *world) {
 	v := w.cluster.Nodes[2].Vitals
 	v.Conditions = status.Conditions{{Name: "alerts-undelivered:indexer", Detail: "Can't deliver alerts"}}
 	v.Destinations = forward.Statuses{{
-		Name: "indexer", Delivered: 12, Failed: 1, Skipped: 2, Unreadable: 3, DeletedFiles: 2, Behind: 11000, BacklogBytes: 15e8,
+		Name: "indexer", Delivered: 12, Cut: 4, Failed: 1, Skipped: 2, Unreadable: 3, DeletedFiles: 2, Behind: 11000, BacklogBytes: 15e8,
 		LastError: "the shard limit is reached", LastErrorAt: hourAgo(),
 	}}
 }
@@ -139,7 +139,7 @@ var clusterStates = []struct {
 	{"destinations of alerts", addDestinations, map[string][]string{
 		"/page/nodes": {
 			"indexer on mgr-01 Works – – 48,000 0 data.id 7 data.port 1,200 –", "mail ops on mgr-01 Nothing sent yet",
-			"indexer on mgr-03 Fails 1.5 GB 3 h 12 6 and 2 files – the shard limit is reached 1 h ago",
+			"indexer on mgr-03 Fails 1.5 GB 3 h 12 4 shortened 6 and 2 files – the shard limit is reached 1 h ago",
 		},
 		"/page/nodes/mgr-02": {"!Destinations of alerts"},
 		"/page/nodes/mgr-03": {"Latest error indexer Fails 1.5 GB", "!mail ops"},
