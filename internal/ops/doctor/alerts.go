@@ -85,7 +85,7 @@ func (x *exam) credentialFile(path string, isSecret bool) {
 	var err error
 	open := func() { _, err = os.ReadFile(path) }
 	reader := "this user"
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 && home.RunAs(uid, gid, open) == nil {
+	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 && !x.runsAsRoot() && home.RunAs(uid, gid, open) == nil {
 		reader = "the account " + home.Account
 	} else {
 		open()
@@ -96,6 +96,16 @@ func (x *exam) credentialFile(path string, isSecret bool) {
 	} else if info, err := os.Stat(path); err == nil && isSecret && info.Mode().Perm()&0o004 != 0 {
 		x.warn("chmod o-r "+path+".", "Any user can read %s, which holds a secret for the indexer.", path)
 	}
+}
+
+// runsAsRoot reports whether a node is running and has stayed root.
+func (x *exam) runsAsRoot() bool {
+	info, err := os.Stat("/proc/" + strconv.Itoa(x.pid()))
+	if err != nil {
+		return false
+	}
+	uid, _, known := ownerOf(info)
+	return known && uid == 0
 }
 
 // filebeatName is the name of Filebeat's process. Tests change it, so that they don't see the

@@ -68,7 +68,11 @@ func TestExamine_WhoSendsToTheIndexer(t *testing.T) {
 func TestExamine_CredentialsOfTheIndexer(t *testing.T) {
 	b := newHome(t, nil)
 	b.write("etc/testudo.yaml", "indexer:\n  alerts: true\n  hosts: [https://127.0.0.1:9200]\n  username: node\n  password_file: etc/indexer.pass\n")
-	wantFinding(t, Examine(t.Context(), b.dir), "indexer", Error, "etc/indexer.pass: no such file", "mode 0640")
+	r := Examine(t.Context(), b.dir)
+	wantFinding(t, r, "indexer", Error, "etc/indexer.pass: no such file", "mode 0640")
+	if text := formatFindings(r); strings.Count(text, "indexer.pass:") != 1 {
+		t.Errorf("the file is reported twice:\n%s", text)
+	}
 	b.write("etc/indexer.pass", "secret\n")
 	b.chmod("etc/indexer.pass", 0o644)
 	wantFinding(t, Examine(t.Context(), b.dir), "indexer", Warning, "Any user can read", "chmod o-r")

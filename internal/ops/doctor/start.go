@@ -18,7 +18,7 @@ import (
 var checkOfSetting = map[string]string{
 	"cluster": "ports", "metrics": "ports", "auth": "enrolment", "enrolment": "enrolment", "remote": "agents",
 	"ruleset": "analysis", "files": "files", "sockets": "sockets", "databases": "databases", "content": "content", "api": "api",
-	"masters": "masters",
+	"masters": "masters", "indexer": "indexer",
 }
 
 func isMainService(setting string) bool {
@@ -45,6 +45,8 @@ func (x *exam) start(ctx context.Context) {
 		subject := x.subjectOf(p)
 		if check == "configuration" || strings.HasPrefix(p.Path, "ruleset.") { // these may be settings without effect, which no other check finds, so match the whole text
 			subject = p.Text
+		} else if p.Path == "indexer" { // p.File only holds the setting
+			subject = cmp.Or(pathOrAddress.FindString(p.Text), p.Text)
 		}
 		isKnown := slices.ContainsFunc(own, func(f Finding) bool {
 			return f.Check == check && f.Severity.rank() >= severity.rank() && strings.Contains(f.Text, subject)
