@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/user"
+	"slices"
 	"strconv"
 	"syscall"
 
@@ -39,7 +40,8 @@ func (f *senderFlags) open(e *env) (s sender, err error) {
 	}
 	cfg, problems := home.ReadConfig(dir, as)
 	if s.cfg, problems = preflight.ReadAgain(e.ctx, cfg, problems); config.HasErrors(problems) {
-		return s, config.Error(problems)
+		first := slices.IndexFunc(problems, func(p config.Problem) bool { return p.Severity == config.SeverityError })
+		return s, fmt.Errorf("%s; no node starts with this configuration", problems[first])
 	}
 	if err := s.becomeNodeUser(dir, f.Root); err != nil {
 		return s, err

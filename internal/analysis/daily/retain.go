@@ -164,7 +164,7 @@ func (w *worker) reportDeleted(name string, waiting []string) {
 	delete(r.next.due, name)
 	for _, destination := range waiting {
 		remedy := "Repair the destination; it continues with the oldest file that is left."
-		w.Log.Error("Retention has deleted a file that a destination hadn't finished; its undelivered alerts are lost. "+remedy,
+		w.Log.Error("Retention has deleted a file that a destination hadn't finished; its undelivered alerts count as lost. "+remedy,
 			"path", name, "destination", destination)
 		w.Health.Raise(deletedCondition+destination, status.Warning,
 			fmt.Sprintf("Retention has deleted undelivered alerts: %s hadn't finished the files up to %s.", destination, name), remedy)

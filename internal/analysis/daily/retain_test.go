@@ -100,7 +100,7 @@ func TestRetain_WarnsThreeDaysAheadAndThenReportsTheLoss(t *testing.T) {
 			wantText(t, roundNow(t, w), "alerts-deleted:indexer", "up to "+names[0], names[1]+" goes on")
 			wantKept(t, w, names[0], false)
 			wantKept(t, w, names[1], true)
-			wantText(t, l.log.String(), "level=ERROR", "alerts are lost")
+			wantText(t, l.log.String(), "level=ERROR", "alerts count as lost")
 			if len(l.deleted) != 1 || l.deleted[0] != "indexer" {
 				t.Errorf("counted as lost: %v", l.deleted)
 			}

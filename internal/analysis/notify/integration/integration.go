@@ -74,6 +74,7 @@ func (i *integration) send(ctx context.Context, alerts []*forward.Alert) error {
 	case command == nil:
 		return i.post(ctx, alerts[0])
 	default:
+		i.answer = "exit status 0" // read only after a success
 		return i.run(ctx, command, alerts[0])
 	}
 }
