@@ -84,12 +84,21 @@ func (c *converter) object(depth, firstKey int) {
 	parent := len(c.path)
 	c.out = append(c.out, '{')
 	for c.in.Enter('{'); c.in.More('}'); {
-		key, parts := repairKey(c.in.Key(), maxDepth-depth)
+		key, isEscaped := c.in.RawString()
+		if isEscaped {
+			key = decode(key)
+		}
+		c.in.Colon()
+		key, parts := repairKey(key, maxDepth-depth)
 		for slices.ContainsFunc(c.keys[firstKey:], func(other []byte) bool { return bytes.Equal(key, other) }) {
 			key = strconv.AppendInt(append(slices.Clip(key), '_'), int64(len(c.keys)-firstKey+1), 10)
 		}
 		c.keys = append(c.keys, key)
-		c.out = append(jsontext.AppendRaw(c.separated(), key), ':')
+		if isEscaped {
+			c.out = append(jsontext.AppendRaw(c.separated(), key), ':')
+		} else { // no repair adds a character that needs an escape
+			c.out = append(append(append(c.separated(), '"'), key...), '"', ':')
+		}
 		if c.path = c.path[:parent]; parent > 0 {
 			c.path = append(c.path, '.')
 		}

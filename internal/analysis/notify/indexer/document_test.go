@@ -188,6 +188,6 @@ func BenchmarkAdd(b *testing.B) {
 	for b.Loop() {
 		_, _, err := s.Add(r)
 		check.Must(b, err)
-		s.waiting = s.waiting[:0]
+		s.waiting, s.documents = s.waiting[:0], s.documents[:0]
 	}
 }

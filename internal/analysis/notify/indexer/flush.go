@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -31,7 +33,10 @@ func (s *sender) Flush(ctx context.Context) (outcome forward.Outcome, err error)
 		running.SetLimit(maxRequests)
 		for _, r := range requests {
 			running.Go(func() error {
-				r.items, r.err = s.client.Bulk(ctx, s.body(r), len(r.entries))
+				body := bodies.Get().(*[]byte) //nolint:errcheck // the pool holds nothing else
+				defer bodies.Put(body)
+				*body = s.appendBody((*body)[:0], r)
+				r.items, r.err = s.client.Bulk(ctx, *body, len(r.entries))
 				return nil
 			})
 		}
@@ -45,6 +50,10 @@ func (s *sender) Flush(ctx context.Context) (outcome forward.Outcome, err error)
 		s.setup.forget()
 		return outcome, forward.WithRemedy(err, opensearch.Remedy(err))
 	}
+	if len(s.documents) < cap(s.documents)/4 { // a backlog has ended
+		s.documents = nil
+	}
+	s.documents = s.documents[:0]
 	return outcome, nil
 }
 
@@ -61,8 +70,11 @@ func (s *sender) split() (requests []*request) {
 	return requests
 }
 
-func (s *sender) body(r *request) []byte {
-	body := make([]byte, 0, r.size+r.size/16)
+// bodies holds the buffers of requests.
+var bodies = sync.Pool{New: func() any { return new([]byte) }}
+
+func (s *sender) appendBody(body []byte, r *request) []byte {
+	body = slices.Grow(body, r.size+r.size/16)
 	for _, e := range r.entries {
 		body = append(append(body, `{"create":{"_index":"`...), e.index...)
 		body = append(append(body, `","_id":"`...), e.id[:]...)

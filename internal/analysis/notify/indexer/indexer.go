@@ -7,7 +7,6 @@
 package indexer
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
@@ -83,6 +82,7 @@ type sender struct {
 	scratch      []byte
 
 	waiting      []*entry // in the order of the files
+	documents    []byte   // see keep
 	waitingBytes int
 	requestBytes int
 	answer       string
@@ -113,11 +113,21 @@ func (s *sender) Add(r forward.Record) (t time.Time, isFull bool, err error) {
 	}
 	found := &s.converter.found
 	s.waiting = append(s.waiting, &entry{
-		index: s.indexName(found), id: s.id(r, found.time), document: bytes.Clone(document), address: found.address,
+		index: s.indexName(found), id: s.id(r, found.time), document: s.keep(document), address: found.address,
 		file: r.File, offset: r.Offset,
 	})
 	s.waitingBytes += actionBytes + len(document)
 	return found.time, s.waitingBytes >= maxRequests*s.requestBytes, nil
+}
+
+// keep returns a copy of a document that is valid until Flush succeeds. The copies share a
+// buffer, so that a backlog causes little garbage.
+func (s *sender) keep(document []byte) []byte {
+	if len(document) > cap(s.documents)-len(s.documents) { // earlier copies stay in the old buffer
+		s.documents = make([]byte, 0, max(2*cap(s.documents), 64<<10))
+	}
+	s.documents = append(s.documents, document...)
+	return s.documents[len(s.documents)-len(document):]
 }
 
 // indexName returns a name such as wazuh-alerts-4.x-2026.05.14. Periods are in UTC.
