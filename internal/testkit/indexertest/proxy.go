@@ -18,6 +18,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -37,8 +38,8 @@ type Proxy struct {
 
 	login           atomic.Pointer[[2]string]
 	needCertificate atomic.Bool
-	dropping        atomic.Bool
-	dropped         atomic.Int64
+	dropping        atomic.Pointer[string] // the start of the paths whose answers are dropped
+	dropped, busy   atomic.Int64
 }
 
 // NewProxy starts a proxy for the indexer at target. It ends with the test.
@@ -73,6 +74,8 @@ func NewProxy(t testing.TB, target string) *Proxy {
 			http.Error(w, "Unauthorized", http.StatusUnauthorized)
 			return
 		}
+		p.busy.Add(1)
+		defer p.busy.Add(-1)
 		forward.ServeHTTP(w, r)
 	}))
 	server.Config.ErrorLog = quiet
@@ -99,10 +102,22 @@ func (p *Proxy) RequireCertificate() { p.needCertificate.Store(true) }
 
 // DropAnswers switches the loss of answers on or off. While it is on, the indexer carries
 // out each request, and the client's connection is closed in place of the answer.
-func (p *Proxy) DropAnswers(on bool) { p.dropping.Store(on) }
+func (p *Proxy) DropAnswers(on bool) {
+	if on {
+		p.DropAnswersTo("/")
+	} else {
+		p.dropping.Store(nil)
+	}
+}
+
+// DropAnswersTo is like DropAnswers(true), but only for paths with this prefix.
+func (p *Proxy) DropAnswersTo(prefix string) { p.dropping.Store(&prefix) }
 
 // Dropped returns the number of answers that the proxy has dropped.
 func (p *Proxy) Dropped() int { return int(p.dropped.Load()) }
+
+// IsBusy reports whether the indexer is working on a request.
+func (p *Proxy) IsBusy() bool { return p.busy.Load() > 0 }
 
 func (p *Proxy) admits(r *http.Request) bool {
 	username, password, _ := r.BasicAuth()
@@ -110,8 +125,8 @@ func (p *Proxy) admits(r *http.Request) bool {
 	return login == nil || *login == [2]string{username, password}
 }
 
-func (p *Proxy) dropAnswer(*http.Response) error {
-	if !p.dropping.Load() {
+func (p *Proxy) dropAnswer(r *http.Response) error {
+	if prefix := p.dropping.Load(); prefix == nil || !strings.HasPrefix(r.Request.URL.Path, *prefix) {
 		return nil
 	}
 	p.dropped.Add(1)
