@@ -20,6 +20,7 @@ type benchCmd struct {
 	Enroll    benchEnrollCmd    `cmd:"" help:"Measure enrolment at the master and through a worker."`
 	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure the whole path from connected agents to alerts. Also measure the cost of idle agents."`
 	Inventory benchInventoryCmd `cmd:"" help:"Measure many agents that synchronise their whole inventory at once."`
+	Indexer   benchIndexerCmd   `cmd:"" help:"Measure the delivery of alerts to OpenSearch."`
 	Failover  benchFailoverCmd  `cmd:"" help:"Measure outage and losses when the elected master is killed. With --cost, compare three masters with one."`
 
 	BareSocket benchBareSocketCmd `cmd:"" name:"bare-socket" hidden:"" help:"Serve an inherited socket; used internally by bench dapi."`

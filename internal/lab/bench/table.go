@@ -227,3 +227,17 @@ func (r *LineReport) Table(width int) string {
 	}
 	return text
 }
+
+// Table formats the report as a text table of the given width.
+func (r *IndexerReport) Table(width int) string {
+	rows := make([][]string, len(r.Runs))
+	for i, run := range r.Runs {
+		rows[i] = []string{
+			map[bool]string{false: "plain", true: "compressed"}[run.Compressed], fmt.Sprint(run.Alerts),
+			fmt.Sprintf("%.0f", run.PerSecond), fmt.Sprintf("%.1fus", run.CPU), screen.Size(run.PeakRSS),
+		}
+	}
+	return screen.Table(tableColumns(1, "backlog", "alerts", "a second", "CPU an alert", "peak memory"), rows, width) +
+		fmt.Sprintf("Alerts have %d bytes on average, and each arrived once.\n", r.AlertBytes) +
+		fmt.Sprintf("Under a steady load, an alert is acknowledged after %.0f ms (p99 %.0f ms).\n", r.MS.Median, r.MS.P99)
+}
