@@ -117,7 +117,7 @@ func (b *indexerBench) steady(ctx context.Context, d time.Duration) (Figure, err
 	if err != nil {
 		return Figure{}, err
 	}
-	defer t.close() //nolint:errcheck // a datagram socket has nothing to flush
+	defer func() { _ = t.close() }() // a datagram socket has nothing to flush
 	type mark struct {
 		sent   time.Time
 		alerts int

@@ -33,7 +33,7 @@ func (s *sender) Flush(ctx context.Context) (outcome forward.Outcome, err error)
 		running.SetLimit(maxRequests)
 		for _, r := range requests {
 			running.Go(func() error {
-				body := bodies.Get().(*[]byte) //nolint:errcheck // the pool holds nothing else
+				body := bodies.Get().(*[]byte)
 				defer bodies.Put(body)
 				*body = s.appendBody((*body)[:0], r)
 				r.items, r.err = s.client.Bulk(ctx, *body, len(r.entries))
