@@ -48,6 +48,7 @@ func newNotifications(b *base) (*notifications, error) {
 	log := b.log.With(logging.Task("Notifications"))
 	forwarders, err := forward.New(forward.Options{
 		Home: b.home, UID: b.uid, GID: b.gid, MaxAge: b.cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health,
+		HasUnusable: len(set.Unusable) > 0,
 	}, all)
 	if err != nil {
 		log.Warn("Can't delete old files in "+layout.NotifyPositions+"; remove them by hand.", "error", err)

@@ -109,6 +109,10 @@ type Options struct {
 	MaxAge   time.Duration // older alerts are skipped
 	Log      *slog.Logger
 	Health   *status.Board // may be nil
+
+	// HasUnusable says that a destination is off because of a mistake in its settings. New
+	// then deletes no position, so that the destination finds its backlog once it is mended.
+	HasUnusable bool
 }
 
 // Forwarders delivers alerts to several destinations.

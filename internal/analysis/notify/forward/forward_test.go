@@ -261,6 +261,18 @@ func TestForwarder_ForgetsRemovedDestinations(t *testing.T) {
 	})
 }
 
+func TestForwarder_KeepsTheBacklogOfAnUnusableDestination(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.start(Destination{})
+		s.stop()
+		s.alert("a")
+		_, err := New(Options{Home: s.home, HasUnusable: true}, nil)
+		check.Must(t, err)
+		s.start(Destination{Settings: "mended"})
+		s.expect(time.Second, "a")
+	})
+}
+
 func TestForwarder_SurvivesAccidents(t *testing.T) {
 	const first, second = "2000/Jan/ossec-alerts-01", "2000/Jan/ossec-alerts-02"
 	for name, test := range map[string]struct {

@@ -144,6 +144,9 @@ func (all Forwarders) tidyStateDir(o Options) error {
 			err = errors.Join(err, o.Home.Rename(name, all[heir].stateFile))
 			continue
 		}
+		if o.HasUnusable {
+			continue
+		}
 		var old state
 		if data, _ := o.Home.ReadFile(name); path.Ext(name) == stateSuffix && json.Unmarshal(data, &old) == nil {
 			o.Log.Info("A destination is no longer in use; alerts that were waiting for it won't be sent.", "destination", old.Destination)
