@@ -27,6 +27,8 @@ type Indexer struct {
 	GeoIP      bool
 
 	Client IndexerClient
+
+	inventoryImplied bool // Inventory comes from <indexer>
 }
 
 // IndexerClient can be converted to opensearch.Options. Its paths are resolved.
@@ -118,6 +120,12 @@ func checkSuffix(text string) error {
 	return nil
 }
 
+// handlesInventory reports whether the agents' inventory passes only through the node. Wazuh's
+// daemons would hand it to wazuh-modulesd, which writes the same indices.
+func (c *Config) handlesInventory() bool {
+	return c.Runs(ListenerService) && c.Runs(AnalysisService) && c.Runs(AgentDBService)
+}
+
 // indexer takes the settings that testudo.yaml doesn't have from the last <indexer> section.
 func (d *daemonReader) indexer(sections []*ossecxml.Element) {
 	if len(sections) == 0 {
@@ -132,9 +140,8 @@ func (d *daemonReader) indexer(sections []*ossecxml.Element) {
 		c.sources["indexer."+name] = fmt.Sprintf("%s:%d", d.file, from.Line)
 		return true
 	}
-	// An external wazuh-remoted passes the inventory to wazuh-modulesd, which indexes it.
-	if c.Runs(ListenerService) && c.Runs(AnalysisService) && c.Runs(AgentDBService) && takes("inventory", section.Child("enabled")) {
-		c.Indexer.Inventory = childText(section, "enabled") == "yes"
+	if c.handlesInventory() && takes("inventory", section.Child("enabled")) {
+		c.Indexer.Inventory, c.Indexer.inventoryImplied = c.Indexer.Enabled, true
 	}
 	if !c.Indexer.IsUsed() {
 		return

@@ -39,6 +39,16 @@ func TestIndexer_DefaultsComeFromTheSection(t *testing.T) {
 	}
 }
 
+func TestIndexer_ImpliedInventoryEndsWithAService(t *testing.T) {
+	implied, _ := loadIndexer(t, indexerSection, "")
+	asked, _ := loadIndexer(t, indexerSection, "indexer: {inventory: true}")
+	for s, want := range map[Service]bool{ListenerService: false, AnalysisService: false, AgentDBService: false, ExecService: true} {
+		if got := implied.WithExternal(s).Indexer.Inventory; got != want || !asked.WithExternal(s).Indexer.Inventory {
+			t.Errorf("without %s: implied %v, want %v; a setting must stay", s.Setting(), got, want)
+		}
+	}
+}
+
 func TestIndexer_Problems(t *testing.T) {
 	const on = "alerts: true, hosts: ['https://a'], "
 	for settings, want := range map[string]string{

@@ -133,6 +133,9 @@ func (c *Config) Runs(s Service) bool {
 func (c *Config) WithExternal(s Service) *Config {
 	changed := *c
 	changed.Testudo.Services.Choice[s] = External
+	if c.Indexer.inventoryImplied && !changed.handlesInventory() {
+		changed.Indexer.Inventory = false
+	}
 	return &changed
 }
 
