@@ -6,12 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/agentreport"
 )
 
 const (
@@ -23,8 +22,7 @@ const (
 	// quietTime is the silence after which a synchronisation counts as over, although the
 	// checksums don't match.
 	quietTime = 30 * time.Second
-	// moveTime is how long it may take until all nodes know that an agent has moved or was
-	// removed.
+	// moveTime is how long it may take until all nodes know that an agent has moved.
 	moveTime = time.Minute
 )
 
@@ -33,11 +31,9 @@ type fleet struct {
 	entries map[agent.ID]*entry
 	waiting map[agent.ID]*entry // the entries with pending tables
 	master  bool                // at the last survey
-	highest agent.ID            // of all agents since the start
 
 	surveys                      uint32
-	unknown                      int // agents whose documents are kept although the master doesn't have them
-	masterSince                  time.Time
+	unknown                      int       // agents whose documents are kept although this node doesn't have them
 	surveyAt, recheckAt, purgeAt time.Time // when survey, recheckAll and findRemoved are due
 }
 
@@ -46,7 +42,7 @@ type entry struct {
 	id agent.ID
 	identity
 	surveyed uint32 // fleet.surveys when the agent last had a row
-	purges   uint8  // how often the documents of a removed agent are still to be deleted
+	removed  bool   // its documents are to be deleted
 	urgent   bool   // a pending table has a change
 	heard    bool   // the agent has sent inventory since the start
 
@@ -85,7 +81,7 @@ func (m *Mirror) recheck(e *entry, set kindSet) {
 			e.digests[i] = 0
 		}
 	}
-	if e.node == m.Node || e.purges > 0 {
+	if e.node == m.Node || e.removed {
 		m.enqueue(e, set)
 	}
 }
@@ -123,9 +119,9 @@ func (m *Mirror) survey(ctx context.Context, now time.Time) {
 	m.surveys++
 	err := m.Agents(ctx, func(a agentdb.Agent) {
 		e := m.entry(a.ID)
-		was, returned := e.identity, e.purges > 0
+		was, returned := e.identity, e.removed
 		e.identity = identity{a.Name, a.Version, a.IP, a.Node, a.Status == agent.Active || a.Status == agent.Pending}
-		e.surveyed, e.purges, m.highest = m.surveys, 0, max(m.highest, a.ID)
+		e.surveyed, e.removed = m.surveys, false
 		if a.ID == agent.Manager && !master { // every node has an agent 000
 			e.node = ""
 		}
@@ -138,7 +134,7 @@ func (m *Mirror) survey(ctx context.Context, now time.Time) {
 		return // ctx has ended
 	}
 	if master != m.master {
-		m.master, m.masterSince, m.purgeAt, m.unknown = master, now, now, 0
+		m.master, m.purgeAt, m.unknown = master, now, 0
 	}
 	if !now.Before(m.recheckAt) {
 		m.recheckAt = now.Add(recheckEvery)
@@ -154,11 +150,12 @@ func (m *Mirror) review(now time.Time) {
 	held, refused := 0, 0
 	for id, e := range m.entries {
 		switch {
-		case e.surveyed != m.surveys && !m.master:
+		case e.removed:
+		case e.surveyed != m.surveys && (m.master || e.node == m.Node):
+			m.purge(e)
+		case e.surveyed != m.surveys:
 			delete(m.entries, id)
 			delete(m.waiting, id)
-		case e.surveyed != m.surveys:
-			m.purge(e)
 		case e.node == m.Node:
 			if now.Sub(e.syncedAt) >= quietTime {
 				m.enqueue(e, e.held&e.synced)
@@ -186,24 +183,20 @@ func (m *Mirror) choose(now time.Time, ready kindSet) (chosen []*entry) {
 }
 
 // release takes the finished agents of a round off the waiting list.
-func (m *Mirror) release(now time.Time, chosen []*entry) {
+func (m *Mirror) release(chosen []*entry) {
 	for _, e := range chosen {
 		if e.pending != 0 {
 			continue
 		}
 		delete(m.waiting, e.id)
-		switch e.urgent = false; {
-		case e.purges > 1:
-			e.purges, e.notBefore = e.purges-1, now.Add(moveTime)
-			m.recheck(e, allKinds)
-		case e.purges == 1:
+		if e.urgent = false; e.removed {
 			delete(m.entries, e.id)
 		}
 	}
 }
 
 // keepOwn returns the agents whose documents this node may change. A worker asks the master,
-// because its own database doesn't show that an agent has moved on.
+// because its own database doesn't show that an agent has moved on, and may lack a new one.
 func (m *Mirror) keepOwn(ctx context.Context, now time.Time, chosen []*entry) []*entry {
 	var nodes map[agent.ID]string
 	if !m.master && len(chosen) > 0 {
@@ -216,8 +209,8 @@ func (m *Mirror) keepOwn(ctx context.Context, now time.Time, chosen []*entry) []
 	return slices.DeleteFunc(slices.Clone(chosen), func(e *entry) bool {
 		node, exists := nodes[e.id]
 		switch {
-		case e.purges > 0:
-			if m.IsMaster() && !m.Databases.Admit(ctx, e.id) { // Admit also looks into client.keys
+		case e.removed:
+			if !exists && m.master == m.IsMaster() && !m.Databases.Admit(ctx, e.id) { // Admit also looks into client.keys
 				return false
 			}
 			e.pending = 0
@@ -237,11 +230,11 @@ func (m *Mirror) keepOwn(ctx context.Context, now time.Time, chosen []*entry) []
 
 // askNodes returns the node of each agent that the master knows.
 func (m *Mirror) askNodes(ctx context.Context, list []*entry) (map[agent.ID]string, error) {
-	ids := make([]string, len(list))
+	ids := make([]agent.ID, len(list))
 	for i, e := range list {
-		ids[i] = strconv.Itoa(int(e.id))
+		ids[i] = e.id
 	}
-	reply, err := m.AskMaster(ctx, "global sql select id, node_name from agent where id in ("+strings.Join(ids, ",")+")")
+	reply, err := m.AskMaster(ctx, "global sql select id, node_name from agent where "+agentreport.IDCondition(ids))
 	if err != nil {
 		return nil, err
 	}

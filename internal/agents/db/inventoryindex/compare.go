@@ -29,7 +29,7 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 			continue
 		}
 		s, busy := snapshot{digest: 1}, false
-		if e.purges == 0 {
+		if !e.removed {
 			if s, busy, err = m.readTable(ctx, e, t, e.synced.has(i) && now.Sub(e.syncedAt) < quietTime); err != nil {
 				break
 			}
@@ -60,7 +60,7 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 // tablesOf returns the tables that the agent's database has. A database without any
 // inventory has none: it may replace a lost one, and the agent has yet to synchronise it.
 func (m *Mirror) tablesOf(ctx context.Context, e *entry) (tables kindSet, err error) {
-	if e.purges > 0 {
+	if e.removed {
 		return allKinds, nil
 	}
 	if !m.Databases.Exists(e.id) {
@@ -116,7 +116,7 @@ func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot) 
 		missing[d.id] = d.source
 	}
 	var stale []document
-	mayReplace := e.purges > 0 || e.synced.has(i)
+	mayReplace := e.removed || e.synced.has(i)
 	err = t.each(ctx, e.id.String(), func(id string, source []byte) {
 		wanted, ok := missing[id]
 		if ok && bytes.Equal(source, wanted) {

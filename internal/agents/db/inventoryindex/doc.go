@@ -5,6 +5,6 @@
 // that table with the agent's documents. All tables are also compared after a start, in a
 // new index, and once a day, so a lost mark only causes a delay.
 //
-// A node writes the documents of the agents whose last connection it had. The master also
-// deletes the documents of removed agents.
+// A node writes the documents of the agents whose last connection it had. Any node deletes
+// the documents of an agent that both it and the master lack.
 package inventoryindex

@@ -3,7 +3,9 @@ package inventoryindex
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
+	"net/http"
 	"strings"
 	"sync"
 	"time"
@@ -38,7 +40,7 @@ type Config struct {
 	IsMaster func() bool
 	// AskMaster sends a worker's request to the master's database socket.
 	AskMaster func(ctx context.Context, request string) (reply []byte, err error)
-	// HighestRemoved returns at least the highest id that the master has ever purged.
+	// HighestRemoved returns at least the highest id that this node has ever purged.
 	HighestRemoved func() int
 
 	Log    *slog.Logger
@@ -127,7 +129,7 @@ func (m *Mirror) round(ctx context.Context, now time.Time) {
 		})
 	}
 	_ = group.Wait() // the comparisons record their errors
-	m.release(now, chosen)
+	m.release(chosen)
 	for i := range m.targets {
 		switch t := &m.targets[i]; {
 		case t.failure != nil:
@@ -157,8 +159,8 @@ func (m *Mirror) prepare(ctx context.Context, now time.Time) (ready kindSet) {
 				isNew, t.failure = t.inspect(ctx)
 			}
 			if t.failure != nil {
-				if opensearch.StatusOf(t.failure) == 0 && t.failure != errMapping { //nolint:errorlint // inspect doesn't wrap it
-					unreachable = t.failure // don't wait for the same timeout 13 times
+				if code := opensearch.StatusOf(t.failure); code == http.StatusUnauthorized || code == 0 && !errors.Is(t.failure, errMapping) {
+					unreachable = t.failure // don't repeat a timeout or a failed login for each index
 				}
 				continue
 			}

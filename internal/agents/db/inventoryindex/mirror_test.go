@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/opensearch"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/indexertest"
 )
 
@@ -218,53 +221,83 @@ func TestOpenSearch_WorkerWaitsForTheMaster(t *testing.T) {
 
 func TestOpenSearch_RemovedAgents(t *testing.T) {
 	m := newMaster(t)
-	w := newNode(t, m.server, "w", m, 1, 2, 3, 4)
-	for id := range agent.ID(4) {
+	w := newNode(t, m.server, "w", m, 1, 2, 3, 4, 5)
+	for id := range agent.ID(5) {
 		w.send(id+1, hotfix("INSERTED", "A"))
 	}
-	w.expect(0, "001_A 002_A 003_A 004_A")
+	w.expect(0, "001_A 002_A 003_A 004_A 005_A")
 	m.after(0)
 
+	// Workers that lack keys delete nothing.
 	w.remove(1)
-	w.expect(time.Hour, "001_A 002_A 003_A 004_A")
+	w.expect(time.Hour, "001_A 002_A 003_A 004_A 005_A")
+	newNode(t, m.server, "new", m).expect(0, "001_A 002_A 003_A 004_A 005_A")
 	m.remove(1)
-	m.expect(time.Second, "002_A 003_A 004_A")
-	m.server.Do(t, "PUT", "/"+hotfixIndex+"/_doc/001_late", `{"agent":{"id":"001"}}`, nil)
-	m.expect(moveTime, "002_A 003_A 004_A")
+	m.expect(time.Second, "002_A 003_A 004_A 005_A")
 
-	// A master without agents keeps them all, also if it still knows their highest id.
-	empty := newNode(t, m.server, "new", nil)
-	empty.expect(0, "002_A 003_A 004_A")
-	empty.removed = 4
-	empty.expect(recheckEvery, "002_A 003_A 004_A")
-	empty.expectCondition("3 agents")
-
-	m.remove(4)
-	m.restart()
-	m.expect(0, "002_A 003_A")
-
+	// A Wazuh master deletes nothing itself.
+	m.remove(2)
 	w.remove(2)
-	w.expect(time.Second, "002_A 003_A")
+	w.expect(time.Second, "003_A 004_A 005_A")
+	m.remove(3)
+	w.remove(3)
+	w.restart()
+	w.expect(0, "004_A 005_A")
+
+	// Another program has removed the highest id, so it isn't recorded.
+	m.remove(5)
+	m.removed = 0
+	m.restart()
+	m.expect(0, "004_A")
+
+	w.remove(4)
+	w.expect(time.Second, "004_A")
 	w.master = nil // it wins an election
-	w.expect(time.Second, "003_A")
+	w.expect(time.Second, "")
 	w.expectCondition("")
 }
 
-func TestOpenSearch_MassRemovalWaitsAnHour(t *testing.T) {
+func TestOpenSearch_MassRemovalAndStrangers(t *testing.T) {
+	const agents = manyAgents + 1
 	n := newMaster(t)
-	for id := range agent.ID(manyAgents + 2) {
+	for id := range agent.ID(agents) {
 		n.connect(id + 1)
 		n.send(id+1, hotfix("INSERTED", "A"))
 	}
 	n.after(0)
-	for id := range agent.ID(manyAgents + 1) {
-		n.remove(id + 2)
+
+	other := newNode(t, n.server, "other", nil)
+	other.after(0)
+	other.after(recheckEvery)
+	other.expectCounts(0, 0, 0)
+	other.expectCondition("11 agents")
+
+	for id := range agent.ID(agents) {
+		n.remove(id + 1)
 	}
 	n.restart()
-	n.after(0)
-	n.expectCounts(0, 0, 0)
-	n.expectCondition("11 agents")
-	n.expect(time.Hour, "001_A")
+	n.expect(0, "")
+	n.expectCounts(0, agents, 0)
+	n.expectCondition("")
+}
+
+func TestRefusedLogin_IsTriedAndLoggedRarely(t *testing.T) {
+	mock, log := indexertest.NewMock(t), check.NewLog()
+	var requests atomic.Int32
+	mock.OnRequest(func(w http.ResponseWriter, _ *http.Request) bool {
+		requests.Add(1)
+		w.WriteHeader(http.StatusUnauthorized)
+		return true
+	})
+	n := newNode(t, &indexertest.Server{URL: mock.URL}, "m", nil, 1)
+	n.Config.Log = log.Logger()
+	for range 300 {
+		n.after(time.Second)
+	}
+	n.expectCondition("indexer.password_file to an account of the indexer. To do without these indices, set indexer.inventory to false")
+	if requests.Load() != 10 || strings.Count(log.String(), "indexer.password_file") != 1 {
+		t.Errorf("%d requests in five minutes; log:\n%s", requests.Load(), log)
+	}
 }
 
 func TestChoose_BoundsARoundAndPrefersChanges(t *testing.T) {

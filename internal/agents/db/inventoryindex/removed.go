@@ -13,30 +13,36 @@ const (
 	manyAgents = 10
 )
 
-// purge has the documents of a removed agent deleted. That happens twice, because a worker
-// may be writing some of them right now.
+// purge has the documents of a removed agent deleted.
 func (m *Mirror) purge(e *entry) {
-	if e.purges == 0 {
-		*e = entry{id: e.id, purges: 2}
-		m.enqueue(e, allKinds)
-	}
+	*e = entry{id: e.id, removed: true}
+	m.enqueue(e, allKinds)
 }
 
-// findRemoved looks for the documents of agents whose removal this master hasn't seen.
+// findRemoved looks for the documents of agents whose removal this node hasn't seen. Workers
+// look too, because a Wazuh master may not.
 //
-// The master may also have lost its keys, or another cluster may have the same name. So it
-// keeps an agent that still has a database, or whose id it has never given out. It keeps
-// several agents while it has none itself, and most of the fleet for an hour.
+// If most agents in the indices have ids that were never given out here, the indices belong
+// to another cluster of the same name, or this one has lost its data. Those agents are kept.
 func (m *Mirror) findRemoved(ctx context.Context, now time.Time, ready kindSet) {
-	if !m.master || ready == 0 || now.Before(m.purgeAt) {
+	if ready == 0 || now.Before(m.purgeAt) {
 		return
 	}
 	orphans, complete := m.orphans(ctx, ready)
-	existing, highest := len(m.entries)-1, max(int(m.highest), m.HighestRemoved())
-	suspicious := existing == 0 && len(orphans) > 1 || len(orphans) > max(manyAgents, existing) && now.Sub(m.masterSince) < time.Hour
+	own, strangers, highest := 0, 0, agent.ID(m.HighestRemoved())
+	for id, e := range m.entries {
+		if !e.removed {
+			own, highest = own+1, max(highest, id)
+		}
+	}
+	for id := range orphans {
+		if id > highest {
+			strangers++
+		}
+	}
 	m.unknown = 0
 	for id := range orphans {
-		if suspicious || int(id) > highest || m.Databases.Exists(id) {
+		if id > highest && strangers > max(manyAgents, own) {
 			m.unknown++
 		} else {
 			m.purge(m.entry(id))
@@ -47,7 +53,7 @@ func (m *Mirror) findRemoved(ctx context.Context, now time.Time, ready kindSet) 
 	}
 }
 
-// orphans returns the agents that have documents, but neither a row nor a key. complete is
+// orphans returns the agents that have documents, but no row. complete is
 // false if an index couldn't be searched.
 func (m *Mirror) orphans(ctx context.Context, ready kindSet) (found map[agent.ID]bool, complete bool) {
 	found, complete = map[agent.ID]bool{}, ready == allKinds
@@ -63,7 +69,7 @@ func (m *Mirror) orphans(ctx context.Context, ready kindSet) (found map[agent.ID
 		}
 		complete = m.failureOf(t, err) == nil && complete
 		for _, text := range ids {
-			if id, err := agent.ParseID(text); err == nil && m.entries[id] == nil && !m.Databases.Admit(ctx, id) {
+			if id, err := agent.ParseID(text); err == nil && m.entries[id] == nil {
 				found[id] = true
 			}
 		}

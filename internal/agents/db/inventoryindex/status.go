@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"maps"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/opensearch"
 	"testudo/internal/platform/status"
 )
@@ -94,6 +95,8 @@ func (m *Mirror) report() {
 		if t := &m.targets[i]; t.err != nil && problem == "" {
 			if problem, remedy = t.name+": "+t.err.Error(), opensearch.Remedy(t.err); errors.Is(t.err, errMapping) {
 				remedy = "Delete the index; " + rebuild
+			} else if t.uuid == "" { // an enabled <indexer> turns the inventory on unasked
+				remedy += " To do without these indices, set indexer.inventory to false in " + layout.Settings + "."
 			}
 		}
 	}
@@ -101,7 +104,7 @@ func (m *Mirror) report() {
 	if problem == "" {
 		m.failing.Recovered(m.Log, "Updating the inventory in the indexer works again.")
 	} else {
-		m.failing.Fail(m.Log, slog.LevelWarn, "Can't update the inventory in the indexer; retrying.", slog.String("error", problem))
+		m.failing.Fail(m.Log, slog.LevelWarn, "Can't update the inventory in the indexer; retrying.", slog.String("error", problem), slog.String("remedy", remedy))
 	}
 	set := func(name string, holds bool, detail, remedy string) {
 		if holds {
@@ -114,6 +117,6 @@ func (m *Mirror) report() {
 	set(condFailing, problem != "", "The inventory in the indexer isn't updated: "+problem, remedy)
 	set(condRefused, s.AgentsRefused > 0, fmt.Sprintf("The indexer lacks rows of the inventory of %d agents; last: %s", s.AgentsRefused, s.LastRefusal),
 		"If the index has a wrong mapping, delete it; "+rebuild)
-	set(condUnknown, m.unknown > 0, fmt.Sprintf("The indexer has the inventory of %d agents that this master lacks; it is kept, because they may not have been removed.", m.unknown),
+	set(condUnknown, m.master && m.unknown > 0, fmt.Sprintf("The indexer has the inventory of %d agents that this master has never had; it is kept, because it may be another cluster's.", m.unknown),
 		"Restore client.keys if it was lost, and give each cluster its own name. Otherwise delete the indices wazuh-states-inventory-*; "+rebuild)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -43,6 +44,7 @@ type testNode struct {
 	rows    map[agent.ID]agentdb.Agent
 	removed int // see Config.HighestRemoved
 	now     time.Time
+	rowsMu  sync.Mutex // the store's writer reads rows
 }
 
 // newMaster returns a master with an empty indexer.
@@ -56,8 +58,13 @@ func newNode(t *testing.T, server *indexertest.Server, name string, master *test
 	n := &testNode{T: t, server: server, master: master, rows: map[agent.ID]agentdb.Agent{}, now: start}
 	store, err := inventory.Open(inventory.Options{
 		Dir: t.TempDir(), Release: release.NewCurrent(release.Newest),
-		Registered: func(id agent.ID) bool { _, ok := n.rows[id]; return ok },
-		Changed:    func(id agent.ID, c agenttable.Change) { n.Mark(id, c) },
+		Registered: func(id agent.ID) bool {
+			n.rowsMu.Lock()
+			defer n.rowsMu.Unlock()
+			_, ok := n.rows[id]
+			return ok
+		},
+		Changed: func(id agent.ID, c agenttable.Change) { n.Mark(id, c) },
 	})
 	check.Must(t, err)
 	n.Mirror = New(Config{
@@ -91,20 +98,26 @@ func newNode(t *testing.T, server *indexertest.Server, name string, master *test
 }
 
 func (n *testNode) connect(id agent.ID) {
-	n.rows[id] = agentdb.Agent{ID: id, Name: "web", IP: "10.0.0.7", Version: "Wazuh v4.14.0", Node: n.Node, Status: agent.Active}
-	if n.master != nil {
-		n.master.rows[id] = n.rows[id]
+	set := func(a *agentdb.Agent) {
+		*a = agentdb.Agent{ID: id, Name: "web", IP: "10.0.0.7", Version: "Wazuh v4.14.0", Node: n.Node, Status: agent.Active}
+	}
+	if n.edit(id, set); n.master != nil {
+		n.master.edit(id, set)
 	}
 }
 
 func (n *testNode) edit(id agent.ID, change func(*agentdb.Agent)) {
+	n.rowsMu.Lock()
+	defer n.rowsMu.Unlock()
 	row := n.rows[id]
 	change(&row)
 	n.rows[id] = row
 }
 
 func (n *testNode) remove(id agent.ID) {
+	n.rowsMu.Lock()
 	delete(n.rows, id)
+	n.rowsMu.Unlock()
 	n.Databases.Remove(n.Context(), []agent.ID{id})
 	n.removed = max(n.removed, int(id))
 }
@@ -137,9 +150,7 @@ func checkOf(names ...string) string {
 func (n *testNode) after(d time.Duration) {
 	n.now, n.surveyAt = n.now.Add(d), time.Time{}
 	for _, e := range n.entries {
-		if e.purges == 0 {
-			e.notBefore = time.Time{}
-		}
+		e.notBefore = time.Time{}
 	}
 	n.round(n.Context(), n.now)
 }
