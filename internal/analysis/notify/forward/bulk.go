@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,14 @@ type Record struct {
 	Text   []byte // without the newline
 }
 
+// skipTornStart moves r to the next place where a record may begin, and reports whether
+// there is one. After a crash, wazuh-analysisd appends its next record to the unfinished line.
+func (r *Record) skipTornStart() bool {
+	n := 1 + bytes.Index(r.Text[min(1, len(r.Text)):], []byte(`{"timestamp":"`))
+	r.Text, r.Offset = r.Text[n:], r.Offset+int64(n)
+	return n > 0
+}
+
 // Outcome counts the records that a Flush has finished with.
 type Outcome struct {
 	Delivered int
@@ -40,8 +49,8 @@ type Outcome struct {
 	Refused   []string // for each record that was accepted in no form, its place and the reason
 }
 
-// runBulk delivers records to f.d.Bulk until ctx ends, or until f.period is finished. See
-// deliver for the two contexts.
+// runBulk delivers records to f.d.Bulk until ctx ends, or for Resend until the file ends.
+// See deliver for the two contexts.
 func (f *Forwarder) runBulk(ctx, sending context.Context) error {
 	var flushed time.Time
 	for waiting := 0; ctx.Err() == nil; {
@@ -59,7 +68,7 @@ func (f *Forwarder) runBulk(ctx, sending context.Context) error {
 			f.advance()
 		}
 		if isLast {
-			return f.readErr
+			return nil
 		}
 		if f.atEnd {
 			lifecycle.Sleep(ctx, pollInterval)
@@ -76,16 +85,18 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 		if text == nil {
 			break
 		}
-		if f.period != nil && !f.isInPeriod(text) {
-			if f.atEnd {
-				break
-			}
+		if f.period.excludes(text) {
 			continue
 		}
 		r := Record{File: f.in.at.File, Offset: f.in.began, Text: text}
 		t, isFull, err := f.d.Bulk.Add(r)
 		if err != nil {
 			f.lose(&f.status.Unreadable, 1, damagedRecord, fmt.Sprintf("%s at byte %d: %v", r.File, r.Offset, err))
+		}
+		for err != nil && r.skipTornStart() {
+			t, isFull, err = f.d.Bulk.Add(r)
+		}
+		if err != nil {
 			continue
 		}
 		if added++; f.oldest.IsZero() { // only this goroutine writes it

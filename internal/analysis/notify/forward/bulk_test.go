@@ -1,7 +1,9 @@
 package forward
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -26,7 +28,7 @@ type fakeBulk struct {
 
 func (b *fakeBulk) Add(r Record) (time.Time, bool, error) {
 	a, ok := JSON.Parse(string(r.Text))
-	if !ok {
+	if !ok || !json.Valid(r.Text) {
 		return time.Time{}, false, errTest
 	}
 	b.waiting, b.places = append(b.waiting, a), append(b.places, fmt.Sprint(r.File, "@", r.Offset))
@@ -90,16 +92,65 @@ func TestBulk_KeepsItsBacklogForAnyTime(t *testing.T) {
 	})
 }
 
-func TestBulk_ClockSetBackLosesNothing(t *testing.T) {
+// Each step names the day that the analysis switches to, and writes one alert there.
+func TestBulk_ChangesOfTheClock(t *testing.T) {
+	for name, test := range map[string]struct{ online, outage, last string }{
+		"back":                       {online: "Feb/05 Feb/04 Feb/05 Feb/06"},
+		"back before the history":    {online: "Feb/05 Jan/02 Feb/05"},
+		"ahead":                      {online: "Feb/05 Dec/01 Feb/05 Feb/06"},
+		"back during an outage":      {online: "Feb/04 Feb/05", outage: "Feb/05 Feb/04 Feb/04-001 Feb/05"},
+		"ahead during an outage":     {outage: "Feb/05 Dec/01 Feb/05 Feb/06"},
+		"ahead at the start":         {online: "Jan/25", outage: "Jan/25 Jan/26 Jan/27", last: "Jan/28"},
+		"corrected during an outage": {online: "Feb/05 Dec/01", outage: "Dec/01 Dec/02 Feb/05 Feb/06"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(s *testHome) {
+				var want []string
+				write := func(days string) {
+					for day := range strings.FieldsSeq(days) {
+						file := "2000/" + strings.Replace(day, "/", "/ossec-alerts-", 1)
+						if check.Must(t, os.Remove(s.path("alerts"))); os.Link(s.path(file), s.path("alerts")) != nil {
+							s.rotate(file)
+						}
+						want = append(want, fmt.Sprint(len(want)))
+						s.alert(want[len(want)-1])
+						time.Sleep(1500 * time.Millisecond)
+					}
+				}
+				for _, file := range []string{"2000/Jan/ossec-alerts-20", "2000/Feb/ossec-alerts-03"} {
+					s.rotate(file)
+					s.alert("history")
+				}
+				s.startBulk()
+				write(test.online)
+				s.fail(func(string) error { return errTest })
+				write(test.outage)
+				s.stop()
+				s.fail(nil)
+				s.compress("2000/Feb/ossec-alerts-03")
+				s.startBulk()
+				write(cmp.Or(test.last, "Feb/07"))
+				s.stop()
+				got := strings.Split(strings.Join(s.received, "+"), "+")
+				if slices.Sort(got); !slices.Equal(got, want) || s.all.Status()[0].Unreadable > 0 {
+					t.Errorf("got %q, want %q; %+v", got, want, s.all.Status())
+				}
+			})
+		})
+	}
+}
+
+func TestBulk_TornLineKeepsTheNextAlert(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
-		s.rotate("2000/Jan/ossec-alerts-05")
 		s.startBulk()
-		s.alert("a")
-		s.expect(2*time.Second, "a")
-		s.rotate("2000/Jan/ossec-alerts-04")
-		s.alert("b")
-		s.expect(2*time.Second, "b")
-		s.expectStatus(Status{Delivered: 2})
+		for _, torn := range []string{"\n\x00\x00", record(JSON, 10, "torn")[:60], `{"timestamp":"x","data":{"timestamp":"y"}`} {
+			s.write(torn)
+			s.alert("a")
+		}
+		s.write("{") // a file that ends like this is finished nevertheless
+		s.rotate("2000/Jan/ossec-alerts-02")
+		s.expect(time.Second, "a+a+a")
+		s.expectStatus(Status{Delivered: 3, Unreadable: 4}, "alerts-lost:test")
 	})
 }
 
@@ -135,8 +186,13 @@ func TestResend(t *testing.T) {
 		if got, err := resend(4, 6); err != nil || got.Delivered != 2 || got.Unreadable != 0 {
 			t.Errorf("%+v, %v", got, err)
 		}
-		s.expect(0, "4+5")
+		s.expect(0, "4", "5")
 		if got, err := resend(20, 30); err != nil || got.Delivered != 0 {
+			t.Errorf("%+v, %v", got, err)
+		}
+		s.rotate("2000/Jan/ossec-alerts-03-001") // the clock was set back
+		check.Must(t, os.Truncate(s.path("2000/Jan/ossec-alerts-05")+".gz", 30))
+		if got, err := resend(4, 7); err != nil || got.Delivered != 2 || got.Unreadable != 1 {
 			t.Errorf("%+v, %v", got, err)
 		}
 		s.fail(func(string) error { return errTest })

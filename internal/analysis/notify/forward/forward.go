@@ -161,7 +161,7 @@ func newForwarders(o Options, destinations []Destination) (all Forwarders) {
 
 func newForwarder(o Options, d Destination) *Forwarder {
 	f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name)}
-	f.in = reader{dir: filepath.Join(o.Home.Name(), d.Source.dir()), source: d.Source, lost: f.reportGap, mayRepeat: d.Bulk != nil}
+	f.in = reader{dir: filepath.Join(o.Home.Name(), d.Source.dir()), source: d.Source, lost: f.reportGap}
 	f.losses = status.Losses{Health: o.Health, Name: "alerts-lost:" + d.Name}
 	return f
 }

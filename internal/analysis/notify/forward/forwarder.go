@@ -96,7 +96,7 @@ func (f *Forwarder) run(ctx context.Context) {
 
 // advance moves the position past the finished records.
 func (f *Forwarder) advance() {
-	f.state.position = f.finished()
+	f.state.position, f.state.Trail = f.finished(), f.in.trail
 	f.mu.Lock()
 	f.done, f.isSettled = f.state.position, f.isSettled || f.atEnd
 	f.mu.Unlock()
@@ -106,8 +106,12 @@ func (f *Forwarder) advance() {
 
 // read returns the next record. If there is none, it returns nil and sets f.atEnd.
 func (f *Forwarder) read(ctx context.Context) (record []byte) {
-	record, f.readErr = f.in.next(ctx)
-	if f.atEnd = record == nil; f.atEnd && ctx.Err() == nil {
+	if f.period != nil {
+		record, f.readErr = f.in.nextInFile(ctx)
+	} else {
+		record, f.readErr = f.in.next(ctx)
+	}
+	if f.atEnd = record == nil; f.atEnd && ctx.Err() == nil && f.period == nil {
 		f.reportRead(f.readErr)
 	}
 	return record

@@ -110,7 +110,7 @@ func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination)
 // findOldest reads from the saved position until it has set f.oldest, or no record is left.
 func (f *Forwarder) findOldest(ctx context.Context) error {
 	defer f.in.close()
-	for f.in.at = f.state.position; f.oldest.IsZero() && !f.atEnd && ctx.Err() == nil; {
+	for f.resume(); f.oldest.IsZero() && !f.atEnd && ctx.Err() == nil; {
 		if f.d.Bulk != nil {
 			f.fill(ctx)
 		} else if a := f.next(ctx); a != nil {

@@ -39,8 +39,7 @@ type reader struct {
 	dir    string // logs/alerts or logs/archives
 	source Source
 	lost   func(file string, err error) // reports that the rest of a file can't be read
-	// mayRepeat allows reading a file again, if that avoids a loss.
-	mayRepeat bool
+	trail  *trail                       // nil if the files are read in the order of their names
 
 	began  int64       // the offset of the last record that next returned
 	at     position    // just after the last record that next returned
@@ -199,14 +198,7 @@ func (r *reader) moveOn(ctx context.Context, names []string, current string, cau
 	switch order := compareFiles(r.at.File, current); {
 	case current == "":
 		return false, nil
-	case order > 0 && r.mayRepeat: // the clock was set back, or the newest files were deleted
-		if cause != nil {
-			r.lost(r.at.File, cause)
-		}
-		r.close()
-		r.at = position{File: current}
-		return true, nil
-	case order > 0:
+	case order > 0 && r.trail == nil: // the clock was set back, or the newest files were deleted
 		r.lost(r.at.File, errors.New("the analysis has returned to the older file "+current))
 		return false, r.seekEnd(ctx)
 	case order == 0:
@@ -221,7 +213,12 @@ func (r *reader) moveOn(ctx context.Context, names []string, current string, cau
 		r.lost(r.at.File, cause)
 	}
 	r.close()
-	r.at = position{File: following(names, r.at.File)}
+	if r.trail == nil {
+		r.at = position{File: following(names, r.at.File)}
+	} else {
+		r.trail = r.trail.leave(r.dir, names, r.at)
+		r.at = r.trail.next(r.dir, names, r.at.File, current)
+	}
 	return true, nil
 }
 

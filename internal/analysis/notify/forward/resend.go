@@ -2,15 +2,12 @@ package forward
 
 import (
 	"context"
-	"slices"
+	"errors"
 	"time"
 )
 
 // period selects the records that Resend sends.
-type period struct {
-	since, until time.Time
-	file         string // the file that was read last
-}
+type period struct{ since, until time.Time }
 
 // fileSlack is how far a record's time can be from the start of its file's day in UTC. Files
 // are named in the time zone that the node had then.
@@ -21,38 +18,45 @@ const fileSlack = 48 * time.Hour
 // valid after an error too.
 func Resend(ctx context.Context, o Options, d Destination, since, until time.Time) (Status, error) {
 	f := newForwarder(o, d)
-	f.period = &period{since: since, until: until}
+	f.period = &period{since, until}
 	defer f.stop()
+	first, last := since.Add(-fileSlack), until.Add(fileSlack)
 	names, unreadable := listFiles(f.in.dir, d.Source)
 	for _, dir := range unreadable {
-		if dir.until.After(since.Add(-fileSlack)) && dir.from.Before(until.Add(fileSlack)) {
+		if dir.until.After(first) && dir.from.Before(last) {
 			return Status{}, dir.err
 		}
 	}
-	first := slices.IndexFunc(names, func(name string) bool {
-		day, _ := parseFileName(name)
-		return day.After(since.Add(-fileSlack))
-	})
-	if first < 0 {
-		return Status{Name: d.Name}, nil
+	for _, name := range names {
+		if day, _ := parseFileName(name); day.After(first) && day.Before(last) {
+			if err := f.resendFile(ctx, name); err != nil {
+				return f.report(), err
+			}
+		}
 	}
-	f.in.at = position{File: names[first]}
-	err := f.runBulk(ctx, ctx)
-	return Forwarders{f}.Status()[0], err
+	return f.report(), nil
 }
 
-// isInPeriod reports whether the record that was just read belongs to f.period. It sets
-// f.atEnd if no later one can.
-func (f *Forwarder) isInPeriod(record []byte) bool {
-	p := f.period
-	if p.file != f.in.at.File {
-		p.file = f.in.at.File
-		day, _ := parseFileName(p.file)
-		if f.atEnd = day.After(p.until.Add(fileSlack)); f.atEnd {
-			return false
-		}
-		f.log.Info("Reading " + p.file)
+func (f *Forwarder) resendFile(ctx context.Context, name string) error {
+	f.log.Info("Reading " + name)
+	f.in.close()
+	f.in.at = position{File: name}
+	if err := f.runBulk(ctx, ctx); err != nil {
+		return err
 	}
-	h, _ := f.d.Source.readHead(record) // a record without a time is left to the Bulk, which reports it
-	return h.Time.IsZero() || !h.Time.Before(p.since) && h.Time.Before(p.until)
+	if isMissing(f.readErr) || errors.Is(f.readErr, errDamaged) {
+		f.reportGap(name, f.readErr)
+		return nil
+	}
+	return f.readErr
+}
+
+// excludes reports whether a record is outside p, which may be nil. A record without a time
+// is left to the Bulk, which reports it.
+func (p *period) excludes(record []byte) bool {
+	if p == nil {
+		return false
+	}
+	h, _ := JSON.readHead(record)
+	return !h.Time.IsZero() && (h.Time.Before(p.since) || !h.Time.Before(p.until))
 }

@@ -27,8 +27,9 @@ const (
 type state struct {
 	Destination string `json:"destination"` // the destination's name; informational only
 	position
-	Hour int64 `json:"hour,omitempty"` // start of the hour to which Sent refers, in Unix time
-	Sent int   `json:"sent,omitempty"` // number of deliveries in that hour
+	Trail *trail `json:"trail,omitempty"` // only of a Bulk
+	Hour  int64  `json:"hour,omitempty"`  // start of the hour to which Sent refers, in Unix time
+	Sent  int    `json:"sent,omitempty"`  // number of deliveries in that hour
 }
 
 const stateSuffix = ".position"
@@ -50,7 +51,8 @@ func (f *Forwarder) restore() {
 	defer f.in.close() // run opens the file again, if it is ever called
 	err := f.load()
 	if err == nil {
-		f.saved, f.in.at = f.state, f.state.position
+		f.saved = f.state
+		f.resume()
 		if f.hasTextPosition() {
 			if err := f.convertPosition(context.Background()); err != nil {
 				f.reportGap(f.state.File, err)
@@ -73,7 +75,16 @@ func (f *Forwarder) restore() {
 	}
 	f.reportRead(f.in.seekEnd(context.Background()))
 	f.state = state{Destination: f.d.Name, position: f.in.at}
+	f.resume()
 	f.save()
+}
+
+// resume moves the reader, which must be closed or already there, to f.state.
+func (f *Forwarder) resume() {
+	if f.d.Bulk != nil && f.state.Trail == nil {
+		f.state.Trail = &trail{Since: f.state.File}
+	}
+	f.in.at, f.in.trail = f.state.position, f.state.Trail
 }
 
 // load reads f.state from its file.
@@ -101,6 +112,11 @@ func (f *Forwarder) save() {
 		return
 	}
 	f.savedAt = time.Now()
+	if f.d.Bulk != nil && f.in.file != nil {
+		// If the position outlived its records in a power cut, it would skip those that take
+		// their place. A failure is no reason to keep an older position.
+		_ = f.in.file.Sync()
+	}
 	data, err := json.Marshal(f.state)
 	if err == nil {
 		err = MakeStateDir(f.o.Home, f.o.UID, f.o.GID)

@@ -195,7 +195,10 @@ func (f *Forwarder) lose(counter *uint64, n int, message, cause string) {
 func (f *Forwarder) warnOfLosses() {
 	lost := f.status.Failed + f.status.Skipped + f.status.Unreadable // only this goroutine writes them
 	f.losses.Update(time.Now(), lost, func() (detail, remedy string) {
-		return fmt.Sprintf("%d alerts didn't reach %s; the latest: %s.", lost, f.d.Name, f.lastLoss),
-			"Look them up in logs/alerts. Repair the destination, or select fewer alerts for it."
+		remedy = "Look them up in logs/alerts. Repair the destination, or select fewer alerts for it."
+		if f.d.Bulk != nil {
+			remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them with \"testudo alerts resend\"."
+		}
+		return fmt.Sprintf("%d alerts didn't reach %s; the latest: %s.", lost, f.d.Name, f.lastLoss), remedy
 	})
 }

@@ -1,0 +1,64 @@
+package forward
+
+import (
+	"maps"
+	"path/filepath"
+	"time"
+)
+
+// trail records how far the reader of a Bulk has read each day. The order of the names
+// isn't enough: after the clock was changed, the analysis returns to earlier days or jumps
+// over days that are finished. A trail never changes, so a saved state can share it.
+type trail struct {
+	// Since is the file in which the destination began. Earlier days are history, which
+	// Filebeat may have sent.
+	Since string            `json:"since"`
+	Days  map[string]dayEnd `json:"days,omitempty"` // by dayOf
+}
+
+// dayEnd is where the reader has left a day. The analysis only appends to a day's last
+// file, or starts one with a higher number.
+type dayEnd struct {
+	position
+	Size uint32 `json:"size"` // of the file then, with any unfinished record; modulo 4 GiB, as in gzip
+}
+
+func dayOf(file string) string {
+	day, _ := parseFileName(file)
+	return day.Format(time.DateOnly)
+}
+
+// leave returns the trail after the file that ends at "at". names are the existing files.
+func (t trail) leave(dir string, names []string, at position) *trail {
+	if at.File == "" {
+		t.Since = names[0]
+		return &t
+	}
+	days, oldest := map[string]dayEnd{}, dayOf(names[0])
+	maps.Copy(days, t.Days)
+	maps.DeleteFunc(days, func(day string, _ dayEnd) bool { return day < oldest })
+	days[dayOf(at.File)] = dayEnd{at, uint32(plainSize(filepath.Join(dir, at.File)))}
+	return &trail{t.Since, days}
+}
+
+// next returns the first unread place for a reader that has left the file "from". The
+// current file comes last, because the reader stays there.
+func (t trail) next(dir string, names []string, from, current string) position {
+	isAllBefore := compareFiles(current, t.Since) < 0 // the destination may have begun with a clock that was ahead
+	for _, name := range names {
+		switch end, isKnown := t.Days[dayOf(name)]; {
+		case name == current:
+		case name == end.File:
+			if size := plainSize(filepath.Join(dir, name)); size > 0 && uint32(size) != end.Size {
+				return end.position
+			}
+		case isKnown && compareFiles(name, end.File) < 0:
+		case isKnown, compareFiles(name, t.Since) >= 0, isAllBefore && compareFiles(from, name) < 0 && compareFiles(name, current) < 0:
+			return position{File: name}
+		}
+	}
+	if end := t.Days[dayOf(current)]; end.File == current {
+		return end.position
+	}
+	return position{File: current}
+}
