@@ -103,7 +103,7 @@ func (c *Client) send(ctx context.Context, r request, decode func(answer []byte)
 			return nil
 		}
 		err = fmt.Errorf("%s: %w", host, err)
-		if status := StatusOf(err); ctx.Err() != nil || status >= 400 && status < 500 && status != http.StatusUnauthorized {
+		if ctx.Err() != nil || r.isAnsweredBy(err) {
 			return err
 		}
 		c.mu.Lock()
@@ -112,6 +112,17 @@ func (c *Client) send(ctx context.Context, r request, decode func(answer []byte)
 	}
 	c.Close()
 	return err
+}
+
+// isAnsweredBy reports whether every host would answer r with err. That isn't so if a proxy
+// has answered, or if the host is overloaded or doesn't know the user yet.
+func (r request) isAnsweredBy(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	if !ok || e.Status/100 != 4 || e.Status == http.StatusUnauthorized || e.Status == http.StatusTooManyRequests {
+		return false
+	}
+	isEmptyList := r.method == http.MethodGet && e.Status == http.StatusNotFound && e.Reason == ""
+	return e.Type != "" || isEmptyList || e.Status == http.StatusRequestEntityTooLarge
 }
 
 // begin returns the session, and the hosts in the order in which to try them.

@@ -38,16 +38,18 @@ func serve(t *testing.T, status int, body string) (url string, requests *atomic.
 
 func TestClient_RotatesAndAvoidsFailedHosts(t *testing.T) {
 	const created = `{"items":[{"create":{"status":201}}]}`
-	a, toA := serve(t, 200, created)
-	b, toB := serve(t, 200, created)
-	down, toDown := serve(t, 503, "")
-	c := newClient(t, Options{Hosts: []string{a, down, b + "/"}})
-	for range 9 {
-		_, err := c.Bulk(t.Context(), []byte(oneAction), 1)
-		check.Must(t, err)
-	}
-	if toA.Load() < 3 || toB.Load() < 3 || toDown.Load() != 1 {
-		t.Errorf("the hosts got %d, %d and %d requests", toA.Load(), toDown.Load(), toB.Load())
+	for _, status := range []int{403, 404, 429, 503} {
+		a, toA := serve(t, 200, created)
+		b, toB := serve(t, 200, created)
+		down, toDown := serve(t, status, "<html>")
+		c := newClient(t, Options{Hosts: []string{a, down, b + "/"}})
+		for range 9 {
+			_, err := c.Bulk(t.Context(), []byte(oneAction), 1)
+			check.Must(t, err)
+		}
+		if toA.Load() < 3 || toB.Load() < 3 || toDown.Load() != 1 {
+			t.Errorf("status %d: the hosts got %d, %d and %d requests", status, toA.Load(), toDown.Load(), toB.Load())
+		}
 	}
 }
 

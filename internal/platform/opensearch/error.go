@@ -48,7 +48,8 @@ func (e *Error) IsShardLimit() bool {
 // the same document again won't help then.
 func (e *Error) IsAboutDocument() bool {
 	switch e.Type {
-	case "mapper_parsing_exception", "document_parsing_exception", "strict_dynamic_mapping_exception", "illegal_argument_exception":
+	case "mapper_parsing_exception", "document_parsing_exception", "strict_dynamic_mapping_exception", "illegal_argument_exception",
+		"parse_exception": // from a pipeline
 		return e.Status == http.StatusBadRequest && !e.IsShardLimit()
 	}
 	return false

@@ -79,9 +79,26 @@ func (c *converter) convert(record []byte) ([]byte, error) {
 // ownKeys are the keys that convert adds.
 var ownKeys = [][]byte{[]byte("@timestamp"), []byte("input")}
 
+// manyKeys bounds a linear search. Without it, one crafted alert would take as long as
+// a hundred thousand others.
+const manyKeys = 64
+
 // object copies an object. c.keys[firstKey:] are the keys that it has already.
 func (c *converter) object(depth, firstKey int) {
 	parent := len(c.path)
+	var many map[string]bool // holds c.keys[firstKey:] once they are too many to search
+	isTaken := func(key []byte) bool {
+		if len(c.keys)-firstKey < manyKeys {
+			return slices.ContainsFunc(c.keys[firstKey:], func(other []byte) bool { return bytes.Equal(key, other) })
+		}
+		if many == nil {
+			many = map[string]bool{}
+		}
+		for _, other := range c.keys[firstKey+len(many):] {
+			many[string(other)] = true
+		}
+		return many[string(key)]
+	}
 	c.out = append(c.out, '{')
 	for c.in.Enter('{'); c.in.More('}'); {
 		key, isEscaped := c.in.RawString()
@@ -90,7 +107,7 @@ func (c *converter) object(depth, firstKey int) {
 		}
 		c.in.Colon()
 		key, parts := repairKey(key, maxDepth-depth)
-		for slices.ContainsFunc(c.keys[firstKey:], func(other []byte) bool { return bytes.Equal(key, other) }) {
+		for isTaken(key) {
 			key = strconv.AppendInt(append(slices.Clip(key), '_'), int64(len(c.keys)-firstKey+1), 10)
 		}
 		c.keys = append(c.keys, key)

@@ -3,6 +3,7 @@ package indexer
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -50,6 +51,15 @@ func TestConvert(t *testing.T) {
 		if err != nil || string(got) != want {
 			t.Errorf("%s: got %.400s, %v\nwant %.400s", name, got, err, want)
 		}
+	}
+}
+
+func TestConvert_ManyKeys(t *testing.T) {
+	const keys = 20_000
+	document, err := new(converter).convert([]byte(withData(`{"k":1` + strings.Repeat(`,"k":1`, keys-1) + `}`)))
+	var got struct{ Data map[string]int }
+	if check.Must(t, errors.Join(err, json.Unmarshal(document, &got))); len(got.Data) != keys {
+		t.Errorf("%d keys are left", len(got.Data))
 	}
 }
 

@@ -3,6 +3,7 @@ package indexer
 import (
 	"encoding/json"
 	"maps"
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
@@ -92,10 +93,21 @@ func fieldAtFault(refusal *opensearch.Error) string {
 	return unknownField
 }
 
+// maxDoubts is how often a document waits after an unknown error, before the fallbacks are
+// tried. Otherwise one that breaks the indexer's parser would block all later ones.
+const maxDoubts = 2
+
+// isAboutIndexer reports whether no other form of the document would fare better.
+func isAboutIndexer(refusal *opensearch.Error) bool {
+	return refusal.Status != http.StatusBadRequest && refusal.Status != http.StatusInternalServerError ||
+		refusal.IsShardLimit() || refusal.Type == "index_closed_exception" ||
+		strings.HasPrefix(refusal.Reason, "pipeline with id") // the next Flush installs the pipeline
+}
+
 // isAboutIndex reports whether a refusal of the form essentials is the fault of the index,
 // such as a broken template or an alias without a write index. OpenSearch reports those
 // with the same types as a document that doesn't map.
 func isAboutIndex(refusal *opensearch.Error) bool {
-	return strings.HasPrefix(refusal.Reason, "Failed to parse mapping") ||
+	return !refusal.IsAboutDocument() || strings.HasPrefix(refusal.Reason, "Failed to parse mapping") ||
 		refusal.Type == "illegal_argument_exception" && fieldAtFault(refusal) == unknownField
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -29,18 +28,7 @@ func (s *sender) Flush(ctx context.Context) (outcome forward.Outcome, err error)
 	err = s.setup.ensure(ctx)
 	for len(s.waiting) > 0 && err == nil {
 		requests := s.split()
-		var running errgroup.Group
-		running.SetLimit(maxRequests)
-		for _, r := range requests {
-			running.Go(func() error {
-				body := bodies.Get().(*[]byte)
-				defer bodies.Put(body)
-				*body = s.appendBody((*body)[:0], r)
-				r.items, r.err = s.client.Bulk(ctx, *body, len(r.entries))
-				return nil
-			})
-		}
-		_ = running.Wait() // each request keeps its error
+		s.send(ctx, requests)
 		s.waiting, s.waitingBytes = nil, 0
 		for _, r := range requests {
 			err = cmp.Or(err, s.settle(r, &outcome))
@@ -54,7 +42,30 @@ func (s *sender) Flush(ctx context.Context) (outcome forward.Outcome, err error)
 		s.documents = nil
 	}
 	s.documents = s.documents[:0]
+	s.requestBytes = min(s.requestBytes+s.requestBytes/8, requestBytes)
 	return outcome, nil
+}
+
+// send stores each request's result in it. After a failure it starts no further request,
+// because each one could wait for the timeout.
+func (s *sender) send(ctx context.Context, requests []*request) {
+	running, failed := errgroup.WithContext(ctx)
+	running.SetLimit(maxRequests)
+	for _, r := range requests {
+		running.Go(func() error {
+			if r.err = context.Cause(failed); r.err == nil {
+				body := bodies.Get().(*[]byte)
+				defer bodies.Put(body)
+				*body = s.appendBody((*body)[:0], r)
+				r.items, r.err = s.client.Bulk(ctx, *body, len(r.entries))
+			}
+			if opensearch.StatusOf(r.err) == http.StatusRequestEntityTooLarge {
+				return nil
+			}
+			return r.err
+		})
+	}
+	_ = running.Wait()
 }
 
 // split divides the waiting entries into requests.
@@ -99,6 +110,8 @@ func (s *sender) settle(r *request, outcome *forward.Outcome) (err error) {
 			s.requestBytes = min(s.requestBytes, (r.size-len(r.entries[len(r.entries)-1].document))/2) // only a request's last entry exceeds the limit
 			return nil
 		}
+		// A timeout, a reset connection or a circuit breaker can be due to the size too.
+		s.requestBytes = min(s.requestBytes, max(r.size/2, smallRequestBytes))
 		return r.err
 	}
 	for i, e := range r.entries {
@@ -131,13 +144,16 @@ func (e *entry) settle(item opensearch.Item, outcome *forward.Outcome) (isFinish
 		outcome.Delivered++
 		outcome.Known++
 		return true, nil
-	case !refusal.IsAboutDocument() || strings.HasPrefix(refusal.Reason, "pipeline with id"): // the next Flush installs the pipeline
+	case isAboutIndexer(refusal):
+		return false, refusal
+	case !refusal.IsAboutDocument() && e.doubts < maxDoubts:
+		e.doubts++
 		return false, refusal
 	case e.form < essentials:
 		e.form, e.refusal = e.form+1, cmp.Or(e.refusal, refusal)
 		return false, nil
 	case isAboutIndex(refusal):
-		e.form, e.refusal = whole, nil
+		e.form, e.refusal, e.doubts = whole, nil, 0
 		return false, refusal
 	default:
 		outcome.Refused = append(outcome.Refused, fmt.Sprintf("%s at byte %d: %v", e.file, e.offset, refusal))

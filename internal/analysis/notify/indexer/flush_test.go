@@ -160,6 +160,70 @@ func TestFlush_FaultOfTheIndexLosesAndReducesNothing(t *testing.T) {
 	}
 }
 
+func TestFlush_UnknownErrorOfOneAlertBlocksNothing(t *testing.T) {
+	for _, failure := range []indexertest.Failure{{Status: 400, Type: "x_content_parse_exception"}, {Status: 500, Type: "null_pointer_exception"}} {
+		mock := indexertest.NewMock(t)
+		mock.OnItem(func(item indexertest.Item) *indexertest.Failure {
+			if bytes.Contains(item.Source, []byte(`"poison":`)) || bytes.Contains(item.Source, []byte("broken shard")) {
+				return &failure
+			}
+			return nil
+		})
+		s, _ := connect(t, mock.URL)
+		add(t, s, withData(`{"poison":1}`))
+		for range maxDoubts {
+			expectWait(t, s, "")
+		}
+		if outcome := flush(t, s); len(outcome.Fallbacks) != 1 {
+			t.Errorf("%s: %+v", failure.Type, outcome)
+		}
+		add(t, s, withData(`"broken shard"`)) // no form helps, so the fault may be the indexer's
+		for range 3 * (maxDoubts + 1) {
+			expectWait(t, s, "")
+		}
+		mock.OnItem(nil)
+		if outcome := flush(t, s); outcome.Delivered != 1 || outcome.Fallbacks != nil {
+			t.Errorf("%s: %+v", failure.Type, outcome)
+		}
+	}
+}
+
+func TestFlush_AdaptsToAProxyThatDropsLargeRequests(t *testing.T) {
+	mock := indexertest.NewMock(t)
+	mock.OnRequest(func(_ http.ResponseWriter, r *http.Request) bool {
+		if body, _ := io.ReadAll(r.Body); len(body) > 2*smallRequestBytes {
+			panic(http.ErrAbortHandler)
+		}
+		return false
+	})
+	s, _ := connect(t, mock.URL)
+	add(t, s, slices.Repeat([]string{withData(`"` + strings.Repeat("x", 10_000) + `"`)}, 20)...)
+	expectWait(t, s, "")
+	if outcome := flush(t, s); outcome.Delivered != 20 {
+		t.Errorf("%+v", outcome)
+	}
+	for range 50 {
+		flush(t, s)
+	}
+	if s.requestBytes != requestBytes {
+		t.Errorf("requests stay at %d bytes", s.requestBytes)
+	}
+}
+
+func TestSetup_ProxyPassesOnlyBulkRequests(t *testing.T) {
+	mock := indexertest.NewMock(t)
+	mock.OnRequest(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Path != "/_bulk" {
+			http.NotFound(w, r)
+		}
+		return r.URL.Path != "/_bulk"
+	})
+	s, health := connect(t, mock.URL)
+	if outcome := flush(t, s, withData(`{"srcip":"203.0.113.7"}`)); outcome.Delivered != 1 || len(health.All()) != 2 {
+		t.Errorf("%+v, %+v", outcome, health.All())
+	}
+}
+
 func TestFlush_SendsOnlyRefusedItemsAgain(t *testing.T) {
 	mock, seen := indexertest.NewMock(t), 0
 	mock.OnItem(func(indexertest.Item) *indexertest.Failure {

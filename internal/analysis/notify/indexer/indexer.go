@@ -28,8 +28,9 @@ const (
 )
 
 const (
-	requestBytes = 4 << 20 // unless the indexer asks for less
-	maxRequests  = 4       // in flight at once
+	requestBytes      = 4 << 20  // less for some time after a failure
+	smallRequestBytes = 64 << 10 // only the status 413 leads to less
+	maxRequests       = 4        // in flight at once
 )
 
 // Options holds what a destination needs from the node.
@@ -97,6 +98,7 @@ type entry struct {
 
 	form    form
 	refusal *opensearch.Error // why the whole document was refused
+	doubts  int               // unknown errors so far
 
 	file   string
 	offset int64

@@ -117,6 +117,27 @@ func TestOpenSearch_RepairsNeedNoFallback(t *testing.T) {
 	}
 }
 
+// A pipeline parses the document before the index does, and fails with other errors.
+func TestOpenSearch_CraftedAlertsArrive(t *testing.T) {
+	server, s := emptyOpenSearch(t)
+	var records []string
+	for _, member := range []string{
+		`"` + strings.Repeat("k", 60_000) + `":"1"`, `"n":[` + strings.Repeat("9", 2000) + `]`, `"big":[99999999999999999999999]`, `"inf":[1e999]`,
+		`"a":{"b":"1"},"a.b.c":"2"`, `"c.d":"1","c":"2"`, `"e":[[{"f.g":null}],{"f":1}]`, `"\u0000":"1","\ud800":"2","\ud801":"3"`, `"_id":{"_type":"x"}`,
+	} {
+		records = append(records, withData(`{`+member+`}`), withData(`{"srcip":"8.8.8.8",`+member+`}`))
+	}
+	add(t, s, records...)
+	for range maxDoubts {
+		if _, err := s.Flush(t.Context()); err != nil {
+			t.Log(err)
+		}
+	}
+	if flush(t, s); server.Count(t, testIndex) != len(records) {
+		t.Errorf("%d of %d alerts are indexed", server.Count(t, testIndex), len(records))
+	}
+}
+
 func TestOpenSearch_FallbacksAtTheLimitOfFields(t *testing.T) {
 	server, s := emptyOpenSearch(t)
 	installWazuhTypes(t, server)

@@ -55,7 +55,7 @@ func (s *setup) ensure(ctx context.Context) error {
 	}
 	var templates []listedTemplate
 	err := s.client.Do(ctx, http.MethodGet, "/_cat/templates?format=json", nil, &templates)
-	if err != nil && opensearch.StatusOf(err) != http.StatusForbidden {
+	if err != nil && !isDenied(err) {
 		return err
 	}
 	s.warn("indexer-template", err, "Can't check that the indexer has a template", "Let the node's user read templates.")
@@ -66,7 +66,7 @@ func (s *setup) ensure(ctx context.Context) error {
 	}
 	if s.wantsGeoIP {
 		err := s.installPipelines(ctx)
-		if code := opensearch.StatusOf(err); err != nil && code != http.StatusBadRequest && code != http.StatusForbidden {
+		if err != nil && !isDenied(err) {
 			return fmt.Errorf("install the pipelines for GeoIP: %w", err)
 		}
 		s.hasGeoIP = err == nil
@@ -74,6 +74,12 @@ func (s *setup) ensure(ctx context.Context) error {
 	}
 	s.checkedAt = time.Now()
 	return nil
+}
+
+// isDenied reports whether the indexer, or a proxy that passes only some paths, will keep
+// refusing a request.
+func isDenied(err error) bool {
+	return slices.Contains([]int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed}, opensearch.StatusOf(err))
 }
 
 // warn raises a condition while err isn't nil, and logs it once.
