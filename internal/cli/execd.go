@@ -23,9 +23,12 @@ func (c *execdCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	// Read the configuration in wazuh-clusterd's mode, which skips the sections of other
-	// services.
+	// wazuh-clusterd's mode skips the sections of other services, so that their errors don't
+	// matter. But it refuses settings that need those services, such as the election.
 	cfg, problems := home.ReadConfig(dir, home.Daemon)
+	if config.HasErrors(problems) {
+		cfg, problems = home.ReadConfig(dir, home.StartedAs(dir))
+	}
 	if err := config.Error(problems); err != nil {
 		return err
 	}
