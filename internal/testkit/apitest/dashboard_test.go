@@ -169,7 +169,7 @@ func TestDashboard(t *testing.T) {
 		alone   bool
 	}{{"4.7", true}, {"4.14", true}, {"4.7", false}, {"4.14", false}} {
 		t.Run(fmt.Sprint(run), func(t *testing.T) {
-			if !run.alone {
+			if !run.alone || run.release == "4.7" {
 				long.Only(t)
 			}
 			t.Parallel()
@@ -226,7 +226,7 @@ func TestDashboard_Restart(t *testing.T) {
 			t.Errorf("PUT %s: %v", target, err)
 		}
 	}
-	d.play(t, "PUT /cluster/restart => total_affected_items=3")
+	d.play(t, `PUT /cluster/restart {"delay":15000} => total_affected_items=3`)
 	for _, n := range c.Nodes {
 		c.Wait(n.Name+" has restarted", func() bool { return n.Starts() == 2 })
 	}
