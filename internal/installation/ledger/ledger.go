@@ -25,7 +25,7 @@ const (
 	Members  Table = "members"  // the groups of each agent; package agentdb
 	Files    Table = "files"    // the synchronised files except client.keys; package integrity
 	Security Table = "security" // users, roles, policies, revocations and signing keys; package userdb
-	Cluster  Table = "cluster"  // the version that the master presents; package node
+	Cluster  Table = "cluster"  // the version that the master presents, and the installation's UUID; packages node and managerapi
 	imported Table = "imported" // the tables that Import has filled
 )
 
