@@ -26,11 +26,12 @@ import (
 // reach the client first.
 const restartDelay = time.Second
 
-// execdService runs active responses on this machine, as wazuh-execd does. That includes
-// the response that restarts the node.
+// execdService runs active responses on this machine, as wazuh-execd does. It also restarts
+// the node, even if "testudo execd" runs the responses.
 type execdService struct {
 	service
 	runner     *execd.Service // nil when external
+	restart    func()         // asks for a restart of the node; nil without Options.Restart
 	restarting bool           // the node is stopping in order to start again; read it after the tasks have ended
 }
 
@@ -45,6 +46,11 @@ func execdConfig(cfg *config.Config, log *slog.Logger) execd.Config {
 // external in b.plan, and the node starts without the service.
 func newExecd(b *base) (*execdService, error) {
 	s := &execdService{service: service{stage: stageExecd}}
+	if b.options.Restart != nil {
+		requests := make(chan struct{}, 1)
+		s.restart = func() { wakeup.Notify(requests) }
+		s.run("restart", func(ctx context.Context) error { return s.awaitRestart(ctx, b, requests) })
+	}
 	if !b.plan.Embeds(config.ExecService) {
 		return s, nil
 	}
@@ -56,11 +62,7 @@ func newExecd(b *base) (*execdService, error) {
 	s.onClose(socket.Close)
 	s.keep(config.ExecService, socket)
 	c := execdConfig(b.cfg, b.log)
-	if b.options.Restart != nil {
-		requests := make(chan struct{}, 1)
-		c.Restart = func() { wakeup.Notify(requests) }
-		s.run("restart", func(ctx context.Context) error { return s.awaitRestart(ctx, b, requests) })
-	}
+	c.Restart = s.restart
 	if s.runner, err = execd.New(c); err != nil {
 		return s, err
 	}

@@ -43,6 +43,7 @@ type nodeState interface {
 	isStarting(daemon string) bool
 	receivedEvents() uint64
 	vitals() survey.Vitals
+	restarter() func()
 }
 
 func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState, calls dapi.Caller) *apiFunctions {

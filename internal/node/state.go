@@ -25,6 +25,9 @@ func (n *Node) isStarting(daemon string) bool {
 		daemon == home.APIDaemon && !n.http.serving()
 }
 
+// restarter returns the function that asks for a restart of the node, or nil if it can't restart.
+func (n *Node) restarter() func() { return n.execd.restart }
+
 // receivedEvents returns how many events the embedded analysis has received.
 func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
 

@@ -47,6 +47,8 @@ type Config struct {
 
 	// ExecServed reports whether a process serves the socket for active responses. It may be nil.
 	ExecServed func() bool
+	// Restart asks this process to restart the node, and doesn't wait. It may be nil.
+	Restart func()
 
 	Calls dapi.Caller // lets a worker ask the master; may be nil
 

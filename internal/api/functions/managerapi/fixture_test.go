@@ -69,7 +69,7 @@ func (h *fixture) build(cfg Config) {
 	}
 	h.t.Cleanup(func() { root.Close() })
 	cfg.Dir, cfg.Home, cfg.UID, cfg.GID = h.dir, root, -1, -1
-	cfg.Embedded = []string{"wazuh-clusterd", "wazuh-db"}
+	cfg.Embedded = append(cfg.Embedded, "wazuh-clusterd", "wazuh-db")
 	h.api = New(cfg)
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
 	"syscall"
 	"time"
 
@@ -37,19 +36,21 @@ func (a *API) restart(ctx context.Context, c *dapi.Call, _ noArgs) (result.Resul
 	})
 }
 
-// askRestart asks wazuh-execd, or the service that replaces it, to restart this node.
+// askRestart asks wazuh-execd to restart this node. If Testudo replaces that daemon, the node
+// restarts itself.
 // Errors: fault.ExecQueueMissing, ExecQueueRefused, SocketTalk, or the context's cause if
 // it is cancelled.
 func (a *API) askRestart(ctx context.Context) error {
+	if a.cfg.Restart != nil && a.ReplacesExecutor() {
+		a.cfg.Restart()
+		return nil
+	}
 	unlock, err := a.lock(ctx)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	// The socket alone doesn't prove that a restart is possible: "testudo execd" also
-	// serves it, but can't restart the node.
-	canRestart := a.hasExecutor() || slices.Contains(a.cfg.Embedded, executorDaemon)
-	if !canRestart || !exists(a.path(layout.ExecSocket)) {
+	if !a.hasExecutor() || !exists(a.path(layout.ExecSocket)) {
 		return fault.New(fault.ExecQueueMissing, nil)
 	}
 	text, err := newMessage("restart-wazuh", map[string]any{"extra_args": []string{}, "alert": map[string]string{}})

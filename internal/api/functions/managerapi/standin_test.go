@@ -50,3 +50,22 @@ func TestStatus_SeparateExecd(t *testing.T) {
 		served = true
 	}
 }
+
+// The node restarts itself if it runs the responses, or if "testudo execd" does.
+func TestRestart_WithoutWazuhsExecd(t *testing.T) {
+	h := newFixture(t)
+	if err := os.RemoveAll(h.api.path(layout.RunDir)); err != nil {
+		t.Fatal(err)
+	}
+	for name, cfg := range map[string]Config{
+		"embedded": {Embedded: []string{executorDaemon}},
+		"separate": {ExecServed: func() bool { return true }},
+	} {
+		restarts := 0
+		cfg.Restart = func() { restarts++ }
+		h.build(cfg)
+		if got := h.items(h.call("wazuh.manager.restart", `{}`)); got != `["w3"]` || restarts != 1 {
+			t.Errorf("%s: %d restarts, items %s", name, restarts, got)
+		}
+	}
+}
