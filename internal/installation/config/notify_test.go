@@ -43,7 +43,7 @@ func TestNotifications_EveryOption(t *testing.T) {
 		},
 		Integrations: []Integration{{
 			Name: "custom-x", HookURL: "https://example.com/s3cret?a&b", APIKey: "s3cret", Secrets: SecretsInArguments, Format: "json", MaxLog: 200,
-			Options: `{"k": "s3cret"}`, Timeout: 5 * time.Second, AlertFilter: AlertFilter{Group: "a,b"},
+			Options: `{"k": "s3cret"}`, Timeout: 5 * time.Second, HasRetries: true, AlertFilter: AlertFilter{Group: "a,b"},
 		}},
 		Syslog: []SyslogOutput{
 			{Server: "logs", Port: 514, Protocol: "udp", Header: "rfc3164", Format: "default", MaxSize: 65507},

@@ -42,7 +42,10 @@ type Forwarder struct {
 	atEnd    bool  // the reader has returned all records that exist
 	readErr  error // why the reader has returned no record, if it failed
 	held     bool  // the hourly limit has caused a backlog, which is sent in groups
-	ahead    []queued
+
+	ahead      []queued // see overtake
+	aheadBytes int
+	evidence   evidence
 
 	period *period // set only by Resend, which saves no position
 
@@ -249,6 +252,9 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 		}
 		f.reportSend(len(alerts), err)
 		if err == nil {
+			if pause > firstPause || isOvertaken || len(f.ahead) > 0 { // it has failed before
+				f.evidence = evidence{}
+			}
 			f.reportCuts(alerts)
 			f.state.Sent++
 			f.hasSent = true
@@ -258,16 +264,27 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			f.wait(ctx, max(pause, min(unavailable.pause, time.Hour)))
 			continue
 		}
-		if _, isRejected := errors.AsType[*rejectedError](err); !isRejected && retries > 0 {
-			retries--
-		} else if _, isAmbiguous := errors.AsType[*ambiguousError](err); !isAmbiguous || isOvertaken {
-			f.lose(&f.status.Failed, len(alerts), refusedMessage, err.Error())
-			return true
-		} else if isOvertaken = f.overtake(ctx, sending); isOvertaken {
-			retries, pause = f.d.Retries, firstPause/2
+		switch ambiguous, isAmbiguous := errors.AsType[*ambiguousError](err); {
+		case isAmbiguous && f.evidence.spare > 0:
+			f.evidence.spare--
+		case retries > 0 && !IsRejected(err):
+			if retries--; err.Error() != f.evidence.refusal {
+				f.wait(ctx, pause)
+			}
+			continue
+		case !isAmbiguous:
+		case isOvertaken:
+			f.evidence.confirm(err)
+		default:
+			if isOvertaken = f.overtake(ctx, sending, ambiguous.pause); isOvertaken {
+				retries, pause = f.d.Retries, firstPause/2
+			} else {
+				f.wait(ctx, pause)
+			}
 			continue
 		}
-		f.wait(ctx, pause)
+		f.lose(&f.status.Failed, len(alerts), refusedMessage, err.Error())
+		return true
 	}
 	return false
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -14,13 +15,14 @@ func refuse(err error) func(string) error {
 
 func TestAmbiguous_AnOutageLosesNothingAndKeepsTheOrder(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
-		s.fail(func(string) error { return Ambiguous(errTest) })
+		s.fail(func(string) error { return Ambiguous(errTest, 0) })
 		s.start(Destination{Retries: 3})
-		want := slices.Concat([]string{"a", "b"}, slices.Repeat([]string{"c"}, 2*maxAhead), []string{"d"})
+		large := strings.Repeat("c", maxAheadBytes/64)
+		want := slices.Concat([]string{"a", "b"}, slices.Repeat([]string{large}, 70), []string{"d"})
 		s.alert(want...)
 		s.expect(time.Hour)
 		s.stop()
-		if n := len(s.all[0].ahead); n != maxAhead {
+		if n := len(s.all[0].ahead); n != 1+64 {
 			t.Errorf("%d alerts are in memory", n)
 		}
 		s.start(Destination{Retries: 3})
@@ -35,8 +37,8 @@ func TestAmbiguous_OneAlertDoesNotBlockTheOthers(t *testing.T) {
 		err      error
 		attempts uint64
 	}{
-		"with retries": {Ambiguous(errTest), 6},
-		"without":      {Ambiguous(Rejected(errTest)), 2},
+		"with retries": {Ambiguous(errTest, 0), 6},
+		"without":      {Ambiguous(Rejected(errTest), 0), 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(s *testHome) {
@@ -50,22 +52,51 @@ func TestAmbiguous_OneAlertDoesNotBlockTheOthers(t *testing.T) {
 	}
 }
 
-// Each accepted alert proves only one refusal, so a destination that accepts a single
-// request and fails again can't lose its backlog.
-func TestAmbiguous_SeveralRefusedAlerts(t *testing.T) {
+func TestAmbiguous_ABriefRecoveryCostsOneAlert(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
-		s.fail(refuse(Ambiguous(errTest)))
+		s.fail(refuse(Ambiguous(errTest, 0)))
 		s.start(Destination{Retries: 1})
 		s.alert("bad", "bad", "bad", "a")
-		s.expect(time.Minute, "a")
-		s.alert("b")
-		s.expect(time.Minute, "b")
-		if failed := s.all.Status()[0].Failed; failed != 2 {
-			t.Errorf("%d alerts have failed", failed)
-		}
+		s.expect(time.Hour, "a")
 		s.fail(nil)
 		s.start(Destination{})
-		s.expect(time.Second, "bad", "a", "b") // a restart repeats the alerts that have overtaken a waiting one
+		s.expect(time.Second, "bad", "bad", "a") // a restart repeats the alerts that have overtaken a waiting one
+	})
+}
+
+func TestAmbiguous_AFloodDoesNotBlockTheOthers(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.fail(refuse(Ambiguous(errTest, 0)))
+		s.start(Destination{Retries: 3})
+		good := slices.Repeat([]string{"a"}, 10)
+		s.alert(slices.Repeat([]string{"bad"}, 1000)...)
+		s.write(strings.Repeat(record(JSON, 3, "low"), 2*maxUnwanted))
+		s.alert(good...)
+		s.alert(slices.Repeat([]string{"bad", "a"}, 10)...)
+		s.expect(15*time.Second, slices.Concat(good, good)...)
+		if failed := s.all.Status()[0].Failed; failed != 1010 {
+			t.Errorf("%d alerts have failed", failed)
+		}
+
+		s.fail(func(string) error { return Ambiguous(errTest, 0) }) // an outage with the same error
+		s.alert("b", "c", "d")
+		s.expect(time.Hour)
+		s.fail(nil)
+		s.expect(time.Minute, "b", "c", "d")
+	})
+}
+
+func TestAmbiguous_APauseDelaysOnlyRepetitions(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.fail(refuse(Ambiguous(errTest, 15*time.Minute)))
+		s.start(Destination{})
+		s.alert("bad")
+		s.expect(50 * time.Minute)
+		if attempts := s.all.Status()[0].Errors; attempts != 4 {
+			t.Errorf("%d attempts", attempts)
+		}
+		s.alert("a")
+		s.expect(time.Minute, "a")
 	})
 }
 

@@ -131,7 +131,7 @@ const maxFallbackFields = 64
 // reportOutcome counts the records that a Bulk has finished with.
 func (f *Forwarder) reportOutcome(o Outcome) {
 	for _, cause := range o.Refused {
-		f.lose(&f.status.Failed, 1, "A destination didn't accept an alert; it is not sent again.", cause)
+		f.lose(&f.status.Failed, 1, refusedMessage, cause)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

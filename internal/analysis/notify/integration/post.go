@@ -101,7 +101,7 @@ func (w *webhook) exchange(ctx context.Context, target *url.URL, header http.Hea
 			text = "the webhook didn't answer within <timeout>"
 		}
 		if isConnected.Load() {
-			return nil, forward.Ambiguous(errors.New(text)) // the alert may have crashed or stalled the server
+			return nil, forward.Ambiguous(errors.New(text), 0) // the alert may have crashed or stalled the server
 		}
 		return nil, forward.Unavailable(errors.New(text), 0)
 	}
@@ -130,15 +130,15 @@ func (w *webhook) judge(r *reply, status string) error {
 	switch pause := retryAfter(r.header); {
 	case code == http.StatusRequestEntityTooLarge && pause == 0:
 		return forward.Rejected(err)
-	case pause > 0, code == http.StatusServiceUnavailable:
+	case pause > 0, code == http.StatusServiceUnavailable, isSuccess && strings.Contains(text, "HTTP error 429"): // Teams's rate limit
 		return forward.Unavailable(err, pause)
 	case code == http.StatusBadRequest, code == http.StatusConflict, code == http.StatusUnprocessableEntity:
 		if w.body != nil || w.template != nil { // the cause may be a wrong key, index, channel or template
-			return forward.Ambiguous(forward.Rejected(err))
+			return forward.Ambiguous(forward.Rejected(err), 0)
 		}
 		return forward.Rejected(err)
 	case isSuccess, code >= 500, code == http.StatusForbidden, code == http.StatusNotAcceptable: // firewalls answer 403 or 406 to the log of an attack
-		return forward.Ambiguous(err)
+		return forward.Ambiguous(err, 0)
 	}
 	return forward.Unavailable(err, 0)
 }

@@ -17,6 +17,8 @@ import (
 	"testudo/internal/platform/child"
 )
 
+const maxRepeatPause = 15 * time.Minute
+
 // run starts the program for one alert. Its arguments are the file with the alert, the
 // API key, the hook URL, "debug" and the file with the options; each may be empty. Later
 // releases add the timeout in seconds and the number of retries.
@@ -52,7 +54,12 @@ func (i *integration) run(ctx context.Context, command []string, a *forward.Aler
 	}
 	command = append(command, filepath.Join(i.home, base+".alert"), key, hook)
 	p.Args = slices.Concat(command, i.lastArguments(options))
-	return p.Run(ctx)
+	if err = p.Run(ctx); err == nil || i.HasRetries {
+		return err
+	}
+	// The program's service may be down. Repeat ever more rarely, because a failing run may
+	// have effects: Wazuh's program for VirusTotal raises an alert each time.
+	return forward.Ambiguous(err, min(time.Since(a.Time)/4, maxRepeatPause))
 }
 
 // lastArguments returns the arguments that follow the hook URL.

@@ -183,10 +183,16 @@ func TestProgram_Failures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := config.Integration{Name: "custom-x", APIKey: key, HookURL: hook, Format: "json", Options: `{"token": "the-option", "a": "bad"}`, Timeout: test.timeout}
 			_, err := send(t, c, map[string]string{"custom-x": test.script, "custom-x.py": ""})
-			if err == nil || !strings.HasSuffix(err.Error(), test.want) || (kind(err) == "unavailable") != test.isUnavailable {
+			if err == nil || !strings.HasSuffix(err.Error(), test.want) || (kind(err) == "ambiguous") == test.isUnavailable || kind(err) == "" {
 				t.Errorf("error is %T: %v", err, err)
 			}
 		})
+	}
+}
+
+func TestProgram_WrittenRetriesAreALimit(t *testing.T) {
+	if _, err := send(t, config.Integration{Name: "x", Format: "json", HasRetries: true}, map[string]string{"x": "#!/bin/sh\nexit 4"}); err == nil || kind(err) != "" {
+		t.Errorf("the error is %s: %v", kind(err), err)
 	}
 }
 

@@ -31,6 +31,9 @@ type service struct {
 	hasKeyInBody bool
 }
 
+// splunkChannel is shared by all requests, because Splunk limits the number of channels.
+var splunkChannel = uuid.NewString()
+
 var services = map[string]service{
 	config.TypeSlack: {
 		body: slackAttachment, escape: slackText, failure: regexp.MustCompile(`^\{\s*"ok":\s*false`),
@@ -39,7 +42,7 @@ var services = map[string]service{
 	config.TypeTeams: {
 		body: teamsCard, escape: teamsText, failure: regexp.MustCompile(`Teams endpoint returned HTTP error`),
 		wrap: func(card object) object {
-			return object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "content": card}}}
+			return object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card}}}
 		},
 	},
 	config.TypeDiscord: {
@@ -58,7 +61,7 @@ var services = map[string]service{
 				u.Path = "/services/collector/event"
 			}
 			if header.Get("X-Splunk-Request-Channel") == "" && !u.Query().Has("channel") { // a token with acknowledgements needs one
-				header.Set("X-Splunk-Request-Channel", uuid.NewString())
+				header.Set("X-Splunk-Request-Channel", splunkChannel)
 			}
 		},
 	},

@@ -40,7 +40,7 @@ func TestServices_Bodies(t *testing.T) {
 		{config.Integration{Name: "slack", Options: `{"pretext": "Look"}`}, "/ ", `{"attachments":[{"color":"danger","pretext":"Look","mrkdwn_in":["pretext"],
 			"title":"It's &lt;bad&gt;","fallback":"It's &lt;bad&gt;","title_link":"` + link + `","text":"a'b;c\\d $(e) &lt;!here&gt;","ts":"1797629882.0","fields":[
 			{"title":"Agent","value":"(001) - web-01"},{"title":"Location","value":"auth.log"},{"title":"Rule ID","value":"5712 (Level 10)"}]}]}`},
-		{config.Integration{Name: "chat", Type: "teams"}, "/ ", `{"type":"message","attachments":[{"contentType":"application/vnd.microsoft.card.adaptive","content":{
+		{config.Integration{Name: "chat", Type: "teams"}, "/ ", `{"type":"message","attachments":[{"contentType":"application/vnd.microsoft.card.adaptive","contentUrl":null,"content":{
 			"$schema":"http://adaptivecards.io/schemas/adaptive-card.json","type":"AdaptiveCard","version":"1.2","msteams":{"width":"Full"},"body":[
 			{"type":"RichTextBlock","inlines":[{"type":"TextRun","text":"It's <bad>","weight":"Bolder","size":"Medium","color":"Attention"}]},` +
 			fmt.Sprintf(line+line+line, "Agent", "(001) - web-01", "Location", "auth.log", "Rule ID", "5712 (Level 10)") +

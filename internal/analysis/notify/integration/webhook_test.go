@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -97,6 +98,7 @@ func TestWebhook_Answers(t *testing.T) {
 		{"splunk", `{"text":"HEC is healthy","code":17}`, "ambiguous", []int{200}},
 		{"slack", "channel_is_archived", "unavailable", []int{410}},
 		{"slack", `{"ok":false}`, "ambiguous", []int{200}},
+		{"teams", "Microsoft Teams endpoint returned HTTP error 429", "unavailable", []int{200}},
 		{"shuffle", `{"success": false}`, "ambiguous", []int{200}},
 		{"splunk", `{"text":"Success","code":0}`, "", []int{200}},
 		{"splunk", `{"text":"HEC queue is approaching its capacity limit","code":24}`, "", []int{200}},
@@ -198,6 +200,32 @@ func TestWebhook_Proxy(t *testing.T) {
 	}
 	if got := <-proxy.requests; got.RequestURI != target.URL+"/x" || got.Header.Get("Proxy-Authorization") != "Basic dTpw" {
 		t.Errorf("the proxy got %s with %v", got.RequestURI, got.Header)
+	}
+}
+
+func TestWebhook_TunnelThroughAProxyWithTLS(t *testing.T) {
+	target, ca := newTLSServer(t, nil) // the proxy has the same certificate
+	proxy, _ := newTLSServer(t, func(w http.ResponseWriter, r *http.Request) {
+		far, err := net.Dial("tcp", r.Host)
+		if err != nil {
+			return
+		}
+		defer far.Close()
+		near, _, _ := http.NewResponseController(w).Hijack()
+		defer near.Close()
+		fmt.Fprint(near, "HTTP/1.1 200 OK\r\n\r\n")
+		go func() { _, _ = io.Copy(near, far) }()
+		_, _ = io.Copy(far, near)
+	})
+	set := &config.Webhook{Proxy: config.Secret(strings.Replace(proxy.URL, "//", "//u:p@", 1)), CAFile: ca}
+	_, err := send(t, config.Integration{Name: "hook", HookURL: config.Secret(target.URL), APIKey: "key", Webhook: set}, nil)
+	check.Must(t, err)
+	if len(proxy.requests) != 1 {
+		t.Fatal("the proxy got no request")
+	}
+	outer, inner := <-proxy.requests, <-target.requests
+	if outer.Method != http.MethodConnect || outer.Header["Authorization"] != nil || inner.Header["Proxy-Authorization"] != nil || inner.body != record {
+		t.Errorf("the proxy got %s %v, and the webhook %v", outer.Method, outer.Header, inner.Header)
 	}
 }
 
