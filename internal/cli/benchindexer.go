@@ -31,6 +31,8 @@ func (c *benchIndexerCmd) Validate() error {
 		return fmt.Errorf("--alerts and --backlog must be 1 to %d, --duration positive", maxBenchAlerts)
 	case strings.Contains(c.URL, "@"):
 		return errors.New("--url must not contain a login; set INDEXER_USERNAME and INDEXER_PASSWORD")
+	case c.URL != "" && !strings.HasPrefix(c.URL, "http://") && !strings.HasPrefix(c.URL, "https://"):
+		return errors.New("--url must be a URL such as https://idx1:9200")
 	case c.CA != "" && c.URL == "":
 		return errors.New("--ca needs --url")
 	}
