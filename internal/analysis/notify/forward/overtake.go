@@ -17,7 +17,8 @@ const maxAheadBytes = 16 << 20
 // and then refuses this alert again. err may be marked as Rejected.
 //
 // pause lengthens the delay between repetitions, but not the delay of new alerts. A
-// destination that sets Group or PerHour must not use Ambiguous.
+// destination that sets Group or PerHour must also set Splits. Then pause isn't used, and the
+// error counts as Unavailable for doubtTime, and afterwards as Rejected.
 func Ambiguous(err error, pause time.Duration) error { return &ambiguousError{err, pause} }
 
 type ambiguousError struct {

@@ -15,6 +15,9 @@ const (
 	refusalPause = time.Second
 )
 
+// doubtTime is how long a group must fail with Ambiguous errors before they count as refusals.
+const doubtTime = 10 * time.Minute
+
 const refusedMessage = "A destination didn't accept an alert; it is not sent again."
 
 // deliverInParts is deliver for a destination that sets Splits. It gives up only alerts that
@@ -31,10 +34,10 @@ func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert
 		switch {
 		case err == nil:
 			f.settle(part, split.cause)
-			split.accepted()
+			split.accepted(part)
 			alerts, pause = alerts[len(part):], firstPause
 		case ctx.Err() != nil:
-		case !IsRejected(err) || !split.refused(part, err):
+		case !split.isRefusal(err) || !split.refused(part, err):
 			if IsRejected(err) {
 				err = fmt.Errorf("even a notice without any log is refused: %w", err)
 			}
@@ -68,8 +71,9 @@ func (f *Forwarder) settle(part []*Alert, cause error) {
 type splitter struct {
 	sizes    []int // a stack of the next parts' sizes, without withheld alerts; if empty, all alerts form one part
 	refusals int
-	works    bool  // the destination has accepted a part, so it doesn't refuse everything
-	cause    error // why the latest alert was withheld
+	noticed  int       // withheld alerts whose notice the destination has accepted
+	cause    error     // why the latest alert was withheld
+	doubted  time.Time // when the current series of Ambiguous errors began, or zero
 }
 
 // countWithheld returns the number of withheld alerts, which always come first.
@@ -91,9 +95,21 @@ func (s *splitter) next(alerts []*Alert) []*Alert {
 func (s *splitter) pop() { s.sizes = s.sizes[:max(len(s.sizes)-1, 0)] }
 
 // accepted moves on to the next part.
-func (s *splitter) accepted() {
+func (s *splitter) accepted(part []*Alert) {
 	s.pop()
-	s.works = true
+	s.noticed += countWithheld(part)
+}
+
+// isRefusal reports whether to look for the cause of err among the alerts.
+func (s *splitter) isRefusal(err error) bool {
+	if _, isAmbiguous := errors.AsType[*ambiguousError](err); !isAmbiguous {
+		s.doubted = time.Time{}
+		return IsRejected(err)
+	}
+	if s.doubted.IsZero() {
+		s.doubted = time.Now()
+	}
+	return time.Since(s.doubted) >= doubtTime
 }
 
 // refused halves a part that the destination has refused with err, or withholds its only
@@ -110,8 +126,10 @@ func (s *splitter) refused(part []*Alert, err error) bool {
 		return false
 	case 1:
 		part[len(part)-1].Withheld, s.cause = true, err
-		if !s.works {
-			s.sizes = append(s.sizes, 0) // find out with the notice alone
+		// The notice alone shows whether the destination has begun to refuse everything, as
+		// at the end of a quota. In a flood, each notice stands for twice as many alerts.
+		if len(part) > s.noticed {
+			s.sizes = append(s.sizes, 0)
 		}
 	default:
 		s.sizes = append(s.sizes, n-n/2, n/2)

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// filter is a destination that refuses groups with the alert "bad". It records a withheld
-// alert as "notice".
+// filter is a destination that refuses groups with the alert "bad" or "doubtful". It records
+// a withheld alert as "notice".
 type filter struct {
 	home     *testHome
 	attempts int // guarded by home.mu
@@ -27,6 +27,8 @@ func (f *filter) destination(perHour int) Destination {
 				shown[i] = &Alert{Description: "notice"}
 			} else if a.Description == "bad" {
 				return Rejected(errTest)
+			} else if a.Description == "doubtful" {
+				return Ambiguous(errTest, 0)
 			}
 		}
 		return f.home.send(ctx, shown)
@@ -47,7 +49,7 @@ func TestSplit_OnlyOffendingAlertsAreLeft(t *testing.T) {
 		"bad":                 "notice",
 		"bad a b c":           "notice a b+c",
 		"a b c bad":           "a+b c notice",
-		"a b bad bad c d e f": "a+b notice+notice+c+d+e+f",
+		"a b bad bad c d e f": "a+b notice notice+c+d+e+f",
 	} {
 		inVirtualTime(t, func(s *testHome) {
 			s.start((&filter{home: s}).destination(0))
@@ -109,8 +111,48 @@ func TestSplit_SlowsDownInAFloodOfOffendingAlerts(t *testing.T) {
 		f := &filter{home: s}
 		s.start(f.destination(12))
 		s.alert(append(slices.Repeat([]string{"bad"}, 199), "good")...)
-		s.expect(10*time.Second, "notice")
-		f.expectAttempts(freeRefusals, freeRefusals+12)
-		s.expect(5*time.Minute, strings.Repeat("notice+", 198)+"good")
+		var notices []string
+		for n := 1; n <= 64; n *= 2 {
+			notices = append(notices, strings.Repeat("notice+", n-1)+"notice")
+		}
+		s.expect(20*time.Second, notices...)
+		f.expectAttempts(freeRefusals, freeRefusals+30)
+		s.expect(5*time.Minute, strings.Repeat("notice+", 72)+"good")
+	})
+}
+
+// The parts of a split group can themselves use up a server's quota.
+func TestSplit_AQuotaCostsNoAlert(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.fail(func(first string) error { return map[bool]error{true: Rejected(errTest)}[first != "a"] })
+		s.start((&filter{home: s}).destination(0))
+		s.alert(slices.Concat(slices.Repeat([]string{"a"}, 300), slices.Repeat([]string{"b"}, 299), []string{"bad"})...)
+		s.expect(time.Minute, strings.Repeat("a+", 299)+"a")
+		s.fail(nil)
+		time.Sleep(2 * time.Minute)
+		if status := s.all.Status()[0]; status.Delivered != 599 || status.Failed != 1 {
+			t.Errorf("the status is %+v", status)
+		}
+	})
+}
+
+func TestSplit_ALastingDoubtCountsAsARefusal(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.start((&filter{home: s}).destination(0))
+		s.alert("a", "b", "doubtful", "c")
+		s.expect(doubtTime)
+		s.expect(2*maxPause, "a+b", "notice", "c")
+		s.expectStatus(Status{Delivered: 3, Failed: 1, Errors: 15}, "alerts-lost:test")
+	})
+}
+
+func TestSplit_AnOutageInDoubtCostsNoAlert(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.fail(func(string) error { return Ambiguous(errTest, 0) })
+		s.start((&filter{home: s}).destination(0))
+		s.alert("a", "b", "c")
+		s.expect(time.Hour)
+		s.fail(nil)
+		s.expect(2*maxPause, "a", "b+c")
 	})
 }
