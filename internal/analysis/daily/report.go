@@ -99,11 +99,9 @@ func valueOf(a *forward.Alert, field string) string {
 	case "location":
 		return a.Origin
 	}
-	for _, line := range a.Lines {
-		rest, isFile := strings.CutPrefix(line, "File '")
-		if end := strings.LastIndexByte(rest, '\''); isFile && end >= 0 && strings.Contains(a.Groups[0], "syscheck") {
-			return rest[:end]
-		}
+	rest, isFile := strings.CutPrefix(a.Log, "File '")
+	if end := strings.LastIndexByte(rest, '\''); isFile && end >= 0 && strings.Contains(a.Groups[0], "syscheck") {
+		return rest[:end]
 	}
 	return ""
 }

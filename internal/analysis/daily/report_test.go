@@ -16,7 +16,7 @@ func login(address, user string) string {
 		"Rule: 5716 (level 5) -> 'Login failed.'\nSrc IP: " + address + "\nUser: " + user + "\nFailed password"
 }
 
-const change = "** Alert 2.0: - syscheck,\n2026 Dec 17 11:00:00 vm->syscheck\nRule: 550 (level 7) -> 'Changed.'\nFile '/etc/hosts' modified\nMode: scheduled"
+const change = "** Alert 2.0: - syscheck,\n2026 Dec 17 11:00:00 vm->syscheck\nFile '/label': x\nRule: 550 (level 7) -> 'Changed.'\nFile '/etc/hosts' modified\nMode: scheduled"
 
 func reportOf(t *testing.T, c config.Report, records ...string) string {
 	t.Helper()

@@ -40,7 +40,7 @@ type Mail struct {
 	Rules        []MailRule
 	MailSettings // with absolute paths
 
-	StrictChecking bool // treat a server's refusal of a complete message as an error
+	StrictChecking bool // only the reply 250 to a mail's text means success
 	Grouping       bool // put alerts that arrive close together into one mail
 	FullSubject    bool // include the rule's description in the subject
 }

@@ -42,8 +42,8 @@ type Alert struct {
 
 	// These fields are set only if the alert's source is Text.
 	SrcIP, SrcPort, DstIP, DstPort, User string
-	Log                                  string   // the first line of the log
-	Lines                                []string // the other lines: labels, log and decoded fields
+	Log                                  string // the first line of the log
+	Details                              string // the lines of the labels, the log and the decoded fields
 
 	Withheld bool     // the destination has refused this alert; see Destination.Splits
 	end      position // just after the record
@@ -76,8 +76,7 @@ func (a *Alert) Place() string {
 const (
 	jsonTime  = "2006-01-02T15:04:05.000-0700"
 	textStart = "** Alert "
-	maxDepth  = 16  // maximum JSON nesting while reading a record's head
-	maxLines  = 100 // maximum length of Alert.Lines
+	maxDepth  = 16 // maximum JSON nesting while reading a record's head
 )
 
 // readHead reads the start of a record. It reports false if the record isn't an alert.
@@ -201,12 +200,8 @@ func (a *Alert) readText() bool {
 		}
 	}
 	a.Log, _, _ = strings.Cut(rest, "\n")
-	if labels != "" {
-		rest = labels[1:] + "\n" + rest
-	}
-	a.Lines = strings.SplitN(rest, "\n", maxLines+1)
-	if len(a.Lines) > maxLines {
-		a.Lines = append(a.Lines[:maxLines-1], "[Further lines are left out.]")
+	if a.Details = rest; labels != "" {
+		a.Details = labels[1:] + "\n" + rest
 	}
 	return true
 }

@@ -34,7 +34,7 @@ func TestSource_Parse(t *testing.T) {
 	}
 	compare(JSON)
 	want.Record, want.Stamp, want.Groups = textAlert, "2023 Nov 14 23:13:20", []string{"syslog,sshd,"}
-	want.SrcIP, want.User, want.Lines = "192.0.2.7", "root", []string{"site: hq", "Failed password", "User: forged", ""}
+	want.SrcIP, want.User, want.Details = "192.0.2.7", "root", "site: hq\nFailed password\nUser: forged\n"
 	want.Log = "Failed password"
 	compare(Text)
 }
@@ -67,7 +67,7 @@ func FuzzParse(f *testing.F) {
 		if a, ok := JSON.Parse(record); ok && !a.Tree().IsObject() {
 			t.Error("the alert isn't an object")
 		}
-		if a, ok := Text.Parse(record); ok && (len(a.Groups) != 1 || len(a.Lines) == 0 || len(a.Lines) > maxLines || strings.Contains(a.Origin, "\n")) {
+		if a, ok := Text.Parse(record); ok && (len(a.Groups) != 1 || strings.Contains(a.Origin, "\n")) {
 			t.Errorf("%+v", a)
 		}
 	})

@@ -46,7 +46,7 @@ func writeNotification(b *strings.Builder, a *forward.Alert, fromText bool) {
 // its members.
 func logOf(a *forward.Alert, fromText bool) string {
 	if fromText {
-		return strings.Join(a.Lines, "\r\n") + "\r\n"
+		return a.Details + "\n"
 	}
 	var b strings.Builder
 	switch root := a.Tree(); {
@@ -111,9 +111,6 @@ func texts(array cjson.Value) []string {
 	return list
 }
 
-// maxIndent is the indentation, in tabs, from which nested objects are left out of a mail.
-const maxIndent = 6
-
 // writeMembers writes the members of an object, each on a line that begins with the
 // given number of tabs.
 func writeMembers(b *strings.Builder, object cjson.Value, indent int) {
@@ -136,7 +133,7 @@ func writeMembers(b *strings.Builder, object cjson.Value, indent int) {
 			line = member.Append(append(line, ": "...))
 		}
 		b.Write(append(line, "\r\n"...))
-		if member.IsObject() && indent < maxIndent {
+		if member.IsObject() {
 			writeMembers(b, member, indent+1)
 		}
 	}

@@ -91,15 +91,17 @@ func TestContent(t *testing.T) {
 			name: "a changed file",
 			alert: alert(t, 7, "d", `"full_log":"unused","syscheck":{"path":"/etc/a","size_after":"5","inode_after":77,"changed_attributes":["size","md5"],`+
 				`"tags":["t"],"event":"modified","audit":{"user":{"name":"bob"}}}`),
-			part: "File: /etc/a\r\nEvent: modified\r\nChanged attributes: size,md5\r\nSize after: 5\r\n\nAttributes\n - Size: 5\r\n - Inode: 77\r\n" +
+			part: "File: /etc/a\r\nEvent: modified\r\nChanged attributes: size,md5\r\nSize after: 5\r\n\r\nAttributes\r\n - Size: 5\r\n - Inode: 77\r\n" +
 				"- (Audit) User name: bob\r\nTags:\r\n - t\r\n",
 		},
+		{name: "deep fields", alert: alert(t, 7, "d", `"a":{"b":{"c":{"d":{"e":{"f":{"g":1}}}}}}`), part: "\tG: 1\r\n"},
 		{
 			name: "no log", alert: alert(t, 7, "d", `"decoder":{},"data":{"win":{"id":4625,"list":["a",2]}}`),
 			part: "\t\t\tIp: \"192.0.2.5\"\r\n\t\tData\r\n\t\t\tWin\r\n\t\t\t\tId: 4625\r\n\t\t\t\tList: \"a\" 2 \r\n\t\tLocation: \"auth.log\"\r\n",
 		},
 	} {
-		subject, body := content(&test.settings, test.format, []*forward.Alert{test.alert})
+		m := compose(&test.settings, recipient{format: test.format}, []*forward.Alert{test.alert}, time.Now())
+		subject, body := m.subject, m.body
 		if test.subject != "" && subject != test.subject || !strings.Contains(body, test.part) || strings.Contains(body, "yz") {
 			t.Errorf("%s: subject %q, body %q", test.name, subject, body)
 		}
@@ -158,9 +160,12 @@ func TestSMTP(t *testing.T) {
 		"busy":                   {server: &server{replies: map[string]string{"": "421 later"}}, kind: unavailable, text: "(1762)"},
 		"an endless banner":      {server: &server{replies: map[string]string{"": strings.Repeat("220-x\r\n", maxReplyBytes)}}, kind: unavailable, text: "(1762)"},
 		"no relaying":            {server: &server{replies: map[string]string{"RCPT": "554 denied"}}, kind: unavailable, text: "denied"},
-		"a full disk":            {server: &server{replies: map[string]string{".": "452 full"}}, kind: unavailable, text: "(1767)"},
+		"a full disk":            {server: &server{replies: map[string]string{".": "452 full"}}, kind: forward.Ambiguous(nil, 0), text: "(1767)"},
 		"spam":                   {server: &server{replies: map[string]string{".": "554 spam"}}, kind: rejected, text: "spam"},
-		"spam, not strict":       {server: &server{replies: map[string]string{".": "554 spam"}}, lenient: true, commands: hello + rest},
+		"spam, not strict":       {server: &server{replies: map[string]string{".": "554 spam"}}, lenient: true, kind: rejected},
+		"deferred, not strict":   {server: &server{replies: map[string]string{".": "451 later"}}, lenient: true, kind: forward.Ambiguous(nil, 0)},
+		"odd reply":              {server: &server{replies: map[string]string{".": "OK"}}, kind: forward.Ambiguous(nil, 0)},
+		"odd reply, not strict":  {server: &server{replies: map[string]string{".": "OK"}}, lenient: true, commands: hello + rest},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.server.start(t)
@@ -312,9 +317,11 @@ func FuzzMessage(f *testing.F) {
 	})
 }
 
-func TestContent_ManyLinesAreCutVisibly(t *testing.T) {
-	a, _ := forward.Text.Parse("** Alert 1.0: mail  - sshd,\n2026 Dec 18 21:38:02 m->auth.log\nRule: 5712 (level 10) -> 'Bad.'\n" + strings.Repeat("line\n", 150))
-	if _, body := content(&config.Mail{FromText: true}, config.MailFull, []*forward.Alert{a}); !strings.Contains(body, "line\r\n[Further lines are left out.]") {
-		t.Errorf("the body is %q", body)
+func TestContent_LabelsDontDisplaceTheLog(t *testing.T) {
+	a, _ := forward.Text.Parse("** Alert 1.0: mail  - sshd,\n2026 Dec 18 21:38:02 m->auth.log\n" + strings.Repeat("a: label\n", 150) + "Rule: 5712 (level 10) -> 'Bad.'\nfailed login\n")
+	for _, format := range []config.MailFormat{config.MailFull, config.MailSMS} {
+		if _, body := content(&config.Mail{FromText: true}, format, []*forward.Alert{a}); !strings.Contains(body, "failed login") {
+			t.Errorf("the body is %q", body)
+		}
 	}
 }

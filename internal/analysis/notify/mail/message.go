@@ -131,7 +131,10 @@ func (m *message) encode() string {
 func content(c *config.Mail, format config.MailFormat, alerts []*forward.Alert) (subject, body string) {
 	top := alerts[0]
 	if format == config.MailSMS {
-		return cut(fmt.Sprintf("Wazuh %d - %d - %s", top.Level, top.RuleID, top.Description), maxSubject), cut(logOf(top, c.FromText), maxSMS)
+		if body = top.Log; !c.FromText { // labels would fill the short text
+			body = logOf(top, false)
+		}
+		return fmt.Sprintf("Wazuh %d - %d - %s", top.Level, top.RuleID, top.Description), cut(body, maxSMS)
 	}
 	var b strings.Builder
 	for _, a := range alerts {
@@ -148,7 +151,7 @@ func content(c *config.Mail, format config.MailFormat, alerts []*forward.Alert) 
 	if c.FullSubject {
 		subject = fmt.Sprintf("Wazuh alert - %s - Level %d - %s", origin, top.Level, top.Description)
 	}
-	return cut(subject, maxSubject), b.String()
+	return subject, b.String()
 }
 
 // cut returns at most limit bytes of text, without incomplete characters.

@@ -37,8 +37,9 @@ var (
 )
 
 // sendSMTP delivers a message and returns the server's reply. The error is marked as
-// Rejected if the server refuses the text, and otherwise as Unavailable: a refused login,
-// sender or recipient would fail for all alerts alike.
+// Rejected if the server refuses the text, and as Ambiguous if it defers the text or hangs up
+// on it. Other errors are marked as Unavailable: a refused login, sender or recipient would
+// fail for all alerts alike.
 func sendSMTP(ctx context.Context, c *config.Mail, m *message) (answer string, err error) {
 	t := transaction{settings: c, message: m}
 	if t.security, err = loadSecurity(c); err != nil {
@@ -49,19 +50,21 @@ func sendSMTP(ctx context.Context, c *config.Mail, m *message) (answer string, e
 		err = t.run(ctx)
 	}
 	reply, isReply := errors.AsType[*textproto.Error](err)
+	_, isGarbled := errors.AsType[textproto.ProtocolError](err)
 	switch {
 	case err == nil:
 		return t.quote(t.answer), nil
 	case errors.Is(err, errTooLarge):
 		return "", forward.Rejected(err)
-	case isReply && t.isSent && !c.StrictChecking:
-		return t.quote(reply.Error()), nil
+	case t.isSent && !c.StrictChecking && (isGarbled || isReply && reply.Code < 400):
+		return t.quote(errors.Unwrap(err).Error()), nil
 	}
-	err = errors.New(t.quote(err.Error()) + t.remedy)
-	if !isReply || !t.isSent || reply.Code < 500 {
+	switch err = errors.New(t.quote(err.Error()) + t.remedy); {
+	case !t.isSent:
 		return "", forward.Unavailable(err, 0)
-	}
-	if reply.Code == 552 || strings.HasPrefix(reply.Msg, "5.3.4") || strings.HasPrefix(reply.Msg, "5.2.3") {
+	case !isReply || reply.Code < 500:
+		return "", forward.Ambiguous(err, 0)
+	case reply.Code == 552 || strings.HasPrefix(reply.Msg, "5.3.4") || strings.HasPrefix(reply.Msg, "5.2.3"):
 		err = sizeError{err}
 	}
 	return "", forward.Rejected(err)
