@@ -22,32 +22,27 @@ const (
 
 // Destination returns the destination for a socket below the directory home.
 func Destination(c config.SocketOutput, home string) forward.Destination {
-	s := &sender{unixsock.OneWayClient{Path: filepath.Join(home, c.Path), Stream: c.Stream}}
+	socket := &unixsock.OneWayClient{Path: filepath.Join(home, c.Path), Stream: c.Stream}
 	return forward.Destination{
-		Name: "socket " + c.Name, Source: forward.JSON, Settings: c.Path, Send: s.send, Close: s.close,
+		Name: "socket " + c.Name, Source: forward.JSON, Settings: c.Path,
+		Send:      func(ctx context.Context, alerts []*forward.Alert) error { return send(ctx, socket, alerts[0]) },
+		Close:     func() { _ = socket.Close() }, // a Unix socket has nothing to flush
 		Answer:    func() string { return "written to the socket, which gives no answer" },
 		WantsRule: func(int, int, bool) bool { return true }, Wants: func(*forward.Alert) bool { return true },
 	}
 }
 
-// sender writes alerts to one socket.
-type sender struct{ socket unixsock.OneWayClient }
-
 // send writes the alert's JSON object. Like Wazuh, it adds no separator. It shortens an
 // alert that the kernel refuses as too long for a datagram.
-func (s *sender) send(ctx context.Context, alerts []*forward.Alert) error {
-	message := alerts[0].JSON(math.MaxInt)
-	err := s.socket.Send(ctx, message, writeTime)
+func send(ctx context.Context, socket *unixsock.OneWayClient, a *forward.Alert) error {
+	message := a.JSON(math.MaxInt)
+	err := socket.Send(ctx, message, writeTime)
 	for limit := len(message) * 3 / 4; errors.Is(err, syscall.EMSGSIZE) && limit >= minSize; limit = limit * 3 / 4 {
-		err = s.socket.Send(ctx, alerts[0].JSON(limit), writeTime)
+		err = socket.Send(ctx, a.JSON(limit), writeTime)
 	}
 	if err != nil {
-		s.close()
+		_ = socket.Close() // the next attempt reconnects
 		return forward.Unavailable(err, 0)
 	}
 	return nil
-}
-
-func (s *sender) close() {
-	_ = s.socket.Close() // a Unix socket has nothing to flush
 }
