@@ -76,5 +76,8 @@ func TestForwarder_CutAndUnconfirmedAlerts(t *testing.T) {
 		s.alert("a")
 		s.expect(time.Minute)
 		s.expectStatus(Status{Delivered: 1, Cut: 1, Errors: 1})
+		if s.stop(); strings.Count(s.log.String(), "may have them twice") != 1 {
+			t.Errorf("the log is:\n%s", &s.log)
+		}
 	})
 }

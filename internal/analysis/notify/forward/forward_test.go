@@ -31,6 +31,7 @@ type testHome struct {
 	health *status.Board
 	all    Forwarders
 	stop   func()
+	log    bytes.Buffer // read it only after stop
 
 	mu       sync.Mutex
 	received []string // for each delivery, the descriptions of its alerts
@@ -142,7 +143,7 @@ func (s *testHome) start(destinations ...Destination) {
 			d.Send = s.send
 		}
 	}
-	all, err := New(Options{Home: s.home, UID: -1, GID: -1, MaxAge: 3 * time.Hour, Log: slog.New(slog.DiscardHandler), Health: s.health}, destinations)
+	all, err := New(Options{Home: s.home, UID: -1, GID: -1, MaxAge: 3 * time.Hour, Log: slog.New(slog.NewTextHandler(&s.log, nil)), Health: s.health}, destinations)
 	check.Must(s.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup

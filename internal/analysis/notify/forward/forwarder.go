@@ -55,9 +55,9 @@ type Forwarder struct {
 	savedAt   time.Time
 	hasSent   bool // there was a delivery since the last save
 
-	sendLog, readLog, saveLog, lossLog, cutLog logging.Recurring
-	losses                                     status.Losses
-	lastLoss                                   string // why alerts were lost most recently
+	sendLog, readLog, saveLog, lossLog, cutLog, repeatLog logging.Recurring
+	losses                                                status.Losses
+	lastLoss                                              string // why alerts were lost most recently
 
 	mu     sync.Mutex
 	status Status
@@ -122,9 +122,19 @@ func (f *Forwarder) read(ctx context.Context) (record []byte) {
 
 func (f *Forwarder) isUnconfirmed() bool { return f.d.Unconfirmed != nil && f.d.Unconfirmed() }
 
+// send calls Send, and warns if that repeats unconfirmed deliveries.
+func (f *Forwarder) send(sending context.Context, alerts []*Alert) error {
+	isRepeating := f.isUnconfirmed()
+	err := f.d.Send(sending, alerts)
+	if isRepeating && err == nil {
+		f.repeatLog.Fail(f.log, slog.LevelWarn, "A destination's connection broke; the latest alerts were sent again, so it may have them twice.")
+	}
+	return err
+}
+
 // confirm lets the destination repeat its unconfirmed deliveries.
 func (f *Forwarder) confirm(ctx, sending context.Context) {
-	err := f.d.Send(sending, nil)
+	err := f.send(sending, nil)
 	if ctx.Err() == nil {
 		f.reportSend(0, err)
 	}
@@ -246,7 +256,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			return true
 		}
 		f.setOldest(alerts[0].Time, alerts[0].File, alerts[0].Offset)
-		err := f.d.Send(sending, alerts)
+		err := f.send(sending, alerts)
 		if err != nil && ctx.Err() != nil {
 			break
 		}

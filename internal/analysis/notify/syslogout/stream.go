@@ -111,7 +111,7 @@ func explain(err error) error {
 	if errors.Is(err, syscall.ETIMEDOUT) {
 		return fmt.Errorf("the server doesn't read, or can't be reached: %w", err)
 	}
-	return fmt.Errorf("the server ended the connection; if that repeats, check <protocol> and the certificates, and see the server's log: %w", err)
+	return fmt.Errorf("the server ended the connection; if that repeats, check <protocol>, <framing>, <max_size> and the certificates, and see the server's log: %w", err)
 }
 
 // dial reads the certificates each time, so that renewed ones need no restart.
