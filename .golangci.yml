@@ -35,7 +35,7 @@ linters:
         - G306
     misspell:
       locale: UK
-      ignore-rules: [synchronized, synchronize, synchronization, synchronizing, monitord, unauthorized, color] # the last two are words of HTTP and CSS
+      ignore-rules: [synchronized, synchronize, synchronization, synchronizing, monitord, unauthorized, color, serialize, defense, initializing] # the last five are words of HTTP, CSS, SQLite, MITRE and OpenSearch
     revive:
       rules:
         - name: exported

@@ -139,7 +139,8 @@ func (r *destinationReader) webhook() *Webhook {
 		case "ca_file":
 			w.CAFile = r.config.Abs(text)
 		case "body":
-			w.Body, w.BodyLine = Secret(text), option.Line+strings.Count(option.Text[:strings.Index(option.Text, text)], "\n")
+			indent, _, _ := strings.Cut(option.Text, text)
+			w.Body, w.BodyLine = Secret(text), option.Line+strings.Count(indent, "\n")
 			if len(option.Children) > 0 {
 				r.reject("body", "can't hold tags; put the template into a file, and name it in <body_file>")
 			}

@@ -25,7 +25,7 @@ func TestIntegration_Webhook(t *testing.T) {
 	}
 	want := &Webhook{
 		Headers: []Secret{"A: s3cret", "B: 2"}, HeaderFiles: []string{filepath.Join(home, "etc/h")}, Proxy: "http://u:s3cret@p", CAFile: filepath.Join(home, "etc/ca"),
-		Body: `{"s3cret": "\n{{id}}"}`, BodyLine: 1 + strings.Count(conf[:strings.Index(conf, `{"s3cret`)], "\n"),
+		Body: `{"s3cret": "\n{{id}}"}`, BodyLine: 1 + strings.Count(strings.Split(conf, `{"s3cret`)[0], "\n"),
 	}
 	i := c.Notifications.Integrations[0]
 	if diff := cmp.Diff(want, i.Webhook); diff != "" || i.Type != TypeTeams || i.HookURLFile != filepath.Join(home, "etc/url") || i.APIKeyFile != "/run/key" {

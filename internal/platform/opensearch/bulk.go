@@ -33,7 +33,7 @@ var compressors = sync.Pool{New: func() any {
 // actions may have been carried out nevertheless.
 func (c *Client) Bulk(ctx context.Context, body []byte, actions int) (items []Item, err error) {
 	var packed bytes.Buffer
-	w := compressors.Get().(*gzip.Writer) //nolint:errcheck // the pool holds nothing else
+	w := compressors.Get().(*gzip.Writer)
 	w.Reset(&packed)
 	_, _ = w.Write(body) // a bytes.Buffer doesn't fail
 	_ = w.Close()

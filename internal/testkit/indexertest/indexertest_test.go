@@ -81,7 +81,10 @@ func TestMock(t *testing.T) {
 	if want := `{"items":[{"delete":{"status":429}}]}` + "\n"; string(answer) != want || err != nil {
 		t.Errorf("got %s, %v, want %s", answer, err, want)
 	}
-	m.OnRequest(func(w http.ResponseWriter, _ *http.Request) bool { w.WriteHeader(503); return true })
+	m.OnRequest(func(w http.ResponseWriter, _ *http.Request) bool {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return true
+	})
 	if status, _, err := s.request("GET", "/", nil); status != 503 {
 		t.Errorf("got %d, %v, want 503", status, err)
 	}
@@ -99,7 +102,7 @@ func TestProxy(t *testing.T) {
 	config.RootCAs.AppendCertsFromPEM(ca)
 	// create returns the status of a request that creates a document, or 0 if there is no answer.
 	create := func(id, password string) int {
-		request, _ := http.NewRequest("POST", p.URL+"/_bulk", strings.NewReader(`{"create":{"_index":"a","_id":"`+id+`"}}`+"\n{}\n"))
+		request, _ := http.NewRequest(http.MethodPost, p.URL+"/_bulk", strings.NewReader(`{"create":{"_index":"a","_id":"`+id+`"}}`+"\n{}\n"))
 		request.SetBasicAuth("user", password)
 		response, err := (&http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).RoundTrip(request)
 		if err != nil {

@@ -67,7 +67,6 @@ func (m *Mirror) tablesOf(ctx context.Context, e *entry) (tables kindSet, err er
 		return 0, nil
 	}
 	used := e.heard
-	found := func(*sqlitedb.Stmt) error { used = true; return nil }
 	err = m.Databases.Read(ctx, e.id, func(c *sqlitedb.Conn) error {
 		err := sqlitedb.Select(c, "SELECT name FROM sqlite_master WHERE type = 'table'", func(row *sqlitedb.Stmt) error {
 			if i := slices.IndexFunc(kinds[:], func(k kind) bool { return k.table == row.ColumnText(0) }); i >= 0 {
@@ -77,7 +76,7 @@ func (m *Mirror) tablesOf(ctx context.Context, e *entry) (tables kindSet, err er
 		})
 		for i := range kinds {
 			if err == nil && !used && tables.has(i) {
-				err = sqlitedb.SelectOnce(c, "SELECT 1 FROM "+kinds[i].table+" LIMIT 1", found)
+				err = sqlitedb.SelectOnce(c, "SELECT 1 FROM "+kinds[i].table+" LIMIT 1", func(*sqlitedb.Stmt) error { used = true; return nil })
 			}
 		}
 		return err

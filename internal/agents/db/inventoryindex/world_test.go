@@ -2,7 +2,7 @@ package inventoryindex
 
 import (
 	"context"
-	"crypto/sha1" //nolint:gosec // the agent's protocol prescribes it
+	"crypto/sha1"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -142,7 +142,7 @@ func hotfix(operation, name string) string {
 // synchronisation.
 func checkOf(names ...string) string {
 	return fmt.Sprintf(`syscollector_hotfixes integrity_check_global {"id":1,"begin":%q,"end":%q,"checksum":"%x"}`,
-		names[0], names[len(names)-1], sha1.Sum([]byte(strings.Join(names, "")))) //nolint:gosec // see the import
+		names[0], names[len(names)-1], sha1.Sum([]byte(strings.Join(names, ""))))
 }
 
 // after advances the clock, and runs a round at once. Pauses that depend on the machine's
