@@ -30,7 +30,7 @@ func (t TLS) Config() (*tls.Config, error) {
 		config.RootCAs = x509.NewCertPool()
 	}
 	for _, path := range t.CAFiles {
-		pem, err := read(path)
+		pem, err := readPEM(path)
 		if err != nil {
 			return nil, fmt.Errorf("read the CA certificate: %w", err)
 		}
@@ -53,11 +53,11 @@ func (t TLS) pair() (pair tls.Certificate, err error) {
 	if t.Certificate == "" || t.Key == "" {
 		return pair, errors.New("it needs both a certificate and a key")
 	}
-	certificate, err := read(t.Certificate)
+	certificate, err := readPEM(t.Certificate)
 	if err != nil {
 		return pair, err
 	}
-	key, err := read(t.Key)
+	key, err := readPEM(t.Key)
 	if err != nil {
 		return pair, err
 	}
@@ -82,6 +82,14 @@ func ReadSecret(path string) (string, error) {
 		return "", fmt.Errorf("the first line of %s is empty", path)
 	}
 	return secret, nil
+}
+
+// readPEM returns a file without the byte-order mark or wide encoding that an editor or
+// PowerShell may have given it.
+func readPEM(path string) ([]byte, error) {
+	data, err := read(path)
+	text, _, _ := textfile.Decode(data) // the caller reports a file without PEM
+	return []byte(text), err
 }
 
 func read(path string) ([]byte, error) {

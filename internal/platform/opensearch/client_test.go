@@ -103,7 +103,10 @@ func TestClient_Credentials(t *testing.T) {
 	expect(newClient(t, o), "needs both")
 	t.Setenv("TEST_PASSWORD", "right one")
 	expect(newClient(t, o), "accepted")
+	ca, err := os.ReadFile(proxy.CAFile)
+	check.Must(t, err, os.WriteFile(file+".pem", []byte("\ufeff"+strings.ReplaceAll(string(ca), "\n", "\r\n")), 0o600))
 	for want, files := range map[string]credential.TLS{
+		"accepted":                   {CAFiles: []string{file + ".pem"}, Certificate: proxy.CertificateFile, Key: proxy.KeyFile},
 		"indexer.ca_files":           {Certificate: proxy.CertificateFile, Key: proxy.KeyFile},
 		"no certificate in PEM":      {CAFiles: []string{file}},
 		"a certificate and a key":    {Certificate: proxy.CertificateFile},

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/openfile"
+	"testudo/internal/platform/textfile"
 )
 
 // template is a request's body with placeholders such as {{rule.id}}
@@ -61,7 +62,13 @@ func loadTemplate(set *config.Webhook, contentType string, markup func(string) s
 		if err != nil {
 			return nil, fmt.Errorf("<body_file>: %w", err)
 		}
-		text, source, first = string(data), set.BodyFile, 1
+		if len(data) > maxTemplate {
+			return nil, fmt.Errorf("<body_file>: %s has more than %d bytes", set.BodyFile, maxTemplate)
+		}
+		if text, err = textfile.Clean(data); err != nil {
+			return nil, fmt.Errorf("<body_file>: %s: %w", set.BodyFile, err)
+		}
+		source, first = set.BodyFile, 1
 	}
 	if first == 0 {
 		return nil, nil

@@ -18,6 +18,7 @@ func TestTemplate_EscapesForTheContentType(t *testing.T) {
 		{"application/x-ndjson", "{}\n{\"alert\":{{alert}}}\n", "{}\n{\"alert\":" + alert + "}\n"},
 		{"application/x-www-form-urlencoded", "k={{api_key}}&t={{full_log}}\n", "k=the-key+1&t=a%22%3C%26%0A%3D%C3%A4"},
 		{"application/soap+xml", `<a b="{{rule.id}}">{{full_log}}</a>`, `<a b="1">a&#34;&lt;&amp;&#xA;=ä</a>`},
+		{"application/json", "\ufeff{\"id\":\"{{rule.id}}\"}", `{"id":"1"}`},
 		{"text/html", `<br>{{full_log}}`, `<br>a&#34;&lt;&amp;&#xA;=ä`},
 		{"text/plain; charset=utf-8", "{{full_log}}\n", `a"<&\n=ä` + "\n"},
 	} {
