@@ -44,9 +44,9 @@ var repairs = map[string]struct{ data, want string }{
 }
 
 func TestConvert(t *testing.T) {
-	var c converter
+	c := converter{root: newFields("", nil)}
 	for name, test := range repairs {
-		got, err := c.convert([]byte(withData(test.data)))
+		got, err := c.convert(nil, []byte(withData(test.data)))
 		want := strings.TrimSuffix(withData(test.want), "}") + `,"@timestamp":"2000-12-31T23:30:00.250Z","input":{"type":"log"}}`
 		if err != nil || string(got) != want {
 			t.Errorf("%s: got %.400s, %v\nwant %.400s", name, got, err, want)
@@ -56,7 +56,7 @@ func TestConvert(t *testing.T) {
 
 func TestConvert_ManyKeys(t *testing.T) {
 	const keys = 20_000
-	document, err := new(converter).convert([]byte(withData(`{"k":1` + strings.Repeat(`,"k":1`, keys-1) + `}`)))
+	document, err := (&converter{root: newFields("", nil)}).convert(nil, []byte(withData(`{"k":1`+strings.Repeat(`,"k":1`, keys-1)+`}`)))
 	var got struct{ Data map[string]int }
 	if check.Must(t, errors.Join(err, json.Unmarshal(document, &got))); len(got.Data) != keys {
 		t.Errorf("%d keys are left", len(got.Data))
@@ -65,7 +65,7 @@ func TestConvert_ManyKeys(t *testing.T) {
 
 func TestConvert_DamagedRecords(t *testing.T) {
 	for _, record := range []string{"", "[]", "{}", `{"timestamp":"today"}`, withData(`{"cut":"`), withData("1") + "x", "\x00\x00" + withData("1")} {
-		if got, err := new(converter).convert([]byte(record)); err == nil {
+		if got, err := (&converter{root: newFields("", nil)}).convert(nil, []byte(record)); err == nil {
 			t.Errorf("%q became %q", record, got)
 		}
 	}
@@ -79,8 +79,8 @@ func TestConvert_LastPublicAddressWins(t *testing.T) {
 		`{"srcip":"127.0.0.1","dstip":"203.0.113.7"}`:                          "",
 		`{"srcip":"host.example"}`:                                             "",
 	} {
-		var c converter
-		_, err := c.convert([]byte(withData(data)))
+		c := converter{root: newFields("", nil)}
+		_, err := c.convert(nil, []byte(withData(data)))
 		check.Must(t, err)
 		if got := append([]string{""}, addressFields...)[c.address+1]; got != want {
 			t.Errorf("%s: %q, want %q", data, got, want)
@@ -171,7 +171,7 @@ func FuzzConvert(f *testing.F) {
 	}
 	f.Add(`{"input":1,` + stamp + `,"@timestamp":[[]],"testudo":1,"rule":"x"}`)
 	f.Fuzz(func(t *testing.T, record string) {
-		document, err := new(converter).convert([]byte(record))
+		document, err := (&converter{root: newFields("", nil)}).convert(nil, []byte(record))
 		if err != nil {
 			return
 		}

@@ -11,6 +11,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
+	"hash"
 	"log/slog"
 	"strings"
 	"time"
@@ -56,16 +57,11 @@ func destination(o Options, name string, source forward.Source, kind string) for
 	client := opensearch.New(opensearch.Options(o.Settings.Client))
 	s := &sender{
 		node: o.Node, period: o.Settings.Period, client: client, requestBytes: requestBytes,
-		converter: converter{suffixes: o.Settings.Suffixes},
+		converter: converter{root: newFields(suffixField(o.Settings.SuffixFrom), o.Settings.Suffixes)}, hash: sha256.New(),
 		setup: setup{
 			client: client, name: name, kind: kind, wantsGeoIP: o.Settings.GeoIP,
 			log: o.Log.With("destination", name), health: o.Health, warned: map[string]bool{},
 		},
-	}
-	if label, isLabel := strings.CutPrefix(o.Settings.SuffixFrom, config.SuffixFromLabel); isLabel {
-		s.converter.suffixField = "agent.labels." + label
-	} else if o.Settings.SuffixFrom == config.SuffixFromGroup {
-		s.converter.suffixField = "agent.groups"
 	}
 	for _, value := range o.Settings.Suffixes {
 		s.suffixes = append(s.suffixes, config.IndexSuffix(value)+"-")
@@ -73,17 +69,29 @@ func destination(o Options, name string, source forward.Source, kind string) for
 	return forward.Destination{Name: name, Source: source, Bulk: s, Close: client.Close, Answer: func() string { return s.answer }}
 }
 
+// suffixField returns the field of an alert that the setting suffix_from names, or "".
+func suffixField(setting string) string {
+	if label, isLabel := strings.CutPrefix(setting, config.SuffixFromLabel); isLabel {
+		return "agent.labels." + label
+	} else if setting == config.SuffixFromGroup {
+		return "agent.groups"
+	}
+	return ""
+}
+
 // sender implements forward.Bulk.
 type sender struct {
 	node, period string
-	suffixes     []string // for each of converter.suffixes, its part of an index's name
+	suffixes     []string // for each listed value, its part of an index's name
 	client       *opensearch.Client
 	converter    converter
 	setup        setup
+	hash         hash.Hash
 	scratch      []byte
+	latest       indexOfDay
 
 	waiting      []*entry // in the order of the files
-	documents    []byte   // see keep
+	documents    []byte   // holds the waiting documents, so that a backlog causes little garbage
 	waitingBytes int
 	requestBytes int
 	answer       string
@@ -109,32 +117,38 @@ const actionBytes = 100
 
 // Add implements forward.Bulk.
 func (s *sender) Add(r forward.Record) (t time.Time, isFull bool, err error) {
-	document, err := s.converter.convert(r.Text)
+	if cap(s.documents)-len(s.documents) < 2*len(r.Text) { // earlier documents stay in the old buffer
+		s.documents = make([]byte, 0, max(2*cap(s.documents), 64<<10))
+	}
+	start := len(s.documents)
+	extended, err := s.converter.convert(s.documents, r.Text)
 	if err != nil {
 		return t, false, err
 	}
-	found := &s.converter.found
+	s.documents = extended
+	found, document := &s.converter.found, extended[start:]
 	s.waiting = append(s.waiting, &entry{
-		index: s.indexName(found), id: s.id(r, found.time), document: s.keep(document), address: found.address,
+		index: s.indexName(found), id: s.id(r, found.time), document: document, address: found.address,
 		file: r.File, offset: r.Offset,
 	})
 	s.waitingBytes += actionBytes + len(document)
 	return found.time, s.waitingBytes >= maxRequests*s.requestBytes, nil
 }
 
-// keep returns a copy of a document that is valid until Flush succeeds. The copies share a
-// buffer, so that a backlog causes little garbage.
-func (s *sender) keep(document []byte) []byte {
-	if len(document) > cap(s.documents)-len(s.documents) { // earlier copies stay in the old buffer
-		s.documents = make([]byte, 0, max(2*cap(s.documents), 64<<10))
-	}
-	s.documents = append(s.documents, document...)
-	return s.documents[len(s.documents)-len(document):]
+// indexOfDay remembers a result of indexName.
+type indexOfDay struct {
+	day    time.Time
+	suffix int
+	name   string
 }
 
 // indexName returns a name such as wazuh-alerts-4.x-2026.05.14. Periods are in UTC.
 func (s *sender) indexName(f *found) string {
-	name := append(append(append(s.scratch[:0], "wazuh-"...), s.setup.kind...), "-4.x-"...)
+	day := f.time.Truncate(24 * time.Hour)
+	if s.latest.name != "" && s.latest.day.Equal(day) && s.latest.suffix == f.suffix {
+		return s.latest.name
+	}
+	name := []byte("wazuh-" + s.setup.kind + "-4.x-")
 	if f.suffix >= 0 {
 		name = append(name, s.suffixes[f.suffix]...)
 	}
@@ -147,19 +161,21 @@ func (s *sender) indexName(f *found) string {
 	default:
 		name = t.AppendFormat(name, "2006.01.02")
 	}
-	s.scratch = name
-	return string(name)
+	s.latest = indexOfDay{day, f.suffix, string(name)}
+	return s.latest.name
 }
 
 // id returns a record's id (docs/reference/opensearch.md#ids). It must never change between
 // releases. It begins with the time, because OpenSearch looks up ascending ids faster.
 func (s *sender) id(r forward.Record, t time.Time) (id [28]byte) {
 	text := append(append(append(append(s.scratch[:0], s.node...), 0), r.File...), 0)
-	s.scratch = append(binary.BigEndian.AppendUint64(text, uint64(r.Offset)), r.Text...)
-	digest := sha256.Sum256(s.scratch)
+	s.hash.Reset()
+	s.hash.Write(binary.BigEndian.AppendUint64(text, uint64(r.Offset)))
+	s.hash.Write(r.Text)
+	s.scratch = s.hash.Sum(text)
 	var raw [8 + 15]byte
 	binary.BigEndian.PutUint64(raw[:], uint64(t.UnixMilli()))
-	copy(raw[8:], digest[:])
+	copy(raw[8:], s.scratch[len(text):])
 	base64.RawURLEncoding.Encode(id[:], raw[2:])
 	return id
 }
