@@ -117,6 +117,18 @@ func TestOpenSearch_RepairsNeedNoFallback(t *testing.T) {
 	}
 }
 
+func TestOpenSearch_MisfitsAreCountedAndFound(t *testing.T) {
+	server, s := emptyOpenSearch(t)
+	flush(t, s, withData(`{"id":"1"}`))
+	outcome := flush(t, s, withData(`{"id":{"a":"needle"}}`), withData(`{"sca":{"score":"needle"}}`))
+	var found struct{ Count int }
+	server.Count(t, testIndex)
+	server.Do(t, http.MethodGet, "/"+testIndex+"/_count?q=testudo.data:*needle*", nil, &found)
+	if fmt.Sprint(outcome.Fallbacks) != "[data.id data.sca.score]" || found.Count != 2 {
+		t.Errorf("%d alerts are found after %+v", found.Count, outcome)
+	}
+}
+
 // A pipeline parses the document before the index does, and fails with other errors.
 func TestOpenSearch_CraftedAlertsArrive(t *testing.T) {
 	server, s := emptyOpenSearch(t)

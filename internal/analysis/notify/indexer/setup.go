@@ -22,10 +22,13 @@ const (
 	// may have been rebuilt since.
 	setupInterval = time.Minute
 
-	templateVersion = 1 // raise it with each change of template.json
+	templateVersion = 2 // raise it with each change of template.json
 	pipelinePrefix  = "testudo-geoip-"
 )
 
+// templateJSON doesn't set ignore_malformed. With it, OpenSearch accepts a value that it can't
+// index and doesn't tell the sender; an object in a keyword field isn't even in _ignored.
+//
 //go:embed template.json
 var templateJSON []byte
 
