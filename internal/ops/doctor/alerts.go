@@ -36,7 +36,7 @@ func (x *exam) alerts(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, x.timeout)
 	defer cancel()
-	for _, b := range forward.Backlogs(ctx, root, destinations) {
+	for _, b := range forward.Backlogs(ctx, root, destinations, len(x.cfg.Notifications.Unusable) > 0) {
 		const remedy = "Start the node; 'testudo alerts test' shows whether the destination works."
 		switch {
 		case b.Err != nil:

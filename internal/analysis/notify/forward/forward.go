@@ -24,7 +24,7 @@ import (
 // Destination describes a receiver of alerts. One goroutine calls its functions.
 type Destination struct {
 	// Name appears in logs and metrics. If several destinations have the same name, New
-	// numbers them.
+	// numbers them. The first word is the destination's kind, such as "syslog".
 	Name   string
 	Source Source
 
@@ -119,9 +119,9 @@ type Options struct {
 type Forwarders []*Forwarder
 
 // New prepares the delivery to each destination. A destination without a saved position
-// starts after the existing alerts.
+// takes over that of a vanished one of its kind, or else starts after the existing alerts.
 //
-// New deletes the saved positions of destinations that are no longer configured, so that
+// New deletes the other positions of destinations that are no longer configured, so that
 // they get no old alerts if they are configured again. An error means only that this
 // deletion failed; the Forwarders are still usable.
 func New(o Options, destinations []Destination) (Forwarders, error) {

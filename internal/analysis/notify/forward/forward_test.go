@@ -267,7 +267,7 @@ func TestForwarder_KeepsTheBacklogOfAnUnusableDestination(t *testing.T) {
 		s.start(Destination{})
 		s.stop()
 		s.alert("a")
-		_, err := New(Options{Home: s.home, HasUnusable: true}, nil)
+		_, err := New(Options{Home: s.home, Log: s.all[0].o.Log, HasUnusable: true}, nil)
 		check.Must(t, err)
 		s.start(Destination{Settings: "mended"})
 		s.expect(time.Second, "a")

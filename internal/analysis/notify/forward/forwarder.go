@@ -59,8 +59,11 @@ type Forwarder struct {
 	losses                                                status.Losses
 	lastLoss                                              string // why alerts were lost most recently
 
+	warning sync.Mutex // keeps watch from raising a condition that a delivery has just cleared
+
 	mu     sync.Mutex
 	status Status
+	remedy string    // for status.Error
 	oldest time.Time // the time of the first alert that is waiting for delivery, or zero
 	done   position  // the destination needs nothing before this place
 	// isSettled is false from the start until the reader has found a wanted alert, or that

@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io/fs"
 	"log/slog"
 	"math"
-	"slices"
 	"time"
 
-	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 
 	"golang.org/x/sync/errgroup"
@@ -85,16 +82,18 @@ type Backlog struct {
 }
 
 // Backlogs finds the first alert that each destination wants after its saved position.
-func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination) (list []Backlog) {
+// For hasUnusable, see Options.
+func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination, hasUnusable bool) (list []Backlog) {
 	// Set no limit on the age, because alerts that are about to be skipped matter most.
-	all := newForwarders(Options{Home: home, MaxAge: math.MaxInt64, Log: slog.New(slog.DiscardHandler)}, destinations)
-	files, _ := fs.Glob(home.FS(), layout.NotifyPositions+"/*") // load reports an unreadable directory
-	for _, f := range all {
-		for _, file := range files { // as New would, if the settings have changed
-			if f.canInherit(file) && !slices.ContainsFunc(all, func(other *Forwarder) bool { return other.stateFile == file }) {
-				f.stateFile = file
-			}
+	o := Options{Home: home, MaxAge: math.MaxInt64, Log: slog.New(slog.DiscardHandler), HasUnusable: hasUnusable}
+	all := newForwarders(o, destinations)
+	orphans, _ := all.findOrphans(o) // load reports an unreadable directory
+	for _, old := range orphans {
+		if old.heir != nil && old.source == old.heir.d.Source { // as New would, if the settings have changed
+			old.heir.stateFile = old.path
 		}
+	}
+	for _, f := range all {
 		b := Backlog{Destination: f.d.Name, Expires: f.d.Bulk == nil}
 		if b.Err = f.load(); b.Err == nil {
 			b.Err = f.findOldest(ctx)

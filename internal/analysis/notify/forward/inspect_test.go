@@ -37,7 +37,7 @@ func TestBacklogs_FindsTheOldestWantedAlert(t *testing.T) {
 		d := s.all[0].d
 		expect := func(d Destination, oldest time.Time, size int) {
 			s.t.Helper()
-			if got := Backlogs(s.t.Context(), s.home, []Destination{d})[0]; got.Err != nil || !got.Oldest.Equal(oldest) || got.Bytes != int64(size) {
+			if got := Backlogs(s.t.Context(), s.home, []Destination{d}, false)[0]; got.Err != nil || !got.Oldest.Equal(oldest) || got.Bytes != int64(size) {
 				s.t.Errorf("got %+v, want %d bytes since %v", got, size, oldest)
 			}
 		}

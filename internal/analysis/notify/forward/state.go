@@ -6,10 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -25,7 +23,7 @@ const (
 
 // state is the content of a destination's file in layout.NotifyPositions.
 type state struct {
-	Destination string `json:"destination"` // the destination's name; informational only
+	Destination string `json:"destination"` // the destination's name
 	position
 	Trail *trail `json:"trail,omitempty"` // only of a Bulk
 	Hour  int64  `json:"hour,omitempty"`  // start of the hour to which Sent refers, in Unix time
@@ -46,12 +44,20 @@ func stateFile(d Destination, number int) string {
 	return path.Join(layout.NotifyPositions, fmt.Sprintf("%x.%s-%x%s", name[:8], d.Source, settings[:4], stateSuffix))
 }
 
+// splitStateFile returns the parts of a result of stateFile.
+func splitStateFile(file string) (nameHash string, source Source, settingsID string) {
+	nameHash, rest, _ := strings.Cut(path.Base(file), ".")
+	sourceName, settingsID, _ := strings.Cut(rest, "-")
+	return nameHash, Source(sourceName), settingsID
+}
+
 // restore reads the saved position. If there is none, it saves the end of the source.
 func (f *Forwarder) restore() {
 	defer f.in.close() // run opens the file again, if it is ever called
 	err := f.load()
 	if err == nil {
-		f.saved = f.state
+		f.saved, f.state.Destination = f.state, f.d.Name
+		f.save() // only an inherited position has another name
 		f.resume()
 		if f.hasTextPosition() {
 			if err := f.convertPosition(context.Background()); err != nil {
@@ -141,51 +147,4 @@ func MakeStateDir(home confine.Dir, uid, gid int) error {
 		return err
 	}
 	return home.Chown(layout.NotifyPositions, uid, gid)
-}
-
-// tidyStateDir deletes the files in layout.NotifyPositions that belong to no destination.
-// The exception is the file of a destination whose settings have changed: if a destination
-// with the same name has no position yet, it takes that file over.
-func (all Forwarders) tidyStateDir(o Options) error {
-	entries, err := fs.ReadDir(o.Home.FS(), layout.NotifyPositions)
-	if isMissing(err) {
-		return nil
-	}
-	for _, entry := range entries {
-		name := path.Join(layout.NotifyPositions, entry.Name())
-		if path.Ext(name) == ProgramMark || slices.ContainsFunc(all, func(f *Forwarder) bool { return f.stateFile == name }) {
-			continue
-		}
-		if heir := all.heirOf(name); heir >= 0 {
-			err = errors.Join(err, o.Home.Rename(name, all[heir].stateFile))
-			continue
-		}
-		if o.HasUnusable {
-			continue
-		}
-		var old state
-		if data, _ := o.Home.ReadFile(name); path.Ext(name) == stateSuffix && json.Unmarshal(data, &old) == nil {
-			o.Log.Info("A destination is no longer in use; alerts that were waiting for it won't be sent.", "destination", old.Destination)
-		}
-		err = errors.Join(err, o.Home.Remove(name))
-	}
-	return err
-}
-
-// heirOf returns the index of the destination that takes over a position file, or -1. A
-// reader of alerts.json also takes a position in alerts.log, preferably its own.
-func (all Forwarders) heirOf(file string) int {
-	asJSON := strings.Replace(file, "."+string(Text)+"-", "."+string(JSON)+"-", 1)
-	if own := slices.IndexFunc(all, func(f *Forwarder) bool { return f.stateFile == asJSON && f.canInherit(asJSON) }); own >= 0 {
-		return own
-	}
-	return slices.IndexFunc(all, func(f *Forwarder) bool { return f.canInherit(file) || f.canInherit(asJSON) })
-}
-
-// canInherit reports whether f has no saved position, and file holds the position of a
-// destination with the same name and source.
-func (f *Forwarder) canInherit(file string) bool {
-	_, err := f.o.Home.Stat(f.stateFile)
-	prefix := f.stateFile[:strings.LastIndexByte(f.stateFile, '-')+1]
-	return isMissing(err) && strings.HasPrefix(file, prefix) && path.Ext(file) == stateSuffix
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"time"
 
+	"testudo/internal/platform/screen"
 	"testudo/internal/platform/status"
 )
 
@@ -111,18 +112,38 @@ func (f *Forwarder) reportSend(alerts int, err error) {
 		f.status.Error = ""
 	} else {
 		f.status.Errors++
-		f.status.Error = err.Error()
+		f.status.Error, f.remedy = err.Error(), Remedy(err)
 		f.status.LastError, f.status.LastErrorAt = f.status.Error, time.Now()
 	}
 	f.mu.Unlock()
 	switch {
 	case err != nil:
 		f.sendLog.Fail(f.log, slog.LevelError, "Can't deliver alerts.", slog.Any("error", err))
-		f.o.Health.Raise("alerts-undelivered:"+f.d.Name, status.Warning, fmt.Sprintf("Can't deliver alerts to %s: %v.", f.d.Name, err), Remedy(err))
+		f.warnIfFailing()
 	case wasFailing:
 		f.sendLog.Recovered(f.log, "Alerts are delivered again.")
-		f.o.Health.Clear("alerts-undelivered:" + f.d.Name)
+		f.warnIfFailing()
 	}
+}
+
+// warnIfFailing shows the latest attempt's error with the current backlog, or clears the condition.
+func (f *Forwarder) warnIfFailing() {
+	f.warning.Lock()
+	defer f.warning.Unlock()
+	condition := "alerts-undelivered:" + f.d.Name
+	s, at := f.snapshot()
+	if s.Error == "" {
+		f.o.Health.Clear(condition)
+		return
+	}
+	detail := fmt.Sprintf("Can't deliver alerts to %s: %s.", s.Name, s.Error)
+	if s.Behind > 0 {
+		detail += fmt.Sprintf(" The oldest alert has waited for %s, and the backlog is %s.",
+			time.Duration(s.Behind)*time.Second, screen.Size(backlog(f.in.dir, f.d.Source, at)))
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.o.Health.Raise(condition, status.Warning, detail, f.remedy)
 }
 
 // maxFallbackFields bounds Status.Fallbacks, because agents choose the names of fields.

@@ -23,7 +23,7 @@ const (
 	namedFields   = 5                // the number of fields that a condition names
 )
 
-// watch raises the conditions that need no failed attempt, until ctx ends. It has a goroutine
+// watch updates the conditions that change between attempts, until ctx ends. It has a goroutine
 // of its own, because a slow destination blocks the one that delivers.
 func (f *Forwarder) watch(ctx context.Context) {
 	var (
@@ -33,6 +33,7 @@ func (f *Forwarder) watch(ctx context.Context) {
 	)
 	for lifecycle.Sleep(ctx, watchInterval) {
 		s, _ := f.snapshot()
+		f.warnIfFailing()
 		f.warnIfBehind(&s, &behindLog)
 		for field, n := range s.Fallbacks {
 			if n > counted[field] {

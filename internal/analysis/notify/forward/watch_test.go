@@ -48,6 +48,24 @@ func TestWatch_ExplainsASlowDestination(t *testing.T) {
 	})
 }
 
+func TestWatch_ShowsTheBacklogOfAnOutage(t *testing.T) {
+	forBothSources(t, func(s *testHome) {
+		s.fail(func(string) error { return Unavailable(errors.New("down"), time.Hour) })
+		s.start(Destination{})
+		for n, age := range []string{"10m0s", "20m0s"} {
+			s.alert("a")
+			s.pass(10*time.Minute + time.Second)
+			want := fmt.Sprintf("Can't deliver alerts to test: down. The oldest alert has waited for %s, and the backlog is %d B.", age, (n+1)*len(record(s.source, 10, "a")))
+			if got := s.condition("alerts-undelivered:test"); got != want {
+				s.t.Errorf("the condition is %q, want %q", got, want)
+			}
+		}
+		s.fail(nil)
+		s.pass(time.Hour)
+		s.expectStatus(Status{Delivered: 2, Errors: 1})
+	})
+}
+
 // reducing is a Bulk that accepts each record only in a reduced form. It blames the field
 // that the record's text names.
 type reducing struct{ fields []string }
