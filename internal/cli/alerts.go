@@ -10,7 +10,7 @@ import (
 // alertsCmd groups the subcommands of "testudo alerts".
 type alertsCmd struct {
 	Test   alertsTestCmd   `cmd:"" help:"Send a sample alert to each destination, and print its answer. The exit code is 1 if one fails."`
-	Resend alertsResendCmd `cmd:"" help:"Send stored alerts to the indexer. Those that a node has sent before aren't added again."`
+	Resend alertsResendCmd `cmd:"" help:"Send stored alerts to the indexer. Those that this node has sent before aren't added again, unless its name or the indices' suffixes have changed since. It refuses if it finds indices of another period or Filebeat's alerts; if it may not look, it only warns."`
 	Verify alertsVerifyCmd `cmd:"" help:"Compare old alerts and archives with their checksums. The exit code is 1 if they differ."`
 }
 

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/opensearch"
 )
 
 // alertsResendCmd implements "testudo alerts resend".
@@ -21,6 +22,7 @@ type alertsResendCmd struct {
 	Since    string `required:"" placeholder:"TIME" help:"The first day in UTC, such as 2026-05-01, or a time such as 2026-05-01T08:00:00+02:00."`
 	Until    string `placeholder:"TIME" help:"The last day, or the time before which to stop. Default: now."`
 	Archives bool   `help:"Send the archives in place of the alerts."`
+	Force    bool   `help:"Don't look for indices of another period or for Filebeat's alerts. Alerts may then be added twice."`
 	JSON     bool   `name:"json" help:"Write JSON."`
 
 	since, until time.Time
@@ -74,10 +76,18 @@ func (c *alertsResendCmd) Run(e *env) error {
 		name, noun = indexer.ArchivesName, "archives"
 	}
 	log := slog.New(logging.NewHandler(e.err, slog.LevelInfo, false))
-	all := indexer.Destinations(indexer.Options{Settings: &s.cfg.Indexer, Node: s.cfg.Cluster.NodeName, Log: log})
+	o := indexer.Options{Settings: &s.cfg.Indexer, Node: s.cfg.Cluster.NodeName, Log: log}
+	all := indexer.Destinations(o)
 	at := slices.IndexFunc(all, func(d forward.Destination) bool { return d.Name == name })
 	if at < 0 {
 		return fmt.Errorf("the node sends no %s to an indexer; set indexer.%s to true in %s", noun, noun, layout.Settings)
+	}
+	if !c.Force {
+		if sign, err := indexer.FindCopies(e.ctx, o, noun, c.since, c.until); err != nil {
+			return fmt.Errorf("check the indexer as user %s: %w. %s", s.user, err, opensearch.Remedy(err))
+		} else if sign != "" {
+			return fmt.Errorf("nothing was sent, because %s could be added twice: %s. To send them anyway, add --force", noun, sign)
+		}
 	}
 	got, err := forward.Resend(e.ctx, forward.Options{Home: s.home, Log: log}, all[at], c.since, c.until)
 	if e.ctx.Err() != nil {

@@ -149,6 +149,14 @@ func (m *Mock) answer(r *http.Request, body []byte) (status int, answer any) {
 		return http.StatusOK, m.templates("*")
 	case dir == "/_cat/templates/":
 		return http.StatusOK, m.templates(name)
+	case dir == "/_resolve/index/":
+		indices := []object{}
+		for key := range m.documents {
+			if matches(name, key[0]) && !slices.ContainsFunc(indices, func(index object) bool { return index["name"] == key[0] }) {
+				indices = append(indices, object{"name": key[0]})
+			}
+		}
+		return http.StatusOK, object{"indices": indices}
 	case dir != "/_template/" && dir != "/_index_template/" && dir != "/_ingest/pipeline/":
 		return badRequest("the mock has no handler for " + r.URL.Path)
 	case r.Method == http.MethodGet || r.Method == http.MethodHead:
