@@ -15,7 +15,7 @@ type rulesetCmd struct {
 	Test     rulesetTestCmd     `cmd:"" help:"Run the test files (NAME.ini) beside rules and decoders."`
 	Coverage rulesetCoverageCmd `cmd:"" help:"List the rules that have no test."`
 	Install  rulesetInstallCmd  `cmd:"" help:"Install or update Testudo's bundled rules and decoders."`
-	Mitre    rulesetMitreCmd    `cmd:"" help:"Make the MITRE ATT&CK database from MITRE's STIX bundle, on the master."`
+	Mitre    rulesetMitreCmd    `cmd:"" help:"Make the ATT&CK database from MITRE's STIX bundle."`
 }
 
 // rulesetFlags are the flags that the "ruleset" subcommands share.

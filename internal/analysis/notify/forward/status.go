@@ -166,7 +166,7 @@ func (f *Forwarder) reportOutcome(o Outcome) {
 			field = "other"
 		}
 		if f.status.Fallbacks[field]++; f.status.Fallbacks[field] == 1 {
-			f.log.Warn("A field doesn't fit the index's mapping; such alerts are indexed with their data as text.", "field", field)
+			f.log.Warn("A field doesn't fit the index's mapping; such alerts are indexed in a reduced form.", "field", field)
 		}
 	}
 }
@@ -218,7 +218,7 @@ func (f *Forwarder) warnOfLosses() {
 	f.losses.Update(time.Now(), lost, func() (detail, remedy string) {
 		remedy = "Look them up in logs/alerts. Repair the destination, or select fewer alerts for it."
 		if f.d.Bulk != nil {
-			remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them with \"testudo alerts resend\"."
+			remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them with \"testudo alerts resend --since DAY\"."
 		}
 		return fmt.Sprintf("%d alerts didn't reach %s; the latest: %s.", lost, f.d.Name, f.lastLoss), remedy
 	})

@@ -176,7 +176,7 @@ func FuzzConvert(f *testing.F) {
 			return
 		}
 		cause := &opensearch.Error{Reason: record}
-		for _, text := range [][]byte{document, reduce(document, dataAsText, cause), reduce(document, essentials, cause)} {
+		for _, text := range [][]byte{document, reduce(document, withoutField, &opensearch.Error{Reason: "field [data.a.b]"}), reduce(document, dataAsText, cause), reduce(document, essentials, cause)} {
 			if !json.Valid(text) || !utf8.Valid(text) || bytes.ContainsRune(text, '\n') && !strings.Contains(record, "\n") {
 				t.Fatalf("%q isn't one line of JSON", text)
 			}

@@ -17,9 +17,10 @@ import (
 type form int
 
 const (
-	whole      form = iota
-	dataAsText      // "data" is replaced by its JSON text in testudo.data
-	essentials      // only fields that every template has, and the whole document as text in "message"
+	whole        form = iota
+	withoutField      // "data" lacks the field at fault, and its whole JSON text is in testudo.data
+	dataAsText        // the same, but "data" is gone
+	essentials        // only fields that every template has, and the whole document as text in "message"
 )
 
 // essentialFields lists the members that the form essentials keeps, and which of their own
@@ -37,12 +38,16 @@ type object = map[string]json.RawMessage
 func reduce(document []byte, to form, cause *opensearch.Error) []byte {
 	var root object
 	_ = json.Unmarshal(document, &root) // a converter writes valid objects
-	if to == dataAsText {
+	if to < essentials {
 		note := object{"error": jsontext.AppendUTF8(nil, cause.Error())}
 		if data, ok := root["data"]; ok {
 			note["data"] = appendKeyword(nil, data)
 		}
-		delete(root, "data")
+		if to == withoutField {
+			remove(root, fieldAtFault(cause))
+		} else {
+			delete(root, "data")
+		}
 		root["testudo"] = encode(note)
 		return encode(root)
 	}
@@ -58,6 +63,28 @@ func reduce(document []byte, to form, cause *opensearch.Error) []byte {
 		}
 	}
 	return encode(kept)
+}
+
+// next returns the form to try after f. cause is the indexer's answer to the whole document.
+func (f form) next(cause *opensearch.Error) form {
+	if f == whole && !strings.HasPrefix(fieldAtFault(cause), "data.") {
+		return dataAsText
+	}
+	return f + 1
+}
+
+// remove deletes the field with a dotted path from o. Keys can have dots too. An array on
+// the way is deleted whole.
+func remove(o object, path string) {
+	for key, value := range o {
+		var inner object
+		if rest, isBelow := strings.CutPrefix(path, key+"."); isBelow && json.Unmarshal(value, &inner) == nil {
+			remove(inner, rest)
+			o[key] = encode(inner)
+		} else if isBelow || strings.HasPrefix(key+".", path+".") {
+			delete(o, key)
+		}
+	}
 }
 
 func encode(o object) []byte {

@@ -89,7 +89,7 @@ func (s *sender) appendBody(body []byte, r *request) []byte {
 	for _, e := range r.entries {
 		body = append(append(body, `{"create":{"_index":"`...), e.index...)
 		body = append(append(body, `","_id":"`...), e.id[:]...)
-		if e.address >= 0 && e.form == whole && s.setup.hasGeoIP {
+		if e.address >= 0 && e.form <= withoutField && s.setup.hasGeoIP {
 			body = append(append(append(body, `","pipeline":"`...), pipelinePrefix...), addressFields[e.address]...)
 		}
 		document := e.document
@@ -150,7 +150,8 @@ func (e *entry) settle(item opensearch.Item, outcome *forward.Outcome) (isFinish
 		e.doubts++
 		return false, refusal
 	case e.form < essentials:
-		e.form, e.refusal = e.form+1, cmp.Or(e.refusal, refusal)
+		e.refusal = cmp.Or(e.refusal, refusal)
+		e.form = e.form.next(e.refusal)
 		return false, nil
 	case isAboutIndex(refusal):
 		e.form, e.refusal, e.doubts = whole, nil, 0

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/opensearch"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/indexertest"
@@ -137,6 +138,20 @@ func TestFlush_Fallbacks(t *testing.T) {
 	}
 	if found != 2 {
 		t.Errorf("the fallbacks lack text: %s", mock.Documents("*"))
+	}
+}
+
+func TestReduce_KeepsTheOtherFields(t *testing.T) {
+	const data = `{"id.host":"1","idle":"2","list":[{"a":"3"}],"win":{"a":{"b":"4"},"c":"5"}}`
+	for field, gone := range map[string]string{"data.id": `"id.host":"1",`, "data.list.a": `"list":[{"a":"3"}],`, "data.win.a": `"a":{"b":"4"},`} {
+		var got struct {
+			Data    json.RawMessage
+			Testudo struct{ Data string }
+		}
+		check.Must(t, json.Unmarshal(reduce([]byte(withData(data)), withoutField, &opensearch.Error{Reason: "field [" + field + "]"}), &got))
+		if string(got.Data) != strings.Replace(data, gone, "", 1) || got.Testudo.Data != data {
+			t.Errorf("without %s: %s", field, got)
+		}
 	}
 }
 

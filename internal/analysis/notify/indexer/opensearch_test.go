@@ -120,10 +120,10 @@ func TestOpenSearch_RepairsNeedNoFallback(t *testing.T) {
 func TestOpenSearch_MisfitsAreCountedAndFound(t *testing.T) {
 	server, s := emptyOpenSearch(t)
 	flush(t, s, withData(`{"id":"1"}`))
-	outcome := flush(t, s, withData(`{"id":{"a":"needle"}}`), withData(`{"sca":{"score":"needle"}}`))
+	outcome := flush(t, s, withData(`{"id":{"a":"needle"},"user":"u"}`), withData(`{"sca":{"score":"needle"},"user":"u"}`))
 	var found struct{ Count int }
 	server.Count(t, testIndex)
-	server.Do(t, http.MethodGet, "/"+testIndex+"/_count?q=testudo.data:*needle*", nil, &found)
+	server.Do(t, http.MethodGet, "/"+testIndex+"/_count?q=testudo.data:*needle*+AND+data.user:u", nil, &found)
 	if fmt.Sprint(outcome.Fallbacks) != "[data.id data.sca.score]" || found.Count != 2 {
 		t.Errorf("%d alerts are found after %+v", found.Count, outcome)
 	}

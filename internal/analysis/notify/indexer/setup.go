@@ -22,7 +22,7 @@ const (
 	// may have been rebuilt since.
 	setupInterval = time.Minute
 
-	templateVersion = 2 // raise it with each change of template.json
+	templateVersion = 1 // raise it with each change of template.json
 	pipelinePrefix  = "testudo-geoip-"
 )
 
