@@ -24,8 +24,8 @@ import (
 
 // checkUpload checks a new ossec.conf against the upload restrictions in api.yaml
 // (docs/reference/api.md#settings). It takes the texts of the current and the new file, and the
-// elements of the new one. Errors: fault.InvalidXML, RemoteCommand, ProtectedSection,
-// HigherVersions, PublicVirusTotal, VirusTotalCheck.
+// elements of the new one. Errors: fault.InvalidXML, InvalidConfig, RemoteCommand,
+// ProtectedSection, HigherVersions, PublicVirusTotal, VirusTotalCheck.
 func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*ossecxml.Element) error {
 	conf, err := a.apiSettings()
 	if err != nil {
@@ -35,6 +35,9 @@ func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*oss
 	old, oldErr := ossecxml.Parse(bytes.NewReader(before), ossecxml.Limits{Bytes: maxConfBytes})
 	if oldErr != nil && (!rules.Indexer.Allow || !rules.Limits.EPS.Allow) {
 		return fault.Wrap(fault.ProtectedSection, "the stored file can't be parsed for comparison; repair it on the node", oldErr)
+	}
+	if err := checkSentFiles(old, roots); err != nil {
+		return err
 	}
 	if _, installed := release.Installed(a.cfg.Dir); installed && rules.IsRestricted() {
 		if err := a.checkForDaemons(rules, before, text); err != nil {
@@ -47,6 +50,30 @@ func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*oss
 	inForce := virusTotalKeys(effective(old))
 	added := slices.DeleteFunc(virusTotalKeys(roots), func(key string) bool { return slices.Contains(inForce, key) })
 	return a.checkVirusTotal(ctx, added, rules.VirusTotal.MinimumQuota)
+}
+
+// harmlessOptions lists the options of <integration> that can't affect who gets a file's content.
+var harmlessOptions = strings.Fields("alert_format event_location group level max_log retries rule_id timeout")
+
+// checkSentFiles refuses a new or changed <integration> that sends the content of a file.
+// Otherwise an upload could have any file that the node can read posted to any URL.
+func checkSentFiles(old, roots []*ossecxml.Element) error {
+	essence := func(section *ossecxml.Element) string {
+		options := slices.DeleteFunc(slices.Clone(section.Children), func(e *ossecxml.Element) bool { return slices.Contains(harmlessOptions, e.Name) })
+		return fmt.Sprintf("%q%q", section.Attrs, contents(options))
+	}
+	inForce := map[string]bool{}
+	for _, section := range elementsAt("integration")(effective(old)) {
+		inForce[essence(section)] = true
+	}
+	for _, section := range elementsAt("integration")(effective(roots)) {
+		at := slices.IndexFunc(section.Children, func(e *ossecxml.Element) bool { return strings.HasSuffix(e.Name, "_file") && e.Name != "ca_file" })
+		if at >= 0 && !inForce[essence(section)] {
+			return fault.New(fault.InvalidConfig, fmt.Sprintf("line %d: an upload can't add or redirect an integration with <%.64s>, "+
+				"because it sends a file of the node; edit %s on the node", section.Children[at].Line, section.Children[at].Name, config.ConfPath))
+		}
+	}
+	return nil
 }
 
 // checkForDaemons refuses an upload that Wazuh's daemons would parse differently from

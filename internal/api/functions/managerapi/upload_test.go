@@ -51,6 +51,7 @@ func TestUpdateConf_LaterRestrictions(t *testing.T) {
 		{release.Baseline, indexer + "<!-- !>" + command + "<! -->", fault.InvalidXML},
 		{release.Newest, virusTotal("key-paid"), 0},
 		{release.Newest, virusTotal("key-free"), fault.PublicVirusTotal},
+		{release.Newest, strings.ReplaceAll(virusTotal("etc/lists/free"), "api_key", "api_key_file"), fault.InvalidConfig},
 		{release.Newest, virusTotal("key-unknown"), fault.VirusTotalCheck},
 		{release.Newest, virusTotal("key-hangs-up"), fault.VirusTotalCheck},
 	} {
@@ -93,6 +94,37 @@ func TestUpdateConf_TakesWhatIsInForce(t *testing.T) {
 		hidden := strings.Replace(stored, "!><!", "!><localfile><command>id</command></localfile><!", 1)
 		if got := h.failure(h.update(hidden)); got.Code != fault.RemoteCommand {
 			t.Errorf("%v: a command that only the daemons see: %v", of, got)
+		}
+	}
+}
+
+func TestUpdateConf_SendsNoFileElsewhere(t *testing.T) {
+	const (
+		url  = "<hook_url>https://127.0.0.1/a</hook_url>"
+		file = "<api_key_file>etc/key</api_key_file>"
+	)
+	with := func(options string) string {
+		return conf("w3") + "<ossec_config><integration><name>hook</name>" + options + "</integration></ossec_config>"
+	}
+	for options, isAllowed := range map[string]bool{
+		url + file + "<level>9</level>":                          true,
+		url + "<ca_file>etc/ca</ca_file>":                        true,
+		url + "<api_key_file>etc/client.keys</api_key_file>":     false,
+		url + "<header_file>etc/testudo.yaml</header_file>":      false,
+		url + "<body_file>/proc/self/environ</body_file>":        false,
+		url + "<proxy_url_file>etc/proxy</proxy_url_file>":       false,
+		"<hook_url_file>etc/url</hook_url_file>":                 false,
+		url + file + "<proxy_url>http://127.0.0.2</proxy_url>":   false,
+		url + file + "<ca_file>etc/lists/ca</ca_file>":           false,
+		strings.Replace(url, "127.0.0.1", "127.0.0.2", 1) + file: false,
+	} {
+		h := newFixture(t)
+		h.uninstallExecutor()
+		h.build(Config{Release: release.NewCurrent(release.Newest)})
+		h.write(config.ConfPath, with(url+file))
+		outcome := h.update(with(options))
+		if (h.read(config.ConfPath) == with(options)) != isAllowed || !isAllowed && !strings.Contains(h.failure(outcome).Error(), "sends a file") {
+			t.Errorf("%s: %s", options, outcome.JSON())
 		}
 	}
 }
