@@ -2,6 +2,7 @@ package opensearch
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -116,6 +117,36 @@ func TestClient_Credentials(t *testing.T) {
 		expect(newClient(t, o), want)
 	}
 	expect(newClient(t, Options{}), "no host")
+}
+
+func TestRemedy_WrongSchemeOrPort(t *testing.T) {
+	// answering returns the address of a server that sends text and hangs up.
+	answering := func(text string) string {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		check.Must(t, err)
+		t.Cleanup(func() { listener.Close() })
+		go func() {
+			for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+				_, _ = conn.Read(make([]byte, 1<<16))
+				_, _ = conn.Write([]byte(text))
+				conn.Close()
+			}
+		}()
+		return listener.Addr().String()
+	}
+	proxy, _ := serve(t, http.StatusBadRequest, "The plain HTTP request was sent to HTTPS port")
+	for host, want := range map[string]string{
+		proxy:                     "needs https://",
+		"http://" + answering(""): "needs https://",
+		"https://" + answering("HTTP/1.1 400 Bad Request\r\n\r\n"): "write http://",
+		"http://" + answering("This is not an HTTP port"):          "9200, not 9300",
+		"https://" + answering("This is not an HTTP port"):         "9200, not 9300",
+	} {
+		err := newClient(t, Options{Hosts: []string{host}}).Do(t.Context(), http.MethodGet, "/", nil, nil)
+		if err == nil || !strings.Contains(Remedy(err), want) {
+			t.Errorf("%v: want the remedy %q", err, want)
+		}
+	}
 }
 
 func FuzzReadItems(f *testing.F) {

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net/http"
 	"strings"
+	"syscall"
 )
 
 // Error is the server's refusal of a request, or of one item of a bulk request.
@@ -81,7 +83,13 @@ func Remedy(err error) string {
 		return "Name the indexer's certificate authority in indexer.ca_files, and use a host name that its certificate lists."
 	}
 	e, ok := errors.AsType[*Error](err)
-	switch {
+	switch text := err.Error(); { // net/http has no types for these errors
+	case !ok && strings.Contains(text, "malformed HTTP"), !ok && strings.Contains(text, "not look like a TLS handshake"):
+		return "Correct the scheme or the port in indexer.hosts: the indexer's HTTP port is usually 9200, not 9300."
+	case errors.Is(err, http.ErrSchemeMismatch):
+		return "This port has no TLS: write http:// in indexer.hosts, or turn on TLS at the indexer."
+	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), ok && e.Type == "" && strings.Contains(e.Reason, "HTTPS"):
+		return "If that repeats, check indexer.hosts: an indexer with TLS needs https://, and its HTTP port is usually 9200."
 	case !ok:
 		return "Check that the indexer runs, and that indexer.hosts and the login are right."
 	case e.IsShardLimit():
@@ -97,7 +105,7 @@ func Remedy(err error) string {
 	case e.Status == http.StatusRequestEntityTooLarge:
 		return "Raise http.max_content_length of the indexer, or the limit of the proxy before it."
 	case e.Status == http.StatusUnauthorized:
-		return "Set indexer.username and indexer.password_file to an account of the indexer."
+		return "The indexer refuses the login: check indexer.username, and the password in indexer.password_file or $INDEXER_PASSWORD."
 	case e.Status == http.StatusForbidden:
 		return "Give the node's user the permission that the indexer names."
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -49,7 +50,9 @@ func (p Program) Run(ctx context.Context) error {
 	cmd.Dir = p.Dir
 	cmd.Env = append(child.Environment(inherited...), p.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(p.Input), &output, &output
-	if err := cmd.Start(); err != nil {
+	if err := cmd.Start(); errors.Is(err, fs.ErrPermission) {
+		return Unavailable(fmt.Errorf("%w; let the node's account execute the program and its interpreter", err), 0)
+	} else if err != nil {
 		return Unavailable(err, 0)
 	}
 	err := cmd.Wait()

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
@@ -54,18 +56,25 @@ func (i *integration) findProgram() ([]string, error) {
 	switch info, err := os.Stat(path); {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, i.checkNoProgramIsMeant()
+	case errors.Is(err, fs.ErrPermission):
+		return nil, fmt.Errorf("%w; %s", err, i.accessRemedy(filepath.Dir(path)))
 	case err != nil:
 		return nil, err
 	case i.Webhook != nil:
 		return nil, fmt.Errorf("the section has options of a webhook, but there is a program %s; remove the options, or add <type>%s</type>", path, i.webhookType())
-	case !info.Mode().IsRegular() || info.Mode()&0o111 == 0:
-		return nil, fmt.Errorf("%s is not an executable file; run chmod 750 on it", path)
+	case !info.Mode().IsRegular() || unix.Faccessat(unix.AT_FDCWD, path, unix.X_OK, unix.AT_EACCESS) != nil:
+		return nil, fmt.Errorf("%s is not an executable file for the node's account; %s", path, i.accessRemedy(path))
 	case info.Mode()&0o002 != 0:
-		return nil, fmt.Errorf("everyone may change %s; run chmod 750 on it", path)
+		return nil, fmt.Errorf("everyone may change %s; %s", path, i.accessRemedy(path))
 	case i.Secrets != "" || !i.HasAPIKey() && !i.HasHookURL():
 		return []string{path}, nil
 	}
 	return hidingCommand(path, i.home)
+}
+
+// accessRemedy says how to let the node's account execute a file or enter a directory.
+func (i *integration) accessRemedy(path string) string {
+	return fmt.Sprintf("give it the node's group and mode 750: chgrp --reference=%s %s && chmod 750 %[2]s", filepath.Join(i.home, "etc"), path)
 }
 
 // checkNoProgramIsMeant returns an error unless a webhook may take the place of the missing

@@ -221,7 +221,7 @@ func TestCheck(t *testing.T) {
 		{config.Integration{Name: "hook", HookURL: hook, Webhook: &config.Webhook{Proxy: "none"}}, "^$"},
 		{config.Integration{Name: "script", HookURL: hook, Type: "webhook"}, "^$"},
 		{config.Integration{Name: "plain", HookURL: hook, Type: "teams"}, "^$"},
-		{config.Integration{Name: "plain", HookURL: hook}, "no alerts: .*not an executable file"},
+		{config.Integration{Name: "plain", HookURL: hook}, "no alerts: .*not an executable file.* chgrp .*/plain && chmod 750 "},
 		{config.Integration{Name: "open"}, "no alerts: everyone may change"},
 		{config.Integration{Name: "missing"}, "no alerts: there is no program"},
 		{config.Integration{Name: "missing", HookURL: hook, Type: "program"}, "no alerts: there is no program"},

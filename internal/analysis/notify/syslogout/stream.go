@@ -131,7 +131,11 @@ func (s *stream) dial(ctx context.Context) (*link, error) {
 		settings.ServerName = s.c.Server
 		client := tls.Client(conn, settings)
 		if l.conn, err = client, client.HandshakeContext(ctx); err != nil {
-			err = fmt.Errorf("TLS handshake: %w", err)
+			remedy := "check that the server has TLS on this <port>, usually 6514; for a plain port, set <protocol> to tcp"
+			if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+				remedy = "use the certificate's name in <server>, and name its CA in <ca_file>"
+			}
+			err = fmt.Errorf("TLS handshake: %w; %s", err, remedy)
 		}
 	}
 	if err != nil {

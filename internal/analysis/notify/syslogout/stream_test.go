@@ -167,11 +167,24 @@ func TestStream_ServerDoesNotRead(t *testing.T) {
 	})
 }
 
+func TestStream_TLSAtAPlainPort(t *testing.T) {
+	s, server := newStream(t, "tcp")
+	s.c.Protocol = "tls"
+	result := make(chan error, 1)
+	go func() { result <- s.write(t.Context(), []byte("x")) }()
+	conn := <-server.conns
+	_, _ = conn.Read(make([]byte, 1)) // the handshake has begun
+	conn.Close()
+	if err := <-result; err == nil || !strings.Contains(err.Error(), "set <protocol> to tcp") {
+		t.Errorf("error is %v", err)
+	}
+}
+
 func TestStream_Certificates(t *testing.T) {
 	for want, change := range map[string]func(*credential.TLS){
-		"unknown authority":       func(c *credential.TLS) { c.CAFiles = selfSigned(t).CAFiles },
-		"read the CA certificate": func(c *credential.TLS) { c.CAFiles = []string{c.Key} },
-		"certificate required":    func(c *credential.TLS) { c.Certificate, c.Key = "", "" },
+		"name its CA in <ca_file>": func(c *credential.TLS) { c.CAFiles = selfSigned(t).CAFiles },
+		"read the CA certificate":  func(c *credential.TLS) { c.CAFiles = []string{c.Key} },
+		"certificate required":     func(c *credential.TLS) { c.Certificate, c.Key = "", "" },
 	} {
 		t.Run(want, func(t *testing.T) {
 			s, _ := newStream(t, "tls")
