@@ -184,7 +184,11 @@ func (c *Config) Abs(path string) string {
 func (c *Config) finishIndexer() (problems []Problem) {
 	i, client := &c.Indexer, &c.Indexer.Client
 	if !i.IsUsed() {
-		return nil
+		r, line := c.place(0, "indexer.hosts")
+		if len(client.Hosts) > 0 {
+			r.warnf(line, "indexer.alerts", "isn't true, so indexer.hosts has no effect; set it to true, or remove the hosts")
+		}
+		return r.problems
 	}
 	if client.Username == "" {
 		client.Username = os.Getenv("INDEXER_USERNAME")

@@ -53,6 +53,7 @@ func TestIndexer_Problems(t *testing.T) {
 	const on = "alerts: true, hosts: ['https://a'], "
 	for settings, want := range map[string]string{
 		"alerts: true":                                      "indexer.hosts: is missing",
+		"hosts: ['https://a']":                              "indexer.hosts has no effect",
 		"hosts: ['a:9200']":                                 "not a URL such as",
 		"hosts: ['https://admin:hunter2@a']":                "must not contain a login",
 		"alerts: true, hosts: ['http://a'], username: u":    "sent unencrypted",

@@ -206,8 +206,8 @@ func (c *check) database(ctx context.Context) {
 	}
 }
 
-// indexer warns if the node can't read its credentials for the indexer, or the inventory that
-// it should index.
+// indexer warns if the node can't read its credentials for the indexer, or lacks the inventory
+// or the groups that the settings name.
 func (c *check) indexer() {
 	if client := opensearch.Options(c.cfg.Indexer.Client); c.cfg.Indexer.IsUsed() && len(client.Hosts) > 0 { // config.Load reports missing hosts
 		if err := client.Check(); err != nil {
@@ -217,6 +217,17 @@ func (c *check) indexer() {
 	if c.cfg.Indexer.Inventory && !c.cfg.Runs(config.AgentDBService) {
 		c.add(config.SeverityWarning, "indexer.inventory", layout.Settings, "has no effect, because wazuh-db has the agents' databases; "+
 			"let the node provide "+config.AgentDBService.Setting()+", or set it to false")
+	}
+	groups, err := os.ReadDir(filepath.Join(c.cfg.Home, layout.SharedDir))
+	groups = slices.DeleteFunc(groups, func(e fs.DirEntry) bool { return e.Type().IsRegular() })
+	isNewWorker := c.cfg.Cluster.Role == config.Worker && len(groups) <= 1 // it may not have the master's groups yet
+	if c.cfg.Indexer.SuffixFrom != config.SuffixFromGroup || err != nil || isNewWorker {
+		return
+	}
+	for _, name := range c.cfg.Indexer.Suffixes {
+		if !slices.ContainsFunc(groups, func(e fs.DirEntry) bool { return e.Name() == name }) {
+			c.add(config.SeverityWarning, "indexer.suffixes", layout.Settings, fmt.Sprintf("there is no group %.64q; correct the name, or create the group", name))
+		}
 	}
 }
 

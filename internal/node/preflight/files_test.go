@@ -60,3 +60,19 @@ func TestIndexer_NamesAnUnreadablePassword(t *testing.T) {
 		t.Error(c.problems)
 	}
 }
+
+func TestIndexer_NamesUnknownGroups(t *testing.T) {
+	c := newCheck(config.Default(t.TempDir()))
+	c.cfg.Indexer.SuffixFrom, c.cfg.Indexer.Suffixes = config.SuffixFromGroup, []string{"default", "acne"}
+	if err := os.MkdirAll(c.cfg.Abs("etc/shared/default"), 0o750); err != nil {
+		t.Fatal(err)
+	}
+	c.cfg.Cluster.Role = config.Worker
+	if c.indexer(); c.problems != nil {
+		t.Errorf("a new worker: %v", c.problems)
+	}
+	c.cfg.Cluster.Role = config.Master
+	if c.indexer(); len(c.problems) != 1 || !strings.Contains(c.problems[0].Text, `no group "acne"`) {
+		t.Error(c.problems)
+	}
+}
