@@ -3,10 +3,7 @@ package cli
 import (
 	"fmt"
 	"os"
-	"os/user"
 	"slices"
-	"strconv"
-	"syscall"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -22,10 +19,11 @@ type senderFlags struct {
 
 // sender is a command that has the node's configuration, home and account.
 type sender struct {
-	cfg   *config.Config
-	home  confine.Dir
-	user  string
-	notes []string // what the operator should know about the account
+	cfg      *config.Config
+	home     confine.Dir
+	user     string
+	problems []config.Problem // the configuration's warnings
+	notes    []string         // what the operator should know about the account
 }
 
 // open reads the configuration and becomes the node's user. The caller closes the home.
@@ -43,6 +41,7 @@ func (f *senderFlags) open(e *env) (s sender, err error) {
 		first := slices.IndexFunc(problems, func(p config.Problem) bool { return p.Severity == config.SeverityError })
 		return s, fmt.Errorf("%s; no node starts with this configuration", problems[first])
 	}
+	s.problems = problems
 	if err := s.becomeNodeUser(dir, f.Root); err != nil {
 		return s, err
 	}
@@ -55,29 +54,15 @@ func (f *senderFlags) open(e *env) (s sender, err error) {
 // becomeNodeUser gives up root if the node does, so that files and programs meet the same
 // permissions. Unlike the node, it changes no file's owner.
 func (s *sender) becomeNodeUser(dir string, stayRoot bool) error {
-	uid, gid, hasAccount := home.Identity()
-	running := -1 // the user of the running node
-	if pid, isHeld := home.LockHolder(dir); isHeld {
-		if info, err := os.Stat("/proc/" + strconv.Itoa(pid)); err == nil {
-			if owner, ok := info.Sys().(*syscall.Stat_t); ok {
-				running, uid, gid, hasAccount = int(owner.Uid), int(owner.Uid), int(owner.Gid), true
-			}
-		}
-	}
+	uid, gid, hasAccount := home.NodeIdentity(dir)
 	if os.Geteuid() == 0 && hasAccount && uid != 0 && !stayRoot {
 		if err := switchUser(uid, gid); err != nil {
 			return err
 		}
 	}
-	if s.user = userName(os.Geteuid()); running >= 0 && running != os.Geteuid() {
-		s.notes = append(s.notes, "The node runs as user "+userName(running)+", who may have other permissions.")
+	s.user = home.UserName(os.Geteuid())
+	if _, isRunning := home.LockHolder(dir); isRunning && hasAccount && uid != os.Geteuid() {
+		s.notes = append(s.notes, "The node runs as user "+home.UserName(uid)+", who may have other permissions.")
 	}
 	return nil
-}
-
-func userName(uid int) string {
-	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
-		return u.Username
-	}
-	return strconv.Itoa(uid)
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"slices"
 	"strings"
@@ -11,7 +12,9 @@ import (
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 )
 
@@ -51,27 +54,32 @@ func (c *alertsTestCmd) Run(e *env) error {
 		return err
 	}
 	defer s.home.Close()
-	cfg, report := s.cfg, sampleReport{User: s.user, Notes: s.notes}
+	cfg, report := s.cfg, sampleReport{User: s.user}
 	all, err := node.Destinations(cfg, s.home)
 	if err != nil {
 		return err
 	}
 	chosen, names := c.choose(forward.Numbered(all))
-	if len(c.Destination) == 0 || len(chosen) == 0 {
-		report.addUntested(cfg)
+	asked := strings.Join(c.Destination, " ")
+	report.addUntested(cfg, asked, len(chosen) > 0)
+	if asked == "" || strings.HasPrefix(asked, indexer.AlertsName) || asked == "archives" {
+		report.addIndexer(cfg, s.problems, asked != "")
 	}
-	if len(chosen) == 0 && (len(c.Destination) > 0 || report.Off == nil) {
-		reason := "the node has no destination of alerts; add one to " + config.ConfPath
+	if len(chosen) == 0 && (asked != "" || report.Off == nil) {
+		lines := slices.Concat(report.Off, report.Notes) // the causes come first
 		if len(names) > 0 {
-			reason = fmt.Sprintf("no destination is named %q; the names are: %s", strings.Join(c.Destination, " "), strings.Join(names, ", "))
+			lines = append(lines, fmt.Sprintf("no destination is named %q; the names are: %s", asked, strings.Join(names, ", ")))
+		} else if report.Off == nil {
+			lines = append(lines, "the node has no destination of alerts; add one to "+config.ConfPath+", or an indexer to "+layout.Settings)
 		}
-		return errors.New(strings.Join(slices.Concat([]string{reason}, report.Off, report.Notes), "\n"))
+		return errors.New(strings.ReplaceAll(strings.Join(lines, "\n"), ".\n", "\n")) // the lines are printed as one
 	}
+	report.Notes = append(report.Notes, s.notes...)
 	sample, err := sampleAlert(cfg, c.Level)
 	if err != nil {
 		return err
 	}
-	if report.Destinations = forward.Try(e.ctx, chosen, sample); e.ctx.Err() != nil {
+	if report.Destinations = forward.Try(e.ctx, forEachHost(cfg, chosen), sample); e.ctx.Err() != nil {
 		return e.ctx.Err()
 	}
 	report.OK = report.Off == nil && !slices.ContainsFunc(report.Destinations, func(t forward.Trial) bool { return !t.OK })
@@ -102,10 +110,51 @@ func (c *alertsTestCmd) choose(all []forward.Destination) (chosen []forward.Dest
 	return chosen, names
 }
 
-// addUntested lists the sections that the node has no destination for.
-func (r *sampleReport) addUntested(cfg *config.Config) {
+// forEachHost replaces each destination of the indexer with one for each of its hosts.
+// Otherwise a working host would hide a dead one.
+func forEachHost(cfg *config.Config, chosen []forward.Destination) (all []forward.Destination) {
+	for _, d := range chosen {
+		if d.Bulk == nil || len(cfg.Indexer.Client.Hosts) < 2 {
+			all = append(all, d)
+			continue
+		}
+		for _, host := range cfg.Indexer.Client.Hosts {
+			set := cfg.Indexer
+			set.Client.Hosts, set.Alerts, set.Archives = []string{host}, d.Name == indexer.AlertsName, d.Name == indexer.ArchivesName
+			// With the host as Node, each sample has its own id and isn't taken for a repetition.
+			one := indexer.Destinations(indexer.Options{Settings: &set, Node: host, Log: slog.New(slog.DiscardHandler)})[0]
+			answer := one.Answer
+			one.Answer = func() string { return host + ": " + answer() }
+			all = append(all, one)
+		}
+	}
+	return all
+}
+
+// addIndexer lists the configuration's warnings about the indexer, and says if it gets no alerts.
+func (r *sampleReport) addIndexer(cfg *config.Config, problems []config.Problem, isAsked bool) {
+	for _, p := range problems {
+		if p.Path == "indexer.alerts" || p.Path == "indexer.archives" {
+			r.Off = append(r.Off, p.String())
+		} else if strings.HasPrefix(p.Path, "indexer.") {
+			r.Notes = append(r.Notes, p.String())
+		}
+	}
+	if set := &cfg.Indexer; !set.Alerts && (set.IsUsed() || isAsked && len(set.Client.Hosts) == 0) {
+		r.Notes = append(r.Notes, "The node sends no alerts to the indexer, because indexer.alerts isn't true in "+layout.Settings+".")
+	}
+}
+
+// addUntested lists the sections that the node has no destination for. If the name that was
+// asked for is found, it lists only the sections of that kind, such as "syslog".
+func (r *sampleReport) addUntested(cfg *config.Config, asked string, isFound bool) {
 	for _, p := range cfg.Notifications.Unusable {
-		r.Off = append(r.Off, p.String())
+		if !isFound || strings.HasPrefix(p.Path, asked) {
+			r.Off = append(r.Off, p.String())
+		}
+	}
+	if isFound && asked != "" {
+		return
 	}
 	for _, s := range []config.Service{config.MailService, config.IntegrationService, config.SyslogOutputService} {
 		if !cfg.Runs(s) {

@@ -47,7 +47,7 @@ func switchUser(uid, gid int) error {
 		err = lowport.Setuid(uid)
 	}
 	if err != nil {
-		return fmt.Errorf("become user %s: %w", userName(uid), err)
+		return fmt.Errorf("become user %s: %w", home.UserName(uid), err)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
@@ -113,6 +114,28 @@ func Identity() (uid, gid int, ok bool) {
 	uid, uidErr := strconv.Atoi(u.Uid)
 	gid, gidErr := strconv.Atoi(g.Gid)
 	return uid, gid, uidErr == nil && gidErr == nil
+}
+
+// NodeIdentity returns the user and group of the node in dir: those of the running process,
+// else the home's owner unless that is root, else Identity.
+func NodeIdentity(dir string) (uid, gid int, ok bool) {
+	var stat syscall.Stat_t
+	if pid, isHeld := LockHolder(dir); isHeld && syscall.Stat("/proc/"+strconv.Itoa(pid), &stat) == nil {
+		return int(stat.Uid), int(stat.Gid), true
+	}
+	uid, gid, ok = Identity()
+	if syscall.Stat(dir, &stat) == nil && stat.Uid != 0 && int(stat.Uid) != uid {
+		return int(stat.Uid), int(stat.Gid), true
+	}
+	return uid, gid, ok
+}
+
+// UserName returns the name of a user, or its id if it has none.
+func UserName(uid int) string {
+	if u, err := user.LookupId(strconv.Itoa(uid)); err == nil {
+		return u.Username
+	}
+	return strconv.Itoa(uid)
 }
 
 // Groups returns gid followed by the user's supplementary groups. A node needs the

@@ -85,27 +85,17 @@ func (x *exam) credentialFile(path string, isSecret bool) {
 	var err error
 	open := func() { _, err = os.ReadFile(path) }
 	reader := "this user"
-	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 && !x.runsAsRoot() && home.RunAs(uid, gid, open) == nil {
-		reader = "the account " + home.Account
+	if os.Geteuid() == 0 && x.uid != 0 && home.RunAs(x.uid, x.gid, open) == nil {
+		reader = "the account " + home.UserName(x.uid)
 	} else {
 		open()
 	}
 	if err != nil {
-		x.fail(fmt.Sprintf("Put a copy below etc/ in the home, with the group %s and mode 0640, and name it in the section indexer of %s.", home.Account, layout.Settings),
+		x.fail(fmt.Sprintf("Put a copy below etc/ in the home, with the owner %s and mode 0640, and name it in the section indexer of %s.", home.UserName(x.uid), layout.Settings),
 			"Nothing reaches the indexer, because %s can't read %s: %s.", reader, path, reason(err))
 	} else if info, err := os.Stat(path); err == nil && isSecret && info.Mode().Perm()&0o004 != 0 {
 		x.warn("chmod o-r "+path+".", "Any user can read %s, which holds a secret for the indexer.", path)
 	}
-}
-
-// runsAsRoot reports whether a node is running and has stayed root.
-func (x *exam) runsAsRoot() bool {
-	info, err := os.Stat("/proc/" + strconv.Itoa(x.pid()))
-	if err != nil {
-		return false
-	}
-	uid, _, known := ownerOf(info)
-	return known && uid == 0
 }
 
 // filebeatName is the name of Filebeat's process. Tests change it, so that they don't see the

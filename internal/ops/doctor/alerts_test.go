@@ -2,8 +2,10 @@ package doctor
 
 import (
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +16,7 @@ import (
 	"testudo/internal/node"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func (b *testHome) addSection(section string) {
@@ -84,4 +87,19 @@ func TestExamine_CredentialsOfTheIndexer(t *testing.T) {
 		b.chmod("etc/indexer.pass", 0)
 		wantFinding(t, Examine(t.Context(), b.dir), "indexer", Error, "etc/indexer.pass: permission denied", "")
 	}
+}
+
+func TestExamine_HomeOfAnOrdinaryUser(t *testing.T) {
+	need.Root.Require(t)
+	const uid = 54321
+	b := newHome(t, nil)
+	b.write("etc/testudo.yaml", "indexer: {alerts: true, hosts: ['https://127.0.0.1:9200'], username: node, password_file: etc/indexer.pass}\n")
+	b.write("etc/indexer.pass", "secret\n")
+	b.chmod("etc/indexer.pass", 0o600)
+	check.Must(t, filepath.WalkDir(b.dir, func(path string, _ fs.DirEntry, _ error) error { return os.Lchown(path, uid, uid) }))
+	if text := formatFindings(Examine(t.Context(), b.dir)); strings.Contains(text, "indexer.pass") || strings.Contains(text, "account wazuh") {
+		t.Errorf("the owner can read everything, but:\n%s", text)
+	}
+	check.Must(t, os.Chown(filepath.Join(b.dir, "etc/indexer.pass"), 0, 0))
+	wantFinding(t, Examine(t.Context(), b.dir), "indexer", Error, "the account 54321 can't read", "the owner 54321")
 }

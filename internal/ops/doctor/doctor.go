@@ -63,6 +63,7 @@ type exam struct {
 	problems []config.Problem
 	client   *ctl.Client
 	timeout  time.Duration // the timeout for one request to the node
+	uid, gid int           // the node's account
 	stuck    bool          // the node accepts connections but doesn't answer
 
 	eligible bool // the node is master-eligible, so an election decides its role
@@ -128,6 +129,10 @@ func examine(ctx context.Context, dir string, patience time.Duration) Report {
 	if info == nil || !info.IsDir() {
 		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir), "Create one with 'testudo init', or give its path with --home.")
 		return x.done()
+	}
+	var isKnown bool
+	if x.uid, x.gid, isKnown = home.NodeIdentity(dir); !isKnown {
+		x.uid, x.gid = os.Geteuid(), os.Getegid()
 	}
 	asking, cancel := context.WithTimeout(ctx, patience)
 	x.Running = x.client.Running(asking) == nil

@@ -74,14 +74,13 @@ func (x *exam) ownSocket(ctx context.Context, name string) {
 }
 
 // accountMayWrite reports whether the node's account may write a file. It returns true
-// if doctor doesn't run as root or the account doesn't exist.
+// if doctor doesn't run as root or the node does.
 func (x *exam) accountMayWrite(info fs.FileInfo) bool {
-	uid, gid, exists := home.Identity()
 	owner, group, known := ownerOf(info)
-	if os.Geteuid() != 0 || !exists || !known {
+	if os.Geteuid() != 0 || x.uid == 0 || !known {
 		return true
 	}
-	return writableBy(info.Mode(), owner == uid, group == gid)
+	return writableBy(info.Mode(), owner == x.uid, group == x.gid)
 }
 
 // writableBy reports whether mode allows writing by an account, given whether the

@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -36,7 +37,7 @@ func (x *exam) start(ctx context.Context) {
 		return // the running node is Wazuh's wazuh-clusterd, not Testudo
 	}
 	own := slices.Clone(x.Findings)
-	for _, p := range preflight.Check(ctx, x.cfg, x.Running) {
+	for _, p := range x.preflight(ctx) {
 		word, _, _ := strings.Cut(p.Path, ".")
 		check, severity := cmp.Or(checkOfSetting[word], "configuration"), Warning
 		if p.Severity == config.SeverityError {
@@ -57,6 +58,16 @@ func (x *exam) start(ctx context.Context) {
 		x.Findings = slices.DeleteFunc(x.Findings, func(f Finding) bool { return f.Check == check && f.Severity == Fine })
 		x.add(check, severity, strings.TrimSuffix(p.String(), ".")+".", "Correct it; 'testudo node -t' checks it again.")
 	}
+}
+
+// preflight checks the home as the node's account. preflight.Check does so by itself only
+// for home.Account.
+func (x *exam) preflight(ctx context.Context) (problems []config.Problem) {
+	check := func() { problems = preflight.Check(ctx, x.cfg, x.Running) }
+	if usual, _, _ := home.Identity(); os.Geteuid() != 0 || x.Running || x.uid == usual || home.RunAs(x.uid, x.gid, check) != nil {
+		check()
+	}
+	return problems
 }
 
 // pathOrAddress matches words such as etc/client.keys and 0.0.0.0:1516.

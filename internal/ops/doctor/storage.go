@@ -60,7 +60,7 @@ func (x *exam) directory(d home.Directory) {
 	case errors.Is(err, fs.ErrNotExist):
 		return // not a problem: the node creates the directory when it starts
 	case err != nil:
-		x.fail(chownRemedy(d.Path), "The directory %s cannot be accessed: %s.", d.Path, reason(err))
+		x.fail(x.chownRemedy(d.Path), "The directory %s cannot be accessed: %s.", d.Path, reason(err))
 		return
 	case !info.IsDir():
 		x.fail("Move it away; the node creates the directory when it starts.", "%s is not a directory.", d.Path)
@@ -68,22 +68,21 @@ func (x *exam) directory(d home.Directory) {
 	case info.Mode().Perm()&0o002 != 0:
 		x.fail(fmt.Sprintf("chmod o-w %s.", path), "Any user can create files in the directory %s.", d.Path)
 	}
-	uid, gid, exists := home.Identity()
 	owner, group, known := ownerOf(info)
-	if os.Geteuid() == 0 && exists && known && d.IsWritten() {
-		if !writableBy(info.Mode(), owner == uid, group == gid) {
-			x.fail(chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.", d.Path, home.Account)
+	if os.Geteuid() == 0 && x.uid != 0 && known && d.IsWritten() {
+		if !writableBy(info.Mode(), owner == x.uid, group == x.gid) {
+			x.fail(x.chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.", d.Path, home.UserName(x.uid))
 		}
 		return
 	}
 	if d.IsWritten() && mayWrite(path) != nil {
-		x.fail(chownRemedy(d.Path), "The directory %s cannot be written by this user.", d.Path)
+		x.fail(x.chownRemedy(d.Path), "The directory %s cannot be written by this user.", d.Path)
 	}
 }
 
 // chownRemedy returns the remedy for a path with the wrong owner.
-func chownRemedy(path string) string {
-	return fmt.Sprintf("Make the node's account its owner: chown %s:%s %s below the home, mode 0770.", home.Account, home.Account, path)
+func (x *exam) chownRemedy(path string) string {
+	return fmt.Sprintf("Make the node's account its owner: chown %s: %s below the home, mode 0770.", home.UserName(x.uid), path)
 }
 
 func (x *exam) file(name string) {
@@ -91,7 +90,7 @@ func (x *exam) file(name string) {
 	info, err := os.Stat(path)
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			x.fail(chownRemedy(name), "The file %s cannot be accessed: %s.", name, reason(err))
+			x.fail(x.chownRemedy(name), "The file %s cannot be accessed: %s.", name, reason(err))
 		}
 		return
 	}
@@ -106,7 +105,7 @@ func (x *exam) file(name string) {
 		x.warn(fmt.Sprintf("chmod o-r %s.", path), "Any user can read %s, which holds %s.", name, what)
 	}
 	if err := mayRead(path); err != nil {
-		x.fail(chownRemedy(name), "The file %s cannot be read by this user: %s.", name, reason(err))
+		x.fail(x.chownRemedy(name), "The file %s cannot be read by this user: %s.", name, reason(err))
 	}
 }
 
