@@ -72,7 +72,13 @@ func (c *converter) cutString(raw []byte) {
 // object reads the object of field f, which may be nil. c.keys[firstKey:] are the keys that
 // the object has already.
 func (c *converter) object(f *field, depth, firstKey int) {
-	var many map[string]bool
+	var (
+		many map[string]bool
+		seen uint64 // a bit for each key's fingerprint, which spares most searches
+	)
+	for _, key := range c.keys[firstKey:] {
+		seen |= fingerprint(key)
+	}
 	for c.in.Enter('{'); c.in.More('}'); {
 		raw, isEscaped := c.in.RawString()
 		key, parts := raw, 1
@@ -82,14 +88,14 @@ func (c *converter) object(f *field, depth, firstKey int) {
 		if len(key) == 0 || key[0] <= ' ' || key[0] >= utf8.RuneSelf || slices.Contains(key, '.') {
 			key, parts = repairKey(key, maxDepth-depth)
 		}
-		for isTaken(key, c.keys[firstKey:], &many) {
+		for seen&fingerprint(key) != 0 && isTaken(key, c.keys[firstKey:], &many) {
 			key = strconv.AppendInt(append(slices.Clip(key), '_'), int64(len(c.keys)-firstKey+1), 10)
 		}
 		if isEscaped || string(key) != string(raw) {
 			c.cutString(raw)
 			c.out = jsontext.AppendRaw(c.out, key)
 		}
-		c.keys = append(c.keys, key)
+		c.keys, seen = append(c.keys, key), seen|fingerprint(key)
 		c.in.Colon()
 		c.value(f.member(key), depth+parts)
 	}
@@ -97,6 +103,11 @@ func (c *converter) object(f *field, depth, firstKey int) {
 		c.addAWSAliases(c.keys[firstKey:])
 	}
 	c.keys = c.keys[:firstKey]
+}
+
+// fingerprint returns one of 64 bits for a key that isn't empty.
+func fingerprint(key []byte) uint64 {
+	return 1 << ((len(key)*9 + int(key[0]) + int(key[len(key)-1])*5) % 64)
 }
 
 // manyKeys bounds a linear search. Without it, one crafted alert would take as long as
