@@ -294,7 +294,7 @@ func TestRefusedLogin_IsTriedAndLoggedRarely(t *testing.T) {
 	for range 300 {
 		n.after(time.Second)
 	}
-	n.expectCondition("indexer.password_file to an account of the indexer. To do without these indices, set indexer.inventory to false")
+	n.expectCondition("$INDEXER_PASSWORD. To do without these indices, set indexer.inventory to false")
 	if requests.Load() != 10 || strings.Count(log.String(), "indexer.password_file") != 1 {
 		t.Errorf("%d requests in five minutes; log:\n%s", requests.Load(), log)
 	}

@@ -235,10 +235,10 @@ func (s *Server) processing(parameters fields, d *data) error {
 			if !errors.Is(err, ruleset.ErrRefused) {
 				d.fail("%v", err)
 			}
-			d.fail("(7311): Failure to initializing session") //nolint:misspell // Wazuh's text
+			d.fail("(7311): Failure to initializing session")
 			return nil
 		}
-		d.info("(7202): Session initialized with token '%s'", opened.token) //nolint:misspell // Wazuh's text
+		d.info("(7202): Session initialized with token '%s'", opened.token)
 		current = opened
 		if *d.Code < 0 {
 			return nil // skip the line: logtest rejects some ruleset errors that a node tolerates

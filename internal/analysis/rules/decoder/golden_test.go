@@ -243,7 +243,7 @@ func TestLoadErrors(t *testing.T) {
 				refused = refused || p.FailsLogtest
 			}
 			if !loaded {
-				messages = append(messages, "ERROR: (7311): Failure to initializing session") //nolint:misspell // as recorded
+				messages = append(messages, "ERROR: (7311): Failure to initializing session")
 			}
 			loaded = loaded && !refused
 			if loaded != r.Loaded || !slices.Equal(messages, r.Messages) {

@@ -109,7 +109,7 @@ func (s *Snapshot) image() ([]byte, error) {
 	if err := s.save(&Tx{Before: s, c: c, now: time.Now()}); err != nil {
 		return nil, fmt.Errorf("build %s: %w", File, err)
 	}
-	image, err := c.Serialize("main") //nolint:misspell // the library's spelling
+	image, err := c.Serialize("main")
 	if err != nil {
 		return nil, fmt.Errorf("build %s: %w", File, err)
 	}
