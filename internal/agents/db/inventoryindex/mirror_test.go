@@ -124,7 +124,7 @@ func TestOpenSearch_FailuresAreReportedAndRetried(t *testing.T) {
 	n.send(1, hotfix("DELETED", "A"), hotfix("INSERTED", "B"))
 	n.expect(time.Second, "001_A")
 	n.expect(24*time.Hour, "001_A")
-	n.expectCondition("Check that the indexer runs")
+	n.expectCondition("indexer.hosts")
 	proxy.DropAnswers(false)
 	n.expect(maxBackoff, "001_B")
 	n.expectCondition("")

@@ -238,7 +238,7 @@ func (s *Server) processing(parameters fields, d *data) error {
 			d.fail("(7311): Failure to initializing session")
 			return nil
 		}
-		d.info("(7202): Session initialized with token '%s'", opened.token)
+		d.info("(7202): Session initialized with token '%s'", opened.token) //nolint:misspell // Wazuh's text
 		current = opened
 		if *d.Code < 0 {
 			return nil // skip the line: logtest rejects some ruleset errors that a node tolerates

@@ -218,7 +218,7 @@ func (f *Forwarder) warnOfLosses() {
 	f.losses.Update(time.Now(), lost, func() (detail, remedy string) {
 		remedy = "Look them up in logs/alerts. Repair the destination, or select fewer alerts for it."
 		if f.d.Bulk != nil {
-			remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them again; see \"testudo alerts resend --help\"."
+			remedy = "Look them up in " + f.d.Source.dir() + ". After mending the cause, send them again; see 'testudo alerts resend --help'."
 		}
 		return fmt.Sprintf("%d alerts didn't reach %s; the latest: %s.", lost, f.d.Name, f.lastLoss), remedy
 	})
