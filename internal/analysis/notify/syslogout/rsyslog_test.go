@@ -59,7 +59,8 @@ func (r *rsyslog) start() {
 	check.Must(r.t, r.cmd.Start())
 	check.Eventually(r.t, "rsyslog listens", func() bool {
 		conn, err := net.Dial("tcp", "127.0.0.1:"+strconv.Itoa(r.port))
-		return err == nil && conn.Close() == nil
+		datagrams, _ := os.ReadFile("/proc/net/udp") // it opens the two ports in any order
+		return err == nil && conn.Close() == nil && strings.Contains(string(datagrams), fmt.Sprintf(":%04X 00000000:0000", r.port))
 	})
 }
 
