@@ -39,25 +39,31 @@ func (s *Store) GroupsHash(ctx context.Context) (hash string, ok bool, err error
 	if hash, ok, valid := s.hashCache.get(s.groupsEpoch.Load()); valid {
 		return hash, ok, nil
 	}
-	err = s.read(ctx, func(c *sqlitedb.Conn) error {
-		hash, ok, err = s.groupsHash(c)
+	err = s.readWithEpoch(ctx, func(c *sqlitedb.Conn, epoch uint64) error {
+		hash, ok, err = s.groupsHash(c, epoch)
 		return err
 	})
 	return hash, ok, err
 }
 
-// groupsHash is like GroupsHash, but reads through c on a cache miss.
-func (s *Store) groupsHash(c *sqlitedb.Conn) (hash string, ok bool, err error) {
-	// groupsEpoch is incremented after a commit that changes groups, so it may briefly
-	// lag behind the database. That is harmless: the new hash is cached under the old
-	// epoch, and is computed again after the increment.
-	at := s.groupsEpoch.Load()
-	if hash, ok, valid := s.hashCache.get(at); valid {
+// readWithEpoch is like read, but also passes fn the value of groupsEpoch from before the
+// snapshot began. A later value could belong to a commit that the snapshot doesn't see, and
+// an outdated hash would then stay cached until the next change. An early value is
+// harmless: the hash is computed again.
+func (s *Store) readWithEpoch(ctx context.Context, fn func(c *sqlitedb.Conn, epoch uint64) error) error {
+	epoch := s.groupsEpoch.Load()
+	return s.read(ctx, func(c *sqlitedb.Conn) error { return fn(c, epoch) })
+}
+
+// groupsHash is like GroupsHash, but reads through c on a cache miss. c must see all
+// changes up to epoch.
+func (s *Store) groupsHash(c *sqlitedb.Conn, epoch uint64) (hash string, ok bool, err error) {
+	if hash, ok, valid := s.hashCache.get(epoch); valid {
 		return hash, ok, nil
 	}
 	hash, ok, err = computeGroupsHash(c)
 	if err == nil {
-		s.hashCache.put(at, hash, ok)
+		s.hashCache.put(epoch, hash, ok)
 	}
 	return hash, ok, err
 }

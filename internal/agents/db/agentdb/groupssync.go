@@ -54,14 +54,14 @@ func (s *Store) SyncGroups(ctx context.Context, q GroupsQuery) (Page, error) {
 	}
 	var page Page
 	if !q.SetSynced || q.Condition == GroupsNone {
-		err := s.read(ctx, func(c *sqlitedb.Conn) (err error) {
-			page, _, err = s.groupsPage(c, q, time.Now().Unix())
+		err := s.readWithEpoch(ctx, func(c *sqlitedb.Conn, epoch uint64) (err error) {
+			page, _, err = s.groupsPage(c, epoch, q, time.Now().Unix())
 			return err
 		})
 		return page, err
 	}
 	err := s.writeInNewTx(ctx, true, func(t *tx) error {
-		p, ids, err := s.groupsPage(t.c, q, t.time)
+		p, ids, err := s.groupsPage(t.c, s.groupsEpoch.Load(), q, t.time)
 		if err != nil {
 			return asQueryError(err)
 		}
@@ -96,7 +96,7 @@ func (t *tx) markGroupsSynced(id agent.ID) error {
 }
 
 // groupsPage builds one page and returns it with the ids of its agents.
-func (s *Store) groupsPage(c *sqlitedb.Conn, q GroupsQuery, now int64) (page Page, ids []agent.ID, err error) {
+func (s *Store) groupsPage(c *sqlitedb.Conn, epoch uint64, q GroupsQuery, now int64) (page Page, ids []agent.ID, err error) {
 	w, err := newGroupPage(c)
 	if err != nil {
 		return Page{}, nil, err
@@ -125,7 +125,7 @@ func (s *Store) groupsPage(c *sqlitedb.Conn, q GroupsQuery, now int64) (page Pag
 	if w.p.full || !q.GlobalHash {
 		return w.end(nil), ids, nil
 	}
-	hash, ok, err := s.groupsHash(c)
+	hash, ok, err := s.groupsHash(c, epoch)
 	if err != nil {
 		return Page{}, nil, err
 	}
@@ -230,7 +230,7 @@ type sentGroups struct {
 // it marks them as synced, except for agents whose groups have changed in the meantime.
 func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm func(context.Context) error, err error) {
 	sent := s.roster.pendingGroups()
-	err = s.read(ctx, func(c *sqlitedb.Conn) error {
+	err = s.readWithEpoch(ctx, func(c *sqlitedb.Conn, epoch uint64) error {
 		ids := make([]agent.ID, len(sent))
 		for i := range sent {
 			ids[i] = sent[i].id
@@ -239,7 +239,7 @@ func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm fun
 		if chunks, last, err = groupChunks(c, ids); err != nil {
 			return err
 		}
-		hash, ok, err := s.groupsHash(c)
+		hash, ok, err := s.groupsHash(c, epoch)
 		if err != nil {
 			return err
 		}

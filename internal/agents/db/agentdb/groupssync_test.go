@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
 )
 
@@ -308,6 +309,21 @@ func TestGroups_AlwaysAgree(t *testing.T) {
 			r.Errorf("master %s, worker %s", a, b)
 		}
 	})
+}
+
+func TestGroupsHash_FollowsAChangeDuringARead(t *testing.T) {
+	s := start(t)
+	insertPlain(t, s, 1, 3)
+	withGroups(t, s, 2)
+	apply(t, s, assignments(3, 2, 0))
+	check.Must(t, s.readWithEpoch(t.Context(), func(c *sqlitedb.Conn, epoch uint64) error {
+		_, err := readGroupNames(c) // begins the snapshot
+		check.Must(t, err)
+		apply(t, s, assignments(3, 2, 1))
+		_, _, err = s.groupsHash(c, epoch)
+		return err
+	}))
+	checkGroupsConsistent(t, s)
 }
 
 func TestRecalculateGroupHashes_Repairs(t *testing.T) {
