@@ -3,7 +3,7 @@
 #
 #     go generate ./api/... ./internal/api/contract
 #
-# docs/api-client.md describes the members that start with "x-".
+# docs/internals/http.md describes the members that start with "x-".
 openapi: 3.0.3
 info:
   title: Testudo API
