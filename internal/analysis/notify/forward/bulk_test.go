@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // fakeBulk passes the descriptions of its records to a testHome, as one delivery. It is full
@@ -66,16 +67,17 @@ func TestBulk_SendsWhenFullOrAfterASecond(t *testing.T) {
 }
 
 func TestBulk_KeepsItsBacklogForAnyTime(t *testing.T) {
+	outage := long.Pick(2*time.Hour, 72*time.Hour)
 	inVirtualTime(t, func(s *testHome) {
 		s.fail(func(string) error { return WithRemedy(errTest, "Mend it.") })
 		first := s.startBulk()
 		s.alert("a", "b", "c", "d")
 		s.rotate("2000/Jan/ossec-alerts-02")
 		s.alert("e")
-		s.expect(72 * time.Hour)
+		s.expect(outage)
 		s.compress("2000/Jan/ossec-alerts-01")
 		got, size := s.all.Status()[0], int64(len(record(JSON, 10, "a")))
-		if got.Behind != 72*3600 || got.BacklogBytes != 5*size || got.Errors < 72*60 ||
+		if got.Behind != outage.Seconds() || got.BacklogBytes != 5*size || float64(got.Errors) < outage.Minutes() ||
 			!slices.ContainsFunc(s.health.All(), func(c status.Condition) bool { return c.Remedy == "Mend it." }) {
 			t.Errorf("%+v, %+v", got, s.health.All())
 		}
