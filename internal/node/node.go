@@ -183,7 +183,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	}
 	n.monitor = newMonitor(b, n.db, events)
 	n.add(n.monitor)
-	n.add(newDaily(b, n.notify.forwarders))
+	n.add(newDaily(b, n.notify.deliveries))
 	n.add(newAgentless(b, events))
 	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports }) // Late: n.syslog is built later
 	if n.add(n.listen); err != nil {

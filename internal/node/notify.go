@@ -34,6 +34,7 @@ var notifiers = []struct {
 type notifications struct {
 	service
 	forwarders forward.Forwarders
+	deliveries forward.Forwarders // for retention: also the destinations that are off by mistake
 }
 
 // newNotifications builds a task for each kind of destination configured in ossec.conf. The
@@ -46,10 +47,11 @@ func newNotifications(b *base) (*notifications, error) {
 		return s, fmt.Errorf("send alerts: %w", err)
 	}
 	log := b.log.With(logging.Task("Notifications"))
-	forwarders, err := forward.New(forward.Options{
+	options := forward.Options{
 		Home: b.home, UID: b.uid, GID: b.gid, MaxAge: b.cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health,
 		HasUnusable: len(set.Unusable) > 0,
-	}, all)
+	}
+	forwarders, err := forward.New(options, all)
 	if err != nil {
 		log.Warn("Can't delete old files in "+layout.NotifyPositions+"; remove them by hand.", "error", err)
 	}
@@ -64,7 +66,7 @@ func newNotifications(b *base) (*notifications, error) {
 	if len(rest) > 0 {
 		s.run("alerts to sockets and the indexer", rest.Run)
 	}
-	s.forwarders = forwarders
+	s.forwarders, s.deliveries = forwarders, forwarders.WithUnusable(options)
 	s.show(snapshotOf("notifications", forwarders.Status))
 	for _, destination := range forwarders.Status() {
 		log.Info("Sending alerts.", "destination", destination.Name)

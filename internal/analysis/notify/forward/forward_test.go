@@ -267,8 +267,13 @@ func TestForwarder_KeepsTheBacklogOfAnUnusableDestination(t *testing.T) {
 		s.start(Destination{})
 		s.stop()
 		s.alert("a")
-		_, err := New(Options{Home: s.home, Log: s.all[0].o.Log, HasUnusable: true}, nil)
+		o := Options{Home: s.home, Log: s.all[0].o.Log, HasUnusable: true}
+		none, err := New(o, nil)
 		check.Must(t, err)
+		kept := none.WithUnusable(o)
+		if got := kept.WaitingFor("logs/alerts/2000/Jan/ossec-alerts-01.json"); !slices.Equal(got, []string{s.all[0].d.Name}) || !kept.IsSettled() {
+			t.Errorf("retention sees these waiting destinations: %q", got)
+		}
 		s.start(Destination{Settings: "mended"})
 		s.expect(time.Second, "a")
 	})

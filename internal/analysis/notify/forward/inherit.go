@@ -43,6 +43,20 @@ func (all Forwarders) tidyStateDir(o Options) error {
 	return err
 }
 
+// WithUnusable returns all, and a Forwarder for each position that New has kept for an
+// unusable destination. The result is only for retention, which must warn before it deletes
+// their alerts too; don't run it.
+func (all Forwarders) WithUnusable(o Options) Forwarders {
+	orphans, _ := all.findOrphans(o) // New has reported an unreadable directory
+	all = slices.Clip(all)
+	for _, old := range orphans {
+		if o.HasUnusable && old.Destination != "" {
+			all = append(all, &Forwarder{d: Destination{Name: old.Destination, Source: old.source}, done: old.position, isSettled: true})
+		}
+	}
+	return all
+}
+
 // report logs what becomes of the backlog of an orphan without an heir.
 func (old *orphan) report(o Options) {
 	if old.Destination == "" {
