@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/agents/db/wdb"
+	"testudo/internal/installation/agent"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
@@ -304,6 +305,8 @@ func (f *fullNode) heal(t *testing.T) {
 	if err := os.Remove(filepath.Join(f.dir, "ballast")); err != nil {
 		t.Fatal(err)
 	}
+	check.Within(t, 30*time.Second, f.multigroupMissing) // the last writes may have created one
+	waitEqual(t, f.Fleet, 30*time.Second)
 	verify(t, f.Fleet)
 	checkAgentDB(t, f.node)
 	if err := f.node.Start(); err != nil {
@@ -313,6 +316,22 @@ func (f *fullNode) heal(t *testing.T) {
 	if err := f.node.Stop(within(t, 10*time.Second)); err != nil {
 		t.Error(err)
 	}
+}
+
+// multigroupMissing describes the first combination of groups for which the master has no
+// file yet. It returns "" if there is none.
+func (f *fullNode) multigroupMissing() string {
+	for _, r := range f.clients {
+		for _, row := range r.answered {
+			if row.Groups == nil || !strings.Contains(*row.Groups, ",") {
+				continue
+			}
+			if _, err := os.Stat(filepath.Join(f.Master().Home, agent.MultigroupDir(*row.Groups), "merged.mg")); err != nil {
+				return fmt.Sprintf("groups %s: %v", *row.Groups, err)
+			}
+		}
+	}
+	return ""
 }
 
 // reportsMissing describes the first agent whose data hasn't reached the master. It
