@@ -13,7 +13,7 @@ import (
 
 // service holds the tasks, sockets and other parts that one builder function adds to a
 // node. The zero value does nothing, and is the right result for a service that is external
-// or off. See agentless.go for a short example of a builder.
+// or off. See inputs.go for a short example of a builder.
 //
 // A builder whose result other services use returns a struct that embeds service. A builder
 // that can fail never returns nil, so that the node closes what it has opened so far. If
