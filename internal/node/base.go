@@ -27,6 +27,7 @@ type base struct {
 	health   *status.Board
 	budget   *descriptors.Budget
 	releases releases
+	live     live // for Reload and NeedsRestart
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
 	tag      logging.TagVar // the tag in the lines of log; setMaster updates it
