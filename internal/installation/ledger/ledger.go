@@ -26,6 +26,7 @@ const (
 	Files    Table = "files"    // the synchronised files except client.keys; package integrity
 	Security Table = "security" // users, roles, policies, revocations and signing keys; package userdb
 	Cluster  Table = "cluster"  // the version that the master presents, and the installation's UUID; packages node and managerapi
+	Identity Table = "identity" // the certificate authority, invitations and the nodes' certificates; package authority
 	imported Table = "imported" // the tables that Import has filled
 )
 

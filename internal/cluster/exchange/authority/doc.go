@@ -1,0 +1,3 @@
+// Package authority decides which nodes belong to a cluster: it makes invitations, and issues,
+// renews and revokes the nodes' certificates (docs/internals/identities.md).
+package authority

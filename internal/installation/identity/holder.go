@@ -1,0 +1,208 @@
+package identity
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// Path is the file with a node's identity, relative to its home or to a witness's
+	// directory. The node's account must be able to replace it.
+	Path = "etc/identity.json"
+	// Mode is the mode of that file. The node's group may read it, so that root can own it.
+	Mode = 0o640
+
+	fileVersion = 1
+
+	// ComeBack tells the operator how a node gets a new identity.
+	ComeBack = "run 'testudo ctl invite' on the master, stop this node, and give the token to 'testudo join --again --token-file -'"
+)
+
+// Identity is the content of the file at Path.
+type Identity struct {
+	Version int    `json:"version"`
+	Seed    Secret `json:"private_key"`
+	Credentials
+	// Address is HOST or HOST:PORT at which other voters reach this node. If it is empty,
+	// the master takes the address from which the node connects.
+	Address string `json:"address,omitempty"`
+	// Cluster and Masters tell a witness, which has no other settings, the cluster's name
+	// and where it has joined.
+	Cluster string   `json:"cluster,omitempty"`
+	Masters []string `json:"masters,omitempty"`
+}
+
+// New returns an identity with a new key, and without credentials.
+func New() Identity { return Identity{Version: fileVersion, Seed: newSecret(ed25519.SeedSize)} }
+
+// PublicKey returns the public half of the identity's key.
+func (i Identity) PublicKey() ed25519.PublicKey {
+	return ed25519.PublicKey(ed25519.NewKeyFromSeed(i.Seed)[ed25519.SeedSize:])
+}
+
+// Text returns the content of the identity's file.
+func (i Identity) Text() []byte {
+	text, _ := json.MarshalIndent(i, "", "  ") // can't fail for these types
+	return append(text, '\n')
+}
+
+// certificate checks the identity, and returns its key and chain for TLS.
+func (i Identity) certificate() (tls.Certificate, error) {
+	switch {
+	case i.Version != fileVersion:
+		return tls.Certificate{}, fmt.Errorf("format %d is unknown", i.Version)
+	case len(i.Seed) != ed25519.SeedSize || len(i.Chain) < 2 || i.Trust.Authority == "":
+		return tls.Certificate{}, errors.New("the key or a certificate is missing")
+	}
+	leaf, err := x509.ParseCertificate(i.Chain[0])
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	if !i.PublicKey().Equal(leaf.PublicKey) {
+		return tls.Certificate{}, errors.New("the certificate is for another key")
+	}
+	return tls.Certificate{Certificate: i.Chain, PrivateKey: ed25519.NewKeyFromSeed(i.Seed), Leaf: leaf}, nil
+}
+
+// Exists reports whether the home or witness's directory dir has an identity.
+func Exists(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, Path))
+	return err == nil
+}
+
+// Holder holds a node's identity. A running node can gain one, and its credentials change
+// with each renewal. A nil Holder has none. It is safe for concurrent use.
+type Holder struct {
+	dir    string
+	saving sync.Mutex
+
+	mu      sync.Mutex
+	current *held
+	changed wakeup.Broadcast
+}
+
+type held struct {
+	Identity
+	certificate tls.Certificate
+}
+
+// Open reads the identity in the directory dir. Without the file, the Holder has none yet.
+func Open(dir string) (*Holder, error) {
+	h, path := &Holder{dir: dir}, filepath.Join(dir, Path)
+	text, err := os.ReadFile(filepath.Clean(path))
+	if errors.Is(err, fs.ErrNotExist) {
+		return h, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("read the node's identity: %w", err)
+	}
+	h.current = new(held)
+	if err = json.Unmarshal(text, &h.current.Identity); err != nil {
+		err = errors.New("it isn't valid JSON") // the decoder's error could quote the key
+	} else {
+		h.current.certificate, err = h.current.Identity.certificate()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w; restore it, or %s", path, err, ComeBack)
+	}
+	return h, nil
+}
+
+func (h *Holder) load() *held {
+	if h == nil {
+		return nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.current
+}
+
+// Has reports whether the node has an identity.
+func (h *Holder) Has() bool { return h.load() != nil }
+
+// Identity returns the node's identity, or false if it has none.
+func (h *Holder) Identity() (Identity, bool) {
+	if c := h.load(); c != nil {
+		return c.Identity, true
+	}
+	return Identity{}, false
+}
+
+// Self returns the content of the node's own certificate, or false if it has none.
+func (h *Holder) Self() (Peer, bool) {
+	if c := h.load(); c != nil {
+		return PeerOf(c.certificate.Leaf), true
+	}
+	return Peer{}, false
+}
+
+// Changed returns a channel that is closed at the next change of the identity. Call it before
+// looking at the identity.
+func (h *Holder) Changed() <-chan struct{} {
+	if h == nil {
+		return nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.changed.Next()
+}
+
+// Save checks an identity, writes it to the file and uses it for new connections.
+func (h *Holder) Save(i Identity) error {
+	h.saving.Lock()
+	defer h.saving.Unlock()
+	certificate, err := i.certificate()
+	if err != nil {
+		return fmt.Errorf("the new identity is invalid: %w", err)
+	}
+	if old := h.load(); old != nil && bytes.Equal(old.Text(), i.Text()) {
+		return nil
+	}
+	root, err := os.OpenRoot(h.dir)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = root.Close() }()
+	if err := root.MkdirAll(filepath.Dir(Path), 0o750); err != nil { // a witness may have no such directory yet
+		return err
+	}
+	if err := atomicfile.Write(root, Path, i.Text(), atomicfile.Options{Mode: Mode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.current = &held{i, certificate}
+	h.changed.Notify()
+	return nil
+}
+
+// TLS returns the settings for one new connection, at either end, on which the peer must be
+// the master or another voter. It returns nil if the node has no identity.
+func (h *Holder) TLS(protocols ...string) *tls.Config {
+	c := h.load()
+	if c == nil {
+		return nil
+	}
+	return newTLS(c.certificate, protocols, func(s tls.ConnectionState) error { return c.Trust.CheckVoter(s.PeerCertificates) })
+}
+
+func newTLS(own tls.Certificate, protocols []string, verify func(tls.ConnectionState) error) *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: protocols,
+		Certificates: []tls.Certificate{own}, ClientAuth: tls.RequireAnyClientCert,
+		InsecureSkipVerify:     true, //nolint:gosec // nodes have no fixed host names; VerifyConnection checks the certificate
+		VerifyConnection:       verify,
+		SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
+	}
+}
