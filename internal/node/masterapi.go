@@ -70,7 +70,8 @@ func (s *roleRunner) masterHost() string {
 			return host
 		}
 	}
-	return s.cfg.Cluster.MasterAddress()
+	host, _ := s.cfg.Cluster.MasterHostPort()
+	return host
 }
 
 // masterDaemons builds the master's end of sendsync. It registers a handler for each daemon

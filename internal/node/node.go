@@ -14,6 +14,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -132,7 +133,7 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 // Late: n.roles has no role until newRoleRunner has built the first one.
 func (n *Node) buildCluster(ctx context.Context) (err error) {
 	b, roles := n.base, &n.roles
-	key, err := wire.NewKey(b.cfg.Cluster.Key.Reveal())
+	key, err := wire.NewKey(cmp.Or(b.cfg.Cluster.Key.Reveal(), (rand.Text() + rand.Text())[:wire.KeySize])) // without a key, use one that nobody has
 	if err != nil {
 		return fmt.Errorf("cluster key: %w", err)
 	}

@@ -148,9 +148,10 @@ func (s *roleRunner) workerAgents(daemons *sendsync.Worker) []member.Exchange {
 func (s *roleRunner) workerCluster(r *role, exchanges []member.Exchange) {
 	w, cfg := r.worker, s.cfg
 	own, set := cfg.Intervals.Worker, cfg.Testudo
+	host, port := cfg.Cluster.MasterHostPort()
 	w.member = member.NewWorker(member.WorkerConfig{
 		Hello: session.Hello{Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker)}, Chooser: s.releases.chooser,
-		Master: cfg.Cluster.MasterAddress(), Port: cfg.Cluster.Port, Finder: s.election.controller.Follower(),
+		Master: host, Port: port, Finder: s.election.controller.Follower(),
 		Session:   s.sessionConfig(int64(set.Limits.BundleBytes)),
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
 		Log: s.log, Metrics: s.metrics,

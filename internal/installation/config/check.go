@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -17,6 +16,7 @@ import (
 // run time.
 type checker struct {
 	*report
+	config  *Config
 	cluster *Cluster
 	lines   map[string]int
 }
@@ -58,15 +58,13 @@ func (ch *checker) all() {
 	ch.others()
 }
 
-// keyForm matches a valid cluster key. It excludes non-ASCII letters: Wazuh accepts
-// them in its configuration check, but then fails at run time.
-var keyForm = regexp.MustCompile(`^[A-Za-z0-9_]{32}$`)
-
 func (ch *checker) key() {
 	switch key := ch.cluster.Key.Reveal(); {
-	case key == "":
+	case key == "" && ch.config.NeedsKey():
 		ch.refuse("key", "Unspecified key")
-	case !keyForm.MatchString(key):
+	case key == "" && !ch.config.HasIdentity && ch.cluster.Role == Worker:
+		ch.warn("key", "this worker has neither a key nor an identity, so it can't connect; see 'testudo join --help'")
+	case key != "" && !IsClusterKey(key):
 		ch.refuse("key", "Key must be 32 characters long and only have alphanumeric characters")
 	}
 }
@@ -125,7 +123,7 @@ func (ch *checker) addresses() {
 		}
 		return
 	}
-	if addr := ch.cluster.MasterAddress(); !plausibleHost(addr) {
+	if addr, _ := ch.cluster.MasterHostPort(); !plausibleHost(addr) {
 		ch.warn("nodes", "'%s' is neither an IP address nor a host name; the master can't be reached", printable(addr))
 	}
 }

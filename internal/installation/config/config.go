@@ -2,6 +2,9 @@ package config
 
 import (
 	"log/slog"
+	"math"
+	"net"
+	"strconv"
 	"time"
 
 	"testudo/internal/files/manifest"
@@ -18,6 +21,8 @@ type Config struct {
 	ConfFile string
 	// Installed is the release of the Wazuh installation in the home; zero if there is none.
 	Installed release.Release
+	// HasIdentity is true if the home had layout.Identity when Load ran.
+	HasIdentity bool
 	// Cluster is the <cluster> section of ossec.conf.
 	Cluster Cluster
 	// Items, Intervals and DistributedAPI come from cluster.json.
@@ -95,7 +100,7 @@ type Cluster struct {
 	Name     string // name of the cluster; must be the same on all nodes
 	NodeName string // name of this node; must be unique in the cluster
 	Role     Role   // may be invalid if Load reported an error
-	Key      Secret // 32 letters, digits or underscores
+	Key      Secret // 32 letters, digits or underscores; may be empty unless Config.NeedsKey
 	Port     int    // 1025 to 65534
 	BindAddr string // address on which a master listens for workers
 	Nodes    []string
@@ -104,12 +109,22 @@ type Cluster struct {
 	HAProxy  *HAProxy          // nil without <haproxy_helper>
 }
 
-// MasterAddress returns the address that a worker connects to: the first of Nodes.
+// MasterAddress returns the address that a worker connects to: the first of Nodes. It is
+// HOST or HOST:PORT.
 func (c *Cluster) MasterAddress() string {
 	if len(c.Nodes) == 0 {
 		return ""
 	}
 	return c.Nodes[0]
+}
+
+// MasterHostPort splits MasterAddress. Without a port there, the master has this node's Port.
+func (c *Cluster) MasterHostPort() (host string, port int) {
+	host, text, err := net.SplitHostPort(c.MasterAddress())
+	if number, _ := strconv.ParseUint(text, 10, 32); err == nil && number > 0 && number <= math.MaxUint16 {
+		return host, int(number)
+	}
+	return c.MasterAddress(), c.Port
 }
 
 func defaultCluster() Cluster {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -57,6 +58,8 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	settings.readSettings(c) // read this first: it decides which services the node runs itself
 	c.findDaemons(o.AsClusterd, enabledUnit)
 	c.findRelease()
+	_, err := os.Stat(filepath.Join(o.Home, layout.Identity))
+	c.HasIdentity = err == nil
 	installed.readClusterJSON(c, false)
 	installed.compareImportedJSON(o.Home)
 	own.readClusterJSON(c, true)
@@ -85,7 +88,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 
 // check validates the <cluster> section, unless the cluster is disabled.
 func (r *report) check(c *Config, lines map[string]int) {
-	ch := checker{report: r, cluster: &c.Cluster, lines: lines}
+	ch := checker{report: r, config: c, cluster: &c.Cluster, lines: lines}
 	ch.deprecatedRole()
 	if !c.Cluster.Disabled {
 		ch.all()
@@ -95,7 +98,17 @@ func (r *report) check(c *Config, lines map[string]int) {
 // CheckConf validates the text of an ossec.conf before it is written. file is the name
 // to use in problems.
 func CheckConf(file string, text io.Reader) (Cluster, []Problem) {
+	return checkConf(file, text, false)
+}
+
+// CheckJoinedConf is like CheckConf for a home with an identity, which needs no <key>.
+func CheckJoinedConf(file string, text io.Reader) (Cluster, []Problem) {
+	return checkConf(file, text, true)
+}
+
+func checkConf(file string, text io.Reader, hasIdentity bool) (Cluster, []Problem) {
 	c := Default("")
+	c.HasIdentity = hasIdentity
 	r := &report{file: file}
 	if lines := r.readCluster(c, text); lines != nil {
 		r.check(c, lines)

@@ -36,7 +36,8 @@ type Settings struct {
 	Agentless     AgentlessSettings
 	Users         UserSettings
 
-	TrustedProxies []netip.Prefix // the load balancers that are trusted to report a client's address
+	RefuseSharedKey bool           // a master admits only nodes with an identity
+	TrustedProxies  []netip.Prefix // the load balancers that are trusted to report a client's address
 }
 
 // UserSettings is the "users" section of testudo.yaml.

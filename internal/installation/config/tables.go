@@ -67,6 +67,8 @@ func settingFields() []field {
 			doc: "The Wazuh version that the node presents, such as 4.14.7. With auto, a worker takes\nits master's, and a master the lowest of its workers."},
 		{path: "trusted_proxies", at: func(c *Config) any { return &c.Testudo.TrustedProxies },
 			doc: "Addresses or networks of your load balancers, such as [192.0.2.1, 10.0.0.0/24]. They may\nname the real client with the PROXY protocol, and at the API with X-Forwarded-For."},
+		{path: RefuseKeySetting, at: func(c *Config) any { return &c.Testudo.RefuseSharedKey },
+			doc: "On the master: admit only nodes that have an identity, and none with the <key> of\nossec.conf. Wazuh nodes and older Testudo nodes can't connect then."},
 		{path: "metrics.address", check: checkListen, at: func(c *Config) any { return &c.Testudo.Metrics.Address },
 			doc: "Where /metrics, /healthz and /readyz are served, as host:port. \"\" turns them off.\nThere is no password: keep it on the loopback address or behind a firewall."},
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },

@@ -7,6 +7,7 @@ package layout
 const (
 	Settings             = "etc/testudo.yaml"
 	LocalInternalOptions = "etc/local_internal_options.conf"
+	Identity             = "etc/identity.json" // the private key and certificate of a node that has joined
 	Keys                 = "etc/client.keys"
 	EnrolPassword        = "etc/authd.pass" //nolint:gosec // a file's name
 	EnrolCertificate     = "etc/sslmanager.cert"

@@ -239,6 +239,10 @@ func (x *exam) key(context.Context) {
 	if key == "" && config.HasErrors(x.problems) {
 		return // the configuration is broken, which another check reports
 	}
+	if key == "" && !x.cfg.NeedsKey() {
+		x.fine("The node has no shared key, and needs none.")
+		return
+	}
 	if problem := badKey(key); problem != "" {
 		x.fail(remedy, "The cluster's key cannot be used: %s.", problem)
 		return

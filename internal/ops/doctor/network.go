@@ -125,7 +125,8 @@ func (x *exam) ports(ctx context.Context) {
 	case x.isWorker() && len(known) > 0:
 		x.anyMaster(ctx, known)
 	case x.isWorker():
-		x.master(ctx, net.JoinHostPort(cluster.MasterAddress(), port))
+		host, port := cluster.MasterHostPort()
+		x.master(ctx, net.JoinHostPort(host, strconv.Itoa(port)))
 	case !cluster.Disabled:
 		x.port(ctx, "cluster", net.JoinHostPort(cluster.BindAddr, port), Error,
 			"Stop the other program, or set another <port> on all nodes of the cluster.")
