@@ -110,6 +110,10 @@ func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 		Text:   fmt.Sprintf("A peer at %s has a different cluster key: its hello can't be decrypted", s.Address),
 		Remedy: "Set the master's <key> in the <cluster> section of etc/ossec.conf on that node, and restart it.",
 	}
+	if s.NoKey {
+		f.Text = fmt.Sprintf("A peer at %s uses a shared key, but this master has none", s.Address)
+		f.Remedy = sentence("give that node an identity with 'testudo join'; or " + member.NoKeyRemedy)
+	}
 	if s.WrongClock {
 		f.Code = 0
 		f.Text = fmt.Sprintf("A peer at %s has a different time: its hello is outside limits.token_age", s.Address)
@@ -133,9 +137,17 @@ func refusedPeer(r member.Refusal) Finding {
 	return Finding{
 		Node: r.Name, Address: r.Address, Since: optionalTime(r.Since), Code: code,
 		Text: fmt.Sprintf("Node %s (%s) is refused: %s. It presents cluster %s and version %s.",
-			logging.Quote(r.Name), r.Address, logging.Quote(r.Fault.Error()), logging.Quote(r.Cluster), logging.Quote(r.Version)),
+			logging.Quote(r.Name), r.Address, refusalText(r), logging.Quote(r.Cluster), logging.Quote(r.Version)),
 		Remedy: cmp.Or(advice, "Correct the <cluster> section of etc/ossec.conf on that node."),
 	}
+}
+
+// refusalText says why the master has refused a node, without the remedy.
+func refusalText(r member.Refusal) string {
+	if cause, _, ok := member.SplitRefusal(r.Fault); ok {
+		return cause
+	}
+	return logging.Quote(r.Fault.Error())
 }
 
 // formatTime formats t in UTC for use in a sentence.

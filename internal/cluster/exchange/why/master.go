@@ -184,7 +184,7 @@ func refusalFinding(refusal member.Refusal) Finding {
 	return Finding{
 		Severity: Critical, Since: optionalTime(refusal.Since), Code: code, Remedy: advice,
 		Text: fmt.Sprintf("A node of this name, at %s, was refused %s, last at %s: %s. It presents cluster %s and version %s.",
-			refusal.Address, formatTimes(refusal.Times), formatTime(refusal.Last), logging.Quote(refusal.Fault.Error()),
+			refusal.Address, formatTimes(refusal.Times), formatTime(refusal.Last), refusalText(refusal),
 			logging.Quote(refusal.Cluster), logging.Quote(refusal.Version)),
 	}
 }

@@ -97,6 +97,9 @@ func listPeers(peers []member.Peer) string {
 
 // refusalAdvice returns the error number of a refusal, and what to do about it.
 func refusalAdvice(r member.Refusal) (fault.Code, string) {
+	if _, remedy, ok := member.SplitRefusal(r.Fault); ok {
+		return 0, remedy
+	}
 	code, advice := codeAndAdvice(r.Fault)
 	if code == fault.WrongVersion {
 		advice = "This master accepts " + release.SupportedRange + ". Install one of them on that node; if it runs Testudo, set version in its etc/testudo.yaml to auto."

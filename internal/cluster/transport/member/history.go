@@ -55,6 +55,7 @@ type Stranger struct {
 	Reason      string
 	Fault       *fault.Error // nil if the cause has no error number
 	WrongClock  bool         // the hello's timestamp is off by more than session.Limits.TokenAge
+	NoKey       bool         // the master has no shared key
 }
 
 // history records the master's disconnected and refused peers.
@@ -224,7 +225,7 @@ func (m *history) refuse(h session.Hello, address string, err error) {
 
 // stranger records a connection that ended before the peer had identified itself with a
 // readable hello message.
-func (m *history) stranger(address string, err error) {
+func (m *history) stranger(address string, err error, noKey bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.expireLocked()
@@ -239,7 +240,7 @@ func (m *history) stranger(address string, err error) {
 	}
 	s.Last, s.Reason, s.Fault = time.Now(), connectionText(err), numbered(err)
 	s.Times++
-	s.WrongClock = reason == wire.ReasonTokenAge
+	s.WrongClock, s.NoKey = reason == wire.ReasonTokenAge, noKey
 	table[address] = s
 }
 

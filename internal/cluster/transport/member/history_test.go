@@ -104,8 +104,8 @@ func TestMemory_Bound(t *testing.T) {
 			name := fmt.Sprint("w", i)
 			m.left(&member{name: name, session: new(session.Session)}, nil, 0)
 			m.refuse(session.Hello{Name: name, Cluster: strings.Repeat("c", 1000)}, "a", fault.New(fault.WrongCluster, nil))
-			m.stranger(name, errors.New("x"))
-			m.stranger(name, &wire.RefusedError{Command: "hello", Reason: wire.ReasonToken})
+			m.stranger(name, errors.New("x"), false)
+			m.stranger(name, &wire.RefusedError{Command: "hello", Reason: wire.ReasonToken}, false)
 			time.Sleep(time.Millisecond)
 		}
 		if len(m.undecryptable) != maxRemembered {

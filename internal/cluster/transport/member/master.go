@@ -31,6 +31,12 @@ type MasterConfig struct {
 	Session  session.Config
 	Limits   AdmissionLimits
 
+	Identities Identities // nil admits only workers with the shared key
+	// Keys, if set, replaces Session.Key. It returns the shared keys that workers may use at
+	// the moment, which may be none.
+	Keys       func() []*wire.Key
+	RefusesKey func() bool // reports whether workers with a shared key get ErrKeyRefused; may be nil
+
 	CheckEvery   time.Duration // period of the keep-alive check; 0 means a minute
 	MaxSilence   time.Duration // a worker that is silent for longer is disconnected; 0 means two minutes
 	ProbeTimeout time.Duration // when a worker reconnects, how long its old connection has to answer; 0 means 5 s
@@ -185,11 +191,17 @@ func address(conn net.Conn) slog.Attr { return slog.String("address", hostOf(con
 // serveConn runs the handshake of a connection and, if it succeeds, the session.
 func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	stranger := m.cfg.Log.With(logging.Tag("Worker"))
-	s := session.New(conn, m.cfg.Session)
-	defer s.Close(nil)
-	defer context.AfterFunc(ctx, func() { s.Close(context.Cause(ctx)) })()
-	h, err := s.AcceptHello(ctx)
-	if !v.protect() {
+	defer func() { _ = conn.Close() }()
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	s, err := m.greet(ctx, conn)
+	stop()
+	var h session.Hello
+	if err == nil {
+		defer s.Close(nil)
+		defer context.AfterFunc(ctx, func() { s.Close(context.Cause(ctx)) })()
+		h, err = s.AcceptHello(ctx)
+	}
+	if !v.protect() || errors.Is(err, errServed) {
 		return
 	}
 	if isClosed(err) {
@@ -205,19 +217,14 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	if err != nil && !session.IsHelloFields(err) {
 		m.cfg.Metrics.Inc(refusedTotal, "handshake")
 		if ctx.Err() == nil {
-			m.history.stranger(hostOf(conn.RemoteAddr()), err)
-			m.strangers.Log(stranger, slog.LevelError, "Error during handshake with incoming connection: "+connectionText(err)+".",
-				address(conn), slog.String("detail", logging.Cut(err.Error())))
+			m.recordStranger(stranger, conn, err)
 		}
 		return
 	}
 	stranger.Info("Connection from " + pairOf(conn.RemoteAddr()))
-	if err == nil {
-		err = m.check(h)
-	}
 	var w *member
 	if err == nil {
-		w, err = m.register(ctx, h, s)
+		w, err = m.accept(ctx, h, s)
 	}
 	if err != nil {
 		m.cfg.Metrics.Inc(refusedTotal, "hello")
@@ -231,6 +238,40 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	m.takeFirstVersion(ctx, h)
 	m.warnOfUntested(h)
 	m.serveMember(ctx, w, h)
+}
+
+// recordStranger logs and remembers a connection that has sent no readable hello.
+func (m *Master) recordStranger(log *slog.Logger, conn net.Conn, err error) {
+	var hint slog.Attr
+	noKey := session.UnreadableHello(err) == wire.ReasonToken && len(m.keys()) == 0
+	if noKey {
+		hint = slog.String("hint", "the peer uses a shared key, but this master has none; to admit it, "+NoKeyRemedy)
+	}
+	m.history.stranger(hostOf(conn.RemoteAddr()), err, noKey)
+	m.strangers.Log(log, slog.LevelError, "Error during handshake with incoming connection: "+connectionText(err)+".",
+		address(conn), slog.String("detail", logging.Cut(err.Error())), hint)
+}
+
+// accept checks a hello, and registers its worker.
+func (m *Master) accept(ctx context.Context, h session.Hello, s *session.Session) (*member, error) {
+	peer, err := m.authorise(h.Name, s)
+	if err != nil {
+		return nil, err
+	}
+	s.SetIdentity(peer)
+	if err := m.check(h); err != nil {
+		return nil, err
+	}
+	w, err := m.register(ctx, h, s)
+	if err != nil {
+		return nil, err
+	}
+	// Ask again: Disconnect has missed the worker if it was revoked in the meantime.
+	if _, err := m.authorise(h.Name, s); err != nil {
+		m.members.remove(w)
+		return nil, err
+	}
+	return w, nil
 }
 
 // serveMember runs the session of an accepted worker.

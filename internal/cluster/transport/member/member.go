@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/identity"
 )
 
 var (
@@ -27,6 +28,7 @@ type Member struct {
 	Connected     time.Time
 	LastKeepAlive time.Time // zero until the first keep-alive
 	Testudo       bool
+	Identity      *identity.Peer // nil if the worker uses the shared key
 }
 
 type member struct {
@@ -159,6 +161,9 @@ func (r *registry) list() []Member {
 			Address: w.address, Connected: w.connected,
 			Testudo: w.session.PeerIsTestudo(),
 		}
+		if peer, ok := w.session.Identity(); ok {
+			m.Identity = &peer
+		}
 		if at := w.echoed.Load(); at != 0 {
 			m.LastKeepAlive = time.Unix(0, at)
 		}
@@ -168,5 +173,6 @@ func (r *registry) list() []Member {
 }
 
 func isOrderly(err error) bool {
-	return err == nil || errors.Is(err, io.EOF) || errors.Is(err, errReplaced) || errors.Is(err, errSilent)
+	_, dismissed := errors.AsType[Dismissal](err)
+	return dismissed || err == nil || errors.Is(err, io.EOF) || errors.Is(err, errReplaced) || errors.Is(err, errSilent)
 }

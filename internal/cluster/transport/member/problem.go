@@ -60,6 +60,10 @@ func (w *Worker) recordSessionEnd(err error, try *attempt) {
 	case try.isRefused(fault.InvalidNodeName) && errors.As(try.refused, &remote):
 		w.fail("the master refuses this worker: "+remote.Error()+"; "+release.DottedName, sentence(release.RenameRemedy(try.hello.Name)), remote.Fault)
 	case errors.As(try.refused, &remote):
+		if cause, remedy, ok := SplitRefusal(remote.Fault); ok {
+			w.fail("the master refuses this worker: "+cause, remedy, nil)
+			return
+		}
 		w.fail("the master refuses this worker: "+remote.Error(), remote.Fault.Code.Advice(), remote.Fault)
 	case try.refused != nil:
 		w.fail("it accepts connections but does not answer", "Check that a cluster master listens there, and that it isn't overloaded.", fault.From(try.refused))

@@ -12,7 +12,9 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -25,6 +27,9 @@ type WorkerConfig struct {
 	Master  string // host name or address
 	Port    int
 	Session session.Config
+
+	Identity *identity.Holder // while it has an identity, the worker uses TLS and no key; may be nil
+	Key      func() *wire.Key // if set, replaces Session.Key for each attempt; may return nil
 
 	KeepAlive time.Duration // time between keep-alives; 0 means a minute
 	MaxFailed int           // disconnect after this many failed keep-alives in a row; at least 1
@@ -57,6 +62,7 @@ type Worker struct {
 	route     atomic.Pointer[Route]
 
 	masterLeft time.Time // when the master last closed a session; used only by Run
+	renewed    bool      // the last session ended because of Reconnect; used only by Run
 	search     search    // changed only by Run, between sessions
 }
 
@@ -109,6 +115,8 @@ func (w *Worker) Run(ctx context.Context) error {
 		}
 		switch {
 		case moved:
+		case w.renewed:
+			w.renewed = false
 		case w.search.hurry:
 			w.search.hurry = false
 			w.wait(ctx, w.cfg.Retry/10)
@@ -170,12 +178,20 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 		}
 		return false
 	}
-	s := session.New(conn, w.cfg.Session)
+	began := time.Now()
+	s, err := w.open(ctx, conn)
+	if err != nil {
+		_ = conn.Close()
+		if ctx.Err() == nil {
+			w.failHandshake(err, time.Since(began))
+		}
+		return false
+	}
 	mux := session.NewMux()
 	mux.HandleControl("echo-m", func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 		return session.Reply{Command: "ok-c", Payload: payload}, nil
 	})
-	work := offerAll(w.exchanges, s, mux)
+	work := append(offerAll(w.exchanges, s, mux), func(ctx context.Context) { w.awaitIdentity(ctx, s) })
 	w.offerVersion(mux)
 	try := &attempt{accepted: make(chan struct{}), hello: w.hello()}
 	s.Establish(try.hello, mux, log)
@@ -196,7 +212,6 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 			}
 		})
 	}
-	began := time.Now()
 	err = s.Run(ctx)
 	try.held = !try.welcome && isClosed(err) && time.Since(began) >= heldTime
 	w.connected.Store(0)
@@ -208,7 +223,13 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	case try.isRefused(fault.InvalidNodeName) && w.cfg.Chooser != nil:
 		w.cfg.Chooser.NameRefused(try.hello.Name)
 	}
-	if ctx.Err() == nil {
+	switch w.renewed = errors.Is(err, errReconnect); {
+	case ctx.Err() != nil:
+	case w.renewed:
+		log.Info("Closed the connection to connect anew: " + err.Error() + ".")
+	case s.Key() == nil && !try.welcome && try.refused == nil: // in TLS 1.3, the master checks our certificate after our handshake
+		w.failHandshake(err, time.Since(began))
+	default:
 		w.recordSessionEnd(err, try)
 		w.explain(err, try)
 	}
@@ -282,7 +303,11 @@ func (w *Worker) explain(err error, try *attempt) {
 	switch {
 	case try.hopeful: // chooseNext has already logged the refusal
 	case errors.As(try.refused, &remote):
-		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(remote.Error())+".", w.hint(remote.Fault, try)...)
+		text, hint := logging.Quote(remote.Error()), w.hint(remote.Fault, try)
+		if cause, remedy, ok := SplitRefusal(remote.Fault); ok {
+			text, hint = cause, []slog.Attr{slog.String("hint", remedy)}
+		}
+		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+text+".", hint...)
 	case try.refused != nil:
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(fault.From(try.refused).Error())+".",
 			slog.String("hint", "it accepts connections but does not answer hello"))

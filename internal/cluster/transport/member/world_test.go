@@ -35,7 +35,7 @@ type world struct {
 
 const masterAddress = "10.0.0.1:1516"
 
-func homeRoot(t *testing.T) (string, *os.Root) {
+func homeRoot(t testing.TB) (string, *os.Root) {
 	t.Helper()
 	dir := t.TempDir()
 	root, err := os.OpenRoot(dir)

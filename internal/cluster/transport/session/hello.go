@@ -47,8 +47,9 @@ func (e FieldsError) Error() string {
 func (s *Session) AcceptHello(ctx context.Context) (Hello, error) {
 	stop := context.AfterFunc(ctx, func() { s.Close(context.Cause(ctx)) })
 	defer stop()
-	s.input.due = time.Now().Add(s.cfg.Limits.HelloTimeout)
+	s.input.due = s.opened.Add(s.cfg.Limits.HelloTimeout)
 	frame, err := s.dec.Next()
+	s.cfg.Key = s.dec.Key()
 	if refused, ok := errors.AsType[*wire.RefusedError](err); ok && refused.Command == ProbeCommand || frame.Command == ProbeCommand {
 		return Hello{}, ErrProbe
 	}

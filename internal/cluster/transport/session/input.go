@@ -89,7 +89,7 @@ func (s *Session) readError(err error) error {
 
 func (s *Session) dispatch(frame wire.Frame) error {
 	r := s.mux.find(frame.Command)
-	if r.sealed && !frame.Sealed {
+	if r.sealed && !frame.Sealed && !s.isTLS() {
 		r = unknownRoute(frame.Command)
 	}
 	if s.log.Enabled(s.ctx, slog.LevelDebug) {

@@ -16,7 +16,8 @@ import (
 // Between two Testudo nodes, files and large payloads (which the protocol calls
 // "strings") travel in frames that are encrypted with AES-GCM. We call these frames
 // "sealed". All other frames are encrypted with Fernet, as in Wazuh
-// (docs/internals/extensions.md).
+// (docs/internals/extensions.md). Inside TLS no frame is encrypted again, and each counts
+// as sealed.
 const (
 	cmdSealedUpdate = "t_file_upd"
 	cmdSealedEnd    = "t_file_end"

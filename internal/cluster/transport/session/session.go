@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -35,7 +36,12 @@ var (
 
 // Config configures a Session.
 type Config struct {
-	Key            *wire.Key
+	Key       *wire.Key   // nil if the connection is encrypted already, with TLS
+	OtherKeys []*wire.Key // AcceptHello takes one of these in place of Key, if the hello uses it
+	// Identity is the peer's verified identity, or nil. A test may set it along with Key.
+	Identity *identity.Peer
+	Opened   time.Time // when the connection was made; zero means now
+
 	Tokens         *wire.TokenPolicy // replay protection, shared by all connections; if nil, built from Limits.TokenAge
 	Limits         Limits
 	RequestTimeout time.Duration // default 20 s (docs/internals/wire.md#requests-and-replies)
@@ -97,7 +103,7 @@ func New(conn net.Conn, cfg Config) *Session {
 	s := &Session{
 		cfg:         cfg,
 		conn:        conn,
-		opened:      time.Now(),
+		opened:      cmp.Or(cfg.Opened, time.Now()),
 		log:         cfg.Log,
 		inboxBudget: semaphore.NewWeighted(cfg.Limits.QueueBytes),
 	}
@@ -106,8 +112,10 @@ func New(conn net.Conn, cfg Config) *Session {
 	s.input = &input{s: s}
 	s.dec = wire.NewDecoder(s.input, cfg.Key, cfg.Limits.hello())
 	s.dec.SetTokenPolicy(cfg.Tokens)
+	s.dec.AcceptOtherKeys(cfg.OtherKeys)
 	s.calls.init()
 	s.sealing.init()
+	s.sealing.ready.Store(s.isTLS())
 	s.strings = NewStrings(cfg.Limits)
 	s.uploads.limits, s.uploads.home = cfg.Limits, cfg.Home
 	s.markHeard()
@@ -141,6 +149,23 @@ func (s *Session) makeQueues() {
 
 // Name returns the worker's name.
 func (s *Session) Name() string { return s.hello.Name }
+
+// Identity returns the peer's verified identity, at either end. ok is false if the peer uses
+// the shared key.
+func (s *Session) Identity() (peer identity.Peer, ok bool) {
+	if s.cfg.Identity == nil {
+		return peer, false
+	}
+	return *s.cfg.Identity, true
+}
+
+// SetIdentity corrects the peer's identity. Call it before the session is shared.
+func (s *Session) SetIdentity(peer *identity.Peer) { s.cfg.Identity = peer }
+
+// Key returns the shared key that the session uses, or nil if it uses TLS.
+func (s *Session) Key() *wire.Key { return s.cfg.Key }
+
+func (s *Session) isTLS() bool { return s.cfg.Key == nil && s.cfg.Identity != nil }
 
 // Worker returns the worker's hello, with the version that the worker presents.
 func (s *Session) Worker() Hello {
@@ -192,7 +217,7 @@ func (s *Session) LastHeard() time.Time { return s.lastHeard.Load() }
 func (s *Session) markHeard() { s.lastHeard.Store(time.Now()) }
 
 // TokenLead returns how far the peer's clock is ahead of ours, judging by the Fernet
-// timestamp of its last frame. It returns 0 if that frame had no timestamp.
+// timestamp of its last frame. It returns 0 if that frame had no timestamp, as with TLS.
 func (s *Session) TokenLead() time.Duration { return s.dec.TokenLead() }
 
 // Done returns a channel that is closed when the session starts to shut down.

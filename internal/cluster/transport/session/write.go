@@ -34,7 +34,7 @@ func putBuffer(b []byte) {
 func (s *Session) send(ctx context.Context, f wire.Frame, to *lane) error {
 	var buf []byte
 	var err error
-	if f.Sealed {
+	if f.Sealed && !s.isTLS() {
 		buf, err = wire.AppendClear(getBuffer(), f)
 	} else {
 		buf, err = wire.AppendFrame(getBuffer(), s.cfg.Key, f)

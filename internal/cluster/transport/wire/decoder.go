@@ -19,6 +19,7 @@ const readAhead = 16 << 10
 type Decoder struct {
 	r       *bufio.Reader
 	key     *Key
+	others  []*Key // may replace key at the first token
 	policy  *TokenPolicy
 	limits  atomic.Pointer[Limits]
 	sealed  atomic.Pointer[Stream]
@@ -57,6 +58,13 @@ func (d *Decoder) SetLimits(l Limits) {
 		d.limits.Store(&stored)
 	}
 }
+
+// AcceptOtherKeys lets the first token have one of these keys instead of the decoder's. That
+// key then is the only one; see Key. Call it before the first Next.
+func (d *Decoder) AcceptOtherKeys(keys []*Key) { d.others = keys }
+
+// Key returns the key that decrypts the tokens.
+func (d *Decoder) Key() *Key { return d.key }
 
 // UseBuffers makes the decoder take its payload buffers from b, which other
 // decoders may share. Call it before the first Next.

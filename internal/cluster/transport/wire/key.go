@@ -96,6 +96,10 @@ func (k *Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, "***") }
 // LogValue hides the key from logs.
 func (k *Key) LogValue() slog.Value { return slog.StringValue("***") }
 
+// Fingerprint identifies the key in records. It isn't for display, because a weak key could
+// be guessed from it.
+func (k *Key) Fingerprint() string { return fmt.Sprintf("%.16x", sha256.Sum256(k.secret[:])) }
+
 // SealedSize returns the length of the Fernet token for a plaintext of n bytes.
 func SealedSize(n int) int {
 	raw := overhead + aes.BlockSize*(n/aes.BlockSize+1)

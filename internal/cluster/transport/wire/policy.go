@@ -66,7 +66,12 @@ func (d *Decoder) openToken(buf []byte) (clear []byte, reason string, err error)
 		return buf, ReasonToken, ErrToken
 	}
 	// Verify the signature first, so that forged tokens can't fill the replay cache.
-	if clear, err = d.key.Open(buf[:0], buf); err != nil {
+	clear, err = d.key.Open(buf[:0], buf)
+	for ; err != nil && len(d.others) > 0; d.others = d.others[1:] {
+		d.key = d.others[0]
+		clear, err = d.key.Open(buf[:0], buf)
+	}
+	if d.others = nil; err != nil {
 		return clear, ReasonToken, err
 	}
 	d.lead.Store(int64(time.Until(stamp.at.Add(time.Second / 2)))) // add half a second because the timestamp is truncated to seconds
