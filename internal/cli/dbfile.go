@@ -50,7 +50,7 @@ func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) 
 // account. It does nothing unless the process runs as root.
 func handOverIfRoot(dir string) error {
 	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
-		return handOver(dir, identity{uid, gid})
+		return handOver(dir, owner{uid, gid})
 	}
 	return nil
 }

@@ -71,7 +71,7 @@ func TestHandOver(t *testing.T) {
 	if err := os.Symlink("../../../bin", filepath.Join(dir, "queue/db/testudo-released/bin")); err != nil {
 		t.Fatal(err)
 	}
-	if err := handOver(dir, identity{uid: 4711, gid: 4712}); err != nil {
+	if err := handOver(dir, owner{uid: 4711, gid: 4712}); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]uint32{

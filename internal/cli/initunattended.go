@@ -34,7 +34,7 @@ func (c *initCmd) runUnattended(e *env, dir string) error {
 	if cfg.ServesAPI() {
 		home.MakeAPIDirectories(dir)
 	}
-	return handOverHome(cfg, identity{uid, gid})
+	return handOverHome(cfg, owner{uid, gid})
 }
 
 // createUnattended creates the home directory. It fails if a node has used the

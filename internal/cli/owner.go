@@ -15,19 +15,19 @@ import (
 	"testudo/internal/platform/lowport"
 )
 
-// identity is the owner of the files that the node writes. An ID of -1 leaves the owner
+// owner is the account that owns the files that the node writes. An ID of -1 leaves the owner
 // unchanged.
-type identity struct{ uid, gid int }
+type owner struct{ uid, gid int }
 
 // becomeOwner drops root privileges and switches to the wazuh account, unless stayRoot
 // is set. It does nothing if the process isn't root or the account doesn't exist.
 func (r *runner) becomeOwner() error {
-	r.owner = identity{-1, -1}
+	r.owner = owner{-1, -1}
 	uid, gid, ok := home.Identity()
 	if !ok || os.Geteuid() != 0 {
 		return nil
 	}
-	r.owner = identity{uid, gid}
+	r.owner = owner{uid, gid}
 	if r.stayRoot {
 		return nil
 	}
@@ -54,7 +54,7 @@ func switchUser(uid, gid int) error {
 
 // handOverHome changes the owner of the files that the node must write to the given
 // account. It needs root privileges.
-func handOverHome(cfg *config.Config, to identity) error {
+func handOverHome(cfg *config.Config, to owner) error {
 	var keys []string
 	if cfg.Enrols() {
 		if err := makeTimestamps(cfg); err != nil {
@@ -108,9 +108,9 @@ func ownTrees() []string {
 	}
 }
 
-// handOver gives root-owned files to the given identity. It covers the regular files that
+// handOver gives root-owned files to the given owner. It covers the regular files that
 // match ownFiles or the extra patterns, and the directory trees in ownTrees.
-func handOver(dir string, to identity, extra ...string) error {
+func handOver(dir string, to owner, extra ...string) error {
 	root, err := confine.Open(dir)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func handOver(dir string, to identity, extra ...string) error {
 // handOverTree changes the owner of a directory and its content, if it exists. It confines
 // all access to the parent directory, so that a symbolic link in the tree can't reach the
 // home's executables.
-func handOverTree(root confine.Dir, tree string, to identity) error {
+func handOverTree(root confine.Dir, tree string, to owner) error {
 	if info, err := root.Lstat(tree); err != nil || !info.IsDir() {
 		return nil // nothing to do: the node creates the directory itself
 	}

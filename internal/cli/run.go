@@ -32,7 +32,7 @@ type runner struct {
 	stayRoot bool
 	original bool // invoked as wazuh-clusterd: use Wazuh's exit codes and log format
 
-	owner   identity
+	owner   owner
 	log     *logging.Log
 	metrics *status.Registry
 }

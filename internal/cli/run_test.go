@@ -39,7 +39,7 @@ func TestServe_KeepsExternalServicesAfterSteppingAside(t *testing.T) {
 		_, _, _ = systemd.ReadFrom(make([]byte, 64)) // wait until the second node reports that it is ready
 		stop()
 	}()
-	r := &runner{env: &env{ctx: ctx}, cfg: cfg, owner: identity{-1, -1}}
+	r := &runner{env: &env{ctx: ctx}, cfg: cfg, owner: owner{-1, -1}}
 	check.Must(t, r.openLog())
 	check.Must(t, r.serve(nil), r.log.Close())
 	log, err := os.ReadFile(in(layout.ClusterLog))

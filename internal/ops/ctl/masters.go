@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -26,30 +27,38 @@ const mastersTimeout = failover.CommandTime + time.Minute
 
 // Masters sends a request about the master-eligible nodes, and waits until it is done.
 func (c *Client) Masters(ctx context.Context, request failover.Request) (report failover.Report, err error) {
+	timeout := mastersTimeout
+	if request.Op == failover.OpStatus {
+		timeout = 0
+	}
+	if err = c.command(ctx, "t_masters", timeout, request, &report); why.IsUnknownCommand(err) {
+		err = ErrNoElections
+	}
+	return report, err
+}
+
+// command sends an operator's request as JSON, and decodes the answer into report. A timeout
+// of 0 means the usual one.
+func (c *Client) command(ctx context.Context, name string, timeout time.Duration, request, report any) error {
 	argument, err := json.Marshal(request)
 	if err != nil {
-		return report, fmt.Errorf("encode the request: %w", err)
+		return fmt.Errorf("encode the request: %w", err)
 	}
 	patient := *c
-	if request.Op != failover.OpStatus {
-		patient.options.ResultTime = mastersTimeout
-	}
-	answer, err := patient.ask(ctx, "t_masters", argument)
-	if why.IsUnknownCommand(err) {
-		return report, ErrNoElections
-	}
-	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.Unspecified {
+	patient.options.ResultTime = cmp.Or(timeout, c.options.ResultTime)
+	answer, err := patient.ask(ctx, name, argument)
+	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.Unspecified && !why.IsUnknownCommand(err) {
 		if text, ok := f.Extra.(string); ok { // the node refused the command; return only the reason, because the code would suggest an internal error
-			return report, errors.New(text)
+			return errors.New(text)
 		}
 	}
 	if err != nil {
-		return report, err
+		return err
 	}
-	if err := json.Unmarshal(answer, &report); err != nil {
-		return report, fmt.Errorf("read the answer about the masters: %w", err)
+	if err := json.Unmarshal(answer, report); err != nil {
+		return fmt.Errorf("read the answer to %s: %w", name, err)
 	}
-	return report, nil
+	return nil
 }
 
 // MastersText formats a report for "testudo ctl masters", with times relative to now.

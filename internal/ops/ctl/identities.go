@@ -1,0 +1,76 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/screen"
+)
+
+// Identities sends a request about invitations and identities, and waits until it is done.
+func (c *Client) Identities(ctx context.Context, request authority.Request) (report authority.Report, err error) {
+	timeout := authority.CommandTime + time.Minute // the node's own timeout gives the better error
+	if request.Op == authority.OpList {
+		timeout = 0
+	}
+	if err = c.command(ctx, authority.Command, timeout, request, &report); why.IsUnknownCommand(err) {
+		err = errors.New("the node or its master runs Wazuh or an older Testudo, whose nodes can only share a key")
+	}
+	return report, err
+}
+
+// InvitationsTable formats the open invitations, with times relative to now.
+func InvitationsTable(list []authority.Invitation, now time.Time, width int) string {
+	rows := make([][]string, len(list))
+	for i, v := range list {
+		rows[i] = []string{v.ID, string(v.Role), expiry(now, v.Expires), strconv.Itoa(v.Uses - len(v.UsedBy)), cmp.Or(strings.Join(v.UsedBy, ", "), "-")}
+	}
+	return screen.Table([]screen.Column{{Title: "id"}, {Title: "for"}, {Title: "expires"}, {Title: "uses left", Right: true}, {Title: "used by"}}, rows, width)
+}
+
+// IdentitiesTable formats the nodes with identities, with times relative to now.
+func IdentitiesTable(nodes []authority.Node, now time.Time, width int) string {
+	rows := make([][]string, len(nodes))
+	for i, n := range nodes {
+		state := "connected"
+		if !n.Connected {
+			state = "absent"
+		}
+		if !n.Current {
+			state += ", lacks its newest certificate"
+		}
+		rows[i] = []string{n.Name, string(n.Role), expiry(now, n.Expires), state}
+	}
+	return screen.Table([]screen.Column{{Title: "node"}, {Title: "joined as"}, {Title: "certificate expires"}, {Title: "state"}}, rows, width)
+}
+
+func expiry(now, t time.Time) string {
+	if t.Before(now) {
+		return formatMoment(now, t)
+	}
+	return fmt.Sprintf("%s (in %s)", t.Local().Format(time.DateTime), Ago(t, now))
+}
+
+// MigrationText describes the outcome of a migration, a line for each node.
+func MigrationText(nodes []authority.Migrated) string {
+	var b strings.Builder
+	for _, n := range nodes {
+		line := n.Name + " has its own identity."
+		switch {
+		case n.Problem != "":
+			line = n.Name + " keeps the shared key: " + strings.TrimSuffix(n.Problem, ".") + "."
+		case len(n.Differs) > 0:
+			line += " It keeps its own settings, because these differ from the master's: " + strings.Join(n.Differs, ", ") +
+				". Move the values that it needs to its etc/overrides.yaml, then run 'testudo ctl migrate --replace-settings'."
+		}
+		b.WriteString(printable(line) + "\n")
+	}
+	return cmp.Or(b.String(), "No node uses the shared key.\n")
+}
