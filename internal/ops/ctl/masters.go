@@ -72,6 +72,9 @@ func MastersText(r failover.Report, now time.Time, width int) string {
 	if !election.Since.IsZero() {
 		fmt.Fprintf(&b, "Since: %s\n", formatMoment(now, election.Since))
 	}
+	if r.Replica.Timeout > 0 {
+		fmt.Fprintf(&b, "Election timeout: %g s\n", r.Replica.Timeout)
+	}
 	if r.Replica.Problem != "" && len(r.Replica.Members) == 0 { // otherwise the table shows the problem
 		fmt.Fprintf(&b, "Reason: %s.\n", printable(r.Replica.Problem))
 	}

@@ -51,6 +51,7 @@ type Config struct {
 	Net Network
 	// Timeout is how long a follower waits for the leader, and the leader for a majority.
 	// Raft stretches the followers' wait to up to three times as long. 0 means 500 ms.
+	// The timeout grows while members stall or answer late.
 	Timeout time.Duration
 
 	NoSync bool                  // for tests: don't wait for the disk

@@ -25,7 +25,7 @@ const (
 	// commitNotice is how soon an idle leader tells the followers of a commit. Raft adds
 	// random jitter, which can double it.
 	commitNotice = 250 * time.Millisecond
-	// stallTimeouts is how many times Config.Timeout one write may take before the disk
+	// stallTimeouts is how many times the timeout one write may take before the disk
 	// counts as hung.
 	stallTimeouts = 4
 	// retryDelay is the pause between attempts that are expected to succeed soon.
@@ -61,6 +61,8 @@ type instance struct {
 	machine   *machine
 	transport *transport
 	raft      *raft.Raft
+
+	configuring sync.Mutex // serialises calls of configure
 
 	leadership atomic.Pointer[leadership] // the most recent leadership; it may have ended
 	invitation atomic.Pointer[takeOver]   // why this node last called an election
@@ -144,6 +146,7 @@ func (in *instance) watch() {
 	ticker := time.NewTicker(in.cfg.Timeout)
 	defer ticker.Stop()
 	for in.ctx.Err() == nil {
+		in.applyTimeout()
 		in.followLeadership()
 		in.r.refresh()
 		select {
@@ -165,7 +168,9 @@ func (in *instance) watch() {
 	_ = done.Error() // blocks until raft's goroutines have ended; always returns nil
 }
 
-func (in *instance) isStalled() bool { return in.disk.store.Stalled() > stallTimeouts*in.cfg.Timeout }
+func (in *instance) isStalled() bool {
+	return in.disk.store.Stalled() > stallTimeouts*in.r.timeout.get()
+}
 
 // leadingTerm returns the term in which this node is raft's leader, or 0.
 func (in *instance) leadingTerm() uint64 {
@@ -262,12 +267,9 @@ func (in *instance) compact() {
 }
 
 func (in *instance) snapshot() error {
-	settings := in.raft.ReloadableConfig()
 	last := in.raft.LastIndex()
-	settings.TrailingLogs, _ = in.measureTail(last-min(last, trailingEntries), min(trailingBytes, in.cfg.CompactBytes/4))
-	if err := in.raft.ReloadConfig(settings); err != nil {
-		return err
-	}
+	trailing, _ := in.measureTail(last-min(last, trailingEntries), min(trailingBytes, in.cfg.CompactBytes/4))
+	in.configure(func(c *raft.Config) { c.TrailingLogs = trailing })
 	return in.raft.Snapshot().Error()
 }
 

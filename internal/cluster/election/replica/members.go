@@ -252,7 +252,7 @@ func (l *leadership) expel(ctx context.Context, s server) error {
 	}
 	// Wait briefly before refusing: a new leader may not have heard from the other members
 	// yet.
-	waiting, cancel := context.WithTimeout(ctx, l.in.cfg.Timeout)
+	waiting, cancel := context.WithTimeout(ctx, l.in.r.timeout.get())
 	defer cancel()
 	if l.waitFor(waiting, 10*checkInterval, func() bool { return l.checkMajorityWithout(s) == nil }) != nil {
 		if err := l.checkMajorityWithout(s); err != nil {

@@ -17,6 +17,7 @@ var (
 	isMaster      = Metrics.Gauge("masters_is_master", "1 if this node is the elected master.")
 	hasMajority   = Metrics.Gauge("masters_majority", "1 if this node is in contact with a majority of the voters.")
 	currentTerm   = Metrics.Gauge("masters_term", "The term of the election.")
+	timeoutNow    = Metrics.Gauge("masters_election_timeout_seconds", "The election's timeout in force. It grows while members stall or answer late.")
 	masterSince   = Metrics.Gauge("masters_master_since_seconds", "When the elected master took over, in Unix time.", status.By("node"))
 	memberCount   = Metrics.Gauge("masters_members", "Master-eligible nodes and witnesses.")
 	voterCount    = Metrics.Gauge("masters_voters", "Members that vote.")
@@ -169,6 +170,7 @@ func (r *Replica) measure(s, last Status) {
 	m.Set(isMaster, status.Bool(s.State == StateMaster))
 	m.Set(hasMajority, status.Bool(s.Majority))
 	m.Set(currentTerm, float64(s.Term))
+	m.Set(timeoutNow, s.Timeout)
 	if last.Master != "" && last.Master != s.Master {
 		m.Delete(masterSince, last.Master)
 	}

@@ -13,11 +13,13 @@ import (
 var errReload = errors.New("the log was replaced")
 
 // answerRaft passes a request to the running instance, if it is meant for that instance.
-func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Reader) raftResponse {
+func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Reader) (response raftResponse) {
 	_, in := r.current()
 	if in == nil || in.ctx.Err() != nil || request.To != in.id.serverID() || request.Lineage != in.id.Lineage {
 		return raftResponse{Error: "this member isn't running here"}
 	}
+	r.timeout.hear(request.Timeout)
+	defer func() { response.Timeout = r.timeout.wanted(false) }()
 	switch {
 	case request.Append != nil:
 		if in.answerHeartbeat(request.Append) {

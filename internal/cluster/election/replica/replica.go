@@ -34,6 +34,7 @@ type Replica struct {
 	cfg      Config
 	contents *content.Store
 	control  *client
+	timeout  adaptiveTimeout
 
 	jobs       chan func()   // run by Run's goroutine, the only one that changes the identity
 	saveNow    chan struct{} // signalled when raft's members differ from the copy in the identity
@@ -94,7 +95,7 @@ func Open(cfg Config) (*Replica, error) {
 		cfg: cfg, id: id, seeds: cfg.Seeds, control: newClient(cfg.Net, ProtocolControl),
 		jobs: make(chan func()), saveNow: make(chan struct{}, 1), pollNow: make(chan struct{}, 1), stopped: make(chan struct{}),
 	}
-	r.shown.lost = time.Now()
+	r.shown.lost, r.timeout.base = time.Now(), cfg.Timeout
 	r.contents, err = content.Open(filepath.Join(cfg.Dir, contentsDir), content.Options{NoSync: cfg.NoSync, Fault: cfg.Disk})
 	if err != nil {
 		return nil, err
@@ -131,6 +132,7 @@ func (r *Replica) Run(ctx context.Context) error {
 		}
 	})
 	tasks.Go(func() { r.poll(life) })
+	tasks.Go(func() { r.adaptTimeout(life) })
 	tasks.Go(func() {
 		defer end()
 		select {

@@ -105,7 +105,7 @@ func (r *Replica) status(a answers) Status {
 		Problem: self.Problem, Removed: id.Removed, Members: describeMembers(id, in, self, a),
 	}
 	leader, led := in.leader()
-	s.Majority = led
+	s.Majority, s.Timeout = led, r.timeout.get().Seconds()
 	if led && !isWitness(leader.ID) && (leader.ID != self.ID || s.State == StateMaster) {
 		s.Master, s.MasterAddress = leader.name(), leader.Address
 		if member, ok := s.Member(s.Master); ok {

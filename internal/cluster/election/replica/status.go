@@ -25,6 +25,9 @@ type Status struct {
 	Lineage uint64 `json:"lineage"` // starts at 1 and grows with each forced promotion; 0 while joining
 	// Term increases with each election. It isn't reset when a new lineage starts.
 	Term uint64 `json:"term"`
+	// Timeout is the election's timeout in force, in seconds. It exceeds the configured one
+	// while members stall or answer late.
+	Timeout float64 `json:"election_timeout_seconds,omitempty"`
 
 	// Master and MasterAddress are empty while this node knows of no master.
 	Master        string    `json:"master,omitempty"`

@@ -33,6 +33,7 @@ type raftRequest struct {
 	// address would have a different log.
 	To      raft.ServerID
 	Lineage lineage
+	Timeout time.Duration // the election's timeout that the sender asks for; 0 for none
 
 	Append   *raft.AppendEntriesRequest
 	Vote     *raft.RequestVoteRequest
@@ -54,6 +55,7 @@ type raftResponse struct {
 	Success bool
 	LastLog uint64
 	NoDelay bool
+	Timeout time.Duration // as in raftRequest
 }
 
 // transport is a raft.Transport. Unlike the library's own, it checks the identity of the
@@ -112,17 +114,30 @@ func (t *transport) follower(id raft.ServerID, term uint64) follower { return t.
 
 func (t *transport) isReachable(id raft.ServerID, term uint64) bool {
 	contact := t.follower(id, term).contact
-	return !contact.IsZero() && time.Since(contact) < t.in.cfg.Timeout
+	return !contact.IsZero() && time.Since(contact) < t.in.r.timeout.get()
 }
 
 func (t *transport) call(ctx context.Context, timeout time.Duration, address raft.ServerAddress, request raftRequest, body io.Reader) (raftResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	request.Lineage = t.in.id.Lineage
+	request.Lineage, request.Timeout = t.in.id.Lineage, t.in.r.timeout.wanted(request.Append != nil)
 	var response raftResponse
 	err := t.client.call(ctx, string(address), &request, &response, body)
 	if err == nil && response.Error != "" {
 		err = errors.New(response.Error)
+	}
+	if err == nil {
+		t.in.r.timeout.hear(response.Timeout)
+	}
+	return response, err
+}
+
+// callTimed sends a heartbeat or a request for a vote, and records how late the answer is.
+func (t *transport) callTimed(address raft.ServerAddress, request raftRequest) (raftResponse, error) {
+	sent := time.Now()
+	response, err := t.call(t.in.ctx, max(callTimeout, t.in.r.timeout.get()), address, request, nil)
+	if err == nil {
+		t.in.r.timeout.observe(sent)
 	}
 	return response, err
 }
@@ -150,7 +165,7 @@ func (t *transport) sendHeartbeat(id raft.ServerID, address raft.ServerAddress, 
 	if pause := heartbeatInterval - time.Since(t.follower(id, args.Term).contact); pause > 0 && !lifecycle.Sleep(t.in.ctx, pause) {
 		return raftResponse{}, ErrClosed
 	}
-	response, err := t.call(t.in.ctx, callTimeout, address, raftRequest{To: id, Append: args}, nil)
+	response, err := t.callTimed(address, raftRequest{To: id, Append: args})
 	t.update(id, args.Term, func(f *follower) {
 		if err != nil {
 			f.cancel()
@@ -202,7 +217,7 @@ func (t *transport) awaitContact(id raft.ServerID, address raft.ServerAddress, t
 
 // InstallSnapshot implements raft.Transport.
 func (t *transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if !t.awaitContact(id, address, args.Term, time.Now().Add(-t.in.cfg.Timeout)) {
+	if !t.awaitContact(id, address, args.Term, time.Now().Add(-t.in.r.timeout.get())) {
 		return raft.ErrLeadershipLost
 	}
 	r, err := t.call(t.follower(id, args.Term).ctx, writeTimeout+transferTime(args.Size), address, raftRequest{To: id, Snapshot: args}, data)
@@ -212,14 +227,14 @@ func (t *transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress
 
 // RequestVote implements raft.Transport.
 func (t *transport) RequestVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	r, err := t.call(t.in.ctx, callTimeout, address, raftRequest{To: id, Vote: args}, nil)
+	r, err := t.callTimed(address, raftRequest{To: id, Vote: args})
 	*resp = raft.RequestVoteResponse{Term: r.Term, Granted: r.Success}
 	return err
 }
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	r, err := t.call(t.in.ctx, callTimeout, address, raftRequest{To: id, PreVote: args}, nil)
+	r, err := t.callTimed(address, raftRequest{To: id, PreVote: args})
 	*resp = raft.RequestPreVoteResponse{Term: r.Term, Granted: r.Success}
 	return err
 }
