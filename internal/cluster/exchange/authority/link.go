@@ -1,0 +1,184 @@
+package authority
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net"
+	"reflect"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/identity"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+)
+
+// The feature and the commands between nodes (docs/internals/identities.md#messages).
+const (
+	feature       = "identity"
+	commandSelf   = "t_id_self"   // the worker describes itself
+	commandRenew  = "t_id_renew"  // the master sends identity.Credentials
+	commandInvite = "t_id_invite" // the master invites a worker that uses the shared key
+
+	maxMessage = 16 << 10 // of a worker
+	resendTime = 5 * time.Second
+)
+
+var errRevoked = errors.New("its identity was revoked")
+
+// self is the payload of commandSelf.
+type self struct {
+	Address     string `json:"address"`               // HOST:PORT at which voters would reach the worker; HOST may be empty
+	Via         string `json:"via"`                   // where the worker has reached the master
+	Certificate []byte `json:"certificate,omitempty"` // in DER
+}
+
+// link is the master's view of one session. Master.mu guards the fields that change.
+type link struct {
+	session *session.Session
+	key     identity.Fingerprint // empty if the worker uses the shared key
+	self    *self                // nil until the worker has described itself
+	stored  identity.Credentials // what the worker has last confirmed
+}
+
+// Offer implements member.Exchange.
+func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	peer, _ := s.Identity()
+	l := &link{session: s, key: peer.Key}
+	mux.Offer(feature)
+	mux.Handle(commandSelf, func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+		told := new(self)
+		if len(payload) > maxMessage || json.Unmarshal(payload, told) != nil {
+			return session.Reply{}, session.PlainError("malformed description")
+		}
+		m.change(func() { l.self = told })
+		return session.OK("Thanks"), nil
+	})
+	mux.HandleLate(Command, func(_ context.Context, _ *session.Session, payload []byte, respond func(session.Reply, error)) {
+		m.serveCommand(l, payload, respond)
+	})
+	return func(ctx context.Context) {
+		name := s.Worker().Name
+		m.change(func() { m.links[name] = l })
+		defer m.change(func() {
+			if m.links[name] == l {
+				delete(m.links, name)
+			}
+		})
+		if l.key != "" {
+			s.Go(func(ctx context.Context) { m.keepCurrent(ctx, l, peer) })
+		}
+		// Check in a task of its own, so that a worker can't delay its revocation by not answering.
+		revoked := func() bool { n := m.current.nodes[l.key]; return n != nil && n.Forgotten }
+		if m.await(ctx, revoked) == nil {
+			s.Close(errRevoked)
+		}
+	}
+}
+
+// change runs f with m.mu locked, and wakes those who wait for a change.
+func (m *Master) change(f func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f()
+	m.changed.Notify()
+}
+
+// keepCurrent sends a joined worker its credentials, and sends them again after each change.
+func (m *Master) keepCurrent(ctx context.Context, l *link, peer identity.Peer) {
+	var failures logging.Recurring
+	for m.await(ctx, func() bool { return l.self != nil && !m.isCurrent(l) }) == nil {
+		err := m.confirm(ctx, l, peer)
+		if err == nil {
+			err = m.sendCredentials(ctx, l)
+		}
+		if err != nil && ctx.Err() == nil && !errors.Is(err, session.ErrClosed) {
+			failures.Fail(l.session.Log(), slog.LevelWarn, "Can't give the worker its newest certificate; retrying.", slog.String("error", logging.Cut(err.Error())))
+		}
+		if err != nil {
+			lifecycle.Sleep(ctx, resendTime)
+		}
+	}
+}
+
+// isCurrent reports whether the worker has stored its newest credentials. The caller holds m.mu.
+func (m *Master) isCurrent(l *link) bool {
+	n := m.current.nodes[l.key]
+	return n != nil && n.Confirmed && n.Issuer == m.current.root.Trust.Authority && reflect.DeepEqual(l.stored, m.current.root.credentials(n))
+}
+
+// confirm records that the worker has its identity, and renews its certificate if that is due.
+// It registers a worker again that is missing because the register is from a backup.
+func (m *Master) confirm(ctx context.Context, l *link, peer identity.Peer) error {
+	m.mu.Lock()
+	now, told := m.current, l.self
+	m.mu.Unlock()
+	if n := now.nodes[l.key]; n != nil && n.Confirmed && !now.isDue(n, m.cfg.Lifetime) {
+		return nil
+	}
+	return m.update(ctx, func(r *register) error {
+		n := r.nodes[l.key]
+		if n == nil {
+			certificate, err := x509.ParseCertificate(told.Certificate)
+			if err != nil || identity.PeerOf(certificate).Key != l.key || len(r.nodes) >= maxNodes {
+				return errors.New("the worker isn't in the register, and can't be added")
+			}
+			key, _ := certificate.PublicKey.(ed25519.PublicKey)
+			n = &record{Peer: peer, PublicKey: key}
+		}
+		switch n.Confirmed = true; {
+		case n.Forgotten:
+			return errRevoked
+		case r.isDue(n, m.cfg.Lifetime):
+			return r.issue(n, m.cfg.Lifetime)
+		}
+		return nil
+	})
+}
+
+func (m *Master) sendCredentials(ctx context.Context, l *link) error {
+	r := m.register()
+	n := r.nodes[l.key]
+	if n == nil || n.Forgotten {
+		return errRevoked
+	}
+	credentials := r.root.credentials(n)
+	payload, _ := json.Marshal(credentials) // can't fail for these types
+	if _, err := l.session.Request(ctx, commandRenew, payload); err != nil {
+		return err
+	}
+	m.change(func() { l.stored = credentials })
+	return nil
+}
+
+// serveCommand runs an operator's command that a standby has forwarded.
+func (m *Master) serveCommand(l *link, payload []byte, respond func(session.Reply, error)) {
+	if n := m.register().nodes[l.key]; n == nil || n.Forgotten || !n.Role.Votes() || len(payload) > maxMessage {
+		respond(session.Reply{}, session.PlainError("run this command on the master, "+m.cfg.Name))
+		return
+	}
+	request := string(payload)
+	started := l.session.Go(func(ctx context.Context) {
+		report, err := m.Handle(ctx, []byte(request))
+		if err != nil {
+			err = session.PlainError(err.Error())
+		}
+		respond(session.OK(report), err)
+	})
+	if !started {
+		respond(session.Reply{}, session.ErrClosed)
+	}
+}
+
+// address returns where other voters can reach the worker. The caller holds Master.mu.
+func (l *link) address() string {
+	host, port, _ := net.SplitHostPort(l.self.Address) // the caller validates the result
+	if host == "" {
+		host, _, _ = net.SplitHostPort(l.session.RemoteAddr().String())
+	}
+	return net.JoinHostPort(host, port)
+}

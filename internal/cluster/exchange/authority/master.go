@@ -1,0 +1,333 @@
+package authority
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	maxNodes       = 4096 // records of nodes, forgotten ones included
+	maxInvitations = 1024
+
+	upkeepInterval = time.Second
+	notRenewed     = "identities-not-renewed" // name of a health condition
+)
+
+// MasterConfig configures a Master.
+type MasterConfig struct {
+	Name     string // this node's name
+	Cluster  string
+	Port     int // the cluster's port on this node
+	Own      *identity.Holder
+	Store    *ledger.Store // the table ledger.Identity
+	Lifetime time.Duration // of a certificate
+
+	Addresses func() []string           // HOST:PORT of this node and the other voters, the best first
+	Workers   func() []member.Member    // the connected workers
+	Absent    func() []member.Departure // the workers that should be connected but aren't
+	Members   func() []replica.Member   // the members of the election; none on a fixed master
+	// CanInvite returns an error if the cluster can't take nodes in this role.
+	CanInvite func(identity.Role) error
+	// Settings returns the cluster's settings for a node that joins.
+	Settings func(context.Context) ([]byte, error)
+	// Differs returns the names of the settings in which a connected worker differs from this node.
+	Differs func(ctx context.Context, worker string) ([]string, error)
+
+	Log    *slog.Logger
+	Health *status.Board
+}
+
+// Master is the master's end of the exchange, and the owner of the register. It is safe for
+// concurrent use.
+type Master struct {
+	cfg      MasterConfig
+	refusals logging.Refusals
+	updating sync.Mutex
+
+	mu      sync.Mutex
+	current *register
+	links   map[string]*link // by the worker's name
+	changed wakeup.Broadcast // current or a link has changed
+}
+
+// OpenMaster reads the register. If the cluster has an authority, it brings this node's own
+// identity up to date.
+func OpenMaster(ctx context.Context, cfg MasterConfig) (m *Master, err error) {
+	m = &Master{cfg: cfg, links: map[string]*link{}}
+	if m.current, err = decode(cfg.Store.All()); err != nil {
+		return nil, err
+	}
+	if m.current.root == nil {
+		if cfg.Own.Has() {
+			cfg.Log.Warn("This master has an identity, but not the cluster's certificate authority, so it refuses joined nodes. Restore " +
+				ledger.StorePath(ledger.Identity) + " from the previous master, or invite each node and run 'testudo join --again' there.")
+		}
+		return m, nil
+	}
+	if err := m.update(ctx, func(*register) error { return nil }); err != nil && !m.isOwnKnown(m.current) {
+		return nil, err
+	}
+	return m, nil // Run repeats a renewal that has failed
+}
+
+func (m *Master) register() *register {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.current
+}
+
+// HasAuthority reports whether the cluster has identities.
+func (m *Master) HasAuthority() bool { return m.register().root != nil }
+
+// update lets change modify a copy of the register, and commits the result. It also renews
+// this node's own certificate.
+func (m *Master) update(ctx context.Context, change func(*register) error) error {
+	m.updating.Lock()
+	defer m.updating.Unlock()
+	stored := m.cfg.Store.All()
+	r, err := decode(stored)
+	if err != nil {
+		return err
+	}
+	if err := change(r); err != nil || r.root == nil {
+		return err
+	}
+	r.updateTrust()
+	own, err := m.renewOwn(r)
+	if err != nil {
+		return err
+	}
+	r.updateTrust()
+	if changes := r.changesFrom(stored); len(changes) > 0 {
+		if err := m.cfg.Store.Commit(ctx, changes); err != nil {
+			return fmt.Errorf("store the identities: %w", err)
+		}
+	}
+	own.Credentials = r.root.credentials(r.named(m.cfg.Name))
+	err = m.cfg.Own.Save(own) // before anyone sees r, so that TLS is ready for the nodes in it
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.current = r
+	m.changed.Notify()
+	if err != nil {
+		return fmt.Errorf("store the master's own identity: %w", err)
+	}
+	return nil
+}
+
+// renewOwn makes sure that r has a current certificate for this node.
+func (m *Master) renewOwn(r *register) (identity.Identity, error) {
+	own, ok := m.cfg.Own.Identity()
+	self, _ := m.cfg.Own.Self()
+	n := r.nodes[self.Key]
+	if !ok || n != nil && (n.Forgotten || n.Name != m.cfg.Name) {
+		if n != nil {
+			n.Forgotten = true // this node was renamed
+		}
+		own, n = identity.New(), nil
+	}
+	if n != nil && n.Role == identity.Eligible && !r.isDue(n, m.cfg.Lifetime) {
+		n.Confirmed, n.Candidate = true, false
+		return own, nil
+	}
+	n = &record{Peer: identity.Peer{Name: m.cfg.Name, Role: identity.Eligible}, PublicKey: own.PublicKey(), Confirmed: true}
+	return own, r.issue(n, m.cfg.Lifetime)
+}
+
+func (m *Master) isOwnKnown(r *register) bool {
+	self, _ := m.cfg.Own.Self()
+	return slices.Contains(r.root.Trust.Voters, self.Key)
+}
+
+// ensureAuthority creates the cluster's certificate authority if there is none.
+func (m *Master) ensureAuthority(r *register) error {
+	if r.root != nil {
+		return nil
+	}
+	a, err := identity.NewAuthority(nil)
+	if err != nil {
+		return err
+	}
+	r.root = &root{Authority: *a, Trust: identity.Trust{MastersKey: len(m.withoutIdentity(r)) > 0}}
+	return nil
+}
+
+// withoutIdentity returns the other members of the election that still need the masters' key.
+func (m *Master) withoutIdentity(r *register) []replica.Member {
+	return slices.DeleteFunc(slices.Clone(m.cfg.Members()), func(v replica.Member) bool { return v.Name == m.cfg.Name || r.hasJoined(v.Name) })
+}
+
+// Run renews the certificates of the nodes that are present, until ctx ends.
+func (m *Master) Run(ctx context.Context) error {
+	var failures logging.Recurring
+	for lifecycle.Sleep(ctx, min(upkeepInterval, m.cfg.Lifetime/10)) {
+		switch err := m.renew(ctx); {
+		case err == nil:
+			m.cfg.Health.Clear(notRenewed)
+			failures.Recovered(m.cfg.Log, "Certificates can be renewed again.")
+		case ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed):
+			m.cfg.Health.Raise(notRenewed, status.Warning, fmt.Sprintf("The nodes' certificates can't be renewed: %v.", err),
+				"Check the free space and the permissions of etc and queue/db.")
+			failures.Fail(m.cfg.Log, slog.LevelError, "Can't renew the nodes' certificates; retrying.", slog.Any("error", err))
+		}
+	}
+	return nil
+}
+
+// renew issues the certificates that are due, and retires the masters' key once no member
+// needs it.
+func (m *Master) renew(ctx context.Context) error {
+	now := m.register()
+	if now.root == nil {
+		return nil
+	}
+	retires := now.root.Trust.MastersKey && len(m.withoutIdentity(now)) == 0
+	own, _ := m.cfg.Own.Identity()
+	if !retires && len(m.due(now)) == 0 && reflect.DeepEqual(own.Credentials, now.root.credentials(cmp.Or(now.named(m.cfg.Name), &record{}))) {
+		return nil
+	}
+	return m.update(ctx, func(r *register) error {
+		r.root.Trust.MastersKey = r.root.Trust.MastersKey && !retires
+		return m.renewDue(r)
+	})
+}
+
+// due returns the nodes that are present and need a new certificate.
+func (m *Master) due(r *register) (due []*record) {
+	present := m.present()
+	for _, n := range r.nodes {
+		if !n.Forgotten && n.Confirmed && present[n.Name] && r.isDue(n, m.cfg.Lifetime) {
+			due = append(due, n)
+		}
+	}
+	return due
+}
+
+func (m *Master) renewDue(r *register) error {
+	for _, n := range m.due(r) {
+		if err := r.issue(n, m.cfg.Lifetime); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// present returns the names of the nodes that can get a new certificate now.
+func (m *Master) present() map[string]bool {
+	present := map[string]bool{m.cfg.Name: true}
+	for _, v := range m.cfg.Members() {
+		present[v.Name] = present[v.Name] || v.Witness && v.Reachable
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for name, l := range m.links {
+		present[name] = present[name] || l.key != ""
+	}
+	return present
+}
+
+// ServerTLS returns the settings for one connection of a worker or of a node that joins, or
+// nil if the cluster has no authority. The handshake also succeeds for a node that was
+// forgotten or has expired, so that Admit can tell it why it is refused.
+func (m *Master) ServerTLS() *tls.Config {
+	r, settings := m.register(), m.cfg.Own.TLS(identity.WorkerProtocol, identity.JoinProtocol)
+	if r.root == nil || settings == nil {
+		return nil
+	}
+	settings.VerifyConnection = func(s tls.ConnectionState) error {
+		chain := s.PeerCertificates
+		switch {
+		case len(chain) == 0:
+		case s.NegotiatedProtocol == identity.JoinProtocol: // the token decides
+			return nil
+		case m.register().nodes[identity.PeerOf(chain[0]).Key] != nil, m.register().root.Trust.Authority.HasSigned(chain):
+			return nil
+		}
+		return identity.ErrForeign
+	}
+	return settings
+}
+
+// Admit decides whether a worker may have a session under this name. peer is nil if the worker
+// uses the shared key. Otherwise Admit sets its role from the register. The error tells the
+// worker's operator what to do.
+func (m *Master) Admit(name string, peer *identity.Peer) error {
+	r := m.register()
+	if peer == nil {
+		if r.hasJoined(name) {
+			return fmt.Errorf("the name %s belongs to a node with an identity; give this node another <node_name>, or run 'testudo ctl forget %[1]s' on the master", name)
+		}
+		return nil
+	}
+	n := r.nodes[peer.Key]
+	if n == nil { // the certificate is valid, so the register is from a backup that is older than the node
+		if n = (&record{Peer: *peer}); r.hasJoined(peer.Name) {
+			n.Forgotten = true
+		}
+	}
+	switch {
+	case n.Forgotten:
+		return fmt.Errorf("the identity of %s was revoked; to bring the node back, %s", n.Name, identity.ComeBack)
+	case n.Name != name:
+		return fmt.Errorf("this node has joined as %s; set its <node_name> to that, or %s", n.Name, identity.ComeBack)
+	case n.Role == identity.Witness:
+		return fmt.Errorf("%s has joined as a witness, which can't be a worker", n.Name)
+	case n.hasExpired(time.Now()):
+		return fmt.Errorf("the certificate of %s expired at %s, while the node was away; to bring it back, %s", n.Name, stamp(n.Expires), identity.ComeBack)
+	}
+	peer.Role = n.Role
+	return nil
+}
+
+func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
+
+// Revoke withdraws the named node's identity and ends its session. It reports the role that
+// the node had, or "" if it had no identity. The caller must first remove a voter from the
+// election.
+func (m *Master) Revoke(ctx context.Context, name string) (role identity.Role, err error) {
+	err = m.update(ctx, func(r *register) error {
+		if n := r.named(name); n != nil {
+			role, n.Forgotten = n.Role, true
+		}
+		return nil
+	})
+	if err != nil || role == "" {
+		return "", err
+	}
+	m.cfg.Log.Info("Revoked the identity of " + name + ".")
+	return role, m.await(ctx, func() bool { l := m.links[name]; return l == nil || l.key == "" })
+}
+
+// await waits until done, which it calls with m.mu locked, returns true.
+func (m *Master) await(ctx context.Context, done func() bool) error {
+	for {
+		m.mu.Lock()
+		isDone, changed := done(), m.changed.Next()
+		m.mu.Unlock()
+		if isDone {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package authority
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/ledger"
+)
+
+// The keys of the table ledger.Identity (docs/internals/identities.md#the-register).
+const (
+	rootKey          = "authority"
+	nodePrefix       = "node/"       // followed by the fingerprint of the node's key
+	invitationPrefix = "invitation/" // followed by the SHA-256 of the secret
+)
+
+// register is the decoded table. A published register is never modified.
+type register struct {
+	root        *root // nil before the first invitation or migration
+	nodes       map[identity.Fingerprint]*record
+	invitations map[string]*invitation
+}
+
+type root struct {
+	identity.Authority
+	Trust identity.Trust `json:"trust"`
+}
+
+// record is one key of a node. A name has at most one record that isn't forgotten.
+type record struct {
+	identity.Peer
+	PublicKey   ed25519.PublicKey    `json:"public_key"`
+	Certificate []byte               `json:"certificate"`
+	Issuer      identity.Fingerprint `json:"issuer"`
+	Issued      time.Time            `json:"issued"`
+	Invitation  string               `json:"invitation,omitempty"` // its ID
+	Via         string               `json:"via,omitempty"`        // where the node reached the master when it joined
+	Confirmed   bool                 `json:"confirmed,omitempty"`  // the node has stored its identity
+	Candidate   bool                 `json:"candidate,omitempty"`  // the node votes, but hasn't become a member yet
+	Forgotten   bool                 `json:"forgotten,omitempty"`
+}
+
+// hasExpired reports whether the master refuses the node because of its certificate's date.
+// That never happens to a voter; see identity.Trust.CheckVoter.
+func (n *record) hasExpired(now time.Time) bool { return !n.Role.Votes() && now.After(n.Expires) }
+
+type invitation struct {
+	Invitation
+	Tries   int    `json:"tries,omitempty"`
+	Revoked bool   `json:"revoked,omitempty"`
+	For     string `json:"for,omitempty"` // the only name that may use it; set by a migration
+	// Token is stored only for the migration of a witness, which reads it from the ledger.
+	Token string `json:"token,omitempty"`
+}
+
+func (i *invitation) isOpen(now time.Time) bool {
+	return !i.Revoked && now.Before(i.Expires) && len(i.UsedBy) < i.Uses
+}
+
+func hashOf(secret identity.Secret) string {
+	sum := sha256.Sum256(secret)
+	return hex.EncodeToString(sum[:])
+}
+
+func decode(records map[string][]byte) (*register, error) {
+	r := &register{nodes: map[identity.Fingerprint]*record{}, invitations: map[string]*invitation{}}
+	for key, value := range records {
+		var into any
+		if name, ok := strings.CutPrefix(key, nodePrefix); ok {
+			n := new(record)
+			r.nodes[identity.Fingerprint(name)], into = n, n
+		} else if hash, ok := strings.CutPrefix(key, invitationPrefix); ok {
+			i := new(invitation)
+			r.invitations[hash], into = i, i
+		} else if key == rootKey {
+			r.root = new(root)
+			into = r.root
+		}
+		if into != nil && json.Unmarshal(value, into) != nil {
+			return nil, fmt.Errorf("the record %.80q of %s is damaged; restore it from a backup", key, ledger.StorePath(ledger.Identity))
+		}
+	}
+	return r, nil
+}
+
+// changesFrom returns the records in which r differs from stored; nil values delete.
+func (r *register) changesFrom(stored map[string][]byte) map[string][]byte {
+	changes := map[string][]byte{}
+	for key := range stored {
+		if strings.HasPrefix(key, nodePrefix) || strings.HasPrefix(key, invitationPrefix) {
+			changes[key] = nil
+		}
+	}
+	put := func(key string, value any) {
+		text, _ := json.Marshal(value) // can't fail for these types
+		if changes[key] = text; bytes.Equal(text, stored[key]) {
+			delete(changes, key)
+		}
+	}
+	if r.root != nil {
+		put(rootKey, r.root)
+	}
+	for key, n := range r.nodes {
+		put(nodePrefix+string(key), n)
+	}
+	for hash, i := range r.invitations {
+		put(invitationPrefix+hash, i)
+	}
+	return changes
+}
+
+// named returns the record of a node that isn't forgotten, or nil.
+func (r *register) named(name string) *record {
+	for _, n := range r.nodes {
+		if n.Name == name && !n.Forgotten {
+			return n
+		}
+	}
+	return nil
+}
+
+// hasJoined reports whether the named node has stored an identity that still counts.
+func (r *register) hasJoined(name string) bool {
+	n := r.named(name)
+	return n != nil && n.Confirmed
+}
+
+// issue gives n a new certificate, and stores it as its name's only record.
+func (r *register) issue(n *record, lifetime time.Duration) (err error) {
+	n.Issuer, n.Issued = r.root.Fingerprint(), time.Now().UTC()
+	if n.Certificate, err = r.root.Issue(n.Name, n.Role, n.PublicKey, n.Issued.Add(lifetime)); err != nil {
+		return fmt.Errorf("issue a certificate for %s: %w", n.Name, err)
+	}
+	certificate, err := x509.ParseCertificate(n.Certificate)
+	if err != nil {
+		return err
+	}
+	if old := r.named(n.Name); old != nil && old != n {
+		old.Forgotten = true
+	}
+	n.Peer = identity.PeerOf(certificate)
+	r.nodes[n.Key] = n
+	return nil
+}
+
+// isDue reports whether n needs a new certificate: after a rotation, or once a third of its
+// lifetime is over.
+func (r *register) isDue(n *record, lifetime time.Duration) bool {
+	return n.Issuer != r.root.Trust.Authority || time.Until(n.Expires) < lifetime*2/3
+}
+
+// updateTrust derives the root's lists from the records.
+func (r *register) updateTrust() {
+	t := &r.root.Trust
+	t.Authority, t.Voters, t.Barred = r.root.Fingerprint(), nil, nil
+	for _, key := range slices.Sorted(maps.Keys(r.nodes)) {
+		switch n := r.nodes[key]; {
+		case !n.Role.Votes():
+		case !n.Forgotten:
+			t.Voters = append(t.Voters, key)
+		case n.Issuer == t.Authority:
+			t.Barred = append(t.Barred, key)
+		}
+	}
+}
+
+func (r *root) credentials(n *record) identity.Credentials {
+	return identity.Credentials{Chain: append([][]byte{n.Certificate}, r.Chain...), Trust: r.Trust}
+}
+
+// prune deletes the records that no longer matter, once the table is half full. Until then
+// they let the master say why it refuses a node or a token.
+func (r *register) prune(now time.Time) {
+	if len(r.nodes) >= maxNodes/2 {
+		maps.DeleteFunc(r.nodes, func(_ identity.Fingerprint, n *record) bool {
+			return n.Forgotten && (n.hasExpired(now) || n.Issuer != r.root.Trust.Authority)
+		})
+	}
+	if len(r.invitations) >= maxInvitations/2 {
+		maps.DeleteFunc(r.invitations, func(_ string, i *invitation) bool { return i.Revoked || now.After(i.Expires) })
+	}
+}

@@ -1,0 +1,147 @@
+package authority
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"strconv"
+	"sync"
+	"sync/atomic"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/identity"
+	"testudo/internal/platform/status"
+)
+
+const notStored = "identity-not-stored" // name of a health condition
+
+// WorkerConfig configures a Worker.
+type WorkerConfig struct {
+	Name string
+	Own  *identity.Holder
+	Bind string        // the address on which the node would listen as a voter
+	Port int           // and its port
+	Via  func() string // HOST:PORT of the current connection to the master
+	// Migrate prepares the home for an identity, calls save, and tidies up. Unless follow is
+	// set, the node must keep its own settings.
+	Migrate func(role identity.Role, follow bool, save func() error) error
+
+	Log    *slog.Logger
+	Health *status.Board
+}
+
+// Worker is the worker's end of the exchange.
+type Worker struct {
+	cfg     WorkerConfig
+	master  atomic.Pointer[session.Session]
+	joining sync.Mutex
+}
+
+// NewWorker returns the worker's end of the exchange.
+func NewWorker(cfg WorkerConfig) *Worker { return &Worker{cfg: cfg} }
+
+// Offer implements member.Exchange.
+func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	mux.Offer(feature)
+	mux.Handle(commandRenew, w.renew)
+	mux.HandleLate(commandInvite, w.accept)
+	return func(ctx context.Context) {
+		w.master.Store(s)
+		defer w.master.CompareAndSwap(s, nil)
+		if s.PeerHas(feature) {
+			payload, _ := json.Marshal(w.describe()) // can't fail for these types
+			if _, err := s.Request(ctx, commandSelf, payload); err != nil {
+				s.Close(fmt.Errorf("describe this node to the master: %w", err)) // or the node would never be renewed
+			}
+		}
+		<-ctx.Done()
+	}
+}
+
+func (w *Worker) describe() self {
+	told, host := self{Via: w.cfg.Via()}, w.cfg.Bind
+	if ip, err := netip.ParseAddr(host); err == nil && ip.IsUnspecified() {
+		host = ""
+	}
+	told.Address = net.JoinHostPort(host, strconv.Itoa(w.cfg.Port))
+	if own, ok := w.cfg.Own.Identity(); ok {
+		told.Certificate = own.Chain[0]
+		if address, err := config.MasterAddress(own.Address, w.cfg.Port); err == nil {
+			told.Address = address
+		}
+	}
+	return told
+}
+
+// renew stores the credentials that the master sends.
+func (w *Worker) renew(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+	var credentials identity.Credentials
+	own, _ := w.cfg.Own.Identity()
+	if _, verified := s.Identity(); !verified || json.Unmarshal(payload, &credentials) != nil {
+		return session.Reply{}, session.PlainError("unexpected credentials")
+	}
+	own.Credentials = credentials
+	if err := w.cfg.Own.Save(own); err != nil {
+		w.cfg.Health.Raise(notStored, status.Warning, fmt.Sprintf("The node can't store its newest certificate: %v.", err),
+			"Let the node's account replace "+identity.Path+", and check the free space.")
+		return session.Reply{}, session.PlainError(err.Error())
+	}
+	w.cfg.Health.Clear(notStored)
+	return session.OK("Thanks"), nil
+}
+
+// accept joins with the token of a migration. The reply is empty, or the reason for a failure.
+func (w *Worker) accept(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
+	var m migration
+	if json.Unmarshal(payload, &m) != nil || w.cfg.Own.Has() || !w.joining.TryLock() {
+		respond(session.OK("it has an identity already, or is getting one"), nil)
+		return
+	}
+	started := s.Go(func(ctx context.Context) {
+		defer w.joining.Unlock()
+		var refusal string
+		if err := w.migrate(ctx, m); err != nil && !w.cfg.Own.Has() {
+			refusal = err.Error()
+			w.cfg.Log.Error("Can't get an identity; this node goes on with the shared key.", slog.Any("error", err))
+		}
+		respond(session.OK(refusal), nil)
+	})
+	if !started {
+		w.joining.Unlock()
+		respond(session.Reply{}, session.ErrClosed)
+	}
+}
+
+func (w *Worker) migrate(ctx context.Context, m migration) error {
+	token, err := identity.ParseToken(m.Token)
+	if err != nil {
+		return err
+	}
+	token.Addresses = []string{w.cfg.Via()}
+	return identity.Join(ctx, token, w.cfg.Name, func(j identity.Joined) error {
+		return w.cfg.Migrate(j.Self.Role, m.Follow, func() error { return w.cfg.Own.Save(j.Identity) })
+	})
+}
+
+// Handle passes an operator's command on to the master, which runs it only for a standby with
+// an identity.
+func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
+	switch s := w.master.Load(); {
+	case s == nil:
+		return nil, fault.New(fault.NotConnected, nil)
+	case !s.PeerHas(feature):
+		return nil, errors.New("the master runs Wazuh or an older Testudo, which have no identities; upgrade it, and run the command there")
+	default:
+		report, err := s.Request(ctx, Command, payload)
+		if remote, ok := errors.AsType[*session.RemoteError](err); ok {
+			err = errors.New(remote.Error())
+		}
+		return report, err
+	}
+}
