@@ -21,6 +21,7 @@ type base struct {
 	plan     services.Plan
 	cfg      *config.Config // from plan.Config(); may mark more services as external than options.Config does
 	home     confine.Dir
+	identity *identity.Holder
 	uid, gid int // the owner of new files
 	log      *slog.Logger
 	metrics  *status.Registry

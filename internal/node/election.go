@@ -26,7 +26,7 @@ type election struct {
 func newElection(ctx context.Context, b *base, roles *roleSwitch) (s *election, err error) {
 	s = &election{service: service{stage: stageElection}}
 	s.controller, err = failover.New(ctx, failover.Config{
-		Node: b.cfg, Home: b.home, Workers: roles.connectedWorkers,
+		Node: b.cfg, Home: b.home, Workers: roles.connectedWorkers, Identity: b.identity, Authority: roles.authority,
 		Reload: func() (*config.Config, error) {
 			cfg, problems := config.Load(b.cfg.ReloadOptions())
 			return cfg, config.Error(problems)
@@ -55,6 +55,14 @@ func (e *election) view() *why.Election { return e.controller.Report().Election(
 func (e *election) viewOrNil() any {
 	if view := e.view(); view != nil {
 		return view
+	}
+	return nil
+}
+
+// members returns the members of the election, if this node is one.
+func (e *election) members() []replica.Member {
+	if own := e.controller.Replica(); own != nil {
+		return own.Status().Members
 	}
 	return nil
 }

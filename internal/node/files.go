@@ -24,13 +24,16 @@ type files struct {
 	roster roster.Roster // manages the nodes recorded in the states database
 }
 
-// newFiles opens the home as b.home, and then its synchronised files.
+// newFiles opens the home as b.home and its identity as b.identity, and then its synchronised files.
 func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	s = &files{service: service{stage: stageFiles}}
 	if b.home, err = confine.Open(b.cfg.Home); err != nil {
 		return s, fmt.Errorf("open home: %w", err)
 	}
 	s.onClose(quietly(b.home))
+	if b.identity, err = identity.Open(b.cfg.Home); err != nil {
+		return s, err
+	}
 	s.tree, err = filetree.Open(b.cfg.Home, filetree.Options{
 		Items: b.cfg.Items, CacheFile: digestFile, Workers: b.cfg.Intervals.Master.ProcessPoolSize,
 		UID: b.uid, GID: b.gid, Log: b.log,

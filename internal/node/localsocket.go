@@ -70,6 +70,7 @@ func (s *roleSwitch) localCommands(r *role) localsock.Commands {
 		Health: s.query(func(c *localsock.Commands) query { return c.Health }),
 		Why:    s.query(func(c *localsock.Commands) query { return c.Why }),
 		Forget: s.query(func(c *localsock.Commands) query { return c.Forget }),
+		Identity: s.query(func(c *localsock.Commands) query { return c.Identity }),
 		Hash:   s.hash, DAPI: s.handle,
 		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, Reload: r.commands.Reload,
 	}

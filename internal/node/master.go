@@ -37,6 +37,7 @@ type masterRole struct {
 	keys      *keystore.Store                        // nil unless enrolment is embedded or the master is elected
 	registrar *registrar.Master                      // nil if enrolment is external
 	users     *userdb.Store
+	authority *authority.Master
 	hasher    *password.Hasher
 	reports   *agentinfo.Master
 	groups    *agentgroups.Master
@@ -54,6 +55,9 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 		return err
 	}
 	if err := s.takeOver(ctx, r, spec); err != nil {
+		return err
+	}
+	if err := s.masterAuthority(ctx, r, spec.lease); err != nil {
 		return err
 	}
 	agents := s.masterAgents(r)
@@ -252,7 +256,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 	m.member = member.NewMaster(member.MasterConfig{
 		NodeName: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name,
 		Chooser: s.releases.chooser, Commit: commitVersion(lease), Settle: settleRetries * cfg.Intervals.Worker.ConnectionRetry,
-		Session: s.sessionConfig(int64(s.metadataLimit())),
+		Session: s.sessionConfig(int64(s.metadataLimit())), Identities: m.authority,
 		Limits: member.AdmissionLimits{
 			Connections: set.Limits.Connections, PerAddress: set.Limits.ConnectionsPerAddress,
 			StrangersPerAddress: set.Limits.StrangersPerAddress,

@@ -53,13 +53,13 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	requests := dapi.NewMaster(requestsConfig, registry, s.db.nodeOf, nodes)
 	r.requests, r.nodeNames = requests, m.nodes.Names
 	r.commands = localsock.Commands{
-		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget,
+		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: m.authority.Handle,
 		DAPI: requests.Handle, Forward: requests.Forward,
 		Known: func(node string) bool {
 			return slices.ContainsFunc(m.members(), func(w member.Member) bool { return w.Name == node })
 		},
 	}
-	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, reasons}, nil
+	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, reasons, m.authority}, nil
 }
 
 // masterHost returns the master's own address for lists of nodes. An elected master can't
@@ -104,6 +104,7 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 		Name: s.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
 		Health: r.health, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
 		Components: s.metrics, Registry: func() why.Registry { return m.member },
+		Revoke: func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
 		Forget: func(ctx context.Context, name string) (why.Outcome, error) {
 			return s.files.roster.Forget(ctx, m.member, m.files, name)
 		},

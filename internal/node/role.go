@@ -136,6 +136,7 @@ func newRoleRunner(ctx context.Context, b *base, roles *roleSwitch, parts rolePa
 	roles.publish(first)
 	s.runRoles = s.runChosenRoles
 	s.run("role", func(ctx context.Context) error { return s.runRoles(ctx, first) })
+	s.run("admission of voters", s.election.controller.AdmitCandidates)
 	s.onClose(always(func() { s.closeRole(roles.latest()) })) // needed if the role never ran, because runRole normally closes it
 	s.showRole()
 	return s, nil

@@ -22,7 +22,7 @@ import (
 func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w := r.worker
 	nodes := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: integrity.NewReader(s.files.tree), Items: s.cfg.Items})
-	reasons := s.workerWhy(r)
+	reasons, identities := s.workerWhy(r), s.workerAuthority(r)
 	r.survey = s.functions.surveyOf(r, nil, &survey.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
 		Nodes: nodes, Parts: []functions.Part{securityapi.New(nil, nil), alertapi.Functions{Store: s.functions.alerts}, r.survey},
@@ -33,7 +33,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
 	r.commands = localsock.Commands{
-		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget,
+		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: identities.Handle,
 		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
 		Connected: func() error {
 			if w.isConnected() {
@@ -42,7 +42,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, reasons}, nil
+	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, reasons, identities}, nil
 }
 
 // workerWhy builds a worker's handlers for `ctl why` and `ctl forget`.

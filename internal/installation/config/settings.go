@@ -178,6 +178,7 @@ type Limits struct {
 	BundleBytes           ByteSize      // maximum size of a bundle of files after decompression
 	ProbeTimeout          time.Duration // when a worker reconnects, how long its old connection has to answer
 	ElectionTimeout       time.Duration // master-eligible nodes consider a peer lost after this much silence
+	CertificateLifetime time.Duration // how long a joined node's certificate is valid
 	TokenAge              time.Duration // maximum age of an encrypted (Fernet) message; 0 accepts any age
 }
 
@@ -215,7 +216,7 @@ func defaultSettings() Settings {
 			Uploads: 8, UploadBytes: 2 << 30, UploadAge: 10 * time.Minute,
 			Strings: 16, StringBytes: 256 << 20, StringAge: 10 * time.Minute,
 			QueueBytes: 32 << 20, ManifestFiles: 1_000_000, BundleBytes: 16 << 30,
-			ProbeTimeout: 5 * time.Second, ElectionTimeout: 500 * time.Millisecond,
+			ProbeTimeout: 5 * time.Second, ElectionTimeout: 500 * time.Millisecond, CertificateLifetime: 90 * 24 * time.Hour,
 		},
 	}
 }

@@ -190,6 +190,8 @@ func limitFields() []field {
 			0.1, hour, func(l *Limits) any { return &l.ProbeTimeout }),
 		limit("election_timeout", "Master-eligible nodes elect another master after one to three times this long without\ncontact. Raise it on all of them if the master changes although none has failed.",
 			0.4, 10, func(l *Limits) any { return &l.ElectionTimeout }),
+		limit("certificate_lifetime", "How long a joined node's certificate is valid. The master renews it after a third of\nthis time. A worker that stays away until it expires must join again.",
+			3, 3650*day, func(l *Limits) any { return &l.CertificateLifetime }),
 		limit("token_age", "Refuse messages that are older than this, or replayed. The nodes' clocks must agree.\n0s accepts all messages, as Wazuh does.",
 			0, day, func(l *Limits) any { return &l.TokenAge }),
 	}

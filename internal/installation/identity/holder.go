@@ -194,15 +194,23 @@ func (h *Holder) TLS(protocols ...string) *tls.Config {
 	if c == nil {
 		return nil
 	}
-	return newTLS(c.certificate, protocols, func(s tls.ConnectionState) error { return c.Trust.CheckVoter(s.PeerCertificates) })
+	settings := TLS(c.certificate, protocols...)
+	settings.VerifyConnection = c.Trust.checkConnection
+	return settings
 }
 
-func newTLS(own tls.Certificate, protocols []string, verify func(tls.ConnectionState) error) *tls.Config {
+// TLS returns the settings for mutual TLS between nodes. They trust nobody until the caller
+// replaces VerifyConnection.
+func TLS(own tls.Certificate, protocols ...string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: protocols,
 		Certificates: []tls.Certificate{own}, ClientAuth: tls.RequireAnyClientCert,
 		InsecureSkipVerify:     true, //nolint:gosec // nodes have no fixed host names; VerifyConnection checks the certificate
-		VerifyConnection:       verify,
-		SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
+		VerifyConnection:       Trust{}.checkConnection,
+		SessionTicketsDisabled: true,
+		// Use full-size TLS records, so that no record ends right after a frame's header. A
+		// relay passes on one record at a time, and a Wazuh 4.7.5 worker fails if a header
+		// arrives without payload.
+		DynamicRecordSizingDisabled: true,
 	}
 }

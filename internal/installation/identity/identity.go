@@ -96,6 +96,8 @@ func (t Trust) CheckVoter(chain []*x509.Certificate) error {
 	return nil
 }
 
+func (t Trust) checkConnection(s tls.ConnectionState) error { return t.CheckVoter(s.PeerCertificates) }
+
 // HasSigned reports whether a chain leads from its first certificate to the authority with
 // this fingerprint.
 func (f Fingerprint) HasSigned(chain []*x509.Certificate) bool {

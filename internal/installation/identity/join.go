@@ -83,8 +83,8 @@ func Join(ctx context.Context, t Token, name string, save func(Joined) error) (e
 	if err != nil {
 		return fmt.Errorf("make the node's key: %w", err)
 	}
-	settings := newTLS(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, []string{JoinProtocol},
-		func(s tls.ConnectionState) error { return Trust{Authority: t.Authority}.CheckVoter(s.PeerCertificates) })
+	settings := TLS(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, JoinProtocol)
+	settings.VerifyConnection = Trust{Authority: t.Authority}.checkConnection
 	for try := 1; ; try++ {
 		err = joinOnce(ctx, t, name, own, settings, save)
 		if !errors.Is(err, errRetry) || try == joinTries || !lifecycle.Sleep(ctx, time.Duration(try)*500*time.Millisecond) {

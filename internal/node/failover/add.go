@@ -74,12 +74,19 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 	if err := c.announcer.CheckWorker(ctx, name); err != nil {
 		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
 	}
-	address, err := c.addressOf(worker, address)
+	var joined authority.Candidate
+	if a := c.cfg.Authority(); a != nil && a.HasAuthority() {
+		var err error
+		if joined, err = a.MakeEligible(ctx, name); err != nil {
+			return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
+		}
+	}
+	address, err := c.addressOf(worker, cmp.Or(address, joined.Address))
 	if err != nil {
 		return "", err
 	}
 	if own == nil {
-		if own, err = c.foundFor(ctx, name); err != nil {
+		if own, err = c.foundFor(ctx, name, joined.Via); err != nil {
 			return "", err
 		}
 	}
@@ -109,7 +116,7 @@ func waitJoined(ctx context.Context, own *replica.Replica, name, address string)
 		return nil
 	}
 	if _, admitted := own.Status().Member(name); !admitted {
-		return fmt.Errorf("%s hasn't joined at %s; check its %s, or give another --address: %w", name, address, home.MastersKeyPath, err)
+		return fmt.Errorf("%s hasn't joined at %s; check its log and, unless it has an identity, its %s, or give another --address: %w", name, address, home.MastersKeyPath, err)
 	}
 	return own.WaitMember(ctx, name)
 }
@@ -135,7 +142,7 @@ func (c *Controller) worker(name string) (member.Member, bool) {
 }
 
 // accept makes this worker master-eligible after an invitation from the master. The worker
-// must already have the masters' key, so an invitation alone can't promote it.
+// must already have the masters' key or a voter's certificate, so an invitation alone can't promote it.
 func (c *Controller) accept(ctx context.Context, invitation findmaster.Invitation) error {
 	release, err := c.beginCommand()
 	if err != nil {

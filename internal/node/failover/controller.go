@@ -45,6 +45,10 @@ type Config struct {
 	Reload func() (*config.Config, error)
 	// Workers returns the connected workers, or nil unless this node is the master.
 	Workers func() []member.Member
+	Identity *identity.Holder // may be nil
+	// Authority returns the register of identities, or nil unless this node is the master. The
+	// field may be nil.
+	Authority func() *authority.Master
 
 	Log     *slog.Logger
 	Metrics *status.Registry
@@ -87,6 +91,9 @@ type step struct {
 // New returns a Controller. On a master-eligible node it opens the cluster port and the
 // ledger. The caller must call Close.
 func New(ctx context.Context, cfg Config) (*Controller, error) {
+	if cfg.Authority == nil {
+		cfg.Authority = func() *authority.Master { return nil }
+	}
 	c := &Controller{
 		cfg: cfg, announcer: findmaster.NewAnnouncer(),
 		command: make(chan struct{}, 1), leases: make(chan *replica.Lease), steps: make(chan step), failed: make(chan error),

@@ -29,17 +29,32 @@ type election struct {
 // portConfig configures an election's port.
 type portConfig struct {
 	bind, keyPath string
+	identity *identity.Holder
 	helloTimeout  time.Duration // 0 for the default
 	descriptors   *descriptors.Budget
+}
+
+// key returns the masters' key, or the zero key if the node's identity is enough.
+func (p portConfig) key() (masterport.Key, error) {
+	own, hasIdentity := p.identity.Identity()
+	if self, _ := p.identity.Self(); hasIdentity && !self.Role.Votes() {
+		return masterport.Key{}, errors.New("this node has joined as a plain worker; run 'testudo ctl masters add " + self.Name + "' on the master")
+	}
+	key, err := masterport.ReadKey(p.keyPath)
+	switch {
+	case hasIdentity && (err != nil || !own.Trust.MastersKey):
+		return masterport.Key{}, nil
+	case errors.Is(err, fs.ErrNotExist):
+		return key, fmt.Errorf("%s is missing; copy it from another master-eligible node, with the same owner and mode", p.keyPath)
+	}
+	return key, err
 }
 
 // openElection opens the port and the replica. It sets cfg.Net. If changed isn't nil, it
 // receives the replica's status after each change.
 func openElection(ctx context.Context, port portConfig, cfg replica.Config, changed func(replica.Status)) (*election, error) {
-	key, err := masterport.ReadKey(port.keyPath)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s is missing; copy it from another master-eligible node, with the same owner and mode", port.keyPath)
-	} else if err != nil {
+	key, err := port.key()
+	if err != nil {
 		return nil, err
 	}
 	listener, err := member.Listen(ctx, port.bind)
@@ -48,7 +63,7 @@ func openElection(ctx context.Context, port portConfig, cfg replica.Config, chan
 	}
 	e := &election{listener: listener, tasks: lifecycle.New(cfg.Log)}
 	e.port, err = masterport.New(masterport.Config{
-		Listener: listener, Key: key, Cluster: cfg.Cluster, Name: cfg.Name, HelloTimeout: port.helloTimeout,
+		Listener: listener, Key: key, Identity: port.identity, Cluster: cfg.Cluster, Name: cfg.Name, HelloTimeout: port.helloTimeout,
 		Log: cfg.Log, Metrics: cfg.Metrics, Descriptors: port.descriptors,
 	})
 	if err == nil {

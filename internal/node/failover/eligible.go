@@ -52,8 +52,15 @@ func (c *Controller) electionAddress() (string, error) {
 	// ossec.conf still says "master". A sole member may, because no other node can be the
 	// master.
 	saved := c.follower.Masters()
-	if i := slices.IndexFunc(saved, func(m findmaster.Master) bool { return m.Name == c.name() }); i >= 0 && len(saved) > 1 && c.fixedMaster.Load() {
+	self, _ := c.cfg.Identity.Self()
+	if i := slices.IndexFunc(saved, func(m findmaster.Master) bool { return m.Name == c.name() }); i >= 0 && len(saved) > 1 && (c.fixedMaster.Load() || self.Role.Votes()) {
 		return saved[i].Address, nil
+	}
+	if own, _ := c.cfg.Identity.Identity(); c.fixedMaster.Load() && self.Role.Votes() && len(own.Trust.Voters) > 1 {
+		if _, err := os.Lstat(c.path(ledger.StorePath(ledger.Identity))); err != nil {
+			return "", fmt.Errorf("this node was one of several masters, and has lost its state; set <node_type> to worker and <node> to another master in %s, "+
+				"start it, and run 'testudo ctl masters add %s' on the master", config.ConfPath, c.name())
+		}
 	}
 	return "", nil
 }
@@ -93,7 +100,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 			c.cfg.Log.Warn("Created " + home.MastersKeyPath + ". Copy it to the other master-eligible nodes, or replace it with theirs.")
 		}
 	}
-	port := portConfig{bind: bind, keyPath: c.path(home.MastersKeyPath), helloTimeout: cfg.Testudo.Limits.HelloTimeout, descriptors: c.cfg.Descriptors}
+	port := portConfig{bind: bind, keyPath: c.path(home.MastersKeyPath), identity: c.cfg.Identity, helloTimeout: cfg.Testudo.Limits.HelloTimeout, descriptors: c.cfg.Descriptors}
 	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
 		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout,

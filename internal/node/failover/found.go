@@ -22,13 +22,13 @@ const reconnectPoll = 20 * time.Millisecond
 
 // foundFor sets up the election (see found). That disconnects the workers, so it then waits
 // until the named worker has reconnected.
-func (c *Controller) foundFor(ctx context.Context, name string) (*replica.Replica, error) {
+func (c *Controller) foundFor(ctx context.Context, name, address string) (*replica.Replica, error) {
 	if created, err := c.ensureKey(); err != nil {
 		return nil, err
 	} else if created {
 		return nil, fmt.Errorf("%s didn't exist and was created; copy it to %s, with the same owner and mode, and repeat the command", c.path(home.MastersKeyPath), name)
 	}
-	if err := c.found(ctx, ""); err != nil {
+	if err := c.found(ctx, address); err != nil {
 		return nil, err
 	}
 	for _, back := c.worker(name); !back; _, back = c.worker(name) {
@@ -39,8 +39,11 @@ func (c *Controller) foundFor(ctx context.Context, name string) (*replica.Replic
 	return c.Replica(), nil
 }
 
-// ensureKey creates the masters' key if there is none.
+// ensureKey creates the masters' key if the node has neither it nor an identity.
 func (c *Controller) ensureKey() (created bool, err error) {
+	if c.cfg.Identity.Has() {
+		return false, nil
+	}
 	_, err = masterport.CreateKey(c.path(home.MastersKeyPath))
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil

@@ -12,12 +12,12 @@ import (
 
 // WitnessConfig configures RunWitness.
 type WitnessConfig struct {
-	Dir     string        // holds the witness's log
+	Dir     string        // holds the witness's log, and its identity if it has one
 	Cluster string        // the cluster's name
 	Name    string        // the witness's name
 	Listen  string        // HOST:PORT at which it listens
 	Address string        // HOST:PORT at which the others reach it
-	KeyFile string        // a copy of the masters' key
+	KeyFile string        // a copy of the masters' key; not needed with an identity
 	Join    []string      // addresses of master-eligible nodes
 	Timeout time.Duration // see replica.Config
 
@@ -30,13 +30,18 @@ type WitnessConfig struct {
 // to join, which succeeds once an operator has added it again.
 func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 	budget := descriptors.New(descriptors.Limit(), nil, cfg.Log)
-	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile, descriptors: budget}, replica.Config{
+	own, err := identity.Open(cfg.Dir)
+	if err != nil {
+		return err
+	}
+	e, err := openElection(ctx, portConfig{bind: cfg.Listen, keyPath: cfg.KeyFile, identity: own, descriptors: budget}, replica.Config{
 		Dir: cfg.Dir, Cluster: cfg.Cluster, Name: cfg.Name, Address: cfg.Address, Witness: true, Seeds: cfg.Join, Timeout: cfg.Timeout,
 		Log: cfg.Log, Metrics: cfg.Metrics, Health: cfg.Health,
 	}, nil)
 	if err != nil {
 		return err
 	}
+	e.tasks.Add("identity", func(ctx context.Context) error { return authority.RunWitness(ctx, own, e.replica, cfg.Log) })
 	if cfg.Metrics != nil {
 		status.Publish(cfg.Metrics, "masters", func() Report {
 			return Report{Mode: ModeEligible, Node: cfg.Name, Role: string(replica.StateWitness), Replica: new(e.replica.Status())}

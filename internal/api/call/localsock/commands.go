@@ -30,6 +30,8 @@ type Commands struct {
 	// Masters shows and changes the master-eligible nodes (docs/failover.md). As with
 	// the Why handler, the answer follows in a control_res message.
 	Masters func(ctx context.Context, payload []byte) ([]byte, error)
+	// Identity runs an authority.Request. Its answer also follows in a control_res message.
+	Identity func(ctx context.Context, payload []byte) ([]byte, error)
 	// DAPI handles a request to the distributed API. It passes the answer, in one or
 	// more pieces, to the "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
@@ -61,6 +63,7 @@ const (
 	cmdWhy     = "t_why"
 	cmdForget  = "t_forget"
 	cmdMasters = "t_masters"
+	cmdIdentity = "t_identity"
 	cmdDAPI    = "dapi"
 	cmdForward = "dapi_fwd"
 	cmdSync    = "sendsync"

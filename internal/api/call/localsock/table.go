@@ -63,6 +63,9 @@ func (h *Commands) table() map[string]route {
 	if h.Masters != nil {
 		t[cmdMasters] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Masters) }}
 	}
+	if h.Identity != nil {
+		t[cmdIdentity] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Identity) }}
+	}
 	if h.DAPI != nil {
 		t[cmdDAPI] = route{answer: h.dapi, keeps: true}
 	}

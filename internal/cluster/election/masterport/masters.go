@@ -29,7 +29,7 @@ func (p *Port) Listen(protocol string) net.Listener {
 }
 
 // Dial connects to the master-eligible node or witness at address, and verifies that it
-// has the same key; otherwise the error wraps ErrWrongKey. If that node doesn't listen for
+// may vote; with the masters' key, the error otherwise wraps ErrWrongKey. If that node doesn't listen for
 // the protocol, it closes the connection. ctx bounds only the dial and the handshake.
 func (p *Port) Dial(ctx context.Context, address, protocol string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
@@ -38,17 +38,17 @@ func (p *Port) Dial(ctx context.Context, address, protocol string) (net.Conn, er
 	if err != nil {
 		return nil, err
 	}
-	settings := p.tls.Clone()
-	settings.NextProtos = []string{protocol}
-	conn := tls.Client(raw, settings)
+	secure := p.newSecureConn(raw)
+	conn := tls.Client(raw, p.credentials.settings([]string{protocol}, false))
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()
-		if errors.Is(err, ErrWrongKey) || ctx.Err() != nil {
+		if isRefusal(err) || ctx.Err() != nil {
 			return nil, fmt.Errorf("connect to %s: %w", address, err)
 		}
 		return nil, fmt.Errorf("connect to %s, which may not be a master-eligible node: %w", address, err)
 	}
-	return &secureConn{Conn: conn, raw: raw}, nil
+	secure.Conn = conn
+	return secure, nil
 }
 
 // serveMaster authenticates another master, and passes its connection to the listener of
@@ -86,18 +86,18 @@ func (p *Port) serveMaster(v *visitor, raw net.Conn) {
 func (p *Port) handshake(ctx context.Context, raw net.Conn) (_ *secureConn, protocol string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
 	defer cancel()
+	secure := p.newSecureConn(raw)
 	conn := tls.Server(raw, &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			settings := p.tls.Clone()
-			settings.NextProtos = hello.SupportedProtos
-			return settings, nil
+			return p.credentials.settings(hello.SupportedProtos, hello.ServerName != hasIdentity), nil
 		},
 	})
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return nil, "", err
 	}
-	return &secureConn{Conn: conn, raw: raw}, conn.ConnectionState().NegotiatedProtocol, nil
+	secure.Conn = conn
+	return secure, conn.ConnectionState().NegotiatedProtocol, nil
 }
 
 func (p *Port) refuseHandshake(v *visitor, err error) {
@@ -106,6 +106,9 @@ func (p *Port) refuseHandshake(v *visitor, err error) {
 	alert, isNetwork := errors.AsType[*net.OpError](err)
 	switch {
 	case v.ctx.Err() != nil:
+	case p.cfg.Identity.Has() && (isRefusal(err) || isNetwork && alert.Op == "remote error"):
+		p.refuse(v, "key", slog.LevelWarn, "Refused a node that connects as a master: one of the two doesn't accept the other's certificate",
+			slog.String("error", logging.Cut(err.Error())), slog.String("hint", "'testudo ctl identities' on the master lists the nodes that may vote"))
 	case errors.Is(err, ErrWrongKey), isNetwork && alert.Op == "remote error":
 		p.refuse(v, "key", slog.LevelWarn, "Refused a node that connects as a master: "+ErrWrongKey.Error(),
 			slog.String("hint", "if it belongs to this cluster, copy etc/masters.key to it and restart it"))
@@ -114,11 +117,38 @@ func (p *Port) refuseHandshake(v *visitor, err error) {
 	}
 }
 
+func isRefusal(err error) bool {
+	return errors.Is(err, ErrWrongKey) || errors.Is(err, identity.ErrForeign) || errors.Is(err, identity.ErrNotVoter)
+}
+
 // secureConn is an authenticated connection between two masters.
 type secureConn struct {
-	net.Conn          // the TLS connection
-	raw      net.Conn // the underlying connection
-	release  func()   // if set, frees the connection's place in the quota
+	*tls.Conn
+	raw     net.Conn // the underlying connection
+	release func()   // if set, frees the connection's place in the quota
+
+	credentials *credentials
+	changed     <-chan struct{} // closed when the peer must be verified again; only Read uses it
+}
+
+// newSecureConn must be called before the handshake, so that no change of trust is missed.
+func (p *Port) newSecureConn(raw net.Conn) *secureConn {
+	return &secureConn{raw: raw, credentials: p.credentials, changed: p.cfg.Identity.Changed()}
+}
+
+// Read implements net.Conn. It fails once the peer has been revoked.
+func (c *secureConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	select {
+	case <-c.changed:
+		next := c.credentials.own.Changed()
+		if err := c.credentials.verify(c.ConnectionState().PeerCertificates); err != nil {
+			return 0, err
+		}
+		c.changed = next
+	default:
+	}
+	return n, err
 }
 
 // Close implements net.Conn. It sends no TLS alert, because that blocks for seconds if the

@@ -46,7 +46,8 @@ type DialFunc = func(ctx context.Context, address string) (net.Conn, error)
 type Config struct {
 	Listener net.Listener // the cluster port, from member.Listen; Serve closes it
 	Dial     DialFunc     // nil means the real network
-	Key      Key
+	Key      Key // may be zero if the node has an identity
+	Identity *identity.Holder // may be nil
 	Cluster  string // the cluster's name
 	Name     string // this node's name
 
@@ -62,7 +63,7 @@ type Config struct {
 // use.
 type Port struct {
 	cfg       Config
-	tls       *tls.Config
+	credentials *credentials
 	strangers strangers
 	masters   *semaphore.Weighted
 	relayed   *semaphore.Weighted
@@ -85,9 +86,6 @@ type Port struct {
 
 // New returns a port that knows no master yet.
 func New(cfg Config) (*Port, error) {
-	if cfg.Key == (Key{}) {
-		return nil, errors.New("the masters' key is missing")
-	}
 	if cfg.Dial == nil {
 		cfg.Dial = member.Dial
 	}
@@ -95,7 +93,7 @@ func New(cfg Config) (*Port, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	cfg.HelloTimeout = cmp.Or(cfg.HelloTimeout, 30*time.Second)
-	settings, err := newTLSConfig(cfg.Key, cfg.Cluster, cfg.Name)
+	own, err := newCredentials(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +103,7 @@ func New(cfg Config) (*Port, error) {
 		strangerShare: strangerShare,
 		relayShare:    relayShare,
 		cfg:           cfg,
-		tls:           settings,
+		credentials: own,
 		masters:       semaphore.NewWeighted(maxMasters),
 		relayed:       semaphore.NewWeighted(int64(relayShare.Limit() / 2)),
 		protocols:     make(map[string]*listener),
@@ -165,23 +163,17 @@ func (p *Port) serve(v *visitor) {
 		// once.
 		return
 	}
-	_ = v.conn.SetReadDeadline(time.Time{})
 	conn := &replayConn{Conn: v.conn, head: head}
+	fromMaster := member.IsTLS(head) && !conn.isForMaster()
+	_ = v.conn.SetReadDeadline(time.Time{})
 	switch {
-	case isTLS(head):
+	case fromMaster:
 		p.serveMaster(v, conn)
 	case isProbe(head):
 		p.answerProbe(v.conn, head)
 	default:
 		p.serveWorker(v, conn)
 	}
-}
-
-// isTLS reports whether head begins a TLS ClientHello. A worker's frame begins with a
-// random counter, which may look like a TLS header. So isTLS also checks byte 9, which
-// holds the version in a ClientHello and part of the command in a frame.
-func isTLS(head []byte) bool {
-	return bytes.HasPrefix(head, []byte{0x16, 3}) && head[9] == 3
 }
 
 func isTimeout(err error) bool {
@@ -210,3 +202,27 @@ func (c *replayConn) Read(b []byte) (int, error) {
 	c.head = c.head[n:]
 	return n, nil
 }
+
+// isForMaster reports whether a TLS connection is a worker's or that of a node that joins. Only
+// the master may answer those. It reads the ClientHello, and keeps it for the next Read.
+func (c *replayConn) isForMaster() (is bool) {
+	var read bytes.Buffer
+	_ = tls.Server(readOnlyConn{c, io.TeeReader(c, &read)}, &tls.Config{
+		MinVersion: tls.VersionTLS13,
+		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			is = slices.Contains(hello.SupportedProtos, identity.WorkerProtocol) || slices.Contains(hello.SupportedProtos, identity.JoinProtocol)
+			return nil, io.EOF // end the handshake here
+		},
+	}).HandshakeContext(context.Background())
+	c.head = append(read.Bytes(), c.head...)
+	return is
+}
+
+// readOnlyConn reads from r, and discards what is written.
+type readOnlyConn struct {
+	net.Conn
+	r io.Reader
+}
+
+func (c readOnlyConn) Read(b []byte) (int, error) { return c.r.Read(b) }
+func (readOnlyConn) Write(b []byte) (int, error)  { return len(b), nil }

@@ -70,13 +70,9 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 			}
 		})
 		if l.key != "" {
-			s.Go(func(ctx context.Context) { m.keepCurrent(ctx, l, peer) })
+			m.keepCurrent(ctx, l, peer)
 		}
-		// Check in a task of its own, so that a worker can't delay its revocation by not answering.
-		revoked := func() bool { n := m.current.nodes[l.key]; return n != nil && n.Forgotten }
-		if m.await(ctx, revoked) == nil {
-			s.Close(errRevoked)
-		}
+		<-ctx.Done()
 	}
 }
 

@@ -298,9 +298,12 @@ func (m *Master) Admit(name string, peer *identity.Peer) error {
 
 func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
 
-// Revoke withdraws the named node's identity and ends its session. It reports the role that
-// the node had, or "" if it had no identity. The caller must first remove a voter from the
-// election.
+// HasJoined reports whether the named node has an identity.
+func (m *Master) HasJoined(name string) bool { return m.register().hasJoined(name) }
+
+// Revoke withdraws the named node's identity. It returns the role that the node had, or "" if
+// it had no identity. The caller must remove a voter from the election before, and end the
+// node's session afterwards.
 func (m *Master) Revoke(ctx context.Context, name string) (role identity.Role, err error) {
 	err = m.update(ctx, func(r *register) error {
 		if n := r.named(name); n != nil {
@@ -312,7 +315,10 @@ func (m *Master) Revoke(ctx context.Context, name string) (role identity.Role, e
 		return "", err
 	}
 	m.cfg.Log.Info("Revoked the identity of " + name + ".")
-	return role, m.await(ctx, func() bool { l := m.links[name]; return l == nil || l.key == "" })
+	if role.Votes() {
+		m.cfg.Log.Warn(name + " had the key of the certificate authority. Unless its disk is wiped, run 'testudo ctl rotate authority'.")
+	}
+	return role, nil
 }
 
 // await waits until done, which it calls with m.mu locked, returns true.

@@ -41,7 +41,7 @@ func (m *Master) migrate(ctx context.Context, replaceSettings bool) (outcomes []
 		return nil, err
 	}
 	for _, w := range m.cfg.Workers() {
-		if m.register().hasJoined(w.Name) {
+		if m.HasJoined(w.Name) {
 			continue
 		}
 		role := identity.Worker
@@ -56,7 +56,7 @@ func (m *Master) migrate(ctx context.Context, replaceSettings bool) (outcomes []
 		}
 	}
 	for _, d := range m.cfg.Absent() {
-		if !m.register().hasJoined(d.Name) {
+		if !m.HasJoined(d.Name) {
 			outcomes = append(outcomes, outcome(d.Name, errors.New("it isn't connected; start it, or forget it")))
 		}
 	}

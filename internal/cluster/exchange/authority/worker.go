@@ -140,7 +140,7 @@ func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 	default:
 		report, err := s.Request(ctx, Command, payload)
 		if remote, ok := errors.AsType[*session.RemoteError](err); ok {
-			err = errors.New(remote.Error())
+			err = errors.New(logging.Quote(fmt.Sprint(remote.Fault.Extra)))
 		}
 		return report, err
 	}

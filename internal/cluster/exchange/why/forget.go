@@ -7,8 +7,8 @@ import (
 	"testudo/internal/installation/fault"
 )
 
-// ForgetCommand makes a master delete its records of a disconnected node. The argument
-// is the node's name, and the answer is a [ForgetResult].
+// ForgetCommand makes a master revoke a node's identity, and delete its records of the node. A
+// node with the shared key must be disconnected. The argument is the node's name, and the answer is a [ForgetResult].
 const ForgetCommand = "t_forget"
 
 // Outcome says whether a node was forgotten, or why not.
@@ -27,6 +27,7 @@ const (
 type ForgetResult struct {
 	Node    string   `json:"node"`
 	Outcome Outcome  `json:"outcome"`
+	Revoked identity.Role `json:"revoked,omitempty"` // the role in the node's identity, if it had one
 	Absent  []string `json:"absent,omitempty"` // the disconnected workers; set only for NoSuchNode
 }
 
@@ -38,8 +39,16 @@ func (m *Master) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 	}
 	result := ForgetResult{Node: name, Outcome: IsMaster}
 	if name != m.cfg.Name {
+		if m.cfg.Revoke != nil {
+			if result.Revoked, err = m.cfg.Revoke(ctx, name); err != nil {
+				return nil, err
+			}
+		}
 		if result.Outcome, err = m.cfg.Forget(ctx, name); err != nil {
 			return nil, err
+		}
+		if result.Revoked != "" { // a node that has never connected has no other records
+			result.Outcome = Forgotten
 		}
 	}
 	if result.Outcome == NoSuchNode {

@@ -36,6 +36,9 @@ type MasterConfig struct {
 	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
 	Components *status.Registry // components whose status implements Explainer add findings; may be nil
+	// Revoke withdraws a node's identity and ends its session. It returns the node's role, or ""
+	// if it has no identity. It may be nil.
+	Revoke func(ctx context.Context, name string) (identity.Role, error)
 	// Forget deletes everything that the master has stored about another node.
 	Forget func(ctx context.Context, name string) (Outcome, error)
 }

@@ -1,0 +1,123 @@
+package failover
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+const (
+	notAdmitted       = "voter-not-admitted" // name of a health condition
+	candidateInterval = 100 * time.Millisecond
+)
+
+// admission is the state of AdmitCandidates for one node.
+type admission struct {
+	since, nextTry time.Time
+	failure        error
+}
+
+// AdmitCandidates makes members of the nodes that have joined to vote, until ctx ends. On a
+// fixed master it begins the election first.
+func (c *Controller) AdmitCandidates(ctx context.Context) error {
+	var (
+		lines   logging.Recurring
+		waiting map[string]*admission
+	)
+	for lifecycle.Sleep(ctx, candidateInterval) {
+		a := c.cfg.Authority()
+		if a == nil && c.master.Load() { // the role is being built
+			continue
+		}
+		var late error
+		if waiting, late = c.admitAll(ctx, a, waiting); late == nil {
+			c.cfg.Health.Clear(notAdmitted)
+			continue
+		}
+		const remedy = "Check that the master and that node reach each other at the cluster's port, and see its log. " +
+			"'testudo ctl masters add NAME --address ADDRESS' tries another address."
+		c.cfg.Health.Raise(notAdmitted, status.Warning, fmt.Sprintf("A node has joined to vote, but isn't a member of the election: %v.", late), remedy)
+		lines.Fail(c.cfg.Log, slog.LevelWarn, "A node has joined to vote, but isn't a member of the election. "+remedy, slog.Any("error", late))
+	}
+	return nil
+}
+
+// admitAll takes the next step for each candidate. It returns the new state, and why a node
+// has been waiting for longer than admissionTime.
+func (c *Controller) admitAll(ctx context.Context, a *authority.Master, before map[string]*admission) (waiting map[string]*admission, late error) {
+	if a == nil {
+		return nil, nil
+	}
+	waiting = map[string]*admission{}
+	for _, candidate := range a.Candidates() {
+		state := before[candidate.Name]
+		if state == nil {
+			state = &admission{since: time.Now()}
+		}
+		waiting[candidate.Name] = state
+		if c.isAdmitted(candidate) {
+			state.failure = a.Admitted(ctx, candidate.Name)
+		} else if time.Now().After(state.nextTry) {
+			var pause time.Duration
+			pause, state.failure = c.admit(ctx, candidate)
+			state.nextTry = time.Now().Add(pause)
+		}
+		switch {
+		case time.Since(state.since) < admissionTime:
+		case state.failure != nil:
+			late = fmt.Errorf("%s: %w", candidate.Name, state.failure)
+		default:
+			late = fmt.Errorf("%s doesn't answer at %s", candidate.Name, candidate.Address)
+		}
+	}
+	return waiting, late
+}
+
+// isAdmitted reports whether the master has nothing more to do for a candidate. A witness asks
+// to join by itself, whenever it starts.
+func (c *Controller) isAdmitted(candidate authority.Candidate) bool {
+	own := c.Replica()
+	if own == nil || own.WasRemoved(candidate.Name) {
+		return false
+	}
+	_, isMember := own.Status().Member(candidate.Name)
+	return isMember || candidate.Witness
+}
+
+// admit begins the election, or invites a candidate to it. It returns how long to wait before
+// the next call.
+func (c *Controller) admit(ctx context.Context, candidate authority.Candidate) (pause time.Duration, err error) {
+	release, err := c.beginCommand()
+	if err != nil {
+		return 0, err
+	}
+	defer release()
+	own := c.Replica()
+	if own == nil {
+		if err := c.found(ctx, candidate.Via); err != nil {
+			return CommandTime / 5, err // each attempt disconnects the workers
+		}
+		c.cfg.Log.Info("Began the election of the master, because " + candidate.Name + " has joined to vote.")
+		return 0, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, admissionTime)
+	defer cancel()
+	if err := own.Allow(ctx, candidate.Name); err != nil || candidate.Witness {
+		return time.Second, err
+	}
+	address, err := config.MasterAddress(candidate.Address, c.cfg.Node.Cluster.Port)
+	if err == nil {
+		err = c.announcer.Invite(ctx, candidate.Name, address)
+	}
+	if err != nil {
+		return time.Second, err
+	}
+	return admissionTime, nil
+}

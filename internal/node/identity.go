@@ -1,0 +1,131 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/ledger"
+)
+
+// masterAuthority builds the master's end of the exchange of identities.
+func (s *roleRunner) masterAuthority(ctx context.Context, r *role, lease ledger.Lease) error {
+	m, cluster := r.master, &s.cfg.Cluster
+	store, err := ledger.OpenStore(ctx, s.home, ledger.Identity, lease)
+	if err == nil {
+		m.authority, err = authority.OpenMaster(ctx, authority.MasterConfig{
+			Name: cluster.NodeName, Cluster: cluster.Name, Port: cluster.Port, Own: s.identity, Store: store,
+			Lifetime: s.cfg.Testudo.Limits.CertificateLifetime, Addresses: s.joinAddresses, CanInvite: s.canInvite,
+			Workers: m.members, Absent: m.absent, Members: s.election.members,
+			Settings: func(context.Context) ([]byte, error) { return nil, nil },
+			Differs:  func(context.Context, string) ([]string, error) { return nil, nil },
+			Log:      s.log, Health: r.health,
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("open the nodes' identities: %w", err)
+	}
+	r.group.Add("identities", m.authority.Run)
+	return nil
+}
+
+// canInvite returns an error if this master can't take nodes in the given role.
+func (s *roleRunner) canInvite(role identity.Role) error {
+	switch {
+	case s.isAlone():
+		return errors.New("the cluster is disabled; set <disabled> in the section <cluster> of " + config.ConfPath + " to no, and restart the node")
+	case role.Votes():
+		return s.cfg.CheckEligible()
+	}
+	return nil
+}
+
+// joinAddresses returns the addresses at which a new node can try to reach this master.
+func (s *roleRunner) joinAddresses() (addresses []string) {
+	cluster := &s.cfg.Cluster
+	for _, v := range s.election.members() {
+		if v.Name == cluster.NodeName {
+			addresses = slices.Insert(addresses, 0, v.Address)
+		} else if !v.Witness {
+			addresses = append(addresses, v.Address)
+		}
+	}
+	hosts := []string{cluster.BindAddr}
+	if ip, err := netip.ParseAddr(cluster.BindAddr); err == nil && ip.IsUnspecified() {
+		hosts = machineAddresses()
+		if ip, err := netip.ParseAddr(cluster.MasterAddress()); addresses == nil && cluster.MasterAddress() != "localhost" && (err != nil || !ip.IsLoopback()) {
+			hosts = slices.Insert(hosts, 0, cluster.MasterAddress()) // a name, or the address of a load balancer
+		}
+	}
+	for _, host := range hosts {
+		if address, err := config.MasterAddress(host, cluster.Port); err == nil && !slices.Contains(addresses, address) {
+			addresses = append(addresses, address)
+		}
+	}
+	if addresses == nil {
+		return []string{net.JoinHostPort("127.0.0.1", strconv.Itoa(cluster.Port))}
+	}
+	return addresses
+}
+
+// machineAddresses returns the addresses of this machine that others may be able to reach,
+// those of IPv4 first.
+func machineAddresses() []string {
+	var v4, v6 []string
+	interfaces, _ := net.Interfaces() // after an error, the operator can give --address
+	for _, i := range interfaces {
+		addresses, _ := i.Addrs()
+		for _, a := range addresses {
+			switch network, ok := a.(*net.IPNet); {
+			case !ok || i.Flags&net.FlagRunning == 0 || !network.IP.IsGlobalUnicast():
+			case network.IP.To4() != nil:
+				v4 = append(v4, network.IP.String())
+			default:
+				v6 = append(v6, network.IP.String())
+			}
+		}
+	}
+	return append(v4, v6...)
+}
+
+// revoke withdraws a node's identity and ends its session. A voter leaves the election first.
+func (s *roleRunner) revoke(ctx context.Context, m *masterRole, name string) (identity.Role, error) {
+	isMember := slices.ContainsFunc(s.election.members(), func(v replica.Member) bool { return v.Name == name })
+	if isMember && m.authority.HasJoined(name) {
+		if err := s.election.controller.Replica().Remove(ctx, name); err != nil {
+			return "", fmt.Errorf("remove %s from the election first: %w", name, err)
+		}
+	}
+	role, err := m.authority.Revoke(ctx, name)
+	if role != "" {
+		m.member.Disconnect(ctx, name, "its identity was revoked")
+	}
+	return role, err
+}
+
+// workerAuthority builds the worker's end of the exchange of identities.
+func (s *roleRunner) workerAuthority(r *role) *authority.Worker {
+	cluster := &s.cfg.Cluster
+	return authority.NewWorker(authority.WorkerConfig{
+		Name: cluster.NodeName, Own: s.identity, Bind: cluster.BindAddr, Port: cluster.Port,
+		Via:     func() string { return r.worker.member.Route().Address },
+		Migrate: func(_ identity.Role, _ bool, save func() error) error { return save() },
+		Log:     s.log, Health: r.health,
+	})
+}
+
+// authority returns the register of identities, or nil if this node isn't the master.
+func (s *roleSwitch) authority() *authority.Master {
+	if r := s.latest(); r != nil && r.master != nil && !r.hasEnded() {
+		return r.master.authority
+	}
+	return nil
+}
