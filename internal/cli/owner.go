@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lowport"
@@ -96,7 +97,7 @@ func ownFiles() []string {
 	return []string{
 		layout.ClusterLog, layout.APILog, layout.APIJSON, layout.AuditLog, "queue/db/cluster.db*", "queue/db/testudo-*", home.LockPath,
 		"queue/db/global.db*", "queue/db/.global.db.lock", "queue/db/[0-9]*.db*", "backup/db/global.db-backup-*",
-		"api/configuration/security/rbac.db*", "api/configuration/security/security.yaml", "queue/rids/*", home.MastersKeyPath,
+		"api/configuration/security/rbac.db*", "api/configuration/security/security.yaml", "queue/rids/*", home.MastersKeyPath, identity.Path,
 	}
 }
 

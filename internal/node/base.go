@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/identity"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"

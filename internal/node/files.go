@@ -8,6 +8,7 @@ import (
 	"testudo/internal/agents/groups"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/filetree"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/roster"
 	"testudo/internal/platform/confine"

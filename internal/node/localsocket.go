@@ -65,13 +65,13 @@ func (s *localSocket) serveAsExecd(b *base, manager *managerapi.API) {
 // runs.
 func (s *roleSwitch) localCommands(r *role) localsock.Commands {
 	c := localsock.Commands{
-		Config: r.clusterSection,
-		Nodes:  s.query(func(c *localsock.Commands) query { return c.Nodes }),
-		Health: s.query(func(c *localsock.Commands) query { return c.Health }),
-		Why:    s.query(func(c *localsock.Commands) query { return c.Why }),
-		Forget: s.query(func(c *localsock.Commands) query { return c.Forget }),
+		Config:   r.clusterSection,
+		Nodes:    s.query(func(c *localsock.Commands) query { return c.Nodes }),
+		Health:   s.query(func(c *localsock.Commands) query { return c.Health }),
+		Why:      s.query(func(c *localsock.Commands) query { return c.Why }),
+		Forget:   s.query(func(c *localsock.Commands) query { return c.Forget }),
 		Identity: s.query(func(c *localsock.Commands) query { return c.Identity }),
-		Hash:   s.hash, DAPI: s.handle,
+		Hash:     s.hash, DAPI: s.handle,
 		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, Reload: r.commands.Reload,
 	}
 	if r.master != nil {

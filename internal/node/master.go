@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/transport/member"

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/identity"
 )
 
 // The names under which workers address the master's daemons.

@@ -178,7 +178,7 @@ type Limits struct {
 	BundleBytes           ByteSize      // maximum size of a bundle of files after decompression
 	ProbeTimeout          time.Duration // when a worker reconnects, how long its old connection has to answer
 	ElectionTimeout       time.Duration // master-eligible nodes consider a peer lost after this much silence
-	CertificateLifetime time.Duration // how long a joined node's certificate is valid
+	CertificateLifetime   time.Duration // how long a joined node's certificate is valid
 	TokenAge              time.Duration // maximum age of an encrypted (Fernet) message; 0 accepts any age
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"

@@ -16,8 +16,10 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
@@ -44,7 +46,7 @@ type Config struct {
 	// Reload reads the node's configuration files again.
 	Reload func() (*config.Config, error)
 	// Workers returns the connected workers, or nil unless this node is the master.
-	Workers func() []member.Member
+	Workers  func() []member.Member
 	Identity *identity.Holder // may be nil
 	// Authority returns the register of identities, or nil unless this node is the master. The
 	// field may be nil.

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/identity"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
 )
@@ -29,7 +30,7 @@ type election struct {
 // portConfig configures an election's port.
 type portConfig struct {
 	bind, keyPath string
-	identity *identity.Holder
+	identity      *identity.Holder
 	helloTimeout  time.Duration // 0 for the default
 	descriptors   *descriptors.Budget
 }

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/atomicfile"
 )
 

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/installation/identity"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/status"
 )

@@ -2,13 +2,16 @@ package preflight
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"path/filepath"
+	"time"
 
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 	"testudo/internal/node/haproxy"
@@ -24,6 +27,21 @@ func hasElectionState(cfg *config.Config) bool {
 	return replica.HasState(filepath.Join(cfg.Home, home.MastersDir))
 }
 
+// identity checks the node's identity, if it has one.
+func (c *check) identity() {
+	own, err := identity.Open(c.cfg.Home)
+	switch self, ok := own.Self(); {
+	case errors.Is(err, fs.ErrPermission) && c.isHandedOver(identity.Path):
+	case err != nil:
+		c.add(config.SeverityError, "", identity.Path, err.Error())
+	case !ok, c.cfg.Cluster.Role == config.Master: // a master issues its own
+	case self.Name != c.cfg.Cluster.NodeName:
+		c.add(config.SeverityWarning, "", identity.Path, fmt.Sprintf("the master will refuse this node, because it has joined as %s; set <node_name> to that, or %s", self.Name, identity.ComeBack))
+	case !self.Role.Votes() && time.Now().After(self.Expires):
+		c.add(config.SeverityWarning, "", identity.Path, fmt.Sprintf("the node's certificate expired on %s; to bring the node back, %s", self.Expires.UTC().Format(time.DateOnly), identity.ComeBack))
+	}
+}
+
 // masters checks that a master-eligible node can take part in the election.
 func (c *check) masters() {
 	if !isEligible(c.cfg) {
@@ -34,7 +52,7 @@ func (c *check) masters() {
 	}
 	_, err := masterport.ReadKey(filepath.Join(c.cfg.Home, home.MastersKeyPath))
 	switch {
-	case err == nil, errors.Is(err, fs.ErrPermission) && c.isHandedOver(home.MastersKeyPath):
+	case err == nil, identity.Exists(c.cfg.Home), errors.Is(err, fs.ErrPermission) && c.isHandedOver(home.MastersKeyPath):
 	case errors.Is(err, fs.ErrNotExist) && c.cfg.Cluster.Role == config.Master && !hasElectionState(c.cfg): // not a problem: the first master creates the key
 	default:
 		c.add(config.SeverityError, config.MastersSetting, home.MastersKeyPath, err.Error())

@@ -36,6 +36,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.sockets()
 		c.enrolment()
 		c.syslogCertificates()
+		c.identity()
 		c.masters()
 		c.version()
 		c.haproxy()

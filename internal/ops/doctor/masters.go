@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
@@ -71,6 +72,7 @@ func (x *exam) addFinding(f why.Finding) {
 // mastersKey checks that the masters' key is usable. The "files" check tests its mode.
 func (x *exam) mastersKey() {
 	switch _, err := masterport.ReadKey(filepath.Join(x.Home, home.MastersKeyPath)); {
+	case identity.Exists(x.Home): // the node votes with its certificate
 	case errors.Is(err, fs.ErrNotExist):
 		x.fail("Copy it from another master-eligible node, with the same owner and mode.", "%s is missing, and a master-eligible node doesn't start without it.", home.MastersKeyPath)
 	case errors.Is(err, fs.ErrPermission): // the "files" check reports it

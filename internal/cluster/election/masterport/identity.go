@@ -11,6 +11,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"testudo/internal/installation/identity"
 )
 
 // ErrWrongKey means that a peer's certificate wasn't made with this node's key and

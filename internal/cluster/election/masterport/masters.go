@@ -9,6 +9,7 @@ import (
 	"net"
 	"sync"
 
+	"testudo/internal/installation/identity"
 	"testudo/internal/platform/logging"
 )
 

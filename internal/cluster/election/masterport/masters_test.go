@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/installation/identity"
 	"testudo/internal/testkit/check"
 )
 
@@ -74,9 +75,9 @@ func TestOnlyHoldersOfTheKeyConnect(t *testing.T) {
 				}
 				// The server must refuse a wrong or missing certificate, even if the client
 				// skips its own check.
-				for _, certificates := range [][]tls.Certificate{b.tls.Certificates, nil} {
-					careless := b.tls.Clone()
-					careless.VerifyConnection, careless.NextProtos, careless.Certificates = nil, []string{"raft"}, certificates
+				for _, certificates := range [][]tls.Certificate{{b.credentials.derived}, nil} {
+					careless := identity.TLS(tls.Certificate{}, "raft")
+					careless.VerifyConnection, careless.Certificates = nil, certificates
 					_, err := tls.Client(w.dial("b", "a"), careless).Read(make([]byte, 1))
 					if alert, ok := errors.AsType[*net.OpError](err); !ok || alert.Op != "remote error" {
 						w.Errorf("a client with %d certificates got %v, want an alert", len(certificates), err)
@@ -94,9 +95,13 @@ func TestOnlyHoldersOfTheKeyConnect(t *testing.T) {
 func TestClocksDoNotMatter(t *testing.T) {
 	inWorld(t, func(w world) {
 		a, b := w.start("a"), w.start("b")
-		a.tls.Time = func() time.Time { return time.Unix(-1e9, 0) }
-		b.tls.Time = func() time.Time { return time.Unix(1e12, 0) }
-		w.pair(b, a.Listen("raft"), "raft")
+		clientConn, serverConn := net.Pipe()
+		client, server := a.credentials.settings(nil, false), b.credentials.settings(nil, true)
+		client.Time = func() time.Time { return time.Unix(-1e9, 0) }
+		server.Time = func() time.Time { return time.Unix(1e12, 0) }
+		served := make(chan error)
+		go func() { served <- tls.Server(serverConn, server).HandshakeContext(w.Context()) }()
+		check.Must(w, errors.Join(tls.Client(clientConn, client).HandshakeContext(w.Context()), <-served))
 	})
 }
 

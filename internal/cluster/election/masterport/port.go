@@ -16,6 +16,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/installation/identity"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -44,12 +46,12 @@ type DialFunc = func(ctx context.Context, address string) (net.Conn, error)
 
 // Config configures a Port.
 type Config struct {
-	Listener net.Listener // the cluster port, from member.Listen; Serve closes it
-	Dial     DialFunc     // nil means the real network
-	Key      Key // may be zero if the node has an identity
+	Listener net.Listener     // the cluster port, from member.Listen; Serve closes it
+	Dial     DialFunc         // nil means the real network
+	Key      Key              // may be zero if the node has an identity
 	Identity *identity.Holder // may be nil
-	Cluster  string // the cluster's name
-	Name     string // this node's name
+	Cluster  string           // the cluster's name
+	Name     string           // this node's name
 
 	HelloTimeout time.Duration // how long a new connection may stay silent; 0 means 30 s
 
@@ -62,12 +64,12 @@ type Config struct {
 // Port shares one listener between masters, workers and probes. It is safe for concurrent
 // use.
 type Port struct {
-	cfg       Config
+	cfg         Config
 	credentials *credentials
-	strangers strangers
-	masters   *semaphore.Weighted
-	relayed   *semaphore.Weighted
-	refusals  logging.Refusals
+	strangers   strangers
+	masters     *semaphore.Weighted
+	relayed     *semaphore.Weighted
+	refusals    logging.Refusals
 
 	// The shares of the file descriptor budget for unauthenticated and for relayed
 	// connections. A relayed connection takes two descriptors.
@@ -103,7 +105,7 @@ func New(cfg Config) (*Port, error) {
 		strangerShare: strangerShare,
 		relayShare:    relayShare,
 		cfg:           cfg,
-		credentials: own,
+		credentials:   own,
 		masters:       semaphore.NewWeighted(maxMasters),
 		relayed:       semaphore.NewWeighted(int64(relayShare.Limit() / 2)),
 		protocols:     make(map[string]*listener),

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/identity"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/identity"
 )
 
 // ForgetCommand makes a master revoke a node's identity, and delete its records of the node. A
@@ -25,10 +26,10 @@ const (
 
 // ForgetResult is the answer to ForgetCommand.
 type ForgetResult struct {
-	Node    string   `json:"node"`
-	Outcome Outcome  `json:"outcome"`
+	Node    string        `json:"node"`
+	Outcome Outcome       `json:"outcome"`
 	Revoked identity.Role `json:"revoked,omitempty"` // the role in the node's identity, if it had one
-	Absent  []string `json:"absent,omitempty"` // the disconnected workers; set only for NoSuchNode
+	Absent  []string      `json:"absent,omitempty"`  // the disconnected workers; set only for NoSuchNode
 }
 
 // Forget answers ForgetCommand.

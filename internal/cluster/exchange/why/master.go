@@ -12,6 +12,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/identity"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
