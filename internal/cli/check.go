@@ -3,10 +3,14 @@ package cli
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
+	"testudo/internal/installation/splice"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/screen"
 )
@@ -32,6 +36,7 @@ type checkSetting struct {
 	Setting string `json:"setting"`
 	Value   string `json:"value"`
 	Source  string `json:"source"`
+	Origin  string `json:"origin,omitempty"` // see origin
 }
 
 // check prints the configuration problems and, if settings is true, every setting. The
@@ -70,6 +75,30 @@ func effectiveSettings(cfg *config.Config) []config.Setting {
 	return slices.Insert(settings, at+1, presented, stored)
 }
 
+// origin says whose value a setting has: "default", "override", or on a node that follows "master"
+// or "own". It is "" for the files of a node that doesn't follow.
+func origin(cfg *config.Config, s config.Setting, all []config.Setting) string {
+	isIn := func(file string) bool { return strings.HasPrefix(s.Source, filepath.Join(cfg.Home, file)+":") }
+	isOwn := splice.IsOwn(s.Path) || s.Path == "remote.secure"
+	if parts := strings.Split(s.Path, "."); len(parts) == 3 && parts[0] == "remote" {
+		isSyslog := slices.ContainsFunc(all, func(o config.Setting) bool {
+			return o.Path == "remote."+parts[1]+".connection" && o.Value == `"syslog"`
+		})
+		isOwn = splice.IsOwn("remote."+parts[2]) && (!isSyslog || parts[2] == "local_ip")
+	}
+	switch {
+	case s.Source == config.BuiltIn:
+		return "default"
+	case isIn(layout.Overrides):
+		return "override"
+	case !cfg.Follows():
+		return ""
+	case !isOwn && slices.ContainsFunc(append(splice.Files(), config.OptionsPath, layout.LocalInternalOptions), isIn):
+		return "master"
+	}
+	return "own"
+}
+
 func (e *env) checkJSON(cfg *config.Config, problems []config.Problem, settings bool) error {
 	report := checkReport{OK: !config.HasErrors(problems), Home: cfg.Home, Problems: []checkProblem{}}
 	for _, p := range problems {
@@ -78,8 +107,9 @@ func (e *env) checkJSON(cfg *config.Config, problems []config.Problem, settings 
 		})
 	}
 	if settings {
-		for _, s := range effectiveSettings(cfg) {
-			report.Settings = append(report.Settings, checkSetting{s.Path, s.Value, s.Source})
+		explained := effectiveSettings(cfg)
+		for _, s := range explained {
+			report.Settings = append(report.Settings, checkSetting{s.Path, s.Value, s.Source, origin(cfg, s, explained)})
 		}
 	}
 	return writeJSON(e.out, report)
@@ -90,6 +120,9 @@ func (e *env) checkText(cfg *config.Config, problems []config.Problem, settings 
 		explained := effectiveSettings(cfg)
 		rows := make([][]string, 0, len(explained))
 		for _, s := range explained {
+			if from := origin(cfg, s, explained); from != "" && from != "default" {
+				s.Source = from + ", " + s.Source
+			}
 			rows = append(rows, []string{s.Path, s.Value, s.Source})
 		}
 		columns := []screen.Column{{Title: "setting"}, {Title: "value"}, {Title: "from"}}

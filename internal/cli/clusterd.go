@@ -66,7 +66,7 @@ func (e *env) runClusterd(name string, c clusterdCmd) error {
 	if err != nil {
 		return err
 	}
-	warnings, err := recoverHome(dir, (c.Foreground || e.daemon != nil) && !c.Test && conf == "")
+	warnings, err := recoverHome(config.LoadOptions{Home: dir, External: config.MainServices(), AsClusterd: true}, (c.Foreground || e.daemon != nil) && !c.Test && conf == "")
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func (c *nodeCmd) Run(e *env) error {
 	if c.Daemon && e.daemon == nil {
 		return e.becomeDaemon()
 	}
-	warnings, err := recoverHome(dir, !c.Test && conf == "")
+	warnings, err := recoverHome(config.LoadOptions{Home: dir}, !c.Test && conf == "")
 	if err != nil {
 		return err
 	}

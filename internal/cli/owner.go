@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lowport"
 )
@@ -63,10 +64,29 @@ func handOverHome(cfg *config.Config, to owner) error {
 		}
 		keys = keyFiles()
 	}
+	if cfg.Follows() || cfg.Installed == (release.Release{}) { // a node may start to follow while it runs
+		openRuleset(cfg.Home, to.gid)
+	}
 	if err := handOver(cfg.Home, to, keys...); err != nil {
 		return fmt.Errorf("change the owner of files to %s: %w", home.Account, err)
 	}
 	return nil
+}
+
+// openRuleset lets the node's group write to ruleset/ and its directories, so that they can follow
+// the master. It ignores errors, which the node reports once it has something to write.
+func openRuleset(dir string, gid int) {
+	root, err := os.OpenRoot(path.Join(dir, path.Dir(layout.ShippedRulesDir)))
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	names, _ := fs.Glob(root.FS(), "*")
+	for _, name := range append(names, ".") {
+		if info, err := root.Lstat(name); err == nil && info.IsDir() && int(info.Sys().(*syscall.Stat_t).Gid) == gid { //nolint:forcetypeassert // always so on Unix
+			_ = root.Chmod(name, info.Mode()|0o020)
+		}
+	}
 }
 
 // keyFiles returns the patterns of the files that enrolment writes or reads. Wazuh's

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/api/functions/managerapi"
+	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
@@ -13,10 +14,16 @@ import (
 // recoverHome repairs the files that a crash left half-written. Call it before reading any
 // file of the home. It completes interrupted writes even for a configuration test, because
 // start scripts run that test first.
-func recoverHome(dir string, starts bool) (warnings []config.Problem, err error) {
+func recoverHome(o config.LoadOptions, starts bool) (warnings []config.Problem, err error) {
+	dir := o.Home
 	notes, err := atomicfile.Recover(dir)
 	if err == nil && starts {
 		warnings, err = endTrial(dir)
+	}
+	if err == nil && starts {
+		var more []string
+		more, err = settings.Recover(o)
+		notes = append(notes, more...)
 	}
 	for _, note := range notes {
 		warnings = append(warnings, config.Problem{Severity: config.SeverityWarning, File: dir, Text: note})

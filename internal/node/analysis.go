@@ -68,7 +68,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		UID: b.uid, GID: b.gid, Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
 		Database: db.queries, Labels: newLabels(b, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
 		Modules: modules.Worker, Responses: s.addResponses(b, db, sender, roles, log),
-		Watch: rules.Watch, Replacing: files.tree.IsApplying, ConfFile: cfg.ConfFile,
+		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
 		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: int64(cfg.Testudo.Correlation.MemoryBytes),
 	}
 	if sightings != nil {

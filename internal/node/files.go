@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
@@ -20,9 +21,10 @@ const digestFile = "queue/db/testudo-digests"
 // files holds the home's synchronised files, and the database of their states on each node.
 type files struct {
 	service
-	tree   *filetree.Tree
-	states *filestate.Store
-	roster roster.Roster // manages the nodes recorded in the states database
+	tree     *filetree.Tree
+	states   *filestate.Store
+	settings *settings.Keeper
+	roster   roster.Roster // manages the nodes recorded in the states database
 }
 
 // newFiles opens the home as b.home and its identity as b.identity, and then its synchronised files.
@@ -35,6 +37,7 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	if b.identity, err = identity.Open(b.cfg.Home); err != nil {
 		return s, err
 	}
+	s.settings = newKeeper(b)
 	s.tree, err = filetree.Open(b.cfg.Home, filetree.Options{
 		Items: b.cfg.Items, CacheFile: digestFile, Workers: b.cfg.Intervals.Master.ProcessPoolSize,
 		UID: b.uid, GID: b.gid, Log: b.log,

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -44,6 +45,7 @@ type nodeState interface {
 	receivedEvents() uint64
 	vitals() survey.Vitals
 	restarter() func()
+	storeConf(ctx context.Context, text []byte, write func() error) error
 }
 
 func newFunctions(b *base, files *files, db *database, tokens *auth.Service, state nodeState, calls dapi.Caller) *apiFunctions {

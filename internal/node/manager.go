@@ -15,7 +15,7 @@ func managerFunctions(b *base, state nodeState, calls dapi.Caller) (manager *man
 	cfg := managerapi.Config{
 		Dir: b.cfg.Home, Home: b.home, Release: b.releases.presented, Stored: b.releases.stored,
 		Alone: b.isAlone(), Embedded: b.plan.Running(), StandIns: b.plan.StandIns(), Starting: state.isStarting,
-		ExecServed: b.plan.IsExecServed, Restart: state.restarter(), Calls: calls,
+		ExecServed: b.plan.IsExecServed, Restart: state.restarter(), Calls: calls, Store: state.storeConf,
 		Key: b.cfg.Cluster.Key, HideKey: !b.cfg.Testudo.Local.ShowKey, Log: b.log, Metrics: b.metrics,
 		Check:   func(ctx context.Context, text []byte) []config.Problem { return preflight.CheckConf(ctx, b.cfg, text) },
 		Section: func(component, name string) (any, bool) { return activeSection(b, manager, component, name) },

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/config"
@@ -33,6 +34,7 @@ import (
 type masterRole struct {
 	spool     *bundle.Spool
 	files     *integrity.Master
+	settings  *settings.Master
 	settle    func(context.Context, ...string) error // waits until changed files are committed to the ledger; nil without an election
 	builder   *groups.Builder                        // nil unless this node writes merged.mg
 	keys      *keystore.Store                        // nil unless enrolment is embedded or the master is elected
@@ -55,6 +57,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err := s.masterVersion(ctx, spec.lease); err != nil {
 		return err
 	}
+	s.masterSettings(ctx, r, spec.lease)
 	if err := s.takeOver(ctx, r, spec); err != nil {
 		return err
 	}
@@ -66,7 +69,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err != nil {
 		return err
 	}
-	return s.masterCluster(ctx, r, spec.lease, slices.Concat(agents, []member.Exchange{r.master.files, s.election.controller.Announcer()}, api, s.sightings.masterEnd()))
+	return s.masterCluster(ctx, r, spec.lease, slices.Concat(agents, []member.Exchange{r.master.files, r.master.settings, s.election.controller.Announcer()}, api, s.sightings.masterEnd()))
 }
 
 // takeOver opens the master's stores. On an elected master, each store first brings its
@@ -272,6 +275,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 		}
 	}
 	r.group.Add("integrity", m.files.Run)
+	r.group.Add("settings", m.settings.Run)
 	// Tasks stop in reverse order. Wait for running calls after the workers' sessions have
 	// closed, so that no call waits for a dead worker, but before the stores stop, so that
 	// no call writes to a stopped store.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/sendsync"
+	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/bundle"
@@ -25,6 +27,7 @@ import (
 // workerRole holds the parts that only a worker has. masterRole holds their counterparts.
 type workerRole struct {
 	files      *integrity.Worker
+	settings   *settings.Worker
 	keys       *keystore.Local // nil if enrolment is external
 	requests   *dapi.Worker
 	daemons    *sendsync.Worker // sends requests to the master's daemons
@@ -46,11 +49,12 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	r.group.Add("reloads of the ruleset", func(ctx context.Context) error { return s.reloadWhenAsked(ctx, r.worker) })
 	s.stepDown(ctx)
 	s.workerFiles(r)
+	r.worker.settings = settings.NewWorker(s.files.settings, r.health)
 	api, err := s.workerAPI(r)
 	if err != nil {
 		return err
 	}
-	s.workerCluster(r, slices.Concat(s.workerAgents(daemons), []member.Exchange{r.worker.files, s.election.controller.Follower()}, api, s.sightings.workerEnd()))
+	s.workerCluster(r, slices.Concat(s.workerAgents(daemons), []member.Exchange{r.worker.files, r.worker.settings, s.election.controller.Follower()}, api, s.sightings.workerEnd()))
 	s.workerKeys(r)
 	return nil
 }
@@ -62,7 +66,7 @@ func (s *roleRunner) stepDown(ctx context.Context) {
 	if err := integrity.ForgetReleased(s.home); err != nil {
 		s.log.Warn("Can't delete the copies of files that this node kept as a master; delete them by hand.", "error", err)
 	}
-	if err := s.files.states.SetHeld(ctx, nil); err != nil && ctx.Err() == nil {
+	if err := errors.Join(s.files.states.SetHeld(ctx, nil), s.files.states.SetSettingsHeld(ctx, "")); err != nil && ctx.Err() == nil {
 		s.log.Warn("'testudo files' may still show a change that this node held back as a master.", "error", err)
 	}
 }
@@ -157,6 +161,7 @@ func (s *roleRunner) workerCluster(r *role, exchanges []member.Exchange) {
 		Log: s.log, Metrics: s.metrics,
 	}, exchanges...)
 	r.group.Add("integrity", w.files.Run)
+	r.group.Add("settings", w.settings.Run)
 	r.group.Add("cluster", w.member.Run)
 }
 

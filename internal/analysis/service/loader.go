@@ -154,6 +154,12 @@ func (l *loader) poll() (rules *ruleset.Ruleset, changing bool) {
 		}
 		return nil, true // poll again: the new settings may name other ruleset files
 	}
+	if l.c.Held != nil {
+		if err := l.c.Held(); err != nil {
+			l.tried, l.changingSince = nil, time.Time{}
+			return l.fallBack([]*ruleset.Problem{{Text: err.Error()}}), false
+		}
+	}
 	c := l.compile(now)
 	if c == nil {
 		return nil, true

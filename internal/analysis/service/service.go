@@ -75,6 +75,8 @@ type Config struct {
 	// Replacing reports whether several ruleset files are in the middle of being
 	// replaced, so that some are new and others still old. It may be nil.
 	Replacing func() bool
+	// Held returns an error while the ruleset files must not be loaded. It may be nil.
+	Held func() error
 
 	// ConfFile is the path of ossec.conf, or "" to ignore changes to that file. Reload
 	// reads the file again; it is called after each change and for each new logtest

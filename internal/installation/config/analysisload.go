@@ -12,11 +12,13 @@ import (
 func LoadAnalysis(home, confFile string) (a *Analysis, ok bool) {
 	c := Default(home)
 	c.findRelease()
+	c.readOverrides()
 	conf := &report{file: confFile}
 	if conf.readClusterFile(c, nil) == nil || c.Cluster.Disabled {
 		return nil, false
 	}
 	shipped, local := &report{file: filepath.Join(home, OptionsPath)}, &report{file: filepath.Join(home, layout.LocalInternalOptions)}
 	c.readDaemonOptions(shipped.readOptionFile(), local.readOptionFile())
+	c.overrideOptions()
 	return &c.Analysis, true
 }

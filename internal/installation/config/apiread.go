@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/release"
 )
 
@@ -22,6 +23,7 @@ import (
 func ReadAPIConf(home string) (APIConf, error) {
 	c := &Config{Home: home, sources: map[string]string{}}
 	c.Installed, _ = release.Installed(home)
+	c.readOverrides()
 	problems := c.readAPIFile(true)
 	return c.API, firstAPIError(problems)
 }
@@ -32,6 +34,9 @@ func firstAPIError(problems []Problem) error {
 			continue
 		}
 		place := APIConfPath
+		if p.Line >= overrideLine {
+			place, p.Line = layout.Overrides, p.Line-overrideLine
+		}
 		if p.Line > 0 {
 			place = fmt.Sprintf("%s:%d", place, p.Line)
 		}
@@ -50,7 +55,7 @@ func (c *Config) ServesAPI() bool { return c.Runs(APIService) && c.APIError == n
 // readAPI sets c.API and c.APIError. Errors in api.yaml only turn the API off, so it
 // returns them as warnings.
 func (c *Config) readAPI() []Problem {
-	own := &Config{Home: c.Home, Installed: c.Installed, sources: map[string]string{}}
+	own := &Config{Home: c.Home, Installed: c.Installed, sources: map[string]string{}, files: c.files, overrides: c.overrides}
 	problems := own.readAPIFile(false)
 	c.API, c.APIError = own.API, firstAPIError(problems)
 	for path, source := range own.sources {
@@ -108,13 +113,13 @@ func (c *Config) apiRelations() (problems []Problem) {
 // readAPIFile sets c.API to the defaults and applies api.yaml. lenient selects the rules of
 // ReadAPIConf.
 func (c *Config) readAPIFile(lenient bool) []Problem {
-	r := &report{file: filepath.Join(c.Home, APIConfPath)}
+	r := c.in(APIConfPath)
 	c.API = defaultAPIConf()
 	if c.Installed.HasAPIHostList() {
 		c.API.Hosts = allHosts()
 	}
 	defer c.resolveTLSFiles()
-	data, err := readSmall(r.file)
+	data, err := r.read()
 	if err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
 			r.errorf(0, "", "%s", err)
@@ -124,7 +129,11 @@ func (c *Config) readAPIFile(lenient bool) []Problem {
 	switch root, err := parseYAML(data); {
 	case err != nil:
 		r.malformed(err)
-	case root != nil && root.kind != kindNull:
+	default:
+		if root == nil || root.kind == kindNull {
+			root = &node{kind: kindObject}
+		}
+		root.members = append(root.members, c.overrides.api...)
 		d := newAPIDecoder(r, c)
 		if lenient {
 			root.normalise()

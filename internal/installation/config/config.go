@@ -79,6 +79,9 @@ type Config struct {
 	asClusterd   bool               // see LoadOptions.AsClusterd
 	leftToDaemon [serviceCount]bool // indexed by Service; true if the choice Auto resolves to External
 
+	files     map[string][]byte // during Load: LoadOptions.Files
+	overrides overrides         // during Load
+
 	demands    []demand  // the settings that need a daemon in order to take effect
 	noUpgrades bool      // <agent-upgrade> is turned off
 	written    []Setting // the options in the ossec.conf sections that the node reads, with their unparsed values

@@ -28,7 +28,7 @@ type optionFile struct {
 
 // readOptionFile reads the file in any encoding that package textfile supports.
 func (r *report) readOptionFile() *optionFile {
-	data, err := readSmall(r.file)
+	data, err := r.read()
 	if errors.Is(err, fs.ErrNotExist) {
 		return &optionFile{report: r}
 	} else if err != nil {

@@ -73,7 +73,7 @@ func (d *decoder) field(f *field, n *node) {
 	if n.kind == kindNumber && leadingZero.MatchString(n.text) {
 		d.warnf(n.line, f.path, "%s is read as a decimal number, not an octal one; remove the leading zero", n.describe())
 	}
-	if earlier, line := d.config.place(0, f.path); earlier.file == d.file { // set twice in this file, for example as the key "a.b" and as "b" inside "a"
+	if earlier, line := d.config.place(0, f.path); earlier.file == d.file && n.line < overrideLine { // set twice in this file, for example as the key "a.b" and as "b" inside "a"
 		d.warnf(n.line, f.path, "overrides the value on line %d; remove one of the two", line)
 	}
 	d.config.sources[f.path] = fmt.Sprintf("%s:%d", d.file, n.line)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,6 +26,9 @@ type LoadOptions struct {
 	Home     string // the node's installation directory
 	ConfFile string // if not empty, this file is read instead of Home/etc/ossec.conf
 	ConfText []byte // if not nil, used as the content of ossec.conf, to validate a change
+	// Files, by their paths in the home, replaces the content of the files of settings, to
+	// validate a change. A nil content stands for a missing file.
+	Files map[string][]byte
 	// External lists the services that are external unless testudo.yaml says otherwise.
 	External []Service
 	// AsClusterd says that the node was started under the name of a Wazuh daemon. Auto
@@ -42,7 +46,9 @@ type LoadOptions struct {
 // removes one by setting it to null.
 func Load(o LoadOptions) (*Config, []Problem) {
 	c := Default(o.Home)
-	in := func(name string) *report { return &report{file: filepath.Join(o.Home, name)} }
+	c.files = o.Files
+	c.readOverrides()
+	in := c.in
 	conf := in(ConfPath)
 	if o.ConfFile != "" {
 		conf.file = o.ConfFile
@@ -78,12 +84,33 @@ func Load(o LoadOptions) (*Config, []Problem) {
 		c.readLenientOptions(monitorOptionFields(), shipped, local)
 	}
 	c.readDaemonOptions(shipped, local)
+	c.overrideOptions()
 	c.unusedInternalOptions(shipped, local)
 	apiProblems := c.readAPI()
 
-	return c, slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems,
+	return c, c.locateOverrides(slices.Concat(installed.problems, own.problems, c.clusterRelations(), conf.problems, c.overrides.problems,
 		shipped.problems, local.problems, settings.problems, c.settingsRelations(), c.mastersRelations(),
-		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), c.finishIndexer(), apiProblems, c.unusedSettings())
+		c.authRelations(), c.remoteRelations(), c.analysisRelations(), c.dailyRelations(), c.finishIndexer(), apiProblems, c.unusedSettings()))
+}
+
+// in returns a new report for a file of the home.
+func (c *Config) in(name string) *report {
+	r := &report{file: filepath.Join(c.Home, name)}
+	r.content, r.isGiven = c.files[name]
+	return r
+}
+
+// read returns the content of the report's file.
+func (r *report) read() ([]byte, error) {
+	switch {
+	case !r.isGiven:
+		return readSmall(r.file)
+	case r.content == nil:
+		return nil, fs.ErrNotExist
+	case len(r.content) > maxFileBytes:
+		return nil, fmt.Errorf("the file is larger than %s", ByteSize(maxFileBytes))
+	}
+	return r.content, nil
 }
 
 // check validates the <cluster> section, unless the cluster is disabled.

@@ -105,6 +105,7 @@ func (d *decoder) masters(n *node) {
 		return
 	}
 	list := &d.config.Testudo.Masters
+	*list = nil // an override replaces the file's list
 	for _, element := range n.list {
 		entry, line, err := readMasterEntry(element)
 		if err == nil && slices.ContainsFunc(*list, func(e MasterEntry) bool { return e.Name == entry.Name }) {

@@ -30,6 +30,9 @@ type clusterReader struct {
 // number of each <cluster> option, or nil if the section is missing or the file can't
 // be read.
 func (r *report) readClusterFile(c *Config, text []byte) map[string]int {
+	if text == nil {
+		text = r.content
+	}
 	if text != nil {
 		return r.readCluster(c, bytes.NewReader(text))
 	}
@@ -52,6 +55,7 @@ func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
 		r.unreadable(line, text)
 		return nil
 	}
+	roots = c.overrides.applyToConf(roots)
 	var section *ossecxml.Element
 	for _, root := range roots {
 		if root.Name != confRoot {

@@ -67,6 +67,9 @@ type report struct {
 	file     string
 	code     fault.Code // error number for this file's errors; 0 if none
 	problems []Problem
+
+	content []byte // replaces the file if isGiven; see LoadOptions.Files
+	isGiven bool
 }
 
 func (r *report) add(severity Severity, code fault.Code, line int, path, text string) {

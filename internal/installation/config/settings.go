@@ -15,6 +15,7 @@ import (
 // have.
 type Settings struct {
 	Version     string        // release.Auto, or the version that the node presents
+	Follow      string        // Auto, "true" or "false"; see Config.Follows
 	Masters     []MasterEntry // the master-eligible nodes; empty if the master is fixed
 	Metrics     MetricsSettings
 	Log         LogSettings
@@ -185,6 +186,7 @@ type Limits struct {
 func defaultSettings() Settings {
 	return Settings{
 		Version:  release.Auto,
+		Follow:   Auto,
 		Metrics:  MetricsSettings{Address: "127.0.0.1:9616"},
 		Log:      LogSettings{Format: "text"},
 		Services: ServicesSettings{Choice: defaultChoices(), SocketTaken: Reclaim},

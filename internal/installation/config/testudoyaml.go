@@ -5,13 +5,10 @@ import (
 	"io/fs"
 )
 
-// readSettings applies etc/testudo.yaml. A missing file changes nothing.
+// readSettings applies etc/testudo.yaml. A missing file counts as empty.
 func (r *report) readSettings(c *Config) {
-	data, err := readSmall(r.file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
-	if err != nil {
+	data, err := r.read()
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		r.errorf(0, "", "%s", err)
 		return
 	}
@@ -24,12 +21,15 @@ func (r *report) settings(c *Config, data []byte) {
 		r.malformed(err)
 		return
 	}
-	if root == nil || root.kind == kindNull {
-		return
-	}
 	d := newDecoder(r, c, settingFields(), false)
 	d.special[MastersSetting] = d.masters
-	d.object(root, "")
+	follow := d.fields[FollowSetting]
+	delete(d.fields, FollowSetting)
+	d.special[FollowSetting] = func(n *node) { d.follow(follow, n) }
+	if root != nil && root.kind != kindNull {
+		d.object(root, "")
+	}
+	d.object(&node{kind: kindObject, members: c.overrides.settings}, "")
 }
 
 // settingsRelations checks the settings of testudo.yaml for conflicts.

@@ -6,6 +6,7 @@ package layout
 // Configuration and secrets.
 const (
 	Settings             = "etc/testudo.yaml"
+	Overrides            = "etc/overrides.yaml" // settings in which this node differs from the master
 	LocalInternalOptions = "etc/local_internal_options.conf"
 	Identity             = "etc/identity.json" // the private key and certificate of a node that has joined
 	Keys                 = "etc/client.keys"

@@ -27,6 +27,7 @@ const (
 	Security Table = "security" // users, roles, policies, revocations and signing keys; package userdb
 	Cluster  Table = "cluster"  // the version that the master presents, and the installation's UUID; packages node and managerapi
 	Identity Table = "identity" // the certificate authority, invitations and the nodes' certificates; package authority
+	Settings Table = "settings" // the settings that follow the master, and ruleset/; package settings
 	imported Table = "imported" // the tables that Import has filled
 )
 

@@ -36,6 +36,9 @@ type Element struct {
 	Attrs    []Attr     // attributes in document order; their names are unique
 	Line     int        // line number of the opening '<', starting at 1
 	Children []*Element // child elements in document order
+	// Start and End are the offsets of the opening '<' and after the closing '>', in the
+	// document with "\n" as line end.
+	Start, End int
 }
 
 // Attr returns the value of the attribute called name (case matters).

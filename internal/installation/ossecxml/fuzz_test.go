@@ -76,7 +76,7 @@ func FuzzParse(f *testing.F) {
 		if err != nil {
 			t.Fatalf("own rendering %q: %v", b.String(), err)
 		}
-		if diff := cmp.Diff(roots, again, cmpopts.IgnoreFields(Element{}, "Line", "Inner"), cmpopts.EquateEmpty()); diff != "" {
+		if diff := cmp.Diff(roots, again, cmpopts.IgnoreFields(Element{}, "Start", "End", "Line", "Inner"), cmpopts.EquateEmpty()); diff != "" {
 			t.Fatalf("rendering %q reads differently (-first +second):\n%s", b.String(), diff)
 		}
 	})

@@ -109,7 +109,7 @@ func (p *parser) comment() error {
 }
 
 func (p *parser) tag() error {
-	line := p.line
+	line, start := p.line, p.pos
 	p.advance(1)
 	if p.accept("/") {
 		return p.endTag()
@@ -118,7 +118,7 @@ func (p *parser) tag() error {
 	if name == "" {
 		return p.errorf("'<' is not followed by a name")
 	}
-	element := &Element{Name: strings.ToLower(name), Line: line}
+	element := &Element{Name: strings.ToLower(name), Line: line, Start: start}
 	empty, err := p.attributes(element, name)
 	if err != nil {
 		return err
@@ -133,6 +133,7 @@ func (p *parser) tag() error {
 		p.roots = append(p.roots, element)
 	}
 	if empty {
+		element.End = p.pos
 		return nil
 	}
 	if len(p.stack) >= p.limits.Depth {
@@ -157,7 +158,7 @@ func (p *parser) endTag() error {
 	if top.written != name {
 		return p.errorf("closing tag </%s> does not match <%s> of line %d", name, top.written, top.element.Line)
 	}
-	top.element.Text, top.element.Inner = top.text.String(), p.text[top.from:end]
+	top.element.Text, top.element.Inner, top.element.End = top.text.String(), p.text[top.from:end], p.pos
 	p.stack = p.stack[:n-1]
 	return nil
 }

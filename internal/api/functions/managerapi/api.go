@@ -60,6 +60,10 @@ type Config struct {
 	// looking at the installation.
 	Check func(ctx context.Context, conf []byte) []config.Problem
 
+	// Store calls write, which stores an uploaded ossec.conf, unless the cluster refuses that
+	// text. Store may be nil.
+	Store func(ctx context.Context, conf []byte, write func() error) error
+
 	// Section returns a section of a component's active configuration, or nil for an
 	// unknown section. It answers only for components that this process replaces without
 	// serving their socket; for others, "replaced" is false. Section may be nil.

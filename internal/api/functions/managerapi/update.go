@@ -67,13 +67,19 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if err := a.checkOwn(ctx, text); err != nil {
 		return err
 	}
-	switch {
-	case !a.hasExecutor():
-		return a.writeConf(text)
-	case !exists(a.path(comSocket)):
-		return fault.New(fault.ExecQueueMissing, nil)
+	write := func() error {
+		switch {
+		case !a.hasExecutor():
+			return a.writeConf(text)
+		case !exists(a.path(comSocket)):
+			return fault.New(fault.ExecQueueMissing, nil)
+		}
+		return a.tryConf(ctx, text, before)
 	}
-	return a.tryConf(ctx, text, before)
+	if a.cfg.Store == nil {
+		return write()
+	}
+	return a.cfg.Store(ctx, text, write)
 }
 
 func (a *API) writeConf(text []byte) error {

@@ -9,9 +9,12 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// shrink is the value of the column "kind" for every held-back change, whatever its
+// shrink is the value of the column "kind" for a held-back change of files, whatever its
 // cause. It is named after one cause: the master has lost many files at once.
 const shrink = "shrink"
+
+// heldSettings is the kind of a held-back change of settings.
+const heldSettings = "settings"
 
 // Held describes a file change that the master doesn't send to its workers until an
 // operator accepts it.
@@ -21,12 +24,22 @@ type Held struct {
 }
 
 // SetHeld records the held-back change for other processes to read. nil clears it.
-func (s *Store) SetHeld(ctx context.Context, h *Held) error {
+func (s *Store) SetHeld(ctx context.Context, h *Held) error { return s.setHeld(ctx, shrink, h) }
+
+// SetSettingsHeld is like SetHeld for a change of settings. An empty reason clears it.
+func (s *Store) SetSettingsHeld(ctx context.Context, reason string) error {
+	if reason == "" {
+		return s.setHeld(ctx, heldSettings, nil)
+	}
+	return s.setHeld(ctx, heldSettings, &Held{Since: time.Now(), Detail: "settings: " + reason})
+}
+
+func (s *Store) setHeld(ctx context.Context, kind string, h *Held) error {
 	err := s.database().Write(ctx, func(c *sqlitedb.Conn) error {
 		if h == nil {
-			return sqlitedb.Exec(c, `DELETE FROM held_back WHERE kind = ?1`, shrink)
+			return sqlitedb.Exec(c, `DELETE FROM held_back WHERE kind = ?1`, kind)
 		}
-		return sqlitedb.Exec(c, `REPLACE INTO held_back VALUES(?1, ?2, ?3)`, shrink, h.Since.UnixMilli(), h.Detail)
+		return sqlitedb.Exec(c, `REPLACE INTO held_back VALUES(?1, ?2, ?3)`, kind, h.Since.UnixMilli(), h.Detail)
 	})
 	if err != nil {
 		return fmt.Errorf("record held-back files in %s: %w", s.path, err)
@@ -34,16 +47,21 @@ func (s *Store) SetHeld(ctx context.Context, h *Held) error {
 	return nil
 }
 
-// HeldBack returns the held-back change recorded in the database at path, or nil.
+// HeldBack returns the held-back changes recorded in the database at path, or nil.
 func HeldBack(ctx context.Context, path string) (*Held, error) {
 	var h *Held
 	err := withDatabase(ctx, path, func(db *sqlitedb.DB) error {
 		return db.Read(ctx, func(c *sqlitedb.Conn) error {
-			const query = `SELECT since, detail FROM held_back WHERE kind = ?1`
+			const query = `SELECT since, detail FROM held_back ORDER BY since`
+			h = nil
 			return sqlitedb.Select(c, query, func(s *sqlitedb.Stmt) error {
-				h = &Held{Since: columnTime(s, 0), Detail: s.ColumnText(1)}
+				if h == nil {
+					h = &Held{Since: columnTime(s, 0), Detail: s.ColumnText(1)}
+				} else {
+					h.Detail += "; " + s.ColumnText(1)
+				}
 				return nil
-			}, shrink)
+			})
 		})
 	})
 	return h, err

@@ -1,0 +1,128 @@
+package settings
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+)
+
+// ErrRefused is wrapped by the errors for a change that is broken, or made on the wrong node.
+var ErrRefused = errors.New("the change is refused")
+
+// Accepted returns the settings that the master has accepted, or nil if it has none: no node
+// follows, or the files were never good.
+func (m *Master) Accepted() Set {
+	if e, _ := m.current(false); e != nil {
+		return e.files
+	}
+	return nil
+}
+
+// Snapshot returns the cluster's settings without ruleset/, for a node that joins; see Decode and
+// Install.
+func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
+	m.wanted.Store(true)
+	m.sync(ctx)
+	if e, _ := m.current(true); e != nil {
+		return e.packs[0], nil
+	}
+	return nil, fmt.Errorf("%w; run 'testudo ctl why' on the master", errNoOffer)
+}
+
+// Submit replaces the master's files with a Set. It returns nil once that is checked, committed
+// and applied; otherwise the files stay as they were. It saves edits that weren't accepted yet
+// in backup/undone. From then on the master watches its files, as if it had a follower.
+func (m *Master) Submit(ctx context.Context, set Set) error {
+	m.wanted.Store(true)
+	m.sync(ctx)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	local, err := m.read(secrets(m.installedFiles(), set))
+	if err != nil {
+		return err
+	}
+	next, err := m.plan(set, local)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	return m.change(ctx, local, next, func() error {
+		edited, _ := m.edits(local, next)
+		savedIn, err := m.install(local, next, edited)
+		if savedIn != "" {
+			m.log.Warn("Undoing a change to " + few(edited) + " that was never accepted" + savedNote(savedIn) + ".")
+		}
+		return err
+	})
+}
+
+// Upload calls write, which stores text as ossec.conf, if the cluster can use that text. It
+// returns nil once the text is committed and applied.
+func (m *Master) Upload(ctx context.Context, text []byte, write func() error) error {
+	m.sync(ctx)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.isActive() {
+		return write()
+	}
+	local, err := m.readNamed()
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	next := maps.Clone(local)
+	next[config.ConfPath] = text
+	named, _ := m.credentials(next)
+	if err := errors.Join(m.readInto(next, named), m.readInto(local, named)); err != nil {
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	if errors.Is(m.held, errNotFollowing) {
+		return write() // this node's files are its own
+	}
+	return m.change(ctx, local, next, write)
+}
+
+// change checks next, has write install it, and accepts it. If that fails, it restores local.
+func (m *Master) change(ctx context.Context, local, next Set, write func() error) error {
+	if !m.adopted {
+		return fmt.Errorf("%w: %w", ErrRefused, m.held)
+	}
+	if err := m.checkChange(next); err != nil {
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	if err := write(); err != nil {
+		return err
+	}
+	if err := m.accept(ctx, false); err != nil {
+		_, back := m.install(next, local, nil)
+		return errors.Join(err, back)
+	}
+	m.report(ctx, nil)
+	return nil
+}
+
+// Upload calls write, which stores text as ossec.conf. A follower refuses a text that changes
+// more than its own values.
+func (w *Worker) Upload(_ context.Context, text []byte, write func() error) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.Follows() {
+		return write()
+	}
+	local := Set{}
+	if err := w.readInto(local, []string{config.ConfPath}); err != nil {
+		return err
+	}
+	uploaded, err := w.share(config.ConfPath, text)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	present, err := w.share(config.ConfPath, local[config.ConfPath])
+	if names := differences(config.ConfPath, present, uploaded); err == nil && len(names) > 0 {
+		return fmt.Errorf("%w, because this node follows the master's settings: change %s on the master, %s, or for this node alone in its %s",
+			ErrRefused, few(names), w.masterName(), layout.Overrides)
+	}
+	return write()
+}

@@ -1,0 +1,101 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/textfile"
+)
+
+// doubt is the error for a change with which nodes could start, but would lose something. An
+// operator may overrule it.
+type doubt struct{ error }
+
+// maxPassword is the length from which enrolment refuses a password.
+const maxPassword = 4096
+
+// load reads the configuration that the node would have with these local files.
+func (h *home) load(local Set) (*config.Config, []config.Problem) {
+	o := h.options
+	o.Files = map[string][]byte{}
+	for _, file := range append([]string{layout.Overrides}, fixedFiles...) {
+		o.Files[file] = local[file]
+	}
+	return config.Load(o)
+}
+
+// check returns an error if the node couldn't start with the local files next. It returns a
+// doubt if something would stop working that works with good, which may be nil.
+func (h *home) check(next, good Set) (*config.Config, error) {
+	if next[config.ConfPath] == nil {
+		return nil, errors.New(config.ConfPath + " is missing")
+	}
+	cfg, problems := h.load(next)
+	if at := slices.IndexFunc(problems, func(p config.Problem) bool { return p.Severity == config.SeverityError }); at >= 0 {
+		return nil, errors.New(h.describe(problems[at]))
+	}
+	faults := h.faults(cfg, next)
+	if len(faults) == 0 || good == nil {
+		return cfg, nil
+	}
+	before, _ := h.load(good)
+	known := h.faults(before, good)
+	for _, key := range slices.Sorted(maps.Keys(faults)) {
+		if known[key] == "" {
+			return cfg, doubt{errors.New(faults[key])}
+		}
+	}
+	return cfg, nil
+}
+
+// faults describes what wouldn't work with a configuration that has no errors. The keys don't
+// depend on line numbers.
+func (h *home) faults(cfg *config.Config, local Set) map[string]string {
+	faults := map[string]string{}
+	for _, p := range cfg.Unusable() {
+		faults[p.Path+p.Text] = h.describe(p)
+	}
+	if cfg.APIError != nil {
+		faults[config.APIConfPath] = cfg.APIError.Error()
+	}
+	named, _ := h.credentials(local)
+	for _, file := range named {
+		if len(local[file]) == 0 {
+			faults[file] = fmt.Sprintf("a setting names %s, which is missing or empty", file)
+		}
+	}
+	if content := local[layout.EnrolPassword]; content != nil && usesPassword(local) {
+		if line, err := textfile.FirstLine(content); err != nil || len(line) < 2 || len(line) >= maxPassword {
+			faults[layout.EnrolPassword] = "the first line of " + layout.EnrolPassword + " isn't a valid password"
+		}
+	}
+	return faults
+}
+
+func usesPassword(s Set) bool { return slices.Contains(s.values()["auth.use_password"], "yes") }
+
+// describe returns a problem as one line, with its file relative to the home.
+func (h *home) describe(p config.Problem) string {
+	place := strings.TrimPrefix(p.File, h.path("")+"/")
+	if p.Line > 0 {
+		place = fmt.Sprintf("%s:%d", place, p.Line)
+	}
+	if p.Path != "" {
+		place += ": " + p.Path
+	}
+	return place + ": " + strings.TrimSuffix(p.Text, ".")
+}
+
+// checkLoss returns a doubt if next has lost more than the given fraction of the files in
+// ruleset/. Files that were replaced by others don't count.
+func checkLoss(next, good int, ratio float64) error {
+	if float64(good-next) <= ratio*float64(good) {
+		return nil
+	}
+	return doubt{fmt.Errorf("%s/ has only %d of its %d files left", rulesetDir, next, good)}
+}

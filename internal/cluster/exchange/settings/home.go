@@ -1,0 +1,170 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"syscall"
+
+	"testudo/internal/installation/config"
+	homes "testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/splice"
+	"testudo/internal/platform/confine"
+)
+
+// withHome calls f with the Keeper of a home in which no node runs.
+func withHome(o config.LoadOptions, f func(k *Keeper) error) error {
+	root, err := confine.Open(o.Home)
+	if err != nil {
+		return fmt.Errorf("open home: %w", err)
+	}
+	defer root.Close()
+	return f(&Keeper{home: home{root, o}})
+}
+
+// Install writes a Set into the home dir, in which no node may run. The home keeps its own values
+// and its overrides. If a node couldn't start with the result, Install changes nothing.
+func Install(dir string, set Set) error {
+	return withHome(config.LoadOptions{Home: dir}, func(k *Keeper) error {
+		local, err := k.read(secrets(set))
+		if err != nil {
+			return err
+		}
+		next, err := k.plan(set, local)
+		if err != nil {
+			return fmt.Errorf("this node can't use the cluster's settings: %w", err)
+		}
+		_, err = k.replace(local, next, nil)
+		return err
+	})
+}
+
+// Recover prepares the files of a node that is about to start. It completes a change that a crash
+// interrupted. If the node follows or has followers, and its files are broken, Recover saves them
+// and restores the last good ones. It returns a message about each repair, and does nothing while
+// a node runs.
+func Recover(o config.LoadOptions) (notes []string, err error) {
+	var stat syscall.Stat_t
+	if syscall.Lstat(filepath.Join(o.Home, journalFile), &stat) != nil && syscall.Lstat(filepath.Join(o.Home, stateFile), &stat) != nil {
+		return nil, nil //nolint:nilerr // the node has never followed
+	}
+	lock, err := homes.Reserve(o.Home)
+	if _, inUse := errors.AsType[*homes.InUseError](err); inUse {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, lock.Release()) }()
+	repair := func() {
+		err = withHome(o, func(k *Keeper) (err error) {
+			notes, err = k.repair()
+			return err
+		})
+	}
+	if os.Geteuid() != 0 || stat.Uid == 0 {
+		repair()
+	} else if err := homes.RunAs(int(stat.Uid), int(stat.Gid), repair); err != nil { // root mustn't write what the node's account has chosen
+		return nil, err
+	}
+	return notes, err
+}
+
+func (k *Keeper) repair() (notes []string, err error) {
+	if finished, err := k.finishJournal(); err != nil {
+		return nil, fmt.Errorf("complete an interrupted change of settings: %w", err)
+	} else if finished {
+		notes = append(notes, "The node stopped while it was replacing its settings. The change has been completed.")
+	}
+	if k.readState() != nil || k.installed == nil {
+		return notes, nil //nolint:nilerr // the node reports a damaged state
+	}
+	local, err := k.readNamed()
+	if err != nil {
+		return notes, nil //nolint:nilerr // the node reports unreadable files
+	}
+	cfg, broken := k.check(local, k.good)
+	if broken == nil || cfg != nil && cfg.Testudo.Follow == "false" {
+		return notes, nil
+	}
+	if _, err := k.check(k.good, nil); err != nil {
+		return notes, nil //nolint:nilerr // the cause is elsewhere, and the node reports it
+	}
+	next := maps.Clone(local) // keep ruleset/, of which the analysis has its own last good copy
+	for _, file := range slices.Concat(fixedFiles, secrets(k.good), []string{layout.Overrides}) {
+		if next[file] = k.good[file]; next[file] == nil {
+			delete(next, file)
+		}
+	}
+	savedIn, err := k.replace(local, next, local.changesTo(next).paths())
+	if err != nil {
+		return notes, fmt.Errorf("the settings are broken (%w), and restoring the last good ones failed: %w", broken, err)
+	}
+	return append(notes, fmt.Sprintf("The settings are broken: %s. The node starts with its last good settings%s.", broken, savedNote(savedIn))), nil
+}
+
+// readNamed returns the node's files, with the credentials that they name. A credential that no
+// setting names any more stays in the Set until it is deleted.
+func (k *Keeper) readNamed() (Set, error) {
+	local, err := k.read(secrets(k.installedFiles()))
+	if err != nil {
+		return nil, err
+	}
+	named, _ := k.credentials(local)
+	return local, k.readInto(local, named)
+}
+
+// Differences returns the names of the effective settings, and of the other files, that would
+// change if the node followed a master with this Set. It never returns values.
+func (k *Keeper) Differences(set Set) ([]string, error) {
+	local, err := k.read(secrets(set))
+	if err != nil {
+		return nil, err
+	}
+	next, err := render(set, local)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for file := range local.changesTo(next) {
+		if InRuleset(file) {
+			names = append(names, rulesetDir+"/")
+		} else if file != layout.EnrolPassword || usesPassword(next) {
+			names = append(names, differences(file, local[file], next[file])...)
+		}
+	}
+	before, after := k.effective(local), k.effective(next)
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { // written differently, such as a default that is spelt out
+		return before[name] != "" && before[name] != "***" && before[name] == after[name]
+	}), nil
+}
+
+func (k *Keeper) effective(local Set) map[string]string {
+	cfg, _ := k.load(local) // invalid values show as their defaults
+	values := map[string]string{}
+	for _, s := range cfg.Explain() {
+		values[s.Path] = s.Value
+	}
+	return values
+}
+
+// SetFollow writes settings.follow into testudo.yaml.
+func (k *Keeper) SetFollow(follow bool) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	local := Set{}
+	err := k.readInto(local, []string{layout.Settings})
+	text, parseErr := splice.WithOwn(local[layout.Settings], config.FollowSetting, strconv.FormatBool(follow))
+	if err = errors.Join(err, parseErr); err == nil {
+		err = k.write(Set{layout.Settings: text})
+	}
+	if err != nil {
+		return fmt.Errorf("set %s in %s: %w", config.FollowSetting, layout.Settings, err)
+	}
+	return nil
+}

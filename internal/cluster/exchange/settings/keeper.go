@@ -1,0 +1,317 @@
+package settings
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/splice"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+)
+
+// stateFile holds the edition that the node has installed or accepted, and its last good files.
+const stateFile = layout.DatabaseDir + "/testudo-settings"
+
+const (
+	settleTime = 100 * time.Millisecond // changed files are read once they have been still for this long
+	retryTime  = 5 * time.Second        // between attempts at files that can't be used
+)
+
+// Config configures a Keeper.
+type Config struct {
+	Node   *config.Config
+	Home   confine.Dir
+	Reload func(context.Context) error // applies the home's files to the running node
+	Log    *slog.Logger
+}
+
+// Keeper looks after the settings of one node, through all its roles.
+type Keeper struct {
+	home
+	name      string // the node's
+	reload    func(context.Context) error
+	log       *slog.Logger
+	replacing atomic.Bool
+	shipped   atomic.Int64 // the number of installed files in ruleset/
+
+	mu        sync.Mutex // held from reading the files until a change of them is applied
+	installed *edition   // nil if the node has never followed or published
+	good      Set        // the local files at the time when they last matched installed
+	applied   Set        // the local files at the last reload
+	failure   error      // the error of that reload
+
+	choiceMu    sync.Mutex
+	choice      *config.Config // the last valid configuration, for settings.follow
+	choiceStamp string
+}
+
+type state struct {
+	Format int   `json:"format"`
+	Packs  packs `json:"packs"`
+	Own    Set   `json:"own"` // the last good versions of the files with own values
+}
+
+// NewKeeper returns the Keeper of a node.
+func NewKeeper(c Config) *Keeper {
+	k := &Keeper{home: home{c.Home, c.Node.ReloadOptions()}, name: c.Node.Cluster.NodeName, reload: c.Reload, log: c.Log, choice: c.Node}
+	if err := k.readState(); err != nil {
+		k.log.Warn("Can't read the last good settings, so the present files take their place.", "file", stateFile, "error", err)
+	}
+	return k
+}
+
+func (k *Keeper) readState() error {
+	data, err := k.root.ReadFile(stateFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	var s state
+	if err := json.Unmarshal(data, &s); err != nil {
+		return err
+	} else if s.Format != formatNow {
+		return fmt.Errorf("unknown format %d", s.Format)
+	}
+	e, err := unpack(s.Packs, nil)
+	if err != nil {
+		return err
+	}
+	k.remember(e, maps.Clone(e.files))
+	for _, file := range append(splice.Files(), layout.Overrides) {
+		if k.good[file] = s.Own[file]; s.Own[file] == nil {
+			delete(k.good, file)
+		}
+	}
+	return nil
+}
+
+// record notes that the local files match an edition.
+func (k *Keeper) record(e *edition, local Set) error {
+	if k.installed != nil && k.installed.id == e.id && k.good.equal(local) {
+		return nil
+	}
+	s := state{Format: formatNow, Packs: e.packs, Own: Set{}}
+	for _, file := range append(splice.Files(), layout.Overrides) {
+		s.Own[file] = local[file]
+	}
+	data, _ := json.Marshal(s) // bytes can always be encoded
+	if err := k.writeFile(stateFile, data, 0o640); err != nil {
+		return fmt.Errorf("save the last good settings: %w", err)
+	}
+	k.remember(e, local)
+	return nil
+}
+
+func (k *Keeper) remember(e *edition, good Set) {
+	k.installed, k.good = e, good
+	k.shipped.Store(int64(len(k.installedFiles().part(true))))
+}
+
+// forget deletes the state of a node that no longer follows.
+func (k *Keeper) forget() {
+	if k.installed != nil && k.remove(stateFile) == nil {
+		k.remember(nil, nil)
+	}
+}
+
+// IsReplacing reports whether files are being replaced, so that some may be new and others old.
+func (k *Keeper) IsReplacing() bool { return k.replacing.Load() }
+
+// CheckLoss returns an error while most of ruleset/ is missing and no operator has accepted that.
+// It looks at the disk, and doesn't wait for a change in progress.
+func (k *Keeper) CheckLoss() error {
+	if k.shipped.Load() == 0 {
+		return nil
+	}
+	set := k.chosen().Testudo
+	if !set.Integrity.HoldShrink || set.Follow == "false" {
+		return nil
+	}
+	files, _ := k.walk(rulesetDir, nil) // unreadable files count as lost
+	return checkLoss(len(files), int(k.shipped.Load()), set.Integrity.ShrinkRatio)
+}
+
+// chosen returns the last valid configuration on disk. A running node can gain an identity, or
+// be told to follow.
+func (k *Keeper) chosen() *config.Config {
+	k.choiceMu.Lock()
+	defer k.choiceMu.Unlock()
+	if stamp := k.stamp([]string{layout.Settings, layout.Overrides, layout.Identity, config.ConfPath}); stamp != k.choiceStamp {
+		k.choiceStamp = stamp
+		if cfg, problems := config.Load(k.options); !config.HasErrors(problems) {
+			k.choice = cfg
+		}
+	}
+	return k.choice
+}
+
+// Follows reports whether the node takes its settings from the master.
+func (k *Keeper) Follows() bool { return k.chosen().Follows() }
+
+// watch finds changes of the node's files.
+type watch struct {
+	credentials []string // the credentials among them
+	seen        string
+	retryAt     time.Time // zero unless the last attempt failed
+}
+
+// isDue reports whether the files have changed, or a retry is due. It first waits briefly for a
+// writer to finish.
+func (w *watch) isDue(ctx context.Context, h *home) bool {
+	stamp := func() string {
+		files, err := h.list(w.credentials)
+		return fmt.Sprint(h.stamp(files), err)
+	}
+	last := w.seen
+	for i, now := 0, stamp(); now != w.seen; i, now = i+1, stamp() {
+		if w.seen = now; last == "" || i == 20 {
+			break
+		}
+		lifecycle.Sleep(ctx, settleTime)
+	}
+	return w.seen != last || !w.retryAt.IsZero() && time.Now().After(w.retryAt)
+}
+
+// done records the outcome of an attempt.
+func (w *watch) done(err error) {
+	if w.retryAt = (time.Time{}); err != nil {
+		w.retryAt = time.Now().Add(retryTime)
+	}
+}
+
+func (k *Keeper) installedFiles() Set {
+	if k.installed == nil {
+		return nil
+	}
+	return k.installed.files
+}
+
+// plan returns the local files that the node would have with set, if it can use them. It takes
+// the own values from the last good files if the present ones are broken.
+func (k *Keeper) plan(set, local Set) (next Set, err error) {
+	own := maps.Clone(local)
+	for _, file := range splice.Files() {
+		if _, err := k.share(file, local[file]); k.good[file] != nil && (err != nil || local[file] == nil && file != config.APIConfPath) {
+			own[file] = k.good[file]
+		}
+	}
+	if next, err = render(set, own); err != nil {
+		return nil, err
+	}
+	for _, file := range splice.Files() { // an edit of comments stays until the master changes the file
+		if k.installed != nil && local[file] != nil && string(set[file]) == string(k.installed.files[file]) && differences(file, local[file], next[file]) == nil {
+			next[file] = local[file]
+		}
+	}
+	good := k.good
+	if good == nil {
+		good = local
+	}
+	if _, err = k.check(next, good); err != nil && !k.isMastersFault(err, next) {
+		return nil, err
+	}
+	return next, nil
+}
+
+// isMastersFault reports whether err is a doubt that the master must have had too, and has accepted.
+func (k *Keeper) isMastersFault(err error, next Set) bool {
+	if _, isDoubt := errors.AsType[doubt](err); !isDoubt || next[layout.Overrides] == nil {
+		return isDoubt
+	}
+	plain := maps.Clone(next)
+	delete(plain, layout.Overrides)
+	_, err = k.check(next, plain)
+	return err == nil
+}
+
+// edits returns the files in which installing next would undo a local change, and the names of
+// what was changed.
+func (k *Keeper) edits(local, next Set) (files, names []string) {
+	for _, file := range local.changesTo(next).paths() {
+		now, err := k.share(file, local[file])
+		was, _ := k.share(file, k.good[file]) // good files can be shared
+		if err != nil {
+			files, names = append(files, file), append(names, file)
+		} else if string(now) != string(was) {
+			files, names = append(files, file), append(names, differences(file, was, now)...)
+		}
+	}
+	return files, names
+}
+
+// take installs an edition of the named master.
+func (k *Keeper) take(e *edition, master string) error {
+	local, err := k.read(secrets(k.installedFiles(), e.files))
+	if err != nil {
+		return err
+	}
+	next, err := k.plan(e.files, local)
+	if err != nil {
+		return err
+	}
+	edited, names := k.edits(local, next)
+	savedIn, err := k.install(local, next, edited)
+	if err != nil {
+		return err
+	}
+	switch changed := local.changesTo(next).paths(); {
+	case len(changed) == 0:
+	case k.good == nil && savedIn != "":
+		k.log.Info(fmt.Sprintf("This node now follows the settings of the master, %s: %s. Its previous files are saved in %s.", master, few(changed), savedIn))
+	case k.good != nil && len(edited) > 0:
+		k.log.Warn(fmt.Sprintf("Undoing a local change to %s%s. Make the change on the master, %s, or for this node alone in %s.",
+			few(append(names, edited[:max(0, 1-len(names))]...)), savedNote(savedIn), master, layout.Overrides))
+	default:
+		k.log.Info(fmt.Sprintf("Installed the settings of the master, %s: %s.", master, few(changed)))
+	}
+	return k.record(e, next)
+}
+
+func (k *Keeper) install(local, next Set, edited []string) (savedIn string, err error) {
+	if local.equal(next) {
+		return "", nil
+	}
+	k.replacing.Store(true)
+	defer k.replacing.Store(false)
+	k.applied = nil // the node may have read the replaced files by itself
+	return k.replace(local, next, edited)
+}
+
+// apply reloads the node unless it already runs with the local files. It returns the error of
+// the last reload.
+func (k *Keeper) apply(ctx context.Context, local Set) error {
+	if k.applied == nil || !k.applied.equal(local) || k.failure != nil {
+		k.applied, k.failure = local, k.reload(ctx)
+	}
+	return k.failure
+}
+
+func savedNote(dir string) string {
+	if dir == "" {
+		return ""
+	}
+	return "; the edited files are saved in " + dir
+}
+
+// few lists the first names, safe for the log.
+func few(names []string) string {
+	const most = 5
+	if len(names) > most {
+		names = append(slices.Clone(names[:most]), fmt.Sprintf("and %d more", len(names)-most))
+	}
+	return logging.Quote(strings.Join(names, ", "))
+}

@@ -1,0 +1,336 @@
+package settings
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/splice"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	masterPoll = 200 * time.Millisecond // how often a master looks at its files
+	idlePoll   = time.Second            // how often other nodes do
+
+	condHeld = "settings-held"
+)
+
+// packKeys are the keys of the packs in the ledger's table.
+var packKeys = [2]string{"settings", rulesetDir}
+
+// MasterConfig configures a Master. Its functions may be nil.
+type MasterConfig struct {
+	Lease ledger.Lease // nil on a fixed master
+	// Accepted is called with each Set that the master has checked and committed, and with the
+	// one that it starts from. For Master.Submit and Master.Upload, ctx is the caller's. Calls
+	// don't overlap, and must not call the Master.
+	Accepted func(ctx context.Context, set Set)
+	// CheckRuleset returns an error if the ruleset wouldn't load with this configuration, and
+	// with these files in ruleset/.
+	CheckRuleset func(cfg *config.Config, shipped map[string][]byte) error
+	// Decision reports, once, that an operator has accepted the changes that are held back.
+	Decision func(context.Context) (bool, error)
+	// Held records why a change is held back; "" means that none is.
+	Held   func(ctx context.Context, reason string) error
+	Health *status.Board
+}
+
+// Master is the master's end. It does nothing until this node or one of its workers follows.
+type Master struct {
+	*Keeper
+	cfg    MasterConfig
+	wanted atomic.Bool   // a follower has asked for the settings
+	wake   chan struct{} // wakes Run
+
+	// Guarded by Keeper.mu.
+	adopted bool // the node's files derive from the cluster's, so its edits are the cluster's
+	watch   watch
+	held    error
+	outside []string // the credentials outside etc/ that have been logged
+
+	offerMu   sync.Mutex
+	offered   [2]*edition // for master-eligible nodes, and for plain workers; nil before the first
+	changed   wakeup.Broadcast
+	followers map[*session.Session]string // the problems that followers have reported
+	problems  logging.Recurring
+}
+
+// NewMaster returns the master's end for one term. On an elected master that follows, it installs
+// and applies the ledger's settings. If this node can't use them, it still serves them to the
+// others, and reports that.
+func NewMaster(ctx context.Context, k *Keeper, c MasterConfig) *Master {
+	m := &Master{Keeper: k, cfg: c, wake: make(chan struct{}, 1), followers: map[*session.Session]string{}}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	m.recordHeld(ctx, "") // an earlier run may have left a reason
+	if c.Lease != nil && m.isActive() {
+		m.report(ctx, m.adopt(ctx))
+	}
+	return m
+}
+
+func (m *Master) isActive() bool {
+	own := m.chosen()
+	return own.Follows() || m.wanted.Load() || m.installed != nil && own.Testudo.Follow != "false"
+}
+
+// adopt finds the settings that the master starts from, and makes them the node's.
+func (m *Master) adopt(ctx context.Context) (err error) {
+	start, own := m.installed, m.chosen()
+	var stored packs
+	for i := 0; m.cfg.Lease != nil && i < len(stored); i++ {
+		record, _ := m.cfg.Lease.Get(ledger.Settings, packKeys[i])
+		stored[i] = record.Value
+	}
+	if stored[0] != nil {
+		if start, err = unpack(stored, m.installed); err != nil {
+			return err
+		}
+		m.offer(start)
+	}
+	isInstalled := start == nil || m.installed != nil && m.installed.id == start.id
+	if m.cfg.Lease != nil && !own.Follows() {
+		if own.Testudo.Follow == "false" || !isInstalled && !m.hasSame(start.files) {
+			return errNotFollowing
+		}
+	}
+	if !isInstalled {
+		if err := m.take(start, "which is now this node"); err != nil {
+			return fmt.Errorf("this node can't use the cluster's settings, so its edits don't spread: %w", err)
+		}
+		_ = m.apply(ctx, m.good) // the node reports and retries what it can't apply
+	}
+	if start != nil {
+		if err := m.commit(ctx, start); err != nil {
+			return err
+		}
+	}
+	m.adopted = true
+	return nil
+}
+
+var errNotFollowing = errors.New("this master doesn't follow the cluster's settings, so its edits don't spread; " +
+	"set " + config.FollowSetting + " to true in " + layout.Settings + ", or let another node lead")
+
+func (m *Master) hasSame(set Set) bool {
+	names, err := m.Differences(set)
+	return err == nil && len(names) == 0
+}
+
+// Run watches the files until ctx ends.
+func (m *Master) Run(ctx context.Context) error {
+	for {
+		pause := idlePoll
+		if m.sync(ctx) {
+			pause = masterPoll
+		}
+		select {
+		case <-m.wake:
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// sync accepts or holds the node's files if they have changed.
+func (m *Master) sync(ctx context.Context) (isActive bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.isActive() {
+		return false
+	}
+	isDue, overruled := m.watch.isDue(ctx, &m.home), false
+	if _, isDoubt := errors.AsType[doubt](m.held); isDoubt && !isDue && m.cfg.Decision != nil {
+		overruled, _ = m.cfg.Decision(ctx) // the synchronisation of files reports the error
+	}
+	if overruled {
+		m.log.Warn("The operator has accepted the held-back settings: " + logging.Quote(m.held.Error()))
+	} else if !isDue {
+		return true
+	}
+	var err error
+	if !m.adopted {
+		err = m.adopt(ctx)
+	}
+	if err == nil {
+		err = m.accept(ctx, overruled)
+	}
+	m.report(ctx, err)
+	return true
+}
+
+// accept checks the node's files, commits them and applies them.
+func (m *Master) accept(ctx context.Context, overruled bool) error {
+	local, err := m.readNamed()
+	if err != nil {
+		return err
+	}
+	named, outside := m.credentials(local)
+	m.watch.credentials = slices.Concat(named, secrets(m.installedFiles()))
+	if err := m.checkChange(local); err != nil {
+		if _, isDoubt := errors.AsType[doubt](err); !isDoubt || !overruled {
+			return err
+		}
+	}
+	if local[layout.EnrolPassword] == nil && usesPassword(local) { // otherwise each node would make its own
+		if local[layout.EnrolPassword], err = m.makePassword(); err != nil {
+			return err
+		}
+	}
+	e, err := m.editionOf(local)
+	if err != nil {
+		return err
+	}
+	if m.installed == nil || e.id != m.installed.id {
+		if err := m.commit(ctx, e); err != nil {
+			return err
+		}
+		m.log.Info("Accepted the settings for the cluster: " + few(m.installedFiles().changesTo(e.files).paths()) + ".")
+	}
+	for _, file := range outside {
+		if !slices.Contains(m.outside, file) {
+			m.log.Info("A setting names " + logging.Quote(file) + ", which is outside etc/ and so doesn't follow the master; each node needs its own copy.")
+		}
+	}
+	m.outside = outside
+	if err := m.record(e, local); err != nil {
+		m.remember(e, local) // they are the cluster's already
+		m.log.Error("After a restart, this node may not know the last accepted settings.", "error", err)
+	}
+	_ = m.apply(ctx, local) // the node reports and retries what it can't apply
+	return nil
+}
+
+func (m *Master) makePassword() ([]byte, error) {
+	var random [16]byte
+	_, _ = rand.Read(random[:]) // never fails
+	content := []byte(hex.EncodeToString(random[:]) + "\n")
+	if err := m.writeFile(layout.EnrolPassword, content, 0o640); err != nil {
+		return nil, fmt.Errorf("make a password for enrolment: %w", err)
+	}
+	m.log.Info("Random password chosen for agent authentication; read it in " + layout.EnrolPassword + ".")
+	return content, nil
+}
+
+// checkChange returns an error if local files must not replace the last good ones.
+func (m *Master) checkChange(local Set) error {
+	cfg, err := m.check(local, m.good)
+	if cfg == nil || m.good == nil {
+		return err
+	}
+	shipped, before := local.part(true), m.good.part(true)
+	if set := cfg.Testudo.Integrity; set.HoldShrink {
+		if err := checkLoss(len(shipped), len(before), set.ShrinkRatio); err != nil {
+			return err
+		}
+	}
+	if !cfg.Testudo.Integrity.HoldBroken {
+		return nil
+	}
+	concernsRules := func(name string) bool {
+		return strings.HasPrefix(name, "ruleset.") || strings.HasPrefix(name, "analysisd.")
+	}
+	if err != nil || m.cfg.CheckRuleset == nil || shipped.equal(before) && !slices.ContainsFunc(local.values().Differences(m.good.values()), concernsRules) {
+		return err
+	}
+	if err = m.cfg.CheckRuleset(cfg, shipped); err == nil {
+		return nil
+	}
+	old, _ := m.load(m.good)
+	if known := m.cfg.CheckRuleset(old, before); known != nil && known.Error() == err.Error() {
+		return nil // this change isn't the cause
+	}
+	return doubt{err}
+}
+
+// editionOf returns the edition of local files. A file that nobody has edited keeps its accepted
+// text, which may have sections that this node has no use for.
+func (m *Master) editionOf(local Set) (*edition, error) {
+	set := maps.Clone(local)
+	delete(set, layout.Overrides)
+	for _, file := range splice.Files() {
+		shared, err := m.share(file, local[file])
+		if err != nil {
+			return nil, err
+		}
+		was, _ := m.share(file, m.good[file]) // good files can be shared
+		if accepted := m.installedFiles()[file]; accepted != nil && (bytes.Equal(shared, was) || shared == nil && file == config.APIConfPath) {
+			shared = accepted
+		}
+		if set[file] = shared; shared == nil {
+			delete(set, file)
+		}
+	}
+	return pack(set, m.installed)
+}
+
+// commit stores an edition in the ledger, and offers it to the followers.
+func (m *Master) commit(ctx context.Context, e *edition) error {
+	var changes []ledger.Change
+	for i := 0; m.cfg.Lease != nil && i < len(packKeys); i++ {
+		if record, _ := m.cfg.Lease.Get(ledger.Settings, packKeys[i]); !bytes.Equal(record.Value, e.packs[i]) {
+			changes = append(changes, ledger.Put(ledger.Settings, packKeys[i], e.packs[i]))
+		}
+	}
+	if changes != nil {
+		if err := m.cfg.Lease.Commit(ctx, changes...); err != nil {
+			return fmt.Errorf("commit the settings: %w", err)
+		}
+	}
+	m.offer(e)
+	if m.cfg.Accepted != nil {
+		m.cfg.Accepted(ctx, e.files)
+	}
+	return nil
+}
+
+// report tells the operator whether a change is held back.
+func (m *Master) report(ctx context.Context, err error) {
+	m.watch.done(err)
+	if ctx.Err() != nil || errors.Is(err, ledger.ErrDeposed) || fmt.Sprint(err) == fmt.Sprint(m.held) {
+		return
+	}
+	reason := ""
+	if m.held = err; err == nil {
+		m.log.Info("The settings are no longer held back.")
+		m.cfg.Health.Clear(condHeld)
+	} else {
+		reason = logging.Quote(err.Error())
+		remedy, severity := "Correct this; 'testudo node -t' checks the files.", status.Critical
+		if _, isDoubt := errors.AsType[doubt](err); isDoubt {
+			remedy = "Correct this, or run 'testudo files --accept-shrink' if it is intended."
+		} else if !m.adopted {
+			remedy, severity = "Correct this, or change the master with 'testudo ctl masters'.", status.Warning
+		}
+		text := "Changes of settings are held back, and all nodes keep the last good ones: " + reason + "."
+		m.log.Error(text + " " + remedy)
+		m.cfg.Health.Raise(condHeld, severity, text, remedy)
+	}
+	m.recordHeld(ctx, reason)
+}
+
+func (m *Master) recordHeld(ctx context.Context, reason string) {
+	if m.cfg.Held == nil {
+		return
+	}
+	if err := m.cfg.Held(ctx, reason); err != nil && ctx.Err() == nil {
+		m.log.Warn("'testudo files' may not show whether settings are held back.", "error", err)
+	}
+}

@@ -1,0 +1,232 @@
+package settings
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"testudo/internal/files/filetree"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/splice"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
+)
+
+// home reads and writes the files of one node. A "local" Set holds them as they are on disk: with
+// own values, and with overrides.yaml.
+type home struct {
+	root    confine.Dir
+	options config.LoadOptions
+}
+
+func (h *home) path(file string) string { return filepath.Join(h.options.Home, file) }
+
+// credentialSettings name the files of passwords, tokens and certificates that nodes share.
+var credentialSettings = strings.Fields(`mail.password_file mail.ca_file
+	indexer.password_file indexer.ca_files indexer.certificate indexer.key
+	indexer.ssl.certificate_authorities.ca indexer.ssl.certificate indexer.ssl.key
+	integration.hook_url_file integration.api_key_file integration.header_file integration.proxy_url_file
+	integration.body_file integration.ca_file syslog_output.ca_file syslog_output.certificate syslog_output.key
+	auth.ssl_agent_ca remote.tls_client_ca`)
+
+// inHome returns a path from a setting relative to the home, if it is inside.
+func (h *home) inHome(name string) string {
+	dir, _ := filepath.Abs(h.options.Home) // without a working directory, nothing is inside
+	return strings.TrimPrefix(filepath.Clean(name), dir+"/")
+}
+
+// credentials returns the files that the settings in local name: those that follow the master,
+// and those that each node needs for itself.
+func (h *home) credentials(local Set) (shared, outside []string) {
+	values := local.values()
+	var named, own []string
+	for _, setting := range credentialSettings {
+		named = append(named, values[setting]...)
+	}
+	if use := values["api.https.use_ca"]; len(use) > 0 && slices.Contains([]string{"yes", "true", "on"}, strings.ToLower(use[0])) {
+		named = append(named, path.Join(config.APITLSDir, append(values["api.https.ca"], "ca.crt")[0]))
+	}
+	for _, name := range slices.Concat(values["auth.ssl_manager_cert"], values["auth.ssl_manager_key"], values["remote.tls_certificate"], values["remote.tls_key"]) {
+		own = append(own, h.inHome(name))
+	}
+	for _, name := range slices.Concat(values["api.https.cert"], values["api.https.key"]) {
+		own = append(own, path.Join(config.APITLSDir, name))
+	}
+	for _, name := range named {
+		switch file := h.inHome(name); {
+		case name == "" || slices.Contains(own, file):
+		case canFollow(file) && IsSecret(file) && !h.isLinkToOwn(file):
+			shared = append(shared, file)
+		case !strings.HasPrefix(file, "etc/") && !InRuleset(file):
+			outside = append(outside, file)
+		}
+	}
+	return shared, outside
+}
+
+func (h *home) isLinkToOwn(file string) bool {
+	info, err := os.Stat(h.path(file))
+	return err == nil && slices.ContainsFunc(append(splice.Files(), ownFiles...), func(own string) bool {
+		other, err := os.Stat(h.path(own))
+		return err == nil && os.SameFile(info, other)
+	})
+}
+
+// list returns the paths of the fixed files, of overrides.yaml, of the given credentials, and of
+// the files in ruleset/.
+func (h *home) list(credentials []string) ([]string, error) {
+	return h.walk(rulesetDir, slices.Concat(fixedFiles, []string{layout.Overrides}, credentials))
+}
+
+// walk appends the files below dir, without those of editors. Like package confine, it follows
+// links to directories only in the first two levels.
+func (h *home) walk(dir string, files []string) ([]string, error) {
+	entries, err := os.ReadDir(h.path(dir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return files, nil
+	}
+	for _, e := range entries {
+		name, isDir := dir+"/"+e.Name(), e.IsDir()
+		if strings.ContainsAny(e.Name()[:1], ".#") || strings.HasSuffix(name, "~") || path.Ext(name) == ".tmp" || path.Ext(name) == ".swp" {
+			continue
+		}
+		if e.Type() == fs.ModeSymlink && dir == rulesetDir {
+			info, err := os.Stat(h.path(name))
+			isDir = err == nil && info.IsDir()
+		}
+		switch {
+		case !canFollow(name):
+			err = fmt.Errorf("the name %.200q isn't printable UTF-8; rename the file", name)
+		case len(files) >= maxFiles:
+			err = fmt.Errorf("%s/ has more than %d files", rulesetDir, maxFiles)
+		case isDir:
+			files, err = h.walk(name, files)
+		default:
+			files = append(files, name)
+		}
+		if err != nil {
+			break
+		}
+	}
+	return files, err
+}
+
+// stamp returns a text that changes whenever one of the files does.
+func (h *home) stamp(files []string) string {
+	var b []byte
+	for _, file := range files {
+		if info, err := os.Stat(h.path(file)); err == nil {
+			inode, changed := filetree.Identity(info)
+			b = fmt.Appendln(b, file, info.Size(), info.ModTime().UnixNano(), inode, changed)
+		}
+	}
+	return string(b)
+}
+
+// read returns the node's files, with the given credentials.
+func (h *home) read(credentials []string) (Set, error) {
+	if conf := h.options.ConfFile; conf != "" && conf != h.path(config.ConfPath) {
+		return nil, fmt.Errorf("the node reads %s instead of %s; start it without -c", conf, config.ConfPath)
+	}
+	files, err := h.list(credentials)
+	if err != nil {
+		return nil, err
+	}
+	local := Set{}
+	return local, h.readInto(local, files)
+}
+
+// readInto adds those of the files to local that exist.
+func (h *home) readInto(local Set, files []string) error {
+	room := int64(maxSetBytes)
+	for _, content := range local {
+		room -= int64(len(content))
+	}
+	for _, file := range files {
+		f, _, err := openfile.Regular(h.root.OpenFile, file)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err != nil {
+			return err
+		}
+		local[file], err = io.ReadAll(io.LimitReader(f, room+1))
+		if err = errors.Join(err, f.Close()); err != nil {
+			return err
+		}
+		if room -= int64(len(local[file])); room < 0 {
+			return fmt.Errorf("with %s, the files take more than %s", file, config.ByteSize(maxSetBytes))
+		}
+	}
+	return nil
+}
+
+// secrets returns the paths of the credentials in the sets.
+func secrets(sets ...Set) (files []string) {
+	for _, s := range sets {
+		files = append(files, slices.DeleteFunc(s.paths(), func(file string) bool { return !IsSecret(file) || !canFollow(file) })...)
+	}
+	return files
+}
+
+// share returns the shared form of one local file. The paths of credentials in this home become
+// relative, because other nodes may have other homes.
+func (h *home) share(file string, content []byte) ([]byte, error) {
+	if content == nil || !slices.Contains(splice.Files(), file) {
+		return content, nil
+	}
+	shared, err := splice.Share(file, content)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	values := splice.ValuesOf(file, shared)
+	for _, setting := range credentialSettings {
+		for _, name := range values[setting] {
+			if relative := h.inHome(name); filepath.IsAbs(name) && !filepath.IsAbs(relative) {
+				shared = bytes.ReplaceAll(shared, []byte(name), []byte(relative))
+			}
+		}
+	}
+	return shared, nil
+}
+
+// render returns the local files that a node with the files own has once it has installed set.
+func render(set, own Set) (next Set, err error) {
+	next = maps.Clone(set)
+	if len(set.part(true)) == 0 {
+		maps.Copy(next, own.part(true))
+	}
+	for _, file := range append(splice.Files(), layout.Overrides) {
+		// Whether a node has api.yaml, and so serves the API, is its own choice.
+		if file == layout.Overrides || file != layout.Settings && (set[file] == nil || own[file] == nil) {
+			next[file] = own[file]
+		} else if next[file], err = splice.Splice(file, set[file], own[file]); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		if next[file] == nil || set[file] == nil && len(next[file]) == 0 && file == layout.Settings {
+			delete(next, file)
+		}
+	}
+	return next, nil
+}
+
+// differences returns the names of the settings in which two local versions of a file differ, or
+// else the file's name if it has no settings. Comments don't count.
+func differences(file string, a, b []byte) []string {
+	if bytes.Equal(a, b) {
+		return nil
+	}
+	ofA, ofB := splice.ValuesOf(file, a), splice.ValuesOf(file, b)
+	if ofA == nil || ofB == nil {
+		return []string{file}
+	}
+	return ofA.Differences(ofB)
+}

@@ -1,0 +1,148 @@
+package settings
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/splice"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+// The messages (docs/internals/extensions.md#settings).
+const (
+	feature        = "settings"
+	followCommand  = "t_follow"  // worker: a report; the reply is an offer
+	getCommand     = "t_set_get" // worker: "DIGEST OFFSET"; the reply is the next piece of that pack
+	changedCommand = "t_set_new" // master: ask again
+
+	pieceBytes = 1 << 20
+	maxProblem = 1000 // bytes
+	condBehind = "settings-not-followed"
+)
+
+type report struct {
+	Follows bool   `json:"follows"`
+	Problem string `json:"problem,omitempty"` // why the last offer isn't in force
+}
+
+type offer struct {
+	Master  string  `json:"master"`
+	Digests digests `json:"digests"` // empty if the master has no settings to offer
+}
+
+// offer makes e the edition that followers get.
+func (m *Master) offer(e *edition) {
+	if now, _ := m.current(false); now != nil && now.id == e.id {
+		return
+	}
+	files := maps.Clone(e.files)
+	files[config.ConfPath] = splice.WithoutHAProxy(files[config.ConfPath])
+	plain, _ := pack(files, e) // no larger than e
+	m.offerMu.Lock()
+	defer m.offerMu.Unlock()
+	m.offered = [2]*edition{e, plain}
+	m.changed.Notify()
+}
+
+// current returns the edition for plain workers or for the others, which may be nil, and a
+// channel that is closed when it changes.
+func (m *Master) current(isPlain bool) (*edition, <-chan struct{}) {
+	m.offerMu.Lock()
+	defer m.offerMu.Unlock()
+	if isPlain {
+		return m.offered[1], m.changed.Next()
+	}
+	return m.offered[0], m.changed.Next()
+}
+
+// isPlain reports whether the peer has an identity with which it can't be the master.
+func isPlain(s *session.Session) bool {
+	peer, ok := s.Identity()
+	return ok && !peer.Role.Votes()
+}
+
+// Offer implements member.Exchange.
+func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	asked := make(chan struct{}, 1)
+	mux.Offer(feature)
+	mux.Handle(followCommand, func(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+		var r report
+		if len(payload) > 8*maxProblem || json.Unmarshal(payload, &r) != nil {
+			return session.Reply{}, session.PlainError("invalid report on settings")
+		}
+		m.note(s, r.Problem[:min(len(r.Problem), maxProblem)])
+		if wakeup.Notify(asked); r.Follows && !m.wanted.Swap(true) {
+			wakeup.Notify(m.wake)
+		}
+		reply := offer{Master: m.name}
+		if e, _ := m.current(isPlain(s)); e != nil {
+			reply.Digests = e.id
+		}
+		text, err := json.Marshal(reply)
+		return session.OK(text), err
+	})
+	mux.Handle(getCommand, m.get)
+	return func(ctx context.Context) {
+		defer m.note(s, "")
+		_, changed := m.current(false)
+		select {
+		case <-asked:
+		case <-ctx.Done():
+		}
+		for ctx.Err() == nil {
+			_, _ = s.Request(ctx, changedCommand, nil) // a follower also asks by itself
+			select {
+			case <-changed:
+				_, changed = m.current(false)
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+func (m *Master) get(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+	var digest string
+	var offset int
+	e, _ := m.current(isPlain(s))
+	if _, err := fmt.Sscanf(string(payload), "%64s %d", &digest, &offset); err == nil && e != nil {
+		if i := slices.Index(e.id[:], digest); i >= 0 && offset >= 0 && offset <= len(e.packs[i]) {
+			return session.OK(e.packs[i][offset:min(offset+pieceBytes, len(e.packs[i]))]), nil
+		}
+	}
+	return session.Reply{}, session.PlainError("the master has no such settings")
+}
+
+// note records a follower's problem, or that it has none.
+func (m *Master) note(s *session.Session, problem string) {
+	m.offerMu.Lock()
+	defer m.offerMu.Unlock()
+	if problem != "" {
+		problem = logging.Quote(s.Name()) + ": " + logging.Quote(problem)
+	}
+	if problem == m.followers[s] {
+		return
+	}
+	const remedy = "Run 'testudo ctl why' on that node."
+	if m.followers[s] = problem; problem == "" {
+		delete(m.followers, s)
+	} else {
+		m.problems.Fail(m.log, slog.LevelWarn, "A node can't follow the settings. "+remedy, slog.String("problem", problem))
+	}
+	all := slices.Sorted(maps.Values(m.followers))
+	if len(all) == 0 {
+		m.problems.Recovered(m.log, "No connected node has a problem with the settings any more.")
+		m.cfg.Health.Clear(condBehind)
+		return
+	}
+	text := strings.Join(all[:min(len(all), 3)], "; ")
+	m.cfg.Health.Raise(condBehind, status.Warning, fmt.Sprintf("The settings aren't in force on %d of the nodes: %s.", len(all), text), remedy)
+}

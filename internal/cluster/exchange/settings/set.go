@@ -1,0 +1,208 @@
+// Package settings makes nodes follow the master's settings (docs/internals/settings.md). The
+// master watches its files, checks each change, commits it to the ledger and offers it to its
+// followers. A follower splices in its own values, checks the result and installs it.
+package settings
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/release"
+	"testudo/internal/installation/splice"
+)
+
+// Set maps paths in the home to the contents of files, which must not be modified. The exported
+// functions take and return the shared form, without own values (see package splice). A Set
+// without any file of ruleset/ says nothing about that directory.
+type Set map[string][]byte
+
+// The limits of a Set.
+const (
+	maxFiles     = 10_000
+	maxSetBytes  = 64 << 20
+	maxPackBytes = 12 << 20 // both packs fit in one commit to the ledger
+)
+
+const (
+	rulesetDir = "ruleset"
+	formatNow  = 1
+)
+
+// fixedFiles are the files that follow the master whatever the settings say.
+var fixedFiles = append(splice.Files(), config.OptionsPath, layout.LocalInternalOptions, layout.EnrolPassword)
+
+// ownFiles never leave a node and are never replaced, even if a setting names one as a credential.
+var ownFiles = []string{
+	layout.Overrides, layout.Identity, layout.Keys, layout.EnrolCertificate, layout.EnrolPrivateKey, "etc/masters.key",
+	config.OwnJSONPath, release.FirstPath, config.APITLSDir + "/server.key", config.APITLSDir + "/server.crt",
+}
+
+// InRuleset reports whether a file of a Set is below ruleset/.
+func InRuleset(file string) bool { return strings.HasPrefix(file, rulesetDir+"/") }
+
+// IsSecret reports whether a file of a Set is authd.pass or a credential, whose content must not
+// be shown.
+func IsSecret(file string) bool {
+	return file == layout.EnrolPassword || !InRuleset(file) && !slices.Contains(fixedFiles, file)
+}
+
+// canFollow reports whether a Set may hold a file. Another exchange synchronises the usual
+// directories in etc/.
+func canFollow(file string) bool {
+	isBelow := func(dir string) bool { return strings.HasPrefix(file+"/", dir+"/") }
+	switch {
+	case !fs.ValidPath(file) || strings.Contains(file, "/.") || strings.ContainsFunc(file, func(r rune) bool { return r < ' ' }):
+		return false
+	case InRuleset(file) || slices.Contains(fixedFiles, file):
+		return true
+	case slices.Contains(ownFiles, file) || slices.ContainsFunc([]string{layout.RulesDir, layout.DecodersDir, layout.ListsDir, layout.SharedDir}, isBelow):
+		return false
+	}
+	return strings.HasPrefix(file, "etc/") || path.Dir(file) == config.APITLSDir
+}
+
+// part returns the files of s that are in ruleset/, or the others.
+func (s Set) part(ruleset bool) Set {
+	part := Set{}
+	for file, content := range s {
+		if InRuleset(file) == ruleset {
+			part[file] = content
+		}
+	}
+	return part
+}
+
+func (s Set) equal(other Set) bool { return maps.EqualFunc(s, other, bytes.Equal) }
+
+func (s Set) paths() []string { return slices.Sorted(maps.Keys(s)) }
+
+// changesTo returns the files that differ in next, with nil for those that it lacks.
+func (s Set) changesTo(next Set) Set {
+	changes := Set{}
+	for file := range s {
+		if next[file] == nil {
+			changes[file] = nil
+		}
+	}
+	for file, content := range next {
+		if s[file] == nil || !bytes.Equal(s[file], content) {
+			changes[file] = content
+		}
+	}
+	return changes
+}
+
+// values returns the settings of all files.
+func (s Set) values() splice.Values {
+	all := splice.Values{}
+	for _, file := range fixedFiles {
+		maps.Copy(all, splice.ValuesOf(file, s[file]))
+	}
+	return all
+}
+
+type packed struct {
+	Format int `json:"format"`
+	Files  Set `json:"files"`
+}
+
+// Encode returns s in the compressed form that Decode reads. It holds secrets.
+func (s Set) Encode() []byte {
+	var b bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)     // the level is valid
+	_ = json.NewEncoder(w).Encode(packed{formatNow, s}) // writing to a buffer can't fail
+	_ = w.Close()
+	return b.Bytes()
+}
+
+// Decode reads the result of Set.Encode or Master.Snapshot. It refuses files that can't follow
+// the master.
+func Decode(data []byte) (Set, error) {
+	s, err := decode(data)
+	for file, content := range s {
+		if !canFollow(file) || content == nil {
+			return nil, fmt.Errorf("read the cluster's settings: they can't hold the file %.200q", file)
+		}
+	}
+	return s, err
+}
+
+func decode(data []byte) (Set, error) {
+	var p packed
+	r, err := gzip.NewReader(bytes.NewReader(data))
+	if err == nil {
+		err = json.NewDecoder(io.LimitReader(r, 2*maxSetBytes)).Decode(&p)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("read the cluster's settings: %w", err)
+	case p.Format != formatNow:
+		return nil, fmt.Errorf("the cluster's settings have format %d; upgrade this node", p.Format)
+	case len(p.Files) > maxFiles:
+		return nil, fmt.Errorf("the cluster's settings have more than %d files", maxFiles)
+	}
+	return p.Files, nil
+}
+
+// packs holds a Set in encoded form: the settings, and ruleset/. They are stored and sent
+// separately, because the large one seldom changes.
+type packs [2][]byte
+
+// digests identifies packs.
+type digests [2]string
+
+// edition is a Set that a master has accepted. It never changes.
+type edition struct {
+	files Set
+	packs packs
+	id    digests
+}
+
+func newEdition(files Set, p packs) *edition {
+	e := &edition{files: files, packs: p}
+	for i := range p {
+		sum := sha256.Sum256(p[i])
+		e.id[i] = hex.EncodeToString(sum[:])
+	}
+	return e
+}
+
+// pack returns the edition of files. It reuses the packs of previous, which may be nil.
+func pack(files Set, previous *edition) (*edition, error) {
+	var p packs
+	for i := range p {
+		if part := files.part(i == 1); previous != nil && part.equal(previous.files.part(i == 1)) {
+			p[i] = previous.packs[i]
+		} else if p[i] = part.Encode(); len(p[i]) > maxPackBytes {
+			return nil, fmt.Errorf("the files take more than %s when compressed; remove large files from %s/", config.ByteSize(maxPackBytes), rulesetDir)
+		}
+	}
+	return newEdition(files, p), nil
+}
+
+// unpack reverses pack.
+func unpack(p packs, previous *edition) (_ *edition, err error) {
+	files := Set{}
+	for i := range p {
+		var part Set
+		if previous != nil && bytes.Equal(p[i], previous.packs[i]) {
+			part = previous.files
+		} else if part, err = Decode(p[i]); err != nil {
+			return nil, err
+		}
+		maps.Copy(files, part.part(i == 1))
+	}
+	return newEdition(files, p), nil
+}

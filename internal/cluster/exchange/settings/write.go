@@ -1,0 +1,182 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/splice"
+	"testudo/internal/platform/atomicfile"
+)
+
+const (
+	// journalFile holds a change of several files until all of them are written.
+	journalFile = layout.DatabaseDir + "/testudo-settings.journal"
+	// undonePrefix plus a time names a directory of saved edits. The last maxUndone are kept.
+	undonePrefix = layout.UndoneDir + "/settings-"
+	maxUndone    = 20
+)
+
+// replace changes the files from local to next: all of them or, after an error, none. It first
+// saves the files that edited names, and returns their directory.
+func (h *home) replace(local, next Set, edited []string) (savedIn string, err error) {
+	changes := local.changesTo(next)
+	now := Set{}
+	if err := errors.Join(h.checkWritable(changes), h.readInto(now, changes.paths())); err != nil {
+		return "", err
+	}
+	before := Set{}
+	for file := range changes {
+		if before[file] = local[file]; string(now[file]) != string(local[file]) {
+			return "", fmt.Errorf("%s is being edited", file)
+		}
+	}
+	if savedIn, err = h.save(local, edited); err != nil {
+		return "", fmt.Errorf("save the edited files: %w", err)
+	}
+	if len(changes) > 1 {
+		if err := h.writeFile(journalFile, changes.Encode(), 0o600); err != nil {
+			return "", err
+		}
+	}
+	if err = h.write(changes); err != nil && h.write(before) != nil {
+		return "", err // keep the journal, so that the next start completes the change
+	}
+	if err != nil && savedIn != "" {
+		_ = h.root.RemoveAll(savedIn) // the edits are still in place, and retries mustn't push out older ones
+	}
+	return savedIn, errors.Join(err, h.remove(journalFile))
+}
+
+// checkWritable returns an error for the first change that is bound to fail, so that a node
+// doesn't write and take back the others at each retry.
+func (h *home) checkWritable(changes Set) error {
+	for _, file := range changes.paths() {
+		dir := path.Dir(file)
+		for dir != "." && errors.Is(unix.Access(h.path(dir), unix.F_OK), unix.ENOENT) {
+			dir = path.Dir(dir)
+		}
+		ofFile, ofDir := unix.Faccessat(unix.AT_FDCWD, h.path(file), unix.W_OK, unix.AT_EACCESS), unix.Faccessat(unix.AT_FDCWD, h.path(dir), unix.W_OK, unix.AT_EACCESS)
+		if errors.Is(ofFile, unix.EROFS) || errors.Is(ofDir, unix.EROFS) && ofFile != nil {
+			return fmt.Errorf("%s is on a read-only mount; mount it writable, or make it equal to the master's", file)
+		}
+		if info, err := os.Lstat(h.path(file)); ofDir != nil && (ofFile != nil || err == nil && info.Mode().IsRegular() && InRuleset(file)) {
+			return fmt.Errorf("can't write %s: %w; as root, run 'chmod -R g+w %s'", file, ofDir, h.path(dir))
+		}
+	}
+	return nil
+}
+
+// write applies changes. Deletions come first, because a directory may replace a file.
+func (h *home) write(changes Set) error {
+	var failures []error
+	files := changes.paths()
+	for _, file := range files {
+		if changes[file] == nil {
+			failures = append(failures, h.remove(file))
+		}
+	}
+	for _, file := range files {
+		now := Set{}
+		if _ = h.readInto(now, []string{file}); changes[file] == nil || now.equal(Set{file: changes[file]}) { // an unreadable file is replaced
+			continue
+		}
+		mode := fs.FileMode(0o640)
+		if now[file] != nil && slices.Contains(splice.Files(), file) {
+			mode = 0 // keep it
+		}
+		failures = append(failures, h.writeFile(file, changes[file], mode))
+	}
+	if at := slices.IndexFunc(failures, func(err error) bool { return err != nil }); at >= 0 {
+		return failures[at]
+	}
+	return nil
+}
+
+// remove deletes a file, and the subdirectories of a ruleset that this empties.
+func (h *home) remove(file string) error {
+	if err := h.root.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return atomicfile.Explain(h.root, file, err)
+	}
+	for dir := path.Dir(file); InRuleset(path.Dir(dir)) && h.root.Remove(dir) == nil; {
+		dir = path.Dir(dir)
+	}
+	return nil
+}
+
+// writeFile writes a file and its directories. What root writes gets the group of etc/, so that
+// the node's account can read it.
+func (h *home) writeFile(file string, content []byte, mode fs.FileMode) error {
+	o := atomicfile.Options{Mode: mode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	var stat syscall.Stat_t
+	if os.Geteuid() == 0 && syscall.Stat(h.path("etc"), &stat) == nil {
+		o.GID = int(stat.Gid)
+	}
+	if err := h.makeDir(path.Dir(file), o.GID); err != nil {
+		return err
+	}
+	return atomicfile.Write(h.root, file, content, o)
+}
+
+func (h *home) makeDir(dir string, gid int) error {
+	if _, err := h.root.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := h.makeDir(path.Dir(dir), gid); err != nil {
+		return err
+	}
+	return errors.Join(h.root.Mkdir(dir, 0o770), h.root.Chmod(dir, 0o770), h.root.Chown(dir, -1, gid))
+}
+
+// save copies those of the files that exist to a new directory in backup/undone, and returns it.
+func (h *home) save(local Set, files []string) (dir string, err error) {
+	name := undonePrefix + time.Now().UTC().Format("20060102T150405.000000Z")
+	for _, file := range files {
+		if local[file] != nil {
+			dir = name
+			if err := h.writeFile(path.Join(dir, file), local[file], 0o640); err != nil {
+				return "", errors.Join(err, h.root.RemoveAll(dir))
+			}
+		}
+	}
+	if all, _ := fs.Glob(h.root.FS(), undonePrefix+"*"); dir != "" { // the pattern is valid
+		for _, old := range all[:max(0, len(all)-maxUndone)] {
+			_ = h.root.RemoveAll(old) // the next call tries again
+		}
+	}
+	return dir, nil
+}
+
+// finishJournal completes a change that a crash interrupted. It leaves the files alone that have
+// been written since.
+func (h *home) finishJournal() (finished bool, err error) {
+	journal, err := h.root.Stat(journalFile)
+	if err != nil {
+		return false, nil //nolint:nilerr // there is no journal, or the node can't have written one
+	}
+	data, err := h.root.ReadFile(journalFile)
+	if err != nil {
+		return false, err
+	}
+	changes, err := decode(data)
+	if err != nil {
+		return false, fmt.Errorf("%s: %w", journalFile, err)
+	}
+	for file := range changes {
+		if info, err := h.root.Stat(file); err == nil && info.ModTime().After(journal.ModTime()) || !canFollow(file) && file != layout.Overrides {
+			delete(changes, file)
+		}
+	}
+	if err := h.write(changes); err != nil {
+		return false, err
+	}
+	return true, h.remove(journalFile)
+}

@@ -1,0 +1,42 @@
+package node
+
+import (
+	"context"
+	"errors"
+
+	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/node/filecheck"
+)
+
+// newKeeper returns the keeper of the files that follow the master.
+func newKeeper(b *base) *settings.Keeper {
+	return settings.NewKeeper(settings.Config{Node: b.cfg, Home: b.home, Reload: b.Reload, Log: b.taskLog("Settings")})
+}
+
+// masterSettings builds the master's end of the exchange of settings. An elected master has
+// adopted the ledger's settings when it returns.
+func (s *roleRunner) masterSettings(ctx context.Context, r *role, lease ledger.Lease) {
+	m := r.master
+	m.settings = settings.NewMaster(ctx, s.files.settings, settings.MasterConfig{
+		Lease: lease, Decision: s.files.states.TakeShrinkDecision, Held: s.files.states.SetSettingsHeld, Health: r.health,
+		CheckRuleset: func(cfg *config.Config, shipped map[string][]byte) error {
+			return filecheck.Ruleset(cfg, shipped, m.files.Released)
+		},
+	})
+}
+
+// storeConf calls write, which stores an uploaded ossec.conf, if the node's role allows that text.
+func (n *Node) storeConf(ctx context.Context, text []byte, write func() error) (err error) {
+	if r := n.roles.latest(); r.master != nil {
+		err = r.master.settings.Upload(ctx, text, write)
+	} else {
+		err = r.worker.settings.Upload(ctx, text, write)
+	}
+	if errors.Is(err, settings.ErrRefused) {
+		return fault.Wrap(fault.InvalidConfig, err.Error(), err)
+	}
+	return err
+}
