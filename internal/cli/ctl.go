@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/fault"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
@@ -133,10 +134,15 @@ type ctlNodesCmd struct {
 
 // Run lists the connected nodes.
 func (c *ctlNodesCmd) Run(e *env) error {
-	var nodes []nodeinfo.Node
-	err := c.read(e, c.Names, func(r clusterReader) (err error) {
-		if nodes, err = r.Nodes(e.ctx, c.Names); err == nil {
-			warnIfAllListed(e, r, c.Names)
+	var nodes []ctl.Node
+	err := c.read(e, c.Names, func(r clusterReader) error {
+		connected, err := r.Nodes(e.ctx, c.Names)
+		var reports []why.Report
+		if client, local := r.(*ctl.Client); local && err == nil {
+			reports, _ = client.Why(e.ctx, "") // ignore the error: the reports are optional
+		}
+		if nodes = ctl.WithReports(connected, reports); len(c.Names) == 0 {
+			warnOfLost(e, reports)
 		}
 		return err
 	})

@@ -122,6 +122,7 @@ func (c *ctlIdentitiesCmd) Run(e *env) error {
 }
 
 type ctlRotateCmd struct {
+	Key       rotateKeyCmd       `cmd:"" help:"Replace the shared key, without cutting off a node."`
 	Authority rotateAuthorityCmd `cmd:"" help:"Replace the certificate authority, and renew all nodes' certificates."`
 }
 

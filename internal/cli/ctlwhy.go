@@ -79,6 +79,10 @@ func (c *ctlWhyCmd) Run(e *env) error {
 // nodes.
 func warnLostNodes(e *env, client *ctl.Client) {
 	reports, _ := client.Why(e.ctx, "") // ignore the error: the warning is optional
+	warnOfLost(e, reports)
+}
+
+func warnOfLost(e *env, reports []why.Report) {
 	for _, f := range why.Lost(reports) {
 		fmt.Fprintf(e.err, "testudo: %s\n", printable(f.Text))
 	}

@@ -84,7 +84,11 @@ func warnIfUnhealthy(e *env, r statusReport) {
 	defer cancel()
 	reports, _ := ctl.New(r.Home).Why(ctx, r.Node) // ignore the error: the warning is optional
 	if i := slices.IndexFunc(reports, func(report why.Report) bool { return report.State != why.Well }); i >= 0 {
-		fmt.Fprintf(e.err, "testudo: %s See 'testudo ctl why'.\n", printable(reports[i].Summary))
+		text := reports[i].Summary
+		if findings := reports[i].Findings; reports[i].State == why.Gone && len(findings) > 0 {
+			text += " " + findings[0].Text
+		}
+		fmt.Fprintf(e.err, "testudo: %s See 'testudo ctl why'.\n", printable(text))
 	}
 }
 

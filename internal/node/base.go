@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
+	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/node/services"
@@ -29,7 +30,8 @@ type base struct {
 	health   *status.Board
 	budget   *descriptors.Budget
 	releases releases
-	live     live // for Reload and NeedsRestart
+	key      *sharedkey.Holder // use it in place of cfg.Cluster.Key, which a rotation outdates
+	live     live              // for Reload and NeedsRestart
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
 	tag      logging.TagVar // the tag in the lines of log; setMaster updates it
@@ -91,7 +93,7 @@ func (b *base) isAlone() bool { return !b.cfg.Cluster.Present || b.cfg.Cluster.D
 // it: with the current role, and with the key masked unless local.show_key is on.
 func (b *base) clusterSection() *config.Cluster {
 	section := b.cfg.Cluster
-	section.Role = b.roleName()
+	section.Role, section.Key = b.roleName(), b.key.Text()
 	if !b.cfg.Testudo.Local.ShowKey {
 		section.Key, section.HAProxy = config.Secret(section.Key.String()), section.HAProxy.Masked()
 	}

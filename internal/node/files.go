@@ -8,6 +8,7 @@ import (
 	"testudo/internal/agents/groups"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
@@ -38,6 +39,7 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 		return s, err
 	}
 	s.settings = newKeeper(b)
+	b.key = sharedkey.NewHolder(b.cfg, b.home, s.settings.Locker())
 	s.tree, err = filetree.Open(b.cfg.Home, filetree.Options{
 		Items: b.cfg.Items, CacheFile: digestFile, Workers: b.cfg.Intervals.Master.ProcessPoolSize,
 		UID: b.uid, GID: b.gid, Log: b.log,

@@ -19,7 +19,7 @@ const pushInterval = time.Second
 func (s *roleRunner) sessionConfig(uploadBytes int64) session.Config {
 	l := s.cfg.Testudo.Limits
 	return session.Config{
-		Key: s.key, Home: s.home, Metrics: s.metrics, Log: s.log,
+		Home: s.home, Metrics: s.metrics, Log: s.log,
 		RequestTimeout: s.cfg.Intervals.Communication.TimeoutRequest,
 		Limits: session.Limits{
 			HelloTimeout: l.HelloTimeout, HelloBytes: int(l.HelloBytes), FrameTimeout: l.FrameTimeout,

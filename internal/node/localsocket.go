@@ -71,6 +71,7 @@ func (s *roleSwitch) localCommands(r *role) localsock.Commands {
 		Why:      s.query(func(c *localsock.Commands) query { return c.Why }),
 		Forget:   s.query(func(c *localsock.Commands) query { return c.Forget }),
 		Identity: s.query(func(c *localsock.Commands) query { return c.Identity }),
+		Key:      s.query(func(c *localsock.Commands) query { return c.Key }),
 		Hash:     s.hash, DAPI: s.handle,
 		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, Reload: r.commands.Reload,
 	}

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/config"
@@ -47,6 +48,7 @@ type masterRole struct {
 	nodes     *nodeinfo.Master
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	haproxy   *haproxy.Helper      // nil unless <haproxy_helper> is enabled
+	sharedKey *sharedkey.Master
 	member    *member.Master
 	listener  net.Listener // accepts the workers
 }
@@ -62,6 +64,9 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 		return err
 	}
 	if err := s.masterAuthority(ctx, r, spec.lease); err != nil {
+		return err
+	}
+	if err := s.masterKey(ctx, r, spec.lease); err != nil {
 		return err
 	}
 	agents := s.masterAgents(r)
@@ -265,6 +270,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 			Connections: set.Limits.Connections, PerAddress: set.Limits.ConnectionsPerAddress,
 			StrangersPerAddress: set.Limits.StrangersPerAddress,
 		},
+		Keys: m.sharedKey.Keys, RefusesKey: s.key.Refuses,
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: set.Limits.ProbeTimeout, Log: s.log, Metrics: s.metrics, Descriptors: s.budget,
 	}, exchanges...)

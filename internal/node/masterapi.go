@@ -16,11 +16,13 @@ import (
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/sendsync"
+	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/ledger"
 )
 
 // The names under which workers address the master's daemons.
@@ -55,12 +57,12 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	r.requests, r.nodeNames = requests, m.nodes.Names
 	r.commands = localsock.Commands{
 		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: m.authority.Handle,
-		DAPI: requests.Handle, Forward: requests.Forward,
+		Key: m.sharedKey.Handle, DAPI: requests.Handle, Forward: requests.Forward,
 		Known: func(node string) bool {
 			return slices.ContainsFunc(m.members(), func(w member.Member) bool { return w.Name == node })
 		},
 	}
-	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, reasons, m.authority}, nil
+	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, reasons, m.authority}, nil
 }
 
 // masterHost returns the master's own address for lists of nodes. An elected master can't
@@ -104,12 +106,37 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 	return why.NewMaster(why.MasterConfig{
 		Name: s.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
 		Health: r.health, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
-		Components: s.metrics, Registry: func() why.Registry { return m.member },
+		Identity: s.identity, Components: s.metrics, Registry: func() why.Registry { return m.member },
 		Revoke: func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
 		Forget: func(ctx context.Context, name string) (why.Outcome, error) {
-			return s.files.roster.Forget(ctx, m.member, m.files, name)
+			return s.forgetWorker(ctx, m, name)
 		},
 	})
+}
+
+// forgetWorker deletes the records of a node that isn't connected.
+func (s *roleRunner) forgetWorker(ctx context.Context, m *masterRole, name string) (why.Outcome, error) {
+	outcome, err := s.files.roster.Forget(ctx, m.member, m.files, name)
+	if err != nil || outcome == why.StillConnected {
+		return outcome, err
+	}
+	if known, err := m.sharedKey.Forget(ctx, name); known { // also a worker that only an earlier master has seen
+		return why.Forgotten, err
+	}
+	return outcome, nil
+}
+
+// masterKey builds the master's end of the rotation of the shared key.
+func (s *roleRunner) masterKey(ctx context.Context, r *role, lease ledger.Lease) (err error) {
+	m, self := r.master, s.cfg.Cluster.NodeName
+	m.sharedKey, err = sharedkey.NewMaster(ctx, sharedkey.MasterConfig{
+		Name: self, Holder: s.key, Lease: lease, Absent: workersFiles{role: m}.Absent, Eligible: s.election.knownEligible, Log: s.log,
+		HasIdentity: func(name string) bool { return name == self && s.identity.Has() || m.authority.HasJoined(name) },
+	})
+	if err == nil {
+		r.group.Add("shared key", m.sharedKey.Run)
+	}
+	return err
 }
 
 // members returns the connected workers.

@@ -14,9 +14,7 @@ package node
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -25,7 +23,6 @@ import (
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/access/password"
-	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -133,10 +130,6 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 // Late: n.roles has no role until newRoleRunner has built the first one.
 func (n *Node) buildCluster(ctx context.Context) (err error) {
 	b, roles := n.base, &n.roles
-	key, err := wire.NewKey(cmp.Or(b.cfg.Cluster.Key.Reveal(), (rand.Text() + rand.Text())[:wire.KeySize])) // without a key, use one that nobody has
-	if err != nil {
-		return fmt.Errorf("cluster key: %w", err)
-	}
 	n.election, err = newElection(ctx, b, roles)
 	if n.add(n.election); err != nil {
 		return err
@@ -152,7 +145,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.add(n.functions)
 	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: n.analysis is built later
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
-		key: key, files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
+		files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
 		isReady:      n.ready,                                                                               // Late: n.ready uses n.listen and n.analysis, which are built later
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
 		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later

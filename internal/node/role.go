@@ -15,7 +15,6 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
@@ -53,7 +52,7 @@ type role struct {
 	commands  localsock.Commands
 	nodeNames func(context.Context) ([]string, error) // returns the names of the master and the connected workers
 	survey    *survey.Service
-	section   []byte // the <cluster> section as JSON
+	section   func() *config.Cluster
 
 	life    context.Context // ends when the role stops taking calls
 	end     context.CancelFunc
@@ -86,7 +85,11 @@ func (r *role) awaitCalls() {
 
 // clusterSection returns the <cluster> section of ossec.conf as JSON. The section shows r
 // as the node's role.
-func (r *role) clusterSection() ([]byte, error) { return r.section, nil }
+func (r *role) clusterSection() ([]byte, error) {
+	section := r.section()
+	section.Role = r.name
+	return section.JSON()
+}
 
 // clusterHealth returns the master's answer to get_health for all nodes.
 func (r *role) clusterHealth(ctx context.Context) (nodeinfo.Health, error) {
@@ -112,7 +115,6 @@ type roleRunner struct {
 
 // roleParts holds the services that the roles use.
 type roleParts struct {
-	key       *wire.Key // the cluster's key
 	files     *files
 	election  *election
 	tokens    *auth.Service
@@ -166,15 +168,12 @@ func (s *roleRunner) runChosenRoles(ctx context.Context, first *role) error {
 // call, not to the role's lifetime.
 func (s *roleRunner) buildRole(ctx context.Context, spec roleSpec) (_ *role, err error) {
 	s.setMaster(spec.master)
-	r := &role{name: s.roleName(), group: lifecycle.New(s.log), health: s.health.Scope()}
+	r := &role{name: s.roleName(), group: lifecycle.New(s.log), health: s.health.Scope(), section: s.clusterSection}
 	r.life, r.end = context.WithCancel(context.Background())
 	if spec.master {
 		err = s.buildMaster(ctx, r, spec)
 	} else {
 		err = s.buildWorker(ctx, r)
-	}
-	if err == nil {
-		r.section, err = s.clusterSection().JSON()
 	}
 	if err != nil {
 		s.closeRole(r)
@@ -234,7 +233,10 @@ func (s *roleRunner) hasFiles() bool {
 func (s *roleRunner) showRole() {
 	latest := s.roles.latest
 	s.show(snapshotOf("", func() report.Identity {
-		return report.Identity{Node: s.cfg.Cluster.NodeName, Role: string(latest().name), Version: s.releases.presented.Get().String(), Ready: s.isReady()}
+		return report.Identity{
+			Node: s.cfg.Cluster.NodeName, Role: string(latest().name), Version: s.releases.presented.Get().String(),
+			Ready: s.isReady(), Auth: why.AuthOf(s.identity.Has()),
+		}
 	}))
 	s.show(snapshotOf("", func() why.VersionSnapshot {
 		if m := latest().master; m != nil {
@@ -257,6 +259,14 @@ func (s *roleRunner) showRole() {
 	s.show(snapshotOf("connected_to_master_since", func() *time.Time {
 		if w := latest().worker; w != nil {
 			return report.OptionalTime(w.member.Connected())
+		}
+		return nil
+	}))
+	s.show(snapshotOf("connection_problem", func() *string {
+		if w := latest().worker; w != nil {
+			if p := w.member.Problem(); p.Exists() {
+				return &p.Text
+			}
 		}
 		return nil
 	}))

@@ -156,7 +156,7 @@ func (s *roleRunner) workerCluster(r *role, exchanges []member.Exchange) {
 	w.member = member.NewWorker(member.WorkerConfig{
 		Hello: session.Hello{Name: cfg.Cluster.NodeName, Cluster: cfg.Cluster.Name, Type: string(config.Worker)}, Chooser: s.releases.chooser,
 		Master: host, Port: port, Finder: s.election.controller.Follower(),
-		Session: s.sessionConfig(int64(set.Limits.BundleBytes)), Identity: s.identity,
+		Session: s.sessionConfig(int64(set.Limits.BundleBytes)), Identity: s.identity, Key: s.key.Key,
 		KeepAlive: own.KeepAlive, MaxFailed: own.MaxFailedKeepAlives, Retry: own.ConnectionRetry,
 		Log: s.log, Metrics: s.metrics,
 	}, exchanges...)

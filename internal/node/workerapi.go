@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
@@ -34,7 +35,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	r.requests, r.nodeNames = w.requests, nodes.Names
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: identities.Handle,
-		DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
+		Key: sharedkey.HandleOnWorker, DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
 		Connected: func() error {
 			if w.isConnected() {
 				return nil
@@ -42,7 +43,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, reasons, identities}, nil
+	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, reasons, identities}, nil
 }
 
 // workerWhy builds a worker's handlers for `ctl why` and `ctl forget`.

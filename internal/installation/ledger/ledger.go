@@ -20,15 +20,16 @@ type Table string
 
 // The tables. Their owners define the keys and values.
 const (
-	Keys     Table = "keys"     // agents' keys; owned by package keystore
-	Groups   Table = "groups"   // the groups that exist; package agentdb
-	Members  Table = "members"  // the groups of each agent; package agentdb
-	Files    Table = "files"    // the synchronised files except client.keys; package integrity
-	Security Table = "security" // users, roles, policies, revocations and signing keys; package userdb
-	Cluster  Table = "cluster"  // the version that the master presents, and the installation's UUID; packages node and managerapi
-	Identity Table = "identity" // the certificate authority, invitations and the nodes' certificates; package authority
-	Settings Table = "settings" // the settings that follow the master, and ruleset/; package settings
-	imported Table = "imported" // the tables that Import has filled
+	Keys      Table = "keys"       // agents' keys; owned by package keystore
+	Groups    Table = "groups"     // the groups that exist; package agentdb
+	Members   Table = "members"    // the groups of each agent; package agentdb
+	Files     Table = "files"      // the synchronised files except client.keys; package integrity
+	Security  Table = "security"   // users, roles, policies, revocations and signing keys; package userdb
+	Cluster   Table = "cluster"    // the version that the master presents, and the installation's UUID; packages node and managerapi
+	Identity  Table = "identity"   // the certificate authority, invitations and the nodes' certificates; package authority
+	Settings  Table = "settings"   // the settings that follow the master, and ruleset/; package settings
+	SharedKey Table = "shared-key" // the cluster's keys and the nodes that use them; package sharedkey
+	imported  Table = "imported"   // the tables that Import has filled
 )
 
 // Record is one entry of a table. Nobody may modify Value after a commit or a lookup.

@@ -4,15 +4,17 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/node/haproxy"
 )
 
 // Identity holds the fields that describe the node itself at the top of /status.
 type Identity struct {
-	Node    string `json:"node"`
-	Role    string `json:"role"`
-	Version string `json:"version"`
-	Ready   bool   `json:"ready"`
+	Node    string   `json:"node"`
+	Role    string   `json:"role"`
+	Version string   `json:"version"`
+	Ready   bool     `json:"ready"`
+	Auth    why.Auth `json:"auth"`
 }
 
 // Master holds the keys of /status that only a master has.
@@ -28,6 +30,7 @@ type Worker struct {
 	Version       string     `json:"version"`
 	Address       string     `json:"address"`
 	Testudo       bool       `json:"testudo"`
+	Auth          why.Auth   `json:"auth"`
 	Connected     time.Time  `json:"connected_since"`
 	LastKeepAlive *time.Time `json:"last_keep_alive,omitempty"`
 
@@ -55,7 +58,7 @@ func agentSync(started, ended time.Time, chunks int) *AgentSync {
 func workerStatus(s nodeinfo.Snapshot) Worker {
 	changes, full := s.Groups.Changes, s.Groups.Full
 	w := Worker{
-		Name: s.Name, Version: s.Version, Address: s.Address, Testudo: s.Testudo,
+		Name: s.Name, Version: s.Version, Address: s.Address, Testudo: s.Testudo, Auth: why.AuthOf(s.Identity != nil),
 		Connected: s.Connected, LastKeepAlive: OptionalTime(s.LastKeepAlive),
 		LastAgentInfo:  agentSync(s.Info.Started, s.Info.Ended, s.Info.Chunks),
 		LastAgentGroup: agentSync(changes.Started, changes.Ended, changes.Chunks),

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/why"
 )
 
 var noon = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
@@ -56,10 +57,18 @@ func TestHealthText(t *testing.T) {
 }
 
 func TestTables(t *testing.T) {
-	if got := NodesTable([]nodeinfo.Node{{Name: "m", Type: "master"}}, 0); !strings.Contains(got, "m    ") {
+	if got := NodesTable(WithReports([]nodeinfo.Node{{Name: "m", Type: "master"}}, nil), 0); !strings.Contains(got, "m    ") {
 		t.Error(got)
 	}
 	if got := AgentsTable([]Agent{{ID: "001", Name: "a", Node: "w1"}}, 0); strings.Join(strings.Fields(strings.Split(got, "\n")[2]), " ") != "001 a - - - w1" {
 		t.Error(got)
+	}
+}
+
+func TestNodesTable_ShowsAuth(t *testing.T) {
+	reports := []why.Report{{Node: "w"}, {Node: "m", Auth: why.ByIdentity}, {Node: "w", Auth: why.ByKey}}
+	got := strings.Join(strings.Fields(NodesTable(WithReports([]nodeinfo.Node{{Name: "m"}, {Name: "w"}}, reports), 0)), " ")
+	if !strings.Contains(got, "version auth") || !strings.HasSuffix(got, "m identity w key") {
+		t.Errorf("table %q", got)
 	}
 }

@@ -4,7 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/logging"
 )
 
 // clusterCheck is the name of the check that reports absent and rejected nodes.
@@ -21,6 +25,23 @@ func (x *exam) cluster(ctx context.Context) {
 	}
 	for _, f := range why.Lost(reports) {
 		x.warn(f.Remedy, "%s", f.Text)
+	}
+	x.sharedKey(ctx)
+}
+
+// sharedKey reports the nodes that lack the master's current key, or that no node needs the key.
+func (x *exam) sharedKey(ctx context.Context) {
+	r, err := x.client.SharedKey(ctx, sharedkey.Request{})
+	if err != nil {
+		return // the node is older, or has just lost its role
+	}
+	for _, n := range r.Nodes {
+		if n.Key != sharedkey.Current && !r.Refused {
+			x.warn(n.Remedy(r.Master), "Node %s still has a %s shared key.", logging.Quote(n.Name), n.Key)
+		}
+	}
+	if r.HasIdentity && len(r.Nodes) == 0 && !r.Refused {
+		x.fine("No node needs the shared key any more: to refuse it, set %s: true in %s.", config.RefuseKeySetting, layout.Settings)
 	}
 }
 

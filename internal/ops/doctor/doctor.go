@@ -252,7 +252,7 @@ func (x *exam) key(context.Context) {
 		distinct[c] = true
 	}
 	if len(distinct) < minDistinct {
-		x.warn(remedy, "The cluster's key has only %d different characters and is easily guessed.", len(distinct))
+		x.warn("Replace it with 'testudo ctl rotate key' on the master.", "The cluster's key has only %d different characters and is easily guessed.", len(distinct))
 		return
 	}
 	x.fine("The cluster's key has the right form.")

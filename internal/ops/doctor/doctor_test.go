@@ -209,7 +209,7 @@ var broken = []struct {
 	{"strange setting", nil, func(b *testHome) { b.write("etc/testudo.yaml", "nonsense: 1\n") }, "configuration", Error, "nonsense", "Correct"},
 	{"short key", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, "short") }, "key", Error, "5 characters, not 32", "openssl rand -hex 16"},
 	{"key of other characters", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, strings.Repeat("-", 32)) }, "key", Error, "other than letters and digits", "openssl"},
-	{"simple key", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, strings.Repeat("ab", 16)) }, "key", Warning, "only 2 different characters", "openssl"},
+	{"simple key", nil, func(b *testHome) { b.edit("etc/ossec.conf", key, strings.Repeat("ab", 16)) }, "key", Warning, "only 2 different characters", "ctl rotate key"},
 	{"a process that does not answer", nil, func(b *testHome) {
 		b.write(fmt.Sprintf("var/run/wazuh-clusterd-%d.pid", os.Getpid()), strconv.Itoa(os.Getpid()))
 	}, "process", Error, "no process answers", "logs/cluster.log"},

@@ -32,6 +32,8 @@ type Commands struct {
 	Masters func(ctx context.Context, payload []byte) ([]byte, error)
 	// Identity runs an authority.Request. Its answer also follows in a control_res message.
 	Identity func(ctx context.Context, payload []byte) ([]byte, error)
+	// Key runs a sharedkey.Request. Its answer also follows in a control_res message.
+	Key func(ctx context.Context, payload []byte) ([]byte, error)
 	// DAPI handles a request to the distributed API. It passes the answer, in one or
 	// more pieces, to the "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
@@ -64,6 +66,7 @@ const (
 	cmdForget   = "t_forget"
 	cmdMasters  = "t_masters"
 	cmdIdentity = "t_identity"
+	cmdKey      = "t_key"
 	cmdDAPI     = "dapi"
 	cmdForward  = "dapi_fwd"
 	cmdSync     = "sendsync"

@@ -69,6 +69,9 @@ func (h *Commands) table() map[string]route {
 	if h.DAPI != nil {
 		t[cmdDAPI] = route{answer: h.dapi, keeps: true}
 	}
+	if h.Key != nil {
+		t[cmdKey] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Key) }}
+	}
 	if h.Forward != nil {
 		t[cmdForward] = route{answer: h.forward, keeps: true}
 	}

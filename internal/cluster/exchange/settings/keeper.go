@@ -159,6 +159,10 @@ func (k *Keeper) chosen() *config.Config {
 	return k.choice
 }
 
+// Locker returns the lock that keeps the Keeper away from the files while another part of the
+// node edits one of the node's own values.
+func (k *Keeper) Locker() sync.Locker { return &k.mu }
+
 // Follows reports whether the node takes its settings from the master.
 func (k *Keeper) Follows() bool { return k.chosen().Follows() }
 

@@ -36,6 +36,7 @@ type MasterConfig struct {
 	Health     *status.Board
 	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
+	Identity   *identity.Holder // the master's own; may be nil
 	Components *status.Registry // components whose status implements Explainer add findings; may be nil
 	// Revoke withdraws a node's identity and ends its session. It returns the node's role, or ""
 	// if it has no identity. It may be nil.
@@ -129,7 +130,7 @@ func (m *Master) Report(name string) Report {
 // reportSelf reports on the master itself. Findings about absent or rejected nodes come
 // first.
 func (m *Master) reportSelf(registry Registry) Report {
-	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started)}
+	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started), Auth: AuthOf(m.cfg.Identity.Has())}
 	r.addConditions(m.cfg.Health, "On this node")
 	r.addComponents(m.cfg.Components)
 	r.Summary = fmt.Sprintf("%s is the master and is running.", m.cfg.Name)
@@ -247,7 +248,7 @@ func (m *Master) reportUnknown(registry Registry, name string) Report {
 
 // reportConnected reports on a connected worker.
 func (m *Master) reportConnected(registry Registry, w member.Member) Report {
-	r := Report{Node: w.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(w.Connected)}
+	r := Report{Node: w.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(w.Connected), Auth: AuthOf(w.Identity != nil)}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: optionalTime(w.Connected)})
 	s := m.cfg.Snapshot(w)
 	m.addSilence(&r, &s)

@@ -48,6 +48,23 @@ const (
 	Critical Severity = "critical"
 )
 
+// Auth says how a node proves that it belongs to the cluster.
+type Auth string
+
+// The values of Auth.
+const (
+	ByIdentity Auth = "identity"
+	ByKey      Auth = "key"
+)
+
+// AuthOf returns the Auth of a node.
+func AuthOf(hasIdentity bool) Auth {
+	if hasIdentity {
+		return ByIdentity
+	}
+	return ByKey
+}
+
 // Finding is one fact or problem in a report.
 type Finding struct {
 	Severity Severity   `json:"severity"`
@@ -76,6 +93,7 @@ type Report struct {
 	Since    *time.Time `json:"since,omitempty"` // when the node entered this state
 	Summary  string     `json:"summary"`         // one sentence
 	Findings []Finding  `json:"findings"`
+	Auth     Auth       `json:"auth,omitempty"`  // set in a master's reports on itself and on connected workers
 	Known    []string   `json:"known,omitempty"` // names of all known nodes; set only if Node is unknown
 }
 

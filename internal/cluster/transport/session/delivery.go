@@ -227,6 +227,9 @@ func (t *deliveries) arrive(s *Session, kind string, payload []byte) (Reply, err
 		return OK("File correctly received"), nil
 	}
 	s.uploads.discard(string(path))
+	if s.ctx.Err() != nil { // the end of the session has dropped the delivery
+		return Reply{}, ErrClosed
+	}
 	return Reply{}, fault.New(fault.UnknownTask, string(task[:min(len(task), maxTask)]))
 }
 
