@@ -85,7 +85,7 @@ func (s *logtestSession) useFiles(why string) error {
 // settings reads the logtest settings from ossec.conf.
 func (s *logtestSession) settings() (logtest.Settings, error) {
 	cfg, problems := config.Load(config.LoadOptions{Home: s.dir})
-	return logtest.Settings{Ruleset: service.RulesetSettings(&cfg.Analysis), LogLevel: cfg.Analysis.LogAlertLevel}, config.Error(problems)
+	return service.TestSettings(&cfg.Analysis), config.Error(problems)
 }
 
 // reset ends the server's session, so that the next line starts a new one.

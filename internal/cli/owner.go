@@ -58,7 +58,7 @@ func switchUser(uid, gid int) error {
 // account. It needs root privileges.
 func handOverHome(cfg *config.Config, to owner) error {
 	var keys []string
-	if cfg.Enrols() {
+	if cfg.CanEnrol() {
 		if err := makeTimestamps(cfg); err != nil {
 			return fmt.Errorf("create queue/agents-timestamp: %w", err)
 		}

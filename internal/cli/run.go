@@ -34,6 +34,7 @@ type runner struct {
 
 	owner   owner
 	log     *logging.Log
+	level   slog.LevelVar
 	metrics *status.Registry
 }
 
@@ -139,7 +140,7 @@ func (r *runner) serve(lock *home.DirLock) error {
 	hangup := make(chan os.Signal, 1) // registered early, because an unhandled SIGHUP ends the process
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
-	o := node.Options{Log: r.log.Logger(), UID: r.owner.uid, GID: r.owner.gid, Lock: lock}
+	o := node.Options{Log: r.log.Logger(), UID: r.owner.uid, GID: r.owner.gid, Lock: lock, SetLogLevel: r.setLogLevel}
 	for {
 		ctx, stop := context.WithCancel(r.ctx)
 		o.Config, o.Metrics = r.cfg, r.metrics
@@ -178,8 +179,8 @@ func (r *runner) runNode(ctx context.Context, built *node.Node, hangup <-chan os
 	}
 	tasks := lifecycle.New(r.log.Logger())
 	tasks.Add("log", r.log.Run)
-	tasks.Add("reopen log", r.reopen(hangup))
 	tasks.Add("node", built.Run)
+	tasks.Add("reload", r.reload(built, hangup))
 	tasks.Add("signal", r.logSignal)
 	return tasks.Run(ctx)
 }
@@ -202,8 +203,8 @@ func (r *runner) detach() error {
 	return nil
 }
 
-// reopen returns a task that reopens the log on each SIGHUP.
-func (r *runner) reopen(hangup <-chan os.Signal) func(ctx context.Context) error {
+// reload returns a task that reopens the log and applies the settings on each SIGHUP.
+func (r *runner) reload(built *node.Node, hangup <-chan os.Signal) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		for {
 			select {
@@ -213,9 +214,10 @@ func (r *runner) reopen(hangup <-chan os.Signal) func(ctx context.Context) error
 			}
 			if err := r.log.Reopen(); err != nil {
 				r.log.Logger().Error("Can't reopen the log; still writing to the old file.", slog.Any("err", err))
-				continue
+			} else {
+				r.log.Logger().Info("Reopened the log.")
 			}
-			r.log.Logger().Info("Reopened the log.")
+			_ = built.Reload(ctx) // it logs its errors
 		}
 	}
 }
@@ -237,13 +239,14 @@ func (r *runner) resetMetrics() {
 	r.metrics = node.NewRegistry(r.cfg.Cluster.NodeName, string(r.cfg.Cluster.Role))
 }
 
+func (r *runner) setLogLevel(cfg *config.Config) { r.level.Set(logging.Level(cfg.DebugLevel(r.debug))) }
+
 func (r *runner) openLog() (err error) {
-	level := new(slog.LevelVar)
-	level.Set(logging.Level(r.cfg.DebugLevel(r.debug)))
+	r.setLogLevel(r.cfg)
 	r.resetMetrics()
 	r.log, err = logging.Open(logging.Options{
 		Path: filepath.Join(r.cfg.Home, layout.ClusterLog), Archive: filepath.Join(r.cfg.Home, layout.ClusterLogDir),
-		Stderr: r.stderr, JSON: r.cfg.Testudo.Log.Format == "json", Level: level, UID: r.owner.uid, GID: r.owner.gid,
+		Stderr: r.stderr, JSON: r.cfg.Testudo.Log.Format == "json", Level: &r.level, UID: r.owner.uid, GID: r.owner.gid,
 		Count: func(level string) { r.metrics.Inc(node.LogLines, level) }, Rewrite: r.hints.completer(r.cfg.Testudo.Log.Format == "json"),
 	})
 	return err

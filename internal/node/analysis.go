@@ -61,12 +61,11 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		Env:      module.Env{Database: db.queries, Sender: sender, Log: log},
 		Settings: &cfg.Analysis, Home: cfg.Home, UID: b.uid, GID: b.gid,
 	})
-	settings, reloads := cfg.Analysis, &analysisReloads{base: b}
-	settings.Release = b.homeRelease()
+	reloads := &analysisReloads{base: b}
 	c := analyser.Config{
-		Home: cfg.Home, Settings: &settings, NodeName: cfg.Cluster.NodeName,
+		Home: cfg.Home, Settings: b.analysisSettings(cfg), NodeName: cfg.Cluster.NodeName,
 		UID: b.uid, GID: b.gid, Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
-		Database: db.queries, Labels: newLabels(b, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
+		Database: db.queries, Labels: newLabels(b, cfg, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
 		Modules: modules.Worker, Responses: s.addResponses(b, db, sender, roles, log),
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
 		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: int64(cfg.Testudo.Correlation.MemoryBytes),
@@ -81,10 +80,63 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		return s, fmt.Errorf("analyse events: %w", err)
 	}
 	s.events = s.analyser
+	s.addAppliers(b, db)
 	s.keepChanging(config.AnalysisService, s.analyser.Sockets)
 	s.run("analysis", s.analyser.Run)
 	s.show(snapshotOf("analysis", func() *report.Analysis { return report.AnalysisOf(s.analyser, sender.Lost(), sightings.counts()) }))
 	return s, nil
+}
+
+// analysisSettings returns the analysis' part of cfg, with the release that the node has chosen.
+func (b *base) analysisSettings(cfg *config.Config) *config.Analysis {
+	settings := cfg.Analysis
+	settings.Release = b.homeRelease()
+	return &settings
+}
+
+func responseSettings(c *config.Config) []any {
+	return []any{&c.Analysis.Commands, &c.Analysis.Responses, &c.Analysis.WhiteList}
+}
+
+func outputSettings(c *config.Config) []any {
+	a, o := &c.Analysis, &c.Analysis.Options
+	return []any{
+		&a.LogAlertLevel, &a.EmailAlertLevel, &a.Labels, &a.JSONAlerts, &a.TextAlerts, &a.JSONArchives, &a.TextArchives, &a.CustomAlertOutput,
+		&a.RotateInterval, &a.MaxOutputSize, &a.Reported, &o.MinRotate, &o.LabelCacheAge, &o.ShowHiddenLabels, &o.Debug,
+	}
+}
+
+func rulesetSettings(c *config.Config) []any {
+	return []any{&c.Analysis.Ruleset, &c.Analysis.Options.DefaultTimeframe}
+}
+
+// addAppliers lets the embedded analysis follow changed settings.
+func (s *analysis) addAppliers(b *base, db *database) {
+	s.applies("active responses", responseSettings, b.onChange(responseSettings, func(_ context.Context, next *config.Config) error {
+		s.responses.Use(b.analysisSettings(next))
+		return nil
+	}))
+	shown := func(c *config.Config) []any { return []any{&c.Analysis, &c.Indexer.SuffixFrom} }
+	use := b.onChange(shown, func(_ context.Context, next *config.Config) error {
+		return s.analyser.Use(b.analysisSettings(next), newLabels(b, next, db))
+	})
+	s.applies("levels, labels and files of alerts", outputSettings, use)
+	asked := b.cfg // a retry needn't compile the rules again, because the analysis watches their files
+	s.applies("ruleset", rulesetSettings, func(ctx context.Context, next *config.Config) error {
+		if !config.Same(rulesetSettings(asked), rulesetSettings(next)) {
+			if s.analyser.RereadRuleset(ctx); ctx.Err() != nil {
+				return ctx.Err()
+			}
+			asked = next
+		}
+		if config.Same(rulesetSettings(b.current()), rulesetSettings(next)) {
+			return nil
+		}
+		if fault := s.analyser.Ruleset().Fault; fault != nil {
+			return fault
+		}
+		return use(ctx, next)
+	})
 }
 
 // ready reports whether the embedded analysis is running. It also returns true if the
@@ -102,13 +154,11 @@ type analysisReloads struct {
 
 // read rereads the configuration files and returns the settings of the analysis.
 func (r *analysisReloads) read() (*config.Analysis, error) {
-	cfg, problems := config.Load(r.cfg.ReloadOptions())
+	cfg, problems := r.cfg.Reread()
 	if !config.HasErrors(problems) {
 		r.latest.Store(cfg)
 	}
-	settings := cfg.Analysis
-	settings.Release = r.homeRelease()
-	return &settings, config.Error(problems)
+	return r.analysisSettings(cfg), config.Error(problems)
 }
 
 // prepare loads the names of MITRE techniques for a new ruleset. It logs the techniques that
@@ -116,7 +166,7 @@ func (r *analysisReloads) read() (*config.Analysis, error) {
 func (r *analysisReloads) prepare(rules *ruleset.Ruleset) {
 	names, problems := preflight.Techniques(rules, r.cfg.Home)
 	r.names.Store(&names)
-	r.logged = config.LogNew(r.taskLog("Ruleset"), r.logged, append(problems, preflight.Unused(rules, r.cfg, cmp.Or(r.latest.Load(), r.cfg))...))
+	r.logged = config.LogNew(r.taskLog("Ruleset"), r.logged, append(problems, preflight.Unused(rules, cmp.Or(r.latest.Load(), r.cfg))...))
 }
 
 // Technique implements alert.Techniques.
@@ -142,10 +192,10 @@ func ruleFiles() manifest.Items {
 }
 
 // newLabels returns the cache of agent labels for alerts.
-func newLabels(b *base, db *database) *enrich.LabelCache {
-	set := &b.cfg.Analysis
+func newLabels(b *base, cfg *config.Config, db *database) *enrich.LabelCache {
+	set := &cfg.Analysis
 	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log.With(logging.Tag("Analysis"))}
-	o.Groups = b.cfg.Indexer.SuffixFrom == config.SuffixFromGroup
+	o.Groups = cfg.Indexer.SuffixFrom == config.SuffixFromGroup
 	for _, l := range set.Labels {
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}

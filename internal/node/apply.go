@@ -2,48 +2,427 @@ package node
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/node/report"
+	"testudo/internal/node/services"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
 )
 
-// live applies changed settings to a running node.
-type live struct {
-	mu      sync.Mutex
-	pending []string // the result of NeedsRestart
+// This file applies changed settings to a running node (docs/internals/paths.md#a-changed-setting).
+
+// applier brings one part of a node in line with the settings.
+type applier struct {
+	what string           // names the part in errors
+	owns config.Selection // the settings that count as applied once apply has succeeded; may be nil
+	// apply is called in each reload, even if no setting has changed, because a file may have.
+	// next has the new values of owns, and of the settings of earlier appliers. After an error
+	// the part must work as before. apply is nil if the part always asks base.current.
+	apply applyFunc
 }
+
+type applyFunc func(ctx context.Context, next *config.Config) error
+
+// applies adds an applier. A setting that no applier owns needs a restart.
+func (s *service) applies(what string, owns config.Selection, apply applyFunc) {
+	s.appliers = append(s.appliers, applier{what, owns, apply})
+}
+
+// onChange wraps apply, so that it is called only if the selected settings have changed since
+// its last success.
+func (b *base) onChange(reads config.Selection, apply applyFunc) applyFunc {
+	applied := b.cfg
+	return func(ctx context.Context, next *config.Config) (err error) {
+		if config.Same(reads(applied), reads(next)) {
+			return nil
+		}
+		if err = apply(ctx, next); err == nil {
+			applied = next
+		}
+		return err
+	}
+}
+
+// live holds the state of Reload.
+type live struct {
+	running atomic.Pointer[config.Config] // nil until the first reload
+	status  atomic.Pointer[report.Settings]
+	failed  chan struct{} // wakes the task that retries
+
+	mu       sync.Mutex // held during a reload
+	appliers []applier  // nil while the node is being built, and once it stops
+	wanted   *config.Config
+	warnings []config.Problem // already logged
+}
+
+// current returns the settings that are in force. Those that no applier owns equal b.cfg.
+func (b *base) current() *config.Config {
+	if cfg := b.live.running.Load(); cfg != nil {
+		return cfg
+	}
+	return b.cfg
+}
+
+// currentPlan is like b.plan, but knows that enrolment and syslog can be turned on and off.
+func (b *base) currentPlan() services.Plan {
+	if cfg := b.live.running.Load(); cfg != nil {
+		return b.plan.For(cfg)
+	}
+	return b.plan
+}
+
+// The conditions of a reload.
+const (
+	settingsInvalid = "settings-invalid"
+	settingsFailed  = "settings-not-applied"
+	restartNeeded   = "restart-needed"
+)
+
+var errNotRunning = errors.New("apply the settings: the node is starting or stopping")
 
 // Reload reads the home's files again, checks them and applies the settings that can change
 // while the node runs. NeedsRestart then lists the others. If the files have errors, Reload
-// returns them, wrapping config.ErrInvalid, and changes nothing. Any other error names a change
-// that failed; the rest has been applied.
+// returns them, wrapping config.ErrInvalid, and changes nothing. Any other error names the
+// changes that failed; the node retries those, and has applied the rest. Reload logs its errors.
 //
 // Tasks and requests may call Reload, also concurrently. A builder may only pass it on.
-func (b *base) Reload(context.Context) error {
-	b.live.mu.Lock()
-	defer b.live.mu.Unlock()
-	cfg, problems := config.Load(b.cfg.ReloadOptions())
+func (b *base) Reload(ctx context.Context) error {
+	l, log := &b.live, b.taskLog("Settings")
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.appliers == nil {
+		return errNotRunning
+	}
+	wanted, problems := b.cfg.Reread()
 	if err := config.Error(problems); err != nil {
+		problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError })
+		for _, p := range problems {
+			log.Error("The settings have an error, so the running ones stay in force: " + p.String())
+		}
+		b.health.Raise(settingsInvalid, status.Warning, "The settings have an error, so the running ones stay in force: "+problems[0].String(),
+			"Correct the file, check it with 'testudo node -t', and reload the node.")
 		return err
 	}
-	running := map[string]string{}
-	for _, s := range b.options.Config.Explain() {
-		running[s.Path] = s.Value
+	b.health.Clear(settingsInvalid)
+	l.wanted, l.warnings = wanted, config.LogNew(log, l.warnings, problems)
+	err := b.applyLocked(ctx)
+	if err != nil {
+		wakeup.Notify(l.failed)
 	}
-	b.live.pending = nil
-	for _, s := range cfg.Explain() {
-		if running[s.Path] != s.Value {
-			b.live.pending = append(b.live.pending, s.Path)
+	return err
+}
+
+// NeedsRestart returns the sorted names of the settings that the last Reload found changed and
+// didn't apply.
+func (b *base) NeedsRestart() []string { return slices.Clone(b.settingsStatus().NeedsRestart) }
+
+func (b *base) settingsStatus() report.Settings {
+	if s := b.live.status.Load(); s != nil {
+		return *s
+	}
+	return report.Settings{NeedsRestart: []string{}}
+}
+
+// applyLocked calls the appliers with b.live.wanted, and reports the outcome.
+func (b *base) applyLocked(ctx context.Context) error {
+	l, log, before := &b.live, b.taskLog("Settings"), b.current()
+	var failures []error
+	now := report.Settings{ReloadedAt: time.Now()}
+	for _, a := range l.appliers {
+		next := b.current()
+		if a.owns != nil {
+			next = next.With(l.wanted, a.owns)
+		}
+		if a.apply != nil {
+			if err := a.apply(ctx, next); err != nil {
+				err = fmt.Errorf("%s: %w", a.what, err)
+				failures, now.Failures = append(failures, err), append(now.Failures, err.Error())
+				continue
+			}
+		}
+		l.running.Store(next)
+	}
+	now.NeedsRestart = append([]string{}, b.current().Changes(l.wanted)...)
+	earlier := b.settingsStatus()
+	l.status.Store(&now)
+	if applied := before.Changes(b.current()); applied != nil {
+		log.Info("Applied the changed settings: " + strings.Join(applied, ", "))
+	}
+	b.reportSettings(settingsFailed, earlier.Failures, now.Failures, "Can't apply a change, so the old settings stay in force: ", "; ",
+		"Remove the cause; the node then applies the change by itself. Or undo the change and reload the node.")
+	b.reportSettings(restartNeeded, earlier.NeedsRestart, now.NeedsRestart, "These changed settings aren't in force: ", ", ",
+		"Restart the node, or undo the change and reload the node.")
+	return errors.Join(failures...)
+}
+
+// reportSettings raises a condition while a list isn't empty, and logs each new list.
+func (b *base) reportSettings(condition string, earlier, list []string, text, separator, remedy string) {
+	if len(list) == 0 {
+		b.health.Clear(condition)
+		return
+	}
+	text += strings.Join(list, separator) + "."
+	b.health.Raise(condition, status.Warning, text, remedy)
+	if !slices.Equal(earlier, list) {
+		b.taskLog("Settings").Warn(text + " " + remedy)
+	}
+}
+
+// The pause before a failed change is tried again doubles between these limits.
+const firstRetry, lastRetry = 250 * time.Millisecond, 10 * time.Second
+
+// newReloads makes Reload work. It must be built after all services that have appliers, so
+// that it also stops before them.
+func newReloads(b *base, all []*service) *service {
+	s, l := new(service), &b.live
+	if set := b.options.SetLogLevel; set != nil {
+		set(b.cfg)
+		s.applies("log level", func(c *config.Config) []any { return []any{&c.Debug, &c.DebugUnusable} },
+			func(_ context.Context, next *config.Config) error {
+				set(next)
+				return nil
+			})
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.failed, l.appliers = make(chan struct{}, 1), slices.Clone(s.appliers)
+	for _, other := range all {
+		l.appliers = append(l.appliers, other.appliers...)
+	}
+	s.show(snapshotOf("settings", b.settingsStatus))
+	s.run("changed settings", b.retryChanges)
+	return s
+}
+
+// retryChanges tries failed changes again. When ctx ends, it waits for a running reload and
+// refuses further ones.
+func (b *base) retryChanges(ctx context.Context) error {
+	l := &b.live
+	if b.options.SteppedAside != nil && b.cfg.ConfFile != "" { // the node was rebuilt from old settings, and doesn't know what they lack
+		_ = b.Reload(ctx) // it logs its errors
+	}
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-l.failed:
+		}
+		for pause := firstRetry; b.settingsStatus().Failures != nil && lifecycle.Sleep(ctx, pause); pause = min(2*pause, lastRetry) {
+			l.mu.Lock()
+			_ = b.applyLocked(ctx) // it reports its errors
+			l.mu.Unlock()
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.appliers = nil
+	return nil
+}
+
+// newMistake returns an error if a change has made a section unusable. A starting node skips
+// such a section, but a running one would stop work that goes well.
+func newMistake(old, next []config.Problem) error {
+	for _, p := range next {
+		if !slices.ContainsFunc(old, func(known config.Problem) bool { return known.Text == p.Text }) {
+			return errors.New(p.String())
 		}
 	}
 	return nil
 }
 
-// NeedsRestart returns the names of the settings that the last Reload found changed and
-// couldn't apply.
-func (b *base) NeedsRestart() []string {
-	b.live.mu.Lock()
-	defer b.live.mu.Unlock()
-	return slices.Clone(b.live.pending)
+// parts holds services that start and stop while the node runs. Their appliers, status and
+// stage are ignored.
+type parts struct {
+	b     *base
+	tasks lifecycle.Set
+
+	mu      sync.Mutex
+	members map[*service]*lifecycle.Member
+}
+
+// newParts adds the task that runs the parts of s.
+func (s *service) newParts(b *base, name string) *parts {
+	p := &parts{b: b, members: map[*service]*lifecycle.Member{}}
+	s.parts = p
+	s.run(name, p.tasks.Run)
+	s.onClose(func() error { return p.remove(p.all()...) })
+	return p
+}
+
+func (p *parts) add(part *service) {
+	group := lifecycle.New(p.b.log)
+	for _, t := range part.tasks {
+		group.Add(t.name, t.run)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.members[part] = p.tasks.Add(group.Run)
+}
+
+// remove stops and closes parts.
+func (p *parts) remove(parts ...*service) (err error) {
+	for _, part := range parts {
+		p.mu.Lock()
+		member := p.members[part]
+		delete(p.members, part)
+		p.mu.Unlock()
+		p.tasks.Remove(member)
+		err = errors.Join(err, part.close())
+	}
+	return err
+}
+
+// drop is like remove, but logs the error, which must not undo a change.
+func (p *parts) drop(part *service) {
+	if err := p.remove(part); err != nil {
+		p.b.log.Error("Closing a service failed", "error", err)
+	}
+}
+
+// all returns the parts in no particular order. p may be nil.
+func (p *parts) all() []*service {
+	if p == nil {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Keys(p.members))
+}
+
+// rebuilt describes a service that is stopped and built anew when its settings change.
+type rebuilt struct {
+	what        string
+	owns, reads config.Selection // reads adds the settings of earlier appliers; either may be nil
+	// prepare is called before the old part is stopped, and can refuse the change. It may be nil.
+	prepare func(next *config.Config) error
+	// build fills in a part. Its conditions on health end with it.
+	build func(part *service, cfg *config.Config, health *status.Board)
+}
+
+func (r rebuilt) service(b *base) *service {
+	s := new(service)
+	parts := s.newParts(b, r.what)
+	start := func(cfg *config.Config) *service {
+		part, health := new(service), b.health.Scope()
+		part.onClose(always(health.ClearOwn))
+		r.build(part, cfg, health)
+		parts.add(part)
+		return part
+	}
+	uses := func(c *config.Config) (all []any) {
+		for _, selected := range []config.Selection{r.owns, r.reads} {
+			if selected != nil {
+				all = append(all, selected(c)...)
+			}
+		}
+		return all
+	}
+	part := start(b.cfg)
+	s.applies(r.what, r.owns, b.onChange(uses, func(_ context.Context, next *config.Config) error {
+		if r.prepare != nil {
+			if err := r.prepare(next); err != nil {
+				return err
+			}
+		}
+		parts.drop(part)
+		part = start(next)
+		return nil
+	}))
+	return s
+}
+
+// port describes a network port that a server of type T listens at.
+type port[T any] struct {
+	number   int
+	udp      bool
+	settings any // what can change only by opening the port again; comparable
+	open     func(part *service) (T, error)
+
+	server T // set once the port is open
+	part   *service
+}
+
+// ports holds the open ports of a service.
+type ports[T any] struct {
+	parts *parts
+	open  atomic.Pointer[[]*port[T]]
+}
+
+func (p *ports[T]) list() []*port[T] {
+	if open := p.open.Load(); open != nil {
+		return slices.Clone(*open)
+	}
+	return nil
+}
+
+// servers returns the servers of the open ports.
+func (p *ports[T]) servers() (all []T) {
+	for _, open := range p.list() {
+		all = append(all, open.server)
+	}
+	return all
+}
+
+func (p *ports[T]) start(at *port[T]) error {
+	part := new(service)
+	server, err := at.open(part)
+	if err == nil {
+		at.server, at.part = server, part
+		p.parts.add(part)
+	}
+	return err
+}
+
+// use opens the wanted ports that aren't open yet, and then closes the others. After an error
+// the old ports are open.
+func (p *ports[T]) use(wanted []*port[T]) (err error) {
+	old, leaving := p.list(), p.list()
+	var fresh, opened, closed []*port[T]
+	for i, w := range wanted {
+		if at := slices.IndexFunc(leaving, func(o *port[T]) bool { return o.settings == w.settings }); at >= 0 {
+			wanted[i] = leaving[at]
+			leaving = slices.Delete(leaving, at, at+1)
+		} else {
+			fresh = append(fresh, w)
+		}
+	}
+	for _, w := range fresh {
+		for err = p.start(w); errors.Is(err, syscall.EADDRINUSE); err = p.start(w) { // perhaps by a port that is to be closed
+			at := slices.IndexFunc(leaving, func(o *port[T]) bool { return o.number == w.number && o.udp == w.udp })
+			if at < 0 {
+				break
+			}
+			p.parts.drop(leaving[at].part)
+			closed = append(closed, leaving[at])
+			leaving = slices.Delete(leaving, at, at+1)
+		}
+		if err != nil {
+			leaving, wanted = opened, slices.DeleteFunc(old, func(o *port[T]) bool { return slices.Contains(closed, o) })
+			break
+		}
+		opened = append(opened, w)
+	}
+	for _, o := range leaving {
+		p.parts.drop(o.part)
+	}
+	for i := 0; err != nil && i < len(closed); i++ {
+		again := *closed[i]
+		if lost := p.start(&again); lost != nil {
+			err = fmt.Errorf("%w; the old port is closed too: %w", err, lost)
+		} else {
+			wanted = append(wanted, &again)
+		}
+	}
+	p.open.Store(&wanted)
+	return err
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // base holds the dependencies that all of the node's services are built with. Its fields
-// don't change after Node.buildFoundation.
+// don't change after Node.buildFoundation; current returns the settings that can.
 type base struct {
 	options  Options
 	plan     services.Plan
@@ -108,8 +108,10 @@ func (b *base) proxyGate(port, task string) *proxy.Gate {
 // warnOfUnusable raises a health condition if a service had to skip invalid sections of
 // ossec.conf. The message starts with effect, which describes the consequence, and quotes
 // the first error.
-func (b *base) warnOfUnusable(condition, effect string, unusable []config.Problem) {
-	if len(unusable) > 0 {
-		b.health.Raise(condition, status.Warning, effect+": "+unusable[0].String(), "Correct ossec.conf and restart the node.")
+func warnOfUnusable(health *status.Board, condition, effect string, unusable []config.Problem) {
+	if len(unusable) == 0 {
+		health.Clear(condition)
+		return
 	}
+	health.Raise(condition, status.Warning, effect+": "+unusable[0].String(), "Correct ossec.conf and reload the node.")
 }

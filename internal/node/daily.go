@@ -9,19 +9,32 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // newDaily builds the service that runs the daily maintenance of old logs. The service only
 // uses the log files, so it also works with an external analysis engine.
 func newDaily(b *base, deliveries daily.Deliveries) *service {
-	s, cfg := new(service), b.cfg
-	if !b.plan.Embeds(config.MonitorService) {
-		return s
-	}
-	b.warnOfUnusable("reports-unusable", "A daily report isn't sent", cfg.Reports.Unusable)
+	return rebuilt{
+		what:  "daily work",
+		owns:  func(c *config.Config) []any { return []any{&c.Reports, &c.Daily, &c.Testudo.Retention} },
+		reads: func(c *config.Config) []any { return []any{&c.Analysis.JSONAlerts, &c.Analysis.JSONArchives} },
+		prepare: func(next *config.Config) error {
+			return newMistake(b.current().Reports.Unusable, next.Reports.Unusable)
+		},
+		build: func(s *service, cfg *config.Config, health *status.Board) {
+			if b.plan.Embeds(config.MonitorService) {
+				s.addDailyWork(b, cfg, health, deliveries)
+			}
+		},
+	}.service(b)
+}
+
+func (s *service) addDailyWork(b *base, cfg *config.Config, health *status.Board, deliveries daily.Deliveries) {
+	warnOfUnusable(health, "reports-unusable", "A daily report isn't sent", cfg.Reports.Unusable)
 	options := daily.Options{
 		Home: cfg.Home, Settings: cfg.Daily, Retention: cfg.Testudo.Retention, UID: b.uid, GID: b.gid,
-		Log: b.log.With(logging.Task("Old logs")), Health: b.health, Metrics: b.metrics,
+		Log: b.log.With(logging.Task("Old logs")), Health: health, Metrics: b.metrics,
 		Deliveries: deliveries, Reports: cfg.Reports.List,
 		Mail: func(ctx context.Context, to, subject, body string) error {
 			return mail.Send(ctx, &cfg.Reports.Mail, cfg.Home, to, subject, body)
@@ -41,5 +54,4 @@ func newDaily(b *base, deliveries daily.Deliveries) *service {
 		return daily.ConfigSection(&withRole, name)
 	})
 	s.serveSettings(b, config.MonitorService, forward.ConfigSocket(config.MonitorService), sections.Answer)
-	return s
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/agenttable"
@@ -31,7 +32,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/opensearch"
 	"testudo/internal/platform/status"
 )
@@ -72,7 +72,7 @@ type database struct {
 	// work that needs them.
 	store      *agentdb.Store
 	inventory  *inventory.Store
-	mirror     *inventoryindex.Mirror // nil unless indexer.inventory is on
+	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless indexer.inventory is on
 	tasks      wdb.EmbeddedTasks
 	reconciler *reconcile.Reconciler
 	watcher    *filetree.Tree // watches client.keys and etc/shared
@@ -112,10 +112,6 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 	db := &database{service: service{stage: stageDatabase}}
 	if !b.plan.Embeds(config.AgentDBService) {
 		db.useExternal(b)
-		if b.cfg.Indexer.Inventory {
-			b.health.Raise("inventory-index-off", status.Warning, "indexer.inventory has no effect, because wazuh-db has the agents' databases.",
-				"Let the node provide "+config.AgentDBService.Setting()+", or set indexer.inventory to false.")
-		}
 		return db, nil
 	}
 	if err := db.open(ctx, b); err != nil {
@@ -126,7 +122,6 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 	}
 	db.maintain(b, roles, disconnected)
 	db.useEmbedded(b)
-	db.indexInventory(b, roles)
 	return db, nil
 }
 
@@ -185,8 +180,8 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		Descriptors: b.budget, Metrics: b.metrics,
 		Register: func(ctx context.Context, id agent.ID) { db.reconciler.AddIfKeyed(ctx, id, db.store.Has) },
 		Changed: func(id agent.ID, c agenttable.Change) {
-			if db.mirror != nil {
-				db.mirror.Mark(id, c)
+			if mirror := db.mirror.Load(); mirror != nil {
+				mirror.Mark(id, c)
 			}
 		},
 	})
@@ -251,14 +246,42 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 	}).Run)
 }
 
-// indexInventory adds the task that keeps the agents' inventory in the indexer, if that is on.
-func (db *database) indexInventory(b *base, roles *roleSwitch) {
-	if !b.cfg.Indexer.Inventory {
-		return
-	}
-	db.mirror = inventoryindex.New(inventoryindex.Config{
-		Cluster: b.cfg.Cluster.Name, Node: b.cfg.Cluster.NodeName, Client: opensearch.New(opensearch.Options(b.cfg.Indexer.Client)),
-		Databases: db.inventory, Agents: db.store.Each, Log: b.log.With(logging.Task("Indexer")), Health: b.health,
+// newInventoryIndex builds the service that keeps the agents' inventory in the indexer, if that is on.
+func newInventoryIndex(b *base, db *database, roles *roleSwitch) *service {
+	s := rebuilt{
+		what:  "inventory in the indexer",
+		reads: func(c *config.Config) []any { return []any{&c.Indexer.Inventory, &c.Indexer.Client} },
+		build: func(s *service, cfg *config.Config, health *status.Board) {
+			var mirror *inventoryindex.Mirror
+			if cfg.Indexer.Inventory && db.store == nil {
+				health.Raise("inventory-index-off", status.Warning, "indexer.inventory has no effect, because wazuh-db has the agents' databases.",
+					"Let the node provide "+config.AgentDBService.Setting()+", or set indexer.inventory to false.")
+			} else if cfg.Indexer.Inventory {
+				mirror = db.newMirror(b, cfg, health, roles)
+				s.run("inventory in the indexer", mirror.Run)
+			}
+			db.mirror.Store(mirror)
+		},
+	}.service(b)
+	s.applies("credentials of the indexer", nil, func(context.Context, *config.Config) error {
+		if mirror := db.mirror.Load(); mirror != nil {
+			mirror.Client.Close() // the next request reads the files again
+		}
+		return nil
+	})
+	s.show(snapshotOf("inventory_index", func() *inventoryindex.Status {
+		if mirror := db.mirror.Load(); mirror != nil {
+			return mirror.Status()
+		}
+		return nil
+	}))
+	return s
+}
+
+func (db *database) newMirror(b *base, cfg *config.Config, health *status.Board, roles *roleSwitch) *inventoryindex.Mirror {
+	return inventoryindex.New(inventoryindex.Config{
+		Cluster: cfg.Cluster.Name, Node: cfg.Cluster.NodeName, Client: opensearch.New(opensearch.Options(cfg.Indexer.Client)),
+		Databases: db.inventory, Agents: db.store.Each, Log: b.taskLog("Indexer"), Health: health,
 		IsMaster: func() bool {
 			r := roles.latest()
 			return r.master != nil && !r.hasEnded() && db.ready()
@@ -268,8 +291,6 @@ func (db *database) indexInventory(b *base, roles *roleSwitch) {
 		},
 		HighestRemoved: func() int { return keystore.RecordedHighest(b.home) },
 	})
-	db.run("inventory in the indexer", db.mirror.Run)
-	db.show(snapshotOf("inventory_index", db.mirror.Status))
 }
 
 // takeOver switches the embedded database to the master role. If client.keys was restored

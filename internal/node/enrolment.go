@@ -11,12 +11,14 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/agents/link/versionrefusal"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/report"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -25,52 +27,108 @@ import (
 // (docs/enrolment.md).
 type enrolmentService struct {
 	service
-	port *enrolport.Server // nil unless agents enrol at this node from other machines
+	b      *base
+	roles  *roleSwitch
+	tooNew *versionrefusal.Refusals
+	proxy  *proxy.Gate
+	socket *service // nil while enrolment is disabled
+	ports  ports[*enrolport.Server]
 }
 
 // newEnrolment opens the enrolment socket and port.
 func newEnrolment(ctx context.Context, b *base, tooNew *versionRefusals, roles *roleSwitch) (*enrolmentService, error) {
-	s := &enrolmentService{service: service{stage: stageEnrolment}}
-	if !b.plan.Embeds(config.EnrolmentService) {
+	s := &enrolmentService{service: service{stage: stageEnrolment}, b: b, roles: roles}
+	if !b.cfg.CanEnrol() {
 		return s, nil
 	}
-	socket, err := registrar.Listen(registrar.SocketConfig{
-		Path: b.path(layout.EnrolSocket), UID: b.uid, GID: b.gid,
-		Answer: roles.answerEnrolment, ReadTime: b.cfg.Auth.ReadTime(), Log: b.taskLog("Enrolment"), Descriptors: b.budget, Metrics: b.metrics,
-	})
-	if err != nil {
-		return s, fmt.Errorf("serve enrolment on the local socket: %w%s", err, enrolHint(b.cfg, err))
-	}
-	s.onClose(socket.Close)
-	s.keep(config.EnrolmentService, socket.Named())
-	s.run("enrolment socket", socket.Serve)
+	s.tooNew, s.proxy = tooNew.usedBy(&s.service), b.proxyGate("enrolment", "Enrolment")
+	s.ports.parts = s.newParts(b, "enrolment")
 	s.show(snapshotOf("enrolment", func() *report.Enrolment { return s.statusIn(roles.latest()) }))
-	if !b.cfg.Auth.RemoteEnrollment {
-		return s, nil
-	}
-	if err := s.openPort(ctx, b, tooNew, roles); err != nil {
-		return s, fmt.Errorf("serve enrolment: %w%s", err, enrolHint(b.cfg, err))
-	}
-	return s, nil
+	s.applies("rules of enrolment", func(c *config.Config) []any { return []any{&c.Auth.Force, &c.Auth.Purge, &c.Auth.KeyRequest} }, nil)
+	s.applies("enrolment", func(c *config.Config) []any {
+		a, set := &c.Auth, &c.Testudo.Enrolment
+		return []any{
+			&a.Present, &a.Disabled, &a.Port, &a.RemoteEnrollment, &a.IPv6, &a.UseSourceIP, &a.UsePassword, &a.HigherVersions, &a.Ciphers, &a.AgentCA,
+			&a.VerifyHost, &a.Certificate, &a.CertificateKey, &a.AutoNegotiate, &set.Address, &set.RatePerAddress, &set.BurstPerAddress, &set.HandshakeTime,
+		}
+	}, s.use)
+	return s, s.use(ctx, b.cfg)
 }
 
-func (s *enrolmentService) openPort(ctx context.Context, b *base, tooNew *versionRefusals, roles *roleSwitch) (err error) {
-	c := enrolPortSettings(b.cfg)
-	c.Descriptors, c.Proxy = b.budget, b.proxyGate("enrolment", "Enrolment")
-	c.Line.Release, c.Line.TooNew = b.releases.presented, tooNew.usedBy(&s.service).Note
-	c.Registrar, c.Log, c.Metrics = roles, b.taskLog("Enrolment"), b.metrics
-	if c.Line.WantPassword {
-		owner := enrolport.Owner{UID: atomicfile.Keep, GID: b.gid}
-		if c.Line.Password, err = enrolport.Password(b.home, owner, b.taskLog("Enrolment")); err != nil {
-			return err
+func opensEnrolPort(cfg *config.Config) bool { return cfg.Enrols() && cfg.Auth.RemoteEnrollment }
+
+// port returns nil unless agents enrol at this node from other machines.
+func (s *enrolmentService) port() *enrolport.Server {
+	if open := s.ports.servers(); len(open) > 0 {
+		return open[0]
+	}
+	return nil
+}
+
+// use opens, updates or closes the socket and the port, as cfg says.
+func (s *enrolmentService) use(ctx context.Context, cfg *config.Config) (err error) {
+	hadSocket := s.socket != nil
+	if cfg.Enrols() && !hadSocket {
+		if err := s.openSocket(); err != nil {
+			return fmt.Errorf("serve enrolment on the local socket: %w%s", err, enrolHint(cfg, err))
 		}
 	}
-	if s.port, err = enrolport.Listen(ctx, c); err != nil {
+	if err = s.usePort(context.WithoutCancel(ctx), cfg); err != nil {
+		err = fmt.Errorf("serve enrolment: %w%s", err, enrolHint(cfg, err))
+	}
+	if s.socket != nil && (err != nil && !hadSocket || err == nil && !cfg.Enrols()) {
+		s.parts.drop(s.socket)
+		s.socket = nil
+	}
+	return err
+}
+
+func (s *enrolmentService) openSocket() error {
+	b := s.b
+	socket, err := registrar.Listen(registrar.SocketConfig{
+		Path: b.path(layout.EnrolSocket), UID: b.uid, GID: b.gid,
+		Answer: s.roles.answerEnrolment, ReadTime: b.cfg.Auth.ReadTime(), Log: b.taskLog("Enrolment"), Descriptors: b.budget, Metrics: b.metrics,
+	})
+	if err != nil {
 		return err
 	}
-	s.onClose(always(s.port.Close))
-	s.run("enrolment port", s.port.Serve)
+	s.socket = new(service)
+	s.socket.onClose(socket.Close)
+	s.socket.keep(config.EnrolmentService, socket.Named())
+	s.socket.run("enrolment socket", socket.Serve)
+	s.parts.add(s.socket)
 	return nil
+}
+
+func (s *enrolmentService) usePort(ctx context.Context, cfg *config.Config) (err error) {
+	if !opensEnrolPort(cfg) {
+		return s.ports.use(nil)
+	}
+	b, old, c := s.b, s.port(), enrolPortSettings(cfg)
+	c.Descriptors, c.Proxy = b.budget, s.proxy
+	c.Line.Release, c.Line.TooNew = b.releases.presented, s.tooNew.Note
+	c.Registrar, c.Log, c.Metrics = s.roles, b.taskLog("Enrolment"), b.metrics
+	if c.Line.WantPassword && old != nil && b.current().Auth.UsePassword { // a random password would lock the agents out
+		c.Line.Password, err = enrolport.ReadPassword(b.home)
+	} else if c.Line.WantPassword {
+		c.Line.Password, err = enrolport.Password(b.home, enrolport.Owner{UID: atomicfile.Keep, GID: b.gid}, c.Log)
+	}
+	if err != nil {
+		return err
+	}
+	key := [...]any{cfg.Testudo.Enrolment.Address, c.Port, c.IPv6}
+	err = s.ports.use([]*port[*enrolport.Server]{{number: c.Port, settings: key, open: func(part *service) (*enrolport.Server, error) {
+		server, err := enrolport.Listen(ctx, c)
+		if err == nil {
+			part.onClose(always(server.Close))
+			part.run("enrolment port", server.Serve)
+		}
+		return server, err
+	}}})
+	if err != nil || s.port() != old {
+		return err
+	}
+	return old.Use(c)
 }
 
 // enrolHint returns advice to append to an error that keeps enrolment from starting, or
@@ -107,9 +165,9 @@ func enrolPortSettings(cfg *config.Config) enrolport.Config {
 	return c
 }
 
-// authSettings converts the <auth> section of ossec.conf to enrolment.Settings.
-func authSettings(cfg *config.Config) enrolment.Settings {
-	a := cfg.Auth
+// authSettings converts the <auth> section that is in force to enrolment.Settings.
+func (b *base) authSettings() enrolment.Settings {
+	a := &b.current().Auth
 	s := enrolment.Settings{
 		Port: a.Port, Disabled: a.Disabled, RemoteEnrollment: a.RemoteEnrollment, IPv6: a.IPv6,
 		UseSourceIP: a.UseSourceIP, Purge: a.Purge, UsePassword: a.UsePassword,
@@ -127,14 +185,17 @@ func authSettings(cfg *config.Config) enrolment.Settings {
 
 // statusIn returns the status of enrolment while r is the node's role.
 func (s *enrolmentService) statusIn(r *role) *report.Enrolment {
-	e := new(report.Enrolment)
+	if !s.b.current().Enrols() {
+		return nil
+	}
+	e, port := new(report.Enrolment), s.port()
 	if r.master != nil {
 		e.Keys = r.master.keys.Len()
 	}
-	if s.port == nil {
+	if port == nil {
 		return e
 	}
-	e.Port = new(s.port.Stats())
+	e.Port = new(port.Stats())
 	if r.worker != nil {
 		text, since, _ := why.EnrolmentProblem(r.worker.member, r.worker.enrolments)
 		e.NoKeys, e.Since = text, report.OptionalTime(since)

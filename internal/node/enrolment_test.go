@@ -54,7 +54,7 @@ func enrol(t *testing.T, n *Node, r enrolment.Request) (agent.Key, error) {
 		r.Version = "v4.7.5"
 	}
 	return enrolport.Enrol(t.Context(), enrolport.ClientConfig{
-		Address: n.enrol.port.Addresses()[0], CA: filepath.Join(n.cfg.Home, layout.EnrolCertificate), Request: r,
+		Address: n.enrol.port().Addresses()[0], CA: filepath.Join(n.cfg.Home, layout.EnrolCertificate), Request: r,
 	})
 }
 
@@ -246,7 +246,7 @@ func TestEnrolment_NotEmbedded(t *testing.T) {
 			change(w)
 			master, worker := run(t, m), run(t, w)
 			for _, n := range []*Node{master, worker} {
-				if _, err := os.Lstat(filepath.Join(n.cfg.Home, layout.EnrolSocket)); !errors.Is(err, fs.ErrNotExist) || n.enrol.port != nil {
+				if _, err := os.Lstat(filepath.Join(n.cfg.Home, layout.EnrolSocket)); !errors.Is(err, fs.ErrNotExist) || n.enrol.port() != nil {
 					t.Errorf("%s serves enrolment: %v", n.cfg.Cluster.NodeName, err)
 				}
 			}
@@ -288,7 +288,7 @@ func TestEnrolment_LocalOnly(t *testing.T) {
 	c := enrolmentHome(t, "m", config.Master, port)
 	c.Auth.RemoteEnrollment = false
 	n := run(t, c)
-	if n.enrol.port != nil {
+	if n.enrol.port() != nil {
 		t.Error("there is a port")
 	}
 	var answer struct {

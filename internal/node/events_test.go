@@ -156,7 +156,7 @@ func TestMetrics_Events(t *testing.T) {
 	}
 	<-connected
 	connect(t, n, strings.Repeat("b", 64)) // an agent with an outdated key
-	device, err := net.Dial("tcp", n.syslog.ports[0].Addr().String())
+	device, err := net.Dial("tcp", n.syslog.ports.servers()[0].Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}

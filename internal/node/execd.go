@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"testudo/internal/analysis/respond/execd"
@@ -35,10 +36,32 @@ type execdService struct {
 	restarting bool           // the node is stopping in order to start again; read it after the tasks have ended
 }
 
-func execdConfig(cfg *config.Config, log *slog.Logger) execd.Config {
+// execdConfig returns the configuration of a service that asks current for its settings.
+func execdConfig(current func() *config.Config, log *slog.Logger) execd.Config {
 	return execd.Config{
-		Home: cfg.Home, Disabled: cfg.Execd.Disabled, RepeatedOffenders: cfg.Execd.RepeatedOffenders,
-		TimeLimit: cfg.Testudo.Execd.TimeLimit, AsRoot: os.Geteuid() == 0, Log: log.With(logging.Tag("Execd")),
+		Home: current().Home, AsRoot: os.Geteuid() == 0, Log: log.With(logging.Tag("Execd")),
+		Settings: func() execd.Settings {
+			cfg := current()
+			return execd.Settings{Disabled: cfg.Execd.Disabled, RepeatedOffenders: cfg.Execd.RepeatedOffenders, TimeLimit: cfg.Testudo.Execd.TimeLimit}
+		},
+	}
+}
+
+// rereading returns a function that returns the last valid version of a configuration. It reads
+// the files again if it hasn't for a second.
+func rereading(cfg *config.Config) func() *config.Config {
+	var mu sync.Mutex
+	readAt := time.Now()
+	return func() *config.Config {
+		mu.Lock()
+		defer mu.Unlock()
+		if time.Since(readAt) >= time.Second {
+			if next, problems := cfg.Reread(); !config.HasErrors(problems) { // the node reports errors
+				cfg = next
+			}
+			readAt = time.Now()
+		}
+		return cfg
 	}
 }
 
@@ -46,6 +69,7 @@ func execdConfig(cfg *config.Config, log *slog.Logger) execd.Config {
 // external in b.plan, and the node starts without the service.
 func newExecd(b *base) (*execdService, error) {
 	s := &execdService{service: service{stage: stageExecd}}
+	s.applies("execd", func(c *config.Config) []any { return []any{&c.Execd, &c.Testudo.Execd} }, nil) // "testudo execd" reads the files itself
 	if b.options.Restart != nil {
 		requests := make(chan struct{}, 1)
 		s.restart = func() { wakeup.Notify(requests) }
@@ -61,7 +85,7 @@ func newExecd(b *base) (*execdService, error) {
 	}
 	s.onClose(socket.Close)
 	s.keep(config.ExecService, socket)
-	c := execdConfig(b.cfg, b.log)
+	c := execdConfig(b.current, b.log)
 	c.Restart = s.restart
 	if s.runner, err = execd.New(c); err != nil {
 		return s, err
@@ -104,7 +128,7 @@ func (s *execdService) awaitRestart(ctx context.Context, b *base, requests <-cha
 // RunExecd runs the active-response service on its own, without the rest of a node, until
 // ctx ends. It doesn't drop privileges.
 func RunExecd(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
-	c := execdConfig(cfg, log)
+	c := execdConfig(rereading(cfg), log)
 	service, err := execd.New(c)
 	if err != nil {
 		return err

@@ -60,7 +60,8 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 		// Requests about vulnerabilities are refused, unless an executor may be able to answer them.
 		moduleapi.NoScanner{Agents: changes, Off: cfg.Testudo.Executor.Program != ""},
 	}
-	s.alerts = alertapi.NewStore(alertapi.StoreConfig{Dir: b.path(layout.AlertsDir), Agents: agents, Off: analyses && !cfg.Analysis.JSONAlerts})
+	isOff := func() bool { return analyses && !b.current().Analysis.JSONAlerts }
+	s.alerts = alertapi.NewStore(alertapi.StoreConfig{Dir: b.path(layout.AlertsDir), Agents: agents, Off: isOff})
 	if set := cfg.Testudo.Executor; set.Program != "" { // docs/internals/executor.md
 		pool := executor.New(executor.Config{
 			Program: set.Program, Home: cfg.Home, Processes: set.Processes, IdleTime: set.IdleTime,

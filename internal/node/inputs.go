@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"testudo/internal/agents/link/syslogport"
@@ -12,26 +11,34 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/jsontext"
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/status"
 )
 
 // newAgentless builds the service that monitors agentless devices. It sends their events to
 // the analysis engine, whether embedded or external.
 func newAgentless(b *base, events events) *service {
-	s, set := new(service), &b.cfg.Agentless
-	b.warnOfUnusable("agentless-unusable", "A device isn't checked", set.Unusable)
-	if !b.plan.Embeds(config.AgentlessService) || len(set.Checks) == 0 {
-		return s
-	}
-	options := agentless.Options{
-		Home: b.home, Checks: set.Checks, TimeLimit: b.cfg.Testudo.Agentless.TimeLimit, Submit: events.Submit,
-		UID: b.uid, GID: b.gid, Log: b.log.With(logging.Task("Agentless")), Health: b.health, Metrics: b.metrics,
-	}
-	s.provide(config.AgentlessService, func(ctx context.Context) error { return agentless.Run(ctx, options) })
-	sections := forward.Sections(func(name string) *jsontext.Object { return agentless.ConfigSection(set.Checks, name) })
-	s.serveSettings(b, config.AgentlessService, forward.ConfigSocket(config.AgentlessService), sections.Answer)
-	return s
+	return rebuilt{
+		what: "agentless checks",
+		owns: func(c *config.Config) []any { return []any{&c.Agentless, &c.Testudo.Agentless} },
+		prepare: func(next *config.Config) error {
+			return newMistake(b.current().Agentless.Unusable, next.Agentless.Unusable)
+		},
+		build: func(s *service, cfg *config.Config, health *status.Board) {
+			set := &cfg.Agentless
+			warnOfUnusable(health, "agentless-unusable", "A device isn't checked", set.Unusable)
+			if !b.plan.Embeds(config.AgentlessService) || len(set.Checks) == 0 {
+				return
+			}
+			options := agentless.Options{
+				Home: b.home, Checks: set.Checks, TimeLimit: cfg.Testudo.Agentless.TimeLimit, Submit: events.Submit,
+				UID: b.uid, GID: b.gid, Log: b.taskLog("Agentless"), Health: health, Metrics: b.metrics,
+			}
+			s.provide(config.AgentlessService, func(ctx context.Context) error { return agentless.Run(ctx, options) })
+			sections := forward.Sections(func(name string) *jsontext.Object { return agentless.ConfigSection(set.Checks, name) })
+			s.serveSettings(b, config.AgentlessService, forward.ConfigSocket(config.AgentlessService), sections.Answer)
+		},
+	}.service(b)
 }
 
 // maxOpenLogs is the maximum number of log files that a node keeps open.
@@ -40,65 +47,95 @@ const maxOpenLogs = 256
 // newLocalLogs builds the reader of this machine's logs. Its events go to the embedded or the
 // external analysis.
 func newLocalLogs(b *base, to *analysis) *service {
-	s := new(service)
 	if !b.plan.Embeds(config.LocalLogService) {
-		return s
+		return new(service)
 	}
-	options := localfile.Options{
-		Home: b.home, Files: &b.cfg.LocalFiles, Submit: to.events.Submit,
-		UID: b.uid, GID: b.gid, Log: b.log.With(logging.Task("Local logs")), Health: b.health, Metrics: b.metrics,
-	}
-	if to.analyser != nil { // an external analysis needs no Flush: events written to its socket survive a crash of this process
-		options.Flush = to.analyser.Flush
-	}
-	hasLogs := len(b.cfg.LocalFiles.List) > 0
-	if hasLogs {
-		options.MaxOpen = b.budget.Claim("local_logs", descriptors.Medium, maxOpenLogs).Limit()
-	}
-	collector := localfile.New(options)
-	if hasLogs {
-		s.provide(config.LocalLogService, collector.Run)
-	}
-	s.serveSettings(b, config.LocalLogService, forward.ConfigSocket(config.LocalLogService), collector.Answer)
-	return s
+	var collector *localfile.Collector
+	return rebuilt{
+		what: "local logs",
+		owns: func(c *config.Config) []any { return []any{&c.LocalFiles} },
+		prepare: func(next *config.Config) error {
+			err := newMistake(b.current().LocalFiles.Unusable, next.LocalFiles.Unusable)
+			if err == nil {
+				collector.HandOver()
+			}
+			return err
+		},
+		build: func(s *service, cfg *config.Config, health *status.Board) {
+			options := localfile.Options{
+				Home: b.home, Files: &cfg.LocalFiles, Submit: to.events.Submit, Previous: collector,
+				UID: b.uid, GID: b.gid, Log: b.taskLog("Local logs"), Health: health, Metrics: b.metrics,
+			}
+			if to.analyser != nil { // an external analysis needs no Flush: events written to its socket survive a crash of this process
+				options.Flush = to.analyser.Flush
+			}
+			hasLogs := len(cfg.LocalFiles.List) > 0
+			if hasLogs {
+				options.MaxOpen = b.budget.Claim("local_logs", descriptors.Medium, maxOpenLogs).Limit()
+			}
+			if collector = localfile.New(options); hasLogs {
+				s.provide(config.LocalLogService, collector.Run)
+			}
+			s.serveSettings(b, config.LocalLogService, forward.ConfigSocket(config.LocalLogService), collector.Answer)
+		},
+	}.service(b)
 }
 
 // syslogPorts receives syslog from devices without an agent. It is a part of services.listener.
 type syslogPorts struct {
 	service
-	ports []*syslogport.Port
+	ports ports[*syslogport.Port]
 }
 
 // newSyslog opens a port for each <remote> section with the connection "syslog".
 func newSyslog(b *base, events events) (*syslogPorts, error) {
 	s := &syslogPorts{service: service{stage: stageListener}}
-	if !b.plan.Embeds(config.ListenerService) {
+	if !b.cfg.Runs(config.ListenerService) {
 		return s, nil
 	}
+	s.ports.parts = s.newParts(b, "syslog ports")
 	gate := b.proxyGate("syslog", "Syslog")
-	for i := range b.cfg.Remote.Syslog {
-		port, err := openSyslog(b, &b.cfg.Remote.Syslog[i], gate)
-		if errors.Is(err, syslogport.ErrNobodyAllowed) {
-			b.taskLog("Syslog").Error(err.Error())
-			return s, nil
-		}
-		if err != nil {
-			return s, fmt.Errorf("receive syslog: %w%s", err, listenerHint(err))
-		}
-		s.ports = append(s.ports, port)
-		s.onClose(always(port.Close))
-		s.run("syslog at "+port.Addr().String(), func(ctx context.Context) error { return port.Run(ctx, events) })
+	use := func(_ context.Context, cfg *config.Config) error { return s.use(b, cfg, gate, events) }
+	s.applies("syslog ports", func(c *config.Config) []any { return []any{&c.Remote.Syslog, &c.Remote.Allowed, &c.Remote.Denied} }, use)
+	if err := s.use(b, b.cfg, gate, events); err != nil {
+		return s, fmt.Errorf("receive syslog: %w%s", err, listenerHint(err))
 	}
 	return s, nil
 }
 
-func openSyslog(b *base, section *config.RemotePort, gate *proxy.Gate) (*syslogport.Port, error) {
-	secure, err := syslogport.SectionTLS(b.cfg, section)
-	if err != nil {
-		return nil, err
+// use switches to the ports of cfg. An unchanged port keeps its connections.
+func (s *syslogPorts) use(b *base, cfg *config.Config, gate *proxy.Gate, events events) error {
+	sections := cfg.Remote.Syslog
+	if len(sections) > 0 && len(cfg.Remote.Allowed) == 0 {
+		b.taskLog("Syslog").Error(syslogport.ErrNobodyAllowed.Error())
+		sections = nil
 	}
-	return syslogport.New(syslogport.Config{
-		Address: section.Address(), UDP: section.UDP, IPv6: section.IPv6, TLS: secure,
-		Allowed: b.cfg.Remote.Allowed, Denied: b.cfg.Remote.Denied, Proxy: gate, Descriptors: b.budget, Health: b.health, Log: b.taskLog("Syslog"),
-	})
+	wanted, settings := make([]*port[*syslogport.Port], len(sections)), make([]syslogport.Config, len(sections))
+	for i, section := range sections {
+		secure, err := syslogport.SectionTLS(cfg, &section)
+		if err != nil {
+			return err
+		}
+		settings[i] = syslogport.Config{
+			Address: section.Address(), UDP: section.UDP, IPv6: section.IPv6, TLS: secure, Allowed: cfg.Remote.Allowed, Denied: cfg.Remote.Denied,
+			Proxy: gate, Descriptors: b.budget, Health: b.health.Scope(), Log: b.taskLog("Syslog"),
+		}
+		key := [...]any{section.Address(), section.UDP, section.IPv6, section.TLS}
+		wanted[i] = &port[*syslogport.Port]{number: section.Port, udp: section.UDP, settings: key, open: func(part *service) (*syslogport.Port, error) {
+			p, err := syslogport.New(settings[i])
+			if err == nil {
+				part.onClose(always(settings[i].Health.ClearOwn))
+				part.onClose(always(p.Close))
+				part.run("syslog at "+p.Addr().String(), func(ctx context.Context) error { return p.Run(ctx, events) })
+			}
+			return p, err
+		}}
+	}
+	if err := s.ports.use(wanted); err != nil {
+		return err
+	}
+	for i, p := range s.ports.servers() {
+		p.Use(settings[i])
+	}
+	return nil
 }

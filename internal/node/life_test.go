@@ -158,7 +158,7 @@ func TestOrdinaryLife_LogsNoWarning(t *testing.T) {
 	})
 	m, stopMaster := s.start(s.home("m", config.Master))
 	w1, stopW1 := s.start(s.home("w1", config.Worker))
-	s.probe(fmt.Sprint("127.0.0.1:", port), m.enrol.port.Addresses()[0], m.listen.listener.Addr().String())
+	s.probe(fmt.Sprint("127.0.0.1:", port), m.enrol.port().Addresses()[0], m.listen.listener.Addr().String())
 
 	var keys []agent.Key
 	for i := range 8 {

@@ -46,7 +46,7 @@ func newListener(b *base, db *database, events events, tooNew *versionRefusals, 
 		return s, nil
 	}
 	s.show(snapshotOf("listener", func() report.Listener {
-		return report.ListenerOf(b.plan.Embeds(config.ListenerService) && s.ready(), s.portStatus(), syslog())
+		return report.ListenerOf(b.currentPlan().Embeds(config.ListenerService) && s.ready(), s.portStatus(), syslog())
 	}))
 	if !b.plan.AcceptsAgents() {
 		return s, nil
@@ -60,7 +60,7 @@ func newListener(b *base, db *database, events events, tooNew *versionRefusals, 
 func (s *agentListener) open(b *base, db *database, events events, tooNew *versionRefusals, roles *roleSwitch) (err error) {
 	cfg, options, port := b.cfg, &b.cfg.Remote.Options, listenerConfig(b)
 	var keys *localcmd.KeyRequests // asks an external enrolment for the keys of unknown agents
-	if !b.plan.Embeds(config.EnrolmentService) {
+	if !cfg.CanEnrol() {
 		keys = localcmd.NewKeyRequests(cfg.Home, b.taskLog("Agents"))
 		port.UnknownKey = keys.Ask
 	}
@@ -93,6 +93,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	s.server, err = localcmd.Listen(localcmd.Config{
 		Home: cfg.Home, UID: b.uid, GID: b.gid, Sender: s.listener, Agents: requests, Counts: &s.counts, Orphaned: handler.Orphaned,
 		Queue: handler.Queue, Release: b.releases.presented, Groups: firstGroups{roles: roles, own: groups},
+		Syslog:   func() *config.Remote { return &b.current().Remote },
 		Settings: cfg.Remote, Silence: cfg.Agents, Shared: cfg.Shared, Log: b.taskLog("Agents"), Descriptors: b.budget, Metrics: b.metrics,
 	})
 	if err != nil {

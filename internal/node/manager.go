@@ -15,13 +15,28 @@ func managerFunctions(b *base, state nodeState, calls dapi.Caller) (manager *man
 	cfg := managerapi.Config{
 		Dir: b.cfg.Home, Home: b.home, Release: b.releases.presented, Stored: b.releases.stored,
 		Alone: b.isAlone(), Embedded: b.plan.Running(), StandIns: b.plan.StandIns(), Starting: state.isStarting,
-		ExecServed: b.plan.IsExecServed, Restart: state.restarter(), Calls: calls, Store: state.storeConf,
+		ExecServed: b.plan.IsExecServed, Changed: b.changedDaemon, Restart: state.restarter(), Calls: calls, Store: state.storeConf,
 		Key: b.cfg.Cluster.Key, HideKey: !b.cfg.Testudo.Local.ShowKey, Log: b.log, Metrics: b.metrics,
 		Check:   func(ctx context.Context, text []byte) []config.Problem { return preflight.CheckConf(ctx, b.cfg, text) },
 		Section: func(component, name string) (any, bool) { return activeSection(b, manager, component, name) },
 	}
 	cfg.UID, cfg.GID = apiFileOwner()
 	return managerapi.New(cfg)
+}
+
+// changedDaemon implements managerapi.Daemons.Changed.
+func (b *base) changedDaemon(daemon string) string {
+	s, ok := config.ServiceOf(daemon)
+	if !ok || s != config.EnrolmentService && s != config.ListenerService { // the pid files tell about the others
+		return ""
+	}
+	switch runs := b.currentPlan().Embeds(s); {
+	case runs == b.plan.Embeds(s):
+		return ""
+	case runs:
+		return managerapi.Running
+	}
+	return managerapi.Stopped
 }
 
 // activeSection returns a section of the active configuration of wazuh-execd ("com") or
@@ -40,7 +55,7 @@ func activeSection(b *base, manager *managerapi.API, component, name string) (se
 type members = map[string]any
 
 func execdSection(b *base, manager *managerapi.API, name string) any {
-	set := &b.cfg.Execd
+	set := &b.current().Execd
 	switch name {
 	case "active-response":
 		responses := members{"disabled": yesNo(set.Disabled)}

@@ -189,10 +189,10 @@ func (s *roleRunner) removeGroupRemnants(lease ledger.Lease) {
 // masterKeys opens the key store. An elected master needs it even without enrolment,
 // because it replicates client.keys.
 func (s *roleRunner) masterKeys(r *role, lease ledger.Lease) (err error) {
-	if !s.plan.Embeds(config.EnrolmentService) && lease == nil {
+	if !s.cfg.CanEnrol() && lease == nil {
 		return nil
 	}
-	o := keystore.Options{Purge: s.cfg.Auth.Purge, UID: s.uid, GID: s.gid, Ledger: lease, Log: s.taskLog("Enrolment")}
+	o := keystore.Options{PurgeNow: func() bool { return s.current().Auth.Purge }, UID: s.uid, GID: s.gid, Ledger: lease, Log: s.taskLog("Enrolment")}
 	if r.master.keys, err = keystore.Open(s.home, o); err != nil {
 		return fmt.Errorf("open agents' keys: %w", err)
 	}
@@ -233,13 +233,13 @@ func (s *roleRunner) masterAgents(r *role) []member.Exchange {
 	if m.keys != nil {
 		_, tookOver = m.keys.TookOver()
 	}
-	if s.plan.Embeds(config.EnrolmentService) {
+	if s.cfg.CanEnrol() {
 		host, err := os.Hostname()
 		if err != nil {
 			s.log.Warn("Can't read the host name; an agent may be able to enrol under it", "error", err)
 		}
 		m.registrar = registrar.NewMaster(registrar.MasterConfig{
-			Keys: m.keys, Agents: s.db.rows, Home: s.home, HostName: host, Settings: authSettings(s.cfg), Release: s.releases.presented,
+			Keys: m.keys, Agents: s.db.rows, Home: s.home, HostName: host, Settings: s.authSettings, Release: s.releases.presented,
 			InCluster: !s.cfg.Cluster.Disabled, Confirmations: s.confirmations, Log: s.log, Metrics: s.metrics, Health: r.health,
 		})
 		r.registrar = m.registrar

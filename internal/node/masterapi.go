@@ -87,6 +87,7 @@ func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
 		MessageBytes: int(set.Local.MessageBytes), Log: s.log,
 	}
 	if m.registrar != nil {
+		c.IsOff = func(daemon string) bool { return daemon == authd && !s.current().Enrols() }
 		c.Embedded[authd], c.Features = m.registrar.AnswerWorker, []string{session.FeatureEnrol, session.FeatureOrder}
 	}
 	if s.plan.AcceptsAgents() {

@@ -2,7 +2,7 @@
 // wires the other packages together; the logic lives in them.
 //
 // A node is a list of services (service.go). Each has one builder in one file, and
-// New calls the builders from top to bottom.
+// New calls the builders from top to bottom. apply.go passes changed settings to them.
 //
 // A node is the master or a worker, and can change between the two while it runs. The
 // files about that are:
@@ -48,6 +48,9 @@ type Options struct {
 	// its warnings. It must end the context of Run, and build a new node afterwards. If
 	// it is nil, the node logs such a request as an error.
 	Restart func(*config.Config, []config.Problem)
+	// SetLogLevel is called with the configuration at the start and in each reload. If it is nil,
+	// a new log level needs a restart.
+	SetLogLevel func(*config.Config)
 	// PasswordCost lets tests use password.Cheap. It must never be exposed as a setting or
 	// flag.
 	PasswordCost password.Cost
@@ -57,7 +60,7 @@ type Options struct {
 }
 
 // Node is one node of a cluster. New builds it and Run runs it. Its services live as long as
-// the node; only its role changes.
+// the node; only its role changes, and the parts that Reload replaces.
 type Node struct {
 	*base
 	services []*service // in the order of building
@@ -165,21 +168,22 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	if n.add(n.enrol); err != nil {
 		return err
 	}
+	n.notify, err = newNotifications(b) // before the analysis, so that a new destination gets the first alert of a new level
+	if n.add(n.notify); err != nil {
+		return err
+	}
+	n.add(newInventoryIndex(b, n.db, roles))
 	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, roles)
 	if n.add(n.analysis); err != nil {
 		return err
 	}
 	events := n.analysis.events
 	n.add(newLocalLogs(b, n.analysis))
-	n.notify, err = newNotifications(b)
-	if n.add(n.notify); err != nil {
-		return err
-	}
 	n.monitor = newMonitor(b, n.db, events)
 	n.add(n.monitor)
-	n.add(newDaily(b, n.notify.deliveries))
+	n.add(newDaily(b, &n.notify.pool))
 	n.add(newAgentless(b, events))
-	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports }) // Late: n.syslog is built later
+	n.listen, err = newListener(b, n.db, events, tooNew, roles, func() []*syslogport.Port { return n.syslog.ports.servers() }) // Late: n.syslog is built later
 	if n.add(n.listen); err != nil {
 		return err
 	}
@@ -197,9 +201,12 @@ func (n *Node) buildOperations(ctx context.Context) error {
 	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles)
 	n.add(n.http)
 	n.add(newMetrics(ctx, b, n.files, n.election, n.functions, roles, n.ready))
-	keeper, err := newUpkeep(ctx, b, n.provided(), n.sockets)
-	n.add(keeper)
-	return err
+	keeper, err := newUpkeep(ctx, b, n.provided, n.sockets)
+	if n.add(keeper); err != nil {
+		return err
+	}
+	n.add(newReloads(b, n.services))
+	return nil
 }
 
 // add registers a newly built service and its tasks with the node.
@@ -211,9 +218,17 @@ func (n *Node) add(built interface{ asService() *service }) {
 	}
 }
 
+// withParts returns the services, each followed by its present parts.
+func (n *Node) withParts() (all []*service) {
+	for _, s := range n.services {
+		all = append(append(all, s), s.parts.all()...)
+	}
+	return all
+}
+
 // provided returns the services whose daemons the node replaces; see service.provide.
 func (n *Node) provided() (all []config.Service) {
-	for _, s := range n.services {
+	for _, s := range n.withParts() {
 		all = append(all, s.provides...)
 	}
 	return all
@@ -221,7 +236,7 @@ func (n *Node) provided() (all []config.Service) {
 
 // sockets returns the local sockets that the node serves now.
 func (n *Node) sockets() (all []upkeep.Socket) {
-	for _, s := range n.services {
+	for _, s := range n.withParts() {
 		for _, list := range s.sockets {
 			all = append(all, list()...)
 		}
@@ -230,8 +245,8 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 }
 
 // Config returns the effective configuration. It equals the configuration from Options,
-// except that services left to other processes are marked as external.
-func (n *Node) Config() *config.Config { return n.cfg }
+// except for reloaded settings, and that services left to other processes are marked as external.
+func (n *Node) Config() *config.Config { return n.current() }
 
 // Run runs the node until ctx ends or one of its tasks fails.
 func (n *Node) Run(ctx context.Context) error {

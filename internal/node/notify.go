@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/indexer"
@@ -17,13 +18,14 @@ import (
 	"testudo/internal/installation/release"
 	"testudo/internal/node/preflight"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/credential"
 	"testudo/internal/platform/logging"
 )
 
 // notifiers lists the services that send alerts, each with the builder of its destinations.
 var notifiers = []struct {
 	service      config.Service
-	destinations func(*base) ([]forward.Destination, error)
+	destinations func(*base, *config.Config) ([]forward.Destination, error)
 }{
 	{config.MailService, mailDestinations},
 	{config.IntegrationService, integrationDestinations},
@@ -33,46 +35,95 @@ var notifiers = []struct {
 // notifications delivers alerts to the node's destinations.
 type notifications struct {
 	service
-	forwarders forward.Forwarders
-	deliveries forward.Forwarders // for retention: also the destinations that are off by mistake
+	b          *base
+	pool       forward.Pool
+	daemons    map[config.Service]*service // the parts that answer for the notifiers with destinations
+	unreadable []string                    // the errors of the credential files that the destinations lack
+	warnings   []config.Problem            // already logged
 }
 
-// newNotifications builds a task for each kind of destination configured in ossec.conf. The
-// tasks read the alert files, so they also work with an external analysis engine.
+// newNotifications builds the delivery to the destinations in ossec.conf. It reads the alert
+// files, so it also works with an external analysis engine.
 func newNotifications(b *base) (*notifications, error) {
-	s, set := new(notifications), &b.cfg.Notifications
-	b.warnOfUnusable("notifications-unusable", "A destination of alerts isn't in use", set.Unusable)
-	all, counts, err := allDestinations(b)
-	if err != nil {
+	s := &notifications{b: b, daemons: map[config.Service]*service{}}
+	s.newParts(b, "sockets of the notifiers")
+	s.run("alerts to destinations", s.pool.Run)
+	s.show(snapshotOf("notifications", s.pool.Status))
+	owns := func(c *config.Config) []any {
+		return []any{&c.Notifications, &c.Indexer, &c.Testudo.Notifications, &c.Testudo.Mail}
+	}
+	s.applies("destinations of alerts", owns, func(_ context.Context, next *config.Config) error {
+		if err := newMistake(b.current().Notifications.Unusable, next.Notifications.Unusable); err != nil {
+			return err
+		}
+		for _, err := range unreadableCredentials(next) {
+			if !slices.Contains(s.unreadable, err.Error()) {
+				return err
+			}
+		}
+		return s.use(next)
+	})
+	if err := s.use(b.cfg); err != nil {
 		return s, fmt.Errorf("send alerts: %w", err)
 	}
-	log := b.log.With(logging.Task("Notifications"))
-	options := forward.Options{
-		Home: b.home, UID: b.uid, GID: b.gid, MaxAge: b.cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health,
-		HasUnusable: len(set.Unusable) > 0,
+	return s, nil
+}
+
+// unreadableCredentials returns an error for each file of a destination that can't be read.
+func unreadableCredentials(cfg *config.Config) []error {
+	set := &cfg.Notifications
+	var files []string
+	if set.Mail.Enabled {
+		files = append(files, set.Mail.CAFile, set.Mail.PasswordFile)
 	}
-	forwarders, err := forward.New(options, all)
+	if cfg.Indexer.IsUsed() {
+		files = append(files, cfg.Indexer.Client.Files()...)
+	}
+	for i := range set.Integrations {
+		files = append(files, set.Integrations[i].Files()...)
+	}
+	for i := range set.Syslog {
+		files = append(files, set.Syslog[i].TLS.Files()...)
+	}
+	_, unreadable := credential.Digest(files)
+	return unreadable
+}
+
+// use switches to the destinations in cfg.
+func (s *notifications) use(cfg *config.Config) error {
+	b, log := s.b, s.b.taskLog("Notifications")
+	all, counts, err := allDestinations(b, cfg)
 	if err != nil {
+		return err
+	}
+	s.unreadable = nil
+	for _, err := range unreadableCredentials(cfg) {
+		s.unreadable = append(s.unreadable, err.Error())
+	}
+	unusable := cfg.Notifications.Unusable
+	warnOfUnusable(b.health, "notifications-unusable", "A destination of alerts isn't in use", unusable)
+	options := forward.Options{
+		Home: b.home, UID: b.uid, GID: b.gid, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health, HasUnusable: len(unusable) > 0,
+	}
+	if err := s.pool.Use(options, all); err != nil {
 		log.Warn("Can't delete old files in "+layout.NotifyPositions+"; remove them by hand.", "error", err)
 	}
-	rest := forwarders // in the same order as the destinations
 	for _, n := range notifiers {
-		if count := counts[n.service]; count > 0 {
-			s.provide(n.service, rest[:count].Run)
-			s.serveSettings(b, n.service, forward.ConfigSocket(n.service), forward.ConfigSections(set, n.service).Answer)
-			rest = rest[count:]
+		switch part := s.daemons[n.service]; {
+		case part == nil && counts[n.service] > 0:
+			part = &service{provides: []config.Service{n.service}}
+			part.serveSettings(b, n.service, forward.ConfigSocket(n.service), func(request string) []byte {
+				return forward.ConfigSections(&b.current().Notifications, n.service).Answer(request)
+			})
+			s.daemons[n.service] = part
+			s.parts.add(part)
+		case part != nil && counts[n.service] == 0:
+			delete(s.daemons, n.service)
+			s.parts.drop(part)
 		}
 	}
-	if len(rest) > 0 {
-		s.run("alerts to sockets and the indexer", rest.Run)
-	}
-	s.forwarders, s.deliveries = forwarders, forwarders.WithUnusable(options)
-	s.show(snapshotOf("notifications", forwarders.Status))
-	for _, destination := range forwarders.Status() {
-		log.Info("Sending alerts.", "destination", destination.Name)
-	}
-	config.LogNew(b.log, nil, preflight.Notifications(b.cfg))
-	return s, nil
+	s.warnings = config.LogNew(b.log, s.warnings, preflight.Notifications(cfg))
+	return nil
 }
 
 // Destinations returns the destinations of alerts that a node with the configuration cfg has
@@ -84,16 +135,16 @@ func Destinations(cfg *config.Config, home confine.Dir) ([]forward.Destination, 
 	}
 	b := newBase(Options{Config: cfg, Log: slog.New(slog.DiscardHandler), UID: -1, GID: -1})
 	b.home, b.releases = home, releases{presented: release.NewCurrent(choice.Presented), stored: release.NewCurrent(choice.Stored())}
-	all, _, err := allDestinations(b)
+	all, _, err := allDestinations(b, cfg)
 	return all, err
 }
 
 // allDestinations builds every destination, those of the notifiers first, and counts them by
 // service. It must neither start anything nor change the home; see Destinations.
-func allDestinations(b *base) (all []forward.Destination, counts map[config.Service]int, err error) {
+func allDestinations(b *base, cfg *config.Config) (all []forward.Destination, counts map[config.Service]int, err error) {
 	counts = map[config.Service]int{}
 	for _, n := range notifiers {
-		destinations, err := n.destinations(b)
+		destinations, err := n.destinations(b, cfg)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -101,27 +152,27 @@ func allDestinations(b *base) (all []forward.Destination, counts map[config.Serv
 			all, counts[n.service] = append(all, destinations...), len(destinations)
 		}
 	}
-	for _, socket := range b.cfg.Notifications.Sockets {
-		all = append(all, socketout.Destination(socket, b.cfg.Home))
+	for _, socket := range cfg.Notifications.Sockets {
+		all = append(all, socketout.Destination(socket, cfg.Home))
 	}
-	o := indexer.Options{Settings: &b.cfg.Indexer, Node: b.cfg.Cluster.NodeName, Log: b.log.With(logging.Task("Indexer")), Health: b.health}
+	o := indexer.Options{Settings: &cfg.Indexer, Node: cfg.Cluster.NodeName, Log: b.log.With(logging.Task("Indexer")), Health: b.health}
 	return append(all, indexer.Destinations(o)...), counts, nil
 }
 
-func mailDestinations(b *base) ([]forward.Destination, error) {
-	if !b.cfg.Notifications.Mail.Enabled {
+func mailDestinations(_ *base, cfg *config.Config) ([]forward.Destination, error) {
+	if !cfg.Notifications.Mail.Enabled {
 		return nil, nil
 	}
-	return mail.Destinations(&b.cfg.Notifications.Mail, b.cfg.Home)
+	return mail.Destinations(&cfg.Notifications.Mail, cfg.Home)
 }
 
-func integrationDestinations(b *base) (all []forward.Destination, err error) {
+func integrationDestinations(b *base, cfg *config.Config) (all []forward.Destination, err error) {
 	options := integration.Options{
-		Home: b.home, UID: b.uid, GID: b.gid, Release: b.homeRelease(), Node: b.cfg.Cluster.NodeName, PageURL: b.cfg.PageURL(),
+		Home: b.home, UID: b.uid, GID: b.gid, Release: b.homeRelease(), Node: cfg.Cluster.NodeName, PageURL: cfg.PageURL(),
 		Debug: func() bool { return b.log.Enabled(context.Background(), slog.LevelDebug) },
 	}
-	for i := range b.cfg.Notifications.Integrations {
-		d, err := integration.Destination(&b.cfg.Notifications.Integrations[i], options)
+	for i := range cfg.Notifications.Integrations {
+		d, err := integration.Destination(&cfg.Notifications.Integrations[i], options)
 		if err != nil {
 			return nil, err
 		}
@@ -130,13 +181,13 @@ func integrationDestinations(b *base) (all []forward.Destination, err error) {
 	return all, nil
 }
 
-func syslogDestinations(b *base) (all []forward.Destination, err error) {
-	for i := range b.cfg.Notifications.Syslog {
+func syslogDestinations(b *base, cfg *config.Config) (all []forward.Destination, err error) {
+	for i := range cfg.Notifications.Syslog {
 		host, err := os.Hostname()
 		if err != nil {
 			return nil, err
 		}
-		d, err := syslogout.Destination(&b.cfg.Notifications.Syslog[i], host, b.releases.presented)
+		d, err := syslogout.Destination(&cfg.Notifications.Syslog[i], host, b.releases.presented)
 		if err != nil {
 			return nil, err
 		}

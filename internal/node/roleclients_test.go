@@ -37,7 +37,7 @@ type clients struct {
 
 func (s site) startClients(n *Node) *clients {
 	port, err := enrolport.NewClient(enrolport.ClientConfig{
-		Address: n.enrol.port.Addresses()[0], CA: filepath.Join(n.cfg.Home, layout.EnrolCertificate),
+		Address: n.enrol.port().Addresses()[0], CA: filepath.Join(n.cfg.Home, layout.EnrolCertificate),
 	})
 	s.must(err)
 	c := &clients{site: s, node: n, port: port}

@@ -24,6 +24,8 @@ type service struct {
 	sockets  []func() []upkeep.Socket
 	status   []snapshot
 	provides []config.Service
+	appliers []applier
+	parts    *parts         // nil unless the service has parts that come and go
 	closers  []func() error // called in reverse order
 	stage    stage          // when the closers are called
 }
@@ -132,7 +134,7 @@ const otherKeys = "*"
 // statusOrder is the order of the keys in /status.
 var statusOrder = []string{
 	"", "connected_to_master_since", "requests", "masters", "local_socket", "enrolment", "http", "listener", "analysis",
-	"agent_data", "notifications", "responses", "execd", "agent_upgrades", otherKeys, "descriptors", "conditions",
+	"agent_data", "notifications", "responses", "execd", "agent_upgrades", otherKeys, "settings", "descriptors", "conditions",
 }
 
 // publishStatus registers the snapshots of all services in statusOrder.

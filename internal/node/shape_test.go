@@ -192,6 +192,15 @@ func (h shapeHome) record(settings string, steppedAside ...*upkeep.TakenError) (
 		}
 	}
 	add("task", taskNames(n.group)...)
+	for _, s := range n.services {
+		var names []string
+		for _, part := range s.parts.all() {
+			for _, t := range part.tasks {
+				names = append(names, t.name)
+			}
+		}
+		add("task of a part", slices.Sorted(slices.Values(names))...)
+	}
 	add("role task", taskNames(n.roles.latest().group)...)
 	add("pid file", h.pidFiles()...)
 	add("socket", h.sockets(n.sockets())...)

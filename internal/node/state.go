@@ -15,7 +15,7 @@ import (
 func (n *Node) ready() bool {
 	// Check the files first, because the database's readiness depends on the groups in
 	// etc/shared.
-	return n.runner.hasFiles() && n.db.ready() && n.listen.ready() && (n.analysis.ready() || !n.plan.ReceivesEvents())
+	return n.runner.hasFiles() && n.db.ready() && n.listen.ready() && (n.analysis.ready() || !n.currentPlan().ReceivesEvents())
 }
 
 // isStarting reports whether the node's own service that replaces the given Wazuh daemon
@@ -34,12 +34,12 @@ func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics()
 // vitals returns the data about this node that the operators' page shows.
 func (n *Node) vitals() survey.Vitals {
 	v := survey.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}
-	v.Destinations = n.notify.forwarders.Status()
+	v.Destinations = n.notify.pool.Status()
 	if port := n.listen.portStatus(); port != nil {
 		v.Agents = port.Agents
 	}
-	if n.enrol.port != nil {
-		if info, err := certificate.ReadInfo(n.cfg.Home, n.cfg.Auth.Certificate); err == nil {
+	if n.enrol.port() != nil {
+		if info, err := certificate.ReadInfo(n.cfg.Home, n.current().Auth.Certificate); err == nil {
 			v.Certificate = info.NotAfter
 		}
 	}

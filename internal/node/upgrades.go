@@ -15,7 +15,7 @@ import (
 // requests upgrades. If the socket can't be opened, the node runs without the service.
 func newUpgrades(b *base, db *database, roles *roleSwitch) *service {
 	s, set := new(service), b.cfg.Upgrades
-	b.warnOfUnusable("upgrades-unusable", "Agents can't be upgraded", set.Unusable)
+	warnOfUnusable(b.health, "upgrades-unusable", "Agents can't be upgraded", set.Unusable)
 	if !b.plan.Embeds(config.UpgradeService) || !set.Enabled || !b.plan.ReceivesEvents() {
 		return s
 	}

@@ -13,8 +13,8 @@ import (
 
 // newUpkeep writes the pid files and builds two tasks. One restores deleted pid files,
 // sockets and directories. The other detects Wazuh daemons that start or stop.
-func newUpkeep(ctx context.Context, b *base, provided []config.Service, sockets func() []upkeep.Socket) (*service, error) {
-	s, daemons := &service{stage: stagePIDFiles}, b.plan.PIDFiles(provided)
+func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, sockets func() []upkeep.Socket) (*service, error) {
+	s, daemons := &service{stage: stagePIDFiles}, b.plan.PIDFiles(provided())
 	keeper := upkeep.New(upkeep.Config{
 		Home: b.home, Lock: b.options.Lock, Daemons: daemons, Sockets: sockets,
 		StepAside: b.cfg.Testudo.Services.SocketTaken == config.StepAside, Log: b.log, Health: b.health,
@@ -26,8 +26,14 @@ func newUpkeep(ctx context.Context, b *base, provided []config.Service, sockets 
 	}
 	// Check for running daemons only after writing the pid files. From then on
 	// wazuh-control won't start those daemons, so none can be missed.
-	watch := services.NewWatch(b.plan, provided, b.log, b.health)
+	watch := services.NewWatch(b.plan, provided(), b.log, b.health)
 	s.run("Wazuh's daemons", watch.Run)
+	s.applies("pid files", nil, func(_ context.Context, next *config.Config) error {
+		plan := b.plan.For(next)
+		watch.Use(plan, provided())
+		daemons = plan.PIDFiles(provided())
+		return keeper.SetDaemons(daemons)
+	})
 	return s, watch.Look(ctx)
 }
 

@@ -85,7 +85,7 @@ func (s *roleRunner) workerFiles(r *role) {
 		Applied: func(d manifest.Difference) { s.reloadIfRuleset(w, d) },
 		Home:    s.home, States: s.files.states, Health: r.health, Metrics: s.metrics, Log: s.log,
 	}
-	if s.plan.Embeds(config.EnrolmentService) {
+	if s.cfg.CanEnrol() {
 		c.Ahead = integrity.Ahead{Path: layout.Keys, Is: func() bool { return w.keys.Ahead() }}
 	}
 	w.files = integrity.NewWorker(c, s.files.tree)
@@ -95,7 +95,7 @@ func (s *roleRunner) workerFiles(r *role) {
 // workerKeys builds the registrar, which forwards enrolment requests to the master. Its
 // task is added after the cluster's, so that it stops before the connection closes.
 func (s *roleRunner) workerKeys(r *role) {
-	if !s.plan.Embeds(config.EnrolmentService) {
+	if !s.cfg.CanEnrol() {
 		return
 	}
 	w := r.worker
@@ -108,7 +108,7 @@ func (s *roleRunner) workerKeys(r *role) {
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.keys.Learn,
 		MasterHolds:   func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
 		MasterOrders:  func() bool { return w.daemons.PeerHas(session.FeatureOrder) },
-		Confirmations: s.confirmations, Settings: authSettings(s.cfg), Log: s.log, Metrics: s.metrics,
+		Confirmations: s.confirmations, Settings: s.authSettings, Log: s.log, Metrics: s.metrics,
 	})
 	r.registrar = forwarder
 	r.group.Add("new keys", func(ctx context.Context) error { return s.keepNewKeys(ctx, w.keys) })

@@ -14,7 +14,6 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
-	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 )
 
@@ -53,8 +52,8 @@ func (s *roleRunner) workerWhy(r *role) *why.Worker {
 		Name: s.cfg.Cluster.NodeName, Link: w.link, InStep: w.files.Ready, Health: r.health, Started: time.Now(),
 		Components: s.metrics, NodeHealth: r.clusterHealth,
 	}
-	if s.plan.Embeds(config.EnrolmentService) && s.cfg.Auth.RemoteEnrollment {
-		c.Enrolment = w.enrolments
+	if s.cfg.CanEnrol() {
+		c.Enrolment, c.IsPortOpen = w.enrolments, func() bool { return opensEnrolPort(s.current()) }
 	}
 	return why.NewWorker(c)
 }

@@ -33,6 +33,7 @@ type loader struct {
 	changed chan struct{} // signalled by Config.Watch
 	asked   chan *reload  // hands the pending reload to each caller of reloadRuleset
 	reload  *reload
+	stale   atomic.Bool // the settings may have changed although ossec.conf hasn't
 
 	settings  ruleset.Settings
 	confStamp ruleset.FileStamp // state of ossec.conf when the settings above were read from it
@@ -131,6 +132,9 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 // poll loads the ruleset if its files have changed. If they are still changing, it
 // returns changing == true instead.
 func (l *loader) poll() (rules *ruleset.Ruleset, changing bool) {
+	if l.stale.Swap(false) {
+		l.tried, l.confStamp = nil, ruleset.FileStamp{}
+	}
 	now := l.stamp()
 	settled := l.observe(now)
 	switch {

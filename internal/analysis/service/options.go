@@ -11,13 +11,36 @@ import (
 	"testudo/internal/analysis/alerts/statistics"
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )
+
+// Use switches to other levels, labels and output files, between two events of each worker.
+// The queues and the counts of frequency rules stay. The other settings in a must be
+// unchanged. After an error the old settings stay in use.
+func (s *Service) Use(a *config.Analysis, labels output.Labels) error {
+	s.using.Lock()
+	defer s.using.Unlock()
+	if s.isOpen {
+		for _, w := range s.workers {
+			w.writing.Lock()
+			defer w.writing.Unlock()
+		}
+		s.cluster.mu.Lock()
+		defer s.cluster.mu.Unlock()
+		if err := s.output.Use(s.outputOptions(a, labels)); err != nil {
+			return err
+		}
+	}
+	s.settings.Store(a)
+	s.c.Labels = labels
+	return nil
+}
 
 // engineOptions returns the engine options that the live analysis and logtest sessions
 // have in common.
 func (s *Service) engineOptions() engine.Options {
-	a := s.c.Settings
+	a := s.settings.Load()
 	return engine.Options{
 		Home: s.c.Home, UID: s.c.UID, GID: s.c.GID, FTSListSize: a.Options.FTSListSize, FTSMinSizeStr: a.Options.FTSMinSize,
 		DropFirewall: a.Options.LogFirewall, Log: s.log,
@@ -25,8 +48,7 @@ func (s *Service) engineOptions() engine.Options {
 }
 
 // alertOptions returns the options for rendering alerts.
-func (s *Service) alertOptions() alert.Options {
-	a := s.c.Settings
+func (s *Service) alertOptions(a *config.Analysis) alert.Options {
 	return alert.Options{
 		Manager: s.host, Cluster: s.c.Cluster, LogLevel: a.LogAlertLevel, MailLevel: a.EmailAlertLevel,
 		Custom: a.CustomAlertOutput, Techniques: s.c.Techniques,
@@ -34,10 +56,9 @@ func (s *Service) alertOptions() alert.Options {
 }
 
 // outputOptions returns the options for the output files.
-func (s *Service) outputOptions() output.Options {
-	a := s.c.Settings
+func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output.Options {
 	return output.Options{
-		Alert: s.alertOptions(),
+		Alert: s.alertOptions(a),
 		Journal: journal.Options{
 			Dir: filepath.Join(s.c.Home, "logs"), RotateInterval: a.RotateInterval, MaxSize: int64(a.MaxOutputSize),
 			MinRotateInterval: a.Options.MinRotate, UID: s.c.UID, GID: s.c.GID, Log: s.log, Report: s.reportFolder, Metrics: s.c.Metrics, Blocked: &s.behind,
@@ -47,7 +68,7 @@ func (s *Service) outputOptions() output.Options {
 			PercentDiff: a.Options.StatsPercentDiff, UID: s.c.UID, GID: s.c.GID, Log: s.log,
 		},
 		AlertsLog: a.TextAlerts, AlertsJSON: a.JSONAlerts, ArchivesLog: a.TextArchives, ArchivesJSON: a.JSONArchives,
-		Firewall: a.Options.LogFirewall, StatsLevel: a.StatsLevel, Labels: s.c.Labels,
+		Firewall: a.Options.LogFirewall, StatsLevel: a.StatsLevel, Labels: labels,
 	}
 }
 
@@ -65,11 +86,11 @@ func (s *Service) reportFolder(folder string, err error) {
 
 // serveTests serves the logtest socket until ctx ends.
 func (s *Service) serveTests(ctx context.Context) error {
-	test := &s.c.Settings.RuleTest
+	test := &s.settings.Load().RuleTest
 	server := logtest.New(logtest.Config{
 		Home: s.c.Home, Threads: test.Threads, MaxSessions: test.MaxSessions, Timeout: test.SessionTimeout,
 		Settings: s.testSettings, Position: s.output.Journal().Position,
-		Alert: s.alertOptions(), Engine: s.engineOptions(), Host: s.shortHost, Log: s.log, Descriptors: s.c.Descriptors, Metrics: s.c.Metrics,
+		Alert: s.alertOptions(s.settings.Load()), Engine: s.engineOptions(), Host: s.shortHost, Log: s.log, Descriptors: s.c.Descriptors, Metrics: s.c.Metrics,
 	})
 	return server.Serve(ctx, s.tests)
 }
@@ -77,12 +98,17 @@ func (s *Service) serveTests(ctx context.Context) error {
 // testSettings returns the settings for a new logtest session. It reads ossec.conf
 // again, so that the session sees the latest changes.
 func (s *Service) testSettings() (logtest.Settings, error) {
-	a := s.c.Settings
+	a := s.settings.Load()
 	if s.c.Reload != nil {
 		var err error
 		if a, err = s.c.Reload(); err != nil {
 			return logtest.Settings{}, err
 		}
 	}
-	return logtest.Settings{Ruleset: RulesetSettings(a), LogLevel: a.LogAlertLevel}, nil
+	return TestSettings(a), nil
+}
+
+// TestSettings returns the settings of a logtest session.
+func TestSettings(a *config.Analysis) logtest.Settings {
+	return logtest.Settings{Ruleset: RulesetSettings(a), LogLevel: a.LogAlertLevel, MailLevel: a.EmailAlertLevel}
 }

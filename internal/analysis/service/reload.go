@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"testudo/internal/platform/wakeup"
 )
 
 // maxFindings limits the messages in the reply to "reload-ruleset". Wazuh's client fails if
@@ -25,6 +27,15 @@ func (l *loader) finishReload() {
 	l.reload.failed, l.reload.findings = l.broken != "", l.findings
 	close(l.reload.done)
 	l.reload = newReload()
+}
+
+// RereadRuleset loads the ruleset that Config.Reload names now. If the analysis runs, it
+// waits for the result, which Ruleset then shows, or until ctx ends.
+func (s *Service) RereadRuleset(ctx context.Context) {
+	s.loader.stale.Store(true)
+	if wakeup.Notify(s.loader.changed); s.Running() {
+		s.reloadRuleset(ctx)
+	}
 }
 
 // reloadRuleset answers the "reload-ruleset" command. It returns once the workers use the

@@ -21,7 +21,7 @@ func (s *Service) respond(ctx context.Context, out *output.Worker, e *event.Even
 // responseSettings returns the settings that define the active responses in use.
 func (s *Service) responseSettings() *config.Analysis {
 	if s.c.Responses == nil {
-		return s.c.Settings
+		return s.settings.Load()
 	}
 	return s.c.Responses.Settings()
 }

@@ -33,7 +33,9 @@ func (s *Service) use(rules *ruleset.Ruleset) {
 			w.inbox.wake() // messages may have arrived while we held the lock; have the worker take them
 		}
 	}
+	s.using.Lock()
 	s.output.Renderer().ForgetRules()
+	s.using.Unlock()
 	if s.c.Responses != nil {
 		s.c.Responses.ForgetRules()
 	}

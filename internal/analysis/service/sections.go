@@ -6,7 +6,7 @@ import (
 
 // section returns the getconfig reply for a section, or nil if the section is unknown.
 func (s *Service) section(name string) any {
-	a := s.c.Settings
+	a := s.settings.Load()
 	switch name {
 	case "global":
 		return map[string]any{name: newGlobalSection(a)}

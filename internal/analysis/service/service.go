@@ -101,7 +101,8 @@ type Service struct {
 	log       *slog.Logger
 	loader    *loader
 	rules     atomic.Pointer[ruleset.Ruleset]
-	host      string // host name of this machine, including any domain
+	settings  atomic.Pointer[config.Analysis] // Config.Settings, until Use replaces them
+	host      string                          // host name of this machine, including any domain
 	shortHost string
 	started   time.Time
 	storeTime time.Duration // time allowed at shutdown for storing events; stopTime, except in tests
@@ -115,6 +116,8 @@ type Service struct {
 
 	startFailures, askFailures, stateFailures logging.Recurring
 
+	using   sync.Mutex // held by Use; guards c.Labels, isOpen and the output's renderer
+	isOpen  bool       // the engine and the output exist
 	engine  *engine.Engine
 	output  *output.Output
 	queue   *unixsock.Datagrams // receives events
@@ -136,6 +139,7 @@ func New(c Config) (*Service, error) {
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
+	s.settings.Store(c.Settings)
 	s.log = s.log.With(logging.Tag("Analysis"))
 	s.dropped = dropped.New(s.log, c.Metrics)
 	var err error
@@ -198,7 +202,11 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	if !s.waitForFiles(running, rules) {
 		return nil
 	}
-	defer func() { err = errors.Join(err, s.close()) }()
+	defer func() {
+		s.using.Lock()
+		defer s.using.Unlock()
+		s.isOpen, err = false, errors.Join(err, s.close())
+	}()
 
 	s.running.Store(true)
 	defer s.running.Store(false)
@@ -257,12 +265,14 @@ func (s *Service) tasks() []func(context.Context) error {
 
 // open creates the engine and opens the output files and the sockets.
 func (s *Service) open(rules *ruleset.Ruleset) (err error) {
+	s.using.Lock()
+	defer s.using.Unlock()
 	options := s.engineOptions()
 	options.MemoryBytes, options.Share = s.memoryBytes(), s.c.Share
 	if s.engine, err = engine.New(rules, options); err != nil {
 		return fmt.Errorf("start the rules: %w", err)
 	}
-	if s.output, err = output.Open(s.outputOptions(), s.engine); err != nil {
+	if s.output, err = output.Open(s.outputOptions(s.settings.Load(), s.c.Labels), s.engine); err != nil {
 		return errors.Join(err, s.engine.Close())
 	}
 	for _, w := range s.workers {
@@ -277,6 +287,7 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	if s.c.CountsCluster {
 		s.cluster.use(s.engine.Correlator(), s.output.Worker())
 	}
+	s.isOpen = true
 	return nil
 }
 

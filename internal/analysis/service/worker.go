@@ -23,6 +23,7 @@ type worker struct {
 	storing context.Context // for database requests; outlasts the context of Run by stopTime
 
 	busy    sync.Mutex // held while messages are analysed
+	writing sync.Mutex // held while output is in use; unlike busy, it is released between batches
 	engine  *engine.Worker
 	modules module.Decoder // nil without Config.Modules
 	output  *output.Worker
@@ -76,7 +77,7 @@ func (w *worker) run(ctx context.Context) {
 func (w *worker) help(ctx context.Context) {
 	if w.busy.TryLock() { // if the worker is busy, it will get to these messages itself
 		w.next(ctx) // just one batch: the worker's own goroutine is woken for later messages
-		w.output.Flush()
+		w.flush()
 		w.busy.Unlock()
 	}
 }
@@ -85,7 +86,7 @@ func (w *worker) help(ctx context.Context) {
 func (w *worker) drain(ctx context.Context) {
 	for w.next(ctx) {
 	}
-	w.output.Flush()
+	w.flush()
 }
 
 // next analyses one batch of waiting messages. It returns false if there are none. The
@@ -98,19 +99,27 @@ func (w *worker) next(ctx context.Context) bool {
 	// their messages.
 	text, start, messages := string(w.batch.text), 0, w.batch.messages
 	for len(messages) > 0 {
-		allowed := w.service.limit.take(ctx, len(messages), w.output.Flush)
+		allowed := w.service.limit.take(ctx, len(messages), w.flush)
 		w.engine.Update()
+		w.writing.Lock()
 		for _, m := range messages[:allowed] {
 			w.analyse(w.storing, text[start:m.end], time.Unix(0, m.received))
 			start = m.end
 		}
+		w.writing.Unlock()
 		messages = messages[allowed:]
 	}
 	for _, flushed := range w.batch.flushed {
-		w.output.Flush()
+		w.flush()
 		close(flushed)
 	}
 	return true
+}
+
+func (w *worker) flush() {
+	w.writing.Lock()
+	defer w.writing.Unlock()
+	w.output.Flush()
 }
 
 func (w *worker) analyse(ctx context.Context, message string, received time.Time) {
@@ -167,7 +176,7 @@ func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
 	if v.Dropped {
 		return
 	}
-	a := s.c.Settings
+	a := s.settings.Load()
 	o.alert = s.output.Renderer().IsAlert(v.Rule)
 	o.archived = a.TextArchives || a.JSONArchives
 	o.writtenFirewall = a.Options.LogFirewall && e.IsFirewall() && e.HasFirewallFields()

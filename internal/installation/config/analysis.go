@@ -18,7 +18,7 @@ type Analysis struct {
 
 	StatsLevel        int           // <stats>: level of the "too many events" alert; 0 turns statistics off
 	MemorySize        int           // <memory_size>: number of past events that frequency rules need room for; at least 2048
-	WhiteList         []string      // <white_list>: addresses and host patterns that active responses never block
+	WhiteList         []string      `setting:"/global.white_list"` // <white_list>: addresses and host patterns that active responses never block
 	RotateInterval    time.Duration // <rotate_interval>: time between log rotations; 0 means daily
 	MaxOutputSize     ByteSize      // <max_output_size>: rotate a log at this size; 0 means no limit
 	CustomAlertOutput string        // <custom_alert_output>: format of alerts.log; "" is the default
@@ -27,17 +27,17 @@ type Analysis struct {
 	LogAlertLevel   int // lowest rule level that produces an alert
 	EmailAlertLevel int // lowest level at which an alert has its mail flag set
 
-	FileIntegrity FileIntegrity
+	FileIntegrity FileIntegrity `setting:"/syscheck"`
 
-	Ruleset   Ruleset
-	Labels    []Label // labels for the manager's own events (agent 000)
-	RuleTest  RuleTest
+	Ruleset   Ruleset  `setting:"/ruleset"`
+	Labels    []Label  `setting:"/labels"` // labels for the manager's own events (agent 000)
+	RuleTest  RuleTest `setting:"/rule_test"`
 	Commands  []ResponseCommand
 	Responses []ActiveResponse
-	Reported  ReportedSettings
+	Reported  ReportedSettings `setting:"/global"`
 	Options   AnalysisOptions
 
-	Release *release.Current // see Config.HomeRelease; nil means 4.7.5
+	Release *release.Current `setting:"-"` // see Config.HomeRelease; nil means 4.7.5
 }
 
 // EPSLimit is the events-per-second limit, from <limits><eps>. It allows at most
@@ -95,7 +95,7 @@ type ActiveResponse struct {
 	RulesGroup string
 	Level      int
 	Timeout    int // seconds
-	Line       int // line of the section in ossec.conf
+	Line       int `setting:"-"` // line of the section in ossec.conf
 }
 
 // ReportedSettings are options of <global> that have no effect. The analysis only includes

@@ -81,9 +81,10 @@ func defaultAuth() Auth {
 // Enrols reports whether this node enrols agents itself. If so, it listens
 // on the local enrolment socket and, unless RemoteEnrollment is off, on the enrolment
 // port.
-func (c *Config) Enrols() bool {
-	return c.Runs(EnrolmentService) && c.Auth.Present && !c.Auth.Disabled
-}
+func (c *Config) Enrols() bool { return c.CanEnrol() && !c.Auth.Disabled }
+
+// CanEnrol is like Enrols, but ignores <disabled>, which can change while the node runs.
+func (c *Config) CanEnrol() bool { return c.Runs(EnrolmentService) && c.Auth.Present }
 
 // EnrolmentAddress returns the host and port at which agents enrol. An empty host means all
 // IPv4 and IPv6 addresses.

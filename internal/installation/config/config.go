@@ -11,7 +11,8 @@ import (
 	"testudo/internal/installation/release"
 )
 
-// Config is the whole configuration of a node. It does not change after Load.
+// Config is the whole configuration of a node. It does not change after Load; a node that
+// applies new settings makes a copy with Config.With.
 type Config struct {
 	// Home is the node's installation directory, exactly as it was passed in. All other
 	// paths are relative to it.
@@ -20,20 +21,20 @@ type Config struct {
 	// didn't come from Load.
 	ConfFile string
 	// Installed is the release of the Wazuh installation in the home; zero if there is none.
-	Installed release.Release
+	Installed release.Release `setting:"the installed release of Wazuh"`
 	// HasIdentity is true if the home had layout.Identity when Load ran.
 	HasIdentity bool
 	// Cluster is the <cluster> section of ossec.conf.
 	Cluster Cluster
 	// Items, Intervals and DistributedAPI come from cluster.json.
-	Items          manifest.Items
+	Items          manifest.Items `setting:"files"`
 	Intervals      Intervals
-	DistributedAPI bool // if false, every API request runs on the node that receives it
+	DistributedAPI bool `setting:"distributed_api.enabled"` // if false, every API request runs on the node that receives it
 	// Debug is the log level from the option wazuh_clusterd.debug: 0 is info, 1 is
 	// debug, 2 is debug2. DebugUnusable is true if the option is set but invalid; see
 	// DebugLevel.
-	Debug         int
-	DebugUnusable bool
+	Debug         int  `setting:"wazuh_clusterd.debug"`
+	DebugUnusable bool `setting:"wazuh_clusterd.debug"`
 	// Agents, Backup, Database and Shared are the settings of the agent database and
 	// related tasks, from ossec.conf and the internal options. They are ignored unless
 	// the node runs AgentDBService.
@@ -63,16 +64,16 @@ type Config struct {
 	// Agentless holds the settings for monitoring agentless devices.
 	Agentless Agentless
 	// LocalFiles holds the logs of this machine that the node reads.
-	LocalFiles LocalFiles
+	LocalFiles LocalFiles `setting:"localfile"`
 	// Upgrades holds the settings for upgrading agents.
-	Upgrades Upgrades
+	Upgrades Upgrades `setting:"agent-upgrade"`
 	// Execd holds the settings for running active responses on this machine.
 	Execd Execd
 	// API holds the settings from api.yaml. APIError is the file's first error, or nil.
 	API      APIConf
-	APIError error
+	APIError error `setting:"api"`
 	// Testudo holds the settings from etc/testudo.yaml.
-	Testudo Settings
+	Testudo Settings `setting:"/"`
 
 	sources map[string]string // maps a setting's path to the FILE:LINE that set it; defaults are absent
 
@@ -81,6 +82,12 @@ type Config struct {
 
 	files     map[string][]byte // during Load: LoadOptions.Files
 	overrides overrides         // during Load
+
+	// These fields are for Reread.
+	external      []Service            // see LoadOptions.External
+	hadAPIConf    bool                 // api.yaml existed
+	yielded       [serviceCount]string // the choices that WithExternal has replaced
+	otherServices []string             // the settings of the services that the files assign otherwise
 
 	demands    []demand  // the settings that need a daemon in order to take effect
 	noUpgrades bool      // <agent-upgrade> is turned off
@@ -102,14 +109,14 @@ type Cluster struct {
 	Disabled bool
 	Name     string // name of the cluster; must be the same on all nodes
 	NodeName string // name of this node; must be unique in the cluster
-	Role     Role   // may be invalid if Load reported an error
+	Role     Role   `setting:"node_type"` // may be invalid if Load reported an error
 	Key      Secret // 32 letters, digits or underscores; may be empty unless Config.NeedsKey
 	Port     int    // 1025 to 65534
 	BindAddr string // address on which a master listens for workers
 	Nodes    []string
 	Hidden   string            // "yes" or "no"; the cluster code ignores it
 	Extra    map[string]string // all other options in the section, keyed by lower-case name
-	HAProxy  *HAProxy          // nil without <haproxy_helper>
+	HAProxy  *HAProxy          `setting:"haproxy_helper"` // nil without <haproxy_helper>
 }
 
 // MasterAddress returns the address that a worker connects to: the first of Nodes. It is

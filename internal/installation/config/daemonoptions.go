@@ -49,7 +49,7 @@ func (c *Config) readDaemonOptions(shipped, local *optionFile) {
 	if c.Runs(AgentDBService) {
 		missing = optionFields()
 	}
-	if c.Enrols() {
+	if c.CanEnrol() {
 		missing = append(missing, authOptionFields()...)
 	}
 	if c.Runs(ListenerService) {

@@ -40,6 +40,9 @@ type IndexerClient struct {
 	TLS              credential.TLS
 }
 
+// Files returns the paths of the client's credentials. Some may be empty.
+func (c *IndexerClient) Files() []string { return append(c.TLS.Files(), c.PasswordFile) }
+
 // Values of Indexer.SuffixFrom.
 const (
 	SuffixFromGroup = "group"

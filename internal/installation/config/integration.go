@@ -33,6 +33,15 @@ type Integration struct {
 	Webhook *Webhook // nil if the section has none of these options
 }
 
+// Files returns the paths of the files that hold parts of the section. Some may be empty.
+func (i *Integration) Files() []string {
+	files := []string{i.HookURLFile, i.APIKeyFile}
+	if w := i.Webhook; w != nil {
+		files = slices.Concat(files, w.HeaderFiles, []string{w.ProxyFile, w.CAFile, w.BodyFile})
+	}
+	return files
+}
+
 // Webhook holds the options of an <integration> that a program can't use.
 type Webhook struct {
 	Headers     []Secret // each is "NAME: VALUE"
@@ -41,7 +50,7 @@ type Webhook struct {
 	ProxyFile   string
 	CAFile      string
 	Body        Secret // a template
-	BodyLine    int    // the line of ossec.conf on which Body begins
+	BodyLine    int    `setting:"-"` // the line of ossec.conf on which Body begins
 	BodyFile    string
 }
 

@@ -34,6 +34,8 @@ type LoadOptions struct {
 	// AsClusterd says that the node was started under the name of a Wazuh daemon. Auto
 	// then means external for each service.
 	AsClusterd bool
+
+	running *Config // see Config.Reread
 }
 
 // Load reads all configuration files of an installation. It always returns a Config,
@@ -63,6 +65,9 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	}
 	settings.readSettings(c) // read this first: it decides which services the node runs itself
 	c.findDaemons(o.AsClusterd, enabledUnit)
+	if c.external = o.External; o.running != nil {
+		c.keepServices(o.running)
+	}
 	c.findRelease()
 	_, err := os.Stat(filepath.Join(o.Home, layout.Identity))
 	c.HasIdentity = err == nil

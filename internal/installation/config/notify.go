@@ -10,10 +10,10 @@ import (
 // (docs/notifications.md). A destination is included only if the node runs the service that
 // delivers to it.
 type Notifications struct {
-	Mail         Mail
-	Integrations []Integration
-	Syslog       []SyslogOutput
-	Sockets      []SocketOutput
+	Mail         Mail           `setting:"/mail"`
+	Integrations []Integration  `setting:"/integration"`
+	Syslog       []SyslogOutput `setting:"/syslog_output"`
+	Sockets      []SocketOutput `setting:"/socket"`
 	// Unusable holds the errors of the destinations that were skipped because their
 	// settings are invalid. These errors don't keep a node from starting.
 	Unusable []Problem

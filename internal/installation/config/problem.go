@@ -35,7 +35,7 @@ func (s Severity) String() string {
 type Problem struct {
 	Severity Severity
 	File     string
-	Line     int        // line number, starting at 1; 0 if the problem concerns the whole file
+	Line     int        `setting:"-"` // line number, starting at 1; 0 if the problem concerns the whole file
 	Path     string     // the setting's path, such as "cluster.port"; may be empty
 	Code     fault.Code // Wazuh's error number: 3004, 3005, 3006, or 0 for none
 	Text     string     // what to log; begins with "Error CODE - " when Code is not 0

@@ -132,6 +132,7 @@ func (c *Config) Runs(s Service) bool {
 // the service's sections of ossec.conf.
 func (c *Config) WithExternal(s Service) *Config {
 	changed := *c
+	changed.yielded[s] = cmp.Or(c.yielded[s], c.Testudo.Services.Choice[s])
 	changed.Testudo.Services.Choice[s] = External
 	if c.Indexer.inventoryImplied && !changed.handlesInventory() {
 		changed.Indexer.Inventory = false
@@ -169,7 +170,7 @@ func (c *Config) findDaemons(asClusterd bool, unit string) {
 	for s := range serviceCount {
 		c.leftToDaemon[s] = asClusterd || processes.IsRunning(s.Daemon()) || expected && c.IsInstalled(s) && !processes.node[s.Daemon()]
 	}
-	if !c.hasAPIConf() {
+	if c.hadAPIConf = c.hasAPIConf(); !c.hadAPIConf {
 		c.leftToDaemon[APIService] = true
 	}
 }

@@ -9,9 +9,11 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"testudo/internal/installation/home"
@@ -37,6 +39,7 @@ type Config struct {
 // Keeper restores a running node's directories, lock, pid files and sockets if another
 // process deletes or replaces them.
 type Keeper struct {
+	mu      sync.Mutex // held during a round; guards cfg.Daemons
 	cfg     Config
 	dirs    []home.Directory  // the work directories that existed at the start
 	missing map[string]bool   // directories that were missing at the last check
@@ -71,8 +74,19 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
+// SetDaemons writes the pid files of the daemons, and removes those of the others.
+func (k *Keeper) SetDaemons(daemons []string) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	gone := slices.DeleteFunc(slices.Clone(k.cfg.Daemons), func(daemon string) bool { return slices.Contains(daemons, daemon) })
+	k.cfg.Daemons = daemons
+	return errors.Join(home.WritePIDs(k.cfg.Home, os.Getpid(), daemons...), home.RemovePIDs(k.cfg.Home.Name(), os.Getpid(), gone...))
+}
+
 // round checks the node's files once, and restores everything that is missing.
 func (k *Keeper) round(ctx context.Context, now time.Time) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
 	settled, err := k.keepDirectories()
 	if !settled {
 		return nil
@@ -87,7 +101,9 @@ func (k *Keeper) round(ctx context.Context, now time.Time) error {
 		if taken, ok := errors.AsType[*TakenError](err); ok {
 			return taken
 		}
-		failures = append(failures, err)
+		if !errors.Is(err, net.ErrClosed) { // a reload has just closed the socket
+			failures = append(failures, err)
+		}
 	}
 	k.forgetRivals(now)
 	k.report(cmp.Or(failures...)) // report only the first failure, which usually causes the others

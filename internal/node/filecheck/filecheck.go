@@ -31,11 +31,8 @@ type Checker struct {
 // groups' merged.mg files. The Checker then checks those files too, because that
 // program may have merged a broken agent.conf into them.
 func New(cfg *config.Config, foreignMerger bool) *Checker {
-	c := &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
-	if cfg.Runs(config.AnalysisService) { // otherwise <ruleset> wasn't read, so leave c.conf zero to make Select read it
-		c.conf = ruleset.NewFileStamp(cfg.ConfFile)
-	}
-	return c
+	// Leave conf zero to make Select read <ruleset>, which may have changed since cfg was loaded.
+	return &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
 }
 
 // Select implements integrity.Checker. It rereads the <ruleset> section whenever

@@ -51,7 +51,7 @@ func (c *check) ruleset() {
 	}
 	if err == nil {
 		_, unnamed := Techniques(rules, c.cfg.Home)
-		c.problems = slices.Concat(c.problems, unnamed, Unused(rules, c.cfg, c.cfg))
+		c.problems = slices.Concat(c.problems, unnamed, Unused(rules, c.cfg))
 	}
 }
 
@@ -86,12 +86,9 @@ func Techniques(rules *ruleset.Ruleset, home string) (names mitre.Names, problem
 }
 
 // Unused returns warnings about settings that have no effect with the given ruleset.
-// started is the configuration at start-up, and latest is the current one. Alert
-// destinations and agentless scripts are checked against started, because a node doesn't
-// reload them. Everything else is checked against latest.
-func Unused(rules *ruleset.Ruleset, started, latest *config.Config) []config.Problem {
-	return slices.Concat(unused.Files(latest, service.RulesetSettings(&latest.Analysis), rules.Rules),
-		unused.Responses(latest, rules.Rules), responseTargets(latest), absentScripts(started), unused.Destinations(started, rules.Rules))
+func Unused(rules *ruleset.Ruleset, cfg *config.Config) []config.Problem {
+	return slices.Concat(unused.Files(cfg, service.RulesetSettings(&cfg.Analysis), rules.Rules),
+		unused.Responses(cfg, rules.Rules), responseTargets(cfg), absentScripts(cfg), unused.Destinations(cfg, rules.Rules))
 }
 
 // responseTargets warns about active responses whose agent or local program doesn't exist.

@@ -67,6 +67,9 @@ func newPlan(cfg *config.Config, left []Decision) Plan {
 // overrides any service, the result is a copy of the configuration passed to NewPlan.
 func (p Plan) Config() *config.Config { return p.cfg }
 
+// For returns the plan for a configuration that has been reread from that of p.
+func (p Plan) For(cfg *config.Config) Plan { return newPlan(cfg, p.left) }
+
 // Of returns the decision about a service.
 func (p Plan) Of(s config.Service) Decision {
 	if i := slices.IndexFunc(p.left, func(d Decision) bool { return d.Service == s }); i >= 0 {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"testudo/internal/installation/config"
@@ -41,6 +42,7 @@ func (p Plan) unattended(ctx context.Context, processes config.Processes, assume
 // or not at all. It stops the node if a daemon starts whose service the node must give up
 // (see Plan.givesWay).
 type Watch struct {
+	mu       sync.Mutex // held by Look and Use
 	plan     Plan
 	provided []config.Service
 	log      *slog.Logger
@@ -54,6 +56,19 @@ type Watch struct {
 // NewWatch returns the Watch of a node that does the work of the provided services.
 func NewWatch(plan Plan, provided []config.Service, log *slog.Logger, health *status.Board) *Watch {
 	return &Watch{plan: plan, provided: provided, log: log, health: health, twice: map[string]bool{}}
+}
+
+// Use switches to the plan and the provided services after a change of settings.
+func (w *Watch) Use(plan Plan, provided []config.Service) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, s := range w.provided {
+		if !slices.Contains(provided, s) {
+			delete(w.twice, s.Daemon())
+			w.health.Clear("twice-" + s.Daemon())
+		}
+	}
+	w.plan, w.provided = plan, provided
 }
 
 // Run calls Look every second, until that fails or ctx ends.
@@ -74,6 +89,8 @@ func (w *Watch) Run(ctx context.Context) error {
 
 // Look checks the daemons once. Its only error is an *upkeep.TakenError.
 func (w *Watch) Look(ctx context.Context) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	processes := config.FindProcesses(w.plan.cfg.Home)
 	for _, s := range w.provided {
 		daemon := s.Daemon()

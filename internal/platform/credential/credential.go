@@ -3,6 +3,7 @@
 package credential
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -21,6 +22,26 @@ const maxFileBytes = 4 << 20
 type TLS struct {
 	CAFiles          []string // the authorities that may sign the server's certificate; none means the system's
 	Certificate, Key string   // the client's own certificate and its key; both or neither
+}
+
+// Files returns the paths. Some may be empty.
+func (t TLS) Files() []string { return append([]string{t.Certificate, t.Key}, t.CAFiles...) }
+
+// Digest returns a value that changes with the content of the files, and an error for each
+// file that can't be read. It skips empty paths.
+func Digest(paths []string) (digest string, unreadable []error) {
+	hash := sha256.New()
+	for _, path := range paths {
+		if path == "" {
+			continue
+		}
+		data, err := read(path)
+		if err != nil {
+			unreadable = append(unreadable, err)
+		}
+		fmt.Fprintf(hash, "%d:%s", len(data), data)
+	}
+	return string(hash.Sum(nil)), unreadable
 }
 
 // Config reads the files, and returns a configuration that verifies the server.

@@ -37,13 +37,13 @@ func (r *Registry) published() []component {
 
 // Snapshots returns the current snapshot of each component whose snapshot type
 // implements the interface I, in the order in which they were published. It doesn't
-// read the other components.
+// read the other components, and leaves out nil pointers.
 func Snapshots[I any](r *Registry) (snapshots []I) {
 	for _, c := range r.published() {
 		if !c.typ.Implements(reflect.TypeFor[I]()) {
 			continue
 		}
-		if s, ok := c.read().(I); ok {
+		if s, ok := c.read().(I); ok && (c.typ.Kind() != reflect.Pointer || !reflect.ValueOf(s).IsNil()) {
 			snapshots = append(snapshots, s)
 		}
 	}

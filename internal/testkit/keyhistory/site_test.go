@@ -168,7 +168,7 @@ func (s *site) newMaster() *process {
 	running, endRunning := context.WithCancel(s.t.Context())
 	p.endRunning = endRunning
 	p.Master = registrar.NewMaster(registrar.MasterConfig{
-		Keys: p.store, Agents: s.rows, Home: root, HostName: "manager", Settings: s.settings, InCluster: true,
+		Keys: p.store, Agents: s.rows, Home: root, HostName: "manager", Settings: func() enrolment.Settings { return s.settings }, InCluster: true,
 	})
 	p.runs.Go(func() { s.check(p.Run(running)) })
 	p.runs.Go(func() { s.check(p.store.Run(running)) })

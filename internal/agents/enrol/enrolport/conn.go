@@ -149,7 +149,8 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 // handshake performs the TLS handshake. It waits for the first byte before it allocates
 // any TLS state, which keeps silent connections cheap.
 func (s *Server) handshake(c *conn) (*tls.Conn, error) {
-	if err := c.setDeadline(time.Now().Add(s.cfg.HandshakeTime)); err != nil {
+	use := s.credentials.Load()
+	if err := c.setDeadline(time.Now().Add(use.cfg.HandshakeTime)); err != nil {
 		return nil, err
 	}
 	isProxied := s.cfg.Proxy.Trusts(c.peer.Addr())
@@ -172,11 +173,11 @@ func (s *Server) handshake(c *conn) (*tls.Conn, error) {
 		return nil, errNoTLS
 	}
 	s.conns.markIdle(c)
-	secured := tls.Server(&peekedConn{TCPConn: c.net, first: first}, s.credentials.Load().tls)
+	secured := tls.Server(&peekedConn{TCPConn: c.net, first: first}, use.tls)
 	if err := secured.Handshake(); err != nil {
 		return nil, err
 	}
-	if s.cfg.VerifyHost && s.cfg.ClientCA != "" {
+	if use.cfg.VerifyHost && use.cfg.ClientCA != "" {
 		if err := checkPeer(secured.ConnectionState(), c.peer.Addr()); err != nil {
 			return nil, err
 		}
@@ -187,14 +188,15 @@ func (s *Server) handshake(c *conn) (*tls.Conn, error) {
 
 // read reads the request line within Config.ReadTime.
 func (s *Server) read(c *conn, secured *tls.Conn) ([]byte, error) {
-	return readRequest(secured, time.Now().Add(s.cfg.ReadTime), c.setDeadline, func() { s.conns.markIdle(c) })
+	return readRequest(secured, time.Now().Add(s.credentials.Load().cfg.ReadTime), c.setDeadline, func() { s.conns.markIdle(c) })
 }
 
 // answer passes the request to the registrar and sends the key or the refusal. result
 // is the label for the metrics.
 func (s *Server) answer(ctx context.Context, c *conn, secured *tls.Conn, line []byte) (result string) {
-	options := s.cfg.Line
-	options.Password = s.credentials.Load().password
+	use := s.credentials.Load()
+	options := use.cfg.Line
+	options.Password = use.password
 	request, err := enrolment.ParseLine(line, c.peer.Addr(), options)
 	wire := secured.NetConn().(*peekedConn)
 	var registration Registration

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -20,8 +21,10 @@ import (
 // changed file is reloaded only after it has stayed the same for two checks in a row.
 const renewEvery = 2 * time.Second
 
-// credentials holds the TLS configuration and the password for new connections.
+// credentials holds the settings, the TLS configuration and the password for new connections.
 type credentials struct {
+	cfg      Config
+	rates    *rates
 	tls      *tls.Config
 	info     certificate.Info
 	password agent.Secret
@@ -37,18 +40,41 @@ type watchedFiles struct {
 	failing logging.Recurring
 }
 
+// Use switches to the settings in cfg, except for the addresses and the limit of connections,
+// and reads the certificates again. After an error nothing has changed.
+func (s *Server) Use(cfg Config) (err error) {
+	s.reloadMu.Lock()
+	defer s.reloadMu.Unlock()
+	cfg = cfg.withDefaults()
+	files, next := s.filesToWatch(cfg), &credentials{cfg: cfg, password: cfg.Line.Password, rates: newRates(cfg.Rate, cfg.Burst)}
+	if next.tls, next.info, err = serverTLS(cfg, s.report); err != nil {
+		return fmt.Errorf("enrolment port: %w", err)
+	}
+	if old := s.credentials.Load(); old != nil {
+		if old.cfg.Rate == cfg.Rate && old.cfg.Burst == cfg.Burst {
+			next.rates = old.rates
+		}
+		if old.cfg.Line.WantPassword != cfg.Line.WantPassword {
+			s.report.opened(s.Addresses(), cfg.Line.WantPassword)
+		}
+	}
+	s.files = files
+	s.credentials.Store(next)
+	return nil
+}
+
 // filesToWatch returns the files to reload when they change, with their current state:
 // one set for the certificates and key, and one for the password if it is required.
-func (s *Server) filesToWatch() []*watchedFiles {
-	pair := &watchedFiles{name: "certificate", files: []string{s.cfg.Certificate, s.cfg.Key}, read: func(n *credentials) (err error) {
-		n.tls, n.info, err = serverTLS(s.cfg, s.report)
+func (s *Server) filesToWatch(cfg Config) []*watchedFiles {
+	pair := &watchedFiles{name: "certificate", files: []string{cfg.Certificate, cfg.Key}, read: func(n *credentials) (err error) {
+		n.tls, n.info, err = serverTLS(cfg, s.report)
 		return err
 	}}
-	if s.cfg.ClientCA != "" {
-		pair.files = append(pair.files, s.cfg.ClientCA)
+	if cfg.ClientCA != "" {
+		pair.files = append(pair.files, cfg.ClientCA)
 	}
 	list := []*watchedFiles{pair}
-	if s.cfg.Line.WantPassword {
+	if cfg.Line.WantPassword {
 		list = append(list, &watchedFiles{name: "password", files: []string{layout.EnrolPassword}, read: s.readPassword})
 	}
 	for _, r := range list {

@@ -18,12 +18,11 @@ import (
 
 // Server serves the enrolment port.
 type Server struct {
-	cfg         Config
+	cfg         Config // as passed to Listen; credentials has the settings that Use changes
 	credentials atomic.Pointer[credentials]
 	files       []*watchedFiles
 	reloadMu    sync.Mutex // held while the files are checked and reloaded
 	listeners   []*net.TCPListener
-	rates       *rates
 	conns       connTable
 	report      *reporter
 	stats       counters
@@ -76,16 +75,11 @@ func (s *Server) Addresses() []string {
 func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	cfg = cfg.withDefaults()
 	s := &Server{cfg: cfg, report: newReporter(cfg.Log, cfg.Metrics)}
-	s.files = s.filesToWatch()
-	first := &credentials{password: cfg.Line.Password}
-	var err error
-	if first.tls, first.info, err = serverTLS(cfg, s.report); err != nil {
-		return nil, fmt.Errorf("enrolment port: %w", err)
+	if err := s.Use(cfg); err != nil {
+		return nil, err
 	}
-	s.credentials.Store(first)
 	s.conns.share = cfg.Descriptors.Claim("enrolment", descriptors.Medium, cfg.Connections)
 	s.conns.OnLen = func(open int) { cfg.Metrics.Set(connectionsOpen, float64(open)) }
-	s.rates = newRates(cfg.Rate, cfg.Burst)
 	if err := s.listen(ctx); err != nil {
 		s.Close()
 		return nil, err
@@ -129,7 +123,7 @@ func (s *Server) Serve(ctx context.Context) error {
 	defer stopAccepting()
 	unhook := context.AfterFunc(accepting, s.Close)
 	defer unhook()
-	s.report.opened(s.Addresses(), s.cfg.Line.WantPassword)
+	s.report.opened(s.Addresses(), s.credentials.Load().cfg.Line.WantPassword)
 
 	var connections, acceptors, renewing sync.WaitGroup
 	renewing.Go(func() { s.renew(accepting) })
@@ -230,7 +224,7 @@ func withoutZone(a netip.AddrPort) netip.AddrPort {
 
 // allow applies the rate limit. If it refuses the connection, it closes it.
 func (s *Server) allow(c *conn) bool {
-	if s.rates.allow(c.peer.Addr(), time.Now()) {
+	if s.credentials.Load().rates.allow(c.peer.Addr(), time.Now()) {
 		return true
 	}
 	s.stats.tooOften.Add(1)

@@ -57,10 +57,7 @@ func (s *Store) commitReplicated(ctx context.Context, batch []*op) error {
 	if reloadErr != nil && slices.ContainsFunc(batch, (*op).changes) {
 		return reloadErr
 	}
-	p := newPlan(s.t, s.highest, s.o.Now())
-	for _, o := range batch {
-		o.run(p, s.o.Purge)
-	}
+	p := s.planOf(batch)
 	var err error
 	switch {
 	case len(p.fresh.lines) > 0 || p.needsRewrite():

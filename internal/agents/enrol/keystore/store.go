@@ -26,6 +26,9 @@ type Options struct {
 	CheckInterval time.Duration    // how often Run checks for outside edits; default 2 s, negative for never
 	Now           func() time.Time // default time.Now
 
+	// PurgeNow, if set, updates Purge before each batch of changes.
+	PurgeNow func() bool
+
 	// Ledger, if set, is the source of truth for the keys. Open rewrites client.keys from
 	// it, and every change is committed to it before the file is written.
 	Ledger ledger.Lease

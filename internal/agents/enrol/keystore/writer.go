@@ -99,15 +99,24 @@ func splitAdditions(batch []*op) (additions, others []*op) {
 	return additions, others
 }
 
-// try reloads the file, applies the batch to it and writes the result.
-func (s *Store) try(ctx context.Context, batch []*op) (*plan, error) {
-	if err := s.reload(ctx); err != nil {
-		return nil, err
+// planOf runs the operations of a batch on a new plan.
+func (s *Store) planOf(batch []*op) *plan {
+	if s.o.PurgeNow != nil {
+		s.o.Purge = s.o.PurgeNow()
 	}
 	p := newPlan(s.t, s.highest, s.o.Now())
 	for _, o := range batch {
 		o.run(p, s.o.Purge)
 	}
+	return p
+}
+
+// try reloads the file, applies the batch to it and writes the result.
+func (s *Store) try(ctx context.Context, batch []*op) (*plan, error) {
+	if err := s.reload(ctx); err != nil {
+		return nil, err
+	}
+	p := s.planOf(batch)
 	if err := s.write(p); err != nil {
 		return p, fmt.Errorf("write %s: %w", layout.Keys, err)
 	}

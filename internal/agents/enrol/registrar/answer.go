@@ -33,7 +33,7 @@ func (m *Master) AnswerWorker(ctx context.Context, worker string, message []byte
 // answer returns the reply to a message. from names the sender in the log.
 func (m *Master) answer(ctx context.Context, message []byte, from string) []byte {
 	if len(message) == 0 || message[0] != '{' {
-		return m.cfg.Settings.Answer(string(message))
+		return m.cfg.Settings().Answer(string(message))
 	}
 	return m.dispatch(ctx, message, from).JSON()
 }
@@ -76,7 +76,7 @@ func answerOf(e keystore.Entry, address string) enrolment.Answer {
 func (m *Master) answerAdd(ctx context.Context, a enrolment.Arguments, from string) enrolment.Answer {
 	w := candidate{
 		name: a.Name, id: a.ID, key: a.Key, groups: a.Groups, hash: a.KeyHash,
-		force: m.cfg.Settings.Force, held: a.Held, fromWorker: from != fromSocket, from: from,
+		force: m.cfg.Settings().Force, held: a.Held, fromWorker: from != fromSocket, from: from,
 		origin: enrolment.Origin{ID: a.Request, Received: time.Now().Add(-a.Age)}, replaces: a.Replaces,
 	}
 	if a.Force != nil {

@@ -33,7 +33,7 @@ func (w *fixture) ask(ctx context.Context, _ string, question []byte) ([]byte, e
 // worker returns a Worker that uses this master.
 func (w *fixture) worker(testudo bool) *Worker {
 	return NewWorker(WorkerConfig{
-		Ask: w.ask, MasterHolds: func() bool { return testudo }, Settings: enrolment.DefaultSettings(),
+		Ask: w.ask, MasterHolds: func() bool { return testudo }, Settings: enrolment.DefaultSettings,
 	})
 }
 
@@ -160,7 +160,6 @@ func TestRefusals_WhenNothingCanBeStored(t *testing.T) {
 // database (docs/internals/enrolment-messages.md).
 func TestRegister_Addresses(t *testing.T) {
 	w := newFixture(t)
-	w.cfg.Settings.UseSourceIP = false
 	for _, tt := range []struct{ part, shown, stored, bare string }{
 		{"IP:'10.0.0.0/255.255.0.0'", "10.0.0.0/255.255.0.0", "10.0.0.0/16", "10.0.0.0"},
 		{"IP:'10.0.0.7/32'", "10.0.0.7/32", "10.0.0.7", "10.0.0.7"},

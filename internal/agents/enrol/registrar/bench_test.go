@@ -51,7 +51,7 @@ func benchmarkRegister(b *testing.B, present, callers int) {
 		b.Fatal(err)
 	}
 	m := NewMaster(MasterConfig{
-		Keys: keys, Agents: newFakeDatabase(), Home: root, Settings: enrolment.DefaultSettings(),
+		Keys: keys, Agents: newFakeDatabase(), Home: root, Settings: enrolment.DefaultSettings,
 		Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	})
 	ctx, cancel := context.WithCancel(b.Context())

@@ -142,11 +142,19 @@ type fixture struct {
 // option changes the configuration of a fixture's master.
 type option func(*MasterConfig)
 
-func withPurge(c *MasterConfig)          { c.Settings.Purge = true }
-func noReplacing(c *MasterConfig)        { c.Settings.Force.Enabled = false }
-func inCluster(c *MasterConfig)          { c.InCluster = true }
-func withQueueLimit(n int) option        { return func(c *MasterConfig) { c.MaxQueued = n } }
-func withForce(f enrolment.Force) option { return func(c *MasterConfig) { c.Settings.Force = f } }
+func withPurge(c *MasterConfig)   { set(c, func(s *enrolment.Settings) { s.Purge = true }) }
+func noReplacing(c *MasterConfig) { set(c, func(s *enrolment.Settings) { s.Force.Enabled = false }) }
+func inCluster(c *MasterConfig)   { c.InCluster = true }
+func withQueueLimit(n int) option { return func(c *MasterConfig) { c.MaxQueued = n } }
+func withForce(f enrolment.Force) option {
+	return func(c *MasterConfig) { set(c, func(s *enrolment.Settings) { s.Force = f }) }
+}
+
+func set(c *MasterConfig, change func(*enrolment.Settings)) {
+	s := c.Settings()
+	change(&s)
+	c.Settings = func() enrolment.Settings { return s }
+}
 
 // replaceAll returns rules that allow any agent to be replaced at once.
 func replaceAll() enrolment.Force { return enrolment.Force{Enabled: true, KeyMismatch: true} }
@@ -185,13 +193,13 @@ func openElected(t testing.TB, dir string, db *fakeDatabase, lease ledger.Lease,
 	}
 	w := &fixture{dir: dir, root: root, db: db, log: &check.Log{}, health: status.NewBoard()}
 	cfg := MasterConfig{
-		Agents: db, Home: root, HostName: hostName, Settings: enrolment.DefaultSettings(),
+		Agents: db, Home: root, HostName: hostName, Settings: enrolment.DefaultSettings,
 		Log: slog.New(slog.NewTextHandler(w.log, nil)), Metrics: status.NewRegistry("testudo"), Health: w.health,
 	}
 	for _, f := range tweaks {
 		f(&cfg)
 	}
-	if w.keys, err = keystore.Open(root, keystore.Options{NoSync: true, Purge: cfg.Settings.Purge, CheckInterval: -1, Ledger: lease}); err != nil {
+	if w.keys, err = keystore.Open(root, keystore.Options{NoSync: true, Purge: cfg.Settings().Purge, CheckInterval: -1, Ledger: lease}); err != nil {
 		t.Fatal(err)
 	}
 	cfg.Keys = w.keys

@@ -44,13 +44,13 @@ type Keys interface {
 type MasterConfig struct {
 	Keys          Keys
 	Agents        Agents
-	Home          confine.Dir        // the installation directory, which contains etc/shared
-	HostName      string             // the master's host name; only an agent on this machine may use it as its name
-	Settings      enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
-	Release       *release.Current   // the Wazuh release that the node presents itself as
-	InCluster     bool               // clustering is enabled in the configuration
-	MaxQueued     int                // maximum number of changes queued for the database; default 10,000
-	Confirmations *Confirmations     // shared with the node's other roles; may be nil
+	Home          confine.Dir               // the installation directory, which contains etc/shared
+	HostName      string                    // the master's host name; only an agent on this machine may use it as its name
+	Settings      func() enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
+	Release       *release.Current          // the Wazuh release that the node presents itself as
+	InCluster     bool                      // clustering is enabled in the configuration
+	MaxQueued     int                       // maximum number of changes queued for the database; default 10,000
+	Confirmations *Confirmations            // shared with the node's other roles; may be nil
 	Log           *slog.Logger
 	Metrics       *status.Registry
 	Health        *status.Board
@@ -131,7 +131,7 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 	}
 	w := candidate{
 		name: r.Name, address: address, groups: r.Groups, hash: r.KeyHash,
-		force: m.cfg.Settings.Force, held: true, fromPort: true, from: from, origin: r.Origin.OrNew(),
+		force: m.cfg.Settings().Force, held: true, fromPort: true, from: from, origin: r.Origin.OrNew(),
 	}
 	ctx, cancel := context.WithDeadline(ctx, w.origin.Deadline())
 	defer cancel()

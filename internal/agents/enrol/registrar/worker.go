@@ -49,9 +49,9 @@ type WorkerConfig struct {
 	// Learn installs a new key on this node before client.keys is synchronised. It may
 	// be nil.
 	Learn    func(keystore.Entry) error
-	Settings enrolment.Settings // reported in the reply to the "getconfig auth" command
-	Attempts int                // maximum number of attempts to reach the master; default 10
-	Pause    time.Duration      // delay between attempts; default 1 s
+	Settings func() enrolment.Settings // reported in the reply to the "getconfig auth" command
+	Attempts int                       // maximum number of attempts to reach the master; default 10
+	Pause    time.Duration             // delay between attempts; default 1 s
 	Log      *slog.Logger
 	Metrics  *status.Registry
 }
@@ -93,7 +93,7 @@ func (w *Worker) Run(ctx context.Context) error {
 // requests (docs/internals/enrolment-messages.md#the-enrolment-socket).
 func (w *Worker) Answer(_ context.Context, message []byte) []byte {
 	if len(message) == 0 || message[0] != '{' {
-		return w.cfg.Settings.Answer(string(message))
+		return w.cfg.Settings().Answer(string(message))
 	}
 	return refused(enrolment.CodeWorker).JSON()
 }

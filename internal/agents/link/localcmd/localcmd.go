@@ -68,8 +68,10 @@ type Config struct {
 	// Settings are returned by the "getconfig" command. They also say how often the
 	// state file is written.
 	Settings config.Remote
-	Silence  config.Agents
-	Shared   config.SharedOptions
+	// Syslog returns the settings with the present syslog ports. If it is nil, Settings has them.
+	Syslog  func() *config.Remote
+	Silence config.Agents
+	Shared  config.SharedOptions
 
 	Log *slog.Logger
 

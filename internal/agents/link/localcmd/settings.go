@@ -39,14 +39,18 @@ func (s *Server) remoteSettings() []byte {
 		sections = append(sections, fmt.Sprintf(`%s,"queue_size":"%d","agents":{"allow_higher_versions":"%s"},"connection_overtake_time":%d}`,
 			lineSettings("secure", line, ""), line.QueueSize, yesNo(line.HigherVersions), seconds(line.Overtake)))
 	}
-	for i := range s.c.Settings.Syslog {
+	set := &s.c.Settings
+	if s.c.Syslog != nil {
+		set = s.c.Syslog()
+	}
+	for i := range set.Syslog {
 		peers := ""
-		for name, list := range map[string][]netip.Prefix{"allowed-ips": s.c.Settings.Allowed, "denied-ips": s.c.Settings.Denied} {
+		for name, list := range map[string][]netip.Prefix{"allowed-ips": set.Allowed, "denied-ips": set.Denied} {
 			if len(list) > 0 {
 				peers += `,"` + name + `":` + networks(list)
 			}
 		}
-		sections = append(sections, lineSettings("syslog", &s.c.Settings.Syslog[i], peers)+"}")
+		sections = append(sections, lineSettings("syslog", &set.Syslog[i], peers)+"}")
 	}
 	return []byte(`{"remote":[` + strings.Join(sections, ",") + "]}")
 }

@@ -77,6 +77,7 @@ type Port struct {
 	tcp    net.Listener
 	udp    *net.UDPConn
 	events Events
+	access atomic.Pointer[Config] // for TLS, Allowed and Denied; see Use
 
 	life    context.Context // cancelled at shutdown to stop waiting for the analysis engine
 	kill    context.CancelFunc
@@ -117,6 +118,7 @@ func New(c Config) (*Port, error) {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	p := &Port{c: c, waiting: eventqueue.NewQueue(c.QueueSize, maxWaitingBytes)}
+	p.access.Store(&c)
 	if err := p.listen(); err != nil {
 		return nil, fmt.Errorf("(1206): Unable to Bind port '%s' due to [%w]", c.Address, err)
 	}
@@ -133,6 +135,17 @@ func New(c Config) (*Port, error) {
 		}
 	}
 	return p, nil
+}
+
+// Use switches to the certificates and the lists of addresses in c, which must otherwise be
+// unchanged. It ends the connections of the devices that are no longer allowed.
+func (p *Port) Use(c Config) {
+	p.access.Store(&c)
+	for _, conn := range p.conns.All() {
+		if from := conn.device.Load(); from != nil && !p.isAllowed(*from) {
+			_ = conn.SetReadDeadline(time.Now())
+		}
+	}
 }
 
 func (p *Port) listen() error {
@@ -230,7 +243,7 @@ func source(from netip.AddrPort) netip.Addr { return from.Addr().Unmap().WithZon
 // isAllowed reports whether an address may send syslog, and logs a refusal.
 func (p *Port) isAllowed(a netip.Addr) bool {
 	contains := func(n netip.Prefix) bool { return n.Contains(a) }
-	if slices.ContainsFunc(p.c.Allowed, contains) && !slices.ContainsFunc(p.c.Denied, contains) {
+	if c := p.access.Load(); slices.ContainsFunc(c.Allowed, contains) && !slices.ContainsFunc(c.Denied, contains) {
 		return true
 	}
 	p.lose(NotAllowed, a)

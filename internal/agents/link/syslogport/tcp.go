@@ -36,6 +36,7 @@ type connection struct {
 	peer    netip.Addr // the device, or its load balancer
 	ahead   []byte     // read from tcp, but not yet returned by Read
 	drained atomic.Bool
+	device  atomic.Pointer[netip.Addr] // nil until the address behind a load balancer is known
 }
 
 // Read implements io.Reader.
@@ -156,7 +157,7 @@ func (p *Port) serve(conn *connection) {
 	}
 	conn.ahead = first
 	from := source(client)
-	if !p.isAllowed(from) {
+	if conn.device.Store(&from); !p.isAllowed(from) {
 		return
 	}
 	var stream io.Reader = conn

@@ -49,7 +49,7 @@ func LoadTLS(home, cert, key, clientCA string) (*tls.Config, error) {
 func (p *Port) handshake(conn net.Conn) (io.Reader, error) {
 	ctx, cancel := context.WithTimeout(p.life, handshakeTime)
 	defer cancel()
-	secure := tls.Server(conn, p.c.TLS)
+	secure := tls.Server(conn, p.access.Load().TLS)
 	return secure, secure.HandshakeContext(ctx)
 }
 

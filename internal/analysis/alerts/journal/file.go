@@ -87,10 +87,10 @@ func (f *file) added(n int) {
 	f.size += int64(n)
 }
 
-// arrange returns all log folders, and the files to open. These are the files in use, plus
-// every .log file, because the .log files must exist even if nothing is written to them.
-func arrange(use Files) ([]*folder, []*file) {
-	alerts, archives, firewall := &folder{name: "alerts"}, &folder{name: "archives"}, &folder{name: "firewall"}
+// arrange returns the files to open. These are the files in use, plus every .log file,
+// because the .log files must exist even if nothing is written to them.
+func (j *Journal) arrange(use Files) []*file {
+	alerts, archives, firewall := j.folders[0], j.folders[1], j.folders[2]
 	files := []*file{
 		{kind: AlertsLog, folder: alerts, tag: "alerts", ext: "log"},
 		{kind: AlertsJSON, folder: alerts, tag: "alerts", ext: "json"},
@@ -112,7 +112,7 @@ func arrange(use Files) ([]*folder, []*file) {
 			needed = append(needed, f)
 		}
 	}
-	return []*folder{alerts, archives, firewall}, needed
+	return needed
 }
 
 // name returns the path of a day's file, relative to the folder.

@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -65,7 +66,7 @@ const (
 type Journal struct {
 	o       Options
 	folders []*folder
-	files   []*file // in the order of the Files constants
+	files   []*file // in the order of the Files constants; Use holds io and mu to change it
 
 	io sync.Mutex // guards the open files; lock it before mu
 
@@ -111,14 +112,56 @@ func Open(o Options, now time.Time) (*Journal, error) {
 		hurry: make(chan struct{}, 1),
 		stop:  make(chan struct{}),
 	}
-	j.folders, j.files = arrange(o.Use)
-	for _, f := range j.files {
-		if err := j.openDay(f, now); err != nil {
-			return nil, errors.Join(err, j.closeFiles())
-		}
+	j.folders = []*folder{{name: "alerts"}, {name: "archives"}, {name: "firewall"}}
+	if err := j.Use(o, now); err != nil {
+		return nil, err
 	}
 	j.done.Go(j.run)
 	return j, nil
+}
+
+// Use switches to the files that o.Use selects, and to o's rules of rotation. No Append may
+// run meanwhile. After an error nothing has changed.
+func (j *Journal) Use(o Options, now time.Time) error {
+	j.flush()
+	j.io.Lock()
+	defer j.io.Unlock()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	files, leaving := j.arrange(o.Use), slices.Clone(j.files)
+	kept := make([]*file, len(files))
+	for i, f := range files {
+		if at := slices.IndexFunc(leaving, func(old *file) bool { return old.kind == f.kind }); at >= 0 {
+			kept[i] = leaving[at]
+			leaving = slices.Delete(leaving, at, at+1)
+		}
+	}
+	for _, f := range leaving {
+		if f.written < len(f.writing) || len(f.waiting) > 0 {
+			return fmt.Errorf("close %s: its last records can't be written", f.link)
+		}
+	}
+	for i, f := range files {
+		if kept[i] != nil {
+			continue
+		}
+		if err := j.openDay(f, now); err != nil {
+			for _, opened := range files {
+				opened.folder.waiting -= len(opened.waiting)
+			}
+			return errors.Join(err, closeFiles(files))
+		}
+	}
+	for i, old := range kept {
+		if old != nil {
+			old.counts, old.givesPosition, files[i] = files[i].counts, files[i].givesPosition, old
+		}
+	}
+	if err := closeFiles(leaving); err != nil {
+		j.o.Log.Warn("Closing a log file failed.", "err", err)
+	}
+	j.files, j.o.RotateInterval, j.o.MaxSize, j.o.MinRotateInterval = files, o.RotateInterval, o.MaxSize, o.MinRotateInterval
+	return nil
 }
 
 // Append buffers the records of b for writing and empties b. It blocks only while the
@@ -271,7 +314,7 @@ func (j *Journal) Close(ctx context.Context) error {
 	j.closing.Do(func() {
 		close(j.stop)
 		j.done.Wait()
-		err = errors.Join(j.writeRest(ctx), j.closeFiles())
+		err = errors.Join(j.writeRest(ctx), closeFiles(j.files))
 	})
 	return err
 }

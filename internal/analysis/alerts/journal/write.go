@@ -185,9 +185,9 @@ func (j *Journal) lost() error {
 	return errors.Join(errs...)
 }
 
-func (j *Journal) closeFiles() error {
+func closeFiles(files []*file) error {
 	var errs []error
-	for _, f := range j.files {
+	for _, f := range files {
 		if f.open != nil {
 			errs = append(errs, f.open.Close())
 		}

@@ -62,21 +62,7 @@ const excessiveID = 11
 // normally an engine.Engine.
 func Open(o Options, rules statistics.Rules) (*Output, error) {
 	now := time.Now()
-	out := &Output{o: o, rules: rules, renderer: alert.New(o.Alert), opened: now}
-	for _, f := range []struct {
-		on   bool
-		file journal.Files
-	}{
-		{o.AlertsLog || o.Alert.Custom != "", journal.AlertsLog},
-		{o.AlertsJSON, journal.AlertsJSON},
-		{o.ArchivesLog, journal.ArchivesLog},
-		{o.ArchivesJSON, journal.ArchivesJSON},
-		{o.Firewall, journal.FirewallLog},
-	} {
-		if f.on {
-			out.use |= f.file
-		}
-	}
+	out := &Output{o: o, rules: rules, use: o.files(), renderer: alert.New(o.Alert), opened: now}
 	if o.StatsLevel > 0 {
 		out.excessive = ExcessiveRule(o.StatsLevel)
 	}
@@ -90,6 +76,33 @@ func Open(o Options, rules statistics.Rules) (*Output, error) {
 		return nil, fmt.Errorf("open log files: %w", err)
 	}
 	return out, nil
+}
+
+// files returns the files that receive records.
+func (o *Options) files() (use journal.Files) {
+	for file, on := range map[journal.Files]bool{
+		journal.AlertsLog: o.AlertsLog || o.Alert.Custom != "", journal.AlertsJSON: o.AlertsJSON,
+		journal.ArchivesLog: o.ArchivesLog, journal.ArchivesJSON: o.ArchivesJSON, journal.FirewallLog: o.Firewall,
+	} {
+		if on {
+			use |= file
+		}
+	}
+	return use
+}
+
+// Use flushes the workers and switches to other options, except for those of the statistics.
+// Nobody may use a Worker or the Renderer meanwhile. After an error nothing has changed.
+func (o *Output) Use(next Options) error {
+	for _, w := range o.workers {
+		w.Flush()
+	}
+	next.Journal.Use = next.files()
+	if err := o.journal.Use(next.Journal, o.rotationTime()); err != nil {
+		return fmt.Errorf("open log files: %w", err)
+	}
+	o.use, o.renderer, o.o.Labels = next.Journal.Use, alert.New(next.Alert), next.Labels
+	return nil
 }
 
 // Run writes the hourly statistics and rotates the files until ctx ends. It checks once

@@ -45,8 +45,9 @@ type Config struct {
 
 // Settings holds the parts of ossec.conf that a session uses.
 type Settings struct {
-	Ruleset  ruleset.Settings
-	LogLevel int // minimum rule level for an alert (log_alert_level)
+	Ruleset   ruleset.Settings
+	LogLevel  int // minimum rule level for an alert (log_alert_level)
+	MailLevel int // minimum rule level for a mail (email_alert_level)
 }
 
 // Server serves the logtest socket.

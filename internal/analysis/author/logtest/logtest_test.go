@@ -47,10 +47,10 @@ func newServer(t testing.TB, files map[string]string) *Server {
 		Settings: func() (Settings, error) {
 			return Settings{Ruleset: ruleset.Settings{
 				DecoderDirs: []ruleset.Dir{{Path: "etc/decoders"}}, RuleDirs: []ruleset.Dir{{Path: "etc/rules"}}, Lists: lists,
-			}, LogLevel: 3}, nil
+			}, LogLevel: 3, MailLevel: 12}, nil
 		},
 		Position: func() int64 { return 7 },
-		Alert:    alert.Options{Manager: "vm", MailLevel: 12, Techniques: mitre.BuiltIn()}, Log: slog.New(slog.DiscardHandler),
+		Alert:    alert.Options{Manager: "vm", Techniques: mitre.BuiltIn()}, Log: slog.New(slog.DiscardHandler),
 	})
 }
 

@@ -110,7 +110,7 @@ func (s *Server) open() (*session, []*ruleset.Problem, error) {
 		return nil, problems, fmt.Errorf("start the rules: %w", err)
 	}
 	shown := s.c.Alert
-	shown.LogLevel = settings.LogLevel
+	shown.LogLevel, shown.MailLevel = settings.LogLevel, settings.MailLevel
 	token := make([]byte, 4)
 	_, _ = rand.Read(token) // never fails
 	opened := &session{token: hex.EncodeToString(token), engine: e, worker: e.Worker(), renderer: alert.New(shown), logLevel: settings.LogLevel}

@@ -24,11 +24,10 @@ const commandTime = 10 * time.Minute
 // sets.
 func (s *section) repeat(ctx context.Context, to *sender) {
 	out := to.c.outlet(s.Location)
-	for to.err == nil {
+	for to.err == nil && lifecycle.Sleep(ctx, time.Until(s.due)) {
 		next := time.Now().Add(s.Frequency)
-		s.runCommand(ctx, to, out)
-		if !lifecycle.Sleep(ctx, time.Until(next)) {
-			return
+		if s.runCommand(ctx, to, out); ctx.Err() == nil {
+			s.due = next
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -43,6 +44,7 @@ type Options struct {
 	MaxOpen  int // files to keep open, at least 1; the others are opened when they change
 	UID, GID int // owner of the saved positions; -1 keeps the process's user
 	Log      *slog.Logger
+	Previous *Collector       // the stopped Collector that this one replaces; may be nil
 	Health   *status.Board    // may be nil
 	Metrics  *status.Registry // may be nil
 }
@@ -60,6 +62,8 @@ type Collector struct {
 	mu       sync.Mutex
 	outlets  map[string]*outlet // by location
 	interval time.Time          // when the current interval of the statistics began
+
+	isReplaced atomic.Bool // see HandOver
 }
 
 // New returns a Collector. It loads the saved read positions; a log without one starts at
@@ -70,6 +74,7 @@ type Collector struct {
 func New(o Options) *Collector {
 	now := time.Now()
 	c := &Collector{o: o, started: now, interval: now, outlets: map[string]*outlet{}}
+	c.o.Previous = nil // don't keep it in memory
 	c.host, _ = os.Hostname()
 	unusable := make([]string, 0, len(o.Files.Unusable))
 	for _, p := range o.Files.Unusable {
@@ -79,19 +84,34 @@ func New(o Options) *Collector {
 		s, err := newSection(&o.Files.List[i], o.Home.Name())
 		if err != nil {
 			unusable = append(unusable, err.Error())
-			o.Log.Warn("A <localfile> is ignored; correct ossec.conf and restart the node.", "error", err)
+			o.Log.Warn("A <localfile> is ignored; correct ossec.conf and reload the node.", "error", err)
 			continue
 		}
 		if c.sections = append(c.sections, s); s.IsCommand() {
-			c.outlet(s.Location).title = s.Title()
+			c.outlet(s.Location).title, s.due = s.Title(), o.Previous.dueTime(s)
 		}
 	}
 	if len(unusable) > 0 {
-		o.Health.Raise("localfile-unusable", status.Warning, "A log of this machine isn't read: "+unusable[0], "Correct ossec.conf and restart the node.")
+		o.Health.Raise("localfile-unusable", status.Warning, "A log of this machine isn't read: "+unusable[0], "Correct ossec.conf and reload the node.")
 	}
 	c.files = newFollower(c, len(unusable) > 0)
 	c.journal = newJournal(c, len(unusable) > 0)
 	return c
+}
+
+// HandOver announces that the Collector is about to be stopped and replaced, while the
+// analysis goes on. It then saves its positions even if the analysis is behind, so that its
+// successor repeats no line.
+func (c *Collector) HandOver() { c.isReplaced.Store(true) }
+
+// dueTime returns when c would have run the command of a section next, or the zero time.
+func (c *Collector) dueTime(of *section) time.Time {
+	for i := 0; c != nil && i < len(c.sections); i++ {
+		if s := c.sections[i]; s.Command == of.Command && s.Location == of.Location && s.Frequency == of.Frequency {
+			return s.due
+		}
+	}
+	return time.Time{}
 }
 
 // stopTime is how long a stopping collector waits for the analysis to finish the submitted

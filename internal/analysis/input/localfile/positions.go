@@ -74,7 +74,9 @@ func (f *follower) checkpoint() {
 	f.isDirty = !f.c.flush(f.s.ctx) || !f.c.save(positionsFile, &f.positions)
 }
 
-func (c *Collector) flush(ctx context.Context) bool { return c.o.Flush == nil || c.o.Flush(ctx) == nil }
+func (c *Collector) flush(ctx context.Context) bool {
+	return c.o.Flush == nil || c.o.Flush(ctx) == nil || c.isReplaced.Load()
+}
 
 // load reads saved positions, and reports whether there are any.
 func (c *Collector) load(name string, into any) bool {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
@@ -21,7 +22,8 @@ type section struct {
 	ignore, restrict []*match.Pattern
 	filters          []*match.Pattern // compiled patterns of LocalFile.Filters
 	multiline        *match.Pattern
-	template         []field // parsed <out_format>; nil if there is none
+	template         []field   // parsed <out_format>; nil if there is none
+	due              time.Time // when the command runs next
 }
 
 func newSection(f *config.LocalFile, home string) (*section, error) {

@@ -32,6 +32,11 @@ type Destination struct {
 	// may contain secrets, because only a hash of it is used.
 	Settings string
 
+	// Config holds all that the destination was built from, and Files the files that it reads
+	// only when it connects. If they change, a Pool replaces the destination.
+	Config any
+	Files  []string
+
 	// WantsRule is a cheap first filter, applied before an alert is parsed. Wants then
 	// filters the remaining alerts.
 	WantsRule func(id, level int, mail bool) bool
@@ -129,7 +134,6 @@ func New(o Options, destinations []Destination) (Forwarders, error) {
 	err := all.tidyStateDir(o)
 	for _, f := range all {
 		f.restore()
-		f.done = f.state.position
 	}
 	return all, err
 }
@@ -160,6 +164,7 @@ func newForwarders(o Options, destinations []Destination) (all Forwarders) {
 }
 
 func newForwarder(o Options, d Destination) *Forwarder {
+	o.Health = o.Health.Scope()
 	f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name)}
 	f.in = reader{dir: filepath.Join(o.Home.Name(), d.Source.dir()), source: d.Source, lost: f.reportGap}
 	f.losses = status.Losses{Health: o.Health, Name: "alerts-lost:" + d.Name}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/platform/cjson"
@@ -36,6 +37,11 @@ type Forwarder struct {
 	o   Options
 	d   Destination
 	log *slog.Logger
+
+	// Only a Pool sets these fields.
+	task       *lifecycle.Member
+	digest     string      // of d.Files
+	isReplaced atomic.Bool // the Pool stops the Forwarder, but the node goes on
 
 	in       reader
 	document cjson.Document
@@ -76,7 +82,13 @@ func (f *Forwarder) run(ctx context.Context) {
 	// it would be repeated after the next start.
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })()
+	defer context.AfterFunc(ctx, func() {
+		if f.isReplaced.Load() {
+			time.AfterFunc(replaceGrace, cancel)
+		} else {
+			time.AfterFunc(stopGrace, cancel)
+		}
+	})()
 	defer f.stop()
 	if f.d.Bulk != nil {
 		_ = f.runBulk(ctx, sending) // it ends only with ctx
@@ -148,7 +160,7 @@ func (f *Forwarder) confirm(ctx, sending context.Context) {
 
 func (f *Forwarder) stop() {
 	if f.isUnconfirmed() {
-		f.log.Warn("A destination's connection broke before the node stopped; it may lack the last alerts before that.")
+		f.log.Warn("A destination's connection broke before the node stopped or its settings changed; it may lack the last alerts before that.")
 	}
 	f.save()
 	f.in.close()

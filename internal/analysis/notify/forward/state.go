@@ -54,6 +54,7 @@ func splitStateFile(file string) (nameHash string, source Source, settingsID str
 // restore reads the saved position. If there is none, it saves the end of the source.
 func (f *Forwarder) restore() {
 	defer f.in.close() // run opens the file again, if it is ever called
+	defer func() { f.done = f.state.position }()
 	err := f.load()
 	if err == nil {
 		f.saved, f.state.Destination = f.state, f.d.Name

@@ -60,13 +60,19 @@ func destination(o Options, name string, source forward.Source, kind string) for
 		converter: converter{root: newFields(suffixField(o.Settings.SuffixFrom), o.Settings.Suffixes)}, hash: sha256.New(),
 		setup: setup{
 			client: client, name: name, kind: kind, wantsGeoIP: o.Settings.GeoIP,
-			log: o.Log.With("destination", name), health: o.Health, warned: map[string]bool{},
+			log: o.Log.With("destination", name), health: o.Health.Scope(), warned: map[string]bool{},
 		},
 	}
 	for _, value := range o.Settings.Suffixes {
 		s.suffixes = append(s.suffixes, config.IndexSuffix(value)+"-")
 	}
-	return forward.Destination{Name: name, Source: source, Bulk: s, Close: client.Close, Answer: func() string { return s.answer }}
+	return forward.Destination{
+		Name: name, Source: source, Bulk: s, Config: o.Settings, Files: o.Settings.Client.Files(), Answer: func() string { return s.answer },
+		Close: func() {
+			client.Close()
+			s.setup.health.ClearOwn()
+		},
+	}
 }
 
 // suffixField returns the field of an alert that the setting suffix_from names, or "".

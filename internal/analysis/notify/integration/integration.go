@@ -55,7 +55,7 @@ func Destination(c *config.Integration, o Options) (forward.Destination, error) 
 	_, err = os.Lstat(i.programPath())
 	i.hadProgram = err == nil
 	return forward.Destination{
-		Name: "integration " + c.Name, Source: forward.JSON, Retries: c.Retries,
+		Name: "integration " + c.Name, Source: forward.JSON, Retries: c.Retries, Config: []any{c, o.PageURL}, Files: c.Files(),
 		Settings: fmt.Sprintf("%q %q %q %v", c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal(), c.AlertFilter) + c.HookURLFile + c.APIKeyFile,
 		Send:     i.send, Close: i.close, Answer: func() string { return i.answer },
 		WantsRule: func(id, level int, mail bool) bool { return filter.MatchRule(id, level, mail) && !i.skips(id) },

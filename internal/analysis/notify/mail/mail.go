@@ -74,7 +74,7 @@ func matchesAny(filters []forward.Filter, a *forward.Alert) bool {
 func newDestination(c *config.Mail, r recipient, dir string) forward.Destination {
 	var answer string
 	d := forward.Destination{
-		Name: "mail " + r.address, Source: forward.JSON, PerHour: c.MaxPerHour, Splits: true,
+		Name: "mail " + r.address, Source: forward.JSON, PerHour: c.MaxPerHour, Splits: true, Config: c,
 		WantsRule: func(_, _ int, mail bool) bool { return mail },
 		Group:     c.Grouping && r.format <= config.MailNoDelay,
 		Send: func(ctx context.Context, alerts []*forward.Alert) (err error) {

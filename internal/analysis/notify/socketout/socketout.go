@@ -24,7 +24,7 @@ const (
 func Destination(c config.SocketOutput, home string) forward.Destination {
 	socket := &unixsock.OneWayClient{Path: filepath.Join(home, c.Path), Stream: c.Stream}
 	return forward.Destination{
-		Name: "socket " + c.Name, Source: forward.JSON, Settings: c.Path,
+		Name: "socket " + c.Name, Source: forward.JSON, Settings: c.Path, Config: c,
 		Send:      func(ctx context.Context, alerts []*forward.Alert) error { return send(ctx, socket, alerts[0]) },
 		Close:     func() { _ = socket.Close() }, // a Unix socket has nothing to flush
 		Answer:    func() string { return "written to the socket, which gives no answer" },

@@ -29,7 +29,7 @@ func Destination(c *config.SyslogOutput, host string, version *release.Current) 
 	}
 	d := forward.Destination{
 		Name: "syslog " + address + " " + c.Format, Source: forward.JSON, Settings: fmt.Sprint(c.AlertFilter),
-		WantsRule: filter.MatchRule,
+		WantsRule: filter.MatchRule, Config: c, Files: c.TLS.Files(),
 		Wants: func(a *forward.Alert) bool {
 			if c.Group != "" && c.Format != "json" && !c.FromText { // match the list that the message shows
 				listed := *a

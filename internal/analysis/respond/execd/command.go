@@ -66,7 +66,7 @@ func (s *Service) readCommand(datagram []byte) (c command, refused *refusal) {
 		return c, &refusal{"(1316): Invalid AR command", errors.New(logging.Cut(string(datagram)))}
 	case c.name == restartCommand:
 		return c, nil
-	case s.c.Disabled:
+	case s.c.Settings().Disabled:
 		return c, &refusal{"(1350): Active response disabled.", errors.New("the first <disabled> in an <active-response> of ossec.conf says yes")}
 	}
 	var err error

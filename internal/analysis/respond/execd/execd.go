@@ -34,12 +34,18 @@ const (
 	restartCommand = "restart-wazuh"
 )
 
-// Config configures a Service.
-type Config struct {
-	Home              string
+// Settings can change while a Service runs.
+type Settings struct {
 	Disabled          bool            // refuse all responses, but still undo earlier ones
 	RepeatedOffenders []time.Duration // timeouts for an offender's second and later responses
 	TimeLimit         time.Duration   // timeout for one run of a program
+}
+
+// Config configures a Service.
+type Config struct {
+	Home string
+	// Settings returns the present settings. They don't affect the timeouts that are running.
+	Settings func() Settings
 	// AsRoot says that the process is root. The service then refuses programs and state
 	// files that another account could have written.
 	AsRoot bool

@@ -46,14 +46,16 @@ malformed line
 type fixture struct {
 	*testing.T
 	Config
-	log     *check.Log
-	service *Service
+	settings Settings
+	log      *check.Log
+	service  *Service
 }
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
 	f := &fixture{T: t, log: check.NewLog()}
-	f.Config = Config{Home: shortdir.New(t), TimeLimit: time.Minute, Log: f.log.Logger()}
+	f.Config = Config{Home: shortdir.New(t), Settings: func() Settings { return f.settings }, Log: f.log.Logger()}
+	f.settings.TimeLimit = time.Minute
 	for _, dir := range []string{layout.ResponseProgramsDir, "etc/shared", "queue/alerts", "var"} {
 		check.Must(f, os.MkdirAll(f.path(dir), 0o750))
 	}
@@ -238,7 +240,7 @@ func TestRun_Refusals(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			f := newFixture(t)
-			f.Disabled = test.name == "disabled"
+			f.settings.Disabled = test.name == "disabled"
 			f.start()
 			f.send(test.datagram)
 			f.await(Stats{Failed: 1})
@@ -299,14 +301,14 @@ func TestExecute_KillsTheProcessGroup(t *testing.T) {
 		return errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ESRCH) || strings.Contains(string(state), ") Z ")
 	})
 
-	s.c.TimeLimit = 50 * time.Millisecond
+	f.settings.TimeLimit = 50 * time.Millisecond
 	if err := s.execute(t.Context(), "hanging", "", nil); err == nil || !strings.Contains(err.Error(), "killed after 50ms") {
 		t.Errorf("at the time limit: %v", err)
 	}
 }
 
 func TestRunner_RepeatedOffenders(t *testing.T) {
-	s, _ := New(Config{RepeatedOffenders: []time.Duration{time.Minute, time.Hour}})
+	s, _ := New(Config{Settings: func() Settings { return Settings{RepeatedOffenders: []time.Duration{time.Minute, time.Hour}} }})
 	r := s.newRunner("block")
 	var got []time.Duration
 	for _, offender := range []string{"a", "a", "b", "a", "a"} {

@@ -31,7 +31,8 @@ func (s *Service) execute(ctx context.Context, program, input string, reply func
 	if err := s.checkProgram(program); err != nil { // check again: the file may have changed while the command was queued
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, s.c.TimeLimit, fmt.Errorf("killed after %v (execd.time_limit)", s.c.TimeLimit))
+	limit := s.c.Settings().TimeLimit
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("killed after %v (execd.time_limit)", limit))
 	defer cancel()
 	cmd := child.Command(ctx, pipeTime, filepath.Join(s.c.Home, layout.ResponseProgramsDir, program))
 	cmd.Args[0] = path.Join(layout.ResponseProgramsDir, program)

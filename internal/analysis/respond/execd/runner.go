@@ -165,7 +165,7 @@ func (r *runner) schedule(c command, keys []string) (repeated bool, err error) {
 // timeoutFor counts an offence and returns its timeout. first is the timeout for an
 // offender's first response.
 func (r *runner) timeoutFor(key string, first time.Duration) time.Duration {
-	longer := r.s.c.RepeatedOffenders
+	longer := r.s.c.Settings().RepeatedOffenders
 	if len(longer) == 0 {
 		return first
 	}

@@ -43,7 +43,7 @@ func newSearch(store *Store, r *request, visible func(agent.ID) bool) *search {
 
 // run searches the alert files and stores the results in s.reply.
 func (s *search) run() {
-	if s.store.cfg.Off {
+	if off := s.store.cfg.Off; off != nil && off() {
 		s.report("It doesn’t write alerts.json. Set jsonout_output to yes in its ossec.conf.")
 	}
 	files, err := listFiles(s.store.cfg.Dir, time.UnixMilli(s.since), s.Now)

@@ -36,8 +36,8 @@ type Limits struct {
 
 // StoreConfig configures a Store.
 type StoreConfig struct {
-	Dir    string // logs/alerts
-	Off    bool   // ossec.conf turns alerts.json off
+	Dir    string      // logs/alerts
+	Off    func() bool // reports whether ossec.conf turns alerts.json off; may be nil
 	Agents Agents
 	Limits Limits
 }

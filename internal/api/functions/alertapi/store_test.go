@@ -236,7 +236,7 @@ func TestProblemsAreNamed(t *testing.T) {
 			}
 			check.Must(n.t, os.WriteFile(n.path(old)+".gz", members, 0o600))
 		}},
-		{"jsonout_output", func(n *testNode, _ fileID) { n.cfg.Off = true }},
+		{"jsonout_output", func(n *testNode, _ fileID) { n.cfg.Off = func() bool { return true } }},
 	} {
 		t.Run(c.want, func(t *testing.T) {
 			w := newWorld(t, Limits{}, "master")

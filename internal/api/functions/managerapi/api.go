@@ -43,7 +43,8 @@ type Config struct {
 	// Starting reports whether a daemon listed in Embedded is still starting. If
 	// Starting is nil, all of them count as running.
 	Starting func(daemon string) bool
-	StandIns []string // daemons that aren't installed, but for which this process writes pid files
+	StandIns []string                   // daemons that aren't installed, but for which this process writes pid files
+	Changed  func(daemon string) string // see Daemons.Changed
 
 	// ExecServed reports whether a process serves the socket for active responses. It may be nil.
 	ExecServed func() bool
@@ -104,7 +105,7 @@ func New(cfg Config) *API {
 		cfg.Now = time.Now
 	}
 	return &API{
-		cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns, ExecServed: cfg.ExecServed},
+		cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns, ExecServed: cfg.ExecServed, Changed: cfg.Changed},
 		writing: make(chan struct{}, 1), dropped: dropped.New(cfg.Log, cfg.Metrics),
 	}
 }

@@ -49,12 +49,15 @@ type Daemons struct {
 	// ExecServed reports whether a process serves the socket for active responses. That reveals
 	// "testudo execd", which writes no pid file. It may be nil.
 	ExecServed func() bool
+	// Changed returns the state of a daemon whose service a change of settings has started or
+	// stopped, and "" for the others. It may be nil.
+	Changed func(daemon string) string
 }
 
 // State returns the state of one daemon, or Stopped if var/run cannot be read.
 func (d Daemons) State(name string) string {
-	if slices.Contains(d.Embedded, name) {
-		return d.embedded(name)
+	if state := d.own(name); state != "" {
+		return state
 	}
 	files, err := d.files()
 	if err != nil {
@@ -80,10 +83,8 @@ func (d Daemons) All() (states []State, err error) {
 		return nil, err
 	}
 	for _, name := range daemonNames {
-		s := State{name, ""}
-		if slices.Contains(d.Embedded, name) {
-			s.State = d.embedded(name)
-		} else {
+		s := State{name, d.own(name)}
+		if s.State == "" {
 			s.State = d.state(name, files)
 		}
 		states = append(states, s)
@@ -91,8 +92,14 @@ func (d Daemons) All() (states []State, err error) {
 	return states, nil
 }
 
-func (d Daemons) embedded(name string) string {
-	if d.Starting != nil && d.Starting(name) {
+// own returns the state of a daemon that this process answers for, or else "".
+func (d Daemons) own(name string) string {
+	switch {
+	case d.Changed != nil && d.Changed(name) != "":
+		return d.Changed(name)
+	case !slices.Contains(d.Embedded, name):
+		return ""
+	case d.Starting != nil && d.Starting(name):
 		return Starting
 	}
 	return Running

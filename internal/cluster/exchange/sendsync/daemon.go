@@ -54,7 +54,8 @@ type daemon struct {
 	slots    *admit.Slots[*workerSession] // limits the requests that the daemon handles at once
 	maxOpen  int                          // limit on one worker's running and waiting requests
 	limit    unixsock.Limits
-	embedded Embedded // nil if the daemon is reached through its socket
+	embedded Embedded    // nil if the daemon is reached through its socket
+	isOff    func() bool // see MasterConfig.IsOff; set with embedded
 }
 
 // name returns the file name of the daemon's socket, for error messages.
@@ -63,7 +64,7 @@ func (d *daemon) name() string { return filepath.Base(d.path) }
 // ask sends a worker's message to the daemon and returns the answer. Each message to a
 // socket uses a new connection.
 func (d *daemon) ask(ctx context.Context, worker string, message []byte) ([]byte, error) {
-	if d.embedded != nil {
+	if d.embedded != nil && !d.isOff() {
 		return d.askEmbedded(ctx, worker, message)
 	}
 	conn, err := d.connect(ctx)

@@ -31,6 +31,9 @@ type MasterConfig struct {
 	// Embedded holds the daemons that run in this process, by name. They are called
 	// directly instead of through their sockets, and handle many more requests at once.
 	Embedded map[string]Embedded
+	// IsOff reports whether an embedded daemon is turned off at present, so that its requests go
+	// to its socket. It may be nil.
+	IsOff func(daemon string) bool
 	// Features lists the protocol features that the embedded daemons provide. The
 	// master offers them to Testudo workers.
 	Features []string
@@ -77,6 +80,7 @@ func NewMaster(cfg MasterConfig) *Master {
 		d := &daemon{path: filepath.Join(cfg.Home, path), slots: newSlots(cfg.Parallel), maxOpen: cfg.Waiting, limit: limit}
 		if within := cfg.Embedded[name]; within != nil {
 			d.embedded, d.slots, d.maxOpen = within, newSlots(embeddedParallel), embeddedWaiting
+			d.isOff = func() bool { return cfg.IsOff != nil && cfg.IsOff(name) }
 			d.limit.Message = min(limit.Message, embeddedBytes)
 		}
 		m.daemons[name] = d

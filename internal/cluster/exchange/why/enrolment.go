@@ -33,7 +33,7 @@ func EnrolmentProblem(link Link, e Enrolment) (text string, since time.Time, rem
 
 // addEnrolment adds a warning if agents can't enrol at this worker.
 func (w *Worker) addEnrolment(r *Report) {
-	if w.cfg.Enrolment == nil {
+	if w.cfg.Enrolment == nil || w.cfg.IsPortOpen != nil && !w.cfg.IsPortOpen() {
 		return
 	}
 	if text, since, remedy := EnrolmentProblem(w.cfg.Link(), w.cfg.Enrolment); text != "" {

@@ -33,6 +33,7 @@ type WorkerConfig struct {
 	Started    time.Time
 	// Enrolment is nil if agents can't enrol at this node.
 	Enrolment  Enrolment
+	IsPortOpen func() bool      // reports whether the settings open the enrolment port now; nil means always
 	Components *status.Registry // components whose status implements Explainer add findings; may be nil
 }
 
