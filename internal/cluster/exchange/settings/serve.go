@@ -20,9 +20,9 @@ import (
 // The messages (docs/internals/extensions.md#settings).
 const (
 	feature        = "settings"
-	followCommand  = "t_follow"  // worker: a report; the reply is an offer
-	getCommand     = "t_set_get" // worker: "DIGEST OFFSET"; the reply is the next piece of that pack
-	changedCommand = "t_set_new" // master: ask again
+	followCommand  = "t_settings" // worker: a report; the reply is an offer
+	getCommand     = "t_set_get"  // worker: "DIGEST OFFSET"; the reply is the next piece of that pack
+	changedCommand = "t_set_new"  // master: ask again
 
 	pieceBytes = 1 << 20
 	maxProblem = 1000 // bytes
