@@ -136,7 +136,9 @@ func (b *base) settingsStatus() report.Settings {
 
 // applyLocked calls the appliers with b.live.wanted, and reports the outcome.
 func (b *base) applyLocked(ctx context.Context) error {
-	l, log, before := &b.live, b.taskLog("Settings"), b.current()
+	l, log, before := &b.live, b.taskLog("Settings"), *b.current()
+	before.Cluster.Key = b.key.Text() // a rotation changes the key and the file by itself
+	l.running.Store(&before)
 	var failures []error
 	now := report.Settings{ReloadedAt: time.Now()}
 	for _, a := range l.appliers {
@@ -194,6 +196,14 @@ func newReloads(b *base, all []*service) *service {
 				return nil
 			})
 	}
+	// The identity and settings.follow are read from the files by those that need them.
+	s.applies("cluster", func(c *config.Config) []any {
+		return []any{&c.HasIdentity, &c.Testudo.Follow, &c.Testudo.RefuseSharedKey}
+	},
+		func(_ context.Context, next *config.Config) error {
+			b.key.SetRefuses(next.Testudo.RefuseSharedKey)
+			return nil
+		})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.failed, l.appliers = make(chan struct{}, 1), slices.Clone(s.appliers)
