@@ -126,6 +126,7 @@ func (c *client) call(ctx context.Context, method, path string, body, answer any
 	fail := func(code fault.Code, err error, remedy string) error {
 		return problem{code, fmt.Errorf("%s: %w", name, err), remedy}
 	}
+	text, isText := answer.(*plainText)
 	code, data, err := c.send(ctx, method, path, body)
 	switch {
 	case err != nil:
@@ -138,6 +139,8 @@ func (c *client) call(ctx context.Context, method, path string, body, answer any
 		return fail(fault.ProxyRefused, &statusError{code, refusal.Message}, checkProxy)
 	case len(data) > maxAnswer:
 		err = fmt.Errorf("more than %d bytes", maxAnswer)
+	case isText:
+		*text = plainText(data)
 	case answer != nil:
 		err = json.Unmarshal(data, answer)
 	}
@@ -148,7 +151,10 @@ func (c *client) call(ctx context.Context, method, path string, body, answer any
 }
 
 func (c *client) send(ctx context.Context, method, path string, body any) (code int, data []byte, err error) {
-	if body != nil {
+	kind := "application/json"
+	if text, ok := body.(plainText); ok {
+		kind, data = "text/plain", []byte(text)
+	} else if body != nil {
 		if data, err = json.Marshal(body); err != nil {
 			return 0, nil, err
 		}
@@ -158,7 +164,7 @@ func (c *client) send(ctx context.Context, method, path string, body any) (code 
 		return 0, nil, err
 	}
 	request.SetBasicAuth(c.settings.User, c.settings.Password.Reveal())
-	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Content-Type", kind)
 	response, err := c.http.Do(request)
 	if err != nil {
 		return 0, nil, errors.Unwrap(err) // leave out the URL

@@ -23,7 +23,10 @@ import (
 	"testudo/internal/testkit/memnet"
 )
 
-const password = "open-sesame"
+const (
+	password   = "open-sesame"
+	globalText = "# global\nglobal # of the site\n  tune.bufsize 32768\n"
+)
 
 // world is a cluster, its agents, and an HAProxy with its Data Plane API. Lock it to change
 // it while a helper runs.
@@ -42,6 +45,7 @@ type world struct {
 	version int
 	conf    map[string]object // keyed by API version 3 path, such as "backends/b/servers/m"
 	draft   map[string]object // the open transaction
+	text    string            // the configuration as a file; only hard-stop-after takes effect
 	reloads int
 
 	states  map[string]string // "drain" or "maint", for servers whose state was set explicitly
@@ -60,7 +64,7 @@ type connection struct {
 
 func newWorld(t *testing.T, major int, nodes ...string) *world {
 	w := &world{
-		t: t, network: memnet.New(), log: check.NewLog(), health: status.NewBoard(), set: config.DefaultHAProxy(), major: major, version: 1,
+		t: t, network: memnet.New(), log: check.NewLog(), health: status.NewBoard(), set: config.DefaultHAProxy(), major: major, version: 1, text: globalText,
 		conf: map[string]object{"global": {"maxconn": 4000}}, states: map[string]string{}, down: map[string]time.Time{}, agents: map[string]*connection{},
 	}
 	w.set.Address, w.set.User, w.set.Password, w.set.Backend, w.set.AgentPort = "10.0.0.9", "admin", password, "b", 1600
@@ -99,7 +103,7 @@ func (w *world) connect(server string, agents int) {
 func (w *world) start() (h *Helper, stop func()) {
 	h = New(Config{
 		Settings: w.set, Self: "m", Cluster: w, Grace: 12 * time.Second, Dial: w.network.Host("10.0.0.1").DialContext,
-		Log: slog.New(slog.NewTextHandler(w.log, nil)), Health: w.health,
+		Log: slog.New(slog.NewTextHandler(w.log, nil)), Health: w.health, Lookup: lookup,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -232,6 +236,11 @@ func (w *world) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 		code = http.StatusUnauthorized
 	case w.refuse != "" && strings.HasPrefix(r.Method+" "+path, w.refuse):
 		code, answer = http.StatusInternalServerError, object{"message": "it failed"}
+	case path == "configuration/raw" && r.Method == http.MethodGet && w.major == 3:
+		_, _ = io.WriteString(out, w.text)
+		return
+	case path == "configuration/raw" && r.Method == http.MethodPost:
+		code = w.replaceText(r)
 	default:
 		if answer = w.serve(r, path); answer != nil {
 			code = http.StatusOK
@@ -239,6 +248,17 @@ func (w *world) ServeHTTP(out http.ResponseWriter, r *http.Request) {
 	}
 	out.WriteHeader(code)
 	_ = json.NewEncoder(out).Encode(answer)
+}
+
+// replaceText handles the upload of a whole configuration, and returns the status.
+func (w *world) replaceText(r *http.Request) int {
+	text, _ := io.ReadAll(r.Body)
+	q, found := r.URL.Query(), regexp.MustCompile(`hard-stop-after (\d+)ms`).FindSubmatch(text)
+	if found == nil || r.Header.Get("Content-Type") != "text/plain" || q.Get("skip_reload") != "true" || q.Get("version") != fmt.Sprint(w.version) {
+		return http.StatusBadRequest
+	}
+	w.text, w.version, w.conf["global"]["hard_stop_after"] = string(text), w.version+1, json.Number(found[1])
+	return http.StatusCreated
 }
 
 // serve handles one request and returns the reply, or nil if the real API would refuse the
@@ -269,7 +289,12 @@ func (w *world) serve(r *http.Request, path string) any {
 		} else if !slices.ContainsFunc(slices.Collect(maps.Keys(w.load())), func(s string) bool { return s != "m" && w.state(s) == "UP" }) && name != "m" {
 			w.t.Errorf("with %s drained, no agent could connect if the master died", name)
 		}
+	case request == "GET configuration/raw" && w.major == 2:
+		return object{"_version": w.version, "data": w.text}
 	case isConf && r.Method == http.MethodGet:
+		if w.major == 2 && key == "named_defaults" {
+			key = "defaults"
+		}
 		var data any = below(w.conf, key)
 		if key == "global" {
 			data = w.conf[key]
@@ -282,8 +307,6 @@ func (w *world) serve(r *http.Request, path string) any {
 		return nil
 	case r.Method == http.MethodPost && w.draft[fmt.Sprint(key, "/", body["name"])] == nil:
 		w.draft[fmt.Sprint(key, "/", body["name"])] = body
-	case r.Method == http.MethodPut && w.draft[key] != nil:
-		w.draft[key] = body
 	case r.Method == http.MethodDelete && w.draft[key] != nil:
 		delete(w.draft, key)
 	default:

@@ -8,12 +8,11 @@ package haproxy
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -46,7 +45,8 @@ type Config struct {
 	Cluster  Cluster
 	Grace    time.Duration // time allowed for workers to connect to a new master
 
-	Dial    func(ctx context.Context, network, address string) (net.Conn, error) // may be nil
+	Dial    func(ctx context.Context, network, address string) (net.Conn, error)  // may be nil
+	Lookup  func(ctx context.Context, network, host string) ([]netip.Addr, error) // may be nil
 	Log     *slog.Logger
 	Health  *status.Board
 	Metrics *status.Registry
@@ -103,6 +103,9 @@ func (p problem) Error() string {
 
 // New returns a helper, which does nothing before Run.
 func New(c Config) *Helper {
+	if c.Lookup == nil {
+		c.Lookup = net.DefaultResolver.LookupNetIP
+	}
 	h := &Helper{Config: c}
 	h.status.Store(&Status{API: apiURL(c.Settings), Backend: c.Settings.Backend})
 	return h
@@ -172,13 +175,20 @@ func (h *Helper) round(ctx context.Context, first bool, seen *Status) error {
 		return nil
 	}
 	nodes, misnamed := h.nodes()
-	ch := planServers(nodes, p.servers, h.Settings)
+	nodes, looping, unserved := h.avoidSelf(ctx, p, nodes, port)
+	ch := planServers(nodes, slices.DeleteFunc(slices.Clone(p.servers), func(s Server) bool { return slices.Contains(looping, s.Name) }), h.Settings)
+	if ch.remove = append(ch.remove, looping...); looping != nil {
+		h.Log.Warn("Removing servers that are HAProxy itself.", "servers", logging.Cut(strings.Join(looping, " ")))
+	}
 	if edits := c.edits(p, ch, port); len(edits) > 0 || p.hardStop == 0 {
 		err = h.reload(ctx, c, p, ch, edits, len(nodes))
 	} else if !hasStray(nodes, p.servers) {
 		err = h.rebalance(ctx, c, p.servers)
 	}
-	return cmp.Or(err, flaw(p, ch, misnamed, port))
+	if err != nil && unserved != nil {
+		return fmt.Errorf("%w; also: %w", unserved, err)
+	}
+	return cmp.Or(err, unserved, flaw(p, ch, misnamed, port))
 }
 
 // nodes returns the nodes that should have a server, and the names that HAProxy would refuse.
@@ -211,7 +221,7 @@ func flaw(p proxy, ch change, misnamed []string, port int) error {
 	return nil
 }
 
-// reload commits the edits together with hard-stop-after, and migrates the agents.
+// reload sets hard-stop-after, commits the edits, and migrates the agents.
 func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edits []edit, nodes int) error {
 	summary := fmt.Sprint(edits)
 	if summary == h.lastChange && time.Since(h.lastChanged) < repeatAfter {
@@ -225,11 +235,13 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 	for _, ids := range agents {
 		count += len(ids)
 	}
+	var unset error // a failure to set hard-stop-after doesn't hold up the edits
 	if needed := hardStopAfter(count, nodes, h.Settings); needed > p.hardStop {
 		// Set twice the needed time. The value takes effect only at the next reload, and
 		// the cluster may have grown by then.
-		p.global["hard_stop_after"] = json.RawMessage(fmt.Sprint(max(2*needed, minHardStop).Milliseconds()))
-		edits = append(edits, edit{http.MethodPut, "configuration/global", p.global})
+		if unset = c.setHardStop(ctx, max(2*needed, minHardStop)); unset != nil && len(edits) == 0 {
+			return unset
+		}
 	}
 	began := time.Now()
 	if err := c.commit(ctx, edits); err != nil {
@@ -239,7 +251,7 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 	h.Metrics.Inc(reloads)
 	h.Log.Info("Changed HAProxy's configuration.", "added", fmt.Sprint(ch.add), "removed", logging.Cut(strings.Join(ch.remove, " ")))
 	if !slices.ContainsFunc(p.servers, func(s Server) bool { return s.Connections > 0 }) {
-		return nil
+		return unset
 	}
 	if p.hardStop > 0 { // end the migration before the old process cuts its connections, so that no server is still drained then
 		var cancel context.CancelFunc
@@ -250,7 +262,7 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 	h.imbalance = imbalance{next: time.Now().Add(seconds(h.Settings.StabilityTime))}
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		h.Log.Info("HAProxy's hard-stop-after has passed; the remaining agents reconnect by themselves.")
-		return nil
+		return unset
 	}
-	return err
+	return cmp.Or(err, unset)
 }

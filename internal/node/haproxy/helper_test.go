@@ -237,9 +237,9 @@ func TestOddConfiguration(t *testing.T) {
 		`frontend "old" binds port 1600`: func(w *world) {
 			w.conf["frontends/old"], w.conf["frontends/old/binds/x"] = object{"name": "old"}, object{"port": 1600}
 		},
-		`node "a#b"`:      func(w *world) { w.nodes = append(w.nodes, Node{"a#b", "10.0.0.2"}) },
-		`node ".."`:       func(w *world) { w.nodes = append(w.nodes, Node{"..", "10.0.0.2"}) },
-		"global is empty": func(w *world) { w.conf["global"] = nil },
+		`node "a#b"`:        func(w *world) { w.nodes = append(w.nodes, Node{"a#b", "10.0.0.2"}) },
+		`node ".."`:         func(w *world) { w.nodes = append(w.nodes, Node{"..", "10.0.0.2"}) },
+		"no section global": func(w *world) { w.conf["global"], w.text = nil, "defaults\n" },
 		"too many servers": func(w *world) {
 			for i := range maxServers {
 				w.conf[fmt.Sprint("backends/b/servers/", i)] = object{"name": fmt.Sprint(i)}

@@ -2,7 +2,6 @@ package haproxy
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/netip"
@@ -26,6 +25,7 @@ type Server struct {
 	State       string `json:"state"` // state in HAProxy, such as "UP", "DOWN" or "MAINT"; empty if HAProxy hasn't loaded the server
 	Connections int    `json:"connections"`
 
+	port   int // 0 if it is the port to which the agent has connected
 	weight int
 	lasted time.Duration // how long the server has been in its State
 }
@@ -42,7 +42,8 @@ type proxy struct {
 
 	rivals   []string // other frontends on the agents' port
 	servers  []Server
-	global   map[string]json.RawMessage
+	binds    []bind        // of all frontends
+	defaults string        // see readDefaults; read only if a section is missing
 	hardStop time.Duration // 0 if it isn't set
 }
 
@@ -51,33 +52,35 @@ func (c *client) frontend() string { return c.settings.Backend + "_front" }
 // readProxy reads the state of HAProxy. port is the agents' port.
 func (c *client) readProxy(ctx context.Context, port int) (p proxy, err error) {
 	var backends, frontends []struct{ Name string }
-	for path, into := range map[string]any{"backends": &backends, "frontends": &frontends, "global": &p.global} {
+	var global struct {
+		HardStop int64 `json:"hard_stop_after"`
+	}
+	for path, into := range map[string]any{"backends": &backends, "frontends": &frontends, "global": &global} {
 		if err := c.read(ctx, "configuration/"+path, into); err != nil {
 			return p, err
 		}
 	}
-	if len(p.global) == 0 { // treat this as an error, because reload would write the empty section back and erase it
-		return p, problem{fault.ProxyResponse, errors.New("the section global is empty"), checkProxy}
-	}
-	_ = json.Unmarshal(p.global["hard_stop_after"], &p.hardStop) // ignore the error: the setting may be absent
-	p.hardStop *= time.Millisecond
+	p.hardStop = time.Duration(global.HardStop) * time.Millisecond
 	for i, f := range frontends {
 		isOwn := f.Name == c.frontend()
 		if !isOwn && i >= maxFrontends {
 			continue
 		}
-		var binds []struct{ Port int }
+		var binds []bind
 		if err := c.read(ctx, c.child("configuration", "frontend", f.Name, "binds"), &binds); err != nil {
 			return p, err
 		}
-		if isOwn {
+		if p.binds = append(p.binds, binds...); isOwn {
 			p.hasFrontend, p.hasBind = true, len(binds) > 0
-		} else if slices.Contains(binds, struct{ Port int }{port}) {
+		} else if slices.ContainsFunc(binds, func(b bind) bool { return b.hasPort(port) }) {
 			p.rivals = append(p.rivals, f.Name)
 		}
 	}
 	if p.hasBackend = slices.Contains(backends, struct{ Name string }{c.settings.Backend}); p.hasBackend {
 		p.servers, err = c.readServers(ctx)
+	}
+	if err == nil && (!p.hasBackend || !p.hasFrontend) {
+		p.defaults, err = c.readDefaults(ctx)
 	}
 	return p, err
 }
@@ -97,7 +100,10 @@ type process struct {
 // readServers reads the backend's servers from the configuration and from the statistics.
 // The API's runtime/servers isn't used, because it reports some drained servers as "maint".
 func (c *client) readServers(ctx context.Context) ([]Server, error) {
-	var configured []struct{ Name, Address string }
+	var configured []struct {
+		Name, Address string
+		Port          int
+	}
 	if err := c.read(ctx, c.servers("configuration", ""), &configured); err != nil {
 		return nil, err
 	}
@@ -118,7 +124,7 @@ func (c *client) readServers(ctx context.Context) ([]Server, error) {
 	servers := make([]Server, len(configured))
 	for i, own := range configured {
 		s := &servers[i]
-		s.Name, s.Address = own.Name, own.Address
+		s.Name, s.Address, s.port = own.Name, own.Address, own.Port
 		for _, line := range processes[0].Stats {
 			// Older releases of the API report names in lower case.
 			if line.Name == s.Name || s.State == "" && line.Name == strings.ToLower(s.Name) {
@@ -136,11 +142,17 @@ func (c *client) readServers(ctx context.Context) ([]Server, error) {
 func (c *client) edits(p proxy, ch change, port int) (list []edit) {
 	s, front := c.settings, c.frontend()
 	post := func(path string, body object) { list = append(list, edit{http.MethodPost, path, body}) }
+	section := func(path string, body object) {
+		if p.defaults != "" {
+			body["from"] = p.defaults
+		}
+		post(path, body)
+	}
 	if !p.hasBackend {
-		post("configuration/backends", object{"name": s.Backend, "mode": "tcp", "balance": object{"algorithm": "leastconn"}})
+		section("configuration/backends", object{"name": s.Backend, "mode": "tcp", "balance": object{"algorithm": "leastconn"}})
 	}
 	if !p.hasFrontend {
-		post("configuration/frontends", object{"name": front, "mode": "tcp", "default_backend": s.Backend})
+		section("configuration/frontends", object{"name": front, "mode": "tcp", "default_backend": s.Backend})
 	}
 	if !p.hasBind {
 		post(c.child("configuration", "frontend", front, "binds"), object{"name": front + "_bind", "port": port})

@@ -1,0 +1,149 @@
+package haproxy
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/logging"
+)
+
+// This file recognises servers that are HAProxy itself. Such a server passes its checks, and
+// one agent's connection loops until it has taken all of maxconn
+// (docs/reference/haproxy.md#servers-that-would-be-haproxy-itself).
+
+const lookupTimeout = 3 * time.Second
+
+// loopbackName matches the names and short forms that mean loopback on every machine.
+var loopbackName = regexp.MustCompile(`^(127(\.\d+)+|(.+\.)?localhost6?(\.localdomain6?)?|ip6-(localhost|loopback))$`)
+
+// bind is an address and a range of ports on which a frontend listens.
+type bind struct {
+	Address  string
+	Port     int
+	LastPort int `json:"port-range-end"`
+}
+
+func (b bind) hasPort(port int) bool { return b.Port <= port && port <= max(b.Port, b.LastPort) }
+
+// host is a name or an address, with the addresses that the master finds for it.
+type host struct {
+	name      string
+	addresses []netip.Addr
+}
+
+func (a host) has(test func(netip.Addr) bool) bool { return slices.ContainsFunc(a.addresses, test) }
+
+func (a host) meets(b host) bool {
+	return a.name == b.name || a.has(func(x netip.Addr) bool { return slices.Contains(b.addresses, x) })
+}
+
+// machine is what one round knows about HAProxy's machine.
+type machine struct {
+	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	hosts  map[string]host // caches resolve
+	api    string
+	binds  []bind
+	local  host // the master's machine, if the API seems to run there
+}
+
+func (h *Helper) newMachine(ctx context.Context, p proxy, port int) *machine {
+	m := &machine{lookup: h.Lookup, hosts: map[string]host{}, api: h.Settings.Address, binds: p.binds}
+	if !p.hasBind {
+		m.binds = append(m.binds, bind{Port: port})
+	}
+	interfaces, _ := net.InterfaceAddrs() // on failure, only loopback is known to be local
+	for _, a := range interfaces {
+		if prefix, err := netip.ParsePrefix(a.String()); err == nil {
+			m.local.addresses = append(m.local.addresses, prefix.Addr())
+		}
+	}
+	if api := m.resolve(ctx, m.api); !api.meets(m.local) && !api.has(netip.Addr.IsLoopback) {
+		m.local = host{}
+	}
+	clear(m.hosts) // resolve depends on m.local
+	return m
+}
+
+func (m *machine) resolve(ctx context.Context, name string) host {
+	h, known := m.hosts[name]
+	if known {
+		return h
+	}
+	h.name = strings.ToLower(strings.Trim(name[strings.LastIndex(name, "@")+1:], "[]."))
+	switch a, err := netip.ParseAddr(h.name); {
+	case err == nil:
+		h.addresses = []netip.Addr{a.WithZone("").Unmap()}
+	case h.name == "" || h.name == "*" || strings.Trim(h.name, "0.") == "":
+		h.name, h.addresses = "*", []netip.Addr{netip.IPv4Unspecified()}
+	case loopbackName.MatchString(h.name):
+		h.addresses = []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}
+	default:
+		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+		defer cancel()
+		found, _ := m.lookup(ctx, "ip", h.name) // on failure, the name alone is compared; HAProxy may have other resolvers
+		for _, a := range found {
+			// A machine often finds its own name at 127.0.1.1, where HAProxy on another machine doesn't.
+			if !a.IsLoopback() || m.local.addresses != nil {
+				h.addresses = append(h.addresses, a.Unmap())
+			}
+		}
+	}
+	m.hosts[name] = h
+	return h
+}
+
+// isSelf reports whether a server's connections would arrive at one of HAProxy's frontends.
+// An existing server isn't judged by m.local, because an API that seems local may be behind a
+// tunnel.
+func (m *machine) isSelf(ctx context.Context, address string, port int, exists bool) bool {
+	server := m.resolve(ctx, address)
+	isOwn := server.has(netip.Addr.IsLoopback) || server.meets(m.resolve(ctx, m.api)) || !exists && server.meets(m.local) ||
+		slices.ContainsFunc(m.binds, func(b bind) bool { return b.Port != 0 && server.meets(m.resolve(ctx, b.Address)) })
+	return slices.ContainsFunc(m.binds, func(b bind) bool {
+		if !b.hasPort(port) {
+			return false
+		}
+		// For HAProxy, an unspecified server is the address to which the agent has connected.
+		at := m.resolve(ctx, b.Address)
+		return server.has(netip.Addr.IsUnspecified) || server.meets(at) || isOwn && at.has(netip.Addr.IsUnspecified)
+	})
+}
+
+// avoidSelf returns the nodes that can have a server, the names of the servers that are HAProxy
+// itself, and the problem to report, if any. A node whose own address can't be used keeps a
+// server that the operator has given it.
+func (h *Helper) avoidSelf(ctx context.Context, p proxy, all []Node, port int) (nodes []Node, looping []string, _ error) {
+	m, sound := h.newMachine(ctx, p, port), map[string]string{}
+	for _, s := range p.servers {
+		if m.isSelf(ctx, s.Address, cmp.Or(s.port, port), true) {
+			looping = append(looping, s.Name)
+		} else {
+			sound[s.Name] = s.Address
+		}
+	}
+	var left []string
+	for _, n := range all {
+		if !m.isSelf(ctx, n.Address, port, false) {
+			nodes = append(nodes, n)
+		} else if address, ok := sound[n.Name]; ok {
+			nodes = append(nodes, Node{n.Name, address})
+		} else {
+			left = append(left, fmt.Sprintf("%s (%s)", n.Name, n.Address))
+		}
+	}
+	if left == nil {
+		return nodes, looping, nil
+	}
+	return nodes, looping, problem{
+		0, fmt.Errorf("no server for %s: with port %d, a loopback address or an address of HAProxy's machine is HAProxy itself", logging.Cut(strings.Join(left, ", ")), port),
+		"set the master's <node> in etc/ossec.conf to an address at which HAProxy reaches it, and let workers connect to that address directly; " +
+			"or add a server with the node's name and its real address and port to the backend, or list the node in <excluded_nodes>",
+	}
+}
