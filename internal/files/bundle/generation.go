@@ -106,11 +106,14 @@ func (s *Spool) releaseLocked(g *generation) {
 // with the disk, not with that file.
 type SpoolError struct{ Err error }
 
+// SpoolErrorPrefix begins the text of each SpoolError.
+const SpoolErrorPrefix = "writing to the spool: "
+
 func (e *SpoolError) Error() string {
 	if p, ok := errors.AsType[*fs.PathError](e.Err); ok { // leave out the spool file's name, which doesn't help an operator
-		return "writing to the spool: " + p.Err.Error()
+		return SpoolErrorPrefix + p.Err.Error()
 	}
-	return "writing to the spool: " + e.Err.Error()
+	return SpoolErrorPrefix + e.Err.Error()
 }
 
 // Unwrap returns the underlying error.

@@ -61,7 +61,7 @@ func (w *Worker) search(ctx context.Context, all targets, changed <-chan struct{
 	if time.Since(w.searchBegan) >= quickTime {
 		pause = slowPause
 	}
-	results, stop := w.probeAll(ctx, all, pause)
+	results, stop := w.probeAll(ctx, all, pause, false)
 	defer stop()
 	limit := time.NewTimer(directTime)
 	defer limit.Stop()

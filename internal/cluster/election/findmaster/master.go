@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -30,10 +31,13 @@ type Announcer struct {
 	changed wakeup.Broadcast
 	workers map[string]*session.Session // by name
 	asked   wakeup.Broadcast            // a worker has asked for the list
+	lossy   map[*session.Session]uint64 // the Loss.Term that a worker has reported
 }
 
 // NewAnnouncer returns the master's end of the exchange. It sends nothing before the first Set.
-func NewAnnouncer() *Announcer { return &Announcer{workers: make(map[string]*session.Session)} }
+func NewAnnouncer() *Announcer {
+	return &Announcer{workers: make(map[string]*session.Session), lossy: make(map[*session.Session]uint64)}
+}
 
 // Set replaces the list, and sends it to the workers if it has changed. An empty list says
 // that the cluster has one fixed master, and makes the workers delete their saved lists.
@@ -49,11 +53,14 @@ func (a *Announcer) Set(list []Master) {
 
 // Offer implements member.Exchange.
 func (a *Announcer) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	asked := make(chan struct{})
-	ask := sync.OnceFunc(func() { close(asked) })
+	asked := make(chan uint64, 1)
 	mux.Offer(feature)
-	mux.HandleControl(commandFollow, func(context.Context, *session.Session, []byte) (session.Reply, error) {
-		ask()
+	mux.HandleControl(commandFollow, func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+		lossyTerm, _ := strconv.ParseUint(string(payload), 10, 64) // 0 without a loss
+		select {
+		case asked <- lossyTerm:
+		default:
+		}
 		return session.OK("Thanks"), nil
 	})
 	return func(ctx context.Context) {
@@ -62,8 +69,9 @@ func (a *Announcer) Offer(s *session.Session, mux *session.Mux) func(context.Con
 		a.workers[name] = s
 		a.mu.Unlock()
 		select {
-		case <-asked:
+		case lossyTerm := <-asked:
 			a.mu.Lock()
+			a.lossy[s] = lossyTerm
 			a.asked.Notify()
 			a.mu.Unlock()
 			a.announce(ctx, s)
@@ -71,6 +79,7 @@ func (a *Announcer) Offer(s *session.Session, mux *session.Mux) func(context.Con
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()
+		delete(a.lossy, s)
 		if a.workers[name] == s {
 			delete(a.workers, name)
 		}

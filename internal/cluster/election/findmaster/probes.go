@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -26,6 +27,9 @@ type target struct {
 	Master
 	masterport.Answer       // the zero value before the first probe and after a failed one
 	err               error // why the probe failed
+
+	passed bool // the latest full probe came back
+	losses int  // the number of full probes in a row that didn't
 }
 
 // unreachable reports whether the probe failed for a reason other than a timeout.
@@ -110,15 +114,20 @@ func (all targets) String() string {
 }
 
 // probeAll probes each node repeatedly, with a pause in between, until stop is called. A
-// node that doesn't answer delays no other.
-func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration) (_ <-chan target, stop func()) {
+// node that doesn't answer delays no other. If full is set, some of the probes are full ones.
+func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration, full bool) (_ <-chan target, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	results := make(chan target)
 	var probers sync.WaitGroup
+	var doubt atomic.Bool // the master's latest full probe didn't come back
 	for _, t := range all {
 		probers.Go(func() {
-			for wait := pause; ctx.Err() == nil; lifecycle.Sleep(ctx, wait) {
-				t.Answer, t.err = w.probe(ctx, t.Address)
+			for n, wait := 0, pause; ctx.Err() == nil; lifecycle.Sleep(ctx, wait) {
+				due := t.Role == masterport.Master && (n%fullProbeEvery == 0 || !t.passed)
+				n++
+				if t = w.probe(ctx, t, full && (due || doubt.Load())); t.Role == masterport.Master {
+					doubt.Store(t.losses > 0)
+				}
 				select {
 				case results <- t:
 				case <-ctx.Done():
@@ -134,8 +143,21 @@ func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration)
 	return results, func() { cancel(); probers.Wait() }
 }
 
-func (w *Worker) probe(ctx context.Context, address string) (masterport.Answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+// probe probes t, and returns it with the result.
+func (w *Worker) probe(ctx context.Context, t target, full bool) target {
+	limited, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	return masterport.Probe(ctx, w.cfg.Dial, address, w.cfg.Cluster)
+	before := t.Answer
+	if full {
+		t.Answer, t.err = masterport.ProbeFull(limited, ctx, w.cfg.Dial, t.Address, w.cfg.Cluster)
+	} else {
+		t.Answer, t.err = masterport.Probe(limited, w.cfg.Dial, t.Address, w.cfg.Cluster)
+	}
+	switch {
+	case t.Lossy:
+		t.passed, t.losses = false, t.losses+1
+	case full || t.Role != before.Role:
+		t.passed, t.losses = full && t.err == nil, 0
+	}
+	return t
 }

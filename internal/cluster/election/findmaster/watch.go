@@ -40,7 +40,7 @@ func (w *Worker) Watch(ctx context.Context, route member.Route, learn func(membe
 }
 
 func (w *Worker) watch(ctx context.Context, v *view, changed <-chan struct{}, learn func(member.Route)) error {
-	results, stop := w.probeAll(ctx, v.all, watchPause)
+	results, stop := w.probeAll(ctx, v.all, watchPause, true)
 	defer stop()
 	var pings sync.WaitGroup
 	defer pings.Wait()
@@ -57,7 +57,11 @@ func (w *Worker) watch(ctx context.Context, v *view, changed <-chan struct{}, le
 					pings.Go(func() { _ = ping(ctx, v.session) }) // an answer updates the session's LastHeard
 				}
 			}
-			if better, reason := v.choose(); reason != nil && ctx.Err() == nil {
+			better, reason := w.avoidLoss(v)
+			if reason == nil {
+				better, reason = v.choose(w.Loss())
+			}
+			if reason != nil && ctx.Err() == nil {
 				w.better = new(better.route())
 				return reason
 			}
@@ -123,7 +127,7 @@ func (v *view) lost() bool {
 
 // choose returns a better node than the route's, and the reason to switch. The reason is
 // nil if the worker should stay.
-func (v *view) choose() (target, error) {
+func (v *view) choose(loss Loss) (target, error) {
 	own := v.all.index(v.route.Address)
 	if v.route.Term == 0 && own >= 0 && v.all[own].Role == "" && v.all[own].err == nil {
 		// Stay until the current node has been probed: a master found at another address
@@ -133,7 +137,7 @@ func (v *view) choose() (target, error) {
 	lost := v.lost()
 	master, found := v.all.best(masterport.Master)
 	switch {
-	case found && master.Term == v.route.Term && v.route.Through != "":
+	case found && master.Term == v.route.Term && v.route.Through != "" && (loss.Term != master.Term || loss.Relay == ""):
 		return master, fmt.Errorf("the master %s can be reached without a relay", master.Name)
 	case found && (master.Term > v.route.Term || lost):
 		return master, fmt.Errorf("%s is the master of term %d", master.Name, master.Term)

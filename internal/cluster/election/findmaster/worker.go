@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -55,6 +56,9 @@ type Worker struct {
 	saving   sync.Mutex // serialises Set
 	unsaved  bool       // the file differs from list; guarded by saving
 	failures logging.Recurring
+
+	loss      atomic.Pointer[Loss] // nil while full-sized packets pass
+	lossLines logging.Recurring
 
 	mu      sync.Mutex
 	list    []Master
@@ -165,8 +169,12 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return func(ctx context.Context) {
 		w.update(func() { w.session, w.fixed = s, !s.PeerHas(feature) })
 		defer w.update(func() { w.session, w.fixed = nil, false })
+		var lossyTerm []byte
+		if loss := w.Loss(); loss.Relay != "" {
+			lossyTerm = strconv.AppendUint(nil, loss.Term, 10)
+		}
 		for s.PeerHas(feature) && ctx.Err() == nil {
-			if _, err := s.Request(ctx, commandFollow, nil); err == nil {
+			if _, err := s.Request(ctx, commandFollow, lossyTerm); err == nil {
 				break
 			}
 			lifecycle.Sleep(ctx, resendTime)

@@ -35,6 +35,9 @@ const (
 type Answer struct {
 	Role Role
 	Term uint64 // the master's term; 0 unless Role is Master or Standby
+	// Lossy is true if the node has answered a full probe, but its full-sized packets got
+	// lost in either direction.
+	Lossy bool
 }
 
 const (
@@ -44,6 +47,9 @@ const (
 	probeTail    = "\x00\x00\x00\x00" + session.ProbeCommand + " ----"
 	answerPrefix = "testudo"
 	maxAnswer    = 256
+
+	echoSize = 10_000          // the bytes of a full probe; more than a jumbo frame holds
+	echoTime = 4 * time.Second // how long they may take to come back
 )
 
 func probeFor(cluster string) []byte {
@@ -58,24 +64,45 @@ func (p *Port) answerProbe(conn net.Conn, head []byte) {
 	case !bytes.Equal(head, probeFor(p.cfg.Cluster)):
 		answer.Role = Foreign
 	case r.local != nil:
-		answer = Answer{Master, r.term}
+		answer = Answer{Role: Master, Term: r.term}
 	case r.address != "":
-		answer = Answer{Standby, r.term}
+		answer = Answer{Role: Standby, Term: r.term}
 	}
-	_ = conn.SetWriteDeadline(time.Now().Add(holdTime))
+	_ = conn.SetDeadline(time.Now().Add(holdTime + echoTime))
 	_, _ = fmt.Fprintf(conn, "%s %s %d\n", answerPrefix, answer.Role, answer.Term) // on failure, the probing node gets no answer
+	_, _ = io.CopyN(conn, conn, echoSize)                                          // a probe that isn't a full one closes the connection instead
 }
 
 // Probe asks the node at address for its role in the named cluster. It needs no key, and
 // the answer isn't authenticated. It fails if the node can't be reached or stays silent
 // until ctx ends.
 func Probe(ctx context.Context, dial DialFunc, address, cluster string) (Answer, error) {
+	return probe(ctx, dial, address, cluster, func(net.Conn) bool { return false })
+}
+
+// ProbeFull is like Probe, but then also sends full-sized packets, and sets Answer.Lossy if
+// they don't come back. Only life can interrupt that part.
+func ProbeFull(ctx, life context.Context, dial DialFunc, address, cluster string) (Answer, error) {
+	return probe(ctx, dial, address, cluster, func(conn net.Conn) bool {
+		defer context.AfterFunc(life, func() { _ = conn.Close() })()
+		_ = conn.SetDeadline(time.Now().Add(echoTime))
+		padding := make([]byte, echoSize)
+		_, err := conn.Write(padding)
+		if err == nil {
+			_, err = io.ReadFull(conn, padding)
+		}
+		return isTimeout(err) // an older release closes the connection
+	})
+}
+
+func probe(ctx context.Context, dial DialFunc, address, cluster string, isLossy func(net.Conn) bool) (Answer, error) {
 	conn, err := dial(ctx, address)
 	if err != nil {
 		return Answer{}, err
 	}
 	defer func() { _ = conn.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	keepOpen := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer keepOpen()
 	var line string
 	if _, err = conn.Write(probeFor(cluster)); err == nil {
 		line, err = bufio.NewReaderSize(io.LimitReader(conn, maxAnswer), maxAnswer).ReadString('\n')
@@ -83,7 +110,9 @@ func Probe(ctx context.Context, dial DialFunc, address, cluster string) (Answer,
 	if err != nil && ctx.Err() != nil {
 		return Answer{}, fmt.Errorf("probe %s: %w", address, ctx.Err())
 	}
-	return parseAnswer(line), nil
+	answer := parseAnswer(line)
+	answer.Lossy = answer.Term != 0 && keepOpen() && isLossy(conn)
+	return answer, nil
 }
 
 // parseAnswer parses "testudo ROLE TERM\n". For compatibility with later releases, it
@@ -99,7 +128,7 @@ func parseAnswer(line string) Answer {
 	case role == Foreign:
 		return Answer{Role: Foreign}
 	case err == nil && (role == Master || role == Standby):
-		return Answer{role, term}
+		return Answer{Role: role, Term: term}
 	}
 	return Answer{Role: Waiting}
 }

@@ -211,23 +211,23 @@ func TestProbe(t *testing.T) {
 		}
 		want("a", "wazuh", Answer{Role: Waiting})
 		a.Follow(4, "b:1516")
-		want("a", "wazuh", Answer{Standby, 4})
+		want("a", "wazuh", Answer{Role: Standby, Term: 4})
 		l := a.Lead(5)
 		want("a", "wazuh", Answer{Role: Waiting})
 		_, stop := w.master(l, a.lines)
-		want("a", "wazuh", Answer{Master, 5})
+		want("a", "wazuh", Answer{Role: Master, Term: 5})
 		want("a", "other", Answer{Role: Foreign})
 		a.Follow(6, "c:1516")
-		want("a", "wazuh", Answer{Master, 5})
+		want("a", "wazuh", Answer{Role: Master, Term: 5})
 		stop()
-		want("a", "wazuh", Answer{Standby, 6})
+		want("a", "wazuh", Answer{Role: Standby, Term: 6})
 		_, stop = w.lead(a, 7)
 		stop()
 		want("a", "wazuh", Answer{Role: Waiting})
 		a.Follow(9, "c:1516") // a learns of term 9 before it starts to lead term 8
 		_, stop = w.lead(a, 8)
 		stop()
-		want("a", "wazuh", Answer{Standby, 9})
+		want("a", "wazuh", Answer{Role: Standby, Term: 9})
 
 		plain, err := w.network.Listen("plain:1516")
 		check.Must(w, err)
@@ -253,8 +253,8 @@ func TestProbe(t *testing.T) {
 
 func TestParseAnswer(t *testing.T) {
 	for line, want := range map[string]Answer{
-		"testudo master 12\n":            {Master, 12},
-		"testudo standby 3 more later\n": {Standby, 3},
+		"testudo master 12\n":            {Role: Master, Term: 12},
+		"testudo standby 3 more later\n": {Role: Standby, Term: 3},
 		"testudo observer 3\n":           {Role: Waiting},
 		"testudo master -1\n":            {Role: Waiting},
 		"testudo master 1":               {Role: Plain}, // no newline, so the term may be truncated

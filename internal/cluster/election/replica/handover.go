@@ -4,13 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"testudo/internal/installation/ledger"
 )
 
 const (
@@ -82,7 +78,7 @@ func (l *leadership) chooseSuccessor(ctx context.Context, name string) (server, 
 	defer cancel()
 	results := make(chan result, len(voters))
 	for _, s := range voters {
-		go func() { results <- result{s, l.awaitCaughtUp(ctx, s, name == "" && l.in.r.ailing.Load())} }()
+		go func() { results <- result{s, l.awaitCaughtUp(ctx, s, name == "" && l.in.r.fitness.Load().Ailing)} }()
 	}
 	best := result{err: errNoSuccessor}
 	for range voters {
@@ -97,9 +93,9 @@ func (l *leadership) chooseSuccessor(ctx context.Context, name string) (server, 
 }
 
 // awaitCaughtUp waits until a member has all entries and contents committed so far. It
-// fails as soon as the member is unreachable or reports a problem. If needsStores is set, a
-// failure of the member's stores also counts as a problem.
-func (l *leadership) awaitCaughtUp(ctx context.Context, s server, needsStores bool) error {
+// fails as soon as the member is unreachable or reports a problem. If needsFit is set,
+// Fitness.Ailing also counts as a problem.
+func (l *leadership) awaitCaughtUp(ctx context.Context, s server, needsFit bool) error {
 	goal, _ := l.in.machine.progress()
 	if f := l.in.transport.follower(s.ID, l.term); !f.contact.IsZero() && !l.in.transport.isReachable(s.ID, l.term) {
 		return fmt.Errorf("%s doesn't answer", s.name())
@@ -116,8 +112,8 @@ func (l *leadership) awaitCaughtUp(ctx context.Context, s server, needsStores bo
 			failure = fmt.Errorf("%s hasn't joined yet", s.name())
 		case peer.Problem != "":
 			failure = fmt.Errorf("%s isn't healthy: %s", s.name(), peer.Problem)
-		case peer.Ailing && needsStores:
-			failure = fmt.Errorf("the stores of %s fail too", s.name())
+		case peer.Ailing && needsFit:
+			failure = fmt.Errorf("%s can't work as the master either", s.name())
 		case peer.Applied < goal && peer.LastIndex >= goal && !announced:
 			l.announce()
 			announced = true
@@ -163,31 +159,6 @@ func (l *leadership) resign(reason string) {
 	if l.handOverSoon(reason) != nil {
 		l.callElection(reason)
 	}
-}
-
-// SetStoresFailing tells the other members whether this node would fail as the master. A
-// master whose own stores fail doesn't hand over to such a node.
-func (r *Replica) SetStoresFailing(failing bool) { r.ailing.Store(failing) }
-
-// Yield hands the master's role over, because this node's stores are failing. It returns an
-// error if the node keeps the role, as it does if the stores of all other nodes fail too.
-func (r *Replica) Yield(ctx context.Context, cause error) error {
-	_, in := r.current()
-	l := in.leading()
-	if l.currentLease() == nil {
-		return ledger.ErrDeposed
-	}
-	ctx, cancel := context.WithTimeout(ctx, 2*handOverTimeout)
-	defer cancel()
-	err := l.handOver(ctx, "", "the stores of "+in.id.Name+" failed: "+cause.Error())
-	otherVoter := func(s server) bool { return s.Voter && s.ID != in.id.serverID() && !isWitness(s.ID) }
-	if err != nil && (errors.Is(cause, syscall.EMFILE) || errors.Is(cause, syscall.ENFILE)) && slices.ContainsFunc(in.servers(), otherVoter) {
-		// Without free file descriptors this node can't reach a successor. Stop raft
-		// instead, which forces an election.
-		in.stop(cause)
-		return nil
-	}
-	return err
 }
 
 // leave transfers leadership to another node before this node stops, if this node is the

@@ -19,9 +19,11 @@ func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Re
 		return raftResponse{Error: "this member isn't running here"}
 	}
 	r.timeout.hear(request.Timeout)
-	defer func() { response.Timeout = r.timeout.wanted(false) }()
+	defer func() { response.Timeout, response.Fitness = r.timeout.wanted(false), *r.fitness.Load() }()
 	switch {
 	case request.Append != nil:
+		r.masterFitness.Store(new(request.Fitness))
+		in.transport.mutedUntil.Store(nil) // another node leads
 		if in.answerHeartbeat(request.Append) {
 			return raftResponse{Term: request.Append.Term, Success: true}
 		}

@@ -42,8 +42,9 @@ type Replica struct {
 	stopped    chan struct{} // closed when Run returns
 	hasRun     atomic.Bool
 	disbanded  atomic.Bool
-	ailing     atomic.Bool // see SetStoresFailing
-	refreshing sync.Mutex  // serialises calls of refresh
+	refreshing sync.Mutex // serialises calls of refresh
+
+	fitness, masterFitness atomic.Pointer[Fitness] // never nil
 
 	// Only the goroutine of Run uses these fields.
 	reason     string // why the next instance calls an election
@@ -96,6 +97,8 @@ func Open(cfg Config) (*Replica, error) {
 		jobs: make(chan func()), saveNow: make(chan struct{}, 1), pollNow: make(chan struct{}, 1), stopped: make(chan struct{}),
 	}
 	r.shown.lost, r.timeout.base = time.Now(), cfg.Timeout
+	r.SetFitness(Fitness{})
+	r.masterFitness.Store(new(Fitness))
 	r.contents, err = content.Open(filepath.Join(cfg.Dir, contentsDir), content.Options{NoSync: cfg.NoSync, Fault: cfg.Disk})
 	if err != nil {
 		return nil, err

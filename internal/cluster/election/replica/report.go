@@ -17,7 +17,7 @@ type report struct {
 	MayFound bool
 	State    State
 	Problem  string
-	Ailing   bool // see Replica.SetStoresFailing
+	Ailing   bool // see Fitness
 
 	Term                         uint64
 	Leader                       string // the leader's address, if known
@@ -31,7 +31,7 @@ func (r *Replica) report() report {
 	id, in, diskProblem, joinProblem := r.id, r.in, r.diskProblem, r.joinProblem
 	r.mu.Unlock()
 	self := report{
-		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in), Now: time.Now(), Ailing: r.ailing.Load(),
+		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in), Now: time.Now(), Ailing: r.fitness.Load().Ailing,
 		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
 	}
 	leader, led := in.leader()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -34,6 +35,7 @@ type raftRequest struct {
 	To      raft.ServerID
 	Lineage lineage
 	Timeout time.Duration // the election's timeout that the sender asks for; 0 for none
+	Fitness Fitness       // the sender's
 
 	Append   *raft.AppendEntriesRequest
 	Vote     *raft.RequestVoteRequest
@@ -56,6 +58,7 @@ type raftResponse struct {
 	LastLog uint64
 	NoDelay bool
 	Timeout time.Duration // as in raftRequest
+	Fitness Fitness
 }
 
 // transport is a raft.Transport. Unlike the library's own, it checks the identity of the
@@ -66,6 +69,8 @@ type transport struct {
 	client *client
 	rpcs   chan raft.RPC
 
+	mutedUntil atomic.Pointer[time.Time] // see leadership.abdicate
+
 	mu        sync.Mutex
 	followers map[raft.ServerID]*follower
 }
@@ -75,6 +80,7 @@ type follower struct {
 	term    uint64
 	contact time.Time // time of its last answer to a heartbeat
 	match   uint64    // the follower's log matches the leader's up to this index
+	fitness Fitness   // from that answer
 
 	// ctx ends when a heartbeat fails, so that a long request doesn't wait for a dead peer.
 	ctx    context.Context
@@ -118,9 +124,13 @@ func (t *transport) isReachable(id raft.ServerID, term uint64) bool {
 }
 
 func (t *transport) call(ctx context.Context, timeout time.Duration, address raft.ServerAddress, request raftRequest, body io.Reader) (raftResponse, error) {
+	if until := t.mutedUntil.Load(); until != nil && time.Now().Before(*until) && request.TakeOver == nil {
+		return raftResponse{}, errMuted
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	request.Lineage, request.Timeout = t.in.id.Lineage, t.in.r.timeout.wanted(request.Append != nil)
+	request.Fitness = *t.in.r.fitness.Load()
 	var response raftResponse
 	err := t.client.call(ctx, string(address), &request, &response, body)
 	if err == nil && response.Error != "" {
@@ -170,7 +180,7 @@ func (t *transport) sendHeartbeat(id raft.ServerID, address raft.ServerAddress, 
 		if err != nil {
 			f.cancel()
 		} else {
-			f.contact = time.Now()
+			f.contact, f.fitness = time.Now(), response.Fitness
 		}
 	})
 	return response, err

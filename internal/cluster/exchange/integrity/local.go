@@ -58,6 +58,7 @@ type localTree struct {
 
 	started    time.Time
 	absent     absentWorkers
+	obstacles  obstacles
 	unreadable logging.Recurring
 	failed     logging.Recurring
 	last       lastScan // the last scan, if reusable (no file held back or unreadable); only run uses it
@@ -164,10 +165,12 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree
 	}
 	if err != nil {
 		l.failed.Fail(l.log, slog.LevelError, "Error calculating local file integrity: "+err.Error())
+		l.obstacles.note(nil, obstacle{err: err})
 		return nil
 	}
 	l.failed.Recovered(l.log, "Calculating local file integrity works again.")
 	l.report(scan)
+	l.obstacles.note(nil, l.scanObstacle(scan))
 	l.cfg.Metrics.Add(hashedBytesTotal, scan.HashedBytes)
 	l.throttle.after(scan.HashedBytes)
 	l.last = lastScan{}

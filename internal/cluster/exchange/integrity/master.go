@@ -90,6 +90,7 @@ func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 		cfg: cfg, tree: tree, log: log, started: time.Now(), absent: absentWorkers{states: cfg.States},
 		scanNow: make(chan chan<- scanned), waiting: make(map[chan<- struct{}]struct{}), stopped: make(chan struct{}),
 	}
+	l.obstacles.health, l.obstacles.byWork = cfg.Health, make(map[*masterSession]obstacle)
 	if cfg.Ledger != nil {
 		l.committer = newCommitter(l)
 	}
@@ -166,6 +167,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 func (c *masterSession) run(ctx context.Context) {
 	defer c.m.register(c)()
 	defer c.left()
+	defer c.m.local.obstacles.note(c, obstacle{})
 	c.arrival.Do(c.arrived)
 	defer c.m.local.subscribe(c.changed)()
 	c.tellHistory(ctx)
@@ -275,6 +277,7 @@ func (c *masterSession) checkFailed(ctx context.Context, log *slog.Logger, err e
 		return
 	}
 	recordRound(c.m.cfg.Metrics, "failed", 0)
+	c.m.local.obstacles.note(c, uploadObstacle(c.s.UploadFailure()))
 	if g := c.m.local.latest(); g != nil && !c.wasInStep(g) {
 		c.differs(g)
 	}
@@ -372,6 +375,9 @@ func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.D
 	c.outOfStep(g, diff, maps.Clone(p.leftOut))
 	log.Debug(fmt.Sprintf("Compressing files and 'files_metadata.json' of %d files.", diff.Len()-known))
 	sent, err := c.send(ctx, p)
+	if ctx.Err() == nil {
+		c.m.local.obstacles.note(c, packageObstacle(p, err))
+	}
 	if len(p.leftOut) > known {
 		c.recordLeftOut(p.leftOut)
 	}

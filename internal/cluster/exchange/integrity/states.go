@@ -49,6 +49,7 @@ func (c *masterSession) updateNode(change func(*filestate.NodeState)) {
 func (c *masterSession) inStep(g *generation) {
 	now := time.Now()
 	c.unsent.Recovered(c.s.Log(), "Packages reach the worker again.")
+	c.m.local.obstacles.note(c, obstacle{})
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.inStepWith, c.reached = g.manifest, max(c.reached, g.number)

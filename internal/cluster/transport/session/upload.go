@@ -79,6 +79,7 @@ type uploadStore struct {
 	begun    uint64           // number of uploads started
 	news     wakeup.Broadcast // notified when any upload changes
 	closed   bool
+	failure  error // see Session.UploadFailure
 }
 
 // local converts a path from the peer, with or without a leading slash, into a path
@@ -150,7 +151,16 @@ func (st *uploadStore) failed(doing string, err error) error {
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		err = p.Err
 	}
-	return fmt.Errorf("%s in %s: %w", doing, st.dir, err)
+	st.failure = fmt.Errorf("%s in %s: %w", doing, st.dir, err)
+	return st.failure
+}
+
+// UploadFailure returns the error with which this node last failed to store an upload of the
+// peer, or nil if an upload has arrived since.
+func (s *Session) UploadFailure() error {
+	s.uploads.mu.Lock()
+	defer s.uploads.mu.Unlock()
+	return s.uploads.failure
 }
 
 // evictLocked deletes the oldest complete upload that no handler has taken, and reports
@@ -232,7 +242,7 @@ func (st *uploadStore) finish(wirePath string, sum []byte, sealed bool) error {
 	}
 	computed := u.digest.Sum(nil)
 	u.complete, u.touched = true, time.Now()
-	st.progress = u.touched
+	st.progress, st.failure = u.touched, nil
 	if !bytes.Equal(sum, computed) {
 		st.dropLocked(u)
 		return errChecksum

@@ -1,0 +1,103 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"testudo/internal/installation/ledger"
+)
+
+// muteTimeouts is how many times the timeout a leader stays silent after it has abdicated.
+// That is enough for the others to elect one of themselves.
+const muteTimeouts = 20
+
+var errMuted = errors.New("this node has abdicated")
+
+// Fitness says how well a node would work as the master. The members tell it each other.
+type Fitness struct {
+	Ailing bool   // an ailing master doesn't hand over to this node
+	Fault  string // the kind of fault that the node has now; empty for none
+	// LossyTerm is a term with whose master the node can't exchange full-sized packets,
+	// although it can with another member; 0 for none.
+	LossyTerm uint64
+}
+
+// SetFitness sets what this node tells the other members.
+func (r *Replica) SetFitness(f Fitness) { r.fitness.Store(&f) }
+
+// MasterFault returns the Fitness.Fault of the last leader that this node has followed.
+func (r *Replica) MasterFault() string { return r.masterFitness.Load().Fault }
+
+// LossyStandbys returns the names of the voting standbys whose Fitness.LossyTerm is this
+// master's term, and whether these are most of the voting standbys.
+func (r *Replica) LossyStandbys() (names []string, most bool) {
+	_, in := r.current()
+	l := in.leading()
+	if l == nil {
+		return nil, false
+	}
+	lossy, most := l.lossyStandbys()
+	for _, s := range lossy {
+		names = append(names, s.name())
+	}
+	return names, most
+}
+
+// standbys returns the other voters that could become the master.
+func (l *leadership) standbys() []server {
+	return slices.DeleteFunc(votersOf(l.in.servers()), func(s server) bool { return s.ID == l.in.id.serverID() || isWitness(s.ID) })
+}
+
+func (l *leadership) lossyStandbys() (lossy []server, most bool) {
+	all := l.standbys()
+	for _, s := range all {
+		if l.in.transport.follower(s.ID, l.term).fitness.LossyTerm == l.term && l.in.transport.isReachable(s.ID, l.term) {
+			lossy = append(lossy, s)
+		}
+	}
+	return lossy, len(lossy) > len(all)/2
+}
+
+// Yield hands the master's role over to a node that isn't ailing. The text of cause becomes
+// the reason for the change. Yield returns an error if this node keeps the role.
+func (r *Replica) Yield(ctx context.Context, cause error) error {
+	_, in := r.current()
+	l := in.leading()
+	if l.currentLease() == nil {
+		return ledger.ErrDeposed
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*handOverTimeout)
+	defer cancel()
+	if lossy, most := l.lossyStandbys(); most {
+		return l.abdicate(ctx, lossy, cause.Error())
+	}
+	err := l.handOver(ctx, "", cause.Error())
+	if err != nil && (errors.Is(cause, syscall.EMFILE) || errors.Is(cause, syscall.ENFILE)) && len(l.standbys()) > 0 {
+		// Without free file descriptors this node can't reach a successor. Stop raft
+		// instead, which forces an election.
+		in.stop(cause)
+		return nil
+	}
+	return err
+}
+
+// abdicate gives up the role without bringing a successor up to date, which would take
+// full-sized packets, as does a new connection. The node stays silent for a while, because
+// it would win the election with its longer log.
+func (l *leadership) abdicate(ctx context.Context, successors []server, reason string) error {
+	t := l.in.transport
+	i := slices.IndexFunc(successors, func(s server) bool { return !t.follower(s.ID, l.term).fitness.Ailing })
+	if i < 0 {
+		return errNoSuccessor
+	}
+	t.mutedUntil.Store(new(time.Now().Add(muteTimeouts * l.in.r.timeout.get())))
+	l.lease.Load().end(errors.New(reason))
+	request := raftRequest{To: successors[i].ID, TakeOver: &takeOver{Term: l.term, Reason: reason}}
+	_, _ = t.call(ctx, callTimeout, raft.ServerAddress(successors[i].Address), request, nil) // on failure, the standbys miss the heartbeats
+	return nil
+}
