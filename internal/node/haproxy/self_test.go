@@ -67,13 +67,13 @@ func TestNoServerIsHAProxyItself(t *testing.T) {
 		w.configure()
 		w.nodes = []Node{{"m", "127.0.0.1"}, {"moved", "10.0.0.2"}, {"proxied", "10.0.0.9"}}
 		w.start()
-		w.want(time.Hour, "1 reloads map[moved:0]")
+		w.want(3*time.Minute, "1 reloads map[moved:0]")
 		w.wantCondition("no server for m (127.0.0.1), proxied (10.0.0.9)")
 		w.after(0, func() {
 			w.conf["backends/b/servers/m"] = object{"name": "m", "address": "127.0.0.1", "port": 1601}
 			w.conf["backends/b/servers/proxied"] = object{"name": "proxied", "address": "10.0.0.3"}
 		})
-		w.want(time.Hour, "1 reloads map[m:0 moved:0 proxied:0]")
+		w.want(3*time.Minute, "1 reloads map[m:0 moved:0 proxied:0]")
 		w.wantCondition("")
 	})
 }
@@ -99,7 +99,7 @@ func TestServersDontWaitForHardStop(t *testing.T) {
 		w := newWorld(t, 3, "m")
 		w.refuse = "POST configuration/raw"
 		w.start()
-		w.want(time.Hour, "1 reloads map[m:0]")
+		w.want(3*time.Minute, "1 reloads map[m:0]")
 		w.wantCondition("POST configuration/raw")
 	})
 }

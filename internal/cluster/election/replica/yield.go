@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -91,6 +92,10 @@ func (r *Replica) Yield(ctx context.Context, cause error) error {
 // it would win the election with its longer log.
 func (l *leadership) abdicate(ctx context.Context, successors []server, reason string) error {
 	t := l.in.transport
+	// A successor that lacks entries of another wouldn't get that one's vote.
+	slices.SortFunc(successors, func(a, b server) int {
+		return cmp.Compare(t.follower(b.ID, l.term).match, t.follower(a.ID, l.term).match)
+	})
 	i := slices.IndexFunc(successors, func(s server) bool { return !t.follower(s.ID, l.term).fitness.Ailing })
 	if i < 0 {
 		return errNoSuccessor

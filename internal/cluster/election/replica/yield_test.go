@@ -15,6 +15,7 @@ func TestYield_WhenLargeEntriesReachNoStandby(t *testing.T) {
 	impaired(t, func(a, b string, size int) bool { return !lossy.Load() || size < 5000 || a != "a" && b != "a" }, func(t *testing.T, c *cluster) {
 		a, lease := c.master("a")
 		c.put(lease, "kept")
+		c.converge(three, "kept")
 		lossy.Store(true)
 		committed := make(chan error, 1)
 		go func() { committed <- lease.Commit(t.Context(), ledger.Put(ledger.Keys, "large", make([]byte, 9000))) }()
