@@ -57,6 +57,7 @@ type root struct {
 	Alerts alertsCmd `cmd:"" group:"Node" help:"Test the delivery of alerts, and verify old ones."`
 
 	Ctl     ctlCmd     `cmd:"" group:"Cluster" help:"Show the cluster's health, and invite and manage its nodes."`
+	Config  configCmd  `cmd:"" group:"Cluster" help:"Show and undo changes of settings, rules, decoders, lists and groups' files."`
 	Files   filesCmd   `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
 	Witness witnessCmd `cmd:"" group:"Cluster" help:"Vote in the election of the master, without being a node."`
 	API     apiCmd     `cmd:"" group:"Cluster" name:"api" help:"Use and administer the HTTP API."`

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/fault"
 	"testudo/internal/ops/apiclient"
@@ -20,12 +21,13 @@ import (
 // cluster. It also accepts the options of cluster_control
 // (docs/reference/wazuh.md#running-as-cluster_control).
 type ctlCmd struct {
-	Nodes  ctlNodesCmd  `cmd:"" help:"List the nodes."`
-	Agents ctlAgentsCmd `cmd:"" hidden:"" help:"List the agents of the cluster."`
-	Health ctlHealthCmd `cmd:"" help:"Show the health of the nodes."`
-	Why    ctlWhyCmd    `cmd:"" help:"Explain why a node is behind or disconnected, and what to do. The exit code is 3 if it isn't healthy."`
-	Watch  ctlWatchCmd  `cmd:"" help:"Show the cluster's state and refresh it until Ctrl-C."`
-	Forget ctlForgetCmd `cmd:"" help:"Revoke a node's identity, or make the master forget a worker that has left permanently."`
+	Nodes   ctlNodesCmd   `cmd:"" help:"List the nodes, and which of them need a restart."`
+	Agents  ctlAgentsCmd  `cmd:"" hidden:"" help:"List the agents of the cluster."`
+	Health  ctlHealthCmd  `cmd:"" help:"Show the health of the nodes."`
+	Why     ctlWhyCmd     `cmd:"" help:"Explain why a node is behind or disconnected, and what to do. The exit code is 3 if it isn't healthy."`
+	Watch   ctlWatchCmd   `cmd:"" help:"Show the cluster's state and refresh it until Ctrl-C."`
+	Restart ctlRestartCmd `cmd:"" help:"Restart the nodes that need it for new settings, one at a time and the master last."`
+	Forget  ctlForgetCmd  `cmd:"" help:"Revoke a node's identity, or make the master forget a worker that has left permanently."`
 
 	Invite      ctlInviteCmd      `cmd:"" help:"Print a token with which new nodes join."`
 	Invitations ctlInvitationsCmd `cmd:"" help:"List and revoke invitations."`
@@ -135,11 +137,16 @@ type ctlNodesCmd struct {
 // Run lists the connected nodes.
 func (c *ctlNodesCmd) Run(e *env) error {
 	var nodes []ctl.Node
+	var states rollout.Report
 	err := c.read(e, c.Names, func(r clusterReader) error {
 		connected, err := r.Nodes(e.ctx, c.Names)
 		var reports []why.Report
 		if client, local := r.(*ctl.Client); local && err == nil {
 			reports, _ = client.Why(e.ctx, "") // ignore the error: the reports are optional
+			var unknown error
+			if states, unknown = client.Restart(e.ctx, rollout.Request{}); unknown != nil && !errors.Is(unknown, ctl.ErrTooOld) {
+				fmt.Fprintf(e.err, "testudo: can't tell which nodes need a restart: %s\n", printable(unknown.Error()))
+			}
 		}
 		if nodes = ctl.WithReports(connected, reports); len(c.Names) == 0 {
 			warnOfLost(e, reports)
@@ -150,9 +157,9 @@ func (c *ctlNodesCmd) Run(e *env) error {
 	case err != nil:
 		return err
 	case c.JSON:
-		return writeJSON(e.out, map[string]any{"nodes": orEmpty(nodes)})
+		return writeJSON(e.out, map[string]any{"nodes": ctl.WithStates(nodes, states)})
 	}
-	return e.print(ctl.NodesTable(nodes, screen.New(e.out).Width()))
+	return e.print(ctl.NodesTable(ctl.WithStates(nodes, states), screen.New(e.out).Width()))
 }
 
 // orEmpty replaces a nil slice with an empty one, so that it is encoded as [] and not

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/apiclient"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/screen"
 )
@@ -206,7 +207,9 @@ func (c *groupsCreateCmd) Run(e *env) error {
 	if uid, gid, ok := home.Identity(); ok && os.Geteuid() == 0 {
 		owner = groups.Owner{UID: uid, GID: gid}
 	}
-	if err := groups.Create(root, c.Name, owner); err != nil {
+	done := ctl.New(dir).Writing(e.ctx)
+	err = groups.Create(root, c.Name, owner)
+	if done(layout.SharedDir + "/" + c.Name); err != nil {
 		return err
 	}
 	at := filepath.Join(dir, layout.SharedDir, c.Name)
@@ -251,7 +254,9 @@ func (c *groupsRemoveCmd) Run(e *env) error {
 		return fmt.Errorf("open the home: %w", err)
 	}
 	defer root.Close()
+	done := ctl.New(dir).Writing(e.ctx)
 	err = groups.Remove(root, c.Name)
+	done(layout.SharedDir + "/" + c.Name)
 	if errors.Is(err, groups.ErrNotFound) {
 		return fmt.Errorf("%w%s", err, suggestAmong(groupNames(dir), c.Name))
 	}

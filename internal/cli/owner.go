@@ -124,7 +124,7 @@ func ownFiles() []string {
 // ownTrees is like ownFiles, but for directories with all their content.
 func ownTrees() []string {
 	return []string{
-		layout.ReleasedDir, layout.NotifyPositions, layout.Removals, layout.SpoolDir,
+		layout.ReleasedDir, layout.HistoryDir, layout.NotifyPositions, layout.Removals, layout.SpoolDir,
 		home.MastersDir, layout.UndoneDir, layout.GroupBackupDir,
 	}
 }

@@ -2,9 +2,11 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/ops/ctl"
 )
 
 // rulesetInstallCmd installs or updates the bundled ruleset (docs/ruleset.md).
@@ -19,7 +21,9 @@ func (c *rulesetInstallCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
+	done := ctl.New(dir).Writing(e.ctx)
 	report, err := home.InstallRuleset(dir)
+	done(slices.Concat(report.Written, report.Removed)...)
 	if err != nil {
 		return fmt.Errorf("install the ruleset in %s: %w", dir, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/upkeep"
 	"testudo/internal/node"
 	"testudo/internal/node/preflight"
+	"testudo/internal/node/restart"
 	"testudo/internal/platform/garbage"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -36,6 +37,9 @@ type runner struct {
 	log     *logging.Log
 	level   slog.LevelVar
 	metrics *status.Registry
+
+	restarted bool  // the node has been asked to restart
+	failure   error // why the node couldn't start with its files, if cfg holds its last good settings
 }
 
 // refuse reports the configuration problems and sets exit code 1.
@@ -143,9 +147,9 @@ func (r *runner) serve(lock *home.DirLock) error {
 	o := node.Options{Log: r.log.Logger(), UID: r.owner.uid, GID: r.owner.gid, Lock: lock, SetLogLevel: r.setLogLevel}
 	for {
 		ctx, stop := context.WithCancel(r.ctx)
-		o.Config, o.Metrics = r.cfg, r.metrics
+		o.Config, o.Metrics, o.StartFailure = r.cfg, r.metrics, r.failure
 		o.Restart = func(cfg *config.Config, warnings []config.Problem) {
-			r.cfg, r.problems = cfg, warnings
+			r.cfg, r.problems, r.restarted, r.failure = cfg, warnings, true, nil
 			stop()
 		}
 		built, err := node.New(ctx, o)
@@ -164,11 +168,37 @@ func (r *runner) serve(lock *home.DirLock) error {
 				r.log.Logger().Error(err.Error())
 			}
 			r.logProblems()
+		case err != nil && r.ctx.Err() == nil && !built.HasStarted() && r.fallBack(err):
+		case err != nil && !built.HasStarted() && r.failure != nil && r.failure.Error() != err.Error():
+			return fmt.Errorf("%w. The last good settings fail too: %w", r.failure, err)
 		default:
 			return err
 		}
 		r.resetMetrics()
+		if r.cfg.Testudo.Log.Format != o.Config.Testudo.Log.Format {
+			old := r.log
+			if err := r.openLog(); err != nil {
+				r.log = old
+				return err
+			}
+			o.Log, _ = r.log.Logger(), old.Close()
+		}
 	}
+}
+
+// fallBack makes the node's next start use its last good settings, and reports whether there
+// are any to try. At the start of the process, only a node that follows the cluster's settings
+// falls back, because no operator may be there to see it fail.
+func (r *runner) fallBack(cause error) bool {
+	if r.failure != nil {
+		return false
+	}
+	cfg := restart.LastGood(r.cfg)
+	if cfg == nil || !r.restarted && !cfg.Follows() {
+		return false
+	}
+	r.cfg, r.failure = cfg, cause
+	return true
 }
 
 // runNode runs a node together with the tasks that maintain the log, and closes it.

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/node/report"
+	"testudo/internal/node/restart"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
@@ -63,6 +64,7 @@ type live struct {
 	mu       sync.Mutex // held during a reload
 	appliers []applier  // nil while the node is being built, and once it stops
 	wanted   *config.Config
+	files    restart.Files    // those of wanted
 	warnings []config.Problem // already logged
 }
 
@@ -104,6 +106,7 @@ func (b *base) Reload(ctx context.Context) error {
 	if l.appliers == nil {
 		return errNotRunning
 	}
+	files := restart.Read(b.cfg)
 	wanted, problems := b.cfg.Reread()
 	if err := config.Error(problems); err != nil {
 		problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError })
@@ -115,7 +118,7 @@ func (b *base) Reload(ctx context.Context) error {
 		return err
 	}
 	b.health.Clear(settingsInvalid)
-	l.wanted, l.warnings = wanted, config.LogNew(log, l.warnings, problems)
+	l.files, l.wanted, l.warnings = files, wanted, config.LogNew(log, l.warnings, problems)
 	err := b.applyLocked(ctx)
 	if err != nil {
 		wakeup.Notify(l.failed)
@@ -158,6 +161,7 @@ func (b *base) applyLocked(ctx context.Context) error {
 	now.NeedsRestart = append([]string{}, b.current().Changes(l.wanted)...)
 	earlier := b.settingsStatus()
 	l.status.Store(&now)
+	b.restarts.Reloaded(l.files, failures == nil && len(now.NeedsRestart) == 0)
 	if applied := before.Changes(b.current()); applied != nil {
 		log.Info("Applied the changed settings: " + strings.Join(applied, ", "))
 	}
@@ -219,7 +223,7 @@ func newReloads(b *base, all []*service) *service {
 // refuses further ones.
 func (b *base) retryChanges(ctx context.Context) error {
 	l := &b.live
-	if b.options.SteppedAside != nil && b.cfg.ConfFile != "" { // the node was rebuilt from old settings, and doesn't know what they lack
+	if (b.options.SteppedAside != nil || b.options.StartFailure != nil) && b.cfg.ConfFile != "" { // the node was rebuilt from old settings, and doesn't know what they lack
 		_ = b.Reload(ctx) // it logs its errors
 	}
 	for ctx.Err() == nil {

@@ -8,6 +8,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
+	"testudo/internal/node/restart"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
@@ -32,6 +33,7 @@ type base struct {
 	releases releases
 	key      *sharedkey.Holder // use it in place of cfg.Cluster.Key, which a rotation outdates
 	live     live              // for Reload and NeedsRestart
+	restarts *restart.Restarter
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
 	tag      logging.TagVar // the tag in the lines of log; setMaster updates it

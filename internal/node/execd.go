@@ -14,26 +14,18 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/preflight"
 	"testudo/internal/node/report"
-	"testudo/internal/platform/lifecycle"
+	"testudo/internal/node/restart"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
-	"testudo/internal/platform/wakeup"
 )
-
-// restartDelay is the delay before the node stops for a restart. It lets the API's response
-// reach the client first.
-const restartDelay = time.Second
 
 // execdService runs active responses on this machine, as wazuh-execd does. It also restarts
 // the node, even if "testudo execd" runs the responses.
 type execdService struct {
 	service
-	runner     *execd.Service // nil when external
-	restart    func()         // asks for a restart of the node; nil without Options.Restart
-	restarting bool           // the node is stopping in order to start again; read it after the tasks have ended
+	runner  *execd.Service // nil when external
+	restart func()         // asks for a restart of the node; nil without Options.Restart
 }
 
 // execdConfig returns the configuration of a service that asks current for its settings.
@@ -67,13 +59,16 @@ func rereading(cfg *config.Config) func() *config.Config {
 
 // newExecd opens the socket for active responses. If that fails, it marks the service as
 // external in b.plan, and the node starts without the service.
-func newExecd(b *base) (*execdService, error) {
+func newExecd(b *base, isReady func() bool, held func() error) (*execdService, error) {
 	s := &execdService{service: service{stage: stageExecd}}
 	s.applies("execd", func(c *config.Config) []any { return []any{&c.Execd, &c.Testudo.Execd} }, nil) // "testudo execd" reads the files itself
+	b.restarts = restart.New(restart.Config{
+		Config: b.current, NeedsRestart: b.NeedsRestart, IsReady: isReady, Held: held,
+		Rebuild: b.options.Restart, Failure: b.options.StartFailure, Health: b.health, Log: b.log,
+	})
 	if b.options.Restart != nil {
-		requests := make(chan struct{}, 1)
-		s.restart = func() { wakeup.Notify(requests) }
-		s.run("restart", func(ctx context.Context) error { return s.awaitRestart(ctx, b, requests) })
+		s.restart = b.restarts.Restart
+		s.run("restart", b.restarts.Run)
 	}
 	if !b.plan.Embeds(config.ExecService) {
 		return s, nil
@@ -94,35 +89,6 @@ func newExecd(b *base) (*execdService, error) {
 	s.warnOfFailures(b, "responses-failed", "Active responses have failed on this machine", func() uint64 { return s.runner.Stats().Failed })
 	s.show(snapshotOf("execd", func() report.Execd { return report.Execd{Stats: s.runner.Stats()} }))
 	return s, nil
-}
-
-// awaitRestart calls Options.Restart with the new configuration after each request, until ctx
-// ends. It ignores a request if the node couldn't start with that configuration.
-func (s *execdService) awaitRestart(ctx context.Context, b *base, requests <-chan struct{}) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-requests:
-		}
-		if !lifecycle.Sleep(ctx, restartDelay) {
-			return nil
-		}
-		cfg, problems := config.Load(b.cfg.ReloadOptions())
-		err := config.Error(problems)
-		if err == nil {
-			err = config.Error(preflight.Check(ctx, cfg, true))
-		}
-		if err == nil {
-			b.log.With(logging.Tag("Execd")).Info("Restarting, as the API has asked.")
-			s.restarting = true
-			b.options.Restart(cfg, problems)
-			continue
-		}
-		b.health.Raise("restart-refused", status.Warning, "The node didn't restart, because it couldn't start with its new configuration.",
-			"Run 'testudo node -t', correct the errors and restart the node.")
-		b.log.With(logging.Tag("Execd")).Error("The node doesn't restart, because it couldn't start with its new configuration.", "err", err)
-	}
 }
 
 // RunExecd runs the active-response service on its own, without the rest of a node, until

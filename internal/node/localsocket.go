@@ -72,6 +72,8 @@ func (s *roleSwitch) localCommands(r *role) localsock.Commands {
 		Forget:   s.query(func(c *localsock.Commands) query { return c.Forget }),
 		Identity: s.query(func(c *localsock.Commands) query { return c.Identity }),
 		Key:      s.query(func(c *localsock.Commands) query { return c.Key }),
+		History:  s.query(func(c *localsock.Commands) query { return c.History }),
+		Restart:  s.query(func(c *localsock.Commands) query { return c.Restart }),
 		Hash:     s.hash, DAPI: s.handle,
 		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, Reload: r.commands.Reload,
 	}

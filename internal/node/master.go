@@ -29,6 +29,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/filecheck"
 	"testudo/internal/node/haproxy"
+	"testudo/internal/node/history"
 )
 
 // masterRole holds the parts that only a master has. workerRole holds their counterparts.
@@ -49,6 +50,7 @@ type masterRole struct {
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	haproxy   *haproxy.Helper      // nil unless <haproxy_helper> is enabled
 	sharedKey *sharedkey.Master
+	history   *history.History
 	member    *member.Master
 	listener  net.Listener // accepts the workers
 }
@@ -69,6 +71,7 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err := s.masterKey(ctx, r, spec.lease); err != nil {
 		return err
 	}
+	s.masterHistory(r, spec.lease)
 	agents := s.masterAgents(r)
 	api, err := s.masterAPI(r)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/sendsync"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
@@ -23,6 +24,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/node/history"
 )
 
 // The names under which workers address the master's daemons.
@@ -52,17 +54,41 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	}
 	nodes := func() []string { return nodeNames(cfg.Cluster.NodeName, m.members()) }
 	requestsConfig := s.functions.requestsConfig(s.base)
-	requestsConfig.Settle = m.settle
+	requestsConfig.Settle, requestsConfig.Writing = m.settle, m.history.Writing
+	restarts := s.masterRestarts(r)
 	requests := dapi.NewMaster(requestsConfig, registry, s.db.nodeOf, nodes)
 	r.requests, r.nodeNames = requests, m.nodes.Names
 	r.commands = localsock.Commands{
 		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: m.authority.Handle,
 		Key: m.sharedKey.Handle, DAPI: requests.Handle, Forward: requests.Forward,
+		History: m.history.Handle, Restart: restarts.Handle,
 		Known: func(node string) bool {
 			return slices.ContainsFunc(m.members(), func(w member.Member) bool { return w.Name == node })
 		},
 	}
-	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, reasons, m.authority}, nil
+	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, reasons, m.authority, restarts}, nil
+}
+
+// masterHistory builds the history of the master's settings and synchronised files.
+func (s *roleRunner) masterHistory(r *role, lease ledger.Lease) {
+	m := r.master
+	m.history = history.New(history.Config{
+		Home: s.home, Lease: lease, Health: r.health, Log: s.taskLog("History"),
+		Sources: map[string]history.Source{
+			history.SettingsSource: &history.Settings{Master: m.settings},
+			history.FilesSource:    history.Files{Master: m.files, Home: s.home, Config: s.cfg, UID: s.uid, GID: s.gid},
+		},
+		Limits: func() (int, int64) { return s.cfg.Testudo.History.Entries, int64(s.cfg.Testudo.History.Bytes) },
+	})
+	r.group.Add("history", m.history.Run)
+}
+
+// masterRestarts builds the master's handlers for `ctl nodes` and `ctl restart`.
+func (s *roleRunner) masterRestarts(r *role) *rollout.Master {
+	return rollout.NewMaster(rollout.MasterConfig{
+		Name: s.cfg.Cluster.NodeName, Node: s.restarts, Replica: s.election.controller.Replica,
+		Settings: r.master.settings,
+	})
 }
 
 // masterHost returns the master's own address for lists of nodes. An elected master can't

@@ -44,13 +44,16 @@ type Options struct {
 	// SteppedAside lists the services that the node must treat as external, because
 	// another process has taken over their socket since this process started.
 	SteppedAside []*upkeep.TakenError
-	// Restart is called when the API asks for a restart, with the new configuration and
+	// Restart is called when the API or an operator asks for a restart, with the new configuration and
 	// its warnings. It must end the context of Run, and build a new node afterwards. If
 	// it is nil, the node logs such a request as an error.
 	Restart func(*config.Config, []config.Problem)
 	// SetLogLevel is called with the configuration at the start and in each reload. If it is nil,
 	// a new log level needs a restart.
 	SetLogLevel func(*config.Config)
+	// StartFailure is why the node couldn't start with its files, if Config comes from
+	// restart.LastGood.
+	StartFailure error
 	// PasswordCost lets tests use password.Cheap. It must never be exposed as a setting or
 	// flag.
 	PasswordCost password.Cost
@@ -91,7 +94,7 @@ type Node struct {
 
 // New builds a node. The caller must have locked and prepared the node's home directory
 // (see package home), and must call Close on the node. After an error the node is
-// already closed, and only its method Config is of use.
+// already closed, and only its methods Config and HasStarted are of use.
 func New(ctx context.Context, o Options) (*Node, error) {
 	n := &Node{base: newBase(o)}
 	n.group = lifecycle.New(n.log)
@@ -120,7 +123,7 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 		return err
 	}
 	b.adopt(b.plan.LeaveServed(ctx).StepAside(b.options.SteppedAside))
-	n.execd, err = newExecd(b) // first, because it changes the plan if it can't open its socket
+	n.execd, err = newExecd(b, n.ready, n.heldSettings) // first, because it changes the plan if it can't open its socket
 	if n.add(n.execd); err != nil {
 		return err
 	}
@@ -248,13 +251,24 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 // except for reloaded settings, and that services left to other processes are marked as external.
 func (n *Node) Config() *config.Config { return n.current() }
 
+// HasStarted reports whether the node has run well with its settings, so that a later failure
+// isn't theirs.
+func (n *Node) HasStarted() bool {
+	if n.restarts == nil {
+		return false
+	}
+	started, _ := n.restarts.Progress()
+	return started
+}
+
 // Run runs the node until ctx ends or one of its tasks fails.
 func (n *Node) Run(ctx context.Context) error {
 	if err := sdnotify.Ready(); err != nil {
 		n.log.Debug("Can't notify systemd of readiness", "error", err)
 	}
 	err := n.group.Run(ctx)
-	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn && !n.execd.restarting {
+	_, restarting := n.restarts.Progress()
+	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn && !restarting {
 		_ = sdnotify.Stopping() // ignore the error: the node is stopping anyway
 	}
 	return err

@@ -40,3 +40,11 @@ func (n *Node) storeConf(ctx context.Context, text []byte, write func() error) (
 	}
 	return err
 }
+
+// heldSettings returns why this node, as the master, holds back the settings on its disk.
+func (n *Node) heldSettings() error {
+	if m := n.roles.latest().master; m != nil && m.settings.Publishes() && m.settings.Review() != nil {
+		return m.settings.Review().Held
+	}
+	return nil
+}

@@ -1,6 +1,9 @@
 package node
 
 import (
+	"cmp"
+	"context"
+	"fmt"
 	"time"
 
 	"testudo/internal/api/call/dapi"
@@ -11,6 +14,7 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
@@ -32,9 +36,11 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	}
 	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
+	restarts := &rollout.Worker{Node: s.restarts, Standing: func() (bool, string) { return w.settings.Standing() }}
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: identities.Handle,
 		Key: sharedkey.HandleOnWorker, DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
+		History: s.nameMaster(w), Restart: restarts.Handle,
 		Connected: func() error {
 			if w.isConnected() {
 				return nil
@@ -42,7 +48,15 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, reasons, identities}, nil
+	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, reasons, identities, restarts}, nil
+}
+
+// nameMaster returns the handler of a command that only the master answers.
+func (s *roleRunner) nameMaster(w *workerRole) query {
+	return func(context.Context, []byte) ([]byte, error) {
+		master, _ := s.election.standbyOf()
+		return nil, fmt.Errorf("this node isn't the master; run the command on the master, %s", cmp.Or(master, w.member.MasterAddress()))
+	}
 }
 
 // workerWhy builds a worker's handlers for `ctl why` and `ctl forget`.

@@ -28,6 +28,7 @@ type Settings struct {
 	Executor    ExecutorSettings
 	Execd       ExecdSettings
 	Integrity   IntegritySettings
+	History     HistorySettings
 	Correlation CorrelationSettings
 	Limits      Limits
 
@@ -149,6 +150,13 @@ type IntegritySettings struct {
 	CacheBytes  ByteSize // disk space for compressed files that several workers need
 }
 
+// HistorySettings is the "history" section of testudo.yaml, which bounds the master's history
+// of changes.
+type HistorySettings struct {
+	Entries int
+	Bytes   ByteSize
+}
+
 // CorrelationSettings is the "correlation" section of testudo.yaml, which configures
 // frequency rules.
 type CorrelationSettings struct {
@@ -207,6 +215,7 @@ func defaultSettings() Settings {
 		Integrity: IntegritySettings{
 			HoldBroken: true, HoldShrink: true, ShrinkRatio: 0.5, Watch: true, CacheBytes: 1 << 30,
 		},
+		History:       HistorySettings{Entries: 200, Bytes: 256 << 20},
 		Agentless:     AgentlessSettings{TimeLimit: 15 * time.Minute},
 		Notifications: NotificationSettings{MaxAge: 24 * time.Hour},
 		Mail:          MailSettings{TLS: MailOpportunisticTLS},

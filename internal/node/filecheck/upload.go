@@ -2,6 +2,7 @@ package filecheck
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -26,33 +27,77 @@ func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) err
 	if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) && !cfg.Runs(config.AnalysisService) {
 		return nil // we can't compile this pattern, but the external wazuh-analysisd may accept it
 	}
-	before, err := ruleset.Read(cfg.Home, c.settings)
+	_, err := c.loadsWith(map[string][]byte{name: append([]byte{}, content...)}, func(string) bool { return isDecoder })
+	return err
+}
+
+// Edits returns an error if a master would hold back one of the files, or if the ruleset
+// wouldn't load with all of them. files maps paths to contents; nil deletes a file.
+func Edits(cfg *config.Config, files map[string][]byte) error {
+	c, ofRuleset := New(cfg, false), map[string][]byte{}
+	c.Select()
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		var err error
+		switch content, kind := files[name], c.kindOf(name); {
+		case isAgentConf(name) && content != nil:
+			err = AgentConf(content)
+		case kind == ruleset.List:
+			ofRuleset[name], err = content, checkList(content)
+		case kind != ruleset.Unused:
+			if roots, _ := rulexml.Parse(name, content); !hasUnsupportedPattern(roots) {
+				ofRuleset[name] = content
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("%s, %w", name, err)
+		}
+	}
+	if len(ofRuleset) == 0 {
+		return nil
+	}
+	name, err := c.loadsWith(ofRuleset, c.settings.Decodes(cfg.Home))
+	if name != "" {
+		return fmt.Errorf("%s, %w", name, err)
+	}
+	return err
+}
+
+// loadsWith returns an error if files keep the ruleset from loading. If the error is in one of
+// them, it also returns its name.
+func (c *Checker) loadsWith(files map[string][]byte, isDecoder func(string) bool) (name string, _ error) {
+	before, err := ruleset.Read(c.cfg.Home, c.settings)
 	if err != nil {
-		return nil //nolint:nilerr // the master's file scan reports unreadable directories
+		return "", nil //nolint:nilerr // the master's file scan reports unreadable directories
 	}
 	after := *before
-	if isDecoder {
-		after.Decoders = c.withFile(before.Decoders, name, content)
-	} else {
-		after.Rules = c.withFile(before.Rules, name, content)
+	for name, content := range files {
+		list := &after.Rules
+		if isDecoder(name) {
+			list = &after.Decoders
+		} else if c.kindOf(name) == ruleset.List {
+			list = &after.Lists
+		}
+		if *list = c.withFile(*list, name, content); content == nil {
+			*list = slices.DeleteFunc(*list, func(f ruleset.File) bool { return ruleset.HomePath(c.cfg.Home, f.Name) == name })
+		}
 	}
 	for range maxSkipped + 1 {
 		file, err := c.firstError(&after)
-		if err == nil || file == name {
-			return err
+		if _, given := files[file]; err == nil || given {
+			return file, err
 		}
 		broken, old := c.firstError(before)
 		if old == nil {
-			return fmt.Errorf("with this content, %s doesn't load: %w", file, err)
+			return "", fmt.Errorf("with this content, %s doesn't load: %w", file, err)
 		}
 		// Skip the file that was already broken and try again. Loading stops at the first
 		// broken file, so that file would hide the upload's errors.
 		c.skip(before, broken)
-		if broken != name {
+		if _, given := files[broken]; !given {
 			c.skip(&after, broken)
 		}
 	}
-	return nil // too many files were broken already; accept the upload, which may be part of their repair
+	return "", nil // too many files were broken already; accept the upload, which may be part of their repair
 }
 
 // skip removes a decoder or rule file from source.

@@ -30,6 +30,7 @@ type wantedPort struct {
 const (
 	metricsSetting = "metrics.address"
 	apiSetting     = "api.port"
+	startsWithout  = "the node starts without "
 )
 
 // LowPortHint is appended to the name of a privileged port that the node has no permission
@@ -93,7 +94,7 @@ func (c *check) ports(ctx context.Context) {
 	for i, p := range ports {
 		severity, name := config.SeverityError, p.address+" ("+p.protocol+")"
 		if part, ok := optionalPorts[p.setting]; ok {
-			severity, name = config.SeverityWarning, "the node starts without "+part+": "+name
+			severity, name = config.SeverityWarning, startsWithout+part+": "+name
 		}
 		if other := slices.IndexFunc(ports[:i], p.overlaps); other >= 0 {
 			c.add(severity, p.setting, "", name+" is also the port of "+ports[other].setting+"; change one of the two")
@@ -172,4 +173,22 @@ func (p wantedPort) try(ctx context.Context) (err error) {
 		return err
 	}
 	return open.Close()
+}
+
+// Restart is like Check, for a node that runs with one configuration and is about to restart
+// with another. It also counts it as an error if the API or the metrics move to a port that
+// can't be opened, because they would be lost.
+func Restart(ctx context.Context, running, next *config.Config) []config.Problem {
+	optional := func(cfg *config.Config) []wantedPort {
+		return slices.DeleteFunc(wantedPorts(cfg), func(p wantedPort) bool { return optionalPorts[p.setting] == "" })
+	}
+	problems, before := Check(ctx, next, true), optional(running)
+	for _, port := range optional(next) {
+		for i, p := range problems {
+			if text, ok := strings.CutPrefix(p.Text, startsWithout); ok && strings.Contains(text, port.address) && !slices.Contains(before, port) {
+				problems[i].Severity, problems[i].Text = config.SeverityError, text
+			}
+		}
+	}
+	return problems
 }

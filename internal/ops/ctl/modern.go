@@ -3,54 +3,12 @@ package ctl
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/platform/screen"
 )
-
-// Node is a connected node, with the facts that only a Testudo master reports.
-type Node struct {
-	nodeinfo.Node
-	Auth why.Auth `json:"auth,omitempty"`
-}
-
-// WithReports completes a list of nodes from the master's reports, which may be missing. It
-// leaves Auth empty unless the cluster has identities.
-func WithReports(nodes []nodeinfo.Node, reports []why.Report) []Node {
-	auth, list := map[string]why.Auth{}, make([]Node, len(nodes))
-	for _, r := range reports {
-		auth[r.Node] = cmp.Or(auth[r.Node], r.Auth)
-	}
-	if !slices.Contains(slices.Collect(maps.Values(auth)), why.ByIdentity) {
-		clear(auth)
-	}
-	for i, n := range nodes {
-		list[i] = Node{Node: n, Auth: auth[n.Name]}
-	}
-	return list
-}
-
-// NodesTable formats nodes as a table. width is the maximum line length, or
-// 0 for no limit.
-func NodesTable(nodes []Node, width int) string {
-	rows := make([][]string, 0, len(nodes))
-	for _, n := range nodes {
-		rows = append(rows, []string{n.Name, n.Type, n.Address, n.Version})
-	}
-	columns := []screen.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}, {Title: "version"}}
-	if slices.ContainsFunc(nodes, func(n Node) bool { return n.Auth != "" }) {
-		columns = append(columns, screen.Column{Title: "auth"})
-		for i, n := range nodes {
-			rows[i] = append(rows[i], cmp.Or(string(n.Auth), "-"))
-		}
-	}
-	return screen.Table(columns, rows, width)
-}
 
 // AgentsTable formats agents as a table.
 func AgentsTable(agents []Agent, width int) string {

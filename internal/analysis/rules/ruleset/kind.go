@@ -32,12 +32,22 @@ func HomePath(home, name string) string {
 // takes a path in the form that HomePath returns. Neither Kinds nor that function
 // accesses the disk.
 func (s Settings) Kinds(home string) func(file string) Kind {
+	return s.kinds(home, s.decoders(), s.rules())
+}
+
+// Decodes returns a function that reports whether a file of the kind XML holds decoders.
+func (s Settings) Decodes(home string) func(file string) bool {
+	kindOf := s.kinds(home, s.decoders())
+	return func(file string) bool { return kindOf(file) == XML }
+}
+
+func (s Settings) kinds(home string, selections ...selection) func(file string) Kind {
 	named := map[string]Kind{}
 	for _, name := range s.ListPaths() {
 		named[HomePath(home, name)] = List
 	}
 	selectors := map[string][]func(base string) bool{} // file name filters, keyed by directory
-	for _, kind := range []selection{s.decoders(), s.rules()} {
+	for _, kind := range selections {
 		for _, name := range kind.includes {
 			named[HomePath(home, name)] = XML
 		}

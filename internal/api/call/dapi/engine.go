@@ -29,6 +29,9 @@ type Config struct {
 	// of the given paths can't be replicated. The master calls it before it answers a
 	// request that can change replicated state. It is nil in a cluster without elections.
 	Settle func(ctx context.Context, paths ...string) error
+	// Writing is called before a function that can change files, and done with the paths that
+	// the function has written, before the answer. It may be nil.
+	Writing func(user string) (done func(ctx context.Context, paths []string))
 
 	Queue        QueueConfig
 	Timeout      time.Duration // maximum wait for an answer (timeout_dapi_request); 0 means 200 s

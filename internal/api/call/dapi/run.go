@@ -89,7 +89,7 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 			Node: e.cfg.Node, Master: e.master, Permissions: j.Permissions, User: j.User,
 			Nodes: j.Nodes, Broadcasting: j.Broadcasting,
 		}
-		o := e.call(ctx, j, f, c)
+		o := e.callWriting(ctx, j, f, c)
 		if e.mustSettle(f, o) {
 			o = e.settle(ctx, j, o, c.written)
 		}

@@ -32,6 +32,21 @@ func (f Function) needsAny(actions ...string) bool {
 // replicated. path is relative to the home.
 func (c *Call) Wrote(path string) { c.written = append(c.written, path) }
 
+// fileActions are the permissions of the functions that call Wrote.
+var fileActions = []string{
+	"group:create", "group:delete", "group:update_config", "manager:update_config", "cluster:update_config",
+	"rules:update", "rules:delete", "decoders:update", "decoders:delete", "lists:update", "lists:delete",
+}
+
+// callWriting is like call, and tells Config.Writing who changes which files.
+func (e *engine) callWriting(ctx context.Context, j *job, f *Function, c *Call) result.Outcome {
+	if e.cfg.Writing != nil && f.needsAny(fileActions...) {
+		done := e.cfg.Writing(c.User)
+		defer func() { done(ctx, c.written) }()
+	}
+	return e.call(ctx, j, f, c)
+}
+
 // elected reports whether this node is an elected master, as opposed to a configured one.
 func (e *engine) elected() bool { return e.master && e.cfg.Settle != nil }
 

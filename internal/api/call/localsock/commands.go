@@ -34,6 +34,9 @@ type Commands struct {
 	Identity func(ctx context.Context, payload []byte) ([]byte, error)
 	// Key runs a sharedkey.Request. Its answer also follows in a control_res message.
 	Key func(ctx context.Context, payload []byte) ([]byte, error)
+	// History shows and undoes changes of the configuration, and Restart shows and restarts
+	// the nodes that need it. As with the Why handler, the answer follows in a control_res message.
+	History, Restart func(ctx context.Context, payload []byte) ([]byte, error)
 	// DAPI handles a request to the distributed API. It passes the answer, in one or
 	// more pieces, to the "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
@@ -67,6 +70,8 @@ const (
 	cmdMasters  = "t_masters"
 	cmdIdentity = "t_identity"
 	cmdKey      = "t_key"
+	cmdHistory  = "t_history"
+	cmdRestart  = "t_restart"
 	cmdDAPI     = "dapi"
 	cmdForward  = "dapi_fwd"
 	cmdSync     = "sendsync"

@@ -66,6 +66,12 @@ func (h *Commands) table() map[string]route {
 	if h.Identity != nil {
 		t[cmdIdentity] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Identity) }}
 	}
+	if h.History != nil {
+		t[cmdHistory] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.History) }}
+	}
+	if h.Restart != nil {
+		t[cmdRestart] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Restart) }}
+	}
 	if h.DAPI != nil {
 		t[cmdDAPI] = route{answer: h.dapi, keeps: true}
 	}

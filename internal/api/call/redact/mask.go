@@ -100,6 +100,14 @@ func Lines(text string) []string {
 	return slices.Collect(strings.Lines(masked.String()))
 }
 
+// Secrets returns the values of the secret options in a configuration.
+func Secrets(conf string) (secrets []string) {
+	for _, at := range findSecrets(conf) {
+		secrets = append(secrets, conf[at[0]:at[1]])
+	}
+	return secrets
+}
+
 // minQuoted is the minimum length of a credential that MessageMasker searches for. Shorter
 // ones are likely to be ordinary words too.
 const minQuoted = 8
@@ -108,11 +116,7 @@ const minQuoted = 8
 // log. The function also masks any literal occurrence of the credentials in the
 // configuration conf, and of the secrets in others.
 func MessageMasker(conf string, others ...string) func(message string) string {
-	for _, t := range split(conf) {
-		if t.kind == secretToken {
-			others = append(others, t.text)
-		}
-	}
+	others = append(Secrets(conf), others...)
 	slices.SortFunc(others, func(a, b string) int { return len(b) - len(a) })
 	var pairs []string
 	for _, secret := range others {

@@ -31,6 +31,7 @@ func (a *API) updateConf(ctx context.Context, c *dapi.Call, args updateArgs) (re
 		if err := a.replaceConf(ctx, []byte(args.Conf)); err != nil {
 			return a.failNode(c, r, a.hideQuoted(err))
 		}
+		c.Wrote(config.ConfPath)
 		return r.Add(a.nodeName(c))
 	})
 }

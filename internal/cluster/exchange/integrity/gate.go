@@ -129,10 +129,10 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 		kept[path] = reasonChanged
 	}
 	for path, why := range in.broken {
-		kept[path] = "held back: " + why
+		kept[path] = HeldBack + why
 	}
 	if g.awaitsKeys(scan.Manifest, in) {
-		kept[layout.Keys] = "held back: the master is restoring it from the replicated keys"
+		kept[layout.Keys] = HeldBack + "the master is restoring it from the replicated keys"
 	}
 	for path := range kept {
 		changed[path] = nil
@@ -178,8 +178,8 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 	}
 	lostFiles := 0
 	for path, why := range g.guard.accept(state, lost) {
-		held[path] = "held back: " + why
-		if isUserFile(path) {
+		held[path] = HeldBack + why
+		if IsUserFile(path) {
 			lostFiles++
 		}
 	}

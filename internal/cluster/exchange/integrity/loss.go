@@ -65,10 +65,10 @@ func (t tally) isAccident(ratio float64) bool {
 	return float64(lost) > ratio*float64(t.files) && (lost > 1 || t.gone == t.files)
 }
 
-// isUserFile reports whether deleting a file counts towards an accidental loss.
+// IsUserFile reports whether deleting a file counts towards an accidental loss.
 // Generated files don't count, because they come and go. Hidden files don't, because
 // "rm *" leaves them. client.keys is checked separately.
-func isUserFile(file string) bool {
+func IsUserFile(file string) bool {
 	return file != layout.Keys && path.Base(file) != mergedName && path.Ext(file) != ".cdb" && !strings.Contains(file, "/.")
 }
 
@@ -86,7 +86,7 @@ func tallies(before, now *manifest.Manifest) map[string]tally {
 	}
 	byDir := map[string]tally{}
 	for _, old := range before.Entries() {
-		if !isUserFile(old.Path) {
+		if !IsUserFile(old.Path) {
 			continue
 		}
 		gone, emptied := 0, 0
@@ -150,7 +150,7 @@ func isFirstMerge(before, now *manifest.Manifest, group string) bool {
 func isReplacement(before, now *manifest.Manifest, dir string) bool {
 	filled := func(m *manifest.Manifest) (n int) {
 		for _, e := range m.Entries() {
-			if strings.HasPrefix(e.Path, dir) && isUserFile(e.Path) && e.Digest != emptyDigest {
+			if strings.HasPrefix(e.Path, dir) && IsUserFile(e.Path) && e.Digest != emptyDigest {
 				n++
 			}
 		}

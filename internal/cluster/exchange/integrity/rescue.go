@@ -121,7 +121,7 @@ func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff mani
 			if d.keys, d.most = lost, lost > all/2; lost > 0 {
 				doomed[e.Path] = &old
 			}
-		case isUserFile(e.Path):
+		case IsUserFile(e.Path):
 			doomed[e.Path], shrinks = &old, shrinks || deleted || e.Digest == emptyDigest
 			if deleted {
 				d.deleted++

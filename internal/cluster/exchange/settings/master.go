@@ -58,11 +58,16 @@ type Master struct {
 	wanted atomic.Bool   // a follower has asked for the settings
 	wake   chan struct{} // wakes Run
 
+	reviewed   atomic.Pointer[Review]
+	subscriber atomic.Pointer[chan<- struct{}]
+
 	// Guarded by Keeper.mu.
-	adopted bool // the node's files derive from the cluster's, so its edits are the cluster's
-	watch   watch
-	held    error
-	outside []string // the credentials outside etc/ that have been logged
+	adopted    bool // the node's files derive from the cluster's, so its edits are the cluster's
+	watch      watch
+	held       error
+	ownWatch   watch // in place of watch while the master isn't active
+	reviewedAt string
+	outside    []string // the credentials outside etc/ that have been logged
 
 	offerMu   sync.Mutex
 	offered   [2]*edition // for master-eligible nodes, and for plain workers; nil before the first
@@ -153,6 +158,7 @@ func (m *Master) Run(ctx context.Context) error {
 func (m *Master) sync(ctx context.Context) (isActive bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	defer func() { m.review(ctx, isActive) }()
 	if !m.isActive() {
 		return false
 	}

@@ -30,10 +30,11 @@ var (
 // Worker is the worker's end. It does nothing unless the node follows.
 type Worker struct {
 	*Keeper
-	health  *status.Board
-	ask     chan struct{} // asks the master for its offer
-	session atomic.Pointer[session.Session]
-	master  atomic.Pointer[string] // the master's name, safe for the log
+	health   *status.Board
+	ask      chan struct{} // asks the master for its offer
+	session  atomic.Pointer[session.Session]
+	master   atomic.Pointer[string]  // the master's name, safe for the log
+	standing atomic.Pointer[digests] // the edition that was last installed and applied
 
 	// Guarded by Keeper.mu.
 	wanted  *edition // the master's offer; nil without a connection
@@ -91,6 +92,9 @@ func (w *Worker) sync(ctx context.Context) {
 	}
 	if w.watch.done(err); ctx.Err() == nil {
 		w.report(err)
+	}
+	if w.wanted != nil && err == nil {
+		w.standing.Store(&w.wanted.id)
 	}
 }
 

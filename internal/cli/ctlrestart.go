@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"testudo/internal/ops/ctl"
+)
+
+type ctlRestartCmd struct {
+	nodeFlags
+	All     bool          `help:"Restart all nodes, also those that don't need it."`
+	Timeout time.Duration `default:"2m" placeholder:"TIME" help:"How long to wait for each node. Default: 2m."`
+	Names   []string      `arg:"" optional:"" name:"node" help:"Restart these nodes, even if they don't need it."`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*ctlRestartCmd) Help() string {
+	return "The command waits until each node is back and ready. An elected master hands over first, and no restart costs the majority. " +
+		"A node that can't start with its new settings returns to its last good ones, and the command stops with exit code 1."
+}
+
+// Validate rejects conflicting arguments.
+func (c *ctlRestartCmd) Validate() error {
+	if c.All && len(c.Names) > 0 {
+		return errors.New("give either --all or names of nodes")
+	}
+	return nil
+}
+
+// Run restarts the nodes and prints its progress.
+func (c *ctlRestartCmd) Run(e *env) error {
+	client, dir, err := c.client()
+	if err != nil {
+		return err
+	}
+	progress := e.out
+	if c.JSON {
+		progress = e.err
+	}
+	r := &ctl.Rollout{Client: client, Names: c.Names, All: c.All, Timeout: c.Timeout, Progress: func(line string) { fmt.Fprintln(progress, printable(line)) }}
+	warnIfAllListed(e, client, c.Names)
+	switch err = withRemedy(r.Run(e.ctx), dir); {
+	case err != nil:
+		err = errors.New(printable(err.Error()))
+	case len(r.Skipped) > 0 && (c.All || len(c.Names) > 0):
+		err = fmt.Errorf("%s can't be restarted from here", plural(len(r.Skipped), "node"))
+	case len(r.Restarted) == 0 && len(r.Skipped) > 0:
+		r.Progress("No other node needs a restart.")
+	case len(r.Restarted) == 0:
+		r.Progress("No node needs a restart.")
+	}
+	if c.JSON {
+		return errors.Join(err, writeJSON(e.out, map[string]any{"restarted": orEmpty(r.Restarted), "skipped": r.Skipped}))
+	}
+	return err
+}

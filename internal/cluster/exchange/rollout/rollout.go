@@ -1,0 +1,70 @@
+// Package rollout tells which nodes need a restart, and restarts one on an operator's command
+// (docs/internals/extensions.md#restarts). "testudo ctl restart" drives the order, so that a
+// rollout outlives the restart of any node.
+package rollout
+
+import (
+	"encoding/json"
+	"fmt"
+)
+
+// Command takes a Request and returns a Report. Local programs send it to their node, and a
+// worker passes it on to the master.
+const Command = "t_restart"
+
+const (
+	feature = "restart"
+	// cmdNode takes a Request from the master, and returns the worker's State.
+	cmdNode = "t_node"
+
+	maxRequest, maxState = 1 << 10, 64 << 10
+)
+
+// Request asks for the state of all connected nodes.
+type Request struct {
+	Restart string `json:"restart,omitempty"` // also restart this node
+	Settle  bool   `json:"settle,omitempty"`  // first distribute the settings that are on the master's disk
+}
+
+// Report is the answer to a Request.
+type Report struct {
+	Nodes []State `json:"nodes"`          // the master first
+	Wait  string  `json:"wait,omitempty"` // why the restart hasn't begun; a later request may succeed
+}
+
+// State says whether a node runs with its current settings.
+type State struct {
+	Node        string `json:"node"`
+	Unsupported string `json:"unsupported,omitempty"` // why the cluster can't restart the node
+	Unknown     string `json:"unknown,omitempty"`     // why the node gave no state
+
+	Run          string   `json:"run,omitempty"` // changes with each start
+	Ready        bool     `json:"ready,omitempty"`
+	Restarting   bool     `json:"restarting,omitempty"`
+	NeedsRestart []string `json:"needs_restart,omitempty"` // names of settings
+	Unread       []string `json:"unread,omitempty"`        // files of settings that have changed since the node read them
+	Failure      string   `json:"failure,omitempty"`       // why the node couldn't start with its new settings
+	Own          bool     `json:"own,omitempty"`           // the master offers settings, but the node keeps its own
+	Edition      string   `json:"edition,omitempty"`       // identifies the master's settings that a follower has applied
+	Behind       string   `json:"behind,omitempty"`        // why the node lacks the master's current settings
+}
+
+// IsDue reports whether a restart would change the node's settings.
+func (s State) IsDue() bool { return len(s.NeedsRestart)+len(s.Unread) > 0 || s.Failure != "" }
+
+// Node is the node that an end of the exchange runs on.
+type Node interface {
+	State() State
+	// Restart begins a restart. State shows Restarting from then on, until the restart fails.
+	Restart()
+}
+
+func parseRequest(payload []byte) (r Request, err error) {
+	if len(payload) > maxRequest {
+		return r, fmt.Errorf("a request of %d bytes is too long", len(payload))
+	}
+	if err := json.Unmarshal(payload, &r); err != nil {
+		return r, fmt.Errorf("read the request: %w", err)
+	}
+	return r, nil
+}

@@ -1,0 +1,163 @@
+package settings
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/wakeup"
+)
+
+// Review is the state of a master's files, for its history. A master that nobody follows has one
+// too; it counts every valid version as accepted. A Review never changes.
+type Review struct {
+	Accepted Set
+	Held     error // why the files on disk aren't accepted, or nil
+	Edited   Set   // with Held: the files that differ on disk, with nil for deleted ones
+
+	local Set // the local files that match Accepted
+}
+
+// Review returns the state as of the last look at the disk, or nil if no files were ever good.
+func (m *Master) Review() *Review { return m.reviewed.Load() }
+
+// Rescan looks at the disk at once.
+func (m *Master) Rescan(ctx context.Context) { m.sync(ctx) }
+
+// Subscribe signals wake whenever the result of Review changes, until cancel is called. There can
+// be one subscriber.
+func (m *Master) Subscribe(wake chan<- struct{}) (cancel func()) {
+	m.subscriber.Store(&wake)
+	return func() { m.subscriber.Store(nil) }
+}
+
+// review brings the result of Review up to date. The caller holds m.mu.
+func (m *Master) review(ctx context.Context, isActive bool) {
+	var r Review
+	if last := m.Review(); last != nil {
+		r.Accepted, r.local = last.Accepted, last.local
+	}
+	if isActive {
+		e, _ := m.current(false)
+		if e == nil || m.reviewedAt == fmt.Sprint(e.id, m.held, m.watch.seen) {
+			return
+		}
+		if m.reviewedAt = fmt.Sprint(e.id, m.held, m.watch.seen); m.adopted {
+			r.Held = m.held
+		}
+		r.Accepted, r.local = e.files, m.good
+	} else if !m.ownWatch.isDue(ctx, &m.home) {
+		return
+	}
+	local, err := m.readNamed()
+	if err == nil {
+		err = m.readInto(local, secrets(r.Accepted))
+	}
+	if !isActive && err == nil {
+		if _, r.Held = m.check(local, nil); r.Held == nil {
+			r.Accepted, r.local, m.ownWatch.credentials = m.shareAll(local), local, secrets(local)
+		}
+	}
+	if r.Held != nil && err == nil {
+		r.Edited = m.shareAll(r.local.changesTo(local))
+	}
+	if r.Accepted == nil {
+		return
+	}
+	m.reviewed.Store(&r)
+	if wake := m.subscriber.Load(); wake != nil {
+		wakeup.Notify(*wake)
+	}
+}
+
+// shareAll returns local files in shared form. A file that can't be parsed stays as it is.
+func (h *home) shareAll(local Set) Set {
+	set := maps.Clone(local)
+	delete(set, layout.Overrides)
+	for file, content := range set {
+		if shared, err := h.share(file, content); err == nil {
+			set[file] = shared
+		}
+	}
+	return set
+}
+
+// Restore replaces some accepted files; a nil content deletes one. The node keeps its own values
+// as they were last accepted. Restore returns nil once the result is checked, committed and
+// applied; otherwise the files stay as they were. With dry, it only checks.
+func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r := m.Review()
+	if r == nil {
+		return errNoOffer
+	}
+	local, err := m.read(secrets(r.Accepted, files))
+	if err != nil {
+		return err
+	}
+	set := maps.Clone(r.Accepted)
+	maps.Copy(set, files)
+	rendered, err := render(set, r.local)
+	if err != nil {
+		return err
+	}
+	next := maps.Clone(local)
+	for file, content := range files {
+		if next[file] = rendered[file]; content != nil && string(content) == string(r.Accepted[file]) {
+			next[file] = r.local[file] // byte for byte
+		}
+		if next[file] == nil {
+			delete(next, file)
+		}
+	}
+	write := func() error {
+		_, err := m.install(local, next, nil)
+		return err
+	}
+	if m.isActive() && !dry {
+		return m.change(ctx, local, next, write)
+	}
+	if err := m.checkChange(next); err != nil || dry {
+		return err
+	}
+	if err := write(); err != nil {
+		return err
+	}
+	_ = m.reload(ctx) // the node reports and retries what it can't apply
+	return nil
+}
+
+// Standing reports whether the node follows, and identifies the edition that it has last
+// applied, for Master.Behind.
+func (w *Worker) Standing() (follows bool, applied string) {
+	if id := w.standing.Load(); id != nil {
+		applied = strings.Join(id[:], " ")
+	}
+	return w.Follows(), applied
+}
+
+// Publishes reports whether the master offers settings to followers.
+func (m *Master) Publishes() bool {
+	e, _ := m.current(false)
+	return e != nil
+}
+
+// Behind returns why a follower that has applied this edition lacks the master's settings, or "".
+func (m *Master) Behind(node, applied string) string {
+	m.offerMu.Lock()
+	defer m.offerMu.Unlock()
+	for s, problem := range m.followers {
+		if s.Name() == node {
+			return strings.TrimPrefix(problem, logging.Quote(node)+": ")
+		}
+	}
+	if m.offered[0] == nil || slices.ContainsFunc(m.offered[:], func(e *edition) bool { return strings.Join(e.id[:], " ") == applied }) {
+		return ""
+	}
+	return "they haven't arrived yet"
+}

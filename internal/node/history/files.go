@@ -1,0 +1,158 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"testudo/internal/agents/groups"
+	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/removal"
+	"testudo/internal/node/filecheck"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+// Files is the Source of the files that the master synchronises to its workers.
+type Files struct {
+	*integrity.Master
+	Home     confine.Dir
+	Config   *config.Config
+	UID, GID int // the owner of restored files
+}
+
+// isRecorded reports whether a synchronised file belongs into the history. Keys, generated
+// files and hidden ones, such as those of .git, don't.
+func isRecorded(file string) bool {
+	return integrity.IsUserFile(file) && file != layout.SharedMitreDB && !strings.HasPrefix(file, layout.MultigroupsDir+"/")
+}
+
+// Snapshot implements Source.
+func (f Files) Snapshot() *Snapshot {
+	accepted, ok := f.Accepted()
+	if !ok {
+		return nil
+	}
+	withheld := slices.Collect(maps.Keys(accepted.Withheld))
+	s := &Snapshot{Held: map[string]string{}, Open: accepted.Open, Edited: f.Home.ReadFile, Unknown: func(path string) bool { return isBelow(path, withheld) }}
+	s.Files = slices.DeleteFunc(slices.Clone(accepted.Files.Entries()), func(e manifest.Entry) bool { return !isRecorded(e.Path) })
+	for path, reason := range accepted.Withheld {
+		if reason, held := strings.CutPrefix(reason, integrity.HeldBack); held && isRecorded(path) {
+			s.Held[path] = reason
+		}
+	}
+	return s
+}
+
+// Check implements Source.
+func (f Files) Check(_ context.Context, edits Edits) error {
+	if !f.Config.Testudo.Integrity.HoldBroken {
+		return nil
+	}
+	return filecheck.Edits(f.Config, edits)
+}
+
+// Install implements Source.
+func (f Files) Install(_ context.Context, edits Edits) error {
+	_, removed := groupChanges(f.Snapshot(), edits)
+	for _, name := range slices.Sorted(maps.Keys(edits)) {
+		if !slices.Contains(removed, groupOf(name)) {
+			if err := f.write(name, edits[name]); err != nil {
+				return err
+			}
+		}
+	}
+	for _, name := range removed {
+		if err := groups.Remove(f.Home, name); err != nil && !errors.Is(err, groups.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f Files) write(name string, content []byte) error {
+	item, err := f.Config.Items.Match(name)
+	if err != nil {
+		return err
+	}
+	if len(content) == 0 {
+		removal.Announce(f.Home, name)
+	}
+	if content == nil {
+		if isBelow(name, []string{layout.ListsDir}) {
+			_ = f.Home.Remove(name + ".cdb") // only Wazuh's analysis compiles lists
+		}
+		if err := f.Home.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	if err := f.makeDir(path.Dir(name)); err != nil {
+		return err
+	}
+	return atomicfile.Write(f.Home, name, content, atomicfile.Options{Mode: item.Mode, UID: f.UID, GID: f.GID, Sync: true})
+}
+
+// makeDir creates the missing directories of dir as the synchronisation does on a worker.
+func (f Files) makeDir(dir string) error {
+	if _, err := f.Home.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == "." {
+		return err
+	}
+	return errors.Join(f.makeDir(path.Dir(dir)), f.Home.Mkdir(dir, 0o770), f.Home.Chown(dir, f.UID, f.GID), f.Home.Chmod(dir, 0o770))
+}
+
+// groupOf returns the group that a file belongs to, or "".
+func groupOf(file string) string {
+	below, shared := strings.CutPrefix(file, layout.SharedDir+"/")
+	if name, _, inGroup := strings.Cut(below, "/"); shared && inGroup && agent.IsGroupDirectory(name) {
+		return name
+	}
+	return ""
+}
+
+// groupChanges returns the groups that get their first file by edits, and those that lose their
+// last one. The default group always stays.
+func groupChanges(now *Snapshot, edits Edits) (restored, removed []string) {
+	if len(edits) == 0 {
+		return nil, nil
+	}
+	before, after := map[string]bool{}, map[string]bool{}
+	for _, e := range now.Files {
+		_, edited := edits[e.Path]
+		group := groupOf(e.Path)
+		before[group], after[group] = true, after[group] || !edited
+	}
+	for name, content := range edits {
+		after[groupOf(name)] = after[groupOf(name)] || content != nil
+	}
+	for _, group := range slices.Sorted(maps.Keys(after)) {
+		switch {
+		case group == "" || group == agent.DefaultGroup || before[group] == after[group]:
+		case after[group]:
+			restored = append(restored, group)
+		default:
+			removed = append(removed, group)
+		}
+	}
+	return restored, removed
+}
+
+// groupNotes returns what an operator must know about the groups that edits affect.
+func groupNotes(now *Snapshot, edits Edits) (notes []string) {
+	restored, removed := groupChanges(now, edits)
+	if len(restored) > 0 {
+		notes = append(notes, "These groups come back without their agents; assign them again: "+strings.Join(restored, ", "))
+	}
+	if len(removed) > 0 {
+		notes = append(notes, "These groups go away, and their agents leave them: "+strings.Join(removed, ", "))
+	}
+	return notes
+}

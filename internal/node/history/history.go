@@ -1,0 +1,184 @@
+// Package history records the changes of settings, rules, decoders, lists and groups' files
+// that a master accepts, shows them, and undoes them (docs/internals/history.md).
+//
+// record.go compares the accepted files with the recorded ones, author.go finds out who
+// changed them, and store.go keeps the result. command.go answers "testudo config", with
+// diff.go and rollback.go. files.go and settings.go are the two sources of files.
+package history
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	"log/slog"
+	"time"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+// Source is a set of files that the master checks before it accepts a change.
+type Source interface {
+	// Subscribe signals wake after each accepted change, until cancel is called.
+	Subscribe(wake chan<- struct{}) (cancel func())
+	// Rescan returns when the master has accepted or held back all changes on its disk.
+	Rescan(ctx context.Context)
+	// Snapshot returns the accepted files, or nil if they aren't known yet.
+	Snapshot() *Snapshot
+	// Check returns an error if the master wouldn't accept the edits.
+	Check(ctx context.Context, edits Edits) error
+	// Install writes the edits into the home.
+	Install(ctx context.Context, edits Edits) error
+}
+
+// Snapshot is the state of a Source at one moment.
+type Snapshot struct {
+	Files   []manifest.Entry
+	Unknown func(path string) bool // reports whether a path that Files lacks may exist nevertheless
+	Held    map[string]string      // the files whose edit isn't accepted, with the reason
+	Open    func(ctx context.Context, file manifest.Entry) (io.ReadCloser, error)
+	// Edited returns a held file as it is on disk, or fs.ErrNotExist if it was deleted.
+	Edited func(path string) ([]byte, error)
+}
+
+// Edits maps paths to new contents. A nil content deletes the file.
+type Edits map[string][]byte
+
+// The names of the sources, which are part of the stored format.
+const (
+	SettingsSource = "settings"
+	FilesSource    = "files"
+)
+
+// Config configures a History.
+type Config struct {
+	Home    confine.Dir
+	Lease   ledger.Lease // nil on a fixed master
+	Sources map[string]Source
+	Limits  func() (entries int, bytes int64)
+	Health  *status.Board
+	Log     *slog.Logger
+}
+
+// History is the master's record of accepted changes.
+type History struct {
+	cfg     Config
+	authors authors
+	wake    chan struct{}
+	planKey string // keeps the hash of a plan from revealing the secrets in its files
+
+	turn    chan struct{} // a lock that guards the fields below
+	store   *store        // nil until the first use
+	started map[string]bool
+}
+
+// New returns the History of one master role. It opens its files when it first needs them, so
+// that a damaged history never keeps a master from starting.
+func New(cfg Config) *History {
+	return &History{cfg: cfg, planKey: rand.Text(), wake: make(chan struct{}, 1), turn: make(chan struct{}, 1), started: map[string]bool{}}
+}
+
+const (
+	condUnrecorded = "history-not-recorded"
+	retryPause     = 10 * time.Second
+	// A change of more than manyFiles waits this long for each file, so that the workers get it
+	// before the history competes with them for the disk.
+	pausePerFile, maxPause = time.Millisecond, 10 * time.Second
+	manyFiles              = 500
+)
+
+// Run records changes until ctx ends.
+func (h *History) Run(ctx context.Context) error {
+	for _, source := range h.cfg.Sources {
+		defer source.Subscribe(h.wake)()
+	}
+	var failures logging.Recurring
+	for ctx.Err() == nil {
+		var changed int
+		err := h.locked(ctx, func() error {
+			if changed = len(h.compare(h.snapshots())); changed > manyFiles && h.store.latest() > 0 {
+				return nil
+			}
+			changed = 0
+			return h.record(ctx)
+		})
+		if changed > 0 && lifecycle.Sleep(ctx, min(time.Duration(changed)*pausePerFile, maxPause)) {
+			err = h.locked(ctx, func() error { return h.record(ctx) })
+		}
+		var retry <-chan time.Time
+		switch {
+		case err == nil:
+			failures.Recovered(h.cfg.Log, "Changes are recorded in the history again.")
+			h.cfg.Health.Clear(condUnrecorded)
+		case ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed):
+			text := "Can't record changes in the history, so they can't be rolled back: " + err.Error()
+			failures.Fail(h.cfg.Log, slog.LevelWarn, text)
+			h.cfg.Health.Raise(condUnrecorded, status.Warning, text, "Check the free space and the permissions of queue/db. Changes are distributed meanwhile.")
+			retry = time.After(retryPause)
+		}
+		select {
+		case <-h.wake:
+		case <-retry:
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+// locked calls f with exclusive access to the open store.
+func (h *History) locked(ctx context.Context, f func() error) (err error) {
+	select {
+	case h.turn <- struct{}{}:
+		defer func() { <-h.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if h.store == nil {
+		if h.store, err = openStore(ctx, h.cfg.Home, h.cfg.Lease); err != nil {
+			return err
+		}
+	}
+	return f()
+}
+
+// rescan makes the sources look at the disk.
+func (h *History) rescan(ctx context.Context) {
+	for _, source := range h.cfg.Sources {
+		source.Rescan(ctx)
+	}
+}
+
+// recordTime limits how long an API request waits until its change is recorded.
+const recordTime = 3 * time.Second
+
+// Writing announces that an API user, or a local command if user is empty, is about to change
+// files. The caller must call done with the files and directories that it has changed. done
+// returns when they are recorded, so that the next change gets an entry of its own.
+func (h *History) Writing(user string) (done func(ctx context.Context, paths []string)) {
+	by := Author{Kind: ByAPI, User: user}
+	if user == "" {
+		by.Kind = ByCommand
+	}
+	w := h.authors.begin(write{by: by})
+	return func(ctx context.Context, paths []string) { h.wrote(ctx, w, paths) }
+}
+
+func (h *History) wrote(ctx context.Context, w *write, paths []string) {
+	if h.authors.finish(w, paths); len(paths) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, recordTime)
+	defer cancel()
+	h.rescan(ctx)
+	if h.locked(ctx, func() error { return h.record(ctx) }) == nil && ctx.Err() == nil {
+		h.authors.forget(w)
+	} else {
+		wakeup.Notify(h.wake) // Run tries again, and reports a failure
+	}
+}

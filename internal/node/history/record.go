@@ -1,0 +1,197 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"time"
+
+	"testudo/internal/files/manifest"
+)
+
+const (
+	// maxChanges is the largest number of files in one entry, so that it fits into a commit.
+	maxChanges = 20_000
+	// One file may take an eighth of the byte limit, and the current files together half of it.
+	fileShare, currentShare = 8, 2
+)
+
+// snapshots returns the state of each source that has one.
+func (h *History) snapshots() map[string]*Snapshot {
+	all := map[string]*Snapshot{}
+	for name, source := range h.cfg.Sources {
+		if snapshot := source.Snapshot(); snapshot != nil {
+			all[name] = snapshot
+		}
+	}
+	return all
+}
+
+// compare returns how the accepted files differ from the recorded ones. After a start, it also
+// returns the unchanged files whose copies are missing.
+func (h *History) compare(snapshots map[string]*Snapshot) (changes []change) {
+	s, present := h.store, 0
+	for name, snapshot := range snapshots {
+		for _, e := range snapshot.Files {
+			c := change{file: file{name, e.Path}, New: version{Digest: digest(e.Digest), Size: e.Size}}
+			if c.Old = s.current[c.file]; c.Old.exists() {
+				present++
+			}
+			if c.Old.Digest != c.New.Digest || !h.started[name] && !s.kept[c.Old.Digest] {
+				changes = append(changes, c)
+			}
+		}
+	}
+	if present < len(s.current) {
+		changes = append(changes, s.deleted(snapshots)...)
+	}
+	slices.SortFunc(changes, byPath)
+	return changes
+}
+
+func byPath(a, b change) int {
+	return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Source, b.Source))
+}
+
+func (s *store) deleted(snapshots map[string]*Snapshot) (changes []change) {
+	present := make(map[file]bool, len(s.current))
+	for name, snapshot := range snapshots {
+		for _, e := range snapshot.Files {
+			present[file{name, e.Path}] = true
+		}
+	}
+	for f, v := range s.current {
+		if snapshot := snapshots[f.Source]; !present[f] && snapshot != nil && !snapshot.Unknown(f.Path) {
+			changes = append(changes, change{file: f, Old: v})
+		}
+	}
+	return changes
+}
+
+// record brings the history up to date with the accepted files. The caller holds the lock.
+func (h *History) record(ctx context.Context) error {
+	snapshots := h.snapshots()
+	changes, writes := h.compare(snapshots), []*write(nil)
+	if len(changes) > 0 {
+		writes = h.authors.finished(ctx)
+	}
+	for batch := range slices.Chunk(changes, maxChanges) {
+		batch, err := h.keep(ctx, snapshots, batch)
+		if err == nil {
+			err = h.enter(ctx, batch, writes)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	records, starting := map[string][]byte{}, false
+	for name := range snapshots {
+		starting = starting || !h.started[name]
+		if !h.store.sources[name] {
+			records[sourceKey+name] = []byte("{}")
+		}
+	}
+	if len(changes) == 0 && !starting {
+		return nil
+	}
+	var first []entry
+	if h.store.latest() == 0 {
+		first = []entry{{By: Author{Kind: ByStart}}}
+	}
+	if err := h.add(ctx, records, first...); err != nil {
+		return err
+	}
+	for name := range snapshots {
+		h.started[name] = true
+	}
+	entries, bytes := h.cfg.Limits()
+	return h.store.prune(ctx, entries, bytes)
+}
+
+// keep copies the new versions that fit into the limits. It drops the changes of files that
+// have changed again; their source will report them once more.
+func (h *History) keep(ctx context.Context, snapshots map[string]*Snapshot, changes []change) (kept []change, _ error) {
+	s := h.store
+	_, limit := h.cfg.Limits()
+	room := limit / currentShare
+	for _, v := range s.current {
+		if s.kept[v.Digest] {
+			room -= v.Size
+		}
+	}
+	for _, c := range changes {
+		if s.kept[c.Old.Digest] {
+			room += c.Old.Size
+		}
+	}
+	// Small files first, so that a few large lists don't take the room of the settings.
+	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.New.Size, b.New.Size) })
+	for _, c := range changes {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		c.New.TooLarge = c.New.Size > max(min(room, limit/fileShare), 0)
+		if c.New.exists() && !c.New.TooLarge {
+			content, err := snapshots[c.Source].read(ctx, c.Path, c.New)
+			if err != nil && s.sources[c.Source] {
+				continue
+			} else if err == nil {
+				if err := s.put(c.New.Digest, content); err != nil {
+					return nil, err
+				}
+			}
+			room -= c.New.Size
+		}
+		kept = append(kept, c)
+	}
+	slices.SortFunc(kept, byPath)
+	return kept, nil
+}
+
+func (s *Snapshot) read(ctx context.Context, path string, v version) ([]byte, error) {
+	r, err := s.Open(ctx, manifest.Entry{Path: path, Digest: manifest.Digest(v.Digest), Size: v.Size})
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return readVersion(r, v)
+}
+
+// enter stores changes as one entry for each author. The first files of a source are no change.
+func (h *History) enter(ctx context.Context, changes []change, writes []*write) error {
+	records := map[string][]byte{}
+	var entries []entry
+	for _, c := range changes {
+		if records[c.key()] = nil; c.New.exists() {
+			records[c.key()], _ = json.Marshal(c.New) // can't fail
+		}
+		if !h.store.sources[c.Source] || c.Old.Digest == c.New.Digest {
+			continue
+		}
+		e := entry{By: Author{Kind: ByEdit}}
+		if i := slices.IndexFunc(writes, func(w *write) bool { return isBelow(c.Path, w.paths) }); i >= 0 {
+			e.By, e.Note = writes[i].by, writes[i].note
+		} else if !h.started[c.Source] {
+			e.By.Kind = ByOffline
+		}
+		i := slices.IndexFunc(entries, func(other entry) bool { return other.By == e.By })
+		if i < 0 {
+			i, entries = len(entries), append(entries, e)
+		}
+		entries[i].Changes = append(entries[i].Changes, c)
+	}
+	return h.add(ctx, records, entries...)
+}
+
+// add numbers the entries, and commits them together with records.
+func (h *History) add(ctx context.Context, records map[string][]byte, entries ...entry) (err error) {
+	for i, e := range entries {
+		e.Number, e.Time = h.store.latest()+1+i, time.Now().UTC()
+		if records[entryKey+strconv.Itoa(e.Number)], err = json.Marshal(e); err != nil {
+			return err
+		}
+	}
+	return h.store.commit(ctx, records)
+}

@@ -1,0 +1,143 @@
+package history
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"time"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/atomicfile"
+)
+
+// savedPrefix plus a time names the directory of the held edits that one rollback replaced.
+const savedPrefix = layout.DatabaseBackupDir + "/rollback-"
+
+// target returns the entry that a rollback returns to, and a description of the step. Without a
+// number, it is the state before the operator's last step: a held edit, or else the last change.
+func (q query) target() (number int, step string, err error) {
+	switch {
+	case len(q.Numbers) > 0:
+		return q.Numbers[0], fmt.Sprintf("returns to entry %d", q.Numbers[0]), nil
+	case len(q.held()) > 0:
+		return q.store.latest(), "discards held edits", nil
+	}
+	last, err := q.lastChange()
+	return last - 1, fmt.Sprintf("undoes entry %d", last), err
+}
+
+// rollback plans and checks a rollback. For OpRollback, it also carries it out.
+func (q query) rollback(ctx context.Context) (r Report, err error) {
+	number, step, err := q.target()
+	if err != nil {
+		return r, err
+	}
+	changes, err := q.between(q.store.latest(), number)
+	if err != nil {
+		return r, err
+	}
+	revisions := q.load(ctx, changes, q.held())
+	if len(revisions) == 0 {
+		return Report{Summary: fmt.Sprintf("Nothing to roll back: the files are as they were after entry %d.", number)}, nil
+	}
+	edits, plan := map[string]Edits{}, hmac.New(sha256.New, []byte(q.planKey))
+	for _, v := range revisions {
+		if v.newErr != nil {
+			return r, fmt.Errorf("can't restore %s: %w; select the other files with --file", v.Path, v.newErr)
+		}
+		if edits[v.Source] == nil {
+			edits[v.Source] = Edits{}
+		}
+		edits[v.Source][v.Path] = v.new
+		fmt.Fprintln(plan, v.change)
+	}
+	for name, list := range edits {
+		if q.snapshots[name] == nil {
+			return r, fmt.Errorf("the master hasn't accepted its %s yet; see 'testudo ctl why'", name)
+		}
+		if err := q.cfg.Sources[name].Check(ctx, list); err != nil {
+			return r, fmt.Errorf("nothing was changed, because the result would be broken: %w", err)
+		}
+	}
+	r = Report{Summary: "This rollback " + step + ".", Files: filesOf(changesIn(revisions)), Plan: fmt.Sprintf("%x", plan.Sum(nil))}
+	if r.Notes = groupNotes(q.snapshots[FilesSource], edits[FilesSource]); q.Op == OpPlan {
+		r.Diff, r.Held = unified(revisions), q.list().Held
+		return r, nil
+	}
+	if q.ID != "" && q.ID != r.Plan {
+		return Report{}, errors.New("nothing was changed, because the files have changed since the question; repeat the command")
+	}
+	return r, q.install(ctx, &r, revisions, edits, step)
+}
+
+// install writes a checked rollback, records it, and completes its report.
+func (q query) install(ctx context.Context, r *Report, revisions []revision, edits map[string]Edits, note string) error {
+	saved, err := q.saveHeld(revisions)
+	if err != nil {
+		return fmt.Errorf("nothing was changed, because a held edit can't be saved: %w", err)
+	} else if saved != "" {
+		note += "; saved in " + saved
+		r.Notes = append(r.Notes, "The held edits are saved in "+saved+".")
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // don't stop halfway if the client leaves
+	defer cancel()
+	before, w := q.store.latest(), q.authors.begin(write{by: Author{Kind: ByRollback}, note: note})
+	defer q.authors.forget(w)
+	var paths []string
+	for _, name := range slices.Sorted(maps.Keys(edits)) {
+		paths = slices.AppendSeq(paths, maps.Keys(edits[name]))
+		if err = q.cfg.Sources[name].Install(ctx, edits[name]); err != nil {
+			err = fmt.Errorf("the rollback is incomplete; repeat it with a number: %w", err)
+			break
+		}
+	}
+	q.authors.finish(w, paths)
+	q.rescan(ctx)
+	if err := errors.Join(err, q.record(ctx)); err != nil {
+		return err
+	}
+	if q.store.latest() == before {
+		if err := q.add(ctx, map[string][]byte{}, entry{By: w.by, Note: note}); err != nil {
+			return err
+		}
+	}
+	q.cfg.Log.Info("Rolled back on an operator's command: "+note, "entry", q.store.latest(), "files", len(paths))
+	q.snapshots = q.History.snapshots()
+	for f, reason := range q.held() {
+		if _, restored := edits[f.Source][f.Path]; restored {
+			return fmt.Errorf("the files are restored, but the master holds back %s: %s", f.Path, reason)
+		}
+	}
+	r.Summary = fmt.Sprintf("Rolled back as entry %d.", q.store.latest())
+	return nil
+}
+
+// saveHeld copies the held edits among revisions to a new directory, and returns its name, or
+// "" if there are none.
+func (q query) saveHeld(revisions []revision) (saved string, _ error) {
+	dir, home := savedPrefix+time.Now().UTC().Format("20060102T150405.000Z"), q.cfg.Home
+	for _, v := range revisions {
+		if !v.held {
+			continue
+		}
+		content, err := home.ReadFile(v.Path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		} else if err == nil {
+			err = home.MkdirAll(path.Join(dir, path.Dir(v.Path)), 0o750)
+		}
+		if err == nil {
+			err = atomicfile.Write(home, path.Join(dir, v.Path), content, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+		}
+		if saved = dir; err != nil {
+			return "", err
+		}
+	}
+	return saved, nil
+}

@@ -1,0 +1,55 @@
+package history
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"io/fs"
+
+	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/files/manifest"
+)
+
+// Settings is the Source of the master's settings, in their shared form.
+type Settings struct {
+	*settings.Master
+	reviewed *settings.Review
+	snapshot *Snapshot // of reviewed
+}
+
+// Snapshot implements Source.
+func (s *Settings) Snapshot() *Snapshot {
+	r := s.Review()
+	if r == s.reviewed {
+		return s.snapshot
+	}
+	s.reviewed, s.snapshot = r, &Snapshot{
+		Held: map[string]string{}, Unknown: func(string) bool { return false },
+		Open: func(_ context.Context, e manifest.Entry) (io.ReadCloser, error) {
+			return io.NopCloser(bytes.NewReader(r.Accepted[e.Path])), nil
+		},
+		Edited: func(path string) ([]byte, error) {
+			if r.Edited[path] == nil {
+				return nil, fs.ErrNotExist
+			}
+			return r.Edited[path], nil
+		},
+	}
+	for path, content := range r.Accepted {
+		s.snapshot.Files = append(s.snapshot.Files, manifest.Entry{Path: path, Digest: manifest.DigestOf(content), Size: int64(len(content))})
+	}
+	for path := range r.Edited {
+		s.snapshot.Held[path] = r.Held.Error()
+	}
+	return s.snapshot
+}
+
+// Check implements Source.
+func (s *Settings) Check(ctx context.Context, edits Edits) error {
+	return s.Restore(ctx, settings.Set(edits), true)
+}
+
+// Install implements Source.
+func (s *Settings) Install(ctx context.Context, edits Edits) error {
+	return s.Restore(ctx, settings.Set(edits), false)
+}

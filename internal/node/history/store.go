@@ -1,0 +1,307 @@
+package history
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+// The tables and their keys (docs/internals/history.md#format).
+const (
+	indexTable   ledger.Table = "history"
+	contentTable ledger.Table = "history.contents"
+
+	entryKey  = "entry/"  // + number: an entry
+	fileKey   = "file/"   // + source/path: the current version of a file
+	sourceKey = "source/" // + source: exists once all files of the source are recorded
+)
+
+// digest is a manifest.Digest that JSON holds in base64.
+type digest manifest.Digest
+
+func (d digest) MarshalText() ([]byte, error) { return base64.StdEncoding.AppendEncode(nil, d[:]), nil }
+
+func (d *digest) UnmarshalText(text []byte) error {
+	raw, err := base64.StdEncoding.AppendDecode(nil, text)
+	if err != nil || copy(d[:], raw) != len(d) {
+		return errors.New("malformed digest")
+	}
+	return nil
+}
+
+func (d digest) String() string { return manifest.Digest(d).String() }
+
+// version identifies the content of a file. The zero value means that there is no file.
+type version struct {
+	Digest   digest `json:"digest"`
+	Size     int64  `json:"size"`
+	TooLarge bool   `json:"too_large,omitempty"` // the content was never kept
+}
+
+func (v version) exists() bool { return v.Digest != digest{} }
+
+// file names a file of a source.
+type file struct {
+	Source string `json:"source"`
+	Path   string `json:"path"`
+}
+
+func (f file) key() string { return fileKey + f.Source + "/" + f.Path }
+
+type change struct {
+	file
+	Old version `json:"old,omitzero"`
+	New version `json:"new,omitzero"`
+}
+
+type entry struct {
+	Number  int       `json:"number"`
+	Time    time.Time `json:"time"`
+	By      Author    `json:"by"`
+	Note    string    `json:"note,omitempty"`
+	Changes []change  `json:"changes,omitempty"`
+
+	size int64 // of its record
+}
+
+// store holds the index of the history, and the contents of its versions. A fixed master has
+// the contents in layout.HistoryDir, an elected one in the ledger.
+type store struct {
+	home  confine.Dir
+	lease ledger.Lease
+	index *ledger.Store
+
+	entries []entry // the oldest first, numbered without gaps
+	current map[file]version
+	sources map[string]bool
+	kept    map[digest]bool
+	unsent  []digest // put into the ledger's content store, but not yet committed
+}
+
+func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *store, err error) {
+	s := &store{home: home, lease: lease, current: map[file]version{}, sources: map[string]bool{}, kept: map[digest]bool{}}
+	if s.index, err = ledger.OpenStore(ctx, home, indexTable, lease); err != nil {
+		return nil, err
+	}
+	if err := s.apply(s.index.All()); err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w", ledger.StorePath(indexTable), err)
+	}
+	if lease != nil {
+		for r := range lease.All(contentTable) {
+			s.kept[digest(r.Content)] = true
+		}
+	}
+	local, _ := fs.ReadDir(home.FS(), layout.HistoryDir) // versions that can't be listed count as gone
+	for _, f := range local {
+		d, err := manifest.ParseDigest(f.Name())
+		if err != nil {
+			_ = home.Remove(path.Join(layout.HistoryDir, f.Name())) // left by a crash
+		} else if lease == nil {
+			s.kept[digest(d)] = true
+		} else if content, err := home.ReadFile(localPath(digest(d))); err == nil && manifest.DigestOf(content) == d {
+			if err := s.put(digest(d), content); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if lease == nil || len(local) == 0 {
+		return s, nil
+	}
+	if err := s.commit(ctx, nil); err != nil { // the cluster has begun its election
+		return nil, err
+	}
+	return s, home.RemoveAll(layout.HistoryDir)
+}
+
+func localPath(d digest) string { return path.Join(layout.HistoryDir, d.String()) }
+
+// apply updates the fields of s from committed records. It skips keys that it doesn't know.
+func (s *store) apply(records map[string][]byte) error {
+	for key, value := range records {
+		var err error
+		switch kind, name, _ := strings.Cut(key, "/"); kind + "/" {
+		case sourceKey:
+			s.sources[name] = true
+		case fileKey:
+			var f file
+			var v version
+			f.Source, f.Path, _ = strings.Cut(name, "/")
+			if delete(s.current, f); value != nil {
+				err = json.Unmarshal(value, &v)
+				s.current[f] = v
+			}
+		case entryKey:
+			e := entry{size: int64(len(value))}
+			if value == nil {
+				number, _ := strconv.Atoi(name)
+				s.entries = slices.DeleteFunc(s.entries, func(e entry) bool { return e.Number == number })
+			} else if err = json.Unmarshal(value, &e); err == nil {
+				s.entries = append(s.entries, e)
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("record %q: %w", key, err)
+		}
+	}
+	slices.SortFunc(s.entries, func(a, b entry) int { return a.Number - b.Number })
+	return nil
+}
+
+// latest returns the number of the newest entry, or 0.
+func (s *store) latest() int {
+	if len(s.entries) == 0 {
+		return 0
+	}
+	return s.entries[len(s.entries)-1].Number
+}
+
+// put keeps a content. Local copies aren't synced to disk; read verifies them.
+func (s *store) put(d digest, content []byte) (err error) {
+	switch {
+	case s.kept[d]:
+	case s.lease != nil:
+		if err = s.lease.Contents().Put(manifest.Digest(d), bytes.NewReader(content)); err == nil {
+			s.unsent = append(s.unsent, d)
+		}
+	default:
+		o := atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep}
+		if err = s.home.MkdirAll(layout.HistoryDir, 0o700); err == nil {
+			err = atomicfile.Write(s.home, localPath(d), content, o)
+		}
+		s.kept[d] = err == nil
+	}
+	return err
+}
+
+// read returns the content of a version, or nil if the version is the absence of a file.
+func (s *store) read(ctx context.Context, v version) (content []byte, err error) {
+	var r io.ReadCloser
+	switch {
+	case !v.exists():
+		return nil, nil
+	case !s.kept[v.Digest] && v.TooLarge:
+		return nil, fmt.Errorf("a version of %d bytes was too large to keep (history.bytes in %s)", v.Size, layout.Settings)
+	case !s.kept[v.Digest]:
+		err = fs.ErrNotExist
+	case s.lease != nil:
+		r, err = s.lease.Contents().Open(ctx, manifest.Digest(v.Digest))
+	default:
+		r, err = s.home.Open(localPath(v.Digest))
+	}
+	if err == nil {
+		defer r.Close()
+		content, err = readVersion(r, v)
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, ledger.ErrMismatch) {
+		return nil, errors.New("the copy of a version is gone or damaged")
+	}
+	return content, err
+}
+
+// readVersion reads v from r. It returns ledger.ErrMismatch if r has another content.
+func readVersion(r io.Reader, v version) ([]byte, error) {
+	content, err := io.ReadAll(io.LimitReader(r, v.Size))
+	if err == nil && digest(manifest.DigestOf(content)) != v.Digest {
+		return nil, ledger.ErrMismatch
+	}
+	return content, err
+}
+
+// commit replicates the new contents, and then stores records in the index.
+func (s *store) commit(ctx context.Context, records map[string][]byte) error {
+	unsent := s.unsent
+	s.unsent = nil
+	if err := s.refer(ctx, unsent, true); err != nil || len(records) == 0 {
+		return err
+	}
+	if err := s.index.Commit(ctx, records); err != nil {
+		return err
+	}
+	return s.apply(records)
+}
+
+// refer adds or deletes the records that make the ledger keep contents.
+func (s *store) refer(ctx context.Context, digests []digest, keep bool) error {
+	for batch := range slices.Chunk(digests, maxChanges) {
+		changes := make([]ledger.Change, len(batch))
+		for i, d := range batch {
+			if changes[i] = ledger.Delete(contentTable, d.String()); keep {
+				changes[i].Delete, changes[i].Content = false, manifest.Digest(d)
+			}
+		}
+		if err := s.lease.Commit(ctx, changes...); err != nil {
+			return err
+		}
+		for _, d := range batch {
+			s.kept[d] = keep
+		}
+	}
+	return nil
+}
+
+// indexShare is the inverse of the share of the byte limit that the entries' own records may
+// take. It is small, because each change rewrites them all.
+const indexShare = 16
+
+// prune deletes the oldest entries beyond the limits, except the latest, and the contents that
+// nothing refers to.
+func (s *store) prune(ctx context.Context, maxEntries int, maxBytes int64) error {
+	needed := make(map[digest]bool, len(s.kept))
+	var total, index int64
+	for _, v := range s.current {
+		if s.kept[v.Digest] && !needed[v.Digest] {
+			needed[v.Digest], total = true, total+v.Size
+		}
+	}
+	old := map[string][]byte{}
+	for i, e := range slices.Backward(s.entries) {
+		age, more := len(s.entries)-1-i, map[digest]int64{}
+		for _, c := range e.Changes { // c.New is current, or the old version of a later entry
+			if s.kept[c.Old.Digest] && !needed[c.Old.Digest] {
+				more[c.Old.Digest] = c.Old.Size
+			}
+		}
+		for _, size := range more {
+			total += size
+		}
+		if index += e.size; age > 0 && (age >= maxEntries || total+index > maxBytes || index > maxBytes/indexShare) {
+			old[entryKey+strconv.Itoa(e.Number)] = nil
+			continue
+		}
+		for d := range more {
+			needed[d] = true
+		}
+	}
+	if err := s.commit(ctx, old); err != nil {
+		return err
+	}
+	maps.DeleteFunc(s.kept, func(_ digest, kept bool) bool { return !kept })
+	unused := slices.DeleteFunc(slices.Collect(maps.Keys(s.kept)), func(d digest) bool { return needed[d] })
+	if s.lease != nil {
+		return s.refer(ctx, unused, false)
+	}
+	for _, d := range unused {
+		if err := s.home.Remove(localPath(d)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		s.kept[d] = false
+	}
+	return nil
+}

@@ -1,0 +1,92 @@
+package restart
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+const (
+	// lastGoodFile holds the files of settings with which the node last ran.
+	lastGoodFile    = layout.DatabaseDir + "/testudo-last-good.json"
+	lastGoodVersion = 1
+)
+
+// Files holds the files that config.Load reads, as config.LoadOptions.Files takes them.
+type Files map[string][]byte
+
+type lastGood struct {
+	Version int   `json:"version"`
+	Files   Files `json:"files"`
+}
+
+// Read returns the files of cfg's settings as they are now. It leaves out unreadable ones.
+func Read(cfg *config.Config) Files {
+	files := Files{}
+	for _, name := range []string{
+		config.ConfPath, config.OptionsPath, config.OwnJSONPath, config.APIConfPath, layout.LocalInternalOptions, layout.Settings, layout.Overrides,
+	} {
+		at := filepath.Join(cfg.Home, name)
+		if name == config.ConfPath {
+			at = cfg.ConfFile
+		}
+		if content, err := os.ReadFile(at); err == nil || errors.Is(err, fs.ErrNotExist) {
+			files[name] = content
+		}
+	}
+	return files
+}
+
+// changed returns the names of the files that differ in other.
+func (f Files) changed(other Files) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(name string) bool { return bytes.Equal(f[name], other[name]) })
+}
+
+// readLastGood returns the saved files, or nil if there are none that this release can read.
+func readLastGood(home string) Files {
+	var saved lastGood
+	text, err := os.ReadFile(filepath.Join(home, lastGoodFile))
+	if err != nil || json.Unmarshal(text, &saved) != nil || saved.Version != lastGoodVersion {
+		return nil
+	}
+	return saved.Files
+}
+
+func saveLastGood(dir string, files Files) error {
+	if len(files.changed(readLastGood(dir))) == 0 {
+		return nil
+	}
+	home, err := confine.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer home.Close()
+	text, _ := json.Marshal(lastGood{lastGoodVersion, files}) // can't fail
+	return atomicfile.Write(home, lastGoodFile, text, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+}
+
+// LastGood returns the configuration with which the node last ran, for a node that can't start
+// with failed. It returns nil if there is none, or if the files haven't changed since. It
+// changes no file.
+func LastGood(failed *config.Config) *config.Config {
+	o := failed.ReloadOptions()
+	if o.Files = readLastGood(o.Home); o.Files == nil || len(Read(failed).changed(o.Files)) == 0 {
+		return nil
+	}
+	o.ConfText = o.Files[config.ConfPath] // also if the node reads another file than etc/ossec.conf
+	cfg, problems := config.Load(o)
+	if config.HasErrors(problems) {
+		return nil
+	}
+	return cfg
+}

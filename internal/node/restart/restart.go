@@ -1,0 +1,184 @@
+// Package restart restarts a node with new settings, and remembers the last settings with which
+// it ran, so that it can return to them (docs/reference/configuration.md#restarts).
+package restart
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/installation/config"
+	"testudo/internal/node/preflight"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// delay passes before the node stops for a restart, so that the request's answer arrives first.
+	delay = time.Second
+	// A start has succeeded once the node is ready, or has run for trialTime. A worker without a
+	// master doesn't become ready.
+	trialTime, trialStep = 10 * time.Second, 20 * time.Millisecond
+
+	condRefused  = "restart-refused"
+	condLastGood = "last-good-settings"
+	remedy       = "Remove the cause, or correct the settings ('testudo node -t' checks them, 'testudo config rollback' undoes a change); then run 'testudo ctl restart'."
+)
+
+// Config configures a Restarter.
+type Config struct {
+	Config       func() *config.Config // returns the node's configuration
+	NeedsRestart func() []string
+	IsReady      func() bool
+	Held         func() error // returns why the master holds back the settings on this node's disk, if it does
+	// Rebuild stops the node and builds it again. If it is nil, the node can't restart.
+	Rebuild func(*config.Config, []config.Problem)
+	// Failure is why the node couldn't start with its files, if it runs with LastGood instead.
+	Failure error
+	Health  *status.Board
+	Log     *slog.Logger
+}
+
+// Restarter implements rollout.Node.
+type Restarter struct {
+	cfg      Config
+	run      string
+	requests chan struct{}
+
+	mu         sync.Mutex
+	read       Files // as the node last read them
+	good       Files // the files that are wholly in force; nil if that isn't known
+	started    bool
+	restarting bool
+	failure    string
+}
+
+// New returns the Restarter of a node that has just read its settings.
+func New(cfg Config) *Restarter {
+	r := &Restarter{cfg: cfg, run: rand.Text(), requests: make(chan struct{}, 1), read: Read(cfg.Config())}
+	if cfg.Failure == nil {
+		r.good = r.read
+	} else {
+		r.fail(condLastGood, "The node runs with its last good settings, because it couldn't start with the new ones", cfg.Failure)
+	}
+	return r
+}
+
+// State implements rollout.Node.
+func (r *Restarter) State() rollout.State {
+	s := rollout.State{Run: r.run, Ready: r.cfg.IsReady(), NeedsRestart: r.cfg.NeedsRestart()}
+	if r.cfg.Rebuild == nil {
+		s.Unsupported = "it runs inside another program"
+	}
+	now := Read(r.cfg.Config())
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s.Restarting, s.Failure, s.Unread = r.restarting, r.failure, now.changed(r.read)
+	return s
+}
+
+// Restart implements rollout.Node.
+func (r *Restarter) Restart() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.restarting = r.cfg.Rebuild != nil
+	wakeup.Notify(r.requests)
+}
+
+// Progress reports whether the node's start has succeeded, and whether it is restarting.
+func (r *Restarter) Progress() (started, restarting bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.started, r.restarting
+}
+
+// Reloaded records that the running node has read files. applied says that they are wholly in
+// force, which ends an earlier failure.
+func (r *Restarter) Reloaded(files Files, applied bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.read = files; !applied {
+		return
+	}
+	if r.good, r.failure = files, ""; r.started {
+		r.saveLocked()
+	}
+	r.cfg.Health.Clear(condRefused)
+	r.cfg.Health.Clear(condLastGood)
+}
+
+func (r *Restarter) saveLocked() {
+	if r.good == nil {
+		return
+	}
+	if err := saveLastGood(r.cfg.Config().Home, r.good); err != nil {
+		r.cfg.Log.Warn("Can't save the last good settings; the node can't return to them after a bad change.", "error", err)
+	}
+}
+
+// Run saves the node's settings once they have proved good, and serves requests for a restart
+// until ctx ends. It needs Config.Rebuild.
+func (r *Restarter) Run(ctx context.Context) error {
+	if readLastGood(r.cfg.Config().Home) != nil {
+		for end := time.Now().Add(trialTime); !r.cfg.IsReady() && time.Now().Before(end) && len(r.requests) == 0; {
+			if !lifecycle.Sleep(ctx, trialStep) {
+				return nil
+			}
+		}
+	}
+	r.mu.Lock()
+	r.started = true
+	r.saveLocked()
+	r.mu.Unlock()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-r.requests:
+		}
+		if lifecycle.Sleep(ctx, delay) {
+			r.restart(ctx)
+		}
+	}
+}
+
+// restart rebuilds the node, unless it is clear that the node couldn't start.
+func (r *Restarter) restart(ctx context.Context) {
+	running := r.cfg.Config()
+	o := running.ReloadOptions()
+	o.External = slices.DeleteFunc(o.External, func(s config.Service) bool { // what testudo.yaml chose, it can take back
+		_, line := running.Source(s.Setting())
+		return line > 0
+	})
+	cfg, problems := config.Load(o)
+	err := cmp.Or(config.Error(problems), r.cfg.Held())
+	if err == nil {
+		err = config.Error(preflight.Restart(ctx, running, cfg))
+	}
+	if err != nil {
+		r.fail(condRefused, "The node doesn't restart, because it couldn't start with its new configuration", err)
+		return
+	}
+	r.cfg.Log.With(logging.Tag("Execd")).Info("Restarting, as the API or an operator has asked.")
+	r.cfg.Rebuild(cfg, problems)
+}
+
+// fail reports that the node couldn't start with its new settings.
+func (r *Restarter) fail(condition, effect string, err error) {
+	cause := strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n")
+	cause = fmt.Sprintf("%.1000s", strings.ReplaceAll(cause, "\n", "; "))
+	r.cfg.Log.Error(effect+". "+remedy, "err", cause)
+	r.cfg.Health.Raise(condition, status.Warning, effect+": "+cause, remedy)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.restarting, r.failure = false, cause
+}

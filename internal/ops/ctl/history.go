@@ -1,0 +1,121 @@
+package ctl
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/node/history"
+	"testudo/internal/platform/screen"
+)
+
+// History sends a request about the master's history of changes.
+func (c *Client) History(ctx context.Context, request history.Request) (report history.Report, err error) {
+	if err = c.command(ctx, history.Command, 0, request, &report); why.IsUnknownCommand(err) {
+		err = ErrTooOld
+	}
+	return report, err
+}
+
+// announceTime limits how long the history may delay a command that writes files.
+const announceTime = 5 * time.Second
+
+// Writing tells a running master that this command is about to change files, so that the history
+// doesn't take the change for a file edit. Call done with their paths. It does nothing elsewhere.
+func (c *Client) Writing(ctx context.Context) (done func(paths ...string)) {
+	id := rand.Text()
+	send := func(op string, paths []string) error {
+		ctx, cancel := context.WithTimeout(ctx, announceTime)
+		defer cancel()
+		_, err := c.History(ctx, history.Request{Op: op, ID: id, Paths: paths})
+		return err
+	}
+	err := send(history.OpWriting, nil)
+	return func(paths ...string) {
+		if err == nil {
+			_ = send(history.OpWrote, paths) // the change is recorded in any case
+		}
+	}
+}
+
+// maxNamed is how many files of an entry the table names.
+const maxNamed = 3
+
+// HistoryText formats the answer to history.OpList.
+func HistoryText(r history.Report, width int) string {
+	rows := make([][]string, len(r.Entries))
+	for i, e := range r.Entries {
+		var what []string
+		for _, f := range e.Files[:min(len(e.Files), maxNamed)] {
+			what = append(what, fileText(f))
+		}
+		if more := len(e.Files) - maxNamed; more > 0 {
+			what = append(what, fmt.Sprintf("and %d more", more))
+		}
+		text := strings.Join(what, ", ")
+		if e.By.Kind == history.ByStart {
+			text = "the history begins"
+		} else if e.Note != "" {
+			text = strings.TrimSuffix(e.Note+": "+text, ": ")
+		}
+		rows[i] = []string{strconv.Itoa(e.Number), e.Time.Local().Format(time.DateTime), authorText(e.By), text}
+	}
+	text := screen.Table([]screen.Column{{Title: "entry", Right: true}, {Title: "when"}, {Title: "by"}, {Title: "what"}}, rows, width)
+	if r.Older > 0 {
+		text += fmt.Sprintf("%d older entries aren't shown; --limit 0 shows all.\n", r.Older)
+	} else if r.Dropped > 0 {
+		text += fmt.Sprintf("Entries before %d are gone (history.entries and history.bytes in etc/testudo.yaml).\n", r.Dropped+1)
+	}
+	return text + notesText(r)
+}
+
+func fileText(f history.File) string {
+	if f.TooLarge {
+		return f.Action + " " + f.Path + " (too large to keep)"
+	}
+	return f.Action + " " + f.Path
+}
+
+func authorText(by history.Author) string {
+	return map[string]string{
+		history.ByStart: "-", history.ByEdit: "file edit", history.ByOffline: "file edit, found at start",
+		history.ByAPI: "API user " + by.User, history.ByCommand: "local command", history.ByRollback: "rollback",
+	}[by.Kind]
+}
+
+func notesText(r history.Report) (text string) {
+	for _, path := range slices.Sorted(maps.Keys(r.Held)) {
+		text += printable("Held back, and not in the history: "+path+", "+r.Held[path]) + "\n"
+	}
+	for _, note := range r.Notes {
+		text += printable(note) + "\n"
+	}
+	return text
+}
+
+// DiffText formats the answer to history.OpDiff or history.OpPlan.
+func DiffText(r history.Report) string {
+	title := r.Summary
+	for _, e := range r.Entries {
+		title += ", " + e.Time.Local().Format(time.DateTime) + ", " + authorText(e.By)
+	}
+	if len(r.Files) == 0 {
+		return printable(title) + ": no file differs.\n"
+	}
+	return printable(title) + "\n" + r.Diff + notesText(r)
+}
+
+// RollbackText formats the answer to history.OpRollback.
+func RollbackText(r history.Report) string {
+	text := printable(r.Summary) + "\n"
+	for _, f := range r.Files {
+		text += "  " + printable(fileText(f)) + "\n"
+	}
+	return text + notesText(r)
+}

@@ -1,0 +1,116 @@
+package ctl
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/screen"
+)
+
+// Node is a connected node, with the facts that only a Testudo master reports.
+type Node struct {
+	nodeinfo.Node
+	Auth why.Auth `json:"auth,omitempty"`
+	// Settings is current, own, restart, failed or behind, or empty if the node doesn't tell.
+	Settings     string   `json:"settings,omitempty"`
+	NeedsRestart []string `json:"needs_restart,omitempty"` // names of settings
+	Unread       []string `json:"unread,omitempty"`        // changed files that the node hasn't read
+	Failure      string   `json:"failure,omitempty"`       // why it couldn't start with its new settings
+	Behind       string   `json:"behind,omitempty"`        // why it lacks the master's current settings
+}
+
+// WithReports completes a list of nodes from the master's reports, which may be missing. It
+// leaves Auth empty unless the cluster has identities.
+func WithReports(nodes []nodeinfo.Node, reports []why.Report) []Node {
+	auth, list := map[string]why.Auth{}, make([]Node, len(nodes))
+	for _, r := range reports {
+		auth[r.Node] = cmp.Or(auth[r.Node], r.Auth)
+	}
+	if !slices.Contains(slices.Collect(maps.Values(auth)), why.ByIdentity) {
+		clear(auth)
+	}
+	for i, n := range nodes {
+		list[i] = Node{Node: n, Auth: auth[n.Name]}
+	}
+	return list
+}
+
+// WithStates adds to each node what report knows about its settings.
+func WithStates(nodes []Node, report rollout.Report) []Node {
+	rows := slices.Clone(nodes)
+	for i, n := range nodes {
+		s, ok := stateOf(report, n.Name)
+		if !ok || s.Run == "" {
+			continue
+		}
+		rows[i] = Node{n.Node, n.Auth, "current", s.NeedsRestart, s.Unread, s.Failure, s.Behind}
+		switch {
+		case s.Failure != "":
+			rows[i].Settings = "failed"
+		case s.IsDue():
+			rows[i].Settings = "restart"
+		case s.Behind != "":
+			rows[i].Settings = "behind"
+		case s.Own:
+			rows[i].Settings = "own"
+		}
+	}
+	return rows
+}
+
+func stateOf(report rollout.Report, name string) (_ rollout.State, connected bool) {
+	if i := slices.IndexFunc(report.Nodes, func(s rollout.State) bool { return s.Node == name }); i >= 0 {
+		return report.Nodes[i], true
+	}
+	return rollout.State{}, false
+}
+
+// NodesTable formats nodes as a table. If the settings of a node aren't current, it adds a column
+// and says why. width is the maximum line length of the table, or 0 for no limit.
+func NodesTable(nodes []Node, width int) string {
+	var notes strings.Builder
+	note := func(n Node, text, detail string) {
+		if detail != "" {
+			notes.WriteString(printable(n.Name+text+strings.TrimSuffix(detail, ".")) + ".\n")
+		}
+	}
+	for _, n := range nodes {
+		note(n, " runs with its last good settings, because it can't start with the new ones: ", n.Failure)
+		note(n, " needs a restart for ", strings.Join(n.NeedsRestart, ", "))
+		note(n, " hasn't applied the changes in ", strings.Join(n.Unread, ", "))
+		note(n, " doesn't have the master's current settings: ", n.Behind)
+		if n.Settings == "own" {
+			note(n, " doesn't follow the master's settings; see ", "settings.follow")
+		}
+	}
+	columns := []screen.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}, {Title: "version"}}
+	rows := make([][]string, len(nodes))
+	for i, n := range nodes {
+		rows[i] = []string{n.Name, n.Type, n.Address, n.Version}
+	}
+	addColumn := func(title string, value func(Node) string) {
+		columns = append(columns, screen.Column{Title: title})
+		for i, n := range nodes {
+			rows[i] = append(rows[i], cmp.Or(value(n), "-"))
+		}
+	}
+	if slices.ContainsFunc(nodes, func(n Node) bool { return n.Auth != "" }) {
+		addColumn("auth", func(n Node) string { return string(n.Auth) })
+	}
+	if notes.Len() > 0 {
+		addColumn("settings", func(n Node) string { return n.Settings })
+	}
+	table := screen.Table(columns, rows, width)
+	if notes.Len() == 0 {
+		return table
+	}
+	if slices.ContainsFunc(nodes, func(n Node) bool { return n.Settings == "restart" }) {
+		notes.WriteString("'testudo ctl restart' restarts the nodes that need it, one at a time.\n")
+	}
+	return table + "\n" + notes.String()
+}

@@ -1,0 +1,150 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/lifecycle"
+)
+
+// ErrTooOld is returned for a command that the node or its master doesn't know.
+var ErrTooOld = errors.New("the node or its master runs Wazuh or an older Testudo, which lack this command")
+
+// pollTime is the pause between two requests while a rollout waits.
+const pollTime = 200 * time.Millisecond
+
+// Restart returns the state of the nodes' settings, and begins a restart if request names a node.
+func (c *Client) Restart(ctx context.Context, request rollout.Request) (report rollout.Report, err error) {
+	if err = c.command(ctx, rollout.Command, 0, request, &report); why.IsUnknownCommand(err) {
+		err = ErrTooOld
+	} else if err == nil && len(report.Nodes) == 0 {
+		err = errors.New("the master lists no nodes")
+	}
+	return report, err
+}
+
+// Rollout restarts nodes one at a time.
+type Rollout struct {
+	Client   *Client
+	Names    []string // the nodes to restart; none means those that need it
+	All      bool
+	Timeout  time.Duration // for each step of each node
+	Progress func(line string)
+
+	Restarted []string
+	Skipped   map[string]string // nodes that the cluster can't restart, with the reason
+}
+
+// Run restarts the nodes, the master last. It stops at the first node that doesn't come back
+// with its new settings.
+func (r *Rollout) Run(ctx context.Context) error {
+	report, err := r.Client.Restart(ctx, rollout.Request{Settle: true})
+	if err != nil {
+		return err
+	}
+	names, err := r.choose(report)
+	if err != nil {
+		return err
+	}
+	for i, name := range names {
+		began := time.Now()
+		r.Progress(fmt.Sprintf("Restarting %s (%d of %d).", name, i+1, len(names)))
+		if err := r.restart(ctx, name); err != nil {
+			if rest := names[i+1:]; len(rest) > 0 {
+				return fmt.Errorf("%w. The rollout stops here; not restarted: %s", err, strings.Join(rest, ", "))
+			}
+			return err
+		}
+		r.Restarted = append(r.Restarted, name)
+		r.Progress(fmt.Sprintf("%s is back and ready after %s.", name, seconds(time.Since(began))))
+	}
+	return nil
+}
+
+// choose returns the nodes to restart, in order.
+func (r *Rollout) choose(report rollout.Report) (names []string, _ error) {
+	for _, name := range r.Names {
+		if _, connected := stateOf(report, name); !connected {
+			return nil, fmt.Errorf("no node %s is connected, so nothing was restarted; 'testudo ctl nodes' lists the nodes", name)
+		}
+	}
+	r.Skipped = map[string]string{}
+	for _, s := range slices.Concat(report.Nodes[1:], report.Nodes[:1]) {
+		switch {
+		case len(r.Names) > 0 && !slices.Contains(r.Names, s.Node):
+		case s.Unknown != "":
+			return nil, fmt.Errorf("%s doesn't tell its state, so nothing was restarted: %s", s.Node, s.Unknown)
+		case s.Unsupported != "":
+			r.Skipped[s.Node] = s.Unsupported
+			r.Progress(fmt.Sprintf("Can't restart %s, because %s; restart it on its machine if it needs that.", s.Node, s.Unsupported))
+		case r.All || len(r.Names) > 0 || s.IsDue():
+			names = append(names, s.Node)
+		case s.Behind != "":
+			r.Progress(fmt.Sprintf("%s doesn't have the master's current settings, and a restart wouldn't help: %s.", s.Node, s.Behind))
+		}
+	}
+	return names, nil
+}
+
+// restart restarts one node and waits until it is ready.
+func (r *Rollout) restart(ctx context.Context, name string) error {
+	var before rollout.State
+	told := ""
+	err := r.poll(ctx, rollout.Request{Restart: name}, func(report rollout.Report) string {
+		if before, _ = stateOf(report, name); report.Wait != "" && report.Wait != told {
+			told = report.Wait
+			r.Progress(fmt.Sprintf("%s waits: %s.", name, told))
+		}
+		return report.Wait
+	})
+	if err != nil {
+		return fmt.Errorf("can't restart %s: %w", name, err)
+	}
+	var after rollout.State
+	err = r.poll(ctx, rollout.Request{}, func(report rollout.Report) string {
+		after, _ = stateOf(report, name)
+		switch {
+		case after.Run == "":
+			return "it isn't connected"
+		case after.Restarting || after.Run == before.Run && after.Failure == "":
+			return "it hasn't stopped"
+		case !after.Ready && after.Failure == "":
+			return "it isn't ready"
+		}
+		return ""
+	})
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s hasn't come back: %w; see its log, and 'testudo ctl why %[1]s'", name, err)
+	case after.Failure != "":
+		return fmt.Errorf("%s can't start with its new settings, and runs with its last good ones: %s", name, strings.TrimSuffix(after.Failure, "."))
+	}
+	return nil
+}
+
+// poll repeats a request until awaited returns "". It outlasts restarts of the local node and
+// changes of master. After Timeout, it returns the last obstacle.
+func (r *Rollout) poll(ctx context.Context, request rollout.Request, awaited func(rollout.Report) string) error {
+	for deadline := time.Now().Add(r.Timeout); ; {
+		report, err := r.Client.Restart(ctx, request)
+		if err == nil {
+			obstacle := awaited(report)
+			if obstacle == "" {
+				return nil
+			}
+			err = errors.New(obstacle)
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("after %s, %s", r.Timeout, err) //nolint:errorlint // advice for the last error's code would mislead
+		}
+		if !lifecycle.Sleep(ctx, pollTime) {
+			return ctx.Err()
+		}
+	}
+}
