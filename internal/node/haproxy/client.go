@@ -238,6 +238,7 @@ func (c *client) commit(ctx context.Context, edits []edit) (err error) {
 		}
 	}()
 	for _, e := range edits {
+		e = c.inherit(ctx, transaction.ID, e)
 		separator := "?"
 		if strings.Contains(e.path, "?") {
 			separator = "&"

@@ -292,9 +292,6 @@ func (w *world) serve(r *http.Request, path string) any {
 	case request == "GET configuration/raw" && w.major == 2:
 		return object{"_version": w.version, "data": w.text}
 	case isConf && r.Method == http.MethodGet:
-		if w.major == 2 && key == "named_defaults" {
-			key = "defaults"
-		}
 		var data any = below(w.conf, key)
 		if key == "global" {
 			data = w.conf[key]

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,20 +18,25 @@ import (
 // plainText is a request's body or an answer that isn't JSON.
 type plainText string
 
+// readText returns the configuration as a file.
+func (c *client) readText(ctx context.Context, query string) (text string, err error) {
+	if c.major == 2 {
+		err = c.read(ctx, "configuration/raw"+query, &text)
+	} else {
+		err = c.call(ctx, http.MethodGet, "configuration/raw"+query, nil, (*plainText)(&text))
+	}
+	return text, err
+}
+
 // setHardStop saves hard-stop-after, without a reload. It edits the configuration's text,
 // because the API would write all options of a structured section anew, some in forms that an
 // older HAProxy can't read.
-func (c *client) setHardStop(ctx context.Context, d time.Duration) (err error) {
-	var text plainText
-	if c.major == 2 {
-		err = c.read(ctx, "configuration/raw", (*string)(&text))
-	} else {
-		err = c.call(ctx, http.MethodGet, "configuration/raw", nil, &text)
-	}
+func (c *client) setHardStop(ctx context.Context, d time.Duration) error {
+	text, err := c.readText(ctx, "")
 	if err != nil {
 		return err
 	}
-	changed, ok := withHardStop(string(text), d)
+	changed, ok := withHardStop(text, d)
 	if !ok {
 		return problem{fault.ProxyResponse, errors.New("its configuration has no section global"), checkProxy}
 	}
@@ -54,20 +62,32 @@ func withHardStop(text string, d time.Duration) (_ string, ok bool) {
 	return strings.Join(slices.Insert(lines, i+1, fmt.Sprintf("  hard-stop-after %dms", d.Milliseconds())), "\n"), i >= 0
 }
 
-// readDefaults returns the name of the section defaults that a new section would inherit
-// without naming it, or "". The API gives all other sections a "from", and HAProxy objects to
-// a mix of both ways.
-func (c *client) readDefaults(ctx context.Context) (name string, _ error) {
-	path := "configuration/defaults"
-	if c.major == 2 {
-		path = "configuration/named_defaults"
+var (
+	proxyHeader    = regexp.MustCompile(`(?m)^[ \t]*(?:frontend|backend|listen)[ \t]+\S+([ \t]+from[ \t])?`)
+	defaultsHeader = regexp.MustCompile(`(?m)^[ \t]*defaults[ \t]+([^\s#]+)`)
+)
+
+// defaultsToName returns the section defaults that a new section of a configuration must name
+// with "from", or "". HAProxy objects if some sections name it and others inherit it silently.
+func defaultsToName(text string) string {
+	proxies, defaults := proxyHeader.FindAllStringSubmatch(text, -1), defaultsHeader.FindAllStringSubmatch(text, -1)
+	if proxies == nil || defaults == nil || slices.ContainsFunc(proxies, func(m []string) bool { return m[1] == "" }) {
+		return ""
 	}
-	var sections []struct{ Name string }
-	if err := c.read(ctx, path, &sections); err != nil && statusOf(err) != http.StatusNotFound { // before 2.7, the API knows no names
-		return "", err
+	return defaults[len(defaults)-1][1]
+}
+
+// inherit gives the section that e creates, if any, a "from" like the others'. Only the
+// transaction's text tells whether the API has added one to them. If that can't be read, the
+// section goes without, which costs only a warning of HAProxy.
+func (c *client) inherit(ctx context.Context, transaction string, e edit) edit {
+	if e.path != backendsPath && e.path != frontendsPath {
+		return e
 	}
-	for _, s := range sections {
-		name = max(name, s.Name) // the API writes them in this order, before all frontends and backends
+	text, _ := c.readText(ctx, "?transaction_id="+url.QueryEscape(transaction))
+	if name := defaultsToName(text); name != "" {
+		body := maps.Clone(e.body.(object))
+		body["from"], e.body = name, body
 	}
-	return name, nil
+	return e
 }

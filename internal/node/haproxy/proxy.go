@@ -16,6 +16,8 @@ import (
 const (
 	maxFrontends = 64   // maximum number of frontends, besides ours, whose ports are read in each round
 	maxServers   = 4096 // maximum number of servers in the backend
+
+	backendsPath, frontendsPath = "configuration/backends", "configuration/frontends"
 )
 
 // Server is one server of the backend.
@@ -43,7 +45,6 @@ type proxy struct {
 	rivals   []string // other frontends on the agents' port
 	servers  []Server
 	binds    []bind        // of all frontends
-	defaults string        // see readDefaults; read only if a section is missing
 	hardStop time.Duration // 0 if it isn't set
 }
 
@@ -78,9 +79,6 @@ func (c *client) readProxy(ctx context.Context, port int) (p proxy, err error) {
 	}
 	if p.hasBackend = slices.Contains(backends, struct{ Name string }{c.settings.Backend}); p.hasBackend {
 		p.servers, err = c.readServers(ctx)
-	}
-	if err == nil && (!p.hasBackend || !p.hasFrontend) {
-		p.defaults, err = c.readDefaults(ctx)
 	}
 	return p, err
 }
@@ -142,17 +140,11 @@ func (c *client) readServers(ctx context.Context) ([]Server, error) {
 func (c *client) edits(p proxy, ch change, port int) (list []edit) {
 	s, front := c.settings, c.frontend()
 	post := func(path string, body object) { list = append(list, edit{http.MethodPost, path, body}) }
-	section := func(path string, body object) {
-		if p.defaults != "" {
-			body["from"] = p.defaults
-		}
-		post(path, body)
-	}
 	if !p.hasBackend {
-		section("configuration/backends", object{"name": s.Backend, "mode": "tcp", "balance": object{"algorithm": "leastconn"}})
+		post(backendsPath, object{"name": s.Backend, "mode": "tcp", "balance": object{"algorithm": "leastconn"}})
 	}
 	if !p.hasFrontend {
-		section("configuration/frontends", object{"name": front, "mode": "tcp", "default_backend": s.Backend})
+		post(frontendsPath, object{"name": front, "mode": "tcp", "default_backend": s.Backend})
 	}
 	if !p.hasBind {
 		post(c.child("configuration", "frontend", front, "binds"), object{"name": front + "_bind", "port": port})

@@ -81,15 +81,18 @@ func TestNoServerIsHAProxyItself(t *testing.T) {
 func TestKeepsGlobalAndDefaults(t *testing.T) {
 	eachVersion(t, func(t *testing.T, major int) {
 		w := newWorld(t, major, "m")
-		w.text += "\thard-stop-after 1s\n"
-		w.conf["defaults/a"], w.conf["defaults/z"] = object{"name": "a"}, object{"name": "z"}
+		const sections = "defaults a\ndefaults z from a\nlisten stats from a\n"
+		w.text += "\thard-stop-after 1s\n" + sections
 		w.start()
 		w.want(time.Minute, "1 reloads map[m:0]")
-		if want := "# global\nglobal # of the site\n  hard-stop-after 120000ms\n  tune.bufsize 32768\n"; w.text != want {
+		if want := "# global\nglobal # of the site\n  hard-stop-after 120000ms\n  tune.bufsize 32768\n" + sections; w.text != want {
 			t.Errorf("got %q, want %q", w.text, want)
 		}
 		if w.conf["backends/b"]["from"] != "z" || w.conf["frontends/b_front"]["from"] != "z" {
 			t.Errorf("the new sections don't name their defaults: %v", w.conf)
+		}
+		if name := defaultsToName(sections + "frontend f\n"); name != "" {
+			t.Errorf("a new section names %q, which another inherits silently", name)
 		}
 	})
 }
