@@ -311,28 +311,35 @@ func TestReload_RulesetAndResponses(t *testing.T) {
 	l.wantPending("ruleset.rule_includes")
 }
 
+// collectSyslog copies the lines that arrive at a TCP port, and counts the connections. Call it
+// before the node starts, because it waits for the sender's end.
+func collectSyslog(t *testing.T, to io.Writer) (port int, connections *atomic.Int32) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	check.Must(t, err)
+	var task sync.WaitGroup
+	t.Cleanup(func() {
+		listener.Close()
+		task.Wait()
+	})
+	connections = new(atomic.Int32)
+	task.Go(func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			connections.Add(1)
+			for lines := bufio.NewScanner(conn); lines.Scan(); {
+				fmt.Fprintln(to, lines.Text())
+			}
+			conn.Close()
+		}
+	})
+	return listener.Addr().(*net.TCPAddr).Port, connections
+}
+
 // Events from an agent, a device and a file each become one alert, which each destination
 // gets once, while the settings of all these parts keep changing.
 func TestReload_UnderLoad(t *testing.T) {
 	t.Parallel()
 	h, port, spare, received := newHook(t), freeport.New(t), freeport.New(t), check.NewLog()
-	collector, err := net.Listen("tcp", "127.0.0.1:0")
-	check.Must(t, err)
-	var tasks sync.WaitGroup
-	t.Cleanup(func() { // after the node has stopped
-		collector.Close()
-		tasks.Wait()
-	})
-	var connections atomic.Int32
-	tasks.Go(func() {
-		for conn, err := collector.Accept(); err == nil; conn, err = collector.Accept() {
-			connections.Add(1)
-			for lines := bufio.NewScanner(conn); lines.Scan(); {
-				fmt.Fprintln(received, lines.Text())
-			}
-			conn.Close()
-		}
-	})
+	collector, connections := collectSyslog(t, received)
 	sections := func(round int) string {
 		yes := yesNo(round%2 == 1)
 		text := fmt.Sprintf(`<global><logall_json>%s</logall_json><alerts_log>%[1]s</alerts_log></global><alerts><log_alert_level>%d</log_alert_level></alerts>
@@ -340,7 +347,7 @@ func TestReload_UnderLoad(t *testing.T) {
 <syslog_output><server>127.0.0.1</server><port>%d</port><protocol>tcp</protocol><format>json</format></syslog_output>
 <localfile><log_format>syslog</log_format><location>logs/app.log</location></localfile>
 <localfile><log_format>syslog</log_format><location>logs/%[4]d.log</location></localfile>`,
-			yes, 1+round%5, h.URL, round, collector.Addr().(*net.TCPAddr).Port) + syslogSection(port, "127.0.0.1", "127.0.0.1")
+			yes, 1+round%5, h.URL, round, collector) + syslogSection(port, "127.0.0.1", "127.0.0.1")
 		if round%2 == 1 {
 			text += syslogSection(spare, "127.0.0.1", "127.0.0.2")
 		}

@@ -8,6 +8,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -15,7 +16,9 @@ import (
 // requests upgrades. If the socket can't be opened, the node runs without the service.
 func newUpgrades(b *base, db *database, roles *roleSwitch) *service {
 	s, set := new(service), b.cfg.Upgrades
-	warnOfUnusable(b.health, "upgrades-unusable", "Agents can't be upgraded", set.Unusable)
+	if len(set.Unusable) > 0 {
+		b.health.Raise("upgrades-unusable", status.Warning, "Agents can't be upgraded: "+set.Unusable[0].String(), "Correct ossec.conf and restart the node.")
+	}
 	if !b.plan.Embeds(config.UpgradeService) || !set.Enabled || !b.plan.ReceivesEvents() {
 		return s
 	}

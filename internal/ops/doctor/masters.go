@@ -154,7 +154,7 @@ func (x *exam) compareEnrolment(ctx context.Context, members []replica.Member) {
 		case err != nil:
 			x.warn("Check that it is connected, and that <auth> is enabled in its "+config.ConfPath+".", "%s doesn't tell its enrolment settings: %s.", m.Name, err)
 		case len(differences) > 0:
-			x.warn("Make <auth> in "+config.ConfPath+" and "+layout.EnrolPassword+" the same on all master-eligible nodes, and restart the changed nodes.",
+			x.warn("Make <auth> in "+config.ConfPath+" and "+layout.EnrolPassword+" the same on all master-eligible nodes, and reload the changed nodes.",
 				"Enrolment on %s differs from this node's in %s, so a change of master may change who gets a key.", m.Name, strings.Join(differences, ", "))
 		default:
 			equal = append(equal, m.Name)
