@@ -28,17 +28,17 @@ type NotificationSettings struct {
 // Mail holds the mail options of <global>, the <email_alerts> sections and the internal
 // options maild.*.
 type Mail struct {
-	Enabled      bool     // <email_notification> is yes, and the settings are usable
-	Server       string   // HOST, HOST:PORT, or a command line that begins with a slash
-	From         string   // the sender's address
-	To           []string // addresses that get all alerts that are marked for mail
-	ReplyTo      string
-	IDSName      string // value of the header X-IDS-OSSEC
-	Helo         string // the name with which the node greets the server
-	MaxPerHour   int    // maximum number of mails per hour to one address
-	FromText     bool   // read alerts.log instead of alerts.json
-	Rules        []MailRule
-	MailSettings // with absolute paths
+	Enabled      bool              `setting:"/global.email_notification"` // <email_notification> is yes, and the settings are usable
+	Server       string            `setting:"/global.smtp_server"`        // HOST, HOST:PORT, or a command line that begins with a slash
+	From         string            `setting:"/global.email_from"`         // the sender's address
+	To           []string          `setting:"/global.email_to"`           // addresses that get all alerts that are marked for mail
+	ReplyTo      string            `setting:"/global.email_reply_to"`
+	IDSName      string            `setting:"/global.email_idsname"`    // value of the header X-IDS-OSSEC
+	Helo         string            `setting:"/global.helo_server"`      // the name with which the node greets the server
+	MaxPerHour   int               `setting:"/global.email_maxperhour"` // maximum number of mails per hour to one address
+	FromText     bool              `setting:"/global.email_log_source"` // read alerts.log instead of alerts.json
+	Rules        []MailRule        `setting:"/email_alerts"`
+	MailSettings `setting:"/mail"` // with absolute paths
 
 	StrictChecking bool // only the reply 250 to a mail's text means success
 	Grouping       bool // put alerts that arrive close together into one mail

@@ -11,10 +11,10 @@ import (
 // internal options remoted.*. They are ignored if an external daemon listens for
 // agents; see Listens.
 type Remote struct {
-	Secure  *RemotePort  // the port for agents; nil if none is configured
-	Syslog  []RemotePort // the ports for syslog
-	Allowed []netip.Prefix
-	Denied  []netip.Prefix // senders refused on every syslog port, even if they are in Allowed
+	Secure  *RemotePort    // the port for agents; nil if none is configured
+	Syslog  []RemotePort   // the ports for syslog
+	Allowed []netip.Prefix `setting:"allowed-ips"`
+	Denied  []netip.Prefix `setting:"denied-ips"` // senders refused on every syslog port, even if they are in Allowed
 	Options RemoteOptions
 }
 
