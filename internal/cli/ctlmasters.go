@@ -202,6 +202,9 @@ func (c *mastersRestoreCmd) Run(e *env) error {
 	explanation := fmt.Sprintf("The keys, groups, synchronised files and users of the whole cluster become those in %s,\n"+
 		"a file of %s. Later changes are lost: agents that have enrolled since then must enrol again.\n",
 		path, info.ModTime().Format(time.DateTime))
+	if s := report.Replica; s != nil && s.Master == "" {
+		explanation += "That includes changes which other members still have. To keep those, use 'testudo ctl masters promote' instead.\n"
+	}
 	if err := c.confirm(e, explanation, "Restore it?"); err != nil {
 		return err
 	}

@@ -23,10 +23,10 @@ type election struct {
 
 // newElection builds the controller, and tells b the node's first role. A master-eligible
 // node takes part in the election from here on.
-func newElection(ctx context.Context, b *base, roles *roleSwitch) (s *election, err error) {
+func newElection(ctx context.Context, b *base, roles *roleSwitch, notReady func() string) (s *election, err error) {
 	s = &election{service: service{stage: stageElection}}
 	s.controller, err = failover.New(ctx, failover.Config{
-		Node: b.cfg, Home: b.home, Workers: roles.connectedWorkers, Identity: b.identity, Authority: roles.authority,
+		Node: b.cfg, Home: b.home, Workers: roles.connectedWorkers, NotReady: notReady, Identity: b.identity, Authority: roles.authority,
 		Reload: func() (*config.Config, error) {
 			cfg, problems := config.Load(b.cfg.ReloadOptions())
 			return cfg, config.Error(problems)

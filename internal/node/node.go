@@ -136,7 +136,7 @@ func (n *Node) buildFoundation(ctx context.Context) (err error) {
 // Late: n.roles has no role until newRoleRunner has built the first one.
 func (n *Node) buildCluster(ctx context.Context) (err error) {
 	b, roles := n.base, &n.roles
-	n.election, err = newElection(ctx, b, roles)
+	n.election, err = newElection(ctx, b, roles, n.whyUnwell) // Late: n.whyUnwell uses n.ready
 	if n.add(n.election); err != nil {
 		return err
 	}

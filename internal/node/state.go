@@ -1,6 +1,8 @@
 package node
 
 import (
+	"strings"
+
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/certificate"
@@ -12,10 +14,31 @@ import (
 // ready reports whether the node can serve agents: it has the cluster's files, the agent
 // database matches them, agents can connect, and their events are analysed. A node without a
 // working ruleset isn't ready, so that a load balancer sends the agents to other nodes.
-func (n *Node) ready() bool {
-	// Check the files first, because the database's readiness depends on the groups in
-	// etc/shared.
-	return n.runner.hasFiles() && n.db.ready() && n.listen.ready() && (n.analysis.ready() || !n.currentPlan().ReceivesEvents())
+func (n *Node) ready() bool { return n.whyNotReady() == "" }
+
+func (n *Node) whyNotReady() string {
+	switch {
+	case !n.runner.hasFiles(): // first, because the database's readiness depends on the groups in etc/shared
+		return "it hasn't got the cluster's files yet"
+	case !n.db.ready():
+		return "its agent database doesn't match the keys and groups yet"
+	case !n.listen.ready():
+		return "it doesn't serve the agents' port"
+	case !n.analysis.ready() && n.currentPlan().ReceivesEvents():
+		return "it doesn't analyse events"
+	}
+	return ""
+}
+
+// whyUnwell is like whyNotReady, but also objects to a worker that is cut off from its master.
+func (n *Node) whyUnwell() string {
+	if w := n.roles.latest().worker; w != nil && w.member.Connected().IsZero() {
+		if p := w.member.Problem(); p.Exists() {
+			return "it isn't connected to the master: " + strings.TrimSuffix(p.Text, ".")
+		}
+		return "it isn't connected to the master"
+	}
+	return n.whyNotReady()
 }
 
 // isStarting reports whether the node's own service that replaces the given Wazuh daemon

@@ -51,6 +51,9 @@ type Config struct {
 	// Authority returns the register of identities, or nil unless this node is the master. The
 	// field may be nil.
 	Authority func() *authority.Master
+	// NotReady returns why the node can't do its work, or "". It may be nil, and isn't called
+	// before WatchFitness.
+	NotReady func() string
 
 	Log     *slog.Logger
 	Metrics *status.Registry
@@ -68,6 +71,7 @@ type Controller struct {
 	election    atomic.Pointer[election]      // nil unless the node is master-eligible
 	fixedMaster atomic.Bool                   // whether the node is the master while there is no election
 	master      atomic.Bool                   // whether the running role is master
+	running     atomic.Bool                   // whether WatchFitness has begun
 	adopted     atomic.Pointer[replica.Lease] // the last lease for which Role.Adopted was called
 
 	command chan struct{}       // a semaphore that lets only one modifying command run at a time

@@ -3,13 +3,34 @@ package failover
 import (
 	"net"
 	"strconv"
+	"strings"
 
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/status"
 )
 
 // Election implements why.Elector.
 func (r Report) Election() *why.Election { return why.DescribeElection(r.Replica) }
+
+// readiness implements replica.Config.Readiness.
+func (c *Controller) readiness() (notReady string, workers []string) {
+	if c.cfg.NotReady == nil {
+		return "", nil
+	}
+	if !c.running.Load() {
+		return "it is starting", nil
+	}
+	for _, m := range c.cfg.Workers() {
+		workers = append(workers, m.Name)
+	}
+	for _, raised := range c.cfg.Health.All() {
+		if raised.Severity == status.Critical || raised.Name == storesFailing {
+			return strings.TrimSuffix(raised.Detail, "."), workers
+		}
+	}
+	return c.cfg.NotReady(), workers
+}
 
 // ListenAddress returns the address on which a master or a master-eligible node listens.
 // The host is bind_addr. The port comes from the node's own address if it has one, and

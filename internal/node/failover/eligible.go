@@ -105,7 +105,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
 		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout,
-		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Health: c.cfg.Health,
+		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Health: c.cfg.Health, Readiness: c.readiness,
 	}, c.announce)
 	if err != nil {
 		return err

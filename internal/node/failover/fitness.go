@@ -62,6 +62,7 @@ type fitnessWatch struct {
 // store or distribute changes for five seconds hands over to a node that can
 // (docs/reference/failover.md#a-master-that-cant-work).
 func (c *Controller) WatchFitness(ctx context.Context) error {
+	c.running.Store(true)
 	var w fitnessWatch
 	for lifecycle.Sleep(ctx, checkInterval) {
 		c.checkFitness(ctx, &w, time.Now())

@@ -174,14 +174,18 @@ func memberRole(m replica.Member) string {
 	return string(m.State)
 }
 
+const well = "well"
+
 func memberHealth(m replica.Member) string {
 	switch {
 	case !m.Reachable:
 		return "no answer"
-	case m.Problem != "":
-		return m.Problem
+	case m.Trouble() != "":
+		return m.Trouble()
+	case m.State == "":
+		return "it doesn't tell its state"
 	}
-	return "well"
+	return well
 }
 
 // changesTable lists the last changes of master, the newest first.
@@ -201,7 +205,7 @@ func AreMastersHealthy(r failover.Report) bool {
 		return true
 	}
 	for _, m := range r.Replica.Members {
-		if !m.Reachable || m.Problem != "" {
+		if memberHealth(m) != well {
 			return false
 		}
 	}

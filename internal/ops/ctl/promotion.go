@@ -23,29 +23,41 @@ func PromotionText(s *replica.Status, now time.Time, width int) string {
 	}
 	own, _ := s.Member(s.Name)
 	fmt.Fprintf(&b, "%s\nA forced promotion makes %s the only member and the master, with the newest log among the nodes that answer.\n", logsTable(s.Members, now, width), name)
-	var silent []string
+	var silent, unread, lost []string
 	newest := own
 	for _, m := range s.Members {
 		switch {
 		case !m.Reachable:
 			silent = append(silent, printable(m.Name))
-		case compareLogs(m, newest) > 0:
+		case m.LastIndex == 0 && m.State != replica.StateJoining:
+			unread = append(unread, printable(m.Name))
+		case m.LastIndex == 0:
+			lost = append(lost, printable(m.Name))
+		case compareLogs(m, newest) > 0 || newest.LastIndex == 0:
 			newest = m
 		}
 	}
 	if newest.Name != own.Name {
 		fmt.Fprintf(&b, "%s has a newer log, so %s copies it first.\n", printable(newest.Name), name)
 	}
-	if len(silent) == 0 {
+	if len(unread) > 0 {
+		fmt.Fprintf(&b, " ! The log of %s can't be read, and may be the newest. The promotion is refused until that node is repaired or stopped.\n", strings.Join(unread, ", "))
+	}
+	if len(lost) > 0 {
+		fmt.Fprintf(&b, " ! The log of %s was damaged or deleted, and may have been the newest.\n", strings.Join(lost, ", "))
+	}
+	if len(silent)+len(lost) == 0 {
 		return b.String()
 	}
-	others := strings.Join(silent, ", ")
 	fmt.Fprintf(&b, " ! Keys, groups, files and users that were acknowledged but haven't reached %s will be lost.\n", printable(newest.Name))
 	if !newest.LastContact.IsZero() {
 		fmt.Fprintf(&b, "   Its last contact with a master was at %s.\n", formatMoment(now, newest.LastContact))
 	}
+	if len(silent) == 0 {
+		return b.String()
+	}
 	fmt.Fprintf(&b, " ! No answer from %s. If a master still runs there, both sides acknowledge changes until they\n"+
-		"   meet, and then the changes of the other side are dropped. Make sure that those nodes are stopped.\n", others)
+		"   meet, and then the changes of the other side are dropped. Make sure that those nodes are stopped.\n", strings.Join(silent, ", "))
 	return b.String()
 }
 
@@ -60,7 +72,7 @@ func logsTable(members []replica.Member, now time.Time, width int) string {
 	rows := make([][]string, len(members))
 	for i, m := range members {
 		log, lag := "-", "-"
-		if m.Reachable {
+		if m.Reachable && m.LastIndex > 0 {
 			log, lag = fmt.Sprintf("%d (term %d)", m.LastIndex, m.LastTerm), strconv.FormatUint(m.Lag, 10)
 		}
 		rows[i] = []string{m.Name, memberRole(m), log, lag, Ago(now, m.LastContact), memberHealth(m)}

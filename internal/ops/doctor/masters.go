@@ -54,7 +54,7 @@ func (x *exam) masters(ctx context.Context) {
 	}
 	x.compareList(s.Members)
 	if s.State != replica.StateMaster { // on the master, other findings already report these members
-		x.silentMembers(s.Members)
+		x.unwellMembers(s.Members)
 	}
 	if election.ChangesPossible {
 		x.compareEnrolment(ctx, s.Members)
@@ -127,10 +127,12 @@ func (x *exam) compareList(members []replica.Member) {
 	}
 }
 
-func (x *exam) silentMembers(members []replica.Member) {
+func (x *exam) unwellMembers(members []replica.Member) {
 	for _, m := range members {
 		if !m.Reachable {
 			x.warn("Start it or repair the network; 'testudo ctl masters' shows all members.", "The member %s (%s) doesn't answer this node.", m.Name, m.Address)
+		} else if m.Name != x.Node && m.Trouble() != "" {
+			x.addFinding(why.MemberTrouble(m))
 		}
 	}
 }

@@ -1,10 +1,10 @@
 // Package failoversim tests the election of the master in virtual time. It has only tests.
 //
-// Each seed runs three or five nodes in one testing/synctest bubble. A node has a real
+// Each seed runs two, three or five nodes in one testing/synctest bubble. A node has a real
 // home and a real replica, and while it holds the lease, the real stores of keys, groups,
 // files and users. Clients change these at the master and at deposed masters, while faults
-// hit the network, the disks and the nodes. Afterwards the history must be linearisable,
-// and all ledgers and homes must be equal.
+// hit the network, the disks and the nodes, and an operator promotes, clones and rolls back
+// nodes. Afterwards the history must be linearisable, and all ledgers and homes must be equal.
 //
 // The tests run a few seeds. To run others:
 //

@@ -21,6 +21,9 @@ type failure struct {
 	begin func(*node) (end func())
 	// losesState is true if the node loses its persistent raft state.
 	losesState bool
+	// exclusive is true for a sequence of steps that begins in a healthy cluster, and loses
+	// nothing unless other faults interfere.
+	exclusive bool
 }
 
 // removal is the name of the failure in which an operator removes a member and later adds
@@ -51,6 +54,11 @@ var failures = []failure{
 	{name: removal, begin: (*node).remove},
 	{name: "wipe the state", begin: (*node).wipe, losesState: true},
 	{name: "damage the log", begin: (*node).damage, losesState: true},
+	{name: "start a clone", begin: (*node).startClone, losesState: true},
+	{name: "clone a voter, lose the majority", begin: (*node).outliveAsClone, losesState: true, exclusive: true},
+	{name: "roll a voter back, lose the majority", begin: (*node).outliveRolledBack, losesState: true, exclusive: true},
+	{name: "promote past a full disk", begin: (*node).promotePastFullDisk, exclusive: true},
+	{name: "promote, and let the old master return", begin: (*node).promoteAndReturn, exclusive: true},
 }
 
 // all returns a function that calls all of ends.
@@ -203,6 +211,12 @@ func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
 			n = m.node
 		}
 		length := between(s.rand, 0, oneOf[time.Duration](s.rand, 1, 2, 4)*s.faultInterval)
+		if kind.exclusive {
+			if endUntil(time.Now().Add(time.Hour)); !s.awaitCluster() {
+				return
+			}
+			n = s.standby()
+		}
 		if n.down || kind.losesState && !s.isComplete() {
 			continue
 		}
@@ -210,17 +224,21 @@ func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
 		s.trace.printf("fault", "begin: %s", what)
 		s.faults[kind.name]++
 		active = append(active, ending{time.Now().Add(length), what, kind.begin(n)})
+		if kind.exclusive {
+			endUntil(time.Now().Add(time.Hour))
+			s.awaitCluster()
+		}
 	}
 	endUntil(time.Now().Add(time.Hour))
 }
 
 // isComplete reports whether all nodes are running, have raft state, and agree that all of
-// them are voters. Only then can the cluster safely lose one node's state.
+// them are voters, or one of two. Only then can the cluster safely lose one node's state.
 func (s *sim) isComplete() bool {
 	for _, n := range s.nodes {
 		status := n.status()
-		if n.down || status.State == replica.StateJoining || status.Master == "" || len(status.Members) != len(s.nodes) ||
-			slices.ContainsFunc(status.Members, func(m replica.Member) bool { return !m.Voter }) {
+		if n.down || s.clone.Load() != nil || status.State == replica.StateJoining || status.Master == "" || len(status.Members) != len(s.nodes) ||
+			s.size > 2 && slices.ContainsFunc(status.Members, func(m replica.Member) bool { return !m.Voter }) {
 			return false
 		}
 	}

@@ -22,6 +22,8 @@ import (
 type node struct {
 	sim     *sim
 	name    string
+	host    string // the machine's name in the network; only a clone's differs from name
+	address string // the address that the node announces
 	witness bool
 	home    string
 
@@ -54,12 +56,12 @@ var errKilled = errors.New("the process was killed")
 
 func (n *node) start() {
 	s := n.sim
-	p := &process{node: n, home: n.home, port: &port{network: s.network, name: n.name}, exited: make(chan struct{})}
+	p := &process{node: n, home: n.home, port: &port{network: s.network, name: n.host}, exited: make(chan struct{})}
 	p.alive, p.die = context.WithCancel(context.Background())
-	p.log = s.trace.logger(p.alive, n.name)
+	p.log = s.trace.logger(p.alive, n.host)
 	var err error
 	p.replica, err = replica.Open(replica.Config{
-		Dir: filepath.Join(n.home, home.MastersDir), Cluster: "wazuh", Name: n.name, Address: addressOf(n.name),
+		Dir: filepath.Join(n.home, home.MastersDir), Cluster: "wazuh", Name: n.name, Address: n.address,
 		Witness: n.witness, Seeds: s.addresses(), MayFound: n == s.nodes[0],
 		Net: p.port, NoSync: true, Disk: p.disk, CompactBytes: s.compactBytes, Log: p.log,
 	})

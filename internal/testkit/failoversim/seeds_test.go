@@ -34,8 +34,9 @@ func seeds(t *testing.T) (first, last uint64) {
 func randomSettings(r *rand.Rand) settings {
 	const ms = time.Millisecond
 	interval := oneOf(r, 300*ms, 700*ms, 1500*ms)
+	size := oneOf(r, 2, 3, 3, 3, 5, 5)
 	return settings{
-		size: oneOf(r, 3, 3, 5), witness: r.IntN(3) == 0, purge: r.IntN(2) == 0, compactBytes: oneOf[int64](r, 0, 4<<10),
+		size: size, witness: r.IntN(3) == 0 && size > 2, purge: r.IntN(2) == 0, compactBytes: oneOf[int64](r, 0, 4<<10),
 		networkLatency: oneOf(r, 0, ms/4, 2*ms, 10*ms), diskLatency: oneOf(r, 0, ms, 10*ms),
 		linger: oneOf(r, 0, 1000*ms, 3000*ms), thinkTime: interval / 5, faultInterval: interval,
 	}
@@ -44,7 +45,8 @@ func randomSettings(r *rand.Rand) settings {
 // randomRun injects a random mix of faults under load. Some runs begin while the cluster
 // is being founded.
 func randomRun(s *sim) {
-	kinds := slices.Clone(failures)
+	// Of two nodes, only one has all acknowledged changes.
+	kinds := slices.DeleteFunc(slices.Clone(failures), func(f failure) bool { return f.losesState && s.size == 2 })
 	s.rand.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
 	kinds = kinds[:oneOf(s.rand, 2, 4, 8, len(kinds))]
 	if slices.ContainsFunc(kinds, func(f failure) bool { return f.losesState }) {

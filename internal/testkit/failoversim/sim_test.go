@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -45,7 +46,8 @@ type sim struct {
 	seed    uint64
 	rand    *rand.Rand // used only by the test's main goroutine
 	dir     string
-	nodes   []*node // the first node founds the cluster
+	nodes   []*node              // the first node founds the cluster
+	clone   atomic.Pointer[node] // nil unless a clone is running
 	network *network
 	tasks   sync.WaitGroup
 
@@ -88,9 +90,9 @@ func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
 		s.t, s.trace.start = t, time.Now()
 		s.trace.printf("sim", "seed %d: %+v", seed, set)
 		names := []string{"a", "b", "c", "d", "e"}[:set.size]
-		s.network = newNetwork(names, set.networkLatency)
+		s.network = newNetwork(append(slices.Clone(names), cloneHost), set.networkLatency)
 		for i, name := range names {
-			n := &node{sim: s, name: name, witness: set.witness && i == set.size-1, home: s.newHome(name)}
+			n := &node{sim: s, name: name, host: name, address: addressOf(name), witness: set.witness && i == set.size-1, home: s.newHome(name)}
 			s.nodes = append(s.nodes, n)
 			s.fillHome(n.home, i == 0)
 		}
@@ -146,7 +148,7 @@ func (s *sim) fillHome(dir string, founder bool) {
 
 // stop ends all processes, and waits for their goroutines.
 func (s *sim) stop() {
-	for _, n := range s.nodes {
+	for _, n := range s.machines() {
 		if p := n.process.Load(); p != nil {
 			p.die()
 			p.port.close()
@@ -176,9 +178,17 @@ func (s *sim) addresses() []string {
 	return list
 }
 
+// machines returns the nodes, and the clone if there is one.
+func (s *sim) machines() []*node {
+	if clone := s.clone.Load(); clone != nil {
+		return append(slices.Clone(s.nodes), clone)
+	}
+	return s.nodes
+}
+
 // masters returns all masters that still accept requests, including deposed ones.
 func (s *sim) masters() (list []*master) {
-	for _, n := range s.nodes {
+	for _, n := range s.machines() {
 		if p := n.process.Load(); p != nil && p.alive.Err() == nil {
 			if m := p.master.Load(); m != nil {
 				list = append(list, m)
@@ -217,7 +227,7 @@ func (s *sim) await(what string, done func() bool) bool {
 }
 
 func (s *sim) awaitCluster() bool {
-	return s.await("all nodes are voters and one is the master", func() bool { return s.isComplete() && s.leader() != nil })
+	return s.await("all nodes are members and one is the master", func() bool { return s.isComplete() && s.leader() != nil })
 }
 
 // withClients runs f while clients send requests.

@@ -176,7 +176,7 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 		}
 		var err error
 		if peers, err = r.askWithoutMaster(ctx); err != nil {
-			return fmt.Errorf("%w; restore the backup there", err)
+			return fmt.Errorf("this node can't found a cluster from the backup: %w", err)
 		}
 	}
 	header, t, err := r.readBackup(ctx, from)

@@ -48,6 +48,10 @@ type Config struct {
 	// including this node, must first answer that they have no state either.
 	MayFound bool
 
+	// Readiness, if set, returns why the node can't do its work, or "". On the master it
+	// also returns the names of the connected workers. It may call Replica.Status.
+	Readiness func() (notReady string, workers []string)
+
 	Net Network
 	// Timeout is how long a follower waits for the leader, and the leader for a majority.
 	// Raft stretches the followers' wait to up to three times as long. 0 means 500 ms.

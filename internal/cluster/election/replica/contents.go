@@ -33,7 +33,7 @@ func (c leaseContents) Open(ctx context.Context, d digest) (io.ReadCloser, error
 }
 
 func (r *Replica) withContents(ctx context.Context, s server, digests []digest, transfer func(context.Context, net.Conn, []digest) error) error {
-	conn, err := dial(ctx, r.cfg.Net, s.Address, ProtocolContents)
+	conn, err := dial(ctx, r.cfg.Net, s.Address, ProtocolContents, dialTimeout)
 	if err == nil {
 		err = transfer(ctx, conn, digests)
 		_ = conn.Close() // a failed transfer has closed it already

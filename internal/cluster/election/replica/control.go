@@ -15,7 +15,7 @@ import (
 // answers the rest.
 const (
 	opReport   = "report"
-	opExport   = "export"  // stores the tables in the content store
+	opExport   = "export"  // see exportTables
 	opRemoved  = "removed" // tells the node in the request that it was removed
 	opJoin     = "join"
 	opAllow    = "allow"
@@ -36,11 +36,13 @@ type controlRequest struct {
 	Op      string
 	Name    string
 	Node    report
+	Inline  bool // opExport may answer with the tables themselves
 }
 
 type controlResponse struct {
 	Node   report // report from the responding node
 	Tables digest // the result of opExport
+	Inline []byte // the tables, in place of their digest
 
 	Error     string
 	NotLeader bool // this node isn't the leader; retry at the current one
@@ -59,13 +61,23 @@ func (r *Replica) ask(ctx context.Context, address string, request controlReques
 func (r *Replica) askReport(ctx context.Context, address string) (report, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	response, err := r.ask(ctx, address, controlRequest{Op: opReport})
+	return r.exchangeReports(ctx, r.control, address)
+}
+
+// exchangeReports sends this node's report to another node, and returns that node's. Both
+// nodes act on the other's report at once.
+func (r *Replica) exchangeReports(ctx context.Context, c *client, address string) (report, error) {
+	var response controlResponse
+	err := c.call(ctx, address, &controlRequest{Cluster: r.cfg.Cluster, Op: opReport, Node: r.fullReport()}, &response, nil)
 	if err == nil && response.Error != "" {
 		err = errors.New(response.Error)
 	}
 	peer := response.Node
 	if !peer.LastContact.IsZero() { // convert to our clock, because the peer's may be wrong
 		peer.LastContact = time.Now().Add(peer.LastContact.Sub(peer.Now))
+	}
+	if err == nil {
+		r.notice(peer, address)
 	}
 	return peer, err
 }
@@ -74,16 +86,17 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 	if request.Cluster != r.cfg.Cluster {
 		return controlResponse{Error: fmt.Sprintf("the node belongs to cluster %q", r.cfg.Cluster)}
 	}
+	r.reached.Store(true)
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	var response controlResponse
 	var err error
 	if request.Op == opExport {
-		response.Tables, err = r.exportTables()
+		response, err = r.exportTables(ctx, request.Inline)
 	} else {
 		err = r.execute(ctx, request)
 	}
-	response.Node = r.report()
+	response.Node = r.fullReport()
 	if err != nil {
 		response.Error = err.Error()
 		response.NotLeader = errors.Is(err, ledger.ErrDeposed)
@@ -96,6 +109,7 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 func (r *Replica) execute(ctx context.Context, request *controlRequest) error {
 	switch request.Op {
 	case opReport:
+		r.notice(request.Node, "")
 		return nil
 	case opRemoved:
 		return r.becomeRemoved(ctx, request.Node.ID)

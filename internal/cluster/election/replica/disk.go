@@ -125,6 +125,22 @@ func (d *disk) term() (uint64, error) {
 	return max(term, d.snapshots.latest().Term), err
 }
 
+// position identifies a log entry.
+type position struct{ term, index uint64 }
+
+// end returns the position of the newest entry, or zero if it can't be read.
+func (d *disk) end() position {
+	last, err := d.store.LastIndex()
+	if snapshot := d.snapshots.latest(); err == nil && last <= snapshot.Index {
+		return position{snapshot.Term, snapshot.Index}
+	}
+	var e raft.Log
+	if d.store.GetLog(last, &e) != nil {
+		return position{}
+	}
+	return position{e.Term, e.Index}
+}
+
 // newestTables returns the tables after all entries, including uncommitted ones.
 func (d *disk) newestTables() (*tables, error) {
 	_, body, err := d.snapshots.Open("")
@@ -150,10 +166,12 @@ func probeDisk(cfg Config) error {
 // disagree. So any failure stops the instance, and the next instance reloads from disk.
 type guardedLog struct {
 	*logstore.Store
-	snapshots *snapshots
-	fail      func(error)
-	running   atomic.Bool  // raft has started, so all calls come from its goroutines
-	growth    atomic.Int64 // bytes appended since the last snapshot
+	snapshots  *snapshots
+	fail       func(error)
+	committed  func() uint64 // see instance.committed
+	beforeTerm func()        // called before a new term is saved; may block
+	running    atomic.Bool   // raft has started, so all calls come from its goroutines
+	growth     atomic.Int64  // bytes appended since the last snapshot
 }
 
 // IsMonotonic implements raft.MonotonicLogStore. It makes raft delete the whole log when it
@@ -193,7 +211,21 @@ func (g *guardedLog) DeleteRange(first, last uint64) error {
 	if first == 0 {
 		return nil // raft passes 0 if the log is already empty
 	}
+	if first > g.snapshots.latest().Index && first <= g.committed() {
+		g.fail(errRewritten)
+		return errRewritten
+	}
 	return g.check(g.Store.DeleteRange(first, last))
+}
+
+var errRewritten = errors.New("the leader's log contradicts committed entries")
+
+// SetUint64 implements raft.StableStore.
+func (g *guardedLog) SetUint64(key []byte, value uint64) error {
+	if g.running.Load() && string(key) == string(keyCurrentTerm) {
+		g.beforeTerm()
+	}
+	return g.Store.SetUint64(key, value)
 }
 
 // GetUint64 implements raft.StableStore. For the current term it also consults the

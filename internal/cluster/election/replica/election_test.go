@@ -81,7 +81,7 @@ func TestElection_ReturningNodeCatchesUpAtOnce(t *testing.T) {
 		c.kill("c")
 		c.put(lease, "1")
 		time.Sleep(25 * time.Second)
-		if m, _ := a.Status().Member("c"); m.Reachable || m.Lag != 1 || !a.hasCondition(ConditionMemberDown) {
+		if m, _ := a.Status().Member("c"); m.Reachable || m.Lag == 0 || !a.hasCondition(ConditionMemberDown) {
 			t.Errorf("the dead member: %+v", m)
 		}
 		n := c.start("c")

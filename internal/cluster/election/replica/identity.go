@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -44,7 +45,7 @@ const (
 type lineage struct {
 	Origin string `json:"origin"` // random, chosen when the cluster was founded
 	Number uint64 `json:"number"` // grows with each forced promotion
-	Token  string `json:"token"`  // random; breaks the tie between two promotions with the same Number
+	Token  string `json:"token"`  // of two promotions with the same Number, the later has the greater Token
 }
 
 func (l lineage) exists() bool { return l.Number > 0 }
@@ -54,7 +55,8 @@ func (l lineage) next() lineage {
 	if !l.exists() {
 		l.Origin = randomText()
 	}
-	return lineage{Origin: l.Origin, Number: l.Number + 1, Token: randomText()}
+	// The tilde sorts after the purely random tokens of earlier releases.
+	return lineage{Origin: l.Origin, Number: l.Number + 1, Token: fmt.Sprintf("~%016x%s", time.Now().UnixMilli(), randomText())}
 }
 
 // supersedes reports whether nodes of the other lineage must abandon it and join l.

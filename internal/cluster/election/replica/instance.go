@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
@@ -53,7 +54,7 @@ type instance struct {
 	ctx     context.Context
 	stop    context.CancelCauseFunc
 	tasks   sync.WaitGroup
-	started chan struct{} // closed once the raft field is set
+	started chan struct{} // closed once the Replica has published the instance
 	wake    chan struct{}
 
 	disk      *disk
@@ -63,6 +64,10 @@ type instance struct {
 	raft      *raft.Raft
 
 	configuring sync.Mutex // serialises calls of configure
+
+	startIndex uint64        // the last entry at the start
+	startMarks ledger.Record // the marks at startIndex, which raft applies only once it has a leader
+	inquired   time.Time     // see beforeCandidacy
 
 	leadership atomic.Pointer[leadership] // the most recent leadership; it may have ended
 	invitation atomic.Pointer[takeOver]   // why this node last called an election
@@ -74,7 +79,7 @@ func (r *Replica) startInstance(ctx context.Context, id identity, d *disk, reaso
 	in := &instance{r: r, cfg: r.cfg, id: id, disk: d, started: make(chan struct{}), wake: make(chan struct{}, 1)}
 	in.ctx, in.stop = context.WithCancelCause(ctx)
 	d.snapshots.onDamage = in.stop
-	in.log = &guardedLog{Store: d.store, snapshots: d.snapshots, fail: in.stop}
+	in.log = &guardedLog{Store: d.store, snapshots: d.snapshots, fail: in.stop, committed: in.committed, beforeTerm: in.beforeCandidacy}
 	in.machine = &machine{
 		onEntry: in.applied, onError: in.stop, notable: in.wake, newWants: make(chan struct{}, 1),
 		tables: newTables(), wanted: map[manifest.Digest]bool{},
@@ -89,8 +94,10 @@ func (r *Replica) startInstance(ctx context.Context, id identity, d *disk, reaso
 		in.stop(err)
 		return nil, errors.Join(context.Cause(in.ctx), d.store.Close())
 	}
+	if t, err := in.loggedTables(); err == nil { // otherwise raft runs into the same error
+		in.startIndex, in.startMarks = t.index, t.records[tableCluster][keyMarks]
+	}
 	in.log.running.Store(true)
-	close(in.started)
 	in.raft.RegisterObserver(raft.NewObserver(nil, false, func(*raft.Observation) bool {
 		wakeup.Notify(in.wake)
 		return false
@@ -193,6 +200,7 @@ func (in *instance) followLeadership() {
 		next := newLeadership(in, term)
 		in.leadership.Store(next)
 		in.tasks.Go(next.run)
+		in.tasks.Go(next.stayAwake)
 	}
 }
 
@@ -239,9 +247,9 @@ func (in *instance) lastLogged(field string) uint64 {
 	return n
 }
 
-// lastTerm returns the term of the newest entry.
-func (in *instance) lastTerm() uint64 {
-	return max(in.lastLogged("term"), in.disk.snapshots.latest().Term)
+// end returns the position of the newest entry.
+func (in *instance) end() position {
+	return position{max(in.lastLogged("term"), in.disk.snapshots.latest().Term), in.raft.LastIndex()}
 }
 
 // compact takes a snapshot whenever the log has grown enough.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -23,28 +24,29 @@ const (
 	strangersEvery = 3
 )
 
-// contacts returns the addresses of the other members, and if all is true, also those of
-// the seeds and the former members.
+// contacts returns the addresses of the other members. If all is true, it adds those of the
+// seeds, of former and of moved members, and a member's own, where a clone's original may answer.
 func (r *Replica) contacts(all bool) []string {
 	id, in := r.current()
 	members := membersOf(id, in)
 	var addresses []string
 	if all {
 		r.mu.Lock()
-		addresses = slices.Concat(r.seeds, id.Former)
+		addresses = slices.AppendSeq(slices.Concat(r.seeds, id.Former), maps.Values(r.moved))
 		r.mu.Unlock()
 	}
 	for _, s := range members {
 		addresses = append(addresses, s.Address)
 	}
 	slices.Sort(addresses)
-	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == r.cfg.Address })
+	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == r.cfg.Address && (!all || len(members) == 0) })
 }
 
 // answers holds each polled node's report, or the error that prevented it.
 type answers struct {
 	reports map[string]report
 	errs    map[string]error
+	own     report // this node's full report
 }
 
 // gather asks the nodes at the given addresses for their state, in parallel.
@@ -57,9 +59,11 @@ func (r *Replica) gather(ctx context.Context, addresses []string) answers {
 			peer, err := r.askReport(ctx, address)
 			mu.Lock()
 			defer mu.Unlock()
-			if err != nil {
+			switch {
+			case address == r.cfg.Address && (err != nil || peer.Process == r.process):
+			case err != nil:
 				a.errs[address] = err
-			} else {
+			default:
 				a.reports[address] = peer
 			}
 		})
@@ -110,6 +114,7 @@ func (r *Replica) poll(ctx context.Context) {
 			delay, joining = joining, min(joining+retryDelay/4, pollInterval)
 		}
 		if now, _ := r.current(); ctx.Err() == nil && now.Serial == id.Serial {
+			a.own = r.fullReport()
 			r.mu.Lock()
 			r.answers, r.joinProblem = a, problem
 			r.mu.Unlock()
@@ -127,10 +132,8 @@ func (r *Replica) poll(ctx context.Context) {
 // react acts on the answers of a poll. If a problem keeps this node from following a leader
 // and an operator can fix it, react returns a description of it.
 func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers) string {
-	for _, peer := range a.reports {
-		if id.Lineage.exists() && peer.Lineage.supersedes(id.Lineage) {
-			return textOf(r.giveWay(ctx, id, peer))
-		}
+	if rival := r.currentStanding().rival; rival.Lineage.supersedes(id.Lineage) {
+		return textOf(r.giveWay(ctx, id, rival))
 	}
 	if leads {
 		return ""
@@ -212,8 +215,8 @@ func (r *Replica) foundIfFirst(ctx context.Context, a answers) error {
 func (r *Replica) join(ctx context.Context, id identity, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, masterTimeout)
 	defer cancel()
-	self := r.report()
-	if self.ID != id.serverID() {
+	heir, self := r.currentStanding().heir, r.report()
+	if now, _ := r.current(); now.Serial != id.Serial {
 		return nil
 	}
 	response, err := r.ask(ctx, address, controlRequest{Op: opJoin, Node: self})
@@ -221,17 +224,21 @@ func (r *Replica) join(ctx context.Context, id identity, address string) error {
 	case err != nil:
 		return errors.New("the master doesn't answer" + answers{errs: map[string]error{address: err}}.describeErrors())
 	case response.Removed:
-		return r.becomeRemoved(ctx, self.ID)
+		return r.becomeRemoved(ctx, id.serverID())
 	case response.NotLeader:
 		return nil
 	case response.Error != "":
 		return errors.New(response.Error)
-	case id.Lineage.exists():
+	case id.Lineage.exists() && heir == "":
 		return nil
 	}
 	return r.do(ctx, func(now identity) error {
-		if now.Serial != id.Serial || now.Lineage.exists() || !response.Node.Lineage.exists() {
+		if now.Serial != id.Serial || now.Lineage != id.Lineage || !response.Node.Lineage.exists() {
 			return nil
+		}
+		if heir != "" { // the old ID is no member any more, so no majority needs its log
+			now = now.successor(now.Lineage)
+			now.Serial = heir
 		}
 		now.Lineage, now.Removed = response.Node.Lineage, false
 		now.Former = append(slices.Clone(now.Former), address)

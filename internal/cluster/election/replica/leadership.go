@@ -36,6 +36,8 @@ type leadership struct {
 	// voters is held while the voters change, and while an entry that refers to contents is
 	// committed. So those contents are always on a majority of the voters.
 	voters semaphore
+	waking semaphore                 // held by checkAwake
+	awake  atomic.Pointer[time.Time] // when this node last knew that it wasn't frozen
 
 	begun atomic.Bool // the entries of all earlier terms are applied
 	ready atomic.Bool // Lease.Ready was called
@@ -50,8 +52,9 @@ type leadership struct {
 func newLeadership(in *instance, term uint64) *leadership {
 	l := &leadership{
 		in: in, term: term, began: time.Now(), wake: make(chan struct{}, 1),
-		turn: make(semaphore, 1), voters: make(semaphore, 1), waiting: map[uint64]chan struct{}{},
+		turn: make(semaphore, 1), voters: make(semaphore, 1), waking: make(semaphore, 1), waiting: map[uint64]chan struct{}{},
 	}
+	l.awake.Store(&l.began)
 	l.ctx, l.end = context.WithCancelCause(in.ctx)
 	return l
 }
@@ -174,6 +177,7 @@ func (l *leadership) run() {
 			break
 		}
 		l.adjustMembers(lease.ctx)
+		l.recordMarks()
 		select {
 		case <-l.wake:
 		case <-ticker.C:

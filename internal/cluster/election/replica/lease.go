@@ -152,6 +152,7 @@ func (s *Lease) replicate(kind entryKind, changes []ledger.Change) error {
 	}
 	if err == nil {
 		s.l.in.cfg.Metrics.Observe(commitSeconds, time.Since(start))
+		err = s.l.checkAwake()
 	}
 	return err
 }

@@ -88,8 +88,9 @@ func (l *leadership) drop(ctx context.Context, s server) error {
 	return l.changeVoters(ctx, holders, func(r *raft.Raft) { r.RemoveServer(s.ID, 0, writeTimeout) })
 }
 
-// admit adds a node as a non-voter, replacing any earlier member with the same name. If the
-// node is already a member, admit only updates its address.
+// admit adds a node as a non-voter, replacing any earlier member with the same name. That
+// includes the member with the same ID at another address, because a clone may lack entries
+// that its original has acknowledged.
 func (l *leadership) admit(ctx context.Context, node report) (err error) {
 	name := nameOf(node.ID)
 	defer func() {
@@ -125,12 +126,11 @@ func (l *leadership) admit(ctx context.Context, node report) (err error) {
 	if err := l.checkAddresses(ctx, node, old); err != nil {
 		return err
 	}
-	if known && old.ID != node.ID {
+	if known {
 		if err := l.drop(ctx, old); err != nil {
 			return err
 		}
 	}
-	// If the node is a voter already, AddNonvoter only updates its address.
 	if err := l.changeMembers(func(r *raft.Raft) { r.AddNonvoter(node.ID, raft.ServerAddress(node.Address), 0, writeTimeout) }); err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (l *leadership) checkAddresses(ctx context.Context, node report, old server
 	if peer.ID != node.ID {
 		return fmt.Errorf("the address %s leads to node %s; give each node its own address", node.Address, nameOf(peer.ID))
 	}
-	if old.ID == "" || old.ID == node.ID {
+	if old.ID == "" {
 		return nil
 	}
 	if peer, _ := l.in.r.askReport(ctx, old.Address); peer.ID == old.ID || old.ID == l.in.id.serverID() {
@@ -187,6 +187,8 @@ func (l *leadership) adjustMembers(ctx context.Context) {
 		case other && l.in.machine.has(tableRemoved, s.name()) && l.checkMajorityWithout(s) == nil:
 			_ = l.drop(ctx, s)
 			return
+		case !other && s.Address != l.in.cfg.Address: // the only member has moved
+			_ = l.changeMembers(func(r *raft.Raft) { r.AddVoter(s.ID, raft.ServerAddress(l.in.cfg.Address), 0, writeTimeout) })
 		case other && s.Voter && len(servers) < fewestVoters && !l.in.id.Witness:
 			_ = l.changeMembers(func(r *raft.Raft) { r.DemoteVoter(s.ID, 0, writeTimeout) })
 		case slices.Contains(caughtUp, s) && len(votersOf(servers))+len(caughtUp) >= fewestVoters:

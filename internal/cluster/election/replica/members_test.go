@@ -106,14 +106,15 @@ func TestJoin_LimitsTheMembers(t *testing.T) {
 	})
 }
 
-func TestJoin_MemberWithANewAddressKeepsItsVote(t *testing.T) {
+func TestJoin_MemberWithANewAddressVotesAgain(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
 		a, lease := c.master()
 		c.kill("c")
 		moved := c.start("moved", func(cfg *Config) { cfg.Name, cfg.Dir = "c", c.nodes["c"].cfg.Dir })
 		c.put(lease, "1")
 		c.converge([]string{"moved"}, "1")
-		if m, _ := moved.Status().Member("c"); m.Address != "moved" || !slices.Equal(a.voters(), three) {
+		c.awaitVoters(a, three...)
+		if m, _ := moved.Status().Member("c"); m.Address != "moved" {
 			t.Errorf("the member: %+v", m)
 		}
 	})

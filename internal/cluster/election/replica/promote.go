@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 
 	"testudo/internal/cluster/election/replica/content"
 	"testudo/internal/files/manifest"
@@ -25,6 +27,7 @@ type survivors struct {
 	term    uint64   // the highest term among the answers
 	others  []server // the other nodes of that lineage
 	newest  report   // report of the node with the newest log; LastIndex is 0 if no node has a log
+	unread  report   // report of a node that has a log, but doesn't tell how far it goes
 }
 
 // askWithoutMaster asks all known nodes for their state. It fails if any node, including
@@ -39,6 +42,9 @@ func (r *Replica) askWithoutMaster(ctx context.Context) (answers, error) {
 	}
 	if leader.Address != "" {
 		return a, fmt.Errorf("the cluster has a master at %s", leader.Address)
+	}
+	if peer, taken := a.reports[r.cfg.Address]; taken {
+		return a, fmt.Errorf("the address %s leads to another process, of node %s; give each node its own address", r.cfg.Address, nameOf(peer.ID))
 	}
 	return a, ctx.Err()
 }
@@ -60,6 +66,8 @@ func (a answers) survivors(base lineage) survivors {
 			s.others = append(s.others, server{ID: peer.ID, Address: address})
 			if peer.Address = address; peer.hasNewerLog(s.newest) {
 				s.newest = peer
+			} else if peer.hasUnreadLog() {
+				s.unread = peer
 			}
 		}
 	}
@@ -70,6 +78,12 @@ func (a answers) survivors(base lineage) survivors {
 // the last index, as an election does. Both logs must belong to the same lineage.
 func (p report) hasNewerLog(than report) bool {
 	return cmp.Or(cmp.Compare(p.LastTerm, than.LastTerm), cmp.Compare(p.LastIndex, than.LastIndex)) > 0
+}
+
+// hasUnreadLog reports whether p is a member, and so has a log, but doesn't tell its end. A
+// node of an earlier release never does while its raft is stopped.
+func (p report) hasUnreadLog() bool {
+	return p.LastIndex == 0 && (p.Suspended || p.State != StateJoining && p.State != StateRemoved)
 }
 
 // Promote makes this node the only member of a new lineage. The lineage begins with all
@@ -87,7 +101,7 @@ func (r *Replica) Promote(ctx context.Context) error {
 		return errors.New("a witness can't become the master")
 	case id.Removed:
 		return errRemoved
-	case in == nil && len(id.Members) > 0:
+	case in == nil && len(id.Members) > 0 && r.currentStanding().doubt == "":
 		return fmt.Errorf("this node can't use its log in %s at present", r.cfg.Dir)
 	}
 	a, err := r.askWithoutMaster(ctx)
@@ -97,6 +111,10 @@ func (r *Replica) Promote(ctx context.Context) error {
 	s, self := a.survivors(id.Lineage), r.report()
 	if id.Lineage.exists() && s.lineage != id.Lineage {
 		return errors.New("another node was promoted already, and this node is about to join it")
+	}
+	if s.unread.ID != "" {
+		return fmt.Errorf("%s may have the newest log, but can't use it (%s); repair that node and try again, or stop it to do without its log",
+			nameOf(s.unread.ID), cmp.Or(s.unread.Problem, "it is starting"))
 	}
 	t, source, err := r.copyNewest(ctx, s, self)
 	if errors.Is(err, errNoLedger) && !id.Lineage.exists() {
@@ -113,8 +131,15 @@ func (r *Replica) Promote(ctx context.Context) error {
 	if err := r.contents.Sync(); err != nil {
 		return err
 	}
+	// Ask once more: a survivor may have recovered and gone on while its log was copied.
+	for address, peer := range r.gather(ctx, slices.Collect(maps.Keys(a.reports))).reports {
+		if before := a.reports[address]; peer.Lineage != before.Lineage || peer.Lineage == s.lineage && (peer.Leader != "" || peer.hasNewerLog(before)) {
+			return fmt.Errorf("the state of %s has changed meanwhile; nothing was changed here, see 'testudo ctl masters'", nameOf(peer.ID))
+		}
+	}
 	return r.do(ctx, func(identity) error {
-		if now := r.report(); now.ID != self.ID || now.Lineage != self.Lineage || now.Leader != "" || now.hasNewerLog(self) {
+		if now := r.report(); now.ID != self.ID || now.Lineage != self.Lineage || now.Leader != "" || now.hasNewerLog(self) ||
+			r.currentStanding().rival.Lineage.supersedes(s.lineage) {
 			return errors.New("this node has met a master meanwhile; nothing was changed")
 		}
 		next := id.successor(s.lineage.next())
@@ -133,8 +158,7 @@ func (r *Replica) Promote(ctx context.Context) error {
 // copyNewest returns the tables of the node with the newest log, and its name.
 func (r *Replica) copyNewest(ctx context.Context, s survivors, self report) (t *tables, source string, err error) {
 	if !s.newest.hasNewerLog(self) {
-		_, in := r.current()
-		t, err = in.loggedTables()
+		t, err = r.loggedTables(ctx)
 		return t, r.cfg.Name, err
 	}
 	source = nameOf(s.newest.ID)
@@ -145,9 +169,23 @@ func (r *Replica) copyNewest(ctx context.Context, s survivors, self report) (t *
 }
 
 // loggedTables returns the tables after all entries of the log, including uncommitted ones.
-// in may be nil.
+// It works on a disk that can't be written, too.
+func (r *Replica) loggedTables(ctx context.Context) (t *tables, err error) {
+	if _, in := r.current(); in != nil {
+		return in.loggedTables()
+	}
+	err = r.do(ctx, func(id identity) (err error) {
+		if t, _, err = r.readNewest(id); err != nil || t == nil {
+			return cmp.Or(err, errNoLedger)
+		}
+		t.discardStaged()
+		return nil
+	})
+	return t, err
+}
+
 func (in *instance) loggedTables() (*tables, error) {
-	if in == nil || len(in.servers()) == 0 {
+	if len(in.servers()) == 0 {
 		return nil, errNoLedger
 	}
 	t := in.machine.clone()
@@ -156,27 +194,29 @@ func (in *instance) loggedTables() (*tables, error) {
 	return t, err
 }
 
-// exportTables stores the result of loggedTables in the content store, because it may not
-// fit into a message.
-func (r *Replica) exportTables() (digest, error) {
-	_, in := r.current()
-	t, err := in.loggedTables()
+// exportTables answers with the result of loggedTables. Tables that don't fit into a
+// message, or that an earlier release asks for, go through the content store.
+func (r *Replica) exportTables(ctx context.Context, inline bool) (controlResponse, error) {
+	t, err := r.loggedTables(ctx)
 	if err != nil {
-		return digest{}, err
+		return controlResponse{}, err
 	}
 	var encoded bytes.Buffer
 	if err := t.write(&encoded); err != nil {
-		return digest{}, err
+		return controlResponse{}, err
+	}
+	if inline && encoded.Len() <= ledger.MaxCommit {
+		return controlResponse{Inline: encoded.Bytes()}, nil
 	}
 	d := manifest.DigestOf(encoded.Bytes())
-	return d, r.contents.Put(d, &encoded)
+	return controlResponse{Tables: d}, r.contents.Put(d, &encoded)
 }
 
 // importTables makes another node run exportTables, and fetches the exported tables.
 func (r *Replica) importTables(ctx context.Context, from server) (t *tables, err error) {
 	asking, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	response, err := r.ask(asking, from.Address, controlRequest{Op: opExport})
+	response, err := r.ask(asking, from.Address, controlRequest{Op: opExport, Inline: true})
 	switch {
 	case err != nil:
 		return nil, err
@@ -184,6 +224,8 @@ func (r *Replica) importTables(ctx context.Context, from server) (t *tables, err
 		return nil, errors.New(response.Error)
 	case response.Node.ID != from.ID:
 		return nil, errors.New("it has replaced its log meanwhile")
+	case len(response.Inline) > 0:
+		return readTables(bytes.NewReader(response.Inline))
 	}
 	if err := r.fetchFrom(ctx, []server{from}, []digest{response.Tables}); err != nil {
 		return nil, err

@@ -22,6 +22,7 @@ var (
 	memberCount   = Metrics.Gauge("masters_members", "Master-eligible nodes and witnesses.")
 	voterCount    = Metrics.Gauge("masters_voters", "Members that vote.")
 	memberUp      = Metrics.Gauge("masters_member_up", "At the master: 1 if a member answers.", status.By("node"))
+	memberReady   = Metrics.Gauge("masters_member_ready", "At the master: 1 if a member answers, is ready and has no problem.", status.By("node"))
 	memberLag     = Metrics.Gauge("masters_member_lag_entries", "At the master: log entries that a member lacks.", status.By("node"))
 	masterChanges = Metrics.Counter("masters_changes_total", "Changes of master that this node has seen.")
 	commitSeconds = Metrics.Histogram("masters_commit_seconds", "Time until a majority has stored a change.")
@@ -180,6 +181,7 @@ func (r *Replica) measure(s, last Status) {
 	for _, old := range last.Members {
 		if _, stays := s.Member(old.Name); last.State == StateMaster && (!stays || s.State != StateMaster) {
 			m.Delete(memberUp, old.Name)
+			m.Delete(memberReady, old.Name)
 			m.Delete(memberLag, old.Name)
 		}
 	}
@@ -188,6 +190,7 @@ func (r *Replica) measure(s, last Status) {
 		voters += status.Bool(member.Voter)
 		if s.State == StateMaster {
 			m.Set(memberUp, status.Bool(member.Reachable), member.Name)
+			m.Set(memberReady, status.Bool(member.Reachable && member.Trouble() == ""), member.Name)
 			m.Set(memberLag, float64(member.Lag), member.Name)
 		}
 	}

@@ -14,6 +14,7 @@ var errReload = errors.New("the log was replaced")
 
 // answerRaft passes a request to the running instance, if it is meant for that instance.
 func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Reader) (response raftResponse) {
+	r.reached.Store(true)
 	_, in := r.current()
 	if in == nil || in.ctx.Err() != nil || request.To != in.id.serverID() || request.Lineage != in.id.Lineage {
 		return raftResponse{Error: "this member isn't running here"}
@@ -29,6 +30,8 @@ func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Re
 		}
 		in.fitAppend(request.Append)
 		return in.deliver(request.Append, nil)
+	case request.Vote != nil && in.isImpostor(request.Vote.RPCHeader), request.PreVote != nil && in.isImpostor(request.PreVote.RPCHeader):
+		return raftResponse{Error: "the member with this ID has another address"}
 	case request.Vote != nil:
 		return in.deliver(request.Vote, nil)
 	case request.PreVote != nil:

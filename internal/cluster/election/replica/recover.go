@@ -63,41 +63,45 @@ func (r *Replica) readNewest(id identity) (t *tables, term uint64, err error) {
 	return t, term, err
 }
 
-// giveWay abandons this node's lineage for the peer's. It first saves the old state as a
-// backup, because that state may hold changes which the new lineage lacks.
+// giveWay abandons this node's lineage for the peer's.
 func (r *Replica) giveWay(ctx context.Context, met identity, peer report) error {
 	return r.do(ctx, func(id identity) error {
 		if id.Serial != met.Serial {
 			return nil
 		}
-		t, term, err := r.readNewest(id)
-		if err != nil && !errors.Is(err, logstore.ErrDamaged) {
-			return r.stayOut(err)
+		const message = "Another node was promoted by force; this node joins it, and changes that only this node had are undone"
+		if err := r.startOver(id, peer.Lineage, message, peer.Address); err != nil {
+			return fmt.Errorf("another node was promoted by force, but this node can't give way: %w", err)
 		}
-		attrs := []any{"lineage", peer.Lineage.Number}
-		if err == nil && t != nil {
-			name := fmt.Sprintf("lineage-%d.backup", id.Lineage.Number)
-			if err := r.saveBackup(name, backupHeader{Lineage: id.Lineage, Term: term}, t); err != nil {
-				return r.stayOut(fmt.Errorf("save %s: %w", filepath.Join(r.cfg.Dir, name), err))
-			}
-			attrs = append(attrs, "backup", filepath.Join(r.cfg.Dir, name))
-		}
-		next := id.successor(peer.Lineage)
-		next.Former = append(next.Former, peer.Address)
-		if err := r.replace(next, nil, 0); err != nil {
-			return r.stayOut(err)
-		}
-		r.cfg.Log.Warn("Another node was promoted by force; this node joins it, and changes that only this node had are undone", attrs...)
 		return nil
 	})
 }
 
-// stayOut handles a failure of giveWay. It keeps raft from restarting in the superseded
-// lineage, and returns err with an explanation.
-func (r *Replica) stayOut(err error) error {
-	id, _ := r.current()
-	r.superseded = id.Serial
-	return fmt.Errorf("another node was promoted by force, but this node can't give way: %w", err)
+// startOver makes this node join lineage l under a new ID, and logs message. It first saves
+// the old state as a backup, because that state may hold changes which the master lacks.
+func (r *Replica) startOver(id identity, l lineage, message string, contacts ...string) error {
+	t, term, err := r.readNewest(id)
+	if err != nil && !errors.Is(err, logstore.ErrDamaged) {
+		return err
+	}
+	attrs := []any{"lineage", l.Number}
+	if err == nil && t != nil {
+		name := fmt.Sprintf("lineage-%d.backup", id.Lineage.Number)
+		if l.Number == id.Lineage.Number { // the node may give up this number once more
+			name = fmt.Sprintf("lineage-%d-%s.backup", id.Lineage.Number, id.Serial)
+		}
+		if err := r.saveBackup(name, backupHeader{Lineage: id.Lineage, Term: term}, t); err != nil {
+			return fmt.Errorf("save %s: %w", filepath.Join(r.cfg.Dir, name), err)
+		}
+		attrs = append(attrs, "backup", filepath.Join(r.cfg.Dir, name))
+	}
+	next := id.successor(l)
+	next.Former = append(next.Former, contacts...)
+	if err := r.replace(next, nil, 0); err != nil {
+		return err
+	}
+	r.cfg.Log.Warn(message, attrs...)
+	return nil
 }
 
 func (r *Replica) saveBackup(name string, header backupHeader, t *tables) error {

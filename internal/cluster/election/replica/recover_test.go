@@ -120,9 +120,8 @@ func TestPromote_TakesTheNewestLogThatAnswers(t *testing.T) {
 				time.Sleep(2 * time.Second)
 
 				c.nodes["w"].setFault(contentsFull)
-				c.wantError(b.Promote(t.Context()), "w has a newer log, but copying it failed")
-				c.nodes["w"].fault.Store(nil)
 				check.Must(c.t, b.Promote(t.Context()))
+				c.nodes["w"].fault.Store(nil)
 				_, promoted := c.master()
 				c.checkFile(promoted, "file")
 				c.eventually("the witness joins", 5*time.Second, func() bool { return len(b.Status().Members) == 2 })

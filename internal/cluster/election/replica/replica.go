@@ -35,6 +35,7 @@ type Replica struct {
 	contents *content.Store
 	control  *client
 	timeout  adaptiveTimeout
+	process  string // random; tells this process from a clone
 
 	jobs       chan func()   // run by Run's goroutine, the only one that changes the identity
 	saveNow    chan struct{} // signalled when raft's members differ from the copy in the identity
@@ -42,13 +43,12 @@ type Replica struct {
 	stopped    chan struct{} // closed when Run returns
 	hasRun     atomic.Bool
 	disbanded  atomic.Bool
-	refreshing sync.Mutex // serialises calls of refresh
+	reached    atomic.Bool // a request has arrived, so the node's address leads to this process
+	refreshing sync.Mutex  // serialises calls of refresh
 
 	fitness, masterFitness atomic.Pointer[Fitness] // never nil
 
-	// Only the goroutine of Run uses these fields.
-	reason     string // why the next instance calls an election
-	superseded string // the serial of an identity that must not run again
+	reason string // why the next instance calls an election; used only by the goroutine of Run
 
 	failures logging.Recurring
 
@@ -56,8 +56,11 @@ type Replica struct {
 	opened      *disk // the files that Open has verified, until an instance takes them
 	id          identity
 	in          *instance // nil while raft isn't running
+	logEnd      position  // the end of the log while raft isn't running; zero if unknown
+	standing    standing
 	seeds       []string
-	answers     answers // results of the last polling round
+	moved       map[string]string // the new addresses of suspended members, by name
+	answers     answers           // results of the last polling round
 	joinProblem string
 	diskProblem string
 	unfit       string
@@ -93,7 +96,7 @@ func Open(cfg Config) (*Replica, error) {
 		return nil, err
 	}
 	r := &Replica{
-		cfg: cfg, id: id, seeds: cfg.Seeds, control: newClient(cfg.Net, ProtocolControl),
+		cfg: cfg, id: id, seeds: cfg.Seeds, control: newClient(cfg.Net, ProtocolControl), process: randomText(), moved: map[string]string{},
 		jobs: make(chan func()), saveNow: make(chan struct{}, 1), pollNow: make(chan struct{}, 1), stopped: make(chan struct{}),
 	}
 	r.shown.lost, r.timeout.base = time.Now(), cfg.Timeout
@@ -106,7 +109,10 @@ func Open(cfg Config) (*Replica, error) {
 	if id.Lineage.exists() {
 		if r.opened, err = openDisk(cfg, id); errors.Is(err, logstore.ErrDamaged) {
 			err = r.setAside(err)
+		} else if err == nil {
+			r.logEnd = r.opened.end()
 		}
+		r.checkAddress(r.id)
 	}
 	// Fail only for errors that need an operator. Run retries after the others, such as a
 	// full disk.
@@ -181,7 +187,7 @@ func (r *Replica) supervise(ctx context.Context) error {
 	for ctx.Err() == nil {
 		var failure error
 		var ended <-chan struct{}
-		if id, in := r.current(); in == nil && id.Lineage.exists() && id.Serial != r.superseded && retry == nil {
+		if id, in := r.current(); in == nil && id.Lineage.exists() && !r.currentStanding().bars(id) && retry == nil {
 			failure = r.start(ctx, id)
 		}
 		if _, in := r.current(); in != nil {
@@ -202,6 +208,9 @@ func (r *Replica) supervise(ctx context.Context) error {
 		}
 		if errors.Is(failure, logstore.ErrDamaged) {
 			failure = r.setAside(failure)
+		} else if errors.Is(failure, errRewritten) {
+			id, _ := r.current()
+			failure = r.startOver(id, id.Lineage, "The master lacks changes that were acknowledged, because the disks of other members have gone back to an earlier state; these changes are undone")
 		}
 		if errors.Is(failure, errNoCopy) {
 			return failure
@@ -216,7 +225,8 @@ func (r *Replica) supervise(ctx context.Context) error {
 
 // isFailure reports whether an instance has stopped for a reason that needs attention.
 func isFailure(cause error) bool {
-	return cause != nil && !errors.Is(cause, ErrClosed) && !errors.Is(cause, errReload) && !errors.Is(cause, context.Canceled)
+	is := func(harmless error) bool { return errors.Is(cause, harmless) }
+	return cause != nil && !slices.ContainsFunc([]error{ErrClosed, errReload, errBarred, context.Canceled}, is)
 }
 
 func (r *Replica) start(ctx context.Context, id identity) (err error) {
@@ -244,7 +254,11 @@ func (r *Replica) start(ctx context.Context, id identity) (err error) {
 	}
 	r.mu.Lock()
 	r.in, r.diskProblem = in, ""
+	if r.standing.bars(id) {
+		in.stop(errBarred)
+	}
 	r.mu.Unlock()
+	close(in.started)
 	r.refresh()
 	return nil
 }
@@ -259,7 +273,7 @@ func (r *Replica) stopInstance() (cause error) {
 	cause = in.close()
 	r.saveMembers()
 	r.mu.Lock()
-	r.in = nil
+	r.in, r.logEnd = nil, in.end()
 	r.mu.Unlock()
 	return cause
 }
@@ -267,7 +281,7 @@ func (r *Replica) stopInstance() (cause error) {
 // noteStop logs and publishes why raft stopped. It doesn't wait for raft's shutdown, which
 // a hung disk can delay for a long time.
 func (r *Replica) noteStop(cause error) {
-	if isFailure(cause) && !errors.Is(cause, logstore.ErrDamaged) {
+	if isFailure(cause) && !errors.Is(cause, logstore.ErrDamaged) && !errors.Is(cause, errRewritten) {
 		r.mu.Lock()
 		r.diskProblem = cause.Error()
 		r.mu.Unlock()
@@ -284,6 +298,9 @@ func (r *Replica) saveMembers() {
 	members := membersOf(id, in)
 	if slices.Equal(members, id.Members) {
 		return
+	}
+	if old, ok := findServer(id.Members, withID(id.serverID())); ok && old.Address != r.cfg.Address {
+		id.Former = slices.Concat([]string{old.Address}, id.Former) // a clone's original may return there
 	}
 	id.Members = members
 	id.Former = slices.DeleteFunc(slices.Clone(id.Former), func(address string) bool {
@@ -349,6 +366,7 @@ func (r *Replica) replace(next identity, t *tables, term uint64) error {
 	}
 	r.mu.Lock()
 	r.id, r.answers, r.joinProblem, r.diskProblem = next, answers{}, "", ""
+	r.logEnd, r.standing, r.moved = position{}, standing{}, map[string]string{}
 	r.mu.Unlock()
 	r.refresh()
 	wakeup.Notify(r.pollNow)

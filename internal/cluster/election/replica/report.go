@@ -19,6 +19,13 @@ type report struct {
 	Problem  string
 	Ailing   bool // see Fitness
 
+	// A node of an earlier release leaves these empty. Only fullReport sets the last three.
+	Process   string
+	Suspended bool // see standing
+	NotReady  string
+	Workers   []string
+	Marks     marks
+
 	Term                         uint64
 	Leader                       string // the leader's address, if known
 	LastTerm, LastIndex, Applied uint64
@@ -29,10 +36,17 @@ type report struct {
 func (r *Replica) report() report {
 	r.mu.Lock()
 	id, in, diskProblem, joinProblem := r.id, r.in, r.diskProblem, r.joinProblem
+	standing, end := r.standing, r.logEnd
 	r.mu.Unlock()
 	self := report{
 		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in), Now: time.Now(), Ailing: r.fitness.Load().Ailing,
 		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
+		Process:  r.process, Term: end.term,
+	}
+	if standing.doubt != "" {
+		id.Serial = standing.heir
+		self.ID, self.State, self.Suspended = id.serverID(), StateJoining, true
+		joinProblem = standing.doubt + "; " + cmp.Or(joinProblem, "it waits for a master or a promotion")
 	}
 	leader, led := in.leader()
 	if led {
@@ -40,7 +54,7 @@ func (r *Replica) report() report {
 	}
 	if in != nil {
 		self.Term, self.Leader = in.raft.CurrentTerm(), leader.Address
-		self.LastTerm, self.LastIndex, self.LastContact = in.lastTerm(), in.raft.LastIndex(), in.raft.LastContact()
+		end, self.LastContact = in.end(), in.raft.LastContact()
 		self.Applied, self.Missing = in.machine.progress()
 		if leader.ID == self.ID {
 			self.LastContact = self.Now
@@ -49,9 +63,22 @@ func (r *Replica) report() report {
 			diskProblem = cmp.Or(in.disk.store.Problem(), errStalled).Error()
 		}
 	}
-	self.Problem = cmp.Or(diskProblem, joinProblem)
+	self.LastTerm, self.LastIndex, self.Problem = end.term, end.index, cmp.Or(diskProblem, joinProblem)
 	if self.Problem == "" && self.State != StateMaster {
 		self.Problem = r.unfitReason()
+	}
+	return self
+}
+
+// fullReport is like report, with the fields that only other nodes and operators need.
+// Status must not call it, because Config.Readiness may call Status.
+func (r *Replica) fullReport() report {
+	self := r.report()
+	if _, in := r.current(); in != nil {
+		self.Marks = in.marks()
+	}
+	if r.cfg.Readiness != nil {
+		self.NotReady, self.Workers = r.cfg.Readiness()
 	}
 	return self
 }
@@ -85,7 +112,9 @@ func (r *Replica) Status() Status {
 // Survey is like Status, but also asks all members for their state. It takes up to two
 // seconds.
 func (r *Replica) Survey(ctx context.Context) Status {
-	return r.status(r.gather(ctx, r.contacts(false)))
+	a := r.gather(ctx, r.contacts(false))
+	a.own = r.fullReport()
+	return r.status(a)
 }
 
 // Changed returns a channel that is closed at the next change of Status: of its state,
@@ -100,9 +129,10 @@ func (r *Replica) Changed() <-chan struct{} {
 func (r *Replica) status(a answers) Status {
 	id, in := r.current()
 	self := r.report()
+	self.NotReady, self.Workers = a.own.NotReady, a.own.Workers
 	s := Status{
 		Name: id.Name, State: self.State, Lineage: self.Lineage.Number, Term: self.Term,
-		Problem: self.Problem, Removed: id.Removed, Members: describeMembers(id, in, self, a),
+		Problem: self.Problem, Removed: id.Removed, Suspended: self.Suspended, Members: describeMembers(id, in, self, a),
 	}
 	leader, led := in.leader()
 	s.Majority, s.Timeout = led, r.timeout.get().Seconds()
@@ -125,20 +155,44 @@ func (r *Replica) status(a answers) Status {
 	return s
 }
 
+// whyNotReady returns why the member s, which has answered with peer, can't do its work.
+// master is the master's report, if there is one.
+func whyNotReady(s server, peer, master report) string {
+	hasMaster, isOlder := master.State == StateMaster, peer.Process == ""
+	switch {
+	case peer.NotReady != "":
+		return peer.NotReady
+	case peer.ID != s.ID || peer.State == StateJoining:
+		return "it hasn't copied the replicated state yet"
+	case hasMaster && peer.Leader == "":
+		return "it doesn't hear the master"
+	case isOlder && peer.Ailing:
+		return "its stores fail, or did a short while ago"
+	case isOlder && hasMaster && master.Process != "" && !isWitness(s.ID) && !slices.Contains(master.Workers, s.name()):
+		return "it isn't connected to the master"
+	}
+	return ""
+}
+
 func describeMembers(id identity, in *instance, self report, a answers) []Member {
 	servers := membersOf(id, in)
 	members := make([]Member, len(servers))
 	l := in.leading()
+	master := self
+	if leader, _ := in.leader(); l == nil {
+		master = a.reports[leader.Address]
+	}
 	var newest uint64
 	for i, s := range servers {
 		peer, answered := a.reports[s.Address]
-		if s.ID == self.ID {
+		if s.ID == id.serverID() {
 			peer, answered = self, true
 		}
 		m := Member{Name: s.name(), Address: s.Address, Voter: s.Voter, Witness: isWitness(s.ID)}
 		if answered {
 			m.Reachable, m.State, m.Problem, m.LastContact = true, peer.State, peer.Problem, peer.LastContact
 			m.Lineage, m.Term, m.LastTerm, m.LastIndex = peer.Lineage.Number, peer.Term, peer.LastTerm, peer.LastIndex
+			m.NotReady = whyNotReady(s, peer, master)
 			if peer.Lineage.exists() && peer.Lineage.Origin != id.Lineage.Origin {
 				m.Problem = "it belongs to a cluster that was founded separately"
 			}

@@ -65,8 +65,9 @@ func (s *stream) close() { _ = s.conn.Close() }
 
 // client sends requests of one protocol, and keeps its connections for reuse.
 type client struct {
-	net      Network
-	protocol string
+	net         Network
+	protocol    string
+	dialTimeout time.Duration
 
 	mu     sync.Mutex
 	idle   map[string][]*stream // by address
@@ -74,7 +75,7 @@ type client struct {
 }
 
 func newClient(network Network, protocol string) *client {
-	return &client{net: network, protocol: protocol, idle: map[string][]*stream{}}
+	return &client{net: network, protocol: protocol, dialTimeout: dialTimeout, idle: map[string][]*stream{}}
 }
 
 // call sends a request, followed by body unless that is nil, and waits for the response.
@@ -91,15 +92,15 @@ func (c *client) call(ctx context.Context, address string, request, response any
 			}
 		}
 	}
-	conn, err := dial(ctx, c.net, address, c.protocol)
+	conn, err := dial(ctx, c.net, address, c.protocol, c.dialTimeout)
 	if err != nil {
 		return err
 	}
 	return c.exchange(ctx, address, newStream(conn), request, response, body)
 }
 
-func dial(ctx context.Context, network Network, address, protocol string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+func dial(ctx context.Context, network Network, address, protocol string, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return network.Dial(ctx, address, protocol)
 }

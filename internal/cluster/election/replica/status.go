@@ -43,6 +43,8 @@ type Status struct {
 
 	Problem string `json:"problem,omitempty"` // why this node can't join or be elected
 	Removed bool   `json:"removed,omitempty"` // the node stays a plain worker until Replica.Rejoin
+	// Suspended is set while the node doesn't vote, because its log may be a copy.
+	Suspended bool `json:"suspended,omitempty"`
 }
 
 // IsLeftOut reports whether this node has no master for a local reason: it hasn't joined
@@ -77,7 +79,16 @@ type Member struct {
 	LastIndex   uint64    `json:"last_index,omitempty"`  // the index of its newest log entry
 	Lag         uint64    `json:"lag"`                   // number of entries that it is behind the newest known log
 	LastContact time.Time `json:"last_contact,omitzero"` // when the member last had contact with a master
-	Problem     string    `json:"problem,omitempty"`
+	Problem     string    `json:"problem,omitempty"`     // why it can't join or be elected
+	NotReady    string    `json:"not_ready,omitempty"`   // why it can't do its work, although it answers
+}
+
+// Trouble returns why a member that answers isn't well, or "" if it is.
+func (m Member) Trouble() string {
+	if m.Problem == "" && m.NotReady != "" {
+		return "not ready: " + m.NotReady
+	}
+	return m.Problem
 }
 
 // Member returns the member with the given name.

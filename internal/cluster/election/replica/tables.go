@@ -21,7 +21,7 @@ import (
 
 // The tables that this package owns. A restore leaves them alone.
 const (
-	tableCluster ledger.Table = "masters.cluster" // keyReady, keyEpoch
+	tableCluster ledger.Table = "masters.cluster" // keyReady, keyEpoch, keyMarks
 	tableRemoved ledger.Table = "masters.removed" // names of the members that an operator has removed
 	tableChanges ledger.Table = "masters.changes" // a Change in JSON, by term
 
@@ -30,6 +30,8 @@ const (
 	// keyEpoch is the key of the record that holds Lease.Epoch in decimal. The record is
 	// absent while the epoch is 0.
 	keyEpoch = "epoch"
+	// keyMarks is the key of the record that holds the members' marks in JSON.
+	keyMarks = "marks"
 
 	ownPrefix    = "masters."
 	stagedPrefix = "masters.staged."

@@ -71,6 +71,10 @@ func DescribeElection(s *replica.Status) *Election {
 		}
 		e.Warnings = memberWarnings(s)
 		return e
+	case s.Suspended:
+		e.Summary = s.Name + " takes no part in the election, because it may be a clone or have an outdated log."
+		e.Remedy = "If it is a clone, stop it. Otherwise it joins again by itself when there is a master; if none can be elected, see 'testudo ctl masters promote --help'."
+		return e
 	case s.State == replica.StateJoining:
 		e.Summary = s.Name + " hasn't joined the master-eligible nodes yet."
 		e.Remedy = "Check that a majority of the nodes under masters in etc/testudo.yaml runs, each with its own name and address and the same etc/masters.key."
@@ -120,30 +124,42 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 	}
 	isLastMajority := countAnswering(s.Members) == countVoters(s.Members)/2+1
 	for _, m := range s.Members {
-		kind := "The standby"
-		if m.Witness {
-			kind = "The witness"
-		}
 		switch {
 		case m.Name == s.Name: // skip this node: it reports its own problems as health conditions
 		case !m.Reachable:
 			f := Finding{
 				Severity: Warning, Node: m.Name, Since: optionalTime(m.LastContact),
-				Text:   fmt.Sprintf("%s %s (%s) doesn't answer the master.", kind, m.Name, m.Address),
+				Text:   fmt.Sprintf("%s %s (%s) doesn't answer the master.", memberKind(m), m.Name, m.Address),
 				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl masters remove %s'.", m.Name),
 			}
 			if isLastMajority && m.Voter {
 				f.Text += " If one more voter fails, there is no master."
 			}
 			warnings = append(warnings, f)
-		case m.Problem != "":
-			warnings = append(warnings, Finding{
-				Severity: Warning, Node: m.Name, Text: sentence(fmt.Sprintf("%s %s has a problem: %s", kind, m.Name, m.Problem)),
-				Remedy: fmt.Sprintf("See the log of %s.", m.Name),
-			})
+		case m.Trouble() != "":
+			warnings = append(warnings, MemberTrouble(m))
 		}
 	}
 	return warnings
+}
+
+// MemberTrouble returns the finding about a member that answers, but isn't well.
+func MemberTrouble(m replica.Member) Finding {
+	text := fmt.Sprintf("%s %s has a problem: %s", memberKind(m), m.Name, m.Problem)
+	if m.Problem == "" {
+		text = fmt.Sprintf("%s %s isn't ready: %s", memberKind(m), m.Name, m.NotReady)
+	}
+	return Finding{Severity: Warning, Node: m.Name, Text: sentence(text), Remedy: fmt.Sprintf("See the log of %s.", m.Name)}
+}
+
+func memberKind(m replica.Member) string {
+	switch {
+	case m.Witness:
+		return "The witness"
+	case m.State == replica.StateMaster:
+		return "The master"
+	}
+	return "The standby"
 }
 
 // Findings returns the election as findings: first who the master is, then the warnings.

@@ -1,0 +1,212 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/wakeup"
+)
+
+// Raft assumes that each ID has one process, whose log never goes back, and it knows nothing
+// of lineages. This file checks those assumptions (docs/internals/masters.md#copies-and-returns).
+
+const (
+	// absentTimeouts is how many times the election timeout a node may be without a leader before
+	// it must ask the others what it has missed. An ordinary election is shorter.
+	absentTimeouts = 8
+	// frozenTime is the gap in a leader's activity that counts as a freeze. A promotion
+	// waits longer than that for its answer.
+	frozenTime = 3 * callTimeout / 4
+	// inquiryTime limits how long the only voter waits for a member's answer. Other voters
+	// wait half as long, because a majority has answered them already.
+	inquiryTime = 10 * time.Second
+)
+
+// standing holds the reasons why an identity must not run raft. It lasts until the identity
+// is replaced or the process ends.
+type standing struct {
+	rival report // the node with the highest lineage that this node has met
+	// doubt, if set, says why the node's log may be a copy. The node is then suspended: it
+	// keeps the log for a promotion, and asks to join as a new member with the serial heir.
+	doubt, heir string
+}
+
+func (s standing) bars(id identity) bool {
+	return s.doubt != "" || s.rival.Lineage.supersedes(id.Lineage)
+}
+
+// updateStanding calls change, unless id has been replaced. It stops raft if the result bars id.
+func (r *Replica) updateStanding(id identity, change func(*standing)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.id.Serial != id.Serial {
+		return
+	}
+	before := r.standing
+	change(&r.standing)
+	if r.standing.bars(id) && !before.bars(id) {
+		wakeup.Notify(r.pollNow)
+		if r.in != nil {
+			r.in.stop(errBarred)
+		}
+	}
+}
+
+var errBarred = errors.New("another node was promoted, or this node's log may be a copy")
+
+func (r *Replica) currentStanding() standing {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.standing
+}
+
+func (r *Replica) suspend(id identity, doubt string) {
+	first := false
+	r.updateStanding(id, func(s *standing) {
+		if first = s.doubt == ""; first {
+			s.doubt, s.heir = doubt, randomText()
+		}
+	})
+	if first {
+		r.cfg.Log.Warn("This node doesn't vote until a master has admitted it again: " + doubt +
+			". If there is no master and the missing nodes are gone for good, see 'testudo ctl masters promote --help'")
+	}
+}
+
+// checkAddress suspends a member that starts at another address. It may have moved, but it
+// may also be a clone, whose original has acknowledged later changes.
+func (r *Replica) checkAddress(id identity) {
+	if self, ok := findServer(id.Members, withID(id.serverID())); ok && self.Address != r.cfg.Address && len(id.Members) > 1 {
+		r.suspend(id, "its state was made at "+self.Address+", so it has moved or is a clone")
+	}
+}
+
+// notice acts at once on a peer's report. asked is the address that has answered with it,
+// or empty if it came with a request.
+func (r *Replica) notice(peer report, asked string) {
+	id, in := r.current()
+	if !id.Lineage.exists() || peer.Process == r.process {
+		return
+	}
+	members, self := membersOf(id, in), r.report()
+	own, _ := findServer(members, withID(id.serverID()))
+	if _, known := findServer(members, withName(nameOf(peer.ID))); known && peer.Suspended {
+		r.mu.Lock()
+		r.moved[nameOf(peer.ID)] = peer.Address // so that a promotion asks for its log
+		r.mu.Unlock()
+	}
+	switch {
+	case asked != "" && asked == own.Address && nameOf(peer.ID) == id.Name, peer.ID == id.serverID() && slices.Contains(id.Former, asked):
+		r.suspend(id, "two nodes have the name "+id.Name+", and the other one answers at "+asked)
+	case peer.Lineage.supersedes(id.Lineage):
+		r.updateStanding(id, func(s *standing) {
+			if !s.rival.Lineage.supersedes(peer.Lineage) {
+				s.rival = peer
+			}
+		})
+	case peer.Lineage != id.Lineage || self.LastIndex == 0 || nameOf(peer.ID) == id.Name:
+	case peer.Marks[id.serverID()] > self.LastIndex, in != nil && isOnlyVoter(members, id.serverID()) && peer.hasNewerLog(self):
+		r.suspend(id, "its log lacks entries that "+nameOf(peer.ID)+" knows it had, so its disk has gone back to an earlier state")
+	}
+}
+
+// inquire asks all known nodes for their state, after this node was absent for the given
+// time. It gives a slow member much longer than a poll does, because that member may have
+// been promoted meanwhile.
+func (in *instance) inquire(absent time.Duration) {
+	r, members := in.r, in.servers()
+	alone, limit := isOnlyVoter(members, in.id.serverID()), inquiryTime
+	if !alone {
+		limit /= 2
+	}
+	patient := newClient(in.cfg.Net, ProtocolControl)
+	patient.dialTimeout = limit
+	defer patient.close()
+	var tasks sync.WaitGroup
+	for _, address := range r.contacts(true) {
+		s, isMember := findServer(members, func(s server) bool { return s.Address == address && s.ID != in.id.serverID() })
+		wait := callTimeout
+		if isMember {
+			wait = 2 * min(absent, limit/2)
+		}
+		tasks.Go(func() {
+			ctx, cancel := context.WithTimeout(in.ctx, wait)
+			defer cancel()
+			err := context.DeadlineExceeded
+			for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // the Network may have a shorter timeout
+				_, err = r.exchangeReports(ctx, patient, address)
+			}
+			if err != nil && isMember && alone && in.ctx.Err() == nil {
+				in.cfg.Log.Warn(fmt.Sprintf("This node acts as the master although %s doesn't answer. If %[1]s was promoted meanwhile, "+
+					"stop this node until %[1]s answers: its changes would be undone", s.name()), "error", err)
+			}
+		})
+	}
+	tasks.Wait()
+}
+
+// beforeCandidacy runs in raft's main goroutine, before raft votes for this node. It returns
+// when the node may stand for election, or the instance has stopped.
+func (in *instance) beforeCandidacy() {
+	<-in.started
+	if in.raft.State() != raft.Candidate {
+		return
+	}
+	if absent := min(time.Since(in.raft.LastContact()), time.Since(in.inquired)); absent > absentTimeouts*in.r.timeout.get() {
+		in.inquire(absent)
+		in.inquired = time.Now()
+	}
+	// A clone that still has its original's address gets no requests.
+	for !in.r.reached.Load() && !isOnlyVoter(in.servers(), in.id.serverID()) && lifecycle.Sleep(in.ctx, retryDelay) {
+		continue
+	}
+	if in.ctx.Err() != nil {
+		in.disk.store.StopWrites() // at once, so that raft can't save the vote
+	}
+}
+
+// checkAwake returns ledger.ErrDeposed if this node was frozen, and another was promoted
+// meanwhile. The leader calls it at short intervals, and before it acknowledges a commit.
+func (l *leadership) checkAwake() error {
+	gap := func() time.Duration {
+		last := *l.awake.Load()
+		return max(time.Since(last), time.Since(last.Round(0))) // only the wall clock counts a suspended machine's time
+	}
+	if gap() > frozenTime {
+		if err := l.acquire(l.ctx, l.waking); err != nil {
+			return ledger.ErrDeposed
+		}
+		defer l.waking.release()
+		if absent := gap(); absent > frozenTime {
+			if l.in.inquire(absent); l.ctx.Err() != nil {
+				return ledger.ErrDeposed
+			}
+			l.awake.Store(new(time.Now()))
+		}
+	}
+	return nil
+}
+
+// stayAwake records the leader's activity for checkAwake.
+func (l *leadership) stayAwake() {
+	for lifecycle.Sleep(l.ctx, frozenTime/3) {
+		if now := time.Now(); l.checkAwake() == nil && now.After(*l.awake.Load()) {
+			l.awake.Store(&now)
+		}
+	}
+}
+
+// isImpostor reports whether a request for a vote comes from another address than that of
+// the member with its ID. Only a node of an earlier release sends such a request.
+func (in *instance) isImpostor(from raft.RPCHeader) bool {
+	s, known := findServer(in.servers(), withID(raft.ServerID(from.ID)))
+	return known && s.Address != string(from.Addr)
+}
