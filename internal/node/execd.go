@@ -63,7 +63,7 @@ func newExecd(b *base, isReady func() bool, held func() error) (*execdService, e
 	s := &execdService{service: service{stage: stageExecd}}
 	s.applies("execd", func(c *config.Config) []any { return []any{&c.Execd, &c.Testudo.Execd} }, nil) // "testudo execd" reads the files itself
 	b.restarts = restart.New(restart.Config{
-		Config: b.current, NeedsRestart: b.NeedsRestart, IsReady: isReady, Held: held,
+		Config: b.withCurrentKey, NeedsRestart: b.NeedsRestart, IsReady: isReady, Held: held,
 		Rebuild: b.options.Restart, Failure: b.options.StartFailure, Health: b.health, Log: b.log,
 	})
 	if b.options.Restart != nil {
@@ -89,6 +89,15 @@ func newExecd(b *base, isReady func() bool, held func() error) (*execdService, e
 	s.warnOfFailures(b, "responses-failed", "Active responses have failed on this machine", func() uint64 { return s.runner.Stats().Failed })
 	s.show(snapshotOf("execd", func() report.Execd { return report.Execd{Stats: s.runner.Stats()} }))
 	return s, nil
+}
+
+// withCurrentKey is like current, but knows of a rotation of the shared key.
+func (b *base) withCurrentKey() *config.Config {
+	cfg := *b.current()
+	if b.key != nil { // nil until newFiles has run
+		cfg.Cluster.Key = b.key.Text()
+	}
+	return &cfg
 }
 
 // RunExecd runs the active-response service on its own, without the rest of a node, until

@@ -76,7 +76,7 @@ func settingFields() []field {
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },
 			doc: "Format of logs/cluster.log: \"text\" (as in Wazuh) or \"json\"."},
 	}
-	return slices.Concat(general, serviceFields(), componentFields(), notificationFields(), mailFields(), indexerFields(), retentionFields(), agentlessFields(), execdFields(), limitFields())
+	return slices.Concat(general, serviceFields(), componentFields(), historyFields(), notificationFields(), mailFields(), indexerFields(), retentionFields(), agentlessFields(), execdFields(), limitFields())
 }
 
 // componentFields returns the settings in those sections of testudo.yaml that configure
@@ -153,10 +153,6 @@ func componentFields() []field {
 			doc: "Notice changed files at once. The periodic scan finds them in any case."},
 		{path: "integrity.cache_bytes", min: mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.Integrity.CacheBytes },
 			doc: "On the master: disk space for files compressed once for all workers."},
-		{path: "history.entries", min: 1, max: 10_000, at: func(c *Config) any { return &c.Testudo.History.Entries },
-			doc: "On the master: how many changes 'testudo config history' keeps."},
-		{path: "history.bytes", min: mebi, max: 4 * gibi, at: func(c *Config) any { return &c.Testudo.History.Bytes },
-			doc: "On the master: disk space for the history's versions of files. One file may take an\neighth of it."},
 		{path: "correlation.memory_bytes", min: 8 * mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.Correlation.MemoryBytes },
 			doc: "Memory limit for the events that frequency rules remember, for each processor."},
 		{path: "correlation.cluster", at: func(c *Config) any { return &c.Testudo.Correlation.Cluster },
@@ -200,6 +196,15 @@ func limitFields() []field {
 			3, 3650*day, func(l *Limits) any { return &l.CertificateLifetime }),
 		limit("token_age", "Refuse messages that are older than this, or replayed. The nodes' clocks must agree.\n0s accepts all messages, as Wazuh does.",
 			0, day, func(l *Limits) any { return &l.TokenAge }),
+	}
+}
+
+func historyFields() []field {
+	return []field{
+		{path: "history.entries", min: 1, max: 10_000, at: func(c *Config) any { return &c.Testudo.History.Entries },
+			doc: "On the master: how many changes 'testudo config history' keeps."},
+		{path: "history.bytes", min: mebi, max: 4 * gibi, at: func(c *Config) any { return &c.Testudo.History.Bytes },
+			doc: "On the master: disk space for the history's versions of files. One file may take an\neighth of it."},
 	}
 }
 

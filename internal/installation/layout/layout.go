@@ -47,7 +47,7 @@ const (
 	ClusterDB       = "queue/db/cluster.db"            // the state of each synchronised file on each node
 	NotifyPositions = "queue/db/testudo-notifications" // how far each destination has read the alerts
 	ReleasedDir     = "queue/db/testudo-released"      // the last good copies of synchronised files
-	HistoryDir      = "queue/db/testudo-history"       // a fixed master's copies of earlier versions of files
+	HistoryDir      = "queue/db/testudo-history-files" // a fixed master's copies of earlier versions of files
 	Removals        = "queue/db/testudo-removals"      // deliberate deletions of synchronised files
 	AgentTimestamps = "queue/agents-timestamp"         // when each agent was enrolled; root must create it, because the node doesn't own "queue"
 	OldGroupsDir    = "queue/agent-groups"             // before Wazuh 4.4: a file for each agent id, with its groups separated by commas

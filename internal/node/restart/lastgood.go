@@ -2,6 +2,7 @@ package restart
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -88,5 +89,6 @@ func LastGood(failed *config.Config) *config.Config {
 	if config.HasErrors(problems) {
 		return nil
 	}
+	cfg.Cluster.Key = cmp.Or(failed.Cluster.Key, cfg.Cluster.Key) // it may have been rotated since
 	return cfg
 }

@@ -79,10 +79,16 @@ func (r *Restarter) State() rollout.State {
 	if r.cfg.Rebuild == nil {
 		s.Unsupported = "it runs inside another program"
 	}
-	now := Read(r.cfg.Config())
+	running := r.cfg.Config()
+	now := Read(running)
 	r.mu.Lock()
-	defer r.mu.Unlock()
 	s.Restarting, s.Failure, s.Unread = r.restarting, r.failure, now.changed(r.read)
+	r.mu.Unlock()
+	if len(s.Unread) > 0 { // comments and a rotated key need no restart
+		if next, problems := running.Reread(); !config.HasErrors(problems) && len(running.Changes(next)) == 0 {
+			s.Unread = nil
+		}
+	}
 	return s
 }
 
