@@ -26,7 +26,7 @@ type agentGroupsCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*agentGroupsCmd) Help() string {
-	return "The settings of a later group override those of an earlier one. You can make changes on any running node that is connected to the master."
+	return "The settings of a later group override those of an earlier one. You can make changes on any running node that is connected to the master, except on a worker that has joined with a token."
 }
 
 // Validate checks the group names in --set, --add and --remove.
@@ -72,6 +72,8 @@ func (c *agentGroupsCmd) Run(e *env) error {
 		changed = !slices.Equal(old, groups)
 	case !change && (fault.Has(err, fault.NotRunning) || fault.Has(err, fault.NotConnected)):
 		fmt.Fprintf(e.err, "testudo: can't reach the master; showing the groups from the database in %s\n", dir)
+		groups, err = storedGroups(e.ctx, dir, key.ID)
+	case !change && fault.Has(err, fault.NotForWorkers): // the master keeps every worker's copy up to date
 		groups, err = storedGroups(e.ctx, dir, key.ID)
 	}
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/identity"
 	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
 )
@@ -88,7 +89,9 @@ func (c *apiPasswordCmd) setThroughNode(e *env, client *ctl.Client) (string, err
 
 // setInFile writes a new password to a master's rbac.db, and returns it.
 func (c *apiPasswordCmd) setInFile(e *env, cfg *config.Config) (string, error) {
-	if cfg.Cluster.Role == config.Worker {
+	if cfg.Cluster.Role == config.Worker && identity.Exists(cfg.Home) {
+		return "", fmt.Errorf("%s is a worker, and only the master has the API's users; %s", cfg.Home, runOnMaster(e.ctx, cfg.Home))
+	} else if cfg.Cluster.Role == config.Worker {
 		return "", fmt.Errorf("%s is a worker, and only the master has the API's users; run this on %s", cfg.Home, cfg.Cluster.MasterAddress())
 	}
 	hasher := node.NewHasher(cfg)

@@ -170,7 +170,7 @@ func (c *changeFlags) locateForChange(ctx context.Context) (dir string, elected 
 	}
 	role, elected, err := roleForChange(ctx, dir)
 	if err == nil && !elected && role != config.Master {
-		err = fmt.Errorf("%w, and %s is the home of a worker; run this on the master, which sends the change to the workers", errNotMaster, dir)
+		err = fmt.Errorf("%w, and %s is the home of a worker; %s", errNotMaster, dir, runOnMaster(ctx, dir))
 	}
 	return dir, elected, err
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/identity"
 	"testudo/internal/ops/ctl"
 )
 
@@ -39,4 +41,22 @@ func roleForChange(ctx context.Context, dir string) (role config.Role, elected b
 			"start it, or run this on the master", dir)
 	}
 	return role, elected, withRemedy(err, dir)
+}
+
+// runOnMaster tells the operator of the worker in dir where to run a command that changes the
+// master's data.
+func runOnMaster(ctx context.Context, dir string) string {
+	if !identity.Exists(dir) {
+		return "run this on the master, which sends the change to the workers"
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	master := "which 'testudo ctl nodes' names"
+	nodes, _ := ctl.New(dir).Nodes(ctx, nil) // ignore the error: the node may be stopped
+	for _, n := range nodes {
+		if n.Type == string(config.Master) {
+			master = printable(n.Name)
+		}
+	}
+	return "run this on the master, " + master + ", " + fault.OrLogIn
 }

@@ -73,7 +73,7 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 	})
 	pages := page.New(page.Config{
 		Node: name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
-		Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.taskLog("API"),
+		MastersSecret: tokens.PageSecret, Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.taskLog("API"),
 		Alerts: alertapi.NewCluster(alertapi.ClusterConfig{Node: name, Calls: calls, Alone: !cfg.DistributedAPI, WazuhMaster: roles.masterIsWazuh}),
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/agents/db/inventoryindex"
+	"testudo/internal/agents/link/control"
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
@@ -13,6 +15,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/api/web/guard"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/rollout"
@@ -22,6 +25,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/history"
@@ -31,6 +35,7 @@ import (
 const (
 	authd   = "authd"   // handles enrolment
 	remoted = "remoted" // for assigning a new agent's first group
+	wazuhDB = "wazuh-db"
 )
 
 // masterAPI builds the master's handlers for requests from local programs. Workers
@@ -56,6 +61,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	requestsConfig := s.functions.requestsConfig(s.base)
 	requestsConfig.Settle, requestsConfig.Writing = m.settle, m.history.Writing
 	restarts := s.masterRestarts(r)
+	requestsConfig.Guard = guard.New(guard.Config{Node: cfg.Cluster.NodeName, Tokens: s.tokens, Nodes: nodes, Relays: s.relays}).Check
 	requests := dapi.NewMaster(requestsConfig, registry, s.db.nodeOf, nodes)
 	r.requests, r.nodeNames = requests, m.nodes.Names
 	r.commands = localsock.Commands{
@@ -111,6 +117,10 @@ func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
 		Embedded: map[string]sendsync.Embedded{}, Home: s.cfg.Home,
 		Parallel: set.SendSync.Parallel, Waiting: set.SendSync.Waiting, AnswerTime: set.SendSync.AnswerTime,
 		MessageBytes: int(set.Local.MessageBytes), Log: s.log,
+		Refusal: fault.RunOnMasterOrLogIn(s.cfg.Cluster.NodeName),
+		Screens: map[string]sendsync.Screen{
+			authd: m.registrar.Screen, remoted: control.Screen, upgrade.TaskDaemon: upgrade.Screen, wazuhDB: inventoryindex.Screen,
+		},
 	}
 	if m.registrar != nil {
 		c.IsOff = func(daemon string) bool { return daemon == authd && !s.current().Enrols() }

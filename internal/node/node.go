@@ -20,6 +20,7 @@ import (
 	"slices"
 
 	"testudo/internal/agents/link/syslogport"
+	"testudo/internal/analysis/respond/response"
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/access/password"
@@ -154,6 +155,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 		files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
 		isReady:      n.ready,                                                                               // Late: n.ready uses n.listen and n.analysis, which are built later
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
+		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },                      // Late: n.analysis is built later
 		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later
 	})
 	if n.add(n.runner); err != nil {

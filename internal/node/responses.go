@@ -11,16 +11,11 @@ import (
 	"testudo/internal/agents/groups"
 	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
-	"testudo/internal/api/call/dapi"
-	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/home"
+	"testudo/internal/api/web/guard"
 	"testudo/internal/node/report"
 	"testudo/internal/platform/status"
 )
-
-// relayTime is the time limit for another node to send a response to its agent.
-const relayTime = 10 * time.Second
 
 // addResponses builds the sender of active responses. Its task must be added before that of
 // the analysis, so that it stops later.
@@ -40,17 +35,17 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 	return r
 }
 
-// relayResponse sends an active response to an agent that is connected to another node. It
-// uses the same distributed API function as a user's request would, so it also works if the
-// other node runs Wazuh.
-func (s *roleSwitch) relayResponse(ctx context.Context, c response.Command) error {
-	request := dapi.Request{
-		Function: result.Callable{Name: "run_command", Qualname: "run_command", Module: "wazuh.active_response", Type: "function"},
-		Type:     dapi.DistributedMaster, Services: []string{home.DatabaseDaemon, home.ListenerDaemon}, Permissions: rbac.All(), Timeout: relayTime,
+// relays reports whether this node's settings send a response to an agent of any node.
+func (s *analysis) relays(b *base, c response.Command) bool {
+	if s.responses == nil {
+		return c.IsDefinedIn(&b.cfg.Analysis)
 	}
-	err := errors.Join(
-		request.Args.Set("agent_list", []string{fmt.Sprintf("%03d", c.Agent)}), request.Args.Set("command", c.Name),
-		request.Args.Set("arguments", append([]string{}, c.Arguments...)), request.Args.Set("alert", c.Alert))
+	return c.IsDefinedIn(s.responses.Settings())
+}
+
+// relayResponse sends an active response to an agent that is connected to another node.
+func (s *roleSwitch) relayResponse(ctx context.Context, c response.Command) error {
+	request, err := guard.ResponseRequest(c)
 	if err != nil {
 		return err
 	}

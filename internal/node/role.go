@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
+	"testudo/internal/analysis/respond/response"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
@@ -124,6 +125,7 @@ type roleParts struct {
 
 	isReady      func() bool                                      // see Node.ready
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
+	relays       func(response.Command) bool                      // see guard.Config
 	showCommands func(*role)                                      // gives the local socket the commands of a new role
 }
 

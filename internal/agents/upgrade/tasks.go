@@ -71,6 +71,16 @@ func (m *TaskManager) Answer(ctx context.Context, message []byte) []byte {
 	return replyWith(entries)
 }
 
+// Screen lets a restricted worker send the task manager requests only under its own name. It
+// returns nil for any other message.
+func Screen(worker string, message []byte) []byte {
+	var r request
+	if json.Unmarshal(message, &r) != nil || r.Origin.Name != "" && r.Origin.Name != worker {
+		return nil
+	}
+	return encode(r)
+}
+
 func (m *TaskManager) failed(err error) []byte {
 	m.failures.Fail(m.Log, slog.LevelWarn, "Can't use the task database; upgrades of agents fail.", slog.Any("err", err))
 	return errTaskDatabase.reply()

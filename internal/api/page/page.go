@@ -2,7 +2,6 @@ package page
 
 import (
 	"context"
-	"crypto/cipher"
 	"encoding/json"
 	"log/slog"
 	"net/http"
@@ -48,6 +47,9 @@ type Config struct {
 	// nodes. If it is empty, sessions are valid only in this process. Some API users can
 	// read it; the type session explains why that is safe.
 	Secret string
+	// MastersSecret returns a secret that takes the place of Secret for new cookies, or "".
+	// Joined nodes need it, because they lack the cluster's key. It may be nil.
+	MastersSecret func(context.Context) (string, error)
 
 	Survey Survey
 	Auth   Auth
@@ -67,7 +69,7 @@ type Handler struct {
 
 	cfg      Config
 	mux      *http.ServeMux
-	cookies  cipher.AEAD
+	cookies  *cookieKeys
 	failures logging.Recurring
 	limit    requestLimit
 
@@ -78,7 +80,7 @@ type Handler struct {
 
 // New returns a Handler for the requests that [Wants] accepts.
 func New(cfg Config) *Handler {
-	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieCipher(cfg.Secret)}
+	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieKeys(cfg.Secret, cfg.MastersSecret)}
 	h.updates.keep = time.Second      // cache briefly: the browser's script takes the current time from each update
 	h.agentChoices.keep = time.Minute // cache for long, because listing the choices reads every agent
 	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)

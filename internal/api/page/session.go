@@ -1,11 +1,6 @@
 package page
 
 import (
-	"crypto/aes"
-	"crypto/cipher"
-	"crypto/hkdf"
-	"crypto/rand"
-	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/json"
@@ -14,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/api/access/auth"
+	"testudo/internal/api/call/dapi"
 )
 
 // Names of the cookies.
@@ -33,24 +29,15 @@ const (
 // that a load balancer may send each request to another node.
 //
 // The cookie is encrypted, so that its token can't be extracted and used with the API.
-// Users who may read the cluster key can decrypt and forge cookies. So a forged cookie must
-// grant no more than the token in it: the master checks the token, and renews it only with
-// the receipt of a login.
+// Every node, and users who may read the cluster key, can decrypt and forge cookies. So a
+// forged cookie must grant no more than the token in it: the master checks the token, and
+// renews it only with the receipt of a login.
 type session struct {
 	Token   string `json:"token"`
 	Receipt string `json:"receipt"` // see [auth.Identity]
 	CSRF    string `json:"csrf"`
 	Started int64  `json:"started"` // the time of the sign-in, in Unix seconds
 	Issued  int64  `json:"issued"`  // the time at which Token was issued
-}
-
-// newCookieCipher returns the cipher for session cookies.
-func newCookieCipher(secret string) cipher.AEAD {
-	if secret == "" {
-		secret = rand.Text()
-	}
-	key := must(hkdf.Key(sha256.New, []byte(secret), nil, "testudo page session", 32))
-	return must(cipher.NewGCMWithRandomNonce(must(aes.NewCipher(key))))
 }
 
 // must returns v, or panics if err isn't nil. Use it for calls that can fail only because
@@ -98,18 +85,18 @@ func cookieValue(r *http.Request, name string) string {
 }
 
 func (h *Handler) writeSession(w http.ResponseWriter, r *http.Request, s session) {
-	sealed := h.cookies.Seal(nil, nil, must(json.Marshal(s)), nil) //nolint:gosec // the cipher chooses a random nonce
+	sealed := h.cookies.seal(r.Context(), must(json.Marshal(s)))
 	setCookie(w, r, sessionCookie, base64.RawURLEncoding.EncodeToString(sealed))
 }
 
 // readSession returns the session in r's cookie. It doesn't check the session's token.
 func (h *Handler) readSession(r *http.Request) (s session, ok bool) {
 	sealed, err := base64.RawURLEncoding.DecodeString(cookieValue(r, sessionCookie))
-	if err != nil {
+	if err != nil || len(sealed) == 0 {
 		return s, false
 	}
-	text, err := h.cookies.Open(nil, nil, sealed, nil)
-	return s, err == nil && json.Unmarshal(text, &s) == nil
+	text, ok := h.cookies.open(r.Context(), sealed)
+	return s, ok && json.Unmarshal(text, &s) == nil
 }
 
 // authenticate identifies the user who sent a request. If it returns false, it has already
@@ -120,7 +107,7 @@ func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v vie
 		redirectToSignIn(w, plain, false)
 		return nil, false
 	}
-	r := &request{Request: plain, session: s}
+	r := &request{Request: plain.WithContext(dapi.WithToken(plain.Context(), s.Token)), session: s}
 	if r.Method == http.MethodPost && !checkForm(w, plain, s.CSRF) {
 		h.showProblem(w, r, v, errStaleForm)
 		return nil, false

@@ -92,6 +92,8 @@ const (
 	MasterChanged    Code = 3092 // ledger.ErrDeposed: the outcome is unknown; Wazuh doesn't have this code
 	NotReplicated    Code = 3093 // a change is only on the master's disk; Wazuh doesn't have this code
 	NotInRelease     Code = 3094 // the node's release of Wazuh can't run the request; Wazuh doesn't have this code
+	NotForWorkers    Code = 3095 // the master doesn't do this for a joined worker; Wazuh doesn't have this code
+	TokenRefused     Code = 3096 // the token in a joined worker's request is invalid; Wazuh doesn't have this code
 	PermissionDenied Code = 4000
 )
 

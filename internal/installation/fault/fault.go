@@ -50,6 +50,20 @@ func Wrap(code Code, extra any, cause error) *Error {
 	return e
 }
 
+// RunOnMaster returns the error with which a master refuses a joined worker's request. The
+// advice is in the extra message, because some programs get only the text.
+func RunOnMaster(master string) *Error {
+	return New(NotForWorkers, "run it on the master, "+master)
+}
+
+// RunOnMasterOrLogIn is like RunOnMaster, for a request that a user may send to the HTTP API.
+func RunOnMasterOrLogIn(master string) *Error {
+	return RunOnMaster(master + ", " + OrLogIn)
+}
+
+// OrLogIn tells an operator how to reach the master from a worker.
+const OrLogIn = "or log in to the HTTP API: with --url if the command has that flag, else with 'testudo api call'"
+
 // As returns the *Error that err is or wraps, if there is one. It turns
 // ledger.ErrDeposed into a MasterChanged error.
 func As(err error) (*Error, bool) {

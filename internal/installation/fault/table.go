@@ -98,6 +98,8 @@ var codes = map[Code]definition{
 	MasterChanged:   {ClassCluster, "The master has changed", "Repeat the request in a few seconds. A change may or may not have been made."},
 	NotReplicated:   {ClassCluster, "The change is on the master's disk, but isn't replicated", "Remove the cause and repeat the request. Until then, workers don't get the change, and a failover undoes it."},
 	NotInRelease:    {ClassBadRequest, "The node's release of Wazuh can't run the request", "Upgrade the node, or do without the feature that the error names."},
+	NotForWorkers:   {ClassPermission, "A worker may not do this by itself", ""},
+	TokenRefused:    {ClassPermission, "The master refuses the user's token", "Log in again."},
 
 	PermissionDenied: {ClassPermission, "Permission denied", "Ask an administrator for a role with this permission."},
 }

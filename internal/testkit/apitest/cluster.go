@@ -12,9 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/release"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
@@ -42,6 +45,9 @@ type Options struct {
 	Alone bool
 	// Eligible is the number of master-eligible nodes, counted from the first.
 	Eligible int
+	// Joined makes the nodes that aren't master-eligible join with a token, in place of the
+	// shared key.
+	Joined bool
 	// Newest makes the nodes announce the version release.Newest, as a new cluster does. By
 	// default they announce release.Baseline, because most tests expect that release's
 	// answers.
@@ -95,8 +101,12 @@ func Start(t testing.TB, o Options) *Cluster {
 		}
 		c.Nodes = append(c.Nodes, n)
 	}
-	for _, n := range c.Nodes {
+	for i, n := range c.Nodes {
 		t.Cleanup(n.finish)
+		if o.Joined && i >= max(o.Eligible, 1) {
+			n.Replace(config.ConfPath, "<key>"+clusterKey+"</key>", "")
+			c.Join(n.Name, n.Home)
+		}
 		n.Start()
 	}
 	c.WaitReady()
@@ -153,6 +163,23 @@ access:
 // Master returns the configured master. With Options.Eligible, that is the cluster's
 // initial master.
 func (c *Cluster) Master() *Node { return c.Nodes[0] }
+
+// Join makes a plain worker of this name join, and saves its identity in the home dir.
+func (c *Cluster) Join(name, dir string) *identity.Holder {
+	c.t.Helper()
+	ctx, master := c.t.Context(), c.Master()
+	invite := authority.Request{Op: authority.OpInvite, Role: identity.Worker, Valid: patience, Uses: 1, Addresses: []string{master.ClusterAddress}}
+	var report authority.Report
+	c.Wait("the master invites "+name, func() bool {
+		report, _ = ctl.New(master.Home).Identities(ctx, invite) // it fails until the node is the master
+		return report.Token != ""
+	})
+	token, tokenErr := identity.ParseToken(report.Token)
+	holder, err := identity.Open(dir)
+	check.Must(c.t, tokenErr, err, os.MkdirAll(filepath.Join(dir, "etc"), 0o750))
+	check.Must(c.t, identity.Join(ctx, token, name, func(j identity.Joined) error { return holder.Save(j.Identity) }))
+	return holder
+}
 
 // WaitReady waits until every node that should run is ready and serves its API.
 func (c *Cluster) WaitReady() {

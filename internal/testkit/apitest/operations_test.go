@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/fault"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/sample"
 	"testudo/internal/testkit/sqlfile"
 )
@@ -24,7 +25,7 @@ var open = []string{
 
 // unexpected matches answers that report an internal error, an unknown filter or a database
 // error.
-var unexpected = regexp.MustCompile(`"(error|code)": (1000|1408|200\d)\b`)
+var unexpected = regexp.MustCompile(`"(error|code)": (1000|1408|309[56]|200\d)\b`)
 
 // outcome is the part of an answer that these tests read.
 type outcome struct {
@@ -47,7 +48,17 @@ func send(c *apitest.Client, op *contract.Operation, target, body string) (a api
 
 func TestOperations_OnRealNodes(t *testing.T) {
 	t.Parallel()
-	cluster := apitest.Start(t, apitest.Options{FewRules: true, Prepare: func(n *apitest.Node) {
+	checkOperations(t, false)
+}
+
+func TestOperations_OnJoinedNodes(t *testing.T) {
+	long.Only(t)
+	t.Parallel()
+	checkOperations(t, true)
+}
+
+func checkOperations(t *testing.T, joined bool) {
+	cluster := apitest.Start(t, apitest.Options{FewRules: true, Joined: joined, Prepare: func(n *apitest.Node) {
 		n.Write("queue/db/000.db", string(sqlfile.Agent(t)))
 	}})
 	worker := cluster.Nodes[1]

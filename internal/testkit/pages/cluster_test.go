@@ -8,15 +8,23 @@ import (
 
 	"testudo/internal/api/page"
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/long"
 )
 
 // TestPage_OnARealCluster checks what a worker's page shows as the cluster goes through
 // several problems, from a broken rule to the loss of its master.
-func TestPage_OnARealCluster(t *testing.T) {
+func TestPage_OnARealCluster(t *testing.T) { checkRealCluster(t, apitest.Options{Joined: true}) }
+
+func TestPage_OnARealClusterWithTheKey(t *testing.T) {
+	long.Only(t)
+	checkRealCluster(t, apitest.Options{})
+}
+
+func checkRealCluster(t *testing.T, o apitest.Options) {
 	before := page.SharedFor
 	page.SharedFor = time.Millisecond
 	t.Cleanup(func() { page.SharedFor = before })
-	c := apitest.Start(t, apitest.Options{})
+	c := apitest.Start(t, o)
 	master, worker, other := c.Master(), c.Nodes[1], c.Nodes[2]
 	v := newVisitor(t, worker.URL, worker.Client().HTTP)
 	await := func(v *visitor, view, text string) (last shown) {
@@ -56,6 +64,7 @@ func TestPage_OnARealCluster(t *testing.T) {
 		v.get("/page/nodes/worker1").expect(200, "Testudo", "Free disk", "Check of files", "Latest warnings and errors", "!can’t be read")
 		v.get("/page/nodes/worker2").expect(200, "testudo ctl forget worker2", "What the master logged", "!can’t be read")
 		v.get("/page/rules").expect(200, "3 <descr>x</descr>Invalid option 'descr'", "example_rules.xml", "worker1 Loaded")
+		v.get("/page/alerts").expect(200, "!It answers", "!doesn’t pass on")
 		v.get("/page/groups?q=defa").expect(200, "default no agents agent.conf")
 	}
 

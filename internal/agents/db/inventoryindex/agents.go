@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -228,13 +229,21 @@ func (m *Mirror) keepOwn(ctx context.Context, now time.Time, chosen []*entry) []
 	})
 }
 
+const nodesQuery = "global sql select id, node_name from agent where "
+
+var wholeNodesQuery = regexp.MustCompile(`^` + nodesQuery + `id IN \([0-9,]*\)$`)
+
+// Screen lets a restricted worker ask the master's database only for the nodes of agents. It
+// returns nil for any other message.
+func Screen(_ string, message []byte) []byte { return wholeNodesQuery.Find(message) }
+
 // askNodes returns the node of each agent that the master knows.
 func (m *Mirror) askNodes(ctx context.Context, list []*entry) (map[agent.ID]string, error) {
 	ids := make([]agent.ID, len(list))
 	for i, e := range list {
 		ids[i] = e.id
 	}
-	reply, err := m.AskMaster(ctx, "global sql select id, node_name from agent where "+agentreport.IDCondition(ids))
+	reply, err := m.AskMaster(ctx, nodesQuery+agentreport.IDCondition(ids))
 	if err != nil {
 		return nil, err
 	}

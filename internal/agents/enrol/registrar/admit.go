@@ -322,7 +322,7 @@ func (m *Master) add(ctx context.Context, w candidate, replace []keystore.Entry)
 		return entry, internalError(w, err), nil
 	}
 	if w.held {
-		m.hold(entry, w.origin.Received)
+		m.hold(entry, w.origin.Received, w.from)
 	} else if w.fromWorker { // this worker (Wazuh 4.7.5) sends no confirmation, so assume delivery after settleTime
 		m.cfg.Keys.Delivered(entry, settleTime)
 	}

@@ -27,8 +27,10 @@ func (m *Master) Answer(ctx context.Context, message []byte) []byte {
 // AnswerWorker returns the reply to a message from a worker
 // (docs/internals/enrolment-messages.md#from-a-worker-to-the-master).
 func (m *Master) AnswerWorker(ctx context.Context, worker string, message []byte) []byte {
-	return m.answer(ctx, message, "worker "+worker)
+	return m.answer(ctx, message, fromWorker(worker))
 }
+
+func fromWorker(name string) string { return "worker " + name }
 
 // answer returns the reply to a message. from names the sender in the log.
 func (m *Master) answer(ctx context.Context, message []byte, from string) []byte {
@@ -216,17 +218,17 @@ func (m *Master) renewHold(ctx context.Context, entry keystore.Entry) (bool, err
 		return false, err
 	}
 	defer release()
-	requested := time.Now()
+	requested, from := time.Now(), ""
 	if h := m.holds.find(entry); h != nil {
-		requested = h.requested
+		requested, from = h.requested, h.from
 	}
-	return m.hold(entry, requested), nil
+	return m.hold(entry, requested, from), nil
 }
 
 // hold records that the entry's key has not reached its agent yet. It returns false if
 // the entry has been removed from client.keys or has a different key.
-func (m *Master) hold(entry keystore.Entry, requested time.Time) bool {
-	m.holds.add(entry, time.Now(), requested)
+func (m *Master) hold(entry keystore.Entry, requested time.Time, from string) bool {
+	m.holds.put(&hold{entry: entry, since: time.Now(), requested: requested, from: from})
 	now, exists := m.cfg.Keys.ByID(entry.ID)
 	if !exists || !now.Secret.Equal(entry.Secret) {
 		m.holds.end(entry.ID)

@@ -28,6 +28,7 @@ type hold struct {
 	entry     keystore.Entry
 	since     time.Time
 	requested time.Time     // latest time at which a node can have received the request for this key
+	from      string        // the sender of that request; "" if it isn't known
 	ended     chan struct{} // closed when the registration stops being tracked
 
 	waiters int // requests waiting for this registration to be confirmed; guarded by holdSet.mu
@@ -53,7 +54,13 @@ func newHoldSet(limit int) *holdSet {
 // add records entry as unconfirmed since the given time. It replaces any earlier record
 // for the same agent id.
 func (h *holdSet) add(entry keystore.Entry, since, requested time.Time) {
-	held := &hold{entry: entry, since: since, requested: requested, ended: make(chan struct{})}
+	h.put(&hold{entry: entry, since: since, requested: requested})
+}
+
+// put is like add.
+func (h *holdSet) put(held *hold) {
+	entry := held.entry
+	held.ended = make(chan struct{})
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if earlier := h.byID[entry.ID]; earlier != nil {

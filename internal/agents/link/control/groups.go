@@ -88,13 +88,9 @@ func (g *WorkerGroups) Assign(ctx context.Context, id agent.ID, sum string) (str
 }
 
 func (g *WorkerGroups) ask(ctx context.Context, id agent.ID, sum string) (string, error) {
-	md5, err := json.Marshal(sum)
-	if err != nil {
-		return "", err
-	}
-	request := fmt.Appendf(nil,
-		`{"daemon_name":"remoted","message":{"command":"assigngroup","parameters":{"agent":"%v","md5":%s}}}`, id, md5)
-	answer, err := g.Ask(ctx, "groups", request)
+	request := assignment{Command: assignCommand}
+	request.Parameters.Agent, request.Parameters.MD5 = id.String(), sum
+	answer, err := g.Ask(ctx, "groups", fmt.Appendf(nil, `{"daemon_name":"remoted","message":%s}`, request.encode()))
 	if err != nil {
 		return "", fmt.Errorf("ask the master for the groups of agent %v: %w", id, err)
 	}
@@ -110,4 +106,30 @@ func (g *WorkerGroups) ask(ctx context.Context, id agent.ID, sum string) (string
 		return "", fmt.Errorf("the master assigned no group to agent %v: error %d, %q", id, result.Error, result.Message)
 	}
 	return result.Data.Group, nil
+}
+
+const assignCommand = "assigngroup"
+
+// assignment is a worker's request for an agent's first groups.
+type assignment struct {
+	Command    string `json:"command"`
+	Parameters struct {
+		Agent string `json:"agent"`
+		MD5   string `json:"md5"`
+	} `json:"parameters"`
+}
+
+func (a assignment) encode() []byte {
+	text, _ := json.Marshal(a) // encoding strings can't fail
+	return text
+}
+
+// Screen lets a restricted worker ask the master's listener only for an agent's first groups.
+// It returns nil for any other message.
+func Screen(_ string, message []byte) []byte {
+	var a assignment
+	if json.Unmarshal(message, &a) != nil || a.Command != assignCommand {
+		return nil
+	}
+	return a.encode()
 }

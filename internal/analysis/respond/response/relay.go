@@ -5,8 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
+	"slices"
 	"strings"
 
+	"testudo/internal/installation/config"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/dotted"
 	"testudo/internal/platform/jsontext"
@@ -18,6 +21,14 @@ type Command struct {
 	Name      string // the response's name in ar.conf
 	Arguments []string
 	Alert     json.RawMessage
+}
+
+// IsDefinedIn reports whether the settings send c, with its arguments, to its agent as a
+// "defined-agent". A worker relays no other response.
+func (c Command) IsDefinedIn(a *config.Analysis) bool {
+	return slices.ContainsFunc(newTable(a, slog.New(slog.DiscardHandler)).definitions, func(d *definition) bool {
+		return d.name == c.Name && d.at(definedAgent) && d.Agent() == c.Agent && slices.Equal(d.extraArgs(), c.Arguments)
+	})
 }
 
 // forRelay returns the command for an agent of another node. It sanitises the alert for

@@ -33,6 +33,7 @@ const (
 type Entry struct {
 	User    string     `json:"user,omitempty"` // empty if the caller is unknown
 	Address netip.Addr `json:"address,omitzero"`
+	Via     string     `json:"via,omitempty"`    // the joined worker that has passed the request on, and has stated Address
 	Action  string     `json:"action,omitempty"` // what was tried, such as "DELETE /agents"
 	Object  string     `json:"object,omitempty"` // the target of the action
 	Status  int        `json:"status,omitempty"` // the HTTP status of the answer

@@ -5,6 +5,7 @@
 // The files are:
 //   - login.go and limits.go for logins, and token.go for the check of each request;
 //   - master.go for the master's decisions, and functions.go to offer them to workers;
+//   - relayed.go for its stricter rules for joined workers;
 //   - remote.go to ask a Testudo master, and wazuh.go to ask a 4.7.5 master;
 //   - claims.go, signature.go and keys.go for the tokens themselves.
 package auth
@@ -53,6 +54,8 @@ type Identity struct {
 	// Receipt is a secret from CheckPassword that proves the login to NewToken and Renew.
 	// It is empty in an identity from a token.
 	Receipt string
+	// Token is the secret that proves an identity from CheckToken; see [dapi.WithToken].
+	Token string
 }
 
 // Config holds the settings and dependencies of a Service.
@@ -62,6 +65,8 @@ type Config struct {
 	Users  *userdb.Store    // set on the master, nil on a worker; see also Service.SetUsers
 	Hasher *password.Hasher // used only on the master
 	Calls  dapi.Caller      // used by a worker to call the master
+	// HasIdentity reports whether this node has an identity of its own. It may be nil.
+	HasIdentity func() bool
 
 	MaxAttempts int           // access.max_login_attempts of api.yaml
 	BlockTime   time.Duration // access.block_time of api.yaml; 0 turns the login limits off
@@ -76,7 +81,7 @@ type Config struct {
 // asks the master.
 type authority interface {
 	// checkPassword returns a receipt for newToken, or ErrCredentials.
-	checkPassword(ctx context.Context, user, password string) (receipt string, err error)
+	checkPassword(ctx context.Context, user, password string, client netip.Addr) (receipt string, err error)
 	// newToken returns a new token. If the password has changed since the receipt was
 	// issued, it returns either ErrCredentials or a token that is already revoked.
 	newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error)
@@ -110,6 +115,7 @@ type Service struct {
 	logins    *gate
 	strangers *gate // limits the checks of tokens that have no cached verdict
 	verdicts  *verdicts
+	relayed   *relayed
 }
 
 // New returns the Service of a node. Register it as one of the node's member.Exchanges, and
@@ -119,7 +125,7 @@ func New(cfg Config) *Service {
 	s := &Service{
 		cfg: cfg, keys: &keyFiles{home: cfg.Home, log: cfg.Log, health: cfg.Health},
 		limits: newLoginLimits(cfg.MaxAttempts, cfg.BlockTime), logins: newGate(), strangers: newGate(),
-		verdicts: newVerdicts(),
+		verdicts: newVerdicts(), relayed: newRelayed(),
 	}
 	s.role.Store(&role{})
 	s.SetUsers(cfg.Users, cfg.Hasher)
@@ -154,6 +160,8 @@ func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Co
 		var a authority = testudoMaster{s.cfg.Calls}
 		if !peer.PeerHas(session.FeatureTokens) {
 			a = wazuhMaster{s.cfg.Calls, s.keys}
+		} else if peer.PeerHas(session.FeatureGuarded) {
+			a = guardedMaster{testudoMaster{s.cfg.Calls}}
 		}
 		s.remote.Store(&a)
 		s.verdicts.expire() // recheck all tokens, because the master may have changed

@@ -35,29 +35,30 @@ func (s *Service) Functions() []dapi.Function {
 	return []dapi.Function{
 		dapi.Typed(revoke, s.revokeAll),
 		dapi.Typed(revokeIfPermitted, s.revokeAllIfPermitted),
-		onMaster(s, moduleSecurity, "revoke_current_user_tokens", (*master).serveLogOut),
+		onMaster(s, moduleSecurity, "revoke_current_user_tokens", serveLogOut),
 
-		onMaster(s, moduleOwn, "check_password", (*master).servePassword),
-		onMaster(s, moduleOwn, "new_token", (*master).serveNewToken),
-		onMaster(s, moduleOwn, "check_token", (*master).serveToken),
+		onMaster(s, moduleOwn, "check_password", s.servePassword),
+		onMaster(s, moduleOwn, "new_token", s.serveNewToken),
+		onMaster(s, moduleOwn, "get_page_secret", s.servePageSecret),
+		onMaster(s, moduleOwn, "check_token", serveToken),
 
-		onMaster(s, moduleAuthentication, "check_user_master", (*master).serveUser),
-		onMaster(s, moduleAuthentication, "check_token", (*master).serveClaims),
-		onMaster(s, moduleAuthentication, "get_security_conf", (*master).serveSettings),
-		onMaster(s, modulePreprocessor, "get_permissions", (*master).serveRoles),
+		onMaster(s, moduleAuthentication, "check_user_master", serveUser),
+		onMaster(s, moduleAuthentication, "check_token", serveClaims),
+		onMaster(s, moduleAuthentication, "get_security_conf", serveSettings),
+		onMaster(s, modulePreprocessor, "get_permissions", serveRoles),
 	}
 }
 
 // onMaster wraps serve as a distributed API function that answers with a plain object. The
 // function fails if it runs on a worker.
-func onMaster[Args, Answer any](s *Service, module, name string, serve func(*master, context.Context, *dapi.Call, Args) (Answer, error)) dapi.Function {
+func onMaster[Args, Answer any](s *Service, module, name string, serve func(context.Context, *master, *dapi.Call, Args) (Answer, error)) dapi.Function {
 	f := dapi.Function{Module: module, Name: name, Type: dapi.LocalMaster}
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args Args) (result.Result, error) {
 		m := s.master()
 		if m == nil {
 			return nil, fault.New(fault.Unspecified, "only the master has the API's users")
 		}
-		answer, err := serve(m, ctx, c, args)
+		answer, err := serve(ctx, m, c, args)
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +107,7 @@ func (s *Service) endAllTokens(ctx context.Context) error {
 	return m.users.Sync(ctx)
 }
 
-func (m *master) serveLogOut(ctx context.Context, c *dapi.Call, _ noArgs) (message, error) {
+func serveLogOut(ctx context.Context, m *master, c *dapi.Call, _ noArgs) (message, error) {
 	return message{"User " + c.User + " was successfully logged out"}, m.logOut(ctx, c.User)
 }
 
@@ -119,20 +120,31 @@ func ignore(refusal, err error) error {
 	return err
 }
 
-func (m *master) servePassword(ctx context.Context, _ *dapi.Call, args passwordArgs) (passwordAnswer, error) {
-	receipt, err := m.checkPassword(ctx, args.User, args.Password)
+func (s *Service) servePassword(ctx context.Context, m *master, c *dapi.Call, args passwordArgs) (a passwordAnswer, err error) {
+	if c.Via.Node == "" {
+		a.Receipt, err = m.checkPassword(ctx, args.User, args.Password, args.Client)
+	} else {
+		a.Receipt, err = s.checkRelayed(ctx, c.Via, args)
+	}
 	if err != nil {
 		return passwordAnswer{}, ignore(ErrCredentials, err)
 	}
-	return passwordAnswer{receipt}, nil
+	return a, nil
 }
 
-func (m *master) serveNewToken(ctx context.Context, _ *dapi.Call, args newTokenArgs) (newTokenAnswer, error) {
+func (s *Service) servePageSecret(_ context.Context, m *master, _ *dapi.Call, _ noArgs) (secretAnswer, error) {
+	return s.pageSecret(m)
+}
+
+func (s *Service) serveNewToken(ctx context.Context, m *master, c *dapi.Call, args newTokenArgs) (newTokenAnswer, error) {
+	if !s.mayHaveToken(c, args) {
+		return newTokenAnswer{}, nil
+	}
 	token, err := m.newToken(ctx, args.User, args.Receipt, args.Context)
 	return newTokenAnswer{token}, ignore(ErrCredentials, err)
 }
 
-func (m *master) serveToken(ctx context.Context, _ *dapi.Call, args tokenArgs) (tokenAnswer, error) {
+func serveToken(ctx context.Context, m *master, _ *dapi.Call, args tokenArgs) (tokenAnswer, error) {
 	v, err := m.checkToken(ctx, args.Token, args.Client)
 	if err != nil {
 		return tokenAnswer{}, ignore(ErrToken, err)
@@ -143,10 +155,10 @@ func (m *master) serveToken(ctx context.Context, _ *dapi.Call, args tokenArgs) (
 // serveUser checks a password for a 4.7.5 worker. That worker's tokens have timestamps in
 // whole seconds, so a token issued in the same second as a revocation would be invalid at
 // once. The answer therefore waits for the next second, and checks the password again.
-func (m *master) serveUser(ctx context.Context, _ *dapi.Call, args passwordArgs) (userAnswer, error) {
-	_, err := m.checkPassword(ctx, args.User, args.Password)
+func serveUser(ctx context.Context, m *master, _ *dapi.Call, args passwordArgs) (userAnswer, error) {
+	_, err := m.checkPassword(ctx, args.User, args.Password, args.Client)
 	if err == nil && m.waitOutRevocation(ctx, args.User) {
-		_, err = m.checkPassword(ctx, args.User, args.Password)
+		_, err = m.checkPassword(ctx, args.User, args.Password, args.Client)
 	}
 	return userAnswer{err == nil}, ignore(ErrCredentials, err)
 }
@@ -166,7 +178,7 @@ func (m *master) waitOutRevocation(ctx context.Context, name string) bool {
 	return true
 }
 
-func (m *master) serveRoles(ctx context.Context, _ *dapi.Call, args rolesArgs) (rolesAnswer, error) {
+func serveRoles(ctx context.Context, m *master, _ *dapi.Call, args rolesArgs) (rolesAnswer, error) {
 	db, err := m.users.Read(ctx)
 	if err != nil {
 		return rolesAnswer{}, err
@@ -179,7 +191,7 @@ func (m *master) serveRoles(ctx context.Context, _ *dapi.Call, args rolesArgs) (
 	return rolesAnswer{roles}, err
 }
 
-func (m *master) serveSettings(ctx context.Context, _ *dapi.Call, _ noArgs) (settings, error) {
+func serveSettings(ctx context.Context, m *master, _ *dapi.Call, _ noArgs) (settings, error) {
 	db, err := m.users.Read(ctx)
 	if err != nil {
 		return settings{}, err
@@ -188,7 +200,7 @@ func (m *master) serveSettings(ctx context.Context, _ *dapi.Call, _ noArgs) (set
 }
 
 // serveClaims checks the claims of a token whose signature a 4.7.5 worker has verified.
-func (m *master) serveClaims(ctx context.Context, _ *dapi.Call, args claimsArgs) (claimsAnswer, error) {
+func serveClaims(ctx context.Context, m *master, _ *dapi.Call, args claimsArgs) (claimsAnswer, error) {
 	db, err := m.users.Read(ctx)
 	if err != nil || isRevoked(db, claims{User: args.User, Roles: args.Roles, NotBefore: args.NotBefore, RunAs: args.RunAs}) {
 		return claimsAnswer{}, err

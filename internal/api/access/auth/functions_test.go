@@ -54,7 +54,7 @@ func TestFunctions_PasswordCheckOutwaitsARevocation(t *testing.T) {
 		w.run(logOutRequest("alice"))
 		for _, want := range []time.Duration{700 * time.Millisecond, 0} {
 			began := time.Now()
-			a, err := call[userAnswer](w.t.Context(), w.link, moduleAuthentication, "check_user_master", passwordArgs{"alice", secret})
+			a, err := call[userAnswer](w.t.Context(), w.link, moduleAuthentication, "check_user_master", passwordArgs{User: "alice", Password: secret})
 			if took := time.Since(began); !a.Result || took != want {
 				w.t.Errorf("got %v, %v after %v; want true after %v", a.Result, err, took, want)
 			}

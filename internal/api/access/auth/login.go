@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/api/access/audit"
+	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/fault"
@@ -22,7 +23,7 @@ const maxCredentialBytes = 1024
 // pass to NewToken, or ErrCredentials. It fails with error 6000 if the address or the user
 // is blocked. It counts failures, and audits the attempt.
 func (s *Service) CheckPassword(ctx context.Context, user, password string, from netip.Addr) (Identity, error) {
-	receipt, err := s.checkWithinLimits(ctx, user, password, clientOf(from))
+	receipt, err := s.checkWithinLimits(ctx, s.limits, clientOf(from), user, password, clientOf(from))
 	s.recordLogin(user, from, publicError(err))
 	if err != nil {
 		return Identity{}, publicError(err)
@@ -31,17 +32,17 @@ func (s *Service) CheckPassword(ctx context.Context, user, password string, from
 }
 
 // checkWithinLimits verifies a password if the login limits allow another attempt, and
-// records the outcome for those limits.
-func (s *Service) checkWithinLimits(ctx context.Context, user, password string, client netip.Addr) (string, error) {
+// records the outcome for those limits. The attempts of one sender wait in one queue.
+func (s *Service) checkWithinLimits(ctx context.Context, limits *loginLimits, sender netip.Addr, user, password string, client netip.Addr) (string, error) {
 	ctx, cancel := withAnswerTime(ctx)
 	defer cancel()
-	leave, err := s.logins.enter(ctx, client)
+	leave, err := s.logins.enter(ctx, sender)
 	if err != nil {
 		return "", err
 	}
 	defer leave()
 	who := login{digestOf(user), client}
-	try, err := s.limits.begin(ctx, who)
+	try, err := limits.begin(ctx, who)
 	if err != nil {
 		return "", err
 	}
@@ -49,9 +50,9 @@ func (s *Service) checkWithinLimits(ctx context.Context, user, password string, 
 	// Count a guess as failed even if the client hangs up or the master times out.
 	// Otherwise an attacker could guess without limit by abandoning slow attempts, because
 	// a cached correct password is answered faster than a wrong one.
-	receipt, err := s.askAboutPassword(context.WithoutCancel(ctx), user, password)
+	receipt, err := s.askAboutPassword(context.WithoutCancel(ctx), user, password, client)
 	failed := errors.Is(err, ErrCredentials) || fault.Has(err, fault.APITimeout)
-	addressBlocked, userBlocked := s.limits.finish(try, failed)
+	addressBlocked, userBlocked := limits.finish(try, failed)
 	if addressBlocked {
 		s.cfg.Log.Warn("IP blocked due to exceeded number of logins attempts: " + client.String())
 	}
@@ -60,12 +61,12 @@ func (s *Service) checkWithinLimits(ctx context.Context, user, password string, 
 			"user", logging.Cut(user))
 	}
 	if err == nil {
-		s.limits.trust(who)
+		limits.trust(who)
 	}
 	return receipt, err
 }
 
-func (s *Service) askAboutPassword(ctx context.Context, user, password string) (string, error) {
+func (s *Service) askAboutPassword(ctx context.Context, user, password string, client netip.Addr) (string, error) {
 	if len(user) > maxCredentialBytes || len(password) > maxCredentialBytes {
 		// Replace oversized credentials instead of rejecting them early. Every failed login must
 		// cost a password hash, or an attacker could cheaply evict failure counters (see maxCounters).
@@ -77,12 +78,19 @@ func (s *Service) askAboutPassword(ctx context.Context, user, password string) (
 	}
 	ctx, cancel := withAnswerTime(ctx)
 	defer cancel()
-	return a.checkPassword(ctx, user, password)
+	return a.checkPassword(ctx, user, password, client)
 }
 
 // recordLogin counts an attempt, and audits it if the authority gave an answer.
 func (s *Service) recordLogin(user string, from netip.Addr, err error) {
 	s.cfg.Metrics.Inc(loginsTotal, resultOf(err))
+	if entry, ok := loginEntry(user, from, err); ok {
+		s.cfg.Audit.Record(entry)
+	}
+}
+
+// loginEntry returns the audit entry of an attempt, or false if the authority gave no answer.
+func loginEntry(user string, from netip.Addr, err error) (audit.Entry, bool) {
 	entry := audit.Entry{User: user, Address: from, Action: "login"}
 	switch {
 	case err == nil:
@@ -91,10 +99,8 @@ func (s *Service) recordLogin(user string, from netip.Addr, err error) {
 		entry.Status = http.StatusUnauthorized
 	case fault.Has(err, fault.LoginsBlocked):
 		entry.Status, entry.Code = http.StatusForbidden, int(fault.LoginsBlocked)
-	default:
-		return
 	}
-	s.cfg.Audit.Record(entry)
+	return entry, entry.Status != 0
 }
 
 // NewToken returns a token for an identity from CheckPassword. authContext is the JSON
@@ -136,7 +142,7 @@ func (s *Service) Renew(ctx context.Context, token, receipt string, from netip.A
 	if _, isWazuh := a.(wazuhMaster); !isWazuh {
 		who.Receipt = receipt
 	}
-	renewed, err := s.askForToken(ctx, who, nil)
+	renewed, err := s.askForToken(dapi.WithToken(ctx, token), who, nil)
 	if errors.Is(err, ErrCredentials) {
 		return "", ErrToken
 	} else if err != nil {

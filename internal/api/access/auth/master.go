@@ -56,7 +56,7 @@ func newMaster(users *userdb.Store, hasher *password.Hasher, keys *keyFiles, log
 
 // checkPassword verifies a user's password. On success it returns a receipt, which is a
 // digest of the user's password hash.
-func (m *master) checkPassword(ctx context.Context, name, given string) (string, error) {
+func (m *master) checkPassword(ctx context.Context, name, given string, _ netip.Addr) (string, error) {
 	db, err := m.users.Read(ctx)
 	if err != nil {
 		return "", err

@@ -15,8 +15,9 @@ import (
 // (docs/internals/token-functions.md).
 type (
 	passwordArgs struct {
-		User     string `json:"user" required:"true"`
-		Password string `json:"password" required:"true"`
+		User     string     `json:"user" required:"true"`
+		Password string     `json:"password" required:"true"`
+		Client   netip.Addr `json:"client,omitzero"` // sent only by restricted workers
 	}
 	passwordAnswer struct {
 		Receipt string `json:"receipt,omitempty"` // empty for wrong credentials
@@ -42,8 +43,12 @@ type (
 // master.
 type testudoMaster struct{ calls dapi.Caller }
 
-func (m testudoMaster) checkPassword(ctx context.Context, user, password string) (string, error) {
-	a, err := call[passwordAnswer](ctx, m.calls, moduleOwn, "check_password", passwordArgs{user, password})
+func (m testudoMaster) checkPassword(ctx context.Context, user, password string, _ netip.Addr) (string, error) {
+	return m.askPassword(ctx, passwordArgs{User: user, Password: password})
+}
+
+func (m testudoMaster) askPassword(ctx context.Context, args passwordArgs) (string, error) {
+	a, err := call[passwordAnswer](ctx, m.calls, moduleOwn, "check_password", args)
 	if err == nil && a.Receipt == "" {
 		err = ErrCredentials
 	}

@@ -107,7 +107,7 @@ func (s *Service) CheckToken(ctx context.Context, token string, from netip.Addr)
 			return Identity{}, publicError(q.err)
 		}
 		who := q.who
-		who.Address = from
+		who.Address, who.Token = from, token
 		return who, nil
 	}
 }
@@ -240,7 +240,7 @@ func (s *Service) LastKnown(token string, from netip.Addr) (Identity, bool) {
 		return Identity{}, false
 	}
 	who := q.who
-	who.Address, who.Stale = from, true
+	who.Address, who.Token, who.Stale = from, token, true
 	return who, true
 }
 

@@ -55,10 +55,10 @@ const loginSeconds = 3
 // checkPassword returns, as the receipt, the second from which the token will be valid. The
 // master refuses a token issued in the same second as a revocation, so this may be the next
 // second.
-func (m wazuhMaster) checkPassword(ctx context.Context, user, password string) (string, error) {
+func (m wazuhMaster) checkPassword(ctx context.Context, user, password string, _ netip.Addr) (string, error) {
 	for range loginSeconds {
 		second := time.Now().Unix()
-		a, err := call[userAnswer](ctx, m.calls, moduleAuthentication, "check_user_master", passwordArgs{user, password})
+		a, err := call[userAnswer](ctx, m.calls, moduleAuthentication, "check_user_master", passwordArgs{User: user, Password: password})
 		if err != nil {
 			return "", err
 		} else if !a.Result {

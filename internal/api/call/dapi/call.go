@@ -30,7 +30,7 @@ func (m *Master) Handle(ctx context.Context, client string, request []byte, send
 		return err
 	}
 	defer leave()
-	answer, err := m.answer(ctx, client, local, request)
+	answer, err := m.answer(ctx, client, local, Via{}, request)
 	if err != nil {
 		return err
 	}
@@ -92,6 +92,7 @@ func (e *engine) relay(ctx context.Context, client, node string, request []byte,
 type job struct {
 	*Request
 	asker  string  // name of the node that sent the request; "" for a program on this node
+	via    Via     // set if that node is a restricted worker
 	record *Record // the request's entry in Status.Last
 }
 
@@ -121,13 +122,16 @@ func (r reply) done() {
 
 // answer decodes a request, routes it, runs it and merges the results. It returns an
 // error only for a malformed request; every later failure is part of the reply.
-func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (reply, error) {
+func (e *engine) answer(ctx context.Context, id, asker string, via Via, request []byte) (reply, error) {
 	r, err := DecodeRequest(request, e.cfg.RequestBytes)
+	if err == nil && r.Token != "" && via.Node == "" { // it would run with all permissions, which its sender doesn't expect
+		err = badRequest("only a joined worker's request can have a token")
+	}
 	if err != nil {
 		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in DAPI request: "+logging.Quote(err.Error()))
 		return reply{}, err
 	}
-	j := &job{Request: r, asker: asker, record: e.recordReceived(id, asker, r)}
+	j := &job{Request: r, asker: asker, via: via, record: e.recordReceived(id, asker, r)}
 	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
 	defer cancel()
 
@@ -139,6 +143,11 @@ func (e *engine) answer(ctx context.Context, id, asker string, request []byte) (
 // resolve decides which nodes run a request. It then runs it here, or sends it to those
 // nodes and merges their answers.
 func (e *engine) resolve(ctx context.Context, j *job) reply {
+	if j.via.Node != "" {
+		if err := e.guard(ctx, j); err != nil {
+			return reply{outcome: e.failed(j.Request, err)}
+		}
+	}
 	switch p, err := e.route(ctx, j.Request); {
 	case err != nil:
 		return reply{outcome: e.failed(j.Request, err)}

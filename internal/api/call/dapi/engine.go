@@ -23,6 +23,7 @@ type Config struct {
 	Node     string    // name of this node
 	Ready    Readiness // tells whether the daemons that API functions need are running
 	Fallback Fallback  // runs functions that aren't in the registry; may be nil
+	Guard    Guard     // checks the requests of restricted workers on a master; nil refuses them all
 	Single   bool      // run every request on this node (distributed_api.enabled is false)
 	Alone    bool      // the cluster is disabled
 	// Settle waits until the master's files are replicated to the standbys. It fails if one

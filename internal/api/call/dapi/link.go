@@ -69,6 +69,9 @@ func newLink(e *engine, s *session.Session, mux *session.Mux) *link {
 	}
 	mux.Handle(cmdRequest, l.handleRequest)
 	mux.Offer(session.FeatureReplies)
+	if e.master && s.PeerIsRestricted() {
+		mux.Offer(session.FeatureGuarded)
+	}
 	mux.HandleLate(cmdTimed, l.handleTimed)
 	mux.Handle(cmdEnd, l.handleEnd)
 	mux.Handle(cmdResult, l.handleResult)
@@ -95,7 +98,7 @@ func (l *link) call(ctx context.Context, asker string, r *Request, encoded []byt
 		return l.refusedByPeer(r, refusal), nil
 	}
 	if encoded == nil || sent != r {
-		encoded = sent.JSON()
+		encoded = l.encode(sent)
 	}
 	answer, err := l.ask(ctx, asker, encoded, id)
 	answer.raw = l.maskPeers(r, answer.raw)

@@ -107,6 +107,7 @@ func (w *Worker) MasterIsTestudo() bool {
 func (e *engine) askMaster(ctx context.Context, j *job) reply {
 	j.record.Hops = []Hop{{Node: masterName}}
 	hop := &j.record.Hops[0]
+	j.Token = tokenOf(ctx)
 	answer, err := e.askNode(ctx, j, hop, false)
 	hop.Took = time.Since(j.record.Began)
 	if errors.Is(err, errGone) {

@@ -22,6 +22,7 @@ type Call struct {
 	User         string
 	Nodes        []string // names of the cluster's nodes, as listed in the request
 	Broadcasting bool     // the request is for all nodes
+	Via          Via      // the restricted worker that has sent a LocalMaster request, if any
 
 	written []string // see Wrote
 }

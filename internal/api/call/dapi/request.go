@@ -52,6 +52,9 @@ type Request struct {
 	Timeout      time.Duration // time limit for running the function; at least minTimeout
 
 	RemoveDenied bool // omit denied nodes instead of listing them as failed
+
+	// Token is the user's token in a request of a restricted worker. JSON leaves it out.
+	Token string
 }
 
 var fields = map[string]func(r *Request, value json.RawMessage) error{
@@ -69,6 +72,7 @@ var fields = map[string]func(r *Request, value json.RawMessage) error{
 	"nodes":             func(r *Request, v json.RawMessage) error { return readTexts(v, &r.Nodes) },
 	"api_timeout":       readTimeout,
 	"debug":             func(_ *Request, v json.RawMessage) error { return readBool(v, new(bool)) },
+	"token":             func(r *Request, v json.RawMessage) error { return json.Unmarshal(v, &r.Token) },
 	"remove_denied_nodes": func(r *Request, v json.RawMessage) error {
 		return readBool(v, &r.RemoveDenied)
 	},
@@ -193,7 +197,11 @@ func readTimeout(r *Request, v json.RawMessage) error {
 }
 
 // JSON encodes the request for another node. Like Wazuh, it writes default values too.
-func (r *Request) JSON() []byte {
+func (r *Request) JSON() []byte { return r.encode(false) }
+
+// encode is like JSON. With guarded, it writes the user's token in place of the user's name
+// and permissions.
+func (r *Request) encode(guarded bool) []byte {
 	o := make(result.Object, 0, len(fields))
 	raw := func(name string, v json.RawMessage) { o = append(o, result.Member{Name: name, Value: v}) }
 	put := func(name string, v any) { _ = o.Set(name, v) } // encoding these types can't fail
@@ -207,8 +215,12 @@ func (r *Request) JSON() []byte {
 	put("is_async", r.Async)
 	put("local_client_arg", orNull(r.ClientArg))
 	put("basic_services", r.Services)
-	raw("rbac_permissions", r.Permissions.JSON())
-	put("current_user", r.User)
+	if guarded {
+		raw("token", jsontext.AppendUTF8(nil, r.Token))
+	} else {
+		raw("rbac_permissions", r.Permissions.JSON())
+		put("current_user", r.User)
+	}
 	put("broadcasting", r.Broadcasting)
 	put("nodes", append([]string{}, r.Nodes...))
 	put("api_timeout", r.Timeout.Seconds())

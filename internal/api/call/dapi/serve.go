@@ -136,7 +136,7 @@ func (l *link) serve(ctx context.Context, id string, request []byte, left time.D
 			}
 		}()
 	}
-	answer, err := l.e.answer(work, id, l.peer(), request)
+	answer, err := l.e.answer(work, id, l.peer(), l.e.viaOf(l.s), request)
 	defer answer.done()
 	if errors.Is(context.Cause(work), errAskerGone) || ctx.Err() != nil {
 		return

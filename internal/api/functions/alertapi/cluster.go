@@ -71,7 +71,7 @@ func (c *Cluster) Search(ctx context.Context, who User, q Query, cursor string) 
 	if err != nil {
 		return nil, err
 	}
-	if who.Permissions, err = narrow(who.Permissions); err != nil {
+	if who.Permissions, err = Narrow(who.Permissions); err != nil {
 		return nil, err
 	}
 	key := fmt.Sprintf("%s %#v %s", who.Permissions.JSON(), q, cursor)
@@ -111,7 +111,7 @@ func (c *Cluster) search(ctx context.Context, who User, r request, before map[st
 // Alert returns one alert of a node. The error is ErrNoAlert, or a message for users about
 // the node.
 func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position) (a *Alert, err error) {
-	if who.Permissions, err = narrow(who.Permissions); err != nil {
+	if who.Permissions, err = Narrow(who.Permissions); err != nil {
 		return nil, err
 	}
 	nodes, unknown := c.listNodes(ctx, who)
@@ -192,10 +192,10 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 	return decoded.Data, nil
 }
 
-// narrow reduces p to the permissions for reading agents, and adds the permission that the
+// Narrow reduces p to the permissions for reading agents, and adds the permission that the
 // master requires to forward a request to a node. Users don't need that permission
 // themselves, because they may see their agents' alerts on any node.
-func narrow(p rbac.Permissions) (rbac.Permissions, error) {
+func Narrow(p rbac.Permissions) (rbac.Permissions, error) {
 	all, err := result.SplitObject(p.JSON())
 	if err != nil {
 		return rbac.Permissions{}, err

@@ -111,9 +111,9 @@ var needs = []dapi.Permission{
 	{Action: "lists:read", Resource: "list:file"},
 }
 
-// reader returns the permissions that a node uses to call the survey functions. They allow
-// exactly the actions listed in needs.
-var reader = sync.OnceValues(func() (rbac.Permissions, error) {
+// Reader returns the permissions that a node uses to call the survey functions. They allow
+// exactly the actions that those functions need.
+var Reader = sync.OnceValues(func() (rbac.Permissions, error) {
 	text := `{"rbac_mode":"white"`
 	for _, need := range needs {
 		text += `,"` + need.Action + `":{"` + need.Resource + `:*":"allow"}`
@@ -142,7 +142,7 @@ func ask[R any](ctx context.Context, s *Service, node, name string, args any) (a
 	// Require only wazuh-clusterd (this process), because the page must work while other
 	// daemons are down.
 	r := &dapi.Request{Function: dapi.Callable(module, name), Type: dapi.LocalMaster, Services: []string{"wazuh-clusterd"}}
-	if r.Permissions, err = reader(); err != nil {
+	if r.Permissions, err = Reader(); err != nil {
 		return answer, err
 	}
 	text, err := json.Marshal(args)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
@@ -26,15 +27,9 @@ func (r *Runner) prepare(ctx context.Context, q *request, call *contract.Call, f
 	if err != nil {
 		return nil, err
 	}
-	request := &dapi.Request{
-		Function: dapi.Callable(call.Module, call.Function), Args: args,
-		Type: dapi.RequestType(call.RequestType), Async: call.IsAsync, ClientArg: call.ClusterClient,
-		Permissions: q.who.Permissions, User: q.who.User,
-		Nodes: nodes, RemoveDenied: call.DeniedNodesRemoved,
-		Broadcasting: string(args.Get(broadcastLists[call.Broadcast])) == everything,
-		Wait:         call.TimeLimit == contract.LimitNever || call.TimeLimit == contract.LimitUnlessWaiting && q.params.flag("wait_for_complete"),
-		Timeout:      r.cfg.Timeout,
-	}
+	request := newRequest(call, args, q.who, nodes)
+	request.Wait = call.TimeLimit == contract.LimitNever || call.TimeLimit == contract.LimitUnlessWaiting && q.params.flag("wait_for_complete")
+	request.Timeout = r.cfg.Timeout
 	if !r.cfg.Cluster {
 		request.Type = dapi.LocalAny
 		if call.Broadcast == contract.BroadcastCluster {
@@ -43,6 +38,16 @@ func (r *Runner) prepare(ctx context.Context, q *request, call *contract.Call, f
 		}
 	}
 	return request, nil
+}
+
+func newRequest(call *contract.Call, args result.Object, who auth.Identity, nodes []string) *dapi.Request {
+	return &dapi.Request{
+		Function: dapi.Callable(call.Module, call.Function), Args: args,
+		Type: dapi.RequestType(call.RequestType), Async: call.IsAsync, ClientArg: call.ClusterClient,
+		Permissions: who.Permissions, User: who.User,
+		Nodes: nodes, RemoveDenied: call.DeniedNodesRemoved,
+		Broadcasting: string(args.Get(broadcastLists[call.Broadcast])) == everything,
+	}
 }
 
 // nodesFor returns the list of node names to send with a call, or nil if it needs none. A

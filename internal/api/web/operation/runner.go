@@ -94,8 +94,10 @@ func (r *Runner) Run(ctx context.Context, who auth.Identity, op *contract.Operat
 		return problem(err, r.paths)
 	}
 	q.who = who
-	a, err := r.run(ctx, q)
-	if err != nil {
+	a, err := r.run(dapi.WithToken(ctx, who.Token), q)
+	if fault.Has(err, fault.TokenRefused) { // the token has ended since this node checked it
+		a = Refusal(http.StatusUnauthorized, "Invalid token")
+	} else if err != nil {
 		a = r.fail(op, err)
 	} else if op.Deprecated {
 		a.Header = deprecationHeader(op)

@@ -62,9 +62,11 @@ func (r *Runner) changeSecurity(ctx context.Context, q *request) (*Answer, error
 	return a, nil
 }
 
-// reachAllNodes holds the permissions with which a revocation is sent. They allow only
+// ReachAllNodes returns the permissions with which a revocation is sent. They allow only
 // cluster:read, which is needed to route it to every node.
-const reachAllNodes = `{"rbac_mode": "white", "cluster:read": {"node:id:*": "allow"}}`
+func ReachAllNodes() (rbac.Permissions, error) {
+	return rbac.Parse(json.RawMessage(`{"rbac_mode": "white", "cluster:read": {"node:id:*": "allow"}}`))
+}
 
 // revokeEverywhere makes every node revoke all tokens. The function checks no permission,
 // so the caller must have done that. The revocation also reaches the nodes that the user
@@ -75,7 +77,7 @@ func (r *Runner) revokeEverywhere(ctx context.Context, q *request) error {
 	if err != nil {
 		return err
 	}
-	if request.Permissions, err = rbac.Parse(json.RawMessage(reachAllNodes)); err != nil {
+	if request.Permissions, err = ReachAllNodes(); err != nil {
 		return err
 	}
 	revoked := r.send(ctx, request)

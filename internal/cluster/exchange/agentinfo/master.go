@@ -186,6 +186,12 @@ func (c *workerLink) permission(_ context.Context, s *session.Session, payload [
 func (c *workerLink) store(ctx context.Context, log *slog.Logger, list [][]byte) (chunks.Result, error) {
 	var missing []agent.ID
 	r, err := c.storeWith(ctx, log, list, func(ctx context.Context, chunk []byte) error {
+		if c.s.PeerIsRestricted() {
+			var err error
+			if chunk, err = agentreport.Attribute(chunk, c.s.Name()); err != nil {
+				return err
+			}
+		}
 		if c.s.PeerHas(session.FeatureAgents) {
 			rows, _ := agentreport.Split(chunk) // ignore the error; SetSyncInfo reports a malformed chunk
 			some, err := c.m.sink.Missing(ctx, agentreport.IDs(rows))

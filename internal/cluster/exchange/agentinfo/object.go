@@ -2,6 +2,7 @@ package agentinfo
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -16,6 +17,9 @@ const firstWindow = time.Minute
 // (docs/internals/agent-sync.md#the-object-of-413-and-later). Such a worker never repeats a
 // report, so states that can't be stored yet are kept in the backlog for a retry.
 func (c *workerLink) storeObject(ctx context.Context, log *slog.Logger, text []byte) (chunks.Result, error) {
+	if c.s.PeerIsRestricted() {
+		return chunks.Result{}, errors.New("only Wazuh workers may send this form")
+	}
 	release, err := c.m.takeTurn(ctx)
 	if err != nil {
 		return chunks.Result{}, err

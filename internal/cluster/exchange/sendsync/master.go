@@ -37,7 +37,17 @@ type MasterConfig struct {
 	// Features lists the protocol features that the embedded daemons provide. The
 	// master offers them to Testudo workers.
 	Features []string
+
+	// Screens has a Screen for each daemon that restricted workers may ask, by name. Their
+	// other requests fail with Refusal.
+	Screens map[string]Screen
+	Refusal error
 }
+
+// Screen returns the message that a daemon gets for a restricted worker's message, or nil if
+// that isn't a worker's work. It must return a text that it has encoded or matched whole,
+// because the daemon may parse the original differently.
+type Screen func(worker string, message []byte) []byte
 
 // Embedded is a daemon that runs in this process. It returns its answer to a worker's
 // message, or nil if it has none, and must return when ctx ends. It is called
@@ -130,6 +140,8 @@ func (c *workerSession) handleAsk(_ context.Context, s *session.Session, payload
 		err = fault.New(fault.SocketIO, "'"+daemon+"'")
 	case len(message) > d.limit.Message:
 		err = fault.New(fault.SocketIO, d.name()+": message longer than the limit")
+	case s.PeerIsRestricted():
+		message, err = c.m.screen(daemon, s.Name(), message)
 	}
 	var leave func()
 	if err == nil {
@@ -151,6 +163,15 @@ func (c *workerSession) handleAsk(_ context.Context, s *session.Session, payload
 		leave()
 	}
 	return session.OK(textQueued), nil
+}
+
+func (m *Master) screen(daemon, worker string, message []byte) ([]byte, error) {
+	if screen := m.cfg.Screens[daemon]; screen != nil {
+		if permitted := screen(worker, message); permitted != nil {
+			return permitted, nil
+		}
+	}
+	return nil, cmp.Or[error](m.cfg.Refusal, fault.New(fault.NotForWorkers, nil))
 }
 
 // failLater acknowledges a request that can't be served, and sends the error to the

@@ -9,6 +9,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	workerCommands = append(workerCommands, "call", "pkg", "pkg_e") // see the exchange sessions
 	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }

@@ -278,6 +278,7 @@ func (m *Master) accept(ctx context.Context, h session.Hello, s *session.Session
 func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	s := w.session
 	mux := session.NewMux()
+	m.restrict(s, mux)
 	mux.HandleControl("echo-c", w.keepAlive)
 	work := offerAll(m.exchanges, s, mux)
 	if m.cfg.Chooser != nil {

@@ -55,6 +55,9 @@ type Peer struct {
 
 	unsure bool      // it has just connected, and may still say that it adopts the master's version
 	counts time.Time // if connected, when it may begin to raise the master's version
+	// restricted is set for a joined worker. It never raises the version, because that
+	// upgrades all nodes' databases for good.
+	restricted bool
 }
 
 // peers splits the known workers into two lists. The first holds the workers that don't
@@ -81,7 +84,7 @@ func (m *Master) peers() (peers []Peer, followers []string) {
 		delete(departed, w.name)
 		s := w.session
 		unsure := !s.PeerIsTestudo() && time.Since(w.connected) < introductionTime
-		p := Peer{Name: w.name, unsure: unsure, counts: w.connected}
+		p := Peer{Name: w.name, unsure: unsure, counts: w.connected, restricted: s.PeerIsRestricted()}
 		if !w.isUpgraded && !isNew {
 			p.counts = p.counts.Add(probation)
 		}
@@ -140,7 +143,7 @@ func (m *Master) nextRise(peers []Peer) (next Rise) {
 		return next
 	}
 	for _, p := range peers {
-		if !p.unsure && !p.Absent && (next.Worker == "" || p.counts.Before(next.At)) {
+		if !p.unsure && !p.Absent && !p.restricted && (next.Worker == "" || p.counts.Before(next.At)) {
 			next = Rise{To: peers[0].Version, Worker: p.Name, At: p.counts}
 		}
 	}
@@ -207,7 +210,7 @@ func (m *Master) takeFirstVersion(ctx context.Context, h session.Hello) {
 	}
 	m.rise.raising.Lock()
 	defer m.rise.raising.Unlock()
-	if peers, followers := m.peers(); len(peers) == 1 && len(followers) == 0 && m.cfg.Chooser.Choice().IsInitial() {
+	if peers, followers := m.peers(); len(peers) == 1 && !peers[0].restricted && len(followers) == 0 && m.cfg.Chooser.Choice().IsInitial() {
 		m.raise(ctx, peers[0].Version)
 	}
 }

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"fmt"
+	"slices"
 )
 
 // Command names of replies (docs/internals/wire.md#requests-and-replies). Such a frame
@@ -68,6 +69,9 @@ type route struct {
 type Mux struct {
 	routes   map[string]route
 	features []string
+
+	permitted []string // see Restrict
+	refusal   error    // nil unless Restrict was called
 }
 
 // NewMux returns an empty Mux.
@@ -101,11 +105,21 @@ func (m *Mux) add(command string, r route) {
 	m.routes[command] = r
 }
 
+// Restrict answers all commands but the permitted ones with refusal, whenever their handlers
+// are registered.
+func (m *Mux) Restrict(permitted []string, refusal error) {
+	m.permitted, m.refusal = permitted, refusal
+}
+
 func (m *Mux) find(command string) route {
-	if r, ok := m.routes[command]; ok {
-		return r
+	r, ok := m.routes[command]
+	switch {
+	case !ok:
+		return unknownRoute(command)
+	case m.refusal != nil && !slices.Contains(m.permitted, command):
+		return route{handle: func(context.Context, *Session, []byte) (Reply, error) { return Reply{}, m.refusal }}
 	}
-	return unknownRoute(command)
+	return r
 }
 
 func unknownRoute(command string) route {

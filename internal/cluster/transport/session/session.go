@@ -159,6 +159,12 @@ func (s *Session) Identity() (peer identity.Peer, ok bool) {
 	return *s.cfg.Identity, true
 }
 
+// PeerIsRestricted reports whether the peer has joined as a plain worker. Its master lets it do
+// only a worker's work.
+func (s *Session) PeerIsRestricted() bool {
+	return s.cfg.Identity != nil && !s.cfg.Identity.Role.Votes()
+}
+
 // SetIdentity corrects the peer's identity. Call it before the session is shared.
 func (s *Session) SetIdentity(peer *identity.Peer) { s.cfg.Identity = peer }
 

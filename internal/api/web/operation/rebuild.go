@@ -1,0 +1,140 @@
+package operation
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"testudo/internal/api/access/auth"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/result"
+	"testudo/internal/api/contract"
+)
+
+// origin is a call together with the operation that makes it.
+type origin struct {
+	op   *contract.Operation
+	call *contract.Call
+}
+
+// origins lists the calls of all operations by their functions.
+var origins = sync.OnceValue(func() map[string][]origin {
+	byFunction := map[string][]origin{}
+	for _, op := range contract.All() {
+		for i := range op.Calls {
+			key := op.Calls[i].Module + "." + op.Calls[i].Function
+			if op.Credentials != contract.Basic {
+				byFunction[key] = append(byFunction[key], origin{op, &op.Calls[i]})
+			}
+		}
+	}
+	return byFunction
+})
+
+// adjusted lists the arguments that the adjustments add to those of the contract.
+var adjusted = map[string][]string{
+	"wazuh.agent.add_agent":                 {"agent_id", "force"},
+	"wazuh.security.update_security_config": {"updated_config"},
+}
+
+// Rebuilt describes a request that Rebuild has accepted.
+type Rebuilt struct {
+	Changes bool   // the request isn't just a read
+	Object  string // the request's parameters, for the audit log; empty for a read
+}
+
+// Rebuild replaces a request of a node that isn't trusted with the request that this node's
+// own API would make for the user. It keeps the time limits, the required daemons, and the
+// arguments that come from the client. It returns false if no operation makes such a request.
+// nodes returns the names of the cluster's nodes.
+func Rebuild(r *dapi.Request, who auth.Identity, nodes func() []string) (Rebuilt, bool) {
+	candidates := origins()[r.Function.Key()]
+	i := slices.IndexFunc(candidates, func(o origin) bool { return o.makes(r) })
+	if i < 0 {
+		return Rebuilt{}, false
+	}
+	o, args, b := candidates[i], slices.Clone(r.Args), binder{request: &request{who: who}}
+	for i := range o.call.Arguments {
+		if a := &o.call.Arguments[i]; isFromToken(a) {
+			value, _ := b.argument(a) // can't fail for a claim
+			set(&args, a.Name, value)
+		}
+	}
+	var names []string
+	if o.call.NodeList {
+		names = nodes()
+	}
+	own := newRequest(o.call, args, who, names)
+	own.Wait, own.Timeout, own.Services = r.Wait, r.Timeout, r.Services
+	*r = *own
+	if o.op.Method == http.MethodGet || strings.HasPrefix(o.call.Function, "get_") {
+		return Rebuilt{}, true
+	}
+	return Rebuilt{Changes: true, Object: o.object(args)}, true
+}
+
+func isFromToken(a *contract.Argument) bool {
+	return a.FromToken != "" || len(a.Members) > 0 && a.Members[0].FromToken != ""
+}
+
+// makes reports whether the call can have the type and the arguments of r. The master takes
+// LocalMaster for LocalAny, which is the same request at its own API.
+func (o origin) makes(r *dapi.Request) bool {
+	if kind := dapi.RequestType(o.call.RequestType); kind != r.Type && (kind != dapi.LocalAny || r.Type != dapi.LocalMaster) {
+		return false
+	}
+	return !slices.ContainsFunc(r.Args, func(m result.Member) bool {
+		broadcasts := m.Name == broadcastLists[o.call.Broadcast] && string(m.Value) == everything
+		return !broadcasts && !o.has(o.call.Arguments, m) && !slices.Contains(adjusted[r.Function.Key()], m.Name)
+	})
+}
+
+// has reports whether m is one of the arguments in list. It checks constants and the formats
+// of texts, because a Wazuh node relies on the API for those. The functions check the rest.
+func (o origin) has(list []contract.Argument, m result.Member) bool {
+	i := slices.IndexFunc(list, func(a contract.Argument) bool { return a.Name == m.Name })
+	if i < 0 {
+		return false
+	}
+	switch a := &list[i]; {
+	case a.Members != nil:
+		members, err := result.SplitObject(m.Value)
+		return err == nil && !slices.ContainsFunc(members, func(m result.Member) bool { return !o.has(a.Members, m) })
+	case a.Value != "" && !a.ClusterOnly: // a path has gained the sender's home; see addHome
+		return string(m.Value) == string(a.Value) || strings.HasSuffix(unquote(m.Value), "/"+unquote(json.RawMessage(a.Value)))
+	case a.From == "" || a.Form != "" || a.Prefix != "" || slices.Contains([]contract.JSON{a.Default, a.AllBecomes}, contract.JSON(m.Value)):
+		return true
+	default:
+		return hasFormat(&o.op.Param(a.From).Schema, m.Value)
+	}
+}
+
+// hasFormat reports whether a text, or each text of a list, has the schema's format.
+func hasFormat(s *contract.Schema, v json.RawMessage) bool {
+	if s.Items != nil {
+		s = s.Items
+	}
+	if typeOf(v) != contract.Array {
+		return typeOf(v) != contract.String || s.Format.Check(unquote(v), "/") // the nodes' homes differ
+	}
+	for item := range items(v) {
+		if !hasFormat(s, item) {
+			return false
+		}
+	}
+	return true
+}
+
+// object is like request.object, for the arguments of a call.
+func (o origin) object(args result.Object) string {
+	var pairs []string
+	for _, a := range o.call.Arguments {
+		audited := a.From != "" && !slices.Contains(unaudited, a.From) || slices.Contains(auditedMembers, a.FromBody)
+		if v := args.Get(a.Name); audited && v != nil && string(v) != "false" {
+			pairs = append(pairs, a.Name+"="+plainText(v))
+		}
+	}
+	return strings.Join(pairs, " ")
+}

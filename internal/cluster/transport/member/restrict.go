@@ -1,0 +1,36 @@
+package member
+
+import (
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/fault"
+)
+
+// workerCommands lists the commands that a restricted worker may send to its master
+// (docs/reference/identities.md#what-a-compromised-worker-can-still-do). A new command is closed
+// until it is listed here. List it only if its handler takes the node's name from the session,
+// changes nothing but that node's own state, and returns no secret that the worker lacks.
+var workerCommands = []string{
+	// the session itself, and transfers into the worker's own directory
+	"echo", "echo-c", "testudo", "t_version", "t_follow", "cancel_task",
+	"new_str", "str_upd", "t_str_upd", "err_str", "new_file", "file_upd", "t_file_upd", "file_end", "t_file_end",
+	// files
+	"syn_i_w_m_p", "syn_i_w_m", "syn_i_w_m_e", "syn_i_w_m_r", "t_in_step", "t_failed",
+	// settings, and the worker's own identity
+	"t_settings", "t_set_get", "t_id_self",
+	// agents' states, groups and events
+	"syn_a_w_m_p", "syn_a_w_m", "t_ag_brief",
+	"syn_w_g_c", "syn_w_g_e", "syn_w_g_err", "syn_wgc_e", "syn_wgc_err",
+	"t_sightings",
+	// the state of the nodes
+	"get_nodes", "get_health", "t_why",
+	// requests, whose content dapi.Guard and sendsync.Screen check, and answers to the master's requests
+	"dapi", "t_dapi", "t_dapi_end", "sendsync",
+	"dapi_res", "t_dapi_res", "dapi_err",
+}
+
+// restrict closes the commands that aren't a worker's work, if the peer of s is restricted.
+func (m *Master) restrict(s *session.Session, mux *session.Mux) {
+	if s.PeerIsRestricted() {
+		mux.Restrict(workerCommands, fault.RunOnMaster(m.cfg.NodeName))
+	}
+}
