@@ -26,7 +26,7 @@ func (m *Master) Accepted() Set {
 // Install.
 func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
 	m.wanted.Store(true)
-	m.sync(ctx)
+	m.sync(ctx, true)
 	if e, _ := m.current(true); e != nil {
 		return e.packs[0], nil
 	}
@@ -38,7 +38,7 @@ func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
 // in backup/undone. From then on the master watches its files, as if it had a follower.
 func (m *Master) Submit(ctx context.Context, set Set) error {
 	m.wanted.Store(true)
-	m.sync(ctx)
+	m.sync(ctx, true)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	local, err := m.read(secrets(m.installedFiles(), set))
@@ -62,7 +62,7 @@ func (m *Master) Submit(ctx context.Context, set Set) error {
 // Upload calls write, which stores text as ossec.conf, if the cluster can use that text. It
 // returns nil once the text is committed and applied.
 func (m *Master) Upload(ctx context.Context, text []byte, write func() error) error {
-	m.sync(ctx)
+	m.sync(ctx, true)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.isActive() {

@@ -12,23 +12,16 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
 // stateFile holds the edition that the node has installed or accepted, and its last good files.
 const stateFile = layout.DatabaseDir + "/testudo-settings"
-
-const (
-	settleTime = 100 * time.Millisecond // changed files are read once they have been still for this long
-	retryTime  = 5 * time.Second        // between attempts at files that can't be used
-)
 
 // Config configures a Keeper.
 type Config struct {
@@ -165,37 +158,6 @@ func (k *Keeper) Locker() sync.Locker { return &k.mu }
 
 // Follows reports whether the node takes its settings from the master.
 func (k *Keeper) Follows() bool { return k.chosen().Follows() }
-
-// watch finds changes of the node's files.
-type watch struct {
-	credentials []string // the credentials among them
-	seen        string
-	retryAt     time.Time // zero unless the last attempt failed
-}
-
-// isDue reports whether the files have changed, or a retry is due. It first waits briefly for a
-// writer to finish.
-func (w *watch) isDue(ctx context.Context, h *home) bool {
-	stamp := func() string {
-		files, err := h.list(w.credentials)
-		return fmt.Sprint(h.stamp(files), err)
-	}
-	last := w.seen
-	for i, now := 0, stamp(); now != w.seen; i, now = i+1, stamp() {
-		if w.seen = now; last == "" || i == 20 {
-			break
-		}
-		lifecycle.Sleep(ctx, settleTime)
-	}
-	return w.seen != last || !w.retryAt.IsZero() && time.Now().After(w.retryAt)
-}
-
-// done records the outcome of an attempt.
-func (w *watch) done(err error) {
-	if w.retryAt = (time.Time{}); err != nil {
-		w.retryAt = time.Now().Add(retryTime)
-	}
-}
 
 func (k *Keeper) installedFiles() Set {
 	if k.installed == nil {

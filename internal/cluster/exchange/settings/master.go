@@ -24,12 +24,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-const (
-	masterPoll = 200 * time.Millisecond // how often a master looks at its files
-	idlePoll   = time.Second            // how often other nodes do
-
-	condHeld = "settings-held"
-)
+const condHeld = "settings-held"
 
 // packKeys are the keys of the packs in the ledger's table.
 var packKeys = [2]string{"settings", rulesetDir}
@@ -141,35 +136,32 @@ func (m *Master) hasSame(set Set) bool {
 // Run watches the files until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
 	for {
-		pause := idlePoll
-		if m.sync(ctx) {
-			pause = masterPoll
-		}
 		select {
+		case <-time.After(m.sync(ctx, false)):
 		case <-m.wake:
-		case <-time.After(pause):
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-// sync accepts or holds the node's files if they have changed.
-func (m *Master) sync(ctx context.Context) (isActive bool) {
+// sync accepts or holds the node's files if they have changed; see watch.isDue. It returns the
+// time until the next call.
+func (m *Master) sync(ctx context.Context, atOnce bool) (pause time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	defer func() { m.review(ctx, isActive) }()
 	if !m.isActive() {
-		return false
+		return idlePoll
 	}
-	isDue, overruled := m.watch.isDue(ctx, &m.home), false
-	if _, isDoubt := errors.AsType[doubt](m.held); isDoubt && !isDue && m.cfg.Decision != nil {
+	isDue, overruled := m.watch.isDue(&m.home, atOnce), false
+	if _, isDoubt := errors.AsType[doubt](m.held); isDoubt && !isDue && m.watch.changedAt.IsZero() && m.cfg.Decision != nil {
 		overruled, _ = m.cfg.Decision(ctx) // the synchronisation of files reports the error
 	}
 	if overruled {
 		m.log.Warn("The operator has accepted the held-back settings: " + logging.Quote(m.held.Error()))
 	} else if !isDue {
-		return true
+		return m.watch.pause(masterPoll)
 	}
 	var err error
 	if !m.adopted {
@@ -179,7 +171,7 @@ func (m *Master) sync(ctx context.Context) (isActive bool) {
 		err = m.accept(ctx, overruled)
 	}
 	m.report(ctx, err)
-	return true
+	return masterPoll
 }
 
 // accept checks the node's files, commits them and applies them.

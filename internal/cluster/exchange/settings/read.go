@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/files/filetree"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
@@ -118,18 +117,6 @@ func (h *home) walk(dir string, files []string) ([]string, error) {
 		}
 	}
 	return files, err
-}
-
-// stamp returns a text that changes whenever one of the files does.
-func (h *home) stamp(files []string) string {
-	var b []byte
-	for _, file := range files {
-		if info, err := os.Stat(h.path(file)); err == nil {
-			inode, changed := filetree.Identity(info)
-			b = fmt.Appendln(b, file, info.Size(), info.ModTime().UnixNano(), inode, changed)
-		}
-	}
-	return string(b)
 }
 
 // read returns the node's files, with the given credentials.

@@ -1,0 +1,418 @@
+package settings
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/ledgertest"
+	"testudo/internal/testkit/pairtest"
+)
+
+const webhook = "<integration><name>slack</name><hook_url_file>%s</hook_url_file><alert_format>json</alert_format></integration>"
+
+func TestFollow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		a.edit(">3<", ">7<")
+		a.edit("<use_password>no", "<use_password>yes")
+		a.add(fmt.Sprintf(webhook, a.path("etc/hooks/slack")) + fmt.Sprintf(webhook, "/run/secrets/other"))
+		a.write("etc/hooks/slack", "https://192.0.2.9/hidden\n")
+		a.write(layout.Settings, "version: 4.7.5\nnotifications:\n  max_age: 1h\n")
+		a.write(layout.LocalInternalOptions, "analysisd.debug=1\n")
+		a.write("ruleset/sca/new.yml", "policy")
+		check.Must(t, os.Remove(a.path("ruleset/rules/3.xml")))
+		aSecond()
+		a.wantLevel(7)
+		b.wantLevel(7)
+		b.wantFile(config.ConfPath, "<node_name>b<", "<key>bbbb", "<port>2098<", ">etc/hooks/slack<")
+		b.wantFile("etc/hooks/slack", "hidden")
+		b.wantFile(layout.LocalInternalOptions, "debug=1")
+		b.wantFile("ruleset/sca/new.yml", "policy")
+		b.wantNoFile("ruleset/rules/3.xml", layout.UndoneDir, journalFile)
+		if got := b.read(layout.Settings); got != "notifications:\n  max_age: 1h\nsettings:\n  follow: true\n" {
+			t.Errorf("testudo.yaml is:\n%s", got)
+		}
+		password := a.read(layout.EnrolPassword)
+		if len(password) < 32 || b.read(layout.EnrolPassword) != password {
+			t.Errorf("the nodes have the passwords %q and %q", password, b.read(layout.EnrolPassword))
+		}
+		a.log.Want(t, "/run/secrets/other, which is outside etc/")
+		if logs := a.log.String() + b.log.String(); strings.Contains(logs, "hidden") || strings.Contains(logs, password[:32]) {
+			t.Errorf("a secret is in the log:\n%s", logs)
+		}
+
+		a.write("etc/hooks/slack", "https://192.0.2.9/second\n")
+		aSecond()
+		b.wantFile("etc/hooks/slack", "second")
+		a.edit(fmt.Sprintf(webhook, a.path("etc/hooks/slack")), "")
+		check.Must(t, os.RemoveAll(a.path("etc/hooks")), os.RemoveAll(a.path("ruleset/sca")))
+		aSecond()
+		b.wantNoFile("etc/hooks/slack", "ruleset/sca/new.yml")
+	})
+}
+
+func TestNothingHappensWithoutFollowers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := newNode(t, "a", "auto"), newNode(t, "b", "auto")
+		a.lead(nil)
+		b.follow(a)
+		a.edit(">3<", ">7<")
+		b.edit(">3<", ">5<")
+		aWhile()
+		b.wantFile(config.ConfPath, ">5<")
+		for _, n := range []*testNode{a, b} {
+			n.wantLevel(0)
+			n.wantNoFile(stateFile)
+		}
+	})
+}
+
+func TestOwnSecretsNeverTravel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		a.write(layout.EnrolPrivateKey, "private")
+		a.write("etc/masters.key", "private")
+		check.Must(t, os.Symlink("masters.key", a.path("etc/link")))
+		a.add(fmt.Sprintf(webhook, layout.EnrolPrivateKey) + fmt.Sprintf(webhook, "etc/link") + fmt.Sprintf(webhook, "etc/x/../masters.key"))
+		a.edit("</cluster>", "<haproxy_helper><haproxy_address>192.0.2.7</haproxy_address><haproxy_user>u</haproxy_user>"+
+			"<haproxy_password>balancer</haproxy_password></haproxy_helper></cluster>")
+		aSecond()
+		b.wantFile(config.ConfPath, "etc/link", "balancer")
+		for file, content := range a.master.Accepted() {
+			if strings.Contains(string(content), "private") || strings.Contains(string(content), "aaaaaaaa") {
+				t.Errorf("the set holds a secret in %s", file)
+			}
+		}
+		b.role = identity.Worker
+		b.follow(a)
+		if strings.Contains(b.read(config.ConfPath), "balancer") {
+			t.Error("a plain worker has HAProxy's password")
+		}
+	})
+}
+
+func TestBrokenChangeIsHeld(t *testing.T) {
+	for reason, damage := range map[string]func(a *testNode){
+		"etc/ossec.conf:":          func(a *testNode) { a.edit("</alerts>", "") },
+		"etc/ossec.conf is missin": func(a *testNode) { check.Must(a.t, os.Remove(a.path(config.ConfPath))) },
+		"etc/testudo.yaml:1":       func(a *testNode) { a.write(layout.Settings, "nonsense: 1\n") },
+		"api.yaml:1":               func(a *testNode) { a.write(config.APIConfPath, "max_upload_size: huge\n") },
+		"integration":              func(a *testNode) { a.add("<integration><name>slack</name></integration>") },
+		"etc/absent":               func(a *testNode) { a.add(fmt.Sprintf(webhook, "etc/absent")) },
+		"authd.pass":               func(a *testNode) { a.edit("<use_password>no", "<use_password>yes"); a.write(layout.EnrolPassword, "") },
+		"invalid argument":         func(a *testNode) { a.write("ruleset/rules/0.xml", "broken") },
+	} {
+		t.Run(reason, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				a, b := pair(t)
+				good := a.edited(">3<", ">7<")
+				a.write(config.ConfPath, good)
+				damage(a)
+				aWhile()
+				a.wantCondition(condHeld, reason)
+				a.wantLevel(3)
+				b.wantLevel(3)
+				if a.log.Count("are held back") != 1 {
+					t.Errorf("want one line in:\n%s", a.log)
+				}
+
+				a.write(config.ConfPath, good)
+				a.write(layout.Settings, "")
+				a.write(config.APIConfPath, "")
+				a.write("ruleset/rules/0.xml", "<group/>")
+				aSecond()
+				a.wantCondition(condHeld, "")
+				b.wantLevel(7)
+			})
+		})
+	}
+}
+
+func TestLossOfRulesetNeedsTheOperator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		for i := range 3 {
+			check.Must(t, os.Remove(a.path(fmt.Sprintf("ruleset/rules/%d.xml", i))))
+		}
+		aWhile()
+		a.wantCondition(condHeld, "only 1 of its 4 files")
+		b.wantFile("ruleset/rules/0.xml", "group")
+		if a.start(); a.keeper.CheckLoss() == nil {
+			t.Error("after a restart the analysis may load the remains")
+		}
+		a.lead(nil)
+		b.follow(a)
+		a.accept.Store(true)
+		aSecond()
+		b.wantNoFile("ruleset/rules/0.xml")
+		check.Must(t, a.keeper.CheckLoss(), b.keeper.CheckLoss())
+	})
+}
+
+func TestRestartWithBrokenFiles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		good := a.read(config.ConfPath)
+		a.edit("</alerts>", "oops")
+		aSecond()
+		if notes := a.start(); !strings.Contains(notes, "last good settings") || a.read(config.ConfPath) != good || !strings.Contains(a.saved(config.ConfPath), "oops") {
+			t.Fatalf("notes: %s\n%s", notes, a.read(config.ConfPath))
+		}
+		a.edit(">3<", ">9<") // while the node is off
+		a.start()
+		a.lead(nil)
+		b.follow(a)
+		b.wantLevel(9)
+	})
+}
+
+func TestCrashBetweenTwoFiles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newNode(t, "b", "true")
+		b.write(journalFile, string(Set{"ruleset/rules/0.xml": []byte("new"), "ruleset/rules/1.xml": []byte("new"), "ruleset/rules/2.xml": nil, layout.Keys: []byte("x")}.Encode()))
+		b.write("ruleset/rules/1.xml", "edited since")
+		journal, err := os.Stat(b.path(journalFile))
+		check.Must(t, err, os.Chtimes(b.path("ruleset/rules/1.xml"), journal.ModTime(), journal.ModTime().Add(idlePoll)))
+		if notes := b.start(); !strings.Contains(notes, "completed") {
+			t.Errorf("notes: %s", notes)
+		}
+		b.wantFile("ruleset/rules/0.xml", "new")
+		b.wantFile("ruleset/rules/1.xml", "edited since")
+		b.wantNoFile("ruleset/rules/2.xml", journalFile, layout.Keys)
+	})
+}
+
+func TestEditsOnAFollower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		b.edit("2098", "3000")
+		b.edit("<alerts>", "<!-- a note --><alerts>")
+		aWhile()
+		b.wantFile(config.ConfPath, "<port>3000<", "a note")
+		b.wantNoFile(layout.UndoneDir)
+
+		b.edit(">3<", ">5<")
+		b.edit("3000", "3001")
+		b.write("ruleset/rules/mine.xml", "mine")
+		aWhile()
+		b.wantFile(config.ConfPath, "<port>3001<", ">3<")
+		b.wantNoFile("ruleset/rules/mine.xml")
+		b.log.Want(t, "Undoing a local change to alerts.log_alert_level, ruleset/rules/mine.xml", "on the master, a,", layout.Overrides)
+		if !strings.Contains(b.saved(config.ConfPath), ">5<") || b.saved("ruleset/rules/mine.xml") != "mine" {
+			t.Error("the edits aren't saved")
+		}
+
+		b.write(config.ConfPath, "<ossec_config>")
+		b.write(layout.Overrides, "alerts.log_alert_level: 11\n")
+		a.edit(">3<", ">7<")
+		aWhile()
+		b.wantFile(config.ConfPath, "<port>3001<", ">7<")
+		b.wantLevel(11)
+	})
+}
+
+func TestFollowerThatCantFollow(t *testing.T) {
+	for reason, c := range map[string]struct {
+		file, text string // on the follower
+	}{
+		"etc/overrides.yaml:1": {layout.Overrides, "syslog_output.port: 1514\n"},
+		"ruleset/rules/new":    {"ruleset/rules/new.xml/.hidden", ""}, // fails after ossec.conf is written
+	} {
+		t.Run(reason, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				a, b := pair(t)
+				a.add("<syslog_output><server>192.0.2.5</server></syslog_output>")
+				aSecond()
+				b.write(c.file, c.text)
+				aWhile()
+				before := b.read(config.ConfPath)
+				a.add("<syslog_output><server>192.0.2.6</server></syslog_output>")
+				a.write("ruleset/rules/new.xml", "<group/>")
+				aSecond()
+				b.wantCondition(condUnusable, reason)
+				a.wantCondition(condBehind, "b: ")
+				if b.read(config.ConfPath) != before {
+					t.Errorf("ossec.conf has changed:\n%s", b.read(config.ConfPath))
+				}
+				check.Must(t, os.RemoveAll(b.path(strings.TrimSuffix(c.file, "/.hidden"))))
+				aWhile()
+				b.wantFile(config.ConfPath, "192.0.2.6")
+				b.wantCondition(condUnusable, "")
+				a.wantCondition(condBehind, "")
+			})
+		})
+	}
+}
+
+func TestFailover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l ledgertest.Ledger
+		a, b, c := newNode(t, "a", "true"), newNode(t, "b", "true"), newNode(t, "c", "false")
+		a.lead(l.Elect())
+		a.edit(">3<", ">7<")
+		aSecond()
+
+		lease := l.Elect()
+		a.edit(">7<", ">8<") // too late for the ledger
+		aSecond()
+		commits := l.Commits()
+		b.lead(lease)
+		b.wantLevel(7) // before it serves, and although it never heard from a
+		a.follow(b)
+		a.wantFile(config.ConfPath, ">7<")
+		if !strings.Contains(a.saved(config.ConfPath), ">8<") || l.Commits() != commits {
+			t.Errorf("the late edit isn't saved, or the new master has changed the settings:\n%s", a.log)
+		}
+
+		b.stop()
+		c.edit(">3<", ">12<")
+		c.lead(l.Elect())
+		b.edit(">7<", ">9<")
+		b.follow(c)
+		b.wantFile(config.ConfPath, ">7<")
+		c.wantFile(config.ConfPath, ">12<")
+		c.wantCondition(condHeld, "doesn't follow")
+	})
+}
+
+func TestUpload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l ledgertest.Ledger
+		a, b := newNode(t, "a", "true"), newNode(t, "b", "true")
+		a.lead(l.Elect())
+		b.follow(a)
+		upload := func(n *testNode, to func(context.Context, []byte, func() error) error, old, text string) error {
+			text = n.edited(old, text)
+			return to(t.Context(), []byte(text), func() error { n.write(config.ConfPath, text); return nil })
+		}
+		commits := l.Commits()
+		check.Must(t, upload(a, a.master.Upload, ">3<", ">7<"))
+		if a.wantLevel(7); l.Commits() != commits+1 {
+			t.Error("the upload was answered before its commit")
+		}
+		if err := upload(a, a.master.Upload, "<alerts>", fmt.Sprintf(webhook, "etc/absent")+"<alerts>"); !errors.Is(err, ErrRefused) {
+			t.Errorf("a broken upload gives %v", err)
+		}
+		aSecond()
+		check.Must(t, upload(b, b.worker.Upload, "2098", "3000"))
+		if err := upload(b, b.worker.Upload, ">7<", ">5<"); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "alerts.log_alert_level on the master, a,") {
+			t.Errorf("an upload to a follower gives %v", err)
+		}
+		l.Elect()
+		if err := upload(a, a.master.Upload, ">7<", ">9<"); !errors.Is(err, ledger.ErrDeposed) {
+			t.Errorf("an upload to a deposed master gives %v", err)
+		}
+		a.wantFile(config.ConfPath, ">7<")
+		b.wantFile(config.ConfPath, ">7<", "3000")
+	})
+}
+
+func TestSubmit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		first := a.master.Accepted()
+		a.edit(">3<", ">7<")
+		aSecond()
+		a.edit("</alerts>", "oops")
+		broken := maps.Clone(first)
+		broken[layout.Settings] = []byte("nonsense: 1\n")
+		if err := a.master.Submit(t.Context(), broken); !errors.Is(err, ErrRefused) {
+			t.Errorf("a broken set gives %v", err)
+		}
+		check.Must(t, a.master.Submit(t.Context(), first))
+		aSecond()
+		b.wantLevel(3)
+		a.wantFile(config.ConfPath, "<node_name>a<")
+		a.wantCondition(condHeld, "")
+		if !strings.Contains(a.saved(config.ConfPath), "oops") {
+			t.Error("the held edit isn't saved")
+		}
+	})
+}
+
+func TestJoinAndMigrate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b, c := newNode(t, "a", "true"), newNode(t, "b", "auto"), newNode(t, "c", "auto")
+		a.edit(">3<", ">7<")
+		a.edit("<use_password>no</use_password>", "<purge>yes</purge>") // both are defaults
+		a.write("ruleset/rules/0.xml", "other")
+		a.lead(nil)
+		snapshot, err := a.master.Snapshot(t.Context())
+		set, decodeErr := Decode(snapshot)
+		check.Must(t, err, decodeErr, Install(b.dir, set))
+		b.wantFile(config.ConfPath, ">7<", "<node_name>b<")
+		b.wantFile("ruleset/rules/0.xml", "<group/>")
+
+		c.follow(a)
+		if names, err := c.worker.Differences(t.Context()); err != nil || !slices.Equal(names, []string{"alerts.log_alert_level", "ruleset/"}) {
+			t.Errorf("Differences = %q, %v", names, err)
+		}
+		check.Must(t, c.keeper.SetFollow(true))
+		aWhile()
+		c.wantLevel(7)
+		c.log.Want(t, "now follows")
+	})
+}
+
+func TestLargeRulesetAndBadRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		random := make([]byte, pieceBytes+pieceBytes/2)
+		_, _ = rand.Read(random)
+		a.write("ruleset/large", string(random))
+		aSecond()
+		if b.read("ruleset/large") != string(random) {
+			t.Errorf("the file hasn't arrived:\n%s", b.log)
+		}
+		_, w, _ := pairtest.Connect(t, "x", false, pairtest.Of(a.master.Offer), pairtest.Of())
+		e, _ := a.master.current(false)
+		for payload, command := range map[string]string{
+			e.id[0] + " -1": getCommand, e.id[0] + " 99999999": getCommand, "other 0": getCommand,
+			`{"problem":"` + strings.Repeat("x", 9*maxProblem) + `"}`: followCommand,
+		} {
+			if _, err := w.Request(t.Context(), command, []byte(payload)); err == nil {
+				t.Errorf("%s %.80s is answered", command, payload)
+			}
+		}
+	})
+}
+
+func TestDecode_Refuses(t *testing.T) {
+	many := Set{}
+	for i := range maxFiles + 1 {
+		many[fmt.Sprint("ruleset/", i)] = []byte{}
+	}
+	sets := []Set{many, {config.ConfPath: nil}}
+	for _, file := range []string{"bin/testudo", "etc/../bin/x", "/etc/passwd", layout.Identity, layout.Overrides, layout.Keys, "etc/shared/x", "ruleset/.git/x", "etc/a\nb"} {
+		sets = append(sets, Set{file: []byte("x")})
+	}
+	for _, s := range sets {
+		if _, err := Decode(s.Encode()); err == nil {
+			t.Errorf("a set of %d files with %q is accepted", len(s), s.paths()[0])
+		}
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add(Set{config.ConfPath: []byte("<ossec_config/>"), "ruleset/a": {}}.Encode())
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if s, err := Decode(data); err == nil {
+			if again, err := Decode(s.Encode()); err != nil || !again.equal(s) {
+				t.Errorf("the set reads back as %q, %v", again, err)
+			}
+		}
+	})
+}

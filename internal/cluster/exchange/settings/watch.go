@@ -1,0 +1,70 @@
+package settings
+
+import (
+	"fmt"
+	"os"
+	"time"
+
+	"testudo/internal/files/filetree"
+)
+
+const (
+	masterPoll  = 200 * time.Millisecond // how often a master looks at its files
+	idlePoll    = time.Second            // how often other nodes do
+	settleTime  = 100 * time.Millisecond // changed files are read once they have been still for this long
+	maxSettling = 2 * time.Second        // or once they have kept changing for this long
+	retryTime   = 5 * time.Second        // between attempts at files that can't be used
+)
+
+// watch finds changes of the node's files by polling, which also sees through links and mounts.
+type watch struct {
+	credentials []string // the credentials among the files
+	seen        string
+	changedAt   time.Time // when a change was first seen; zero if none waits
+	retryAt     time.Time // zero unless the last attempt failed
+}
+
+// isDue reports whether the files have changed and settled, or a retry is due. With atOnce it
+// doesn't wait for them to settle.
+func (w *watch) isDue(h *home, atOnce bool) bool {
+	files, err := h.list(w.credentials)
+	if now := fmt.Sprint(h.stamp(files), err); now != w.seen {
+		if w.changedAt.IsZero() {
+			w.changedAt = time.Now()
+		}
+		atOnce = atOnce || w.seen == "" || time.Since(w.changedAt) > maxSettling
+		if w.seen = now; !atOnce {
+			return false
+		}
+	}
+	isDue := !w.changedAt.IsZero() || !w.retryAt.IsZero() && time.Now().After(w.retryAt)
+	w.changedAt = time.Time{}
+	return isDue
+}
+
+// pause returns the time until the next call of isDue.
+func (w *watch) pause(usual time.Duration) time.Duration {
+	if w.changedAt.IsZero() {
+		return usual
+	}
+	return settleTime
+}
+
+// done records the outcome of an attempt.
+func (w *watch) done(err error) {
+	if w.retryAt = (time.Time{}); err != nil {
+		w.retryAt = time.Now().Add(retryTime)
+	}
+}
+
+// stamp returns a text that changes whenever one of the files does.
+func (h *home) stamp(files []string) string {
+	var b []byte
+	for _, file := range files {
+		if info, err := os.Stat(h.path(file)); err == nil {
+			inode, changed := filetree.Identity(info)
+			b = fmt.Appendln(b, file, info.Size(), info.ModTime().UnixNano(), inode, changed)
+		}
+	}
+	return string(b)
+}
