@@ -43,7 +43,8 @@ func (c *rulesetInstallCmd) Run(e *env) error {
 	case b.Len() == 0:
 		b.WriteString("The ruleset is up to date.\n")
 	default:
-		b.WriteString("The ruleset is installed; a running node reloads it automatically. Repeat this on the other nodes.\n")
+		b.WriteString("The ruleset is installed; a running node reloads it automatically. Nodes that follow the master's settings get\n" +
+			"the master's ruleset. Repeat this on the other nodes.\n")
 	}
 	return e.print(b.String())
 }

@@ -130,8 +130,9 @@ func Responses(cfg *config.Config, tree *rule.Tree) (problems []config.Problem) 
 		}
 		for _, reason := range reasons {
 			if reason != "" {
+				file, line := cfg.Locate(cfg.ConfFile, r.Line)
 				problems = append(problems, config.Problem{
-					Severity: config.SeverityWarning, File: cfg.ConfFile, Line: r.Line, Path: "active-response",
+					Severity: config.SeverityWarning, File: file, Line: line, Path: "active-response",
 					Text: fmt.Sprintf("the response %.64q misses alerts: %s", r.Command, reason),
 				})
 			}
@@ -187,7 +188,7 @@ func Destinations(cfg *config.Config, tree *rule.Tree) []config.Problem {
 func (f *finder) verdicts(source, name string) {
 	takes := func(r *rule.Rule) bool { return slices.Contains(jsonGroups(r), name) }
 	if (name == "virustotal" || name == "maltiverse") && !slices.ContainsFunc(f.rules, takes) {
-		f.warn(source, "the verdicts of %s raise no alert, because the ruleset has no rule in that group; run 'testudo ruleset install' on each node", name)
+		f.warn(source, "the verdicts of %s raise no alert, because the ruleset has no rule in that group; run 'testudo ruleset install' on the master, and on each node that doesn't follow it", name)
 	}
 }
 

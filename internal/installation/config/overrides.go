@@ -193,7 +193,7 @@ func (o *overrides) change(roots []*ossecxml.Element, m member) error {
 	switch {
 	case chosen != nil:
 		names = names[1:]
-	case len(names) > 0 && (strings.Trim(names[0], "0123456789") == "" || name == "remote" || name == "integration"):
+	case len(names) > 0 && strings.Trim(names[0], "0123456789") == "", len(names) > 0 && isSelector(name, names[0]):
 		o.warnf(m.line, printable(m.key), "has no effect, because ossec.conf has no such <%s>; 'testudo node -t -v' shows the numbers", name)
 		return nil
 	case len(names) == 0 || len(all) == 1:
@@ -221,6 +221,11 @@ func (o *overrides) change(roots []*ossecxml.Element, m member) error {
 		}
 	}
 	return nil
+}
+
+// isSelector reports whether the word after a section's name chooses a section, and isn't an option.
+func isSelector(section, word string) bool {
+	return section == "remote" && (word == "secure" || word == "syslog") || section == "integration" && !slices.Contains(integrationOptions, word)
 }
 
 // setOption replaces the option at a path below e with one for each value. They keep its

@@ -156,7 +156,7 @@ func componentFields() []field {
 		{path: "correlation.memory_bytes", min: 8 * mebi, max: tebi, at: func(c *Config) any { return &c.Testudo.Correlation.MemoryBytes },
 			doc: "Memory limit for the events that frequency rules remember, for each processor."},
 		{path: "correlation.cluster", at: func(c *Config) any { return &c.Testudo.Correlation.Cluster },
-			doc: "Let frequency rules in the group cluster_frequency count the events of all nodes.\nSet it on the master and on every worker."},
+			doc: "Let frequency rules in the group cluster_frequency count the events of all nodes.\nSet it on the master, and on every worker that doesn't follow it."},
 	}
 }
 

@@ -97,7 +97,8 @@ func responseTargets(cfg *config.Config) (problems []config.Problem) {
 		r := &cfg.Analysis.Responses[i]
 		warn := func(format string, args ...any) {
 			text := fmt.Sprintf("the response %.64q can't run, because ", r.Command) + fmt.Sprintf(format, args...)
-			problems = append(problems, config.Problem{Severity: config.SeverityWarning, File: cfg.ConfFile, Line: r.Line, Path: "active-response", Text: text})
+			file, line := cfg.Locate(cfg.ConfFile, r.Line)
+			problems = append(problems, config.Problem{Severity: config.SeverityWarning, File: file, Line: line, Path: "active-response", Text: text})
 		}
 		switch r.Locations[0] {
 		case "server":

@@ -138,7 +138,7 @@ func (x *exam) unwellMembers(members []replica.Member) {
 }
 
 // compareEnrolment warns about members whose enrolment settings differ from this node's.
-// These settings aren't replicated, so a failover would change who may enrol.
+// Only nodes that follow share these settings; on others a failover would change who may enrol.
 func (x *exam) compareEnrolment(ctx context.Context, members []replica.Member) {
 	ctx, cancel := context.WithTimeout(ctx, x.timeout)
 	defer cancel()
@@ -156,7 +156,7 @@ func (x *exam) compareEnrolment(ctx context.Context, members []replica.Member) {
 		case err != nil:
 			x.warn("Check that it is connected, and that <auth> is enabled in its "+config.ConfPath+".", "%s doesn't tell its enrolment settings: %s.", m.Name, err)
 		case len(differences) > 0:
-			x.warn("Make <auth> in "+config.ConfPath+" and "+layout.EnrolPassword+" the same on all master-eligible nodes, and reload the changed nodes.",
+			x.warn("Set "+config.FollowSetting+" to true in "+layout.Settings+" of all master-eligible nodes, and look for <auth> in their "+layout.Overrides+".",
 				"Enrolment on %s differs from this node's in %s, so a change of master may change who gets a key.", m.Name, strings.Join(differences, ", "))
 		default:
 			equal = append(equal, m.Name)

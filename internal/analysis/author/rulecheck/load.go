@@ -158,7 +158,7 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 		}
 	case code == "7616":
 		c.report(unknownList, at, "The rule is skipped: list %s isn't loaded.", value).
-			advise("The file must exist, and <ruleset> in ossec.conf needs <list>%s</list> on every node.", value)
+			advise("The file must exist, and <ruleset> in ossec.conf needs <list>%s</list>.", value)
 	case code == "7605":
 		c.report(noEffect, at, "%s", p.Text).advise("Remove <%s>. For other parents, write a rule with a new id.", value)
 	case code == "7613":

@@ -179,7 +179,7 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 		return nil, err
 	}
 	for _, file := range splice.Files() { // an edit of comments stays until the master changes the file
-		if k.installed != nil && local[file] != nil && string(set[file]) == string(k.installed.files[file]) && differences(file, local[file], next[file]) == nil {
+		if k.installed != nil && local[file] != nil && string(set[file]) == string(k.installed.files[file]) && len(differences(file, local[file], next[file])) == 0 {
 			next[file] = local[file]
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// The messages (docs/internals/extensions.md#settings).
+// The messages (docs/internals/settings.md#messages).
 const (
 	feature        = "settings"
 	followCommand  = "t_settings" // worker: a report; the reply is an offer

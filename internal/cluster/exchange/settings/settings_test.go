@@ -347,7 +347,7 @@ func TestJoinAndMigrate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b, c := newNode(t, "a", "true"), newNode(t, "b", "auto"), newNode(t, "c", "auto")
 		a.edit(">3<", ">7<")
-		a.edit("<use_password>no</use_password>", "<purge>yes</purge>") // both are defaults
+		a.edit("<use_password>no</use_password>", "<use_source_ip>no</use_source_ip>") // both are defaults
 		a.write("ruleset/rules/0.xml", "other")
 		a.lead(nil)
 		snapshot, err := a.master.Snapshot(t.Context())
