@@ -44,6 +44,7 @@ type Keeper struct {
 	installed *edition   // nil if the node has never followed or published
 	good      Set        // the local files at the time when they last matched installed
 	applied   Set        // the local files at the last reload
+	tolerated int        // the master's number of faults; more mean that this node is the cause
 	failure   error      // the error of that reload
 
 	choiceMu    sync.Mutex
@@ -183,25 +184,11 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 			next[file] = local[file]
 		}
 	}
-	good := k.good
-	if good == nil {
-		good = local
-	}
-	if _, err = k.check(next, good); err != nil && !k.isMastersFault(err, next) {
+	cfg, err := k.check(next, k.good)
+	if _, isDoubt := errors.AsType[doubt](err); err != nil && (!isDoubt || len(k.faults(cfg, next)) > k.tolerated) {
 		return nil, err
 	}
 	return next, nil
-}
-
-// isMastersFault reports whether err is a doubt that the master must have had too, and has accepted.
-func (k *Keeper) isMastersFault(err error, next Set) bool {
-	if _, isDoubt := errors.AsType[doubt](err); !isDoubt || next[layout.Overrides] == nil {
-		return isDoubt
-	}
-	plain := maps.Clone(next)
-	delete(plain, layout.Overrides)
-	_, err = k.check(next, plain)
-	return err == nil
 }
 
 // edits returns the files in which installing next would undo a local change, and the names of

@@ -49,9 +49,10 @@ type MasterConfig struct {
 // Master is the master's end. It does nothing until this node or one of its workers follows.
 type Master struct {
 	*Keeper
-	cfg    MasterConfig
-	wanted atomic.Bool   // a follower has asked for the settings
-	wake   chan struct{} // wakes Run
+	cfg        MasterConfig
+	wanted     atomic.Bool   // a follower has asked for the settings
+	faultCount atomic.Int64  // see offer.Faults
+	wake       chan struct{} // wakes Run
 
 	reviewed   atomic.Pointer[Review]
 	subscriber atomic.Pointer[chan<- struct{}]

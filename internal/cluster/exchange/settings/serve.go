@@ -36,13 +36,20 @@ type report struct {
 
 type offer struct {
 	Master  string  `json:"master"`
-	Digests digests `json:"digests"` // empty if the master has no settings to offer
+	Digests digests `json:"digests"`          // empty if the master has no settings to offer
+	Faults  int     `json:"faults,omitempty"` // the number of things that don't work with them on the master
 }
 
 // offer makes e the edition that followers get.
 func (m *Master) offer(e *edition) {
 	if now, _ := m.current(false); now != nil && now.id == e.id {
 		return
+	}
+	if local, err := m.read(secrets(e.files)); err == nil {
+		if next, err := render(e.files, local); err == nil {
+			cfg, _ := m.load(next) // only the faults matter
+			m.faultCount.Store(int64(len(m.faults(cfg, next))))
+		}
 	}
 	files := maps.Clone(e.files)
 	files[config.ConfPath] = splice.WithoutHAProxy(files[config.ConfPath])
@@ -83,7 +90,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if wakeup.Notify(asked); r.Follows && !m.wanted.Swap(true) {
 			wakeup.Notify(m.wake)
 		}
-		reply := offer{Master: m.name}
+		reply := offer{Master: m.name, Faults: int(m.faultCount.Load())}
 		if e, _ := m.current(isPlain(s)); e != nil {
 			reply.Digests = e.id
 		}

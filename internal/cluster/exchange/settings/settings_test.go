@@ -257,6 +257,22 @@ func TestFollowerThatCantFollow(t *testing.T) {
 	}
 }
 
+func TestFaultsOfTheMasterAndOfAFollower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		a.write(layout.Overrides, "integration.hook_url: https://192.0.2.9/\nintegration.name: slack\nintegration.alert_format: json\n")
+		a.add("<integration><name>slack</name></integration>") // works on the master only
+		aSecond()
+		b.wantCondition(condUnusable, "integration")
+		check.Must(t, os.Remove(a.path(layout.Overrides)))
+		a.edit(">3<", ">7<")
+		aSecond()
+		a.accept.Store(true)
+		aSecond()
+		b.wantLevel(7)
+	})
+}
+
 func TestFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l ledgertest.Ledger

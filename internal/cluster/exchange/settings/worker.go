@@ -198,6 +198,9 @@ func (w *Worker) fetch(ctx context.Context, s *session.Session, r report, known 
 		return nil, fmt.Errorf("ask for the master's settings: %w", err)
 	}
 	w.master.Store(new(logging.Quote(o.Master[:min(len(o.Master), maxProblem)])))
+	w.mu.Lock()
+	w.tolerated = o.Faults
+	w.mu.Unlock()
 	switch {
 	case o.Digests == digests{}:
 		return nil, errNoOffer
