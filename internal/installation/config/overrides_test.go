@@ -19,7 +19,7 @@ func loadWithOverrides(t *testing.T, overrides string) (*Config, []Problem) {
 </ossec_config>
 <ossec_config><alerts><log_alert_level>4</log_alert_level></alerts></ossec_config>`
 	return Load(LoadOptions{Home: t.TempDir(), Files: map[string][]byte{
-		ConfPath: []byte(conf), layout.Settings: []byte("mail:\n  tls: none\nsettings:\n  follow: yes\n"),
+		ConfPath: []byte(conf), layout.Settings: []byte("mail:\n  tls: implicit\nsettings:\n  follow: yes\n"),
 		APIConfPath: []byte("max_upload_size: 5\n"), layout.Overrides: []byte(overrides),
 	}})
 }
@@ -56,7 +56,7 @@ analysisd.debug: 1
 func TestLoad_OverridesWithMistakes(t *testing.T) {
 	for line, want := range map[string]string{
 		"alerts.log_alert_level: high":  "error: alerts.log_alert_level",
-		"mail.tsl: auto":                "did you mean mail.tls?",
+		"mail.tsl: auto":                "error: mail.tsl: unknown key",
 		"remote.port: 1":                "error: remote.port: ossec.conf has 2 sections",
 		"localfile.7.location: /x":      "warning: localfile.7.location: has no effect",
 		"integration.slack.level: 3":    "warning: integration.slack.level: has no effect",

@@ -32,6 +32,9 @@ func Ruleset(cfg *config.Config, shipped map[string][]byte, released func(path s
 		}
 		good, isReleased := released(file)
 		if _, isShipped := shipped[file]; isShipped || !c.replace(source, file, good, isReleased) {
+			if file == "." { // the error concerns no single file
+				return fmt.Errorf("the ruleset doesn't load: %s", strings.TrimPrefix(err.Error(), "line 1: "))
+			}
 			return fmt.Errorf("the ruleset doesn't load: %s, %w", file, err)
 		}
 	}

@@ -16,7 +16,7 @@ func TestRuleset_ChecksTheGivenShippedFiles(t *testing.T) {
 	for file, text := range map[string]string{
 		config.ConfPath: `<ossec_config><cluster><key>0123456789abcdef0123456789abcdef</key><nodes><node>192.0.2.1</node></nodes></cluster>
 <ruleset><decoder_dir>etc/decoders</decoder_dir><rule_dir>ruleset/rules</rule_dir><rule_dir>etc/rules</rule_dir></ruleset></ossec_config>`,
-		"etc/decoders/d.xml":    `<decoder name="d"><program_name>d</program_name></decoder>`,
+		"etc/decoders/d.xml":    `<decoder name="d"><program_name>d</program_name></decoder><decoder name="e"><prematch>e</prematch></decoder>`,
 		"etc/rules/0-held.xml":  broken,
 		"ruleset/rules/old.xml": broken,
 	} {

@@ -13,15 +13,6 @@ import (
 // ErrRefused is wrapped by the errors for a change that is broken, or made on the wrong node.
 var ErrRefused = errors.New("the change is refused")
 
-// Accepted returns the settings that the master has accepted, or nil if it has none: no node
-// follows, or the files were never good.
-func (m *Master) Accepted() Set {
-	if e, _ := m.current(false); e != nil {
-		return e.files
-	}
-	return nil
-}
-
 // Snapshot returns the cluster's settings without ruleset/, for a node that joins; see Decode and
 // Install.
 func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
@@ -31,32 +22,6 @@ func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
 		return e.packs[0], nil
 	}
 	return nil, fmt.Errorf("%w; run 'testudo ctl why' on the master", errNoOffer)
-}
-
-// Submit replaces the master's files with a Set. It returns nil once that is checked, committed
-// and applied; otherwise the files stay as they were. It saves edits that weren't accepted yet
-// in backup/undone. From then on the master watches its files, as if it had a follower.
-func (m *Master) Submit(ctx context.Context, set Set) error {
-	m.wanted.Store(true)
-	m.sync(ctx, true)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	local, err := m.read(secrets(m.installedFiles(), set))
-	if err != nil {
-		return err
-	}
-	next, err := m.plan(set, local)
-	if err != nil {
-		return fmt.Errorf("%w: %w", ErrRefused, err)
-	}
-	return m.change(ctx, local, next, func() error {
-		edited, _ := m.edits(local, next)
-		savedIn, err := m.install(local, next, edited)
-		if savedIn != "" {
-			m.log.Warn("Undoing a change to " + few(edited) + " that was never accepted" + savedNote(savedIn) + ".")
-		}
-		return err
-	})
 }
 
 // Upload calls write, which stores text as ossec.conf, if the cluster can use that text. It

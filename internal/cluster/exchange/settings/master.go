@@ -32,10 +32,6 @@ var packKeys = [2]string{"settings", rulesetDir}
 // MasterConfig configures a Master. Its functions may be nil.
 type MasterConfig struct {
 	Lease ledger.Lease // nil on a fixed master
-	// Accepted is called with each Set that the master has checked and committed, and with the
-	// one that it starts from. For Master.Submit and Master.Upload, ctx is the caller's. Calls
-	// don't overlap, and must not call the Master.
-	Accepted func(ctx context.Context, set Set)
 	// CheckRuleset returns an error if the ruleset wouldn't load with this configuration, and
 	// with these files in ruleset/.
 	CheckRuleset func(cfg *config.Config, shipped map[string][]byte) error
@@ -151,10 +147,11 @@ func (m *Master) Run(ctx context.Context) error {
 func (m *Master) sync(ctx context.Context, atOnce bool) (pause time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	defer func() { m.review(ctx, isActive) }()
 	if !m.isActive() {
-		return idlePoll
+		m.review(false, atOnce)
+		return m.ownWatch.pause(idlePoll)
 	}
+	defer m.review(true, atOnce)
 	isDue, overruled := m.watch.isDue(&m.home, atOnce), false
 	if _, isDoubt := errors.AsType[doubt](m.held); isDoubt && !isDue && m.watch.changedAt.IsZero() && m.cfg.Decision != nil {
 		overruled, _ = m.cfg.Decision(ctx) // the synchronisation of files reports the error
@@ -294,9 +291,6 @@ func (m *Master) commit(ctx context.Context, e *edition) error {
 		}
 	}
 	m.offer(e)
-	if m.cfg.Accepted != nil {
-		m.cfg.Accepted(ctx, e.files)
-	}
 	return nil
 }
 

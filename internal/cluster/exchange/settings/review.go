@@ -26,7 +26,7 @@ type Review struct {
 func (m *Master) Review() *Review { return m.reviewed.Load() }
 
 // Rescan looks at the disk at once.
-func (m *Master) Rescan(ctx context.Context) { m.sync(ctx) }
+func (m *Master) Rescan(ctx context.Context) { m.sync(ctx, true) }
 
 // Subscribe signals wake whenever the result of Review changes, until cancel is called. There can
 // be one subscriber.
@@ -36,21 +36,21 @@ func (m *Master) Subscribe(wake chan<- struct{}) (cancel func()) {
 }
 
 // review brings the result of Review up to date. The caller holds m.mu.
-func (m *Master) review(ctx context.Context, isActive bool) {
+func (m *Master) review(isActive, atOnce bool) {
 	var r Review
 	if last := m.Review(); last != nil {
 		r.Accepted, r.local = last.Accepted, last.local
 	}
 	if isActive {
 		e, _ := m.current(false)
-		if e == nil || m.reviewedAt == fmt.Sprint(e.id, m.held, m.watch.seen) {
+		if e == nil || !m.watch.changedAt.IsZero() || m.reviewedAt == fmt.Sprint(e.id, m.held, m.watch.seen) {
 			return
 		}
 		if m.reviewedAt = fmt.Sprint(e.id, m.held, m.watch.seen); m.adopted {
 			r.Held = m.held
 		}
 		r.Accepted, r.local = e.files, m.good
-	} else if !m.ownWatch.isDue(ctx, &m.home) {
+	} else if !m.ownWatch.isDue(&m.home, atOnce) {
 		return
 	}
 	local, err := m.readNamed()

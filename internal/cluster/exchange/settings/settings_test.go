@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -85,13 +84,14 @@ func TestOwnSecretsNeverTravel(t *testing.T) {
 		a, b := pair(t)
 		a.write(layout.EnrolPrivateKey, "private")
 		a.write("etc/masters.key", "private")
-		check.Must(t, os.Symlink("masters.key", a.path("etc/link")))
+		b.write("etc/masters.key", "mine")
+		check.Must(t, os.Symlink("masters.key", a.path("etc/link")), os.Symlink("masters.key", b.path("etc/link")))
 		a.add(fmt.Sprintf(webhook, layout.EnrolPrivateKey) + fmt.Sprintf(webhook, "etc/link") + fmt.Sprintf(webhook, "etc/x/../masters.key"))
 		a.edit("</cluster>", "<haproxy_helper><haproxy_address>192.0.2.7</haproxy_address><haproxy_user>u</haproxy_user>"+
 			"<haproxy_password>balancer</haproxy_password></haproxy_helper></cluster>")
 		aSecond()
 		b.wantFile(config.ConfPath, "etc/link", "balancer")
-		for file, content := range a.master.Accepted() {
+		for file, content := range a.master.Review().Accepted {
 			if strings.Contains(string(content), "private") || strings.Contains(string(content), "aaaaaaaa") {
 				t.Errorf("the set holds a secret in %s", file)
 			}
@@ -333,29 +333,6 @@ func TestUpload(t *testing.T) {
 		}
 		a.wantFile(config.ConfPath, ">7<")
 		b.wantFile(config.ConfPath, ">7<", "3000")
-	})
-}
-
-func TestSubmit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, b := pair(t)
-		first := a.master.Accepted()
-		a.edit(">3<", ">7<")
-		aSecond()
-		a.edit("</alerts>", "oops")
-		broken := maps.Clone(first)
-		broken[layout.Settings] = []byte("nonsense: 1\n")
-		if err := a.master.Submit(t.Context(), broken); !errors.Is(err, ErrRefused) {
-			t.Errorf("a broken set gives %v", err)
-		}
-		check.Must(t, a.master.Submit(t.Context(), first))
-		aSecond()
-		b.wantLevel(3)
-		a.wantFile(config.ConfPath, "<node_name>a<")
-		a.wantCondition(condHeld, "")
-		if !strings.Contains(a.saved(config.ConfPath), "oops") {
-			t.Error("the held edit isn't saved")
-		}
 	})
 }
 
