@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/golang-jwt/jwt/v5"
+
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/agent"
@@ -131,12 +133,12 @@ func checkPermissions(t *testing.T, v victim) {
 }
 
 func checkNodes(t *testing.T, v victim) {
-	for command, payload := range map[string]string{"get_nodes": "{}", "get_health": "null", "t_why": ""} {
+	for command, payload := range map[string]string{"get_nodes": "{}", "get_health": "null", "t_why": "", "t_restart": "{}"} {
 		answer, err := v.w.Request(t.Context(), command, []byte(payload))
 		check.Must(t, err)
 		wantIn(t, string(answer), "master-node")
 	}
-	for command, payload := range map[string]string{"t_forget": "worker1", "t_identity": `{"op": "invite", "role": "eligible"}`} {
+	for command, payload := range map[string]string{"t_forget": "worker1", "t_restart": `{"restart": "master-node"}`, "t_identity": `{"op": "invite", "role": "eligible"}`} {
 		if _, err := v.w.Request(t.Context(), command, []byte(payload)); !fault.Has(err, fault.NotForWorkers) {
 			t.Errorf("%s: %v", command, err)
 		}
@@ -283,6 +285,17 @@ func checkTokens(t *testing.T, v victim) {
 	parts := strings.Split(token, ".")
 	if !works(token) || !works(renewed) || works(parts[0]+"."+head+"."+parts[2]) {
 		t.Error("real tokens must work, and no others")
+	}
+	key, err := jwt.ParseECPrivateKeyFromPEM([]byte(v.master.Read(userdb.PrivateKeyFile)))
+	check.Must(t, err)
+	for _, age := range []float64{0, 3600} { // the same token, signed again as if it were this old
+		claims := jwt.MapClaims{}
+		_, _, parseErr := jwt.NewParser().ParseUnverified(token, claims)
+		claims["nbf"], claims["exp"] = claims["nbf"].(float64)-age, claims["exp"].(float64)-age
+		aged, err := jwt.NewWithClaims(jwt.SigningMethodES512, claims).SignedString(key)
+		if check.Must(t, parseErr, err); works(aged) != (age == 0) {
+			t.Errorf("a token that is %v s old gets the wrong answer", age)
+		}
 	}
 	v.w.call("wazuh.security.revoke_current_user_tokens", "{}", as(token))
 	if works(token) || works(renewed) || v.w.redeem("reader", receipt, as(token)) != "" {

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/identity"
+	"testudo/internal/installation/fault"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
@@ -59,8 +59,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.Offer(feature)
 	mux.HandleLate(Command, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
 		r, err := parseRequest(payload)
-		if peer, joined := s.Identity(); joined && peer.Role == identity.Worker && r != (Request{}) {
-			err = fmt.Errorf("a plain worker can't restart nodes; run this command on the master, %s", m.cfg.Name)
+		if s.PeerIsRestricted() && r != (Request{}) {
+			err = fault.RunOnMaster(m.cfg.Name)
 		}
 		if err != nil {
 			respond(session.Reply{}, err)
