@@ -51,7 +51,10 @@ func warnIfIncomplete(e *env, dir string, reader *agentreader.Reader) {
 		if counts, err := reader.Counts(e.ctx); err == nil && counts.Total != keys {
 			fmt.Fprintf(e.err, "testudo: etc/client.keys has %s; see 'testudo agents --keys'\n", plural(keys, "agent"))
 		}
-	case origin != agentreader.Memory && isWorker(e.ctx, dir):
+	case origin == agentreader.Memory || !isWorker(e.ctx, dir):
+	case isJoinedWorker(dir):
+		fmt.Fprintln(e.err, "testudo: a worker knows only the states of its own agents; for all, run this on the master, or log in with --url")
+	default:
 		fmt.Fprintln(e.err, "testudo: a worker knows only the states of its own agents; 'testudo agents --cluster' asks the master")
 	}
 }

@@ -60,3 +60,10 @@ func runOnMaster(ctx context.Context, dir string) string {
 	}
 	return "run this on the master, " + master + ", " + fault.OrLogIn
 }
+
+// isJoinedWorker reports whether the node in dir has joined as a plain worker.
+func isJoinedWorker(dir string) bool {
+	own, _ := identity.Open(dir) // ignore the error: a nil Holder has no identity
+	self, joined := own.Self()
+	return joined && !self.Role.Votes()
+}
