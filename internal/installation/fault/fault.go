@@ -62,7 +62,7 @@ func RunOnMasterOrLogIn(master string) *Error {
 }
 
 // OrLogIn tells an operator how to reach the master from a worker.
-const OrLogIn = "or log in to the HTTP API: with --url if the command has that flag, else with 'testudo api call'"
+const OrLogIn = "or log in to the HTTP API: with --url if the command has that flag, else with 'testudo api call METHOD PATH'"
 
 // As returns the *Error that err is or wraps, if there is one. It turns
 // ledger.ErrDeposed into a MasterChanged error.
