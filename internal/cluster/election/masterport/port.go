@@ -209,6 +209,7 @@ func (c *replayConn) Read(b []byte) (int, error) {
 // the master may answer those. It reads the ClientHello, and keeps it for the next Read.
 func (c *replayConn) isForMaster() (is bool) {
 	var read bytes.Buffer
+	_ = c.SetReadDeadline(time.Now().Add(handshakeTime))
 	_ = tls.Server(readOnlyConn{c, io.TeeReader(c, &read)}, &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {

@@ -1,0 +1,277 @@
+package authority
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
+	"testudo/internal/testkit/ledgertest"
+)
+
+func TestJoin_NamesTheCauseOfARefusal(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	m.joined("taken", identity.Worker)
+	newNode(t, "old").connected(m)
+	used, revoked, expired, valid := m.token(identity.Worker, 1), m.token(identity.Worker, 1), m.token(identity.Worker, 1), m.token(identity.Worker, 1)
+	check.Must(t, newNode(t, "first").join(used))
+	m.ask(Request{Op: OpRevoke, ID: hashOf(revoked.Secret)[:idLength]})
+	m.edit(func(r *register) { r.invitations[hashOf(expired.Secret)].Expires = time.Now() })
+	wrong, foreign, closed := valid, newNode(t, "other").lead(nil).token(identity.Worker, 1), valid
+	wrong.Secret, foreign.Addresses, closed.Addresses = identity.NewTokenSecret(), valid.Addresses, []string{"127.0.0.1:" + strconv.Itoa(freeport.New(t))}
+	for _, c := range []struct {
+		token      identity.Token
+		name, want string
+	}{
+		{used, "b", "already been used"}, {revoked, "b", "was revoked"}, {expired, "b", "expired at"}, {wrong, "b", "token is wrong"},
+		{foreign, "b", "another cluster"}, {closed, "b", "can't reach the master"},
+		{valid, "a", "taken by the master"}, {valid, "taken", "is taken"}, {valid, "old", "is taken"}, {valid, "../b", "another --name"},
+	} {
+		n := newNode(t, c.name)
+		if wantError(t, n.join(c.token), c.want); n.own.Has() {
+			t.Errorf("%s: the node has an identity", c.want)
+		}
+	}
+	valid.Addresses, valid.Role = append(closed.Addresses, m.address), identity.Eligible
+	b := newNode(t, "b")
+	check.Must(t, b.join(valid))
+	if self, _ := b.own.Self(); self.Role != identity.Worker {
+		t.Errorf("an edited token has made a node %s", self.Role)
+	}
+	stored, err := m.home.ReadFile(ledger.StorePath(ledger.Identity))
+	check.Must(t, err)
+	own, _ := b.own.Identity()
+	for _, secret := range []identity.Secret{valid.Secret, own.Seed} {
+		if strings.Contains(fmt.Sprintf("%s %s %s", stored, m.cfg.Store.All(), m.log), base64.StdEncoding.EncodeToString(secret)) {
+			t.Error("the master has stored or logged a token's secret or a node's key")
+		}
+	}
+}
+
+func TestJoin_ATokenHasOnlyItsUses(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	token := m.token(identity.Worker, 2)
+	var (
+		joins  sync.WaitGroup
+		joined atomic.Int32
+	)
+	for i := range 6 {
+		n := newNode(t, "w"+strconv.Itoa(i))
+		joins.Go(func() {
+			if n.join(token) == nil {
+				joined.Add(1)
+			}
+		})
+	}
+	joins.Wait()
+	if report := m.ask(Request{Op: OpList}); joined.Load() != 2 || len(report.Nodes) != 3 || len(report.Invitations) != 0 {
+		t.Errorf("%d nodes have joined: %+v", joined.Load(), report)
+	}
+}
+
+func TestJoin_AnUnfinishedJoinCanBeRepeated(t *testing.T) {
+	m, b, full := newNode(t, "a").lead(nil), newNode(t, "b"), errors.New("the disk is full")
+	token, first := m.token(identity.Worker, 1), newNode(t, "b")
+	err := identity.Join(t.Context(), token, "b", func(j identity.Joined) error { return errors.Join(first.own.Save(j.Identity), full) })
+	if !errors.Is(err, full) {
+		t.Fatal(err)
+	}
+	check.Must(t, b.join(token))
+	first.follow(m).awaitLine("was revoked")
+	b.connected(m)
+
+	token = m.token(identity.Worker, 1)
+	for range 1 + spareTries {
+		_ = identity.Join(t.Context(), token, "c", func(identity.Joined) error { return full })
+	}
+	wantError(t, newNode(t, "c").join(token), "already been used")
+}
+
+func TestMaster_InvitationsAndNodesSurviveAFailover(t *testing.T) {
+	l, a := new(ledgertest.Ledger), newNode(t, "a")
+	fixed := a.lead(nil)
+	b, w, gone, token := fixed.joined("b", identity.Eligible), fixed.joined("w", identity.Worker), fixed.joined("gone", identity.Worker), fixed.token(identity.Worker, 1)
+	fixed.stop()
+	first := a.lead(l.Elect())
+	_, err := first.Revoke(t.Context(), "gone")
+	check.Must(t, err)
+	second := b.lead(l.Elect())
+	token.Addresses = []string{second.address}
+	check.Must(t, newNode(t, "c").join(token))
+	w.connected(second)
+	gone.follow(second).awaitLine("was revoked")
+}
+
+func TestMaster_RenewsAndExpires(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	w, away, standby := m.joined("w", identity.Worker).connected(m), m.joined("away", identity.Worker), m.joined("standby", identity.Eligible)
+	before, _ := w.own.Identity()
+	m.edit(func(r *register) {
+		r.named("w").Expires = time.Now().Add(m.cfg.Lifetime / 2)
+		r.named("away").Expires, r.named("standby").Expires = time.Now(), time.Now()
+	})
+	changed := w.own.Changed()
+	check.Must(t, m.renew(t.Context()))
+	<-changed
+	if after, _ := w.own.Identity(); slices.Equal(after.Chain[0], before.Chain[0]) || !slices.Equal(after.Seed, before.Seed) {
+		t.Error("want a new certificate for the same key")
+	}
+	standby.connected(m)
+	refused := away.follow(m)
+	refused.awaitLine("expired at")
+	refused.awaitLine("testudo join --again")
+	refused.stop()
+	check.Must(t, away.join(m.token(identity.Worker, 1)))
+	away.connected(m)
+}
+
+func TestMaster_RotationCutsOffNobody(t *testing.T) {
+	l := new(ledgertest.Ledger)
+	m := newNode(t, "a").lead(l.Elect())
+	w, away, standby := m.joined("w", identity.Worker).connected(m), m.joined("away", identity.Worker), m.joined("standby", identity.Eligible)
+	token, old, since := m.token(identity.Worker, 1), m.register().root.Authority, m.member.Members()[0].Connected
+	m.ask(Request{Op: OpRotate})
+	report := m.ask(Request{Op: OpRotate})
+	if w.trusted() != report.Authority || report.Authority == old.Fingerprint() || m.member.Members()[0].Connected != since {
+		t.Errorf("the connected worker trusts %s, want %s without a new session", w.trusted(), report.Authority)
+	}
+	for _, n := range report.Nodes {
+		if n.Current != (n.Name == "a" || n.Name == "w") {
+			t.Errorf("%+v", n)
+		}
+	}
+	w.stop()
+
+	next := standby.lead(l.Elect()) // it has missed both rotations
+	token.Addresses = []string{next.address}
+	late := newNode(t, "late")
+	check.Must(t, late.join(token))
+	for _, n := range []*node{w.node, away, late} {
+		if n.connected(next); n.trusted() != report.Authority {
+			t.Errorf("%s trusts %s", n.name, n.trusted())
+		}
+	}
+
+	stale, i := newNode(t, "stale"), identity.New()
+	der, err := old.Issue("stale", identity.Eligible, i.PublicKey(), time.Now().Add(time.Hour))
+	i.Chain, i.Trust.Authority = append([][]byte{der}, old.Chain...), old.Fingerprint()
+	check.Must(t, err, stale.own.Save(i))
+	stale.follow(next).awaitLine("doesn't accept this node's certificate")
+}
+
+func TestMaster_ANameBelongsToItsIdentity(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	m.joined("w", identity.Worker)
+	newNode(t, "w").follow(m).awaitLine("belongs to a node with an identity")
+	m.joined("witness", identity.Witness).follow(m).awaitLine("joined as a witness")
+}
+
+func TestMaster_KeepsNodesThatAreNewerThanItsBackup(t *testing.T) {
+	a := newNode(t, "a")
+	m := a.lead(nil)
+	m.token(identity.Worker, 1)
+	backup, err := a.home.ReadFile(ledger.StorePath(ledger.Identity))
+	w := m.joined("w", identity.Worker)
+	m.stop()
+	check.Must(t, err, a.home.WriteFile(ledger.StorePath(ledger.Identity), backup, 0o600))
+	m = a.lead(nil)
+	if w.connected(m); !m.HasJoined("w") {
+		t.Error("the worker isn't registered again")
+	}
+}
+
+func TestWorker_OnlyAStandbyForwardsCommands(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	invite := Request{Op: OpInvite, Role: identity.Eligible, Uses: 1, Valid: time.Hour}
+	for _, n := range []*node{m.joined("w", identity.Worker), newNode(t, "key")} {
+		_, err := ask(t.Context(), n.connected(m).Handle, invite)
+		wantError(t, err, "run this command on the master, a")
+	}
+	if report, err := ask(t.Context(), m.joined("b", identity.Eligible).connected(m).Handle, invite); err != nil || report.Token == "" {
+		t.Errorf("on a standby: %+v, %v", report, err)
+	}
+}
+
+func TestMaster_Candidates(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	m.joined("off", identity.Eligible)
+	m.joined("witness", identity.Witness)
+	m.joined("b", identity.Eligible).connected(m)
+	w := m.joined("w", identity.Worker).connected(m)
+	want := []Candidate{{Name: "b", Address: "127.0.0.1:1517", Via: m.address}, {Name: "witness", Witness: true, Via: m.address}}
+	if got := m.Candidates(); !slices.Equal(got, want) {
+		t.Errorf("got %+v", got)
+	}
+	_, err := m.MakeEligible(t.Context(), "w")
+	check.Must(t, err, m.Admitted(t.Context(), "b"))
+	if self, _ := w.own.Self(); self.Role != identity.Eligible || !slices.Equal(m.Candidates(), want[1:]) {
+		t.Errorf("w is %s; the candidates are %+v", self.Role, m.Candidates())
+	}
+}
+
+func TestMaster_Migrates(t *testing.T) {
+	m := newNode(t, "a").lead(nil, func(c *MasterConfig) {
+		c.Members = func() []replica.Member { return []replica.Member{{Name: "a"}, {Name: "b"}} }
+		c.Differs = func(_ context.Context, name string) ([]string, error) {
+			return map[string][]string{"w": {"alerts.log_alert_level"}}[name], nil
+		}
+	})
+	w := newNode(t, "w").connected(m)
+	newNode(t, "off").connected(m).leave(m)
+	_, err := ask(t.Context(), m.Handle, Request{Op: OpMigrate})
+	wantError(t, err, "nothing was changed, because the master-eligible node b")
+	_, err = ask(t.Context(), m.Handle, Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour})
+	if wantError(t, err, "testudo ctl migrate"); m.HasAuthority() {
+		t.Error("a refused command has made an authority")
+	}
+
+	b := newNode(t, "b").connected(m)
+	report := m.ask(Request{Op: OpMigrate})
+	if got := fmt.Sprint(report.Migrated); got != "[{w  false [alerts.log_alert_level]} {b  false []} {off it isn't connected; start it, or forget it false []}]" {
+		t.Error(got)
+	}
+	own, _ := b.own.Identity()
+	standby, _ := b.own.Self()
+	plain, _ := w.own.Self()
+	if standby.Role != identity.Eligible || plain.Role != identity.Worker || w.follows || !b.follows || own.Trust.MastersKey || len(m.Candidates()) > 0 {
+		t.Errorf("b: %+v, %+v; w: %+v", standby, own.Trust, plain)
+	}
+	if again := m.ask(Request{Op: OpMigrate}); len(again.Migrated) != 1 || len(again.Invitations) != 0 {
+		t.Errorf("repeated: %+v", again)
+	}
+}
+
+func TestMaster_TheRegisterIsBounded(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	token, tomorrow := m.token(identity.Eligible, maxVoters), time.Now().Add(24*time.Hour)
+	for i := range maxVoters - 1 {
+		check.Must(t, newNode(t, "m"+strconv.Itoa(i)).join(token))
+	}
+	wantError(t, newNode(t, "more").join(token), "which is the most")
+	token = m.token(identity.Worker, 1)
+	m.edit(func(r *register) {
+		for i := range maxNodes {
+			r.nodes[identity.Fingerprint(strconv.Itoa(i))] = &record{Peer: identity.Peer{Expires: tomorrow}, Issuer: r.root.Trust.Authority, Forgotten: true}
+		}
+		for i := range maxInvitations {
+			r.invitations[strconv.Itoa(i)] = &invitation{Invitation: Invitation{Expires: tomorrow}}
+		}
+	})
+	_, err := ask(t.Context(), m.Handle, Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour})
+	wantError(t, err, "revoke some")
+	wantError(t, newNode(t, "w").join(token), "rotate authority")
+	m.ask(Request{Op: OpRotate})
+	check.Must(t, newNode(t, "w").join(token))
+}
