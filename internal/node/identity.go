@@ -26,7 +26,6 @@ func (s *roleRunner) masterAuthority(ctx context.Context, r *role, lease ledger.
 			Lifetime: s.cfg.Testudo.Limits.CertificateLifetime, Addresses: s.joinAddresses, CanInvite: s.canInvite,
 			Workers: m.members, Absent: m.absent, Members: s.election.members,
 			Settings: func(context.Context) ([]byte, error) { return nil, nil },
-			Differs:  func(context.Context, string) ([]string, error) { return nil, nil },
 			Log:      s.log, Health: r.health,
 		})
 	}
@@ -117,9 +116,25 @@ func (s *roleRunner) workerAuthority(r *role) *authority.Worker {
 	return authority.NewWorker(authority.WorkerConfig{
 		Name: cluster.NodeName, Own: s.identity, Bind: cluster.BindAddr, Port: cluster.Port,
 		Via:     func() string { return r.worker.member.Route().Address },
-		Migrate: func(_ identity.Role, _ bool, save func() error) error { return save() },
-		Log:     s.log, Health: r.health,
+		Differs: r.worker.settings.Differences, Migrate: s.migrate,
+		Log: s.log, Health: r.health,
 	})
+}
+
+// migrate gives a running worker the identity that save stores.
+func (s *roleRunner) migrate(role identity.Role, follow bool, save func() error) error {
+	if !follow {
+		if err := s.files.settings.SetFollow(false); err != nil {
+			return fmt.Errorf("keep this node's own settings: %w", err)
+		}
+	}
+	if err := save(); err != nil || role.Votes() {
+		return err
+	}
+	if err := s.key.Drop(); err != nil {
+		s.log.Warn("This node no longer needs the shared key, but can't delete it; delete <key> from "+config.ConfPath+".", "error", err)
+	}
+	return nil
 }
 
 // authority returns the register of identities, or nil if this node isn't the master.

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/wakeup"
 )
@@ -20,7 +21,7 @@ import (
 const (
 	// Path is the file with a node's identity, relative to its home or to a witness's
 	// directory. The node's account must be able to replace it.
-	Path = "etc/identity.json"
+	Path = layout.Identity
 	// Mode is the mode of that file. The node's group may read it, so that root can own it.
 	Mode = 0o640
 

@@ -19,7 +19,7 @@ var served = regexp.MustCompile(`^(?:etc/(?:shared|rules|decoders|lists)|ruleset
 
 // secretFiles lists the files of a home that hold credentials, apart from private keys.
 var secretFiles = strings.Fields(`etc/client.keys etc/ossec.conf etc/authd.pass etc/masters.key agentless/.passlist
-	api/configuration/security/rbac.db`)
+	api/configuration/security/rbac.db etc/identity.json queue/db/testudo-identity.json queue/db/testudo-shared-key.json`)
 
 // refuseSecret returns an error if name is a file that the node sends to others (see
 // served) and is a symbolic link to one of secretFiles or to a private key.

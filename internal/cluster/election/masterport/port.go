@@ -166,10 +166,16 @@ func (p *Port) serve(v *visitor) {
 		return
 	}
 	conn := &replayConn{Conn: v.conn, head: head}
-	fromMaster := member.IsTLS(head) && !conn.isForMaster()
+	var protocols []string
+	var err error
+	if member.IsTLS(head) {
+		protocols, err = conn.peekProtocols()
+	}
 	_ = v.conn.SetReadDeadline(time.Time{})
 	switch {
-	case fromMaster:
+	case err != nil:
+		p.refuseHandshake(v, err)
+	case member.IsTLS(head) && !slices.Contains(protocols, identity.WorkerProtocol) && !slices.Contains(protocols, identity.JoinProtocol):
 		p.serveMaster(v, conn)
 	case isProbe(head):
 		p.answerProbe(v.conn, head)
@@ -205,20 +211,24 @@ func (c *replayConn) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// isForMaster reports whether a TLS connection is a worker's or that of a node that joins. Only
-// the master may answer those. It reads the ClientHello, and keeps it for the next Read.
-func (c *replayConn) isForMaster() (is bool) {
+// peekProtocols returns the ALPN names in a ClientHello, and keeps its bytes for the next Read.
+// They tell another master from a worker, whom only the elected master may answer.
+func (c *replayConn) peekProtocols() (protocols []string, err error) {
 	var read bytes.Buffer
+	enough := errors.New("the ClientHello is complete")
 	_ = c.SetReadDeadline(time.Now().Add(handshakeTime))
-	_ = tls.Server(readOnlyConn{c, io.TeeReader(c, &read)}, &tls.Config{
+	err = tls.Server(readOnlyConn{c, io.TeeReader(c, &read)}, &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			is = slices.Contains(hello.SupportedProtos, identity.WorkerProtocol) || slices.Contains(hello.SupportedProtos, identity.JoinProtocol)
-			return nil, io.EOF // end the handshake here
+			protocols = hello.SupportedProtos
+			return nil, enough
 		},
 	}).HandshakeContext(context.Background())
+	if !errors.Is(err, enough) {
+		return nil, err
+	}
 	c.head = append(read.Bytes(), c.head...)
-	return is
+	return protocols, nil
 }
 
 // readOnlyConn reads from r, and discards what is written.

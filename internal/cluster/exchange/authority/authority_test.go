@@ -1,7 +1,6 @@
 package authority
 
 import (
-	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -224,9 +223,6 @@ func TestMaster_Candidates(t *testing.T) {
 func TestMaster_Migrates(t *testing.T) {
 	m := newNode(t, "a").lead(nil, func(c *MasterConfig) {
 		c.Members = func() []replica.Member { return []replica.Member{{Name: "a"}, {Name: "b"}} }
-		c.Differs = func(_ context.Context, name string) ([]string, error) {
-			return map[string][]string{"w": {"alerts.log_alert_level"}}[name], nil
-		}
 	})
 	w := newNode(t, "w").connected(m)
 	newNode(t, "off").connected(m).leave(m)

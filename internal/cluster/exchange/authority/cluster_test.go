@@ -83,7 +83,6 @@ func (n *node) lead(lease ledger.Lease, change ...func(*MasterConfig)) *master {
 		Members:   func() []replica.Member { return nil },
 		CanInvite: func(identity.Role) error { return nil },
 		Settings:  func(context.Context) ([]byte, error) { return []byte("settings"), nil },
-		Differs:   func(context.Context, string) ([]string, error) { return nil, nil },
 		Log:       n.log.Logger(), Health: status.NewBoard(),
 	}
 	for _, c := range change {
@@ -147,6 +146,9 @@ func (n *node) follow(m *master) *worker {
 	w := &worker{node: n}
 	w.Worker = NewWorker(WorkerConfig{
 		Name: n.name, Own: n.own, Bind: "0.0.0.0", Port: 1517, Via: func() string { return m.address },
+		Differs: func(context.Context) ([]string, error) {
+			return map[string][]string{"w": {"alerts.log_alert_level"}}[n.name], nil
+		},
 		Migrate: func(_ identity.Role, follow bool, save func() error) error { w.follows = follow; return save() },
 		Log:     n.log.Logger(), Health: status.NewBoard(),
 	})

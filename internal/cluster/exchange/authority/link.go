@@ -22,6 +22,7 @@ const (
 	feature       = "identity"
 	commandSelf   = "t_id_self"   // the worker describes itself
 	commandRenew  = "t_id_renew"  // the master sends identity.Credentials
+	commandDiffer = "t_id_differ" // the master asks in which settings the worker differs
 	commandInvite = "t_id_invite" // the master invites a worker that uses the shared key
 
 	maxMessage = 16 << 10 // of a worker

@@ -47,8 +47,6 @@ type MasterConfig struct {
 	CanInvite func(identity.Role) error
 	// Settings returns the cluster's settings for a node that joins.
 	Settings func(context.Context) ([]byte, error)
-	// Differs returns the names of the settings in which a connected worker differs from this node.
-	Differs func(ctx context.Context, worker string) ([]string, error)
 
 	Log    *slog.Logger
 	Health *status.Board

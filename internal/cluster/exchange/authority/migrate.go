@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -100,8 +101,12 @@ func (m *Master) migrateWorker(ctx context.Context, w member.Member, role identi
 	}
 	var differs []string
 	if !replaceSettings {
-		if differs, err = m.cfg.Differs(ctx, w.Name); err != nil {
-			return outcome(w.Name, fmt.Errorf("can't compare its settings: %w", err))
+		answer, err := l.session.Request(ctx, commandDiffer, nil)
+		if err = cmp.Or(err, json.Unmarshal(answer, &differs)); err != nil {
+			return outcome(w.Name, fmt.Errorf("can't compare its settings: %s", logging.Quote(err.Error())))
+		}
+		for i, name := range differs {
+			differs[i] = logging.Quote(name)
 		}
 	}
 	token, err := m.invite(ctx, &invitation{Invitation: Invitation{Role: role, Uses: 1}, For: w.Name}, migrationTime, m.addresses())

@@ -29,6 +29,8 @@ type WorkerConfig struct {
 	Bind string        // the address on which the node would listen as a voter
 	Port int           // and its port
 	Via  func() string // HOST:PORT of the current connection to the master
+	// Differs returns the names of the settings in which this node differs from the master.
+	Differs func(context.Context) ([]string, error)
 	// Migrate prepares the home for an identity, calls save, and tidies up. Unless follow is
 	// set, the node must keep its own settings.
 	Migrate func(role identity.Role, follow bool, save func() error) error
@@ -51,6 +53,7 @@ func NewWorker(cfg WorkerConfig) *Worker { return &Worker{cfg: cfg} }
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
 	mux.Handle(commandRenew, w.renew)
+	mux.HandleLate(commandDiffer, w.compare)
 	mux.HandleLate(commandInvite, w.accept)
 	return func(ctx context.Context) {
 		w.master.Store(s)
@@ -95,6 +98,21 @@ func (w *Worker) renew(_ context.Context, s *session.Session, payload []byte) (s
 	}
 	w.cfg.Health.Clear(notStored)
 	return session.OK("Thanks"), nil
+}
+
+// compare answers with the result of WorkerConfig.Differs.
+func (w *Worker) compare(_ context.Context, s *session.Session, _ []byte, respond func(session.Reply, error)) {
+	started := s.Go(func(ctx context.Context) {
+		names, err := w.cfg.Differs(ctx)
+		if err != nil {
+			err = session.PlainError(err.Error())
+		}
+		text, _ := json.Marshal(names) // can't fail for strings
+		respond(session.OK(text), err)
+	})
+	if !started {
+		respond(session.Reply{}, session.ErrClosed)
+	}
 }
 
 // accept joins with the token of a migration. The reply is empty, or the reason for a failure.

@@ -91,6 +91,9 @@ func (h *Holder) next() <-chan struct{} {
 	return h.changed.Next()
 }
 
+// Drop deletes the key from ossec.conf and from memory.
+func (h *Holder) Drop() error { return h.save("") }
+
 // save writes a key into ossec.conf, and uses it for new connections.
 func (h *Holder) save(key config.Secret) error {
 	h.saving.Lock()
