@@ -47,7 +47,8 @@ type env struct {
 // root defines testudo's commands for the kong command-line parser. The help lists them
 // in this order.
 type root struct {
-	Init   initCmd   `cmd:"" group:"Node" help:"Create the home directory of a new node."`
+	Init   initCmd   `cmd:"" group:"Node" help:"Create the home directory of a new cluster's first node, or of a node that shares a key."`
+	Join   joinCmd   `cmd:"" group:"Node" help:"Create the home of a node that joins a cluster, with a token from its master."`
 	Node   nodeCmd   `cmd:"" group:"Node" help:"Run a node of a cluster."`
 	Status statusCmd `cmd:"" group:"Node" help:"Show whether the node is running and ready."`
 	Stop   stopCmd   `cmd:"" group:"Node" help:"Stop the node and wait for it to exit."`
@@ -110,6 +111,9 @@ func (e *env) testudo() error {
 	}
 	if e.args[1] == "--version" || e.args[1] == "-V" { // not a global flag, since "agents" has its own --version flag
 		e.args = slices.Concat(e.args[:1], []string{"version"}, e.args[2:])
+	}
+	if err := refuseTokenArgument(e.args[1:]); err != nil {
+		return err
 	}
 	run, err := e.parse(&grammar, kong.Name("testudo"), kong.Description(about))
 	if err != nil || run == nil {

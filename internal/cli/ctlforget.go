@@ -12,7 +12,7 @@ type ctlForgetCmd struct {
 	Node string `arg:"" name:"node" help:"Name of the node."`
 }
 
-// Run removes a disconnected worker from the master's list of known nodes.
+// Run revokes a node's identity, and removes the node from the master's list of known nodes.
 func (c *ctlForgetCmd) Run(e *env) error {
 	client, dir, err := c.client()
 	if err != nil {
@@ -26,6 +26,11 @@ func (c *ctlForgetCmd) Run(e *env) error {
 		return notForgotten(result)
 	case c.JSON:
 		return writeJSON(e.out, result)
+	case result.Revoked.Votes():
+		return e.print(fmt.Sprintf("Revoked the identity of %s, and its vote. It has held all the cluster's secrets; "+
+			"if others may have its disk, run 'testudo ctl rotate authority' and 'testudo ctl rotate key'.\n", printable(c.Node)))
+	case result.Revoked != "":
+		return e.print(fmt.Sprintf("Revoked the identity of %s. It needs a new token to join again.\n", printable(c.Node)))
 	}
 	return e.print(fmt.Sprintf("Forgot %s. It can join again as long as it has the cluster's key.\n", printable(c.Node)))
 }
@@ -35,9 +40,9 @@ func notForgotten(r why.ForgetResult) error {
 	name := printable(r.Node)
 	switch r.Outcome {
 	case why.StillConnected:
-		return fmt.Errorf("%s is connected; stop that node first, then forget it", name)
+		return fmt.Errorf("%s is connected with the shared key; stop that node first, then forget it", name)
 	case why.IsMaster:
-		return fmt.Errorf("%s is the master; only a node that has left can be forgotten", name)
+		return fmt.Errorf("%s is the master; only another node can be forgotten", name)
 	case why.NoSuchNode:
 		if len(r.Absent) == 0 {
 			return fmt.Errorf("the master knows no node %s, and no worker is absent", name)

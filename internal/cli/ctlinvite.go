@@ -14,7 +14,8 @@ import (
 	"testudo/internal/platform/screen"
 )
 
-// identityFlags are the flags of the commands that ask the master's certificate authority.
+// identityFlags are the flags of the commands that ask the master's certificate authority
+// (docs/cluster.md).
 type identityFlags struct{ nodeFlags }
 
 // run sends a request, and prints the report as JSON or as the result of text.

@@ -37,6 +37,9 @@ func (h homeFlag) locate(confFile string) (string, error) {
 	if confFile != "" {
 		return dir, nil
 	}
+	if isWitness(dir) {
+		return "", fmt.Errorf("%s (%s) holds a witness: %w; run this command on a node", dir, why, errNoHome)
+	}
 	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home", dir, why, config.ConfPath, errNoHome)
 	}
@@ -44,10 +47,10 @@ func (h homeFlag) locate(confFile string) (string, error) {
 }
 
 // locateRunning is like locate, but also accepts a directory without ossec.conf if a
-// node is running in it.
+// node is running in it, or if it holds a witness.
 func (h homeFlag) locateRunning(ctx context.Context) (string, error) {
 	dir, _ := home.Locate(h.Home)
-	if _, running, _ := ctl.FindProcess(ctx, dir); running {
+	if _, running, _ := ctl.FindProcess(ctx, dir); running || isWitness(dir) {
 		return dir, nil
 	}
 	return h.locate("")

@@ -19,12 +19,11 @@ import (
 // initCmd implements "testudo init", which creates a node's home directory.
 type initCmd struct {
 	homeFlag
-	Role    string `enum:"master,worker," default:"" placeholder:"master|worker" help:"Role of the node. Default: master. A cluster has one; with --masters it is only the first."`
-	Name    string `help:"Name of the node, unique in its cluster. Default: the machine's name."`
+	Role string `enum:"master,worker," default:"" placeholder:"master|worker" help:"Role of the node. Default: master. A cluster has one; with --masters it is only the first."`
+	newNodeFlags
 	Cluster string `default:"wazuh" help:"Name of the cluster, the same on all nodes."`
 	Master  string `placeholder:"ADDR" help:"Address or host name of the master. Required for workers, unless --masters is given."`
 	Version string `default:"auto" placeholder:"VERSION" help:"Wazuh version that the node presents, such as 4.14.7. Default: auto, which follows the cluster."`
-	Logs    bool   `name:"local-logs" default:"true" negatable:"" env:"TESTUDO_LOCAL_LOGS" help:"Let the node read this machine's journal, or else its usual log files. On by default."`
 	Force   bool   `help:"Add missing files to a non-empty directory; existing files are kept. A home with etc/ossec.conf needs no other flags."`
 	Verbose bool   `short:"v" help:"List the directories and files."`
 	JSON    bool   `name:"json" help:"Write JSON."`
@@ -34,6 +33,27 @@ type initCmd struct {
 	initSecretFlags
 	initPortFlags
 	initMastersFlags
+}
+
+// newNodeFlags are flags of both "testudo init" and "testudo join".
+type newNodeFlags struct {
+	Name string `help:"Name of the node, unique in its cluster. Default: the machine's name."`
+	Logs bool   `name:"local-logs" default:"true" negatable:"" env:"TESTUDO_LOCAL_LOGS" help:"Let the node read this machine's logs. On by default."`
+}
+
+// nodeName returns --name, or else a name after this machine.
+func (f *newNodeFlags) nodeName(role config.Role) (string, error) {
+	if f.Name != "" {
+		return f.Name, nil
+	}
+	host, err := os.Hostname()
+	if err != nil {
+		return "", fmt.Errorf("name the node after this machine: %w; give --name", err)
+	}
+	if role == config.Worker { // newer Wazuh masters reject worker names that contain dots
+		host = strings.ReplaceAll(host, ".", "-")
+	}
+	return host, nil
 }
 
 // initReport is the JSON output of "testudo init".
@@ -107,7 +127,7 @@ func (c *initCmd) Run(e *env) error {
 // create creates the home directory as the flags specify.
 func (c *initCmd) create(dir string, force bool) (made *madeHome, err error) {
 	made = &madeHome{isNew: !hasConf(dir)}
-	spec := home.Spec{Role: c.Role, Name: c.Name, Cluster: c.Cluster, Master: c.Master, Version: c.Version}
+	spec := home.Spec{Role: c.Role, Cluster: c.Cluster, Master: c.Master, Version: c.Version}
 	switch flag := c.newHomeFlag(); {
 	case made.isNew:
 		err = c.identify(&spec, dir)
@@ -160,7 +180,7 @@ func (c *initCmd) newHomeFlag() string {
 
 // identify fills in a new node's default role and name. It requires --role in the cases
 // where defaulting to master could create a second cluster.
-func (c *initCmd) identify(spec *home.Spec, dir string) error {
+func (c *initCmd) identify(spec *home.Spec, dir string) (err error) {
 	switch {
 	case spec.Role != "":
 	case c.Master != "":
@@ -172,17 +192,8 @@ func (c *initCmd) identify(spec *home.Spec, dir string) error {
 	default:
 		spec.Role = string(config.Master)
 	}
-	if spec.Name != "" {
-		return nil
-	}
-	host, err := os.Hostname()
-	if err != nil {
-		return fmt.Errorf("name the node after this machine: %w; give --name", err)
-	}
-	if spec.Name = host; spec.Role == string(config.Worker) { // newer Wazuh masters reject worker names that contain dots
-		spec.Name = strings.ReplaceAll(host, ".", "-")
-	}
-	return nil
+	spec.Name, err = c.nodeName(config.Role(spec.Role))
+	return err
 }
 
 // quoteArg quotes a word for a POSIX shell if necessary.

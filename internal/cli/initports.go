@@ -13,11 +13,11 @@ import (
 	"testudo/internal/platform/tcpport"
 )
 
-// initPortFlags are the flags of "testudo init" for the node's ports.
+// initPortFlags are the flags of "testudo init" and "testudo join" for the node's ports.
 type initPortFlags struct {
 	Listen  string `placeholder:"ADDRESS" group:"Ports:" help:"IP address of all ports, also of the metrics. Default: all addresses, and loopback for the metrics."`
 	Bind    string `placeholder:"ADDR" group:"Ports:" help:"Address of the cluster's port and the API, if it differs from --listen."`
-	Port    int    `default:"1516" group:"Ports:" help:"Port of the cluster, 1025 to 65534."`
+	Port    int    `placeholder:"PORT" group:"Ports:" help:"Port of the cluster, 1025 to 65534. Default: 1516; a node that joins takes the master's, or a free one if that is in use."`
 	Metrics string `placeholder:"HOST:PORT" group:"Ports:" help:"Listen address for metrics and health checks; off disables them. Default: 127.0.0.1:9616."`
 	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" group:"Ports:" help:"Port for agent enrolment; 0 disables it. Default: 1515."`
 	Agents  *int   `name:"agent-port" placeholder:"PORT" group:"Ports:" help:"Port for agent connections; 0 disables it. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
@@ -26,6 +26,8 @@ type initPortFlags struct {
 	SyslogFrom []string `placeholder:"NETWORK" group:"Ports:" help:"Receive syslog over UDP and TCP from these addresses or networks, such as 192.0.2.0/24."`
 	SyslogPort int      `placeholder:"PORT" group:"Ports:" help:"Port for syslog. Default: 514 for root, otherwise 5514."`
 }
+
+const defaultEnrolPort = 1515
 
 // unprivilegedSyslogPort replaces 514 for users who can't open ports below 1024.
 const unprivilegedSyslogPort = 5514
@@ -83,7 +85,7 @@ func (f *initPortFlags) addPorts(spec *home.Spec, isNew bool) (err error) {
 	}
 	spec.APIPort = config.DefaultAPIPort
 	loopback := spec.Master == "localhost" || net.ParseIP(spec.Master).IsLoopback() || net.ParseIP(spec.Bind).IsLoopback()
-	if loopback && f.Enrol != 1515 && (f.Agents == nil || f.API == nil) {
+	if loopback && f.Enrol != defaultEnrolPort && (f.Agents == nil || f.API == nil) {
 		free, release, err := tcpport.Reserve(2)
 		if err != nil {
 			return fmt.Errorf("%w; give --agent-port and --api-port", err)

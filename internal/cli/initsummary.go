@@ -20,6 +20,7 @@ import (
 type madeHome struct {
 	home.Report
 	isNew    bool // the directory had no ossec.conf
+	votes    bool // the node has joined as master-eligible
 	cfg      *config.Config
 	users    []userdb.Credential // the API users, only if they are new
 	password config.Secret       // the enrolment password, only if it is new
@@ -32,6 +33,16 @@ type madeHome struct {
 // verbose is set.
 func (m *madeHome) summary(verbose bool) string {
 	title := fmt.Sprintf("Home of %s %s: %s", ctl.ConfiguredRole(m.cfg), m.cfg.Cluster.NodeName, m.cfg.Home)
+	paragraphs := []string{
+		lines(title, m.files(verbose)) + m.ports() + lines(m.localLogs(), mastersSummary(m.cfg)),
+		m.secrets(),
+		m.next(),
+	}
+	return strings.Join(slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }), "\n")
+}
+
+// ports returns the lines about the node's ports.
+func (m *madeHome) ports() string {
 	var agents, api string
 	if port := m.cfg.Remote.Secure; port != nil {
 		agents = fmt.Sprintf("Agents connect to port %d.", port.Port)
@@ -39,12 +50,7 @@ func (m *madeHome) summary(verbose bool) string {
 	if url := apiURL(m.cfg); url != "" {
 		api = fmt.Sprintf("The API and the page listen on %s: %s", m.cfg.API.Address(), url)
 	}
-	paragraphs := []string{
-		lines(title, m.files(verbose), agents, m.enrolment(), api, m.otherPorts(), m.localLogs(), mastersSummary(m.cfg)),
-		m.secrets(),
-		m.next(),
-	}
-	return strings.Join(slices.DeleteFunc(paragraphs, func(text string) bool { return text == "" }), "\n")
+	return lines(agents, m.enrolment(), api, m.otherPorts())
 }
 
 // lines joins the non-empty texts, one per line.
@@ -110,7 +116,7 @@ func (m *madeHome) enrolment() string {
 // otherPorts returns the summary text about the cluster, syslog and metrics ports.
 func (m *madeHome) otherPorts() string {
 	var ports []string
-	if c := &m.cfg.Cluster; c.Role == config.Master || ctl.IsEligible(m.cfg) {
+	if c := &m.cfg.Cluster; c.Role == config.Master || m.votes || ctl.IsEligible(m.cfg) {
 		address := strconv.Itoa(c.Port)
 		if !net.ParseIP(c.BindAddr).IsUnspecified() { // omit a wildcard address: "0.0.0.0" would hide that IPv6 works too
 			address = net.JoinHostPort(c.BindAddr, address)
@@ -166,7 +172,7 @@ func (m *madeHome) secrets() string {
 		fmt.Fprintf(&b, "  %-9s  %s\n", c.User, c.Password)
 	}
 	if m.Key != "" {
-		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); workers need it:\n  %s\n", m.cfg.Cluster.Name, m.Key)
+		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); only workers that can't join need it:\n  %s\n", m.cfg.Cluster.Name, m.Key)
 	}
 	if m.Fingerprint != "" {
 		fmt.Fprintf(&b, "SHA-256 fingerprint of the new certificate for agents, etc/sslmanager.cert:\n  %s\n", m.Fingerprint)
@@ -174,16 +180,24 @@ func (m *madeHome) secrets() string {
 	return b.String()
 }
 
-// next returns the three commands to run next.
+// homeArgument returns " --home DIR", or "" if dir is the default home.
+func homeArgument(dir string) string {
+	if isImplied(dir) {
+		return ""
+	}
+	return " --home " + quoteArg(dir)
+}
+
+// next returns the commands to run next.
 func (m *madeHome) next() string {
-	var flag string
-	if !isImplied(m.cfg.Home) {
-		flag = " --home " + quoteArg(m.cfg.Home)
+	flag, invite := homeArgument(m.cfg.Home), ""
+	if m.cfg.Cluster.Role == config.Master && !ctl.IsEligible(m.cfg) {
+		invite = "  testudo ctl invite" + flag + "       # print a token with which another node joins"
 	}
 	second := "  testudo doctor" + flag + "           # check it"
 	if m.cfg.Remote.Secure != nil && m.enrolment() != "" {
 		second = "  testudo agents setup" + flag + "     # show how to connect an agent"
 	}
-	return lines("Next:", "  testudo node"+flag+" --daemon    # start the node", second,
+	return lines("Next:", "  testudo node"+flag+" --daemon    # start the node", second, invite,
 		"  tail -F "+quoteArg(filepath.Join(m.cfg.Home, layout.AlertsLog)))
 }

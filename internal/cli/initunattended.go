@@ -15,6 +15,9 @@ import (
 // (docs/install.md). The output ends up in the system journal, so it never includes the
 // cluster key or a password.
 func (c *initCmd) runUnattended(e *env, dir string) error {
+	if isWitness(dir) {
+		return nil
+	}
 	_, err := os.Lstat(filepath.Join(dir, config.ConfPath))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = c.createUnattended(e, dir)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 	"testudo/internal/node/preflight"
 )
 
@@ -37,6 +38,9 @@ func (c *nodeCmd) Validate() error {
 
 // Run runs the node until a signal ends it.
 func (c *nodeCmd) Run(e *env) error {
+	if dir, _ := home.Locate(c.Home); c.Conf == "" && isWitness(dir) {
+		return c.runWitness(e, dir)
+	}
 	dir, err := c.locate(c.Conf)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
 )
@@ -116,6 +117,14 @@ func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
 	if r.PID, r.Running, err = ctl.FindProcess(ctx, dir); err != nil {
 		return r, err
 	}
+	if isWitness(dir) {
+		w := witnessCmd{Dir: dir}
+		err = w.useIdentity()
+		if r.Status = (ctl.Status{Node: w.Name, Role: string(identity.Witness), Ready: new(r.Running)}); r.Running {
+			r.State = "running"
+		}
+		return r, err
+	}
 	if r.Running {
 		r.State = "running"
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
@@ -146,6 +155,8 @@ func (r statusReport) summary() string {
 		return node + " is not running. It has crashed or was killed; see " + layout.ClusterLog + "."
 	case !r.Running:
 		return node + " is not running. Start it with 'testudo node'."
+	case r.Role == string(identity.Witness):
+		return running + ". Whether it votes, 'testudo ctl masters' on a node shows."
 	case r.Error != "":
 		return running + ", but doesn't answer. Unless it is starting or stopping, see 'testudo doctor'."
 	case r.Ready == nil:

@@ -25,7 +25,7 @@ func (s *roleRunner) masterAuthority(ctx context.Context, r *role, lease ledger.
 			Name: cluster.NodeName, Cluster: cluster.Name, Port: cluster.Port, Own: s.identity, Store: store,
 			Lifetime: s.cfg.Testudo.Limits.CertificateLifetime, Addresses: s.joinAddresses, CanInvite: s.canInvite,
 			Workers: m.members, Absent: m.absent, Members: s.election.members,
-			Settings: func(context.Context) ([]byte, error) { return nil, nil },
+			Settings: func(ctx context.Context) ([]byte, error) { return m.settings.Snapshot(ctx) },
 			Log:      s.log, Health: r.health,
 		})
 	}

@@ -34,6 +34,8 @@ type LoadOptions struct {
 	// AsClusterd says that the node was started under the name of a Wazuh daemon. Auto
 	// then means external for each service.
 	AsClusterd bool
+	// Joining reads the home as if it had its identity already.
+	Joining bool
 
 	running *Config // see Config.Reread
 }
@@ -70,7 +72,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	}
 	c.findRelease()
 	_, err := os.Stat(filepath.Join(o.Home, layout.Identity))
-	c.HasIdentity = err == nil
+	c.HasIdentity = err == nil || o.Joining
 	installed.readClusterJSON(c, false)
 	installed.compareImportedJSON(o.Home)
 	own.readClusterJSON(c, true)

@@ -194,6 +194,9 @@ func (o *overrides) change(roots []*ossecxml.Element, m member) error {
 	case chosen != nil:
 		names = names[1:]
 	case len(names) > 0 && strings.Trim(names[0], "0123456789") == "", len(names) > 0 && isSelector(name, names[0]):
+		if len(names) == 1 && len(values) == 0 {
+			return nil // there is no such section to remove
+		}
 		o.warnf(m.line, printable(m.key), "has no effect, because ossec.conf has no such <%s>; 'testudo node -t -v' shows the numbers", name)
 		return nil
 	case len(names) == 0 || len(all) == 1:

@@ -76,7 +76,7 @@ type places struct {
 }
 
 func usualPlaces() places {
-	p := places{installed: Installed, besideAgent: BesideAgent, canCreate: canCreate}
+	p := places{installed: Installed, besideAgent: BesideAgent, canCreate: CanCreate}
 	if data := os.Getenv("XDG_DATA_HOME"); filepath.IsAbs(data) {
 		p.user = filepath.Join(data, "testudo")
 	} else if dir, err := os.UserHomeDir(); err == nil {
@@ -149,11 +149,11 @@ func isOwnHome(dir string) bool {
 	return ok && int(stat.Uid) == os.Geteuid()
 }
 
-// canCreate reports whether this user can write dir, or create it.
-func canCreate(dir string) bool {
+// CanCreate reports whether this user can write dir, or create it.
+func CanCreate(dir string) bool {
 	err := unix.Access(dir, unix.W_OK|unix.X_OK)
 	if parent := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && parent != dir {
-		return canCreate(parent)
+		return CanCreate(parent)
 	}
 	return err == nil
 }

@@ -32,6 +32,10 @@ type Spec struct {
 	Metrics string // host:port that serves metrics, or "off"; empty for the default address
 	Version string // the version that the node presents; default "auto"
 
+	// Joins is set for a worker that gets an identity instead of a key, and follows the
+	// master's settings. NoLogs keeps it from reading the logs that those name.
+	Joins, NoLogs bool
+
 	EnrolPort int    // enrolment port; 0 means 1515, and -1 disables enrolment
 	EnrolBind string // address of the enrolment port; empty means all
 
@@ -81,12 +85,12 @@ func (s Spec) complete() (full Spec, key string, err error) {
 		return s, "", fmt.Errorf("%w: the role must be master or worker, not %q", ErrSpec, s.Role)
 	case s.Name == "":
 		return s, "", fmt.Errorf("%w: the node has no name", ErrSpec)
-	case role == config.Worker && s.Key == "":
+	case role == config.Worker && s.Key == "" && !s.Joins:
 		return s, "", fmt.Errorf("%w: a worker needs the key of its master", ErrSpec)
 	case role == config.Worker && s.Master == "":
 		return s, "", fmt.Errorf("%w: a worker needs the address of its master", ErrSpec)
 	}
-	if s.Key == "" {
+	if s.Key == "" && !s.Joins {
 		if key, err = NewKey(); err != nil {
 			return s, "", err
 		}
@@ -189,6 +193,11 @@ func (s Spec) files() ([]starterFile, error) {
 	if s.MastersKey != "" {
 		files = slices.Insert(files, 0, starterFile{MastersKeyPath, 0o640, false, []byte(s.MastersKey.Reveal() + "\n")})
 	}
+	if overrides, err := s.overrides(); err != nil {
+		return nil, err
+	} else if s.Joins && overrides != nil {
+		files = slices.Insert(files, 0, starterFile{layout.Overrides, 0o660, false, overrides})
+	}
 	if s.EnrolPassword != "" {
 		files = slices.Insert(files, 0, starterFile{layout.EnrolPassword, 0o640, false, []byte(s.EnrolPassword.Reveal() + "\n")})
 	}
@@ -215,6 +224,9 @@ func (s Spec) conf() ([]byte, error) {
 		return nil, fmt.Errorf("fill in template of ossec.conf: %w", err)
 	}
 	got, problems := config.CheckConf(config.ConfPath, bytes.NewReader(b.Bytes()))
+	if s.Joins {
+		got, problems = config.CheckJoinedConf(config.ConfPath, bytes.NewReader(b.Bytes()))
+	}
 	if len(problems) > 0 {
 		p := problems[0]
 		return nil, fmt.Errorf("%w: %s: %s", ErrSpec, p.Path, p.Text)

@@ -26,6 +26,8 @@ type WitnessConfig struct {
 	Log     *slog.Logger
 	Metrics *status.Registry // may be nil
 	Health  *status.Board    // may be nil
+
+	Listening func() // is called once the port is open; may be nil
 }
 
 // RunWitness votes in the election until ctx ends. A witness that was removed keeps asking
@@ -48,6 +50,9 @@ func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 		status.Publish(cfg.Metrics, "masters", func() Report {
 			return Report{Mode: ModeEligible, Node: cfg.Name, Role: string(replica.StateWitness), Replica: new(e.replica.Status())}
 		})
+	}
+	if cfg.Listening != nil {
+		cfg.Listening()
 	}
 	return e.run(ctx)
 }

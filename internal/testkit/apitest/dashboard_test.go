@@ -15,7 +15,7 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-// dashboard sends requests as the plugin of Wazuh's dashboard does (docs/dashboard.md).
+// dashboard sends requests as the plugin of Wazuh's dashboard does (docs/reference/dashboard.md).
 type dashboard struct {
 	*Client
 	node *Node

@@ -30,7 +30,22 @@ func withHome(o config.LoadOptions, f func(k *Keeper) error) error {
 // Install writes a Set into the home dir, in which no node may run. The home keeps its own values
 // and its overrides. If a node couldn't start with the result, Install changes nothing.
 func Install(dir string, set Set) error {
-	return withHome(config.LoadOptions{Home: dir}, func(k *Keeper) error {
+	_, err := install(config.LoadOptions{Home: dir}, set, false)
+	return err
+}
+
+// Join is like Install, for a home that is about to get an identity, and takes the result of
+// Master.Snapshot. If save is set, it first copies the files that change to the directory savedIn.
+func Join(dir string, snapshot []byte, save bool) (savedIn string, err error) {
+	set, err := Decode(snapshot)
+	if err != nil {
+		return "", err
+	}
+	return install(config.LoadOptions{Home: dir, Joining: true}, set, save)
+}
+
+func install(o config.LoadOptions, set Set, save bool) (savedIn string, err error) {
+	err = withHome(o, func(k *Keeper) error {
 		local, err := k.read(secrets(set))
 		if err != nil {
 			return err
@@ -39,9 +54,14 @@ func Install(dir string, set Set) error {
 		if err != nil {
 			return fmt.Errorf("this node can't use the cluster's settings: %w", err)
 		}
-		_, err = k.replace(local, next, nil)
+		var changed []string
+		if save {
+			changed = local.changesTo(next).paths()
+		}
+		savedIn, err = k.replace(local, next, changed)
 		return err
 	})
+	return savedIn, err
 }
 
 // Recover prepares the files of a node that is about to start. It completes a change that a crash

@@ -1,0 +1,193 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/term"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/preflight"
+	"testudo/internal/platform/tcpport"
+)
+
+// joinCmd implements "testudo join" (docs/cluster.md).
+type joinCmd struct {
+	homeFlag
+	TokenFile string `placeholder:"FILE" help:"Read the token from this file (- for standard input). Default: $$TESTUDO_TOKEN."`
+	newNodeFlags
+	Address    string `placeholder:"HOST[:PORT]" help:"Where the other master-eligible nodes reach this node. Default: --bind or --listen, else the address from which it connects."`
+	Again      bool   `xor:"mode" help:"Give the stopped node in an existing home a new identity. It keeps its name, ports and data."`
+	Unattended bool   `xor:"mode" help:"For services and containers: do nothing if the home has joined."`
+	JSON       bool   `name:"json" help:"Write JSON."`
+	initPortFlags
+
+	savedIn string // the directory with the settings that --again has replaced
+}
+
+// tokenVariable names the environment variable that may hold the token.
+const tokenVariable = "TESTUDO_TOKEN"
+
+// joinReport is the JSON output of "testudo join".
+type joinReport struct {
+	Home string `json:"home"`
+	identity.Peer
+	Master string `json:"master,omitempty"` // absent if --unattended had nothing to do
+	API    string `json:"api,omitempty"`
+}
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*joinCmd) Help() string {
+	return "\"testudo ctl invite\" on the master prints the token, which decides whether this is a worker, a master-eligible node or a witness. " +
+		"The node gets its own certificate and the cluster's settings. If the command fails, repeat it with the same token and name."
+}
+
+// Validate rejects invalid flags.
+func (c *joinCmd) Validate() error {
+	if _, err := config.MasterAddress(c.Address, defaultClusterPort); err != nil && c.Address != "" {
+		return fmt.Errorf("--address: %w", err)
+	}
+	return c.checkPorts()
+}
+
+// refuseTokenArgument returns an error if a token is among the arguments. The parser's
+// error would repeat it.
+func refuseTokenArgument(args []string) error {
+	for _, arg := range args {
+		if _, err := identity.ParseToken(arg[strings.IndexByte(arg, '=')+1:]); err == nil {
+			return usageError{command: "join", text: "other users can see a token on the command line; give it in --token-file or $" + tokenVariable}
+		}
+	}
+	return nil
+}
+
+// Run gets an identity from the master, and makes or updates the home.
+func (c *joinCmd) Run(e *env) error {
+	dir, _ := home.Locate(c.Home)
+	if !c.Again && !c.Unattended {
+		dir = home.LocateNew(c.Home)
+	}
+	if c.Unattended && identity.Exists(dir) {
+		return c.reportJoined(e, dir)
+	}
+	token, err := c.token(e)
+	if err != nil {
+		return err
+	}
+	plan, err := c.plan(dir, token)
+	if err != nil {
+		return err
+	}
+	defer plan.release()
+	var joined identity.Joined
+	err = identity.Join(e.ctx, token, plan.name, func(j identity.Joined) error {
+		joined = j
+		return plan.save(j)
+	})
+	if err != nil {
+		return err
+	}
+	plan.release()
+	e.hints.setHome(dir)
+	return c.report(e, dir, joined)
+}
+
+// token reads the token from the file, the terminal or the environment.
+func (c *joinCmd) token(e *env) (_ identity.Token, err error) {
+	text := os.Getenv(tokenVariable)
+	switch {
+	case c.TokenFile == "-" && term.IsTerminal(int(os.Stdin.Fd())):
+		text, err = e.askSecret("Paste the token: ")
+	case c.TokenFile != "":
+		text, err = readSecretText(c.TokenFile, "token", cleanKey)
+	case text == "":
+		err = usageError{text: "give the token of 'testudo ctl invite' on the master, in --token-file or $" + tokenVariable}
+	}
+	if err != nil {
+		return identity.Token{}, err
+	}
+	return identity.ParseToken(text)
+}
+
+// clusterPort returns the port of a new node: that of --port or --address, else the master's.
+// If that is taken, as on the master's machine, the node gets a free one.
+func (c *joinCmd) clusterPort(token identity.Token) (int, error) {
+	port := cmp.Or(c.Port, portOf(c.Address))
+	if port != 0 {
+		return port, nil
+	}
+	port = cmp.Or(portOf(token.Addresses[0]), defaultClusterPort)
+	if listener, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(c.Bind, c.Listen), strconv.Itoa(port))); err == nil { //nolint:noctx // it doesn't block
+		return port, listener.Close()
+	}
+	free, release, err := tcpport.Reserve(1)
+	if err != nil {
+		return 0, fmt.Errorf("%w; give --port", err)
+	}
+	release()
+	return free[0], nil
+}
+
+// portOf returns the port of an address if a node can listen on it, and otherwise 0.
+func portOf(address string) int {
+	_, text, _ := net.SplitHostPort(address)
+	if port, _ := strconv.Atoi(text); port > 1024 && port < 65535 {
+		return port
+	}
+	return 0
+}
+
+// ownAddress returns the HOST:PORT at which other voters reach a node that listens on bind
+// and port. It returns "" if only the master can tell.
+func (c *joinCmd) ownAddress(bind string, port int) string {
+	address, _ := config.MasterAddress(cmp.Or(c.Address, bind), port) // fails for "" and 0.0.0.0
+	return address
+}
+
+// reportJoined is the output for a home that had joined before.
+func (c *joinCmd) reportJoined(e *env, dir string) error {
+	holder, err := identity.Open(dir)
+	if err != nil || !c.JSON {
+		return err
+	}
+	self, _ := holder.Self()
+	return writeJSON(e.out, joinReport{Home: dir, Peer: self})
+}
+
+// report prints the summary, and warns about anything that keeps the node from starting.
+func (c *joinCmd) report(e *env, dir string, j identity.Joined) error {
+	kind := map[identity.Role]string{identity.Worker: "worker", identity.Eligible: "master-eligible node", identity.Witness: "witness"}[j.Self.Role]
+	text := fmt.Sprintf("Joined cluster %s, whose master is %s at %s.\nHome of %s %s: %s\n",
+		printable(j.Identity.Cluster), printable(j.Master), printable(j.Via), kind, printable(j.Self.Name), dir)
+	report, next := joinReport{Home: dir, Peer: j.Self, Master: j.Master}, "# start the witness"
+	if j.Self.Role != identity.Witness {
+		cfg, problems := config.Load(config.LoadOptions{Home: dir})
+		made := &madeHome{cfg: cfg, votes: j.Self.Role.Votes()}
+		if text += made.ports(); cfg.Follows() {
+			text += "Its settings follow the master's; values of its own go into " + layout.Overrides + ".\n"
+		}
+		if c.savedIn != "" {
+			text += "Its previous settings are in " + c.savedIn + ".\n"
+		}
+		report.API, next = apiURL(cfg), "# start the node"
+		problems = slices.DeleteFunc(startProblems(e.ctx, cfg, problems, false), func(p config.Problem) bool { return p.Severity != config.SeverityError })
+		for _, p := range append(problems, preflight.LocalLogs(cfg, false)...) {
+			fmt.Fprintln(e.err, p)
+		}
+	}
+	switch flag := homeArgument(dir); {
+	case c.JSON:
+		return writeJSON(e.out, report)
+	case !c.Unattended:
+		text += lines("\nNext:", "  testudo node"+flag+" --daemon    "+next, "  testudo status"+flag+"           # check it")
+	}
+	return e.print(text)
+}

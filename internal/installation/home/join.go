@@ -1,0 +1,146 @@
+package home
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"text/template"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+// overrides returns the overrides.yaml of a node that joins, or nil if it needs none. It keeps
+// the choices that the master's settings would replace.
+func (s Spec) overrides() ([]byte, error) {
+	var b bytes.Buffer
+	if s.NoLogs {
+		b.WriteString(config.NoLocalLogs)
+	}
+	if !s.Listens() {
+		b.WriteString("# No agent connects to this node.\nremote.secure: []\n")
+	}
+	if len(s.SyslogFrom) > 0 {
+		b.WriteString("# This node has syslog ports of its own.\nremote.syslog: []\nossec.conf: |\n")
+		form, err := template.ParseFS(starter, "starter/ossec.conf.tmpl")
+		if err == nil {
+			err = form.ExecuteTemplate(&b, "syslog", s)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("fill in template of overrides.yaml: %w", err)
+		}
+	}
+	return b.Bytes(), nil
+}
+
+// Check returns the error that Init would return for an invalid Spec. It also refuses a
+// Spec whose overrides an existing file in dir would hide.
+func (s Spec) Check(dir string) error {
+	s, _, err := s.complete()
+	if err != nil {
+		return err
+	}
+	files, err := s.files()
+	for _, f := range files {
+		if f.path != layout.Overrides {
+			continue
+		}
+		if text, err := os.ReadFile(filepath.Join(dir, layout.Overrides)); err == nil && !bytes.Contains(text, f.content) {
+			return fmt.Errorf("%w: %s exists, so the flags can't write it; add this to it: %q", ErrSpec, layout.Overrides, f.content)
+		}
+	}
+	return err
+}
+
+// Undo removes what Init has created in dir.
+func (r *Report) Undo(dir string) (err error) {
+	for _, name := range r.Created {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
+	}
+	return err
+}
+
+var (
+	clusterSection = regexp.MustCompile(`(?is)<cluster\s*>.*?</cluster\s*>`)
+	keyElement     = regexp.MustCompile(`(?i)([ \t]*<!-- The secret of the cluster[^>]*-->\s*)?[ \t]*<key\s*>[^<]*</key\s*>\s*\n|<key\s*>[^<]*</key\s*>`)
+	typeElement    = regexp.MustCompile(`(?i)<node_type\s*>[^<]*<`)
+	nodeElement    = regexp.MustCompile(`(?i)<node\s*>[^<]*<`)
+)
+
+// JoinedConf returns the text that the ossec.conf in dir gets when its node joins the master at
+// this address: it is a worker's, and has no key.
+func JoinedConf(dir, master string) ([]byte, error) {
+	path := filepath.Join(dir, config.ConfPath)
+	text, err := os.ReadFile(filepath.Clean(path))
+	if err != nil {
+		return nil, err
+	}
+	text = clusterSection.ReplaceAllFunc(text, func(section []byte) []byte {
+		section = typeElement.ReplaceAll(keyElement.ReplaceAll(section, nil), []byte("<node_type>worker<"))
+		return nodeElement.ReplaceAllLiteral(section, []byte("<node>"+master+"<"))
+	})
+	got, problems := config.CheckJoinedConf(path, bytes.NewReader(text))
+	if i := slices.IndexFunc(problems, func(p config.Problem) bool { return p.Severity == config.SeverityError }); i >= 0 {
+		return nil, fmt.Errorf("%s: %s: %s; correct that first", path, problems[i].Path, problems[i].Text)
+	}
+	if got.Key != "" || got.Role != config.Worker || len(got.Nodes) == 0 || got.Nodes[0] != master {
+		return nil, fmt.Errorf("can't edit <cluster> in %s; remove its <key>, and set <node_type> to worker and <node> to %s", path, master)
+	}
+	return text, nil
+}
+
+// Rejoin writes JoinedConf and calls finish. If that fails, it restores the old ossec.conf.
+func Rejoin(dir, master string, finish func() error) error {
+	root, err := confine.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	old, readErr := root.ReadFile(config.ConfPath)
+	text, err := JoinedConf(dir, master)
+	same := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	if err = errors.Join(readErr, err); err == nil {
+		err = atomicfile.Write(root, config.ConfPath, text, same)
+	}
+	if err != nil {
+		return err
+	}
+	if err := finish(); err != nil {
+		return errors.Join(err, atomicfile.Write(root, config.ConfPath, old, same))
+	}
+	return nil
+}
+
+// WriteOwn writes a file in etc that only the node's account and group can read, such as the
+// identity. For a witness, it first creates dir and etc, and gives them to that account.
+func WriteOwn(dir, name string, text []byte) error {
+	own := currentOwner()
+	if uid, gid, ok := NodeIdentity(dir); ok && os.Geteuid() == 0 {
+		own = owner{uid, gid, true}
+	}
+	if _, err := openOrMake(dir); err != nil {
+		return err
+	}
+	root, err := confine.Open(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	uid, gid := own.ids(true)
+	if _, err := root.Lstat(config.ConfPath); errors.Is(err, fs.ErrNotExist) {
+		if _, err := makeDirectory(root, directory{"etc", 0o750, true}, own); err != nil {
+			return err
+		}
+		if err := root.Chown(".", uid, gid); err != nil {
+			return err
+		}
+	}
+	return atomicfile.Write(root, name, text, atomicfile.Options{Mode: 0o640, UID: uid, GID: gid, Sync: true})
+}
