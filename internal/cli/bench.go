@@ -36,6 +36,7 @@ type benchIntegrityCmd struct {
 	Interval       time.Duration `default:"1s" help:"Interval between the workers' integrity checks, in whole seconds."`
 	Runs           int           `default:"3" help:"Number of runs, each with a new cluster."`
 	Incompressible bool          `help:"Fill the files with random bytes instead of text."`
+	SharedKey      bool          `help:"Connect the nodes with a shared key, as Wazuh does. By default they join, and use TLS."`
 	Dir            string        `placeholder:"DIR" help:"Put the homes below this directory."`
 	JSON           bool          `name:"json" help:"Write JSON."`
 }
@@ -62,7 +63,7 @@ func (c *benchIntegrityCmd) Run(e *env) error {
 	s := screen.New(e.err)
 	o := bench.Options{
 		Tree:    bench.Tree{Files: c.Files, Size: int64(size), Compressible: !c.Incompressible},
-		Workers: c.Workers, Interval: c.Interval, Changes: c.Changes, Rounds: c.Rounds, Runs: c.Runs, Dir: c.Dir,
+		Workers: c.Workers, Interval: c.Interval, Changes: c.Changes, Rounds: c.Rounds, Runs: c.Runs, Shared: c.SharedKey, Dir: c.Dir,
 		Progress: func(text string) { s.Linef("%s", text) },
 	}
 	bar := s.Progress("measuring", int64(o.Parts()), screen.Pieces)

@@ -14,13 +14,14 @@ import (
 
 // benchDAPICmd benchmarks the local sockets and the distributed API.
 type benchDAPICmd struct {
-	Count    int           `default:"10000" help:"Number of registered agents."`
-	Many     int           `default:"100000" help:"Number of agents in the large-response test; 0 skips it."`
-	Clients  []int         `default:"1,10,50" help:"Numbers of concurrent clients to measure."`
-	Duration time.Duration `default:"3s" help:"How long each call is measured."`
-	Socket   []string      `placeholder:"PATH" help:"Measure these sockets of running Testudo or Wazuh nodes instead of a new cluster."`
-	Dir      string        `placeholder:"DIR" help:"Put the homes below this directory. Keep the path short: socket paths have a length limit."`
-	JSON     bool          `name:"json" help:"Write JSON."`
+	Count     int           `default:"10000" help:"Number of registered agents."`
+	Many      int           `default:"100000" help:"Number of agents in the large-response test; 0 skips it."`
+	Clients   []int         `default:"1,10,50" help:"Numbers of concurrent clients to measure."`
+	Duration  time.Duration `default:"3s" help:"How long each call is measured."`
+	Socket    []string      `placeholder:"PATH" help:"Measure these sockets of running Testudo or Wazuh nodes instead of a new cluster."`
+	SharedKey bool          `help:"Connect the nodes with a shared key, as Wazuh does. By default they join, and use TLS."`
+	Dir       string        `placeholder:"DIR" help:"Put the homes below this directory. Keep the path short: socket paths have a length limit."`
+	JSON      bool          `name:"json" help:"Write JSON."`
 }
 
 // Validate checks the ranges of the flags.
@@ -35,7 +36,7 @@ func (c *benchDAPICmd) Validate() error {
 func (c *benchDAPICmd) Run(e *env) error {
 	s := screen.New(e.err)
 	report, err := bench.DAPI(e.ctx, bench.DAPIOptions{
-		Agents: c.Count, Many: c.Many, Clients: c.Clients, Time: c.Duration, Sockets: c.Socket, Dir: c.Dir,
+		Agents: c.Count, Many: c.Many, Clients: c.Clients, Time: c.Duration, Sockets: c.Socket, Shared: c.SharedKey, Dir: c.Dir,
 		Progress: func(text string) { s.Linef("%s", text) },
 	})
 	if err != nil {

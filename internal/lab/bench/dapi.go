@@ -19,6 +19,7 @@ type DAPIOptions struct {
 	Many    int           // number of agents in the test of one large answer; 0 skips that test
 	Clients []int         // numbers of concurrent clients; each is measured separately
 	Time    time.Duration // duration of each measurement
+	Shared  bool          // the nodes share a key, instead of joining
 	Dir     string        // directory in which the nodes are installed; empty for a temporary one
 
 	// Sockets lists the local sockets of running nodes to measure instead of a new
@@ -116,7 +117,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 			continue
 		}
 		o.Progress(fmt.Sprintf("making %d agents", step.agents))
-		cluster := fleet.Options{Workers: 2, Dir: o.Dir, Prepare: seedAgents(ctx, step.agents)}
+		cluster := fleet.Options{Workers: 2, Join: !o.Shared, Dir: o.Dir, Prepare: seedAgents(ctx, step.agents)}
 		err := withFleet(ctx, cluster, func(ctx context.Context, f *fleet.Fleet) error {
 			if err := f.Start(ctx, nil); err != nil {
 				return err

@@ -26,6 +26,7 @@ type Options struct {
 	Changes  int           // number of file changes, each made after all workers have the previous one
 	Rounds   int           // number of idle intervals over which CPU time is measured
 	Runs     int
+	Shared   bool   // the nodes share a key, instead of joining
 	Dir      string // directory in which the nodes are installed; empty for a temporary one
 
 	// Progress, if not nil, is called with a description of each step.
@@ -114,7 +115,7 @@ func clusterJSON(interval time.Duration) string {
 
 func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 	f, err := fleet.New(ctx, fleet.Options{
-		Workers: o.Workers, Dir: o.Dir, ClusterJSON: clusterJSON(o.Interval),
+		Workers: o.Workers, Join: !o.Shared, Dir: o.Dir, ClusterJSON: clusterJSON(o.Interval),
 		Prepare: func(n *fleet.Node) error {
 			if n.Role != "master" {
 				return nil

@@ -98,8 +98,9 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 			result.Problem, result.Converged = err.Error(), false
 		}
 	}()
+	s.out.Linef("node1 invites %d more nodes with 'ctl invite', and each makes its home with 'join'.", o.Workers)
 	s.fleet, err = fleet.New(ctx, fleet.Options{
-		Workers: o.Workers, Masters: masters, Keep: o.Keep, Program: o.Program, API: true, Prepare: prepare, ClusterJSON: clusterJSON,
+		Workers: o.Workers, Masters: masters, Join: true, Keep: o.Keep, Program: o.Program, API: true, Prepare: prepare, ClusterJSON: clusterJSON,
 	})
 	if err != nil {
 		return result, fmt.Errorf("make the cluster: %w", err)

@@ -22,8 +22,11 @@ func (n *Node) APIURL() string { return "https://" + loopback(n.APIPort) }
 // APICertificate returns the path of the certificate that clients of APIURL must trust.
 func (n *Node) APICertificate() string { return filepath.Join(n.Home, config.APITLSDir, "server.crt") }
 
-// createUsers gives the master its default users.
+// createUsers gives the master its default users, if it serves the API.
 func (f *Fleet) createUsers(ctx context.Context) error {
+	if !f.options.API {
+		return nil
+	}
 	hasher := password.New(password.Config{})
 	_, err := userdb.Create(ctx, userdb.Config{
 		Home: f.Master().Home, UID: -1, GID: -1,

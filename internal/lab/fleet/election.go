@@ -47,7 +47,7 @@ func (f *Fleet) makeWitness(n *Node, key config.Secret) error {
 	if err := os.Mkdir(n.Home, 0o750); err != nil {
 		return fmt.Errorf("make the directory of the witness: %w", err)
 	}
-	f.witness = n
+	f.add(n)
 	return os.WriteFile(filepath.Join(n.Home, filepath.Base(home.MastersKeyPath)), []byte(key.Reveal()+"\n"), 0o600)
 }
 

@@ -37,6 +37,10 @@ type Options struct {
 	Masters int
 	// Witness adds a witness to the master-eligible nodes; see Fleet.Witness.
 	Witness bool
+	// Join makes all nodes but the first with "testudo join", so that each has its own
+	// identity and follows the master's settings. Otherwise they share a key. New then runs
+	// the master briefly, before it calls Prepare.
+	Join bool
 	// Dir is an existing directory in which the nodes are installed; empty for a new
 	// temporary one.
 	Dir string
@@ -71,7 +75,7 @@ type Fleet struct {
 	freePorts func() // ends the reservation of the nodes' ports
 }
 
-// New creates the nodes' directories but starts no node. Nodes started later stop when
+// New creates the nodes' directories but leaves no node running. Nodes started later stop when
 // ctx ends. The caller must call Close.
 func New(ctx context.Context, o Options) (f *Fleet, err error) {
 	f = &Fleet{options: o, dir: o.Dir, program: o.Program, freePorts: func() {}}
@@ -92,10 +96,15 @@ func New(ctx context.Context, o Options) (f *Fleet, err error) {
 		}
 		f.temporary = true
 	}
-	if err := f.makeHomes(); err != nil || !o.API {
+	if err := f.makeHomes(ctx); err != nil {
 		return f, err
 	}
-	return f, f.createUsers(ctx)
+	for _, n := range f.nodes {
+		if err := f.prepare(n); err != nil {
+			return f, fmt.Errorf("prepare the home of %s: %w", n.Name, err)
+		}
+	}
+	return f, nil
 }
 
 // maxTempDir is the maximum length of the temporary directory's path. With a longer
@@ -151,7 +160,7 @@ func (f *Fleet) plan() ([]*Node, error) {
 	return nodes, nil
 }
 
-func (f *Fleet) makeHomes() error {
+func (f *Fleet) makeHomes(ctx context.Context) error {
 	nodes, err := f.plan()
 	if err != nil {
 		return err
@@ -169,24 +178,37 @@ func (f *Fleet) makeHomes() error {
 		if i > 0 {
 			spec.Master = "127.0.0.1"
 		}
-		if n.Eligible { // other workers get the list of masters from the master
+		if n.Eligible && !f.options.Join { // other workers get the list of masters from the master
 			spec.Masters, spec.MastersKey = masterEntries(nodes), mastersKey
 		}
 		report, err := home.Init(n.Home, spec, false)
 		if len(report.Created) > 0 {
-			f.nodes = append(f.nodes, n) // even if Init failed, so that Close removes the partial installation
+			f.add(n) // even if Init failed, so that Close removes the partial installation
 		}
 		if err != nil {
 			return fmt.Errorf("make the home of %s: %w", n.Name, err)
 		}
-		if i == 0 {
-			key = report.Key
+		if i > 0 {
+			continue
 		}
-		if err := f.prepare(n); err != nil {
-			return fmt.Errorf("prepare the home of %s: %w", n.Name, err)
+		key = report.Key
+		if err := f.createUsers(ctx); err != nil {
+			return err
+		}
+		if f.options.Join {
+			return f.joinAll(ctx, nodes[1:])
 		}
 	}
 	return nil
+}
+
+// add records a node or the witness whose directory exists.
+func (f *Fleet) add(n *Node) {
+	if n.Role == roleWitness {
+		f.witness = n
+	} else {
+		f.nodes = append(f.nodes, n)
+	}
 }
 
 func (f *Fleet) prepare(n *Node) error {

@@ -95,7 +95,7 @@ func (n *Node) SetProgram(path string) {
 
 func (n *Node) command(output *os.File) *exec.Cmd {
 	args := append([]string{"node", "--home", n.Home, "-r", "-q"}, n.fleet.options.Flags...)
-	if n.Role == roleWitness {
+	if n.Role == roleWitness && !n.fleet.options.Join {
 		args = n.witnessArguments()
 	}
 	cmd := exec.CommandContext(n.fleet.life, n.program, args...) //nolint:gosec // this very program
