@@ -71,10 +71,18 @@ func newCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 func startCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
 	f := newCluster(t, o)
+	start(t, f)
+	return f
+}
+
+func start(t *testing.T, f *fleet.Fleet) {
+	t.Helper()
 	if err := f.Start(within(t, time.Minute), nil); err != nil {
+		for _, n := range f.Nodes() {
+			t.Logf("the log of %s ends:\n%s", n.Name, tail(n, 30))
+		}
 		t.Fatal(err)
 	}
-	return f
 }
 
 func within(t *testing.T, limit time.Duration) context.Context {

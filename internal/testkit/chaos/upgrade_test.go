@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -35,13 +34,7 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	checkServed := func(step string) {
 		t.Helper()
 		load.waitNext(t)
-		before := agents.Arrived()
-		check.Within(t, time.Minute, func() string {
-			if connected, alerts := agents.Connected(), agents.Arrived()-before; connected < agentCount || alerts < 2*agentCount {
-				return fmt.Sprintf("%s: %d agents are connected, and have raised %d alerts", step, connected, alerts)
-			}
-			return ""
-		})
+		awaitServed(t, agents, agentCount, step)
 		t.Log(step)
 	}
 	checkServed("the previous release runs")
@@ -57,7 +50,7 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	cuts := agents.Report().Cuts
 	shareMastersKey(t, master, workers)
 	for _, n := range workers {
-		runCommand(t, "ctl", "masters", "add", n.Name, "--address", n.ElectionAddress(), "--home", master.Home)
+		mustRun(t, master, "ctl", "masters", "add", n.Name, "--address", n.ElectionAddress())
 		checkServed(n.Name + " is master-eligible")
 	}
 	if broken := agents.Report().Cuts - cuts; broken > 0 {
@@ -109,7 +102,7 @@ func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fl
 	}
 	waitEqual(t, f, time.Minute)
 	agents, err = simulate.NewFleet(simulate.FleetOptions{
-		Keys: e.Keys(), Servers: servers, Rate: 100, Retries: 1, RetryInterval: 100 * time.Millisecond, Homes: fleet.Homes(f.Nodes()), Alerts: true,
+		Keys: e.Keys(), Servers: servers, Rate: max(100, float64(count)), Retries: 1, RetryInterval: 100 * time.Millisecond, Homes: fleet.Homes(f.Nodes()), Alerts: true,
 	})
 	check.Must(t, err)
 	stop = poll.Start(t.Context(), agents.Run)
@@ -130,14 +123,12 @@ func shareMastersKey(t *testing.T, master *fleet.Node, workers []*fleet.Node) {
 	}
 }
 
-// runCommand runs the testudo program in a process of its own.
-func runCommand(t *testing.T, args ...string) {
+// program returns a command that runs testudo in a process of its own.
+func program(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
-	program, err := os.Executable()
+	path, err := os.Executable()
 	check.Must(t, err)
-	cmd := exec.CommandContext(within(t, time.Minute), program, args...)
+	cmd := exec.CommandContext(within(t, time.Minute), path, args...)
 	cmd.Args[0] = "testudo"
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("testudo %v: %v\n%s", args, err, out)
-	}
+	return cmd
 }

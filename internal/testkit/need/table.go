@@ -37,6 +37,12 @@ var (
 		remedy: "it must name the binary of a release without the election",
 		find:   variable("TESTUDO_PREVIOUS_BINARY"),
 	})
+	// SharedKeyBinary is the executable of a Testudo release whose nodes can't join.
+	SharedKeyBinary = row(Need{
+		tests:  "the upgrade before a move to identities",
+		remedy: "it must name the binary of commit 0c198bd5",
+		find:   variable("TESTUDO_SHARED_KEY_BINARY"),
+	})
 	// OpenSearch is the directory in which micromamba has installed OpenSearch and Java.
 	OpenSearch = row(Need{
 		tests:  "delivery to a real OpenSearch",
