@@ -139,7 +139,7 @@ func mustRun(t *testing.T, n *fleet.Node, args ...string) string {
 func TestJoined_OneConfiguration(t *testing.T) {
 	t.Parallel()
 	mail := startMailServer(t)
-	f := startCluster(t, fleet.Options{Workers: 2, Masters: 3, Join: true, Prepare: mail.mailTortoises})
+	f := startWithRules(t, fleet.Options{Workers: 2, Masters: 3, Join: true, Prepare: mail.mailTortoises})
 	first, others := f.Master(), f.Workers()
 	mail.await(t, others[0], "first@example.com")
 
@@ -207,7 +207,8 @@ func TestJoined_RotationUnderLoad(t *testing.T) {
 	waitEqual(t, f, time.Minute)
 }
 
-// startWithRules is like startCluster, but always keeps the rules that agents' logins need.
+// startWithRules is like startCluster, but always keeps the whole ruleset. Agents' logins need
+// it, and a master that has run would hold back its removal.
 func startWithRules(t *testing.T, o fleet.Options) *fleet.Fleet {
 	t.Helper()
 	f := newCluster(t, o)

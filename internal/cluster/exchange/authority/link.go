@@ -96,8 +96,8 @@ func (m *Master) keepCurrent(ctx context.Context, l *link, peer identity.Peer) {
 		if err != nil && ctx.Err() == nil && !errors.Is(err, session.ErrClosed) {
 			failures.Fail(l.session.Log(), slog.LevelWarn, "Can't give the worker its newest certificate; retrying.", slog.String("error", logging.Cut(err.Error())))
 		}
-		if err != nil {
-			lifecycle.Sleep(ctx, resendTime)
+		if err != nil && !lifecycle.Sleep(ctx, resendTime) {
+			return // await doesn't look at ctx while its condition holds
 		}
 	}
 }
