@@ -32,7 +32,7 @@ func FuzzAttribute(f *testing.F) {
 			return
 		}
 		for _, row := range rows {
-			if row.ID <= 0 || !strings.Contains("|w1|unknown||", "|"+row.Node+"|") {
+			if row.ID <= 0 || row.Node != "w1" && row.Node != "unknown" && row.Node != "" {
 				t.Errorf("%s became %s", list, got)
 			}
 		}

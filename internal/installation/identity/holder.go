@@ -55,7 +55,7 @@ func (i Identity) PublicKey() ed25519.PublicKey {
 
 // Text returns the content of the identity's file.
 func (i Identity) Text() []byte {
-	text, _ := json.MarshalIndent(i, "", "  ") // can't fail for these types
+	text, _ := json.MarshalIndent(i, "", "  ") //nolint:gosec // the file must hold the key; encoding these types can't fail
 	return append(text, '\n')
 }
 

@@ -102,7 +102,7 @@ func joinOnce(ctx context.Context, t Token, name string, own Identity, settings 
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(JoinTime))
 	var reply JoinReply
-	if err = json.NewEncoder(conn).Encode(JoinRequest{Secret: t.Secret, Name: name, Via: via}); err == nil {
+	if err = json.NewEncoder(conn).Encode(JoinRequest{Secret: t.Secret, Name: name, Via: via}); err == nil { //nolint:gosec // the verified master must get the secret
 		err = json.NewDecoder(io.LimitReader(conn, maxReply)).Decode(&reply)
 	}
 	switch {

@@ -44,7 +44,7 @@ func (p portConfig) key() (masterport.Key, error) {
 	key, err := masterport.ReadKey(p.keyPath)
 	switch {
 	case hasIdentity && (err != nil || !own.Trust.MastersKey):
-		return masterport.Key{}, nil
+		return masterport.Key{}, nil //nolint:nilerr // the node votes with its certificate
 	case errors.Is(err, fs.ErrNotExist):
 		return key, fmt.Errorf("%s is missing; copy it from another master-eligible node, with the same owner and mode", p.keyPath)
 	}

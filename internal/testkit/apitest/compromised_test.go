@@ -109,7 +109,7 @@ func checkPermissions(t *testing.T, v victim) {
 		{"wazuh.security.get_users", `{"user_ids": ["1"]}`, "local_master"},
 		{"wazuh.core.security.revoke_tokens", `{"node_list": "*"}`, "distributed_master"},
 	} {
-		members := append(claims[:3:3], `"request_type": "`+c.kind+`"`)
+		members := []string{claims[0], claims[1], claims[2], `"request_type": "` + c.kind + `"`}
 		answer, _ := v.w.call(c.function, c.args, members...)
 		wantIn(t, answer, "3095", "run it on the master, master-node", "testudo api call")
 		answer, _ = v.w.call(c.function, c.args, append(members, as(reader))...)

@@ -41,7 +41,7 @@ func (p *Pool) Use(o Options, destinations []Destination) error {
 			fresh = append(fresh, f)
 		}
 	}
-	var tasks []*lifecycle.Member
+	tasks := make([]*lifecycle.Member, 0, len(leaving))
 	for _, f := range leaving {
 		f.isReplaced.Store(true)
 		tasks = append(tasks, f.task)

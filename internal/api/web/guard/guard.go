@@ -57,7 +57,7 @@ func New(cfg Config) *Guard { return &Guard{cfg: cfg, owed: map[string]owedRevoc
 
 // Functions with rules of their own.
 const (
-	newToken       = "testudo.auth.new_token"
+	newToken       = "testudo.auth.new_token" //nolint:gosec // a function's name
 	runCommand     = "wazuh.active_response.run_command"
 	changeSecurity = "wazuh.security.update_security_config"
 	revokeAll      = "wazuh.core.security.revoke_tokens"

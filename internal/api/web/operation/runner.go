@@ -95,11 +95,12 @@ func (r *Runner) Run(ctx context.Context, who auth.Identity, op *contract.Operat
 	}
 	q.who = who
 	a, err := r.run(dapi.WithToken(ctx, who.Token), q)
-	if fault.Has(err, fault.TokenRefused) { // the token has ended since this node checked it
+	switch {
+	case fault.Has(err, fault.TokenRefused): // the token has ended since this node checked it
 		a = Refusal(http.StatusUnauthorized, "Invalid token")
-	} else if err != nil {
+	case err != nil:
 		a = r.fail(op, err)
-	} else if op.Deprecated {
+	case op.Deprecated:
 		a.Header = deprecationHeader(op)
 	}
 	r.audit(q, a)

@@ -43,7 +43,7 @@ func TestJoin_NamesTheCauseOfARefusal(t *testing.T) {
 			t.Errorf("%s: the node has an identity", c.want)
 		}
 	}
-	valid.Addresses, valid.Role = append(closed.Addresses, m.address), identity.Eligible
+	valid.Addresses, valid.Role = []string{closed.Addresses[0], m.address}, identity.Eligible
 	b := newNode(t, "b")
 	check.Must(t, b.join(valid))
 	if self, _ := b.own.Self(); self.Role != identity.Worker {

@@ -71,7 +71,7 @@ func install(o config.LoadOptions, set Set, save bool) (savedIn string, err erro
 func Recover(o config.LoadOptions) (notes []string, err error) {
 	var stat syscall.Stat_t
 	if syscall.Lstat(filepath.Join(o.Home, journalFile), &stat) != nil && syscall.Lstat(filepath.Join(o.Home, stateFile), &stat) != nil {
-		return nil, nil //nolint:nilerr // the node has never followed
+		return nil, nil // the node has never followed
 	}
 	lock, err := homes.Reserve(o.Home)
 	if _, inUse := errors.AsType[*homes.InUseError](err); inUse {

@@ -47,7 +47,7 @@ func (h *home) inHome(name string) string {
 // and those that each node needs for itself.
 func (h *home) credentials(local Set) (shared, outside []string) {
 	values := local.values()
-	var named, own []string
+	var named, own []string //nolint:prealloc // most settings name no file
 	for _, setting := range credentialSettings {
 		named = append(named, values[setting]...)
 	}

@@ -58,20 +58,22 @@ func (w *Worker) masterName() string {
 
 // Run watches the files until ctx ends. It applies changes of own values, and undoes others.
 func (w *Worker) Run(ctx context.Context) error {
-	for pause := idlePoll; ctx.Err() == nil; lifecycle.Sleep(ctx, pause) {
+	for ctx.Err() == nil {
+		pause := idlePoll
 		w.mu.Lock()
 		if follows := w.Follows(); follows != w.follows {
 			w.follows, w.wanted = follows, nil
 			w.report(nil)
 			wakeup.Notify(w.ask)
 		}
-		if pause = idlePoll; w.follows {
+		if w.follows {
 			if w.watch.isDue(&w.home, false) {
 				w.sync(ctx)
 			}
 			pause = w.watch.pause(idlePoll)
 		}
 		w.mu.Unlock()
+		lifecycle.Sleep(ctx, pause)
 	}
 	return nil
 }

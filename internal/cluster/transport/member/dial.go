@@ -19,7 +19,7 @@ import (
 // from the peer.
 const (
 	alertBadCertificate = "tls: bad certificate"
-	alertNoCertificate  = "tls: unrecognized name"
+	alertNoCertificate  = "tls: unrecognized name" //nolint:misspell // the text of package tls
 	alertNoProtocol     = "tls: no application protocol"
 )
 
