@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -31,20 +32,18 @@ func TestMigrate_AfterRollingUpgrade(t *testing.T) {
 		"two masters and a witness": {Workers: 2, Masters: 2, Witness: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o.Program, o.Prepare = previous, dropDefaults
+			o.Program, o.Prepare = previous, keepAddresses
 			migrate(t, o)
 		})
 	}
 }
 
-// dropDefaults removes comments and empty sections from testudo.yaml, because an older
-// release doesn't know all sections.
-func dropDefaults(n *fleet.Node) error {
+// keepAddresses reduces testudo.yaml to the sections with addresses, because an older release
+// doesn't know all the others.
+func keepAddresses(n *fleet.Node) error {
 	text := regexp.MustCompile(`(?m)^\s*(#.*)?\n`).ReplaceAllString(readFile(n, layout.Settings), "")
-	text = regexp.MustCompile(`(?m)(?:^\w+:\n)+(\w|\z)`).ReplaceAllStringFunc(text, func(empty string) string {
-		return regexp.MustCompile(`\w*\z`).FindString(empty)
-	})
-	return save(n.Home, layout.Settings, []byte(text))
+	kept := regexp.MustCompile(`(?m)^(metrics|enrolment|masters):\n( .*\n)+`).FindAllString(text, -1)
+	return save(n.Home, layout.Settings, []byte(strings.Join(kept, "")))
 }
 
 func migrate(t *testing.T, o fleet.Options) {
