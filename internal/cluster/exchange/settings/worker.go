@@ -27,6 +27,9 @@ var (
 	errNotApplied = errors.New("they are installed, but not applied")
 )
 
+// firstOfferTime is how long a busy master may take to check its settings for the first time.
+const firstOfferTime = 10 * time.Second
+
 // Worker is the worker's end. It does nothing unless the node follows.
 type Worker struct {
 	*Keeper
@@ -240,7 +243,7 @@ func (w *Worker) Differences(ctx context.Context) ([]string, error) {
 	r := report{w.follows, w.problem}
 	w.mu.Unlock()
 	e, err := w.fetch(ctx, s, r, nil)
-	for wait := time.Now().Add(2 * idlePoll); errors.Is(err, errNoOffer) && time.Now().Before(wait); { // the master may just have got its identity
+	for wait := time.Now().Add(firstOfferTime); errors.Is(err, errNoOffer) && ctx.Err() == nil && time.Now().Before(wait); { // the master may just have got its identity
 		lifecycle.Sleep(ctx, settleTime)
 		e, err = w.fetch(ctx, s, r, nil)
 	}
