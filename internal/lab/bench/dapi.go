@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"testudo/api/client"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/lab/fleet"
 )
@@ -89,6 +90,7 @@ func localCalls() []localCall {
 type dapiBench struct {
 	o      DAPIOptions
 	report DAPIReport
+	token  string   // the user's token, which calls on a joined worker need; otherwise empty
 	meter  cpuMeter // measures the CPU time of our own cluster; zero if DAPIOptions.Sockets is set
 }
 
@@ -117,9 +119,12 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 			continue
 		}
 		o.Progress(fmt.Sprintf("making %d agents", step.agents))
-		cluster := fleet.Options{Workers: 2, Join: !o.Shared, Dir: o.Dir, Prepare: seedAgents(ctx, step.agents)}
+		cluster := fleet.Options{Workers: 2, Join: !o.Shared, API: !o.Shared, Dir: o.Dir, Prepare: seedAgents(ctx, step.agents)}
 		err := withFleet(ctx, cluster, func(ctx context.Context, f *fleet.Fleet) error {
 			if err := f.Start(ctx, nil); err != nil {
+				return err
+			}
+			if err := b.logIn(ctx, f); err != nil {
 				return err
 			}
 			b.meter = meterOf(f)
@@ -130,6 +135,28 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 		}
 	}
 	return &b.report, nil
+}
+
+// logIn gets a token if the workers have joined.
+func (b *dapiBench) logIn(ctx context.Context, f *fleet.Fleet) error {
+	if b.o.Shared {
+		return nil
+	}
+	c, err := fleet.NewAPIClient(client.Config{URL: f.Master().APIURL(), CAFile: f.Master().APICertificate()})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	b.token, err = c.LogIn(ctx, fleet.APIUser, f.APIPassword())
+	return err
+}
+
+// onWorker adds the token, if there is one, to the result of masterRequest.
+func (b *dapiBench) onWorker(request string) string {
+	if b.token == "" {
+		return request
+	}
+	return fmt.Sprintf(`{"token": %q, %s`, b.token, request[1:])
 }
 
 // small measures the calls with small answers (localCalls) on the master and on a
@@ -162,6 +189,9 @@ func (b *dapiBench) calls(ctx context.Context, where, socket string) error {
 
 // measure measures one kind of call, with a new connection for every request.
 func (b *dapiBench) measure(ctx context.Context, where, socket string, call localCall, clients int) (CallReport, error) {
+	if where == "worker" && call.command == "dapi" {
+		call.payload = b.onWorker(call.payload)
+	}
 	r, err := b.meter.repeat(ctx, clients, b.o.Time, func() error {
 		_, err := localsock.Ask(ctx, socket, localsock.ClientOptions{}, call.command, []byte(call.payload))
 		return err
@@ -225,7 +255,7 @@ func (b *dapiBench) large(ctx context.Context, f *fleet.Fleet) error {
 	call := masterRequest("wazuh.agent", "get_agents", fmt.Sprintf(`{"limit": %d}`, b.o.Many), "")
 	r.CPU, err = b.meter.measure(func() error {
 		began := time.Now()
-		answer, err := localsock.Ask(ctx, worker.LocalSocket(), localsock.ClientOptions{}, "dapi", []byte(call))
+		answer, err := localsock.Ask(ctx, worker.LocalSocket(), localsock.ClientOptions{}, "dapi", []byte(b.onWorker(call)))
 		r.Bytes, r.Seconds = len(answer), time.Since(began).Seconds()
 		return err
 	})

@@ -223,7 +223,7 @@ func runCurl(t *testing.T, command string) {
 func TestDemo_NodesThatCannotStart(t *testing.T) {
 	shown, wait := start(t.Context(), t, demo.Options{Once: true, Program: "/bin/false"})
 	r, err := wait()
-	if err == nil || r.Converged || !strings.Contains(r.Problem, "start the nodes") {
+	if err == nil || r.Converged || !strings.Contains(r.Problem, "node1 exited before it was ready") {
 		t.Errorf("got %+v, %v\n%s", r, err, shown)
 	}
 }

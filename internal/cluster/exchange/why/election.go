@@ -192,7 +192,7 @@ func IsPartOfElection(c status.Condition) bool {
 // included, tolerates fewer failures than an operator may expect. ok is true if there is
 // nothing to warn about.
 func CheckMemberCount(members int) (f Finding, ok bool) {
-	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME' on the master, or a witness on another machine; see 'testudo witness --help'."
+	const addOne = "Add a master-eligible node with 'testudo ctl masters add NAME' on the master, or invite one or a witness; see 'testudo ctl invite --help'."
 	f.Severity, f.Remedy = Warning, addOne
 	switch {
 	case members == 1:
