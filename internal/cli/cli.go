@@ -47,8 +47,8 @@ type env struct {
 // root defines testudo's commands for the kong command-line parser. The help lists them
 // in this order.
 type root struct {
-	Init   initCmd   `cmd:"" group:"Node" help:"Create the home directory of a new cluster's first node, or of a node that shares a key."`
-	Join   joinCmd   `cmd:"" group:"Node" help:"Create the home of a node that joins a cluster, with a token from its master."`
+	Init   initCmd   `cmd:"" group:"Node" help:"Create the home of a first node, or of one with the shared key."`
+	Join   joinCmd   `cmd:"" group:"Node" help:"Join a cluster with a token, and create this node's home."`
 	Node   nodeCmd   `cmd:"" group:"Node" help:"Run a node of a cluster."`
 	Status statusCmd `cmd:"" group:"Node" help:"Show whether the node is running and ready."`
 	Stop   stopCmd   `cmd:"" group:"Node" help:"Stop the node and wait for it to exit."`
@@ -58,7 +58,7 @@ type root struct {
 	Alerts alertsCmd `cmd:"" group:"Node" help:"Test the delivery of alerts, and verify old ones."`
 
 	Ctl     ctlCmd     `cmd:"" group:"Cluster" help:"Show the cluster's health, and invite and manage its nodes."`
-	Config  configCmd  `cmd:"" group:"Cluster" help:"Show and undo changes of settings, rules, decoders, lists and groups' files."`
+	Config  configCmd  `cmd:"" group:"Cluster" help:"Show and undo changes of settings, rules and groups' files."`
 	Files   filesCmd   `cmd:"" group:"Cluster" help:"Show the synchronisation state of files on each node."`
 	Witness witnessCmd `cmd:"" group:"Cluster" help:"Vote in the election of the master, without being a node."`
 	API     apiCmd     `cmd:"" group:"Cluster" name:"api" help:"Use and administer the HTTP API."`

@@ -26,13 +26,13 @@ type ctlCmd struct {
 	Health  ctlHealthCmd  `cmd:"" help:"Show the health of the nodes."`
 	Why     ctlWhyCmd     `cmd:"" help:"Explain why a node is behind or disconnected, and what to do. The exit code is 3 if it isn't healthy."`
 	Watch   ctlWatchCmd   `cmd:"" help:"Show the cluster's state and refresh it until Ctrl-C."`
-	Restart ctlRestartCmd `cmd:"" help:"Restart the nodes that need it for new settings, one at a time and the master last."`
-	Forget  ctlForgetCmd  `cmd:"" help:"Revoke a node's identity, or make the master forget a worker that has left permanently."`
+	Restart ctlRestartCmd `cmd:"" help:"Restart the nodes that need it, one at a time, master last."`
+	Forget  ctlForgetCmd  `cmd:"" help:"Revoke a node, or forget a worker that has left for good."`
 
 	Invite      ctlInviteCmd      `cmd:"" help:"Print a token with which new nodes join."`
 	Invitations ctlInvitationsCmd `cmd:"" help:"List and revoke invitations."`
 	Identities  ctlIdentitiesCmd  `cmd:"" help:"List the nodes that have joined, with their roles and certificates."`
-	Rotate      ctlRotateCmd      `cmd:"" help:"Replace a secret of the cluster, without cutting off a Testudo node."`
+	Rotate      ctlRotateCmd      `cmd:"" help:"Replace a secret of the cluster while its nodes run."`
 	Migrate     ctlMigrateCmd     `cmd:"" help:"Give each node that uses the shared key its own identity."`
 
 	Masters ctlMastersCmd `cmd:"" help:"Show and change the nodes that elect the master."`

@@ -46,7 +46,7 @@ type ctlInviteCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlInviteCmd) Help() string {
-	return "Standard output gets only the token; give it to \"testudo join\" on the new machine. Keep it secret until it is used up."
+	return "Standard output gets only the token; give it to the command join on the new machine. Keep it secret until it is used up."
 }
 
 // Validate checks the ranges of the flags.
@@ -124,7 +124,7 @@ func (c *ctlIdentitiesCmd) Run(e *env) error {
 
 type ctlRotateCmd struct {
 	Key       rotateKeyCmd       `cmd:"" help:"Replace the shared key, without cutting off a node."`
-	Authority rotateAuthorityCmd `cmd:"" help:"Replace the certificate authority, and renew all nodes' certificates."`
+	Authority rotateAuthorityCmd `cmd:"" help:"Replace the certificate authority and all certificates."`
 }
 
 type rotateAuthorityCmd struct{ identityFlags }

@@ -46,7 +46,7 @@ type joinReport struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*joinCmd) Help() string {
-	return "\"testudo ctl invite\" on the master prints the token, which decides whether this is a worker, a master-eligible node or a witness. " +
+	return "The master's ctl invite prints the token, which decides whether this is a worker, a master-eligible node or a witness. " +
 		"The node gets its own certificate and the cluster's settings. If the command fails, repeat it with the same token and name."
 }
 

@@ -47,7 +47,7 @@ const defaultElectionTimeout = 500 * time.Millisecond
 func (*witnessCmd) Help() string {
 	return "A witness gives a site with two nodes its third vote. It needs no home and serves no agents. " +
 		"Its directory holds a copy of the replicated state, including the agents' keys. It logs to standard error. " +
-		"A directory that \"testudo join\" has made needs only --dir. Any other needs --name, --address and --join too, the same at every start."
+		"A directory that the command join has made needs only --dir. Any other needs --name, --address and --join too, the same at every start."
 }
 
 // settings validates the flags and returns them as the witness's settings.
@@ -95,7 +95,7 @@ func (c *nodeCmd) runWitness(e *env, dir string) error {
 		return err
 	}
 	if _, err := w.settings(); err != nil {
-		return fmt.Errorf("the witness in %s: %w; start it with 'testudo witness'", dir, err)
+		return fmt.Errorf("the witness in %s: %w; start it with the command witness", dir, err)
 	}
 	switch {
 	case c.Test && c.JSON:

@@ -2,7 +2,6 @@ package agentreport
 
 import (
 	"encoding/json"
-	"strings"
 	"testing"
 )
 

@@ -196,7 +196,7 @@ func TestWorker_OnlyAStandbyForwardsCommands(t *testing.T) {
 	invite := Request{Op: OpInvite, Role: identity.Eligible, Uses: 1, Valid: time.Hour}
 	for _, n := range []*node{m.joined("w", identity.Worker), newNode(t, "key")} {
 		_, err := ask(t.Context(), n.connected(m).Handle, invite)
-		wantError(t, err, "run this command on the master, a")
+		wantError(t, err, "run it on the master, a")
 	}
 	if report, err := ask(t.Context(), m.joined("b", identity.Eligible).connected(m).Handle, invite); err != nil || report.Token == "" {
 		t.Errorf("on a standby: %+v, %v", report, err)

@@ -155,7 +155,7 @@ func (m *Master) sendCredentials(ctx context.Context, l *link) error {
 // serveCommand runs an operator's command that a standby has forwarded.
 func (m *Master) serveCommand(l *link, payload []byte, respond func(session.Reply, error)) {
 	if n := m.register().nodes[l.key]; n == nil || n.Forgotten || !n.Role.Votes() || len(payload) > maxMessage {
-		respond(session.Reply{}, session.PlainError("run this command on the master, "+m.cfg.Name))
+		respond(session.Reply{}, session.PlainError("run it on the master, "+m.cfg.Name))
 		return
 	}
 	request := string(payload)
