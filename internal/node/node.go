@@ -251,7 +251,7 @@ func (n *Node) sockets() (all []upkeep.Socket) {
 
 // Config returns the effective configuration. It equals the configuration from Options,
 // except for reloaded settings, and that services left to other processes are marked as external.
-func (n *Node) Config() *config.Config { return n.current() }
+func (n *Node) Config() *config.Config { return n.withCurrentKey() }
 
 // HasStarted reports whether the node has run well with its settings, so that a later failure
 // isn't theirs.

@@ -36,7 +36,8 @@ func listed(cfg *config.Config) (list []findmaster.Master) {
 // electionAddress returns the node's address in the election, or "" if it takes no part.
 func (c *Controller) electionAddress() (string, error) {
 	cfg := c.cfg.Node
-	if cfg.Cluster.Disabled {
+	self, hasIdentity := c.cfg.Identity.Self()
+	if cfg.Cluster.Disabled || hasIdentity && !self.Role.Votes() { // a joined worker may still be listed from before its migration
 		return "", nil
 	}
 	if own, ok := cfg.OwnMasterEntry(); ok {
@@ -53,7 +54,6 @@ func (c *Controller) electionAddress() (string, error) {
 	// ossec.conf still says "master". A sole member may, because no other node can be the
 	// master.
 	saved := c.follower.Masters()
-	self, _ := c.cfg.Identity.Self()
 	if i := slices.IndexFunc(saved, func(m findmaster.Master) bool { return m.Name == c.name() }); i >= 0 && len(saved) > 1 && (c.fixedMaster.Load() || self.Role.Votes()) {
 		return saved[i].Address, nil
 	}

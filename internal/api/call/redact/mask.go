@@ -20,7 +20,7 @@ const Mask = "***"
 var secretName = regexp.MustCompile(`^(?:hook_url|proxy_url|header|body|options|arguments|secret_value|external_id|authd\.pass|` +
 	`(?:api|access|secret|application|account|shared|auth|private)_?key|(?:\w+_)?(?:password|passphrase|secret|token))$`)
 
-var clusterKey = regexp.MustCompile(`^[0-9A-Za-z]{32}$`)
+var clusterKey = regexp.MustCompile(`^\w{32}$`)
 
 // isSecret reports whether the value of an option is a credential. It needs the value to
 // distinguish the cluster's <key> from the path of a TLS key.

@@ -177,7 +177,7 @@ func (l *leadership) run() {
 			break
 		}
 		l.adjustMembers(lease.ctx)
-		l.recordMarks()
+		l.recordMarks(lease.ctx)
 		select {
 		case <-l.wake:
 		case <-ticker.C:

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"context"
 	"encoding/json"
 
 	"github.com/hashicorp/raft"
@@ -23,8 +24,9 @@ func (in *instance) marks() marks {
 	return m
 }
 
-// recordMarks commits the members' marks if they have advanced.
-func (l *leadership) recordMarks() {
+// recordMarks commits the members' marks if they have advanced. ctx is the lease's: an entry
+// after its end would leave the successor of a hand-over one entry short.
+func (l *leadership) recordMarks(ctx context.Context) {
 	known, next, advanced := l.in.marks(), marks{}, false
 	applied, _ := l.in.machine.progress()
 	for _, s := range l.in.servers() {
@@ -36,7 +38,9 @@ func (l *leadership) recordMarks() {
 		advanced = advanced || mark > known[s.ID]+1 // the entry with the marks is itself no progress
 	}
 	if value, err := json.Marshal(next); err == nil && advanced && len(next) > 1 {
-		_ = l.commit(kindChange, ledger.Put(tableCluster, keyMarks, value)) // fails only if the leadership has ended
+		if applied, err := l.propose(ctx, kindChange, []ledger.Change{ledger.Put(tableCluster, keyMarks, value)}); err == nil {
+			_ = l.await(applied) // both fail only if the lease has ended
+		}
 	}
 }
 
