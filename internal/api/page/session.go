@@ -108,7 +108,7 @@ func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v vie
 		return nil, false
 	}
 	r := &request{Request: plain.WithContext(dapi.WithToken(plain.Context(), s.Token)), session: s}
-	if r.Method == http.MethodPost && !checkForm(w, plain, s.CSRF) {
+	if r.Method == http.MethodPost && !checkForm(w, r.Request, s.CSRF) {
 		h.showProblem(w, r, v, errStaleForm)
 		return nil, false
 	}
