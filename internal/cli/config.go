@@ -13,7 +13,7 @@ import (
 
 // configCmd groups the subcommands of "testudo config" (docs/reference/configuration.md#history).
 type configCmd struct {
-	History  configHistoryCmd  `cmd:"" help:"List the changes that the master has accepted: when, by whom, and which files."`
+	History  configHistoryCmd  `cmd:"" help:"List the accepted changes: when, by whom, and which files."`
 	Diff     configDiffCmd     `cmd:"" help:"Show a change as a unified diff, with secrets masked."`
 	Rollback configRollbackCmd `cmd:"" help:"Undo the last change, or return to an earlier entry of the history."`
 }
