@@ -45,8 +45,8 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 		})
 	}
 	for n, want := range map[*Node]string{
-		master:   `"version":"4.9.2","ready":true,"version_source":"workers","stored_version":"4.9.2","version_held_back_by":[{"name":"old","version":"4.9.2"}]`,
-		follower: `"version":"4.9.2","ready":true,"version_source":"master","stored_version":"4.7.5"`,
+		master:   `"version":"4.9.2","ready":true,"auth":"key","version_source":"workers","stored_version":"4.9.2","version_held_back_by":[{"name":"old","version":"4.9.2"}]`,
+		follower: `"version":"4.9.2","ready":true,"auth":"key","version_source":"master","stored_version":"4.7.5"`,
 	} {
 		if text, err := json.Marshal(n.metrics); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("/status lacks %s: %s, %v", want, text, err)

@@ -29,7 +29,7 @@ func TestMasters_StoppedNode(t *testing.T) {
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "masters", Error, "etc/masters.key isn't a key", "Copy it")
 	wantFinding(t, r, "files", Warning, "Any user can read etc/masters.key", "chmod o-r")
-	wantFinding(t, r, "masters", Warning, "With two members", "testudo witness")
+	wantFinding(t, r, "masters", Warning, "With two members", "a witness")
 	wantFinding(t, r, "ports", Fine, "is free", "")
 }
 
