@@ -57,7 +57,7 @@ func (f *Fleet) joinAll(ctx context.Context, others []*Node) (err error) {
 }
 
 func (n *Node) joinArguments() []string {
-	args := []string{
+	args := []string{ //nolint:prealloc // runs once for each node
 		"join", "--token-file", "-", "--name", n.Name, "--listen", "127.0.0.1", "--port", strconv.Itoa(n.ElectionPort), "--metrics", n.Metrics,
 	}
 	if n.Role == roleWitness {
