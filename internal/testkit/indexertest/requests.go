@@ -3,6 +3,7 @@ package indexertest
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"testing"
@@ -64,8 +65,17 @@ func (s *Server) request(method, path string, body any) (status int, answer []by
 func (s *Server) Count(t testing.TB, indices string) int {
 	t.Helper()
 	var answer struct{ Count int }
-	s.Do(t, http.MethodPost, "/"+indices+"/_refresh?ignore_unavailable=true", nil, nil)
-	s.Do(t, http.MethodGet, "/"+indices+"/_count?ignore_unavailable=true", nil, &answer)
+	check.Within(t, time.Minute, func() string { // the shards of a new index fail until they have started
+		_, _, err := s.request(http.MethodPost, "/"+indices+"/_refresh?ignore_unavailable=true", nil)
+		check.Must(t, err)
+		status, text, err := s.request(http.MethodGet, "/"+indices+"/_count?ignore_unavailable=true", nil)
+		check.Must(t, err)
+		if status != http.StatusOK {
+			return fmt.Sprintf("counting %s: status %d: %s", indices, status, text)
+		}
+		check.Must(t, json.Unmarshal(text, &answer))
+		return ""
+	})
 	return answer.Count
 }
 
