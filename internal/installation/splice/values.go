@@ -81,7 +81,7 @@ func (v Values) addYAML(path string, n *yaml.Node) {
 	switch {
 	case n.Kind == yaml.MappingNode:
 		for i := 0; i < len(n.Content); i += 2 {
-			v.addYAML(strings.TrimPrefix(path+"."+n.Content[i].Value, "."), n.Content[i+1])
+			v.addYAML(strings.TrimPrefix(path+"."+strings.ToLower(n.Content[i].Value), "."), n.Content[i+1])
 		}
 	case n.Kind == yaml.SequenceNode:
 		for _, item := range n.Content {

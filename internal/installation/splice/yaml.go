@@ -98,6 +98,9 @@ func yamlSections(prefix, text string) (normal string, sections []section, err e
 			}
 			continue
 		}
+		if inner.Kind != yaml.MappingNode && !isBlank(inner) {
+			return "", nil, errLayout
+		}
 		s := section{kind: key.Value, span: untilNext, body: exact.end, indent: whole.indent + 2}
 		for j := 0; inner.Kind == yaml.MappingNode && j < len(inner.Content); j += 2 {
 			s.indent = inner.Content[j].Column - 1
