@@ -164,11 +164,22 @@ func Splice(file string, shared, present []byte) ([]byte, error) {
 			edits = append(edits, base.place(i, ownFor(base.sections, i, own.sections), file == config.ConfPath, byNeighbour)...)
 		}
 		text := apply(base.shared, edits)
-		if got, _, err := parse(file, text); err == nil && got.shared == base.shared && got.count() == len(edits) {
+		if got, _, err := parse(file, text); err == nil && got.shared == base.shared && got.count() == len(edits) && keepsValues(file, text, shared, present) {
 			return []byte(text), nil
 		}
 	}
 	return nil, errLayout
+}
+
+// keepsValues reports whether a spliced YAML text has exactly the own values of present and the
+// other values of shared. Unusual YAML, such as a stray tag, can change the meaning of a line.
+func keepsValues(file, text string, shared, present []byte) bool {
+	if file == config.ConfPath {
+		return true
+	}
+	got, ofMaster, ofNode := ValuesOf(file, []byte(text)), ValuesOf(file, shared), ValuesOf(file, present)
+	return !slices.ContainsFunc(got.Differences(ofNode), IsOwn) &&
+		!slices.ContainsFunc(got.Differences(ofMaster), func(path string) bool { return !IsOwn(path) })
 }
 
 func (d *document) count() (values int) {
