@@ -59,7 +59,7 @@ type Replica struct {
 	logEnd      position  // the end of the log while raft isn't running; zero if unknown
 	standing    standing
 	seeds       []string
-	moved       map[string]string // the new addresses of suspended members, by name
+	moved       map[string]string // the new addresses of suspended members and of a twin, by name
 	answers     answers           // results of the last polling round
 	joinProblem string
 	diskProblem string

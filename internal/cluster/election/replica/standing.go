@@ -98,14 +98,19 @@ func (r *Replica) notice(peer report, asked string) {
 	}
 	members, self := membersOf(id, in), r.report()
 	own, _ := findServer(members, withID(id.serverID()))
-	if _, known := findServer(members, withName(nameOf(peer.ID))); known && peer.Suspended {
+	// Both twins may be masters, because the only member of a cluster goes on after a move.
+	isTwin := peer.ID == id.serverID() && peer.Address != r.cfg.Address
+	if _, known := findServer(members, withName(nameOf(peer.ID))); known && peer.Suspended || isTwin {
 		r.mu.Lock()
 		r.moved[nameOf(peer.ID)] = peer.Address // so that a promotion asks for its log
 		r.mu.Unlock()
 	}
 	switch {
-	case asked != "" && asked == own.Address && nameOf(peer.ID) == id.Name, peer.ID == id.serverID() && slices.Contains(id.Former, asked):
+	case asked != "" && asked == own.Address && nameOf(peer.ID) == id.Name:
 		r.suspend(id, "two nodes have the name "+id.Name+", and the other one answers at "+asked)
+	case isTwin && (peer.LastIndex > self.LastIndex || peer.LastIndex == self.LastIndex && slices.Contains(id.Former, asked)):
+		// Terms say nothing here: each twin counts its own restarts.
+		r.suspend(id, "two nodes have the name "+id.Name+", and the one at "+peer.Address+" has at least as many changes")
 	case peer.Lineage.supersedes(id.Lineage):
 		r.updateStanding(id, func(s *standing) {
 			if !s.rival.Lineage.supersedes(peer.Lineage) {

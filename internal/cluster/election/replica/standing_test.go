@@ -79,8 +79,26 @@ func TestMove_OnlyMemberGoesOn(t *testing.T) {
 		c.kill("a")
 		moved := c.start("x", c.image("a"))
 		c.eventually("the address is updated", 5*time.Second, func() bool { return moved.Status().MasterAddress == "x" })
+		_, lease := c.master("x")
+		c.put(lease, "1", "2", "3")
+		c.awaitProblem(c.start("a"), "two nodes have the name a")
+		c.wantNoMaster("a")
+		c.put(lease, "the term goes on")
+	})
+}
+
+func TestClone_OfTheOnlyMemberGivesWayToMoreChanges(t *testing.T) {
+	formed(t, one, func(_ *testing.T, c *cluster) {
+		c.kill("a")
+		image := c.image("a")
+		c.start("x", image)
+		time.Sleep(2 * time.Second)
+		c.kill("x")
 		c.start("a")
-		c.awaitProblem(moved, "two nodes have the name a")
+		_, lease := c.master("a")
+		c.put(lease, strings.Split("123456789", "")...)
+		c.awaitProblem(c.start("x", image), "two nodes have the name a")
+		c.put(lease, "the term goes on")
 	})
 }
 
