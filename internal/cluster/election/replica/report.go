@@ -112,7 +112,9 @@ func (r *Replica) Status() Status {
 // Survey is like Status, but also asks all members for their state. It takes up to two
 // seconds.
 func (r *Replica) Survey(ctx context.Context) Status {
-	a := r.gather(ctx, r.contacts(false))
+	_, in := r.current()
+	_, led := in.leader()
+	a := r.gather(ctx, r.contacts(!led)) // without a leader, ask the nodes that Promote would ask
 	a.own = r.fullReport()
 	return r.status(a)
 }
@@ -179,12 +181,18 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 	members := make([]Member, len(servers))
 	l := in.leading()
 	master := self
-	if leader, _ := in.leader(); l == nil {
+	leader, led := in.leader()
+	if l == nil {
 		master = a.reports[leader.Address]
 	}
 	var newest uint64
 	for i, s := range servers {
 		peer, answered := a.reports[s.Address]
+		for _, moved := range a.reports {
+			if !led && nameOf(peer.ID) != s.name() && nameOf(moved.ID) == s.name() && moved.Lineage == id.Lineage {
+				peer, answered = moved, true
+			}
+		}
 		if s.ID == id.serverID() {
 			peer, answered = self, true
 		}
@@ -197,7 +205,7 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 				m.Problem = "it belongs to a cluster that was founded separately"
 			}
 		}
-		if leader, _ := in.leader(); leader.ID == s.ID {
+		if leader.ID == s.ID {
 			m.Reachable = true
 		}
 		if l != nil && s.ID != self.ID { // the leader has fresher figures from its own requests

@@ -67,6 +67,11 @@ func TestMove_OnlyVoterNeedsAPromotion(t *testing.T) {
 				c.start("b")
 				c.start("x", c.image("a"))
 				c.wantNoMaster("x", "b")
+				s := c.nodes["b"].Survey(t.Context())
+				own, _ := s.Member("b")
+				if moved, _ := s.Member("a"); !moved.Reachable || moved.LastIndex <= own.LastIndex {
+					t.Errorf("the standby doesn't show the moved member's newer log: %+v", moved)
+				}
 				check.Must(t, c.nodes[promoted].Promote(t.Context()))
 				c.converge([]string{"x", "b"}, "1")
 			})
