@@ -139,7 +139,13 @@ func (c *mastersPromoteCmd) Run(e *env) error {
 	if err := c.confirm(e, explanation, "Promote "+printable(s.Name)+"?"); err != nil {
 		return err
 	}
-	return c.run(e, failover.Request{Op: failover.OpPromote, Force: true})
+	request := failover.Request{Op: failover.OpPromote, Force: true}
+	for _, m := range s.Members {
+		if m.Reachable {
+			request.Survivors = append(request.Survivors, m.Name)
+		}
+	}
+	return c.run(e, request)
 }
 
 type mastersDisableCmd struct{ mastersFlags }

@@ -33,6 +33,8 @@ type Request struct {
 	Address string `json:"address,omitempty"`
 	Force   bool   `json:"force,omitempty"`
 	File    string `json:"file,omitempty"` // an absolute path, which the node itself opens
+	// Survivors names the members that must still answer for OpPromote.
+	Survivors []string `json:"survivors,omitempty"`
 }
 
 // The values of Report.Mode.
@@ -119,7 +121,7 @@ func (c *Controller) change(ctx context.Context, r Request) (string, error) {
 	case OpTransfer:
 		return transfer(ctx, e.replica, r.Name)
 	case OpPromote:
-		return c.promote(ctx, e.replica, r.Force)
+		return c.promote(ctx, e.replica, r)
 	case OpDisable:
 		return c.disable(ctx, e)
 	case OpBackup:

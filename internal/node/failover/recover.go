@@ -14,18 +14,18 @@ import (
 )
 
 // promote makes this node the master without a majority.
-func (c *Controller) promote(ctx context.Context, own *replica.Replica, force bool) (string, error) {
+func (c *Controller) promote(ctx context.Context, own *replica.Replica, r Request) (string, error) {
 	s := own.Status()
 	switch {
 	case s.Master != "" && s.Majority:
 		return "", fmt.Errorf("%s is the master and has a majority; use 'testudo ctl masters transfer NODE'", s.Master)
-	case !force:
+	case !r.Force:
 		return "", errors.New("a promotion can lose acknowledged changes, so it needs --force")
 	case c.follower.MasterAnswers(ctx):
 		return "", errors.New("this node is a worker of a master that answers, so a promotion would create a second master; " +
 			"stop that master first, or see 'testudo ctl masters' for why this node can't follow it")
 	}
-	if err := own.Promote(ctx); err != nil {
+	if err := own.Promote(ctx, r.Survivors...); err != nil {
 		return "", err
 	}
 	_, err := waitMaster(ctx, own, s.Name)

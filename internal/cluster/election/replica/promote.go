@@ -92,9 +92,12 @@ func (p report) hasUnreadLog() bool {
 // a log and this one has never joined, the ledger begins empty, and the first master
 // imports its files.
 //
+// expected names the members that the operator has seen answering. Promote refuses if one of
+// them is silent now.
+//
 // The other nodes give way when they meet this one. Until then they may still elect a
 // master, whose changes are lost.
-func (r *Replica) Promote(ctx context.Context) error {
+func (r *Replica) Promote(ctx context.Context, expected ...string) error {
 	id, in := r.current()
 	switch {
 	case id.Witness:
@@ -111,6 +114,11 @@ func (r *Replica) Promote(ctx context.Context) error {
 	s, self := a.survivors(id.Lineage), r.report()
 	if id.Lineage.exists() && s.lineage != id.Lineage {
 		return errors.New("another node was promoted already, and this node is about to join it")
+	}
+	for _, m := range describeMembers(id, in, self, a) {
+		if !m.Reachable && slices.Contains(expected, m.Name) {
+			return fmt.Errorf("%s no longer answers, and may have the newest log; nothing was changed, try again", m.Name)
+		}
 	}
 	if s.unread.ID != "" {
 		return fmt.Errorf("%s may have the newest log, but can't use it (%s); repair that node and try again, or stop it to do without its log",

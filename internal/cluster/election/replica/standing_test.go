@@ -151,6 +151,15 @@ func TestPromote_CopiesFromAFullDisk(t *testing.T) {
 	})
 }
 
+func TestPromote_RefusesIfASurvivorFallsSilent(t *testing.T) {
+	formed(t, two, func(t *testing.T, c *cluster) {
+		c.kill("a")
+		time.Sleep(2 * time.Second)
+		c.wantError(c.nodes["b"].Promote(t.Context(), "a", "b"), "a no longer answers")
+		check.Must(t, c.nodes["b"].Promote(t.Context(), "b"))
+	})
+}
+
 func TestPromote_RefusesAnOlderNodeThatReportsNoLog(t *testing.T) {
 	formed(t, two, func(t *testing.T, c *cluster) {
 		id, _ := c.nodes["a"].current()
