@@ -79,6 +79,7 @@ type identity struct {
 	Serial  string  `json:"serial"`
 	Lineage lineage `json:"lineage,omitzero"`
 	Removed bool    `json:"removed,omitempty"`
+	Behind  string  `json:"behind,omitempty"` // see standing
 
 	// Members is a copy of raft's configuration, for when the log can't be read. It is
 	// empty until the node has a copy of the ledger.
@@ -148,7 +149,7 @@ func isOnlyVoter(servers []server, id raft.ServerID) bool {
 func (id identity) successor(l lineage) identity {
 	next := id
 	next.Serial, next.Lineage, next.Removed, next.Members = randomText(), l, false, nil
-	next.Former = nil
+	next.Former, next.Behind = nil, ""
 	for _, s := range id.Members {
 		if s.name() != id.Name {
 			next.Former = append(next.Former, s.Address)

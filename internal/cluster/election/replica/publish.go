@@ -56,7 +56,7 @@ func (r *Replica) refresh() {
 	defer r.refreshing.Unlock()
 	s := r.Status()
 	id, in := r.current()
-	if !slices.Equal(membersOf(id, in), id.Members) {
+	if !slices.Equal(membersOf(id, in), id.Members) || r.currentStanding().behind != id.Behind {
 		wakeup.Notify(r.saveNow)
 	}
 	r.mu.Lock()

@@ -141,7 +141,7 @@ func (r *Replica) Disband() error {
 		}
 		r.disbanded.Store(true)
 		r.mu.Lock()
-		r.id = id.successor(lineage{})
+		r.id, r.standing = id.successor(lineage{}), standing{}
 		r.mu.Unlock()
 		r.refresh()
 		// Empty the directory first: the node's account may lack permission to remove the

@@ -38,7 +38,7 @@ type Replica struct {
 	process  string // random; tells this process from a clone
 
 	jobs       chan func()   // run by Run's goroutine, the only one that changes the identity
-	saveNow    chan struct{} // signalled when raft's members differ from the copy in the identity
+	saveNow    chan struct{} // signalled when the identity is out of date; see updateIdentity
 	pollNow    chan struct{}
 	stopped    chan struct{} // closed when Run returns
 	hasRun     atomic.Bool
@@ -111,6 +111,9 @@ func Open(cfg Config) (*Replica, error) {
 			err = r.setAside(err)
 		} else if err == nil {
 			r.logEnd = r.opened.end()
+		}
+		if r.id.Behind != "" {
+			r.suspendAsBehind(r.id, r.id.Behind)
 		}
 		r.checkAddress(r.id)
 	}
@@ -201,7 +204,7 @@ func (r *Replica) supervise(ctx context.Context) error {
 			case <-retry:
 				retry = nil
 			case <-r.saveNow:
-				r.saveMembers()
+				r.updateIdentity()
 			case job := <-r.jobs:
 				job()
 			}
@@ -271,7 +274,7 @@ func (r *Replica) stopInstance() (cause error) {
 		return nil
 	}
 	cause = in.close()
-	r.saveMembers()
+	r.updateIdentity()
 	r.mu.Lock()
 	r.in, r.logEnd = nil, in.end()
 	r.mu.Unlock()
@@ -291,18 +294,18 @@ func (r *Replica) noteStop(cause error) {
 	r.refresh()
 }
 
-// saveMembers copies raft's configuration into the identity. After a failure, refresh asks
-// for another attempt.
-func (r *Replica) saveMembers() {
+// updateIdentity copies raft's configuration and standing.behind into the identity. After a
+// failure, refresh asks for another attempt.
+func (r *Replica) updateIdentity() {
 	id, in := r.current()
-	members := membersOf(id, in)
-	if slices.Equal(members, id.Members) {
+	members, behind := membersOf(id, in), r.currentStanding().behind
+	if slices.Equal(members, id.Members) && behind == id.Behind {
 		return
 	}
 	if old, ok := findServer(id.Members, withID(id.serverID())); ok && old.Address != r.cfg.Address {
 		id.Former = slices.Concat([]string{old.Address}, id.Former) // a clone's original may return there
 	}
-	id.Members = members
+	id.Members, id.Behind = members, behind
 	id.Former = slices.DeleteFunc(slices.Clone(id.Former), func(address string) bool {
 		return slices.ContainsFunc(members, func(s server) bool { return s.Address == address })
 	})

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,9 @@ type standing struct {
 	// doubt, if set, says why the node's log may be a copy. The node is then suspended: it
 	// keeps the log for a promotion, and asks to join as a new member with the serial heir.
 	doubt, heir string
+	// behind, if set, says how the node knows that its log lacks entries. It is saved with the
+	// identity, because the node that has told it may be off at the next start.
+	behind string
 }
 
 func (s standing) bars(id identity) bool {
@@ -81,6 +85,13 @@ func (r *Replica) suspend(id identity, doubt string) {
 	}
 }
 
+// suspendAsBehind is like suspend, but outlasts a restart.
+func (r *Replica) suspendAsBehind(id identity, doubt string) {
+	r.suspend(id, doubt)
+	r.updateStanding(id, func(s *standing) { s.behind = cmp.Or(s.behind, doubt) })
+	wakeup.Notify(r.saveNow)
+}
+
 // checkAddress suspends a member that starts at another address. It may have moved, but it
 // may also be a clone, whose original has acknowledged later changes.
 func (r *Replica) checkAddress(id identity) {
@@ -110,7 +121,7 @@ func (r *Replica) notice(peer report, asked string) {
 		r.suspend(id, "two nodes have the name "+id.Name+", and the other one answers at "+asked)
 	case isTwin && (peer.LastIndex > self.LastIndex || peer.LastIndex == self.LastIndex && slices.Contains(id.Former, asked)):
 		// Terms say nothing here: each twin counts its own restarts.
-		r.suspend(id, "two nodes have the name "+id.Name+", and the one at "+peer.Address+" has at least as many changes")
+		r.suspendAsBehind(id, "two nodes have the name "+id.Name+", and the one at "+peer.Address+" has at least as many changes")
 	case peer.Lineage.supersedes(id.Lineage):
 		r.updateStanding(id, func(s *standing) {
 			if !s.rival.Lineage.supersedes(peer.Lineage) {
@@ -119,7 +130,7 @@ func (r *Replica) notice(peer report, asked string) {
 		})
 	case peer.Lineage != id.Lineage || self.LastIndex == 0 || nameOf(peer.ID) == id.Name:
 	case peer.Marks[id.serverID()] > self.LastIndex, in != nil && isOnlyVoter(members, id.serverID()) && peer.hasNewerLog(self):
-		r.suspend(id, "its log lacks entries that "+nameOf(peer.ID)+" knows it had, so its disk has gone back to an earlier state")
+		r.suspendAsBehind(id, "its log lacks entries that "+nameOf(peer.ID)+" knows it had, so its disk has gone back to an earlier state")
 	}
 }
 

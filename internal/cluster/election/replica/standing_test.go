@@ -117,8 +117,14 @@ func TestRollback_OfTheOnlyVoter(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				c.kill("a")
 				if standbyRuns {
-					a := c.start("a", old)
+					c.start("a", old)
 					c.wantNoMaster("a")
+					c.kill("a")
+					c.kill("b")
+					a := c.start("a", old)
+					c.wantNoMaster("a") // although nobody can tell it again
+					c.start("b")
+					time.Sleep(2 * time.Second)
 					check.Must(t, a.Promote(t.Context()))
 					c.converge(two, "1", "2")
 					return
