@@ -86,7 +86,9 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 	if request.Cluster != r.cfg.Cluster {
 		return controlResponse{Error: fmt.Sprintf("the node belongs to cluster %q", r.cfg.Cluster)}
 	}
-	r.reached.Store(true)
+	if request.Node.Process != r.process { // a clone's host name may resolve to the clone, but only there
+		r.reached.Store(true)
+	}
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	var response controlResponse

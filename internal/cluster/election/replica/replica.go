@@ -43,7 +43,7 @@ type Replica struct {
 	stopped    chan struct{} // closed when Run returns
 	hasRun     atomic.Bool
 	disbanded  atomic.Bool
-	reached    atomic.Bool // a request has arrived, so the node's address leads to this process
+	reached    atomic.Bool // another node's request has arrived, so the node's address leads to this process
 	refreshing sync.Mutex  // serialises calls of refresh
 
 	fitness, masterFitness atomic.Pointer[Fitness] // never nil

@@ -56,6 +56,21 @@ func TestClone_IsRefusedWhileTheOriginalRuns(t *testing.T) {
 	}
 }
 
+func TestClone_OwnProbeDoesNotProveItsAddress(t *testing.T) {
+	formed(t, three, func(t *testing.T, c *cluster) {
+		for _, name := range three {
+			c.kill(name)
+		}
+		b := c.start("b")
+		b.answerControl(t.Context(), &controlRequest{Cluster: "test", Op: opReport, Node: b.fullReport()}, nil)
+		if b.reached.Load() {
+			t.Error("the node may stand for election, although only it has reached itself")
+		}
+		c.start("c")
+		c.master("b", "c")
+	})
+}
+
 func TestMove_OnlyVoterNeedsAPromotion(t *testing.T) {
 	for _, promoted := range []string{"x", "b"} {
 		t.Run(promoted, func(t *testing.T) {
