@@ -21,13 +21,12 @@ import (
 
 const (
 	// absentTimeouts is how many times the election timeout a node may be without a leader before
-	// it must ask the others what it has missed. An ordinary election is shorter.
+	// it must ask the others what it has missed.
 	absentTimeouts = 8
 	// frozenTime is the gap in a leader's activity that counts as a freeze. A promotion
 	// waits longer than that for its answer.
 	frozenTime = 3 * callTimeout / 4
-	// inquiryTime limits how long the only voter waits for a member's answer. Other voters
-	// wait half as long, because a majority has answered them already.
+	// inquiryTime limits how long the only voter waits for a member's answer.
 	inquiryTime = 10 * time.Second
 )
 
@@ -135,23 +134,21 @@ func (r *Replica) notice(peer report, asked string) {
 }
 
 // inquire asks all known nodes for their state, after this node was absent for the given
-// time. It gives a slow member much longer than a poll does, because that member may have
-// been promoted meanwhile.
+// time. The only voter gives a slow member much longer than a poll does, because that member
+// may have been promoted meanwhile. Other voters don't, or one dead machine would stall the
+// majority.
 func (in *instance) inquire(absent time.Duration) {
 	r, members := in.r, in.servers()
-	alone, limit := isOnlyVoter(members, in.id.serverID()), inquiryTime
-	if !alone {
-		limit /= 2
-	}
+	alone := isOnlyVoter(members, in.id.serverID())
 	patient := newClient(in.cfg.Net, ProtocolControl)
-	patient.dialTimeout = limit
+	patient.dialTimeout = inquiryTime
 	defer patient.close()
 	var tasks sync.WaitGroup
 	for _, address := range r.contacts(true) {
 		s, isMember := findServer(members, func(s server) bool { return s.Address == address && s.ID != in.id.serverID() })
 		wait := callTimeout
-		if isMember {
-			wait = 2 * min(absent, limit/2)
+		if isMember && alone {
+			wait = 2 * min(absent, inquiryTime/2)
 		}
 		tasks.Go(func() {
 			ctx, cancel := context.WithTimeout(in.ctx, wait)
@@ -196,7 +193,8 @@ func (l *leadership) checkAwake() error {
 		last := *l.awake.Load()
 		return max(time.Since(last), time.Since(last.Round(0))) // only the wall clock counts a suspended machine's time
 	}
-	if gap() > frozenTime {
+	// Other voters go on following this node for the timeout in force, and refuse a promotion.
+	if absent := gap(); absent > frozenTime && (absent > l.in.r.timeout.get() || isOnlyVoter(l.in.servers(), l.in.id.serverID())) {
 		if err := l.acquire(l.ctx, l.waking); err != nil {
 			return ledger.ErrDeposed
 		}

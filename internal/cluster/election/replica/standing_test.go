@@ -209,6 +209,27 @@ func TestFrozenMaster_AsksBeforeItAcknowledges(t *testing.T) {
 	})
 }
 
+func TestStalledMaster_IsNotHeldUpByADeadMember(t *testing.T) {
+	formed(t, three, func(t *testing.T, c *cluster) {
+		a, lease := c.master("a")
+		c.isolate("c", true)
+		commitAfter := func(stall time.Duration) time.Duration {
+			synctest.Wait()
+			began := time.Now()
+			lease.l.awake.Store(new(began.Add(-stall)))
+			c.put(lease, "1")
+			return time.Since(began)
+		}
+		if took := commitAfter(time.Minute); took > callTimeout+time.Second {
+			t.Errorf("the commit after a freeze took %v", took)
+		}
+		a.timeout.hear(maxTimeout)
+		if took := commitAfter(maxTimeout / 2); took > time.Second {
+			t.Errorf("the commit after a stall within the timeout took %v", took)
+		}
+	})
+}
+
 func TestLineage_LaterPromotionWins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first := lineage{}.next()
