@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -36,6 +37,7 @@ func (b bind) hasPort(port int) bool { return b.Port <= port && port <= max(b.Po
 type host struct {
 	name      string
 	addresses []netip.Addr
+	timedOut  bool // the lookup got no answer
 }
 
 func (a host) has(test func(netip.Addr) bool) bool { return slices.ContainsFunc(a.addresses, test) }
@@ -87,7 +89,8 @@ func (m *machine) resolve(ctx context.Context, name string) host {
 	default:
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		found, _ := m.lookup(ctx, "ip", h.name) // on failure, the name alone is compared; HAProxy may have other resolvers
+		found, err := m.lookup(ctx, "ip", h.name) // an unknown name alone is compared; HAProxy may have other resolvers
+		h.timedOut = os.IsTimeout(err)
 		for _, a := range found {
 			// A machine often finds its own name at 127.0.1.1, where HAProxy on another machine doesn't.
 			if !a.IsLoopback() || m.local.addresses != nil {
@@ -130,11 +133,15 @@ func (h *Helper) avoidSelf(ctx context.Context, p proxy, all []Node, port int) (
 	}
 	var left []string
 	for _, n := range all {
-		if !m.isSelf(ctx, n.Address, port, false) {
+		unsure := m.resolve(ctx, n.Address).timedOut || m.resolve(ctx, m.api).timedOut
+		switch address, exists := sound[n.Name]; {
+		case !unsure && !m.isSelf(ctx, n.Address, port, false):
 			nodes = append(nodes, n)
-		} else if address, ok := sound[n.Name]; ok {
+		case exists:
 			nodes = append(nodes, Node{n.Name, address})
-		} else {
+		case unsure:
+			left = append(left, fmt.Sprintf("%s (%s, until DNS answers)", n.Name, n.Address))
+		default:
 			left = append(left, fmt.Sprintf("%s (%s)", n.Name, n.Address))
 		}
 	}
@@ -144,6 +151,7 @@ func (h *Helper) avoidSelf(ctx context.Context, p proxy, all []Node, port int) (
 	return nodes, looping, problem{
 		0, fmt.Errorf("no server for %s: with port %d, a loopback address or an address of HAProxy's machine is HAProxy itself", logging.Cut(strings.Join(left, ", ")), port),
 		"set the master's <node> in etc/ossec.conf to an address at which HAProxy reaches it, and let workers connect to that address directly; " +
-			"or add a server with the node's name and its real address and port to the backend, or list the node in <excluded_nodes>",
+			"or add a server with the node's name and another address or port that leads to it, or list the node in <excluded_nodes>; " +
+			"a node on HAProxy's machine needs another port than the frontend's, even if HAProxy runs in a container",
 	}
 }

@@ -60,6 +60,18 @@ func TestIsSelf_OnTheMastersMachine(t *testing.T) {
 	}
 }
 
+func TestNoNewServerWhileDNSTimesOut(t *testing.T) {
+	silent := func(context.Context, string, string) ([]netip.Addr, error) {
+		return nil, &net.DNSError{IsTimeout: true}
+	}
+	h := New(Config{Settings: &config.HAProxy{Address: "10.0.0.9"}, Lookup: silent})
+	p := proxy{servers: []Server{{Name: "old", Address: "old.example"}}}
+	nodes, looping, err := h.avoidSelf(t.Context(), p, []Node{{"old", "old.example"}, {"new", "lb.example"}, {"plain", "192.0.2.77"}}, 1514)
+	if len(nodes) != 2 || looping != nil || err == nil || !strings.Contains(err.Error(), "new (lb.example, until DNS answers)") {
+		t.Errorf("servers for %v, removed %v, error %v", nodes, looping, err)
+	}
+}
+
 func TestNoServerIsHAProxyItself(t *testing.T) {
 	eachVersion(t, func(t *testing.T, major int) {
 		w := newWorld(t, major)
