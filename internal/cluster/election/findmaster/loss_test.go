@@ -45,5 +45,10 @@ func TestLoss_AtTheWorkersEndBlamesNoMaster(t *testing.T) {
 		if loss := worker.finder.Loss(); loss != (Loss{Master: "a", Term: 1}) || w.nodes["a"].Lossy(1) != nil {
 			w.Errorf("the worker has found %+v; the master knows of %v", loss, w.nodes["a"].Lossy(1))
 		}
+		w.nodes["a"].Set(nil)
+		w.wantSessions(worker, 1)
+		if loss := worker.finder.Loss(); loss != (Loss{}) {
+			w.Errorf("with a fixed master, the worker still reports %+v", loss)
+		}
 	})
 }

@@ -24,6 +24,7 @@ func (w *Worker) Watch(ctx context.Context, route member.Route, learn func(membe
 		v := view{route: route, all: w.newTargets(w.configured, route.Address), session: w.session}
 		if w.fixed {
 			v.all = nil
+			w.loss.Store(nil) // no probe would clear it
 		}
 		changed := w.changed.Next()
 		w.mu.Unlock()
