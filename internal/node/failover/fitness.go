@@ -58,6 +58,14 @@ type fitnessWatch struct {
 	lines      logging.Recurring
 }
 
+// noteMasterFault keeps a former master out of the way while its successor has the same
+// fault. Otherwise a shared fault would send the role round for ever.
+func (w *fitnessWatch) noteMasterFault(fault string, now time.Time) {
+	if now.Before(w.avoidUntil) && fault == w.cause {
+		w.avoidUntil = now.Add(avoidTime)
+	}
+}
+
 // WatchFitness checks a master-eligible node until ctx ends. An elected master that can't
 // store or distribute changes for five seconds hands over to a node that can
 // (docs/reference/failover.md#a-master-that-cant-work).
@@ -75,10 +83,8 @@ func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time
 	var a ailment
 	if own != nil { // don't probe a fixed master: its files may be read-only on purpose, and its stores report failed writes
 		a = c.findAilment(own)
-		// While the successor has the same fault, it is a shared one. Stay out of the way, or
-		// the role would go round for ever.
-		if now.Before(w.avoidUntil) && !c.master.Load() && own.MasterFault() == w.cause {
-			w.avoidUntil = now.Add(avoidTime)
+		if !c.master.Load() {
+			w.noteMasterFault(own.MasterFault(), now)
 		}
 		own.SetFitness(replica.Fitness{Ailing: a.err != nil || now.Before(w.avoidUntil), Fault: a.condition, LossyTerm: lossyTerm})
 	}
