@@ -19,7 +19,10 @@ import (
 // term, so the new lineage must stay ahead even if the old one holds more elections.
 const termGap = 1000
 
-var errNoLedger = errors.New("no node that answers has a copy of the ledger; start one that has, or restore a backup")
+var (
+	errNoLedger   = errors.New("no node that answers has a copy of the ledger; start one that has, or restore a backup")
+	errSuperseded = errors.New("another node was promoted already, and this node is about to join it")
+)
 
 // survivors describes the nodes that answer while there is no master.
 type survivors struct {
@@ -104,7 +107,9 @@ func (r *Replica) Promote(ctx context.Context, expected ...string) error {
 		return errors.New("a witness can't become the master")
 	case id.Removed:
 		return errRemoved
-	case in == nil && len(id.Members) > 0 && r.currentStanding().doubt == "":
+	case r.currentStanding().rival.Lineage.supersedes(id.Lineage):
+		return errSuperseded
+	case in == nil && len(id.Members) > 0 && !r.currentStanding().bars(id):
 		return fmt.Errorf("this node can't use its log in %s at present", r.cfg.Dir)
 	}
 	a, err := r.askWithoutMaster(ctx)
@@ -113,7 +118,7 @@ func (r *Replica) Promote(ctx context.Context, expected ...string) error {
 	}
 	s, self := a.survivors(id.Lineage), r.report()
 	if id.Lineage.exists() && s.lineage != id.Lineage {
-		return errors.New("another node was promoted already, and this node is about to join it")
+		return errSuperseded
 	}
 	for _, m := range describeMembers(id, in, self, a) {
 		if !m.Reachable && slices.Contains(expected, m.Name) {

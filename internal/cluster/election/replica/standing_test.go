@@ -167,6 +167,8 @@ func TestPromote_CopiesFromAFullDisk(t *testing.T) {
 		c.wantError(lease.Commit(t.Context(), ledger.Put(ledger.Keys, "refused", nil)), "")
 		check.Must(t, c.start("b").Promote(t.Context()))
 		c.converge([]string{"b"}, "1")
+		time.Sleep(5 * time.Second)
+		c.wantError(a.Promote(t.Context()), "another node was promoted already")
 		a.fault.Store(nil)
 		c.wantNoMaster("a")
 	})
