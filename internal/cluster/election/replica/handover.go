@@ -112,7 +112,7 @@ func (l *leadership) awaitCaughtUp(ctx context.Context, s server, needsFit bool)
 			failure = fmt.Errorf("%s hasn't joined yet", s.name())
 		case peer.Problem != "":
 			failure = fmt.Errorf("%s isn't healthy: %s", s.name(), peer.Problem)
-		case peer.Ailing && needsFit:
+		case needsFit && l.in.transport.follower(s.ID, l.term).fitness.Ailing:
 			failure = fmt.Errorf("%s can't work as the master either", s.name())
 		case peer.Applied < goal && peer.LastIndex >= goal && !announced:
 			l.announce()

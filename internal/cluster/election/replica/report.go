@@ -17,7 +17,6 @@ type report struct {
 	MayFound bool
 	State    State
 	Problem  string
-	Ailing   bool // see Fitness
 
 	// A node of an earlier release leaves these empty. Only fullReport sets the last three.
 	Process   string
@@ -39,7 +38,7 @@ func (r *Replica) report() report {
 	standing, end := r.standing, r.logEnd
 	r.mu.Unlock()
 	self := report{
-		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in), Now: time.Now(), Ailing: r.fitness.Load().Ailing,
+		ID: id.serverID(), Address: r.cfg.Address, Lineage: id.Lineage, State: stateOf(id, in), Now: time.Now(),
 		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
 		Process:  r.process, Term: end.term,
 	}
@@ -168,8 +167,6 @@ func whyNotReady(s server, peer, master report) string {
 		return "it hasn't copied the replicated state yet"
 	case hasMaster && peer.Leader == "":
 		return "it doesn't hear the master"
-	case isOlder && peer.Ailing:
-		return "its stores fail, or did a short while ago"
 	case isOlder && hasMaster && master.Process != "" && !isWitness(s.ID) && !slices.Contains(master.Workers, s.name()):
 		return "it isn't connected to the master"
 	}
