@@ -98,7 +98,7 @@ func machineAddresses() []string {
 // revoke withdraws a node's identity and ends its session. A voter leaves the election first.
 func (s *roleRunner) revoke(ctx context.Context, m *masterRole, name string) (identity.Role, error) {
 	isMember := slices.ContainsFunc(s.election.members(), func(v replica.Member) bool { return v.Name == name })
-	if isMember && m.authority.HasJoined(name) {
+	if isMember && m.authority.HasIssued(name) {
 		if err := s.election.controller.Replica().Remove(ctx, name); err != nil {
 			return "", fmt.Errorf("remove %s from the election first: %w", name, err)
 		}

@@ -43,7 +43,9 @@ func IdentitiesTable(nodes []authority.Node, now time.Time, width int) string {
 		if !n.Connected {
 			state = "absent"
 		}
-		if !n.Current {
+		if n.Unfinished {
+			state = "join not finished"
+		} else if !n.Current {
 			state += ", lacks its newest certificate"
 		}
 		rows[i] = []string{n.Name, string(n.Role), expiry(now, n.Expires), state}

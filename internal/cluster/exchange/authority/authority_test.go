@@ -271,3 +271,23 @@ func TestMaster_TheRegisterIsBounded(t *testing.T) {
 	m.ask(Request{Op: OpRotate})
 	check.Must(t, newNode(t, "w").join(token))
 }
+
+func TestJoin_AnUnfinishedJoinIsListedAndEndsWithItsInvitation(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	for name, end := range map[string]func(*invitation){
+		"revoked": func(i *invitation) { i.Revoked = true },
+		"expired": func(i *invitation) { i.Expires = time.Now().Add(-2 * identity.JoinTime) },
+	} {
+		token := m.token(identity.Eligible, 1)
+		_ = identity.Join(t.Context(), token, name, func(identity.Joined) error { return errors.New("no confirmation") })
+		check.Must(t, m.renew(t.Context()))
+		if nodes := m.ask(Request{Op: OpList}).Nodes; len(nodes) != 2 || !nodes[1].Unfinished || !m.HasIssued(name) {
+			t.Errorf("%s: the list is %+v", name, nodes)
+		}
+		m.edit(func(r *register) { end(r.invitations[hashOf(token.Secret)]) })
+		check.Must(t, m.renew(t.Context()))
+		if trust := m.register().root.Trust; m.HasIssued(name) || len(trust.Voters) != 1 {
+			t.Errorf("%s: the node is still trusted: %+v", name, trust)
+		}
+	}
+}

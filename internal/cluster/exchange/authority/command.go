@@ -64,6 +64,8 @@ type Node struct {
 	// Current is false while the node hasn't stored its newest certificate, such as after a
 	// rotation. It gets it when it connects.
 	Current bool `json:"current"`
+	// Unfinished is set if the node has got a certificate, but hasn't confirmed that.
+	Unfinished bool `json:"unfinished,omitempty"`
 }
 
 // Migrated is the outcome of a migration for one node.

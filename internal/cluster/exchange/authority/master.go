@@ -189,8 +189,8 @@ func (m *Master) Run(ctx context.Context) error {
 	return nil
 }
 
-// renew issues the certificates that are due, and retires the masters' key once no member
-// needs it.
+// renew issues the certificates that are due, forgets abandoned joins, and retires the masters'
+// key once no member needs it.
 func (m *Master) renew(ctx context.Context) error {
 	now := m.register()
 	if now.root == nil {
@@ -198,13 +198,36 @@ func (m *Master) renew(ctx context.Context) error {
 	}
 	retires := now.root.Trust.MastersKey && len(m.withoutIdentity(now)) == 0
 	own, _ := m.cfg.Own.Identity()
-	if !retires && len(m.due(now)) == 0 && reflect.DeepEqual(own.Credentials, now.root.credentials(cmp.Or(now.named(m.cfg.Name), &record{}))) {
+	if !retires && len(m.due(now))+len(m.abandoned(now)) == 0 && reflect.DeepEqual(own.Credentials, now.root.credentials(cmp.Or(now.named(m.cfg.Name), &record{}))) {
 		return nil
 	}
 	return m.update(ctx, func(r *register) error {
 		r.root.Trust.MastersKey = r.root.Trust.MastersKey && !retires
+		for _, n := range m.abandoned(r) {
+			n.Forgotten = true
+		}
 		return m.renewDue(r)
 	})
+}
+
+// abandoned returns the unconfirmed nodes whose invitation has ended. It spares members and
+// migrating nodes, which may be running and whose confirmation may only have been lost.
+func (m *Master) abandoned(r *register) (nodes []*record) {
+	for _, n := range r.nodes {
+		if n.Confirmed || n.Forgotten || m.isMember(n.Name) {
+			continue
+		}
+		for _, i := range r.invitations {
+			if i.ID == n.Invitation && i.For == "" && (i.Revoked || time.Since(i.Expires) > identity.JoinTime) {
+				nodes = append(nodes, n)
+			}
+		}
+	}
+	return nodes
+}
+
+func (m *Master) isMember(name string) bool {
+	return slices.ContainsFunc(m.cfg.Members(), func(v replica.Member) bool { return v.Name == name })
 }
 
 // due returns the nodes that are present and need a new certificate.
@@ -298,6 +321,9 @@ func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
 
 // HasJoined reports whether the named node has an identity.
 func (m *Master) HasJoined(name string) bool { return m.register().hasJoined(name) }
+
+// HasIssued is like HasJoined, but also counts a join that wasn't finished.
+func (m *Master) HasIssued(name string) bool { return m.register().named(name) != nil }
 
 // Revoke withdraws the named node's identity. It returns the role that the node had, or "" if
 // it had no identity. The caller must remove a voter from the election before, and end the

@@ -63,9 +63,9 @@ func (m *Master) describe(report *Report) {
 		}
 	}
 	for _, n := range r.nodes {
-		if l := m.links[n.Name]; !n.Forgotten && n.Confirmed {
+		if l := m.links[n.Name]; !n.Forgotten {
 			current := n.Issuer == report.Authority && (l == nil || m.isCurrent(l))
-			report.Nodes = append(report.Nodes, Node{Peer: n.Peer, Connected: present[n.Name], Current: current})
+			report.Nodes = append(report.Nodes, Node{Peer: n.Peer, Connected: present[n.Name], Current: current, Unfinished: !n.Confirmed})
 		}
 	}
 	slices.SortFunc(report.Invitations, func(a, b Invitation) int { return a.Created.Compare(b.Created) })
