@@ -30,7 +30,8 @@ type joinCmd struct {
 	JSON       bool   `name:"json" help:"Write JSON."`
 	initPortFlags
 
-	savedIn string // the directory with the settings that --again has replaced
+	savedIn string   // the directory with the settings that --again has replaced
+	secrets []string // the files in which a former voter, now a plain worker, has the master's secrets
 }
 
 // tokenVariable names the environment variable that may hold the token.
@@ -182,6 +183,10 @@ func (c *joinCmd) report(e *env, dir string, j identity.Joined) error {
 		for _, p := range append(problems, preflight.LocalLogs(cfg, false)...) {
 			fmt.Fprintln(e.err, p)
 		}
+	}
+	if len(c.secrets) > 0 {
+		fmt.Fprintf(e.err, "This plain worker still has a master's secrets, in %s.\nDelete them once you are sure that the cluster has all its data. "+
+			"If others may have read them, run 'testudo ctl rotate authority' on the master, and revoke all tokens.\n", strings.Join(c.secrets, ", "))
 	}
 	switch flag := homeArgument(dir); {
 	case c.JSON:

@@ -12,11 +12,13 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/ledger"
 )
 
 // joinPlan is what "testudo join" will do in a directory. Making the plan runs all checks that
@@ -121,11 +123,31 @@ func (c *joinCmd) planAgain(cfg *config.Config, token identity.Token) (plan join
 			if err := setAsideElection(filepath.Join(dir, home.MastersDir)); err != nil {
 				return err
 			}
+			if !j.Self.Role.Votes() {
+				c.secrets = mastersSecrets(dir, cfg.Cluster.Role != config.Worker)
+			}
 			return c.finish(dir, j)
 		})
 	}
 	plan.release, err = reserve(dir)
 	return plan, err
+}
+
+// mastersSecrets returns the paths in a home that hold secrets from its time as a master or a
+// standby. The join doesn't delete them, because they may be the last copy of a cluster's data.
+func mastersSecrets(dir string, wasMaster bool) (paths []string) {
+	add := func(names ...string) {
+		for _, name := range names {
+			if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+				paths = append(paths, filepath.Join(dir, name))
+			}
+		}
+	}
+	add(filepath.Join(home.MastersDir, beforeJoin), home.MastersKeyPath, ledger.StorePath(ledger.Identity), ledger.StorePath(ledger.SharedKey))
+	if wasMaster || len(paths) > 0 {
+		add(userdb.PrivateKeyFile, userdb.File, userdb.PasswordsFile)
+	}
+	return paths
 }
 
 // reserve keeps a node from starting in dir until release is called.
@@ -139,6 +161,9 @@ func reserve(dir string) (release func(), err error) {
 	return sync.OnceFunc(func() { _ = lock.Release() }), nil // closing a lock file loses nothing
 }
 
+// beforeJoin is the subdirectory that setAsideElection fills.
+const beforeJoin = "before-join"
+
 // setAsideElection moves the state that a voter had under its old identity into a subdirectory.
 // The voter then starts like a new one.
 func setAsideElection(dir string) error {
@@ -146,10 +171,10 @@ func setAsideElection(dir string) error {
 		return nil
 	}
 	entries, err := os.ReadDir(dir)
-	aside := filepath.Join(dir, "before-join", time.Now().Format("20060102-150405"))
+	aside := filepath.Join(dir, beforeJoin, time.Now().Format("20060102-150405"))
 	err = cmp.Or(err, os.MkdirAll(aside, 0o750))
 	for _, entry := range entries {
-		if name := entry.Name(); err == nil && !slices.Contains([]string{"before-join", "etc", "logs", "var", "lost+found"}, name) {
+		if name := entry.Name(); err == nil && !slices.Contains([]string{beforeJoin, "etc", "logs", "var", "lost+found"}, name) {
 			err = os.Rename(filepath.Join(dir, name), filepath.Join(aside, name))
 		}
 	}
