@@ -218,6 +218,9 @@ func TestMaster_Candidates(t *testing.T) {
 	if self, _ := w.own.Self(); self.Role != identity.Eligible || !slices.Equal(m.Candidates(), want[1:]) {
 		t.Errorf("w is %s; the candidates are %+v", self.Role, m.Candidates())
 	}
+	if l, err := m.keyLink("w"); err != nil || l.session.PeerIsRestricted() {
+		t.Errorf("the promoted worker has no session, or a restricted one: %v", err)
+	}
 }
 
 func TestMaster_Migrates(t *testing.T) {

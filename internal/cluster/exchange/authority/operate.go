@@ -147,7 +147,7 @@ func (m *Master) Admitted(ctx context.Context, name string) error {
 }
 
 // MakeEligible gives a connected worker the certificate of a master-eligible node, and returns
-// once all connected nodes know of it.
+// once it has connected in that role and all connected nodes know of it.
 func (m *Master) MakeEligible(ctx context.Context, name string) (c Candidate, err error) {
 	m.mu.Lock()
 	l := m.links[name]
@@ -166,6 +166,17 @@ func (m *Master) MakeEligible(ctx context.Context, name string) (c Candidate, er
 		n.Role = identity.Eligible
 		return r.issue(n, m.cfg.Lifetime)
 	})
+	if err != nil {
+		return c, err
+	}
+	limited, cancel := context.WithTimeout(ctx, migrationTime)
+	defer cancel()
+	if m.await(limited, func() bool {
+		back := m.links[name]
+		return back != nil && !back.session.PeerIsRestricted() && m.isCurrent(back)
+	}) != nil {
+		return c, errors.New("it hasn't connected with its new certificate in time; see its log")
+	}
 	m.awaitSpread(ctx)
-	return c, err
+	return c, nil
 }

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
@@ -91,12 +92,16 @@ func (w *Worker) renew(_ context.Context, s *session.Session, payload []byte) (s
 		return session.Reply{}, session.PlainError("unexpected credentials")
 	}
 	own.Credentials = credentials
+	before, _ := w.cfg.Own.Self()
 	if err := w.cfg.Own.Save(own); err != nil {
 		w.cfg.Health.Raise(notStored, status.Warning, fmt.Sprintf("The node can't store its newest certificate: %v.", err),
 			"Let the node's account replace "+identity.Path+", and check the free space.")
 		return session.Reply{}, session.PlainError(err.Error())
 	}
 	w.cfg.Health.Clear(notStored)
+	if after, _ := w.cfg.Own.Self(); after.Role != before.Role { // both ends fix a session's permissions at its hello
+		s.Go(func(ctx context.Context) { member.Reconnect(ctx, s) })
+	}
 	return session.OK("Thanks"), nil
 }
 
