@@ -28,7 +28,8 @@ func (c *ctlForgetCmd) Run(e *env) error {
 		return writeJSON(e.out, result)
 	case result.Revoked.Votes():
 		return e.print(fmt.Sprintf("Revoked the identity of %s, and its vote. It has held all the cluster's secrets; "+
-			"if others may have its disk, run 'testudo ctl rotate authority' and 'testudo ctl rotate key'.\n", printable(c.Node)))
+			"if others may have its disk, run 'testudo ctl rotate authority', forget the strangers in 'testudo ctl identities', "+
+			"and set refuse_shared_key or edit <key> on every node.\n", printable(c.Node)))
 	case result.Revoked != "":
 		return e.print(fmt.Sprintf("Revoked the identity of %s. It needs a new token to join again.\n", printable(c.Node)))
 	}

@@ -5,6 +5,7 @@
 package identity
 
 import (
+	"crypto/ed25519"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
@@ -50,12 +51,16 @@ type Peer struct {
 	Role    Role        `json:"role"`
 	Key     Fingerprint `json:"key"`
 	Expires time.Time   `json:"expires"`
+	// Public is the key itself. It is zero unless PeerOf has found an Ed25519 key.
+	Public [ed25519.PublicKeySize]byte `json:"-"`
 }
 
 // PeerOf returns the content of a certificate. It verifies nothing, so call it after the
 // handshake.
 func PeerOf(c *x509.Certificate) Peer {
 	p := Peer{Name: c.Subject.CommonName, Role: Worker, Key: fingerprintOf(c), Expires: c.NotAfter}
+	key, _ := c.PublicKey.(ed25519.PublicKey)
+	copy(p.Public[:], key)
 	if units := c.Subject.OrganizationalUnit; len(units) == 1 && Role(units[0]).Votes() {
 		p.Role = Role(units[0])
 	}

@@ -182,12 +182,16 @@ func TestMaster_KeepsNodesThatAreNewerThanItsBackup(t *testing.T) {
 	m := a.lead(nil)
 	m.token(identity.Worker, 1)
 	backup, err := a.home.ReadFile(ledger.StorePath(ledger.Identity))
-	w := m.joined("w", identity.Worker)
+	w, claimsVote := m.joined("w", identity.Worker), m.joined("b", identity.Eligible)
 	m.stop()
 	check.Must(t, err, a.home.WriteFile(ledger.StorePath(ledger.Identity), backup, 0o600))
 	m = a.lead(nil)
 	if w.connected(m); !m.HasJoined("w") {
 		t.Error("the worker isn't registered again")
+	}
+	claimsVote.connected(m)
+	if r := m.register(); r.named("b").Role != identity.Worker || len(r.root.Trust.Voters) != 1 || a.log.Count("Registering an unknown key") != 2 {
+		t.Errorf("an unknown key has become a voter, or was registered in silence: %+v\n%s", r.root.Trust, a.log)
 	}
 }
 

@@ -2,8 +2,6 @@ package authority
 
 import (
 	"context"
-	"crypto/ed25519"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"log/slog"
@@ -33,9 +31,8 @@ var errRevoked = errors.New("its identity was revoked")
 
 // self is the payload of commandSelf.
 type self struct {
-	Address     string `json:"address"`               // HOST:PORT at which voters would reach the worker; HOST may be empty
-	Via         string `json:"via"`                   // where the worker has reached the master
-	Certificate []byte `json:"certificate,omitempty"` // in DER
+	Address string `json:"address"` // HOST:PORT at which voters would reach the worker; HOST may be empty
+	Via     string `json:"via"`     // where the worker has reached the master
 }
 
 // link is the master's view of one session. Master.mu guards the fields that change.
@@ -88,6 +85,7 @@ func (m *Master) change(f func()) {
 // keepCurrent sends a joined worker its credentials, and sends them again after each change.
 func (m *Master) keepCurrent(ctx context.Context, l *link, peer identity.Peer) {
 	var failures logging.Recurring
+	_ = m.confirm(ctx, l, peer) // don't wait for a description, which a thief wouldn't send; the loop repeats a failure
 	for m.await(ctx, func() bool { return l.self != nil && !m.isCurrent(l) }) == nil {
 		err := m.confirm(ctx, l, peer)
 		if err == nil {
@@ -109,23 +107,21 @@ func (m *Master) isCurrent(l *link) bool {
 }
 
 // confirm records that the worker has its identity, and renews its certificate if that is due.
-// It registers a worker again that is missing because the register is from a backup.
+// It registers an unknown key as a plain worker; see Admit.
 func (m *Master) confirm(ctx context.Context, l *link, peer identity.Peer) error {
-	m.mu.Lock()
-	now, told := m.current, l.self
-	m.mu.Unlock()
+	now := m.register()
 	if n := now.nodes[l.key]; n != nil && n.Confirmed && !now.isDue(n, m.cfg.Lifetime) {
 		return nil
 	}
 	return m.update(ctx, func(r *register) error {
 		n := r.nodes[l.key]
 		if n == nil {
-			certificate, err := x509.ParseCertificate(told.Certificate)
-			if err != nil || identity.PeerOf(certificate).Key != l.key || len(r.nodes) >= maxNodes {
-				return errors.New("the worker isn't in the register, and can't be added")
+			if len(r.nodes) >= maxNodes {
+				return errors.New("the worker isn't in the register, which is full")
 			}
-			key, _ := certificate.PublicKey.(ed25519.PublicKey)
-			n = &record{Peer: peer, PublicKey: key}
+			n = &record{Peer: identity.Peer{Name: peer.Name, Role: identity.Worker}, PublicKey: peer.Public[:]}
+			l.session.Log().Warn("Registering an unknown key with a valid certificate as a plain worker. Unless the master was restored from a backup, " +
+				"a former voter has signed it: run 'testudo ctl rotate authority', and then 'testudo ctl forget " + peer.Name + "'.")
 		}
 		switch n.Confirmed = true; {
 		case n.Forgotten:

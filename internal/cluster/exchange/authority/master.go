@@ -298,9 +298,10 @@ func (m *Master) Admit(name string, peer *identity.Peer) error {
 		return nil
 	}
 	n := r.nodes[peer.Key]
-	if n == nil { // the certificate is valid, so the register is from a backup that is older than the node
-		if n = (&record{Peer: *peer}); r.hasJoined(peer.Name) {
-			n.Forgotten = true
+	if n == nil { // the register is from a backup that is older than the node, or a former voter has signed the certificate
+		n = &record{Peer: *peer, Forgotten: r.hasJoined(peer.Name) || peer.Public == identity.Peer{}.Public}
+		if n.Role == identity.Eligible {
+			n.Role = identity.Worker
 		}
 	}
 	switch {

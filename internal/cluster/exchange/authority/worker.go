@@ -76,7 +76,6 @@ func (w *Worker) describe() self {
 	}
 	told.Address = net.JoinHostPort(host, strconv.Itoa(w.cfg.Port))
 	if own, ok := w.cfg.Own.Identity(); ok {
-		told.Certificate = own.Chain[0]
 		if address, err := config.MasterAddress(own.Address, w.cfg.Port); err == nil {
 			told.Address = address
 		}
