@@ -42,7 +42,7 @@ func (c *Controller) AdmitCandidates(ctx context.Context) error {
 			continue
 		}
 		const remedy = "Check that the master and that node reach each other at the cluster's port, and see its log. " +
-			"'testudo ctl masters add NAME --address ADDRESS' tries another address."
+			"'testudo ctl masters add NAME --address ADDRESS' tries another address for that node, and without NAME for a master that has no election yet."
 		c.cfg.Health.Raise(notAdmitted, status.Warning, fmt.Sprintf("A node has joined to vote, but isn't a member of the election: %v.", late), remedy)
 		lines.Fail(c.cfg.Log, slog.LevelWarn, "A node has joined to vote, but isn't a member of the election. "+remedy, slog.Any("error", late))
 	}

@@ -298,3 +298,14 @@ func TestJoin_AnUnfinishedJoinIsListedAndEndsWithItsInvitation(t *testing.T) {
 		}
 	}
 }
+
+func TestInvite_TheFirstVoterNeedsTheClustersPort(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	q := Request{Op: OpInvite, Role: identity.Worker, Uses: 1, Valid: time.Hour, Addresses: []string{"192.0.2.1:11516"}}
+	m.ask(q)
+	q.Role = identity.Witness
+	_, err := ask(t.Context(), m.Handle, q)
+	wantError(t, err, "must have the cluster's port, 1516")
+	q.Addresses = []string{"192.0.2.1"}
+	m.ask(q)
+}

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"slices"
+	"strconv"
 	"time"
 
 	"testudo/internal/cluster/transport/member"
@@ -72,6 +73,9 @@ func (m *Master) inviteAsked(ctx context.Context, q Request, report *Report) err
 		address, err := config.MasterAddress(given, m.cfg.Port)
 		if err != nil {
 			return fmt.Errorf("--address: %w", err)
+		}
+		if _, port, _ := net.SplitHostPort(address); q.Role.Votes() && len(m.cfg.Members()) == 0 && port != strconv.Itoa(m.cfg.Port) {
+			return fmt.Errorf("--address: the election begins at this address, so it must have the cluster's port, %d; map that port unchanged", m.cfg.Port)
 		}
 		report.Addresses = append(report.Addresses, address)
 	}
