@@ -10,7 +10,6 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -75,19 +74,40 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 	if err := c.announcer.CheckWorker(ctx, name); err != nil {
 		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
 	}
-	var joined authority.Candidate
-	if a := c.cfg.Authority(); a != nil && a.HasAuthority() {
-		var err error
-		if joined, err = a.MakeEligible(ctx, name); err != nil {
-			return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
+	a := c.cfg.Authority()
+	if a == nil || !a.HasAuthority() {
+		address, err := c.addressOf(worker, address)
+		if err != nil {
+			return "", err
 		}
+		return c.invite(ctx, name, address, "")
 	}
-	address, err := c.addressOf(worker, cmp.Or(address, joined.Address))
+	joined, err := a.AsCandidate(name)
+	if err == nil {
+		address, err = c.addressOf(worker, cmp.Or(address, joined.Address))
+	}
+	if err == nil && own == nil {
+		_, err = c.founderAddress(joined.Via)
+	}
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
 	}
+	var message string
+	if err = a.MakeEligible(ctx, name); err == nil {
+		message, err = c.invite(ctx, name, address, joined.Via)
+	}
+	if err != nil {
+		return "", fmt.Errorf("%w; %s may already be trusted like the master, so repeat the command, or run 'testudo ctl forget %[2]s'", err, name)
+	}
+	return message, nil
+}
+
+// invite makes a connected worker a member at address. A fixed master begins the election at
+// via, or else at its <node>.
+func (c *Controller) invite(ctx context.Context, name, address, via string) (_ string, err error) {
+	own := c.Replica()
 	if own == nil {
-		if own, err = c.foundFor(ctx, name, joined.Via); err != nil {
+		if own, err = c.foundFor(ctx, name, via); err != nil {
 			return "", err
 		}
 	}

@@ -217,8 +217,7 @@ func TestMaster_Candidates(t *testing.T) {
 	if got := m.Candidates(); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
-	_, err := m.MakeEligible(t.Context(), "w")
-	check.Must(t, err, m.Admitted(t.Context(), "b"))
+	check.Must(t, m.MakeEligible(t.Context(), "w"), m.Admitted(t.Context(), "b"))
 	if self, _ := w.own.Self(); self.Role != identity.Eligible || !slices.Equal(m.Candidates(), want[1:]) {
 		t.Errorf("w is %s; the candidates are %+v", self.Role, m.Candidates())
 	}

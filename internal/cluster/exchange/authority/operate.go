@@ -146,28 +146,30 @@ func (m *Master) Admitted(ctx context.Context, name string) error {
 	})
 }
 
+// AsCandidate returns the addresses of a connected worker that has an identity.
+func (m *Master) AsCandidate(name string) (Candidate, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	l := m.links[name]
+	if l == nil || l.self == nil || l.key == "" {
+		return Candidate{}, errors.New("it has no identity; run 'testudo ctl migrate' first")
+	}
+	return Candidate{Name: name, Address: l.address(), Via: l.self.Via}, nil
+}
+
 // MakeEligible gives a connected worker the certificate of a master-eligible node, and returns
 // once it has connected in that role and all connected nodes know of it.
-func (m *Master) MakeEligible(ctx context.Context, name string) (c Candidate, err error) {
-	m.mu.Lock()
-	l := m.links[name]
-	if l != nil && l.self != nil {
-		c = Candidate{Name: name, Address: l.address(), Via: l.self.Via}
-	}
-	m.mu.Unlock()
-	if c.Name == "" || l.key == "" {
-		return c, fmt.Errorf("%s has no identity; run 'testudo ctl migrate' first", name)
-	}
-	err = m.update(ctx, func(r *register) error {
-		n := r.nodes[l.key]
-		if n == nil || n.Forgotten || n.Role.Votes() {
+func (m *Master) MakeEligible(ctx context.Context, name string) error {
+	err := m.update(ctx, func(r *register) error {
+		n := r.named(name)
+		if n == nil || n.Role.Votes() {
 			return nil
 		}
 		n.Role = identity.Eligible
 		return r.issue(n, m.cfg.Lifetime)
 	})
 	if err != nil {
-		return c, err
+		return err
 	}
 	limited, cancel := context.WithTimeout(ctx, migrationTime)
 	defer cancel()
@@ -175,8 +177,8 @@ func (m *Master) MakeEligible(ctx context.Context, name string) (c Candidate, er
 		back := m.links[name]
 		return back != nil && !back.session.PeerIsRestricted() && m.isCurrent(back)
 	}) != nil {
-		return c, errors.New("it hasn't connected with its new certificate in time; see its log")
+		return errors.New("it hasn't connected with its new certificate in time; see its log")
 	}
 	m.awaitSpread(ctx)
-	return c, nil
+	return nil
 }
