@@ -39,8 +39,8 @@ type Identity struct {
 	// Address is HOST or HOST:PORT at which other voters reach this node. If it is empty,
 	// the master takes the address from which the node connects.
 	Address string `json:"address,omitempty"`
-	// Cluster and Masters tell a witness, which has no other settings, the cluster's name
-	// and where it has joined.
+	// Cluster and Masters are from the token. A witness has no other settings, and a node
+	// tries Masters until it has a list of masters.
 	Cluster string   `json:"cluster,omitempty"`
 	Masters []string `json:"masters,omitempty"`
 }

@@ -105,7 +105,7 @@ func New(ctx context.Context, cfg Config) (*Controller, error) {
 		command: make(chan struct{}, 1), leases: make(chan *replica.Lease), steps: make(chan step), failed: make(chan error),
 	}
 	c.follower = findmaster.NewWorker(findmaster.WorkerConfig{
-		Home: cfg.Home, Cluster: cfg.Node.Cluster.Name, Name: c.name(), Seeds: listed(cfg.Node), Invited: c.accept, Log: cfg.Log,
+		Home: cfg.Home, Cluster: cfg.Node.Cluster.Name, Name: c.name(), Seeds: slices.Concat(listed(cfg.Node), c.joinSeeds()), Invited: c.accept, Log: cfg.Log,
 	})
 	c.fixedMaster.Store(cfg.Node.Cluster.Role != config.Worker)
 	address, err := c.electionAddress()

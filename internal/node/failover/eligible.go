@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/atomicfile"
@@ -31,6 +32,21 @@ func listed(cfg *config.Config) (list []findmaster.Master) {
 		list = append(list, findmaster.Master{Name: e.Name, Address: e.Address, Witness: e.Witness})
 	}
 	return list
+}
+
+// joinSeeds returns the addresses of the node's token, until a master has sent its list. It
+// returns none if the cluster had no second voter, because they then all lead to one node.
+func (c *Controller) joinSeeds() (seeds []findmaster.Master) {
+	own, _ := c.cfg.Identity.Identity()
+	self, _ := c.cfg.Identity.Self()
+	others := slices.DeleteFunc(slices.Clone(own.Trust.Voters), func(key identity.Fingerprint) bool { return key == self.Key })
+	if _, err := os.Lstat(c.path(findmaster.ListPath)); err == nil || len(others) < 2 || len(own.Masters) < 2 {
+		return nil
+	}
+	for _, address := range own.Masters {
+		seeds = append(seeds, findmaster.Master{Name: address, Address: address})
+	}
+	return seeds
 }
 
 // electionAddress returns the node's address in the election, or "" if it takes no part.
