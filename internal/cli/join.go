@@ -89,7 +89,11 @@ func (c *joinCmd) Run(e *env) error {
 	}
 	defer plan.release()
 	var joined identity.Joined
-	err = identity.Join(e.ctx, token, plan.name, func(j identity.Joined) error {
+	join := identity.Join
+	if hasConf(dir) {
+		join = identity.JoinAgain
+	}
+	err = join(e.ctx, token, plan.name, func(j identity.Joined) error {
 		joined = j
 		return plan.save(j)
 	})

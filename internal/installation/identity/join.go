@@ -40,7 +40,8 @@ const (
 type JoinRequest struct {
 	Secret Secret `json:"secret"`
 	Name   string `json:"name"`
-	Via    string `json:"via"` // the address that the node has dialled
+	Via    string `json:"via"`             // the address that the node has dialled
+	Again  bool   `json:"again,omitempty"` // the node has a home already, so the master may know its name
 }
 
 // ReadJoinRequest reads a request of at most 4 KiB.
@@ -75,10 +76,19 @@ var errRetry = errors.New("the cluster may have no master at the moment")
 // Join asks the token's cluster for an identity under this name, and passes it to save. The
 // private key never leaves this process. If save fails, or the process ends first, the same
 // token and name can join again. Errors name their cause and say what to do.
-func Join(ctx context.Context, t Token, name string, save func(Joined) error) (err error) {
+func Join(ctx context.Context, t Token, name string, save func(Joined) error) error {
+	return join(ctx, t, JoinRequest{Name: name}, save)
+}
+
+// JoinAgain is like Join, for a node that the master may know as an absent worker.
+func JoinAgain(ctx context.Context, t Token, name string, save func(Joined) error) error {
+	return join(ctx, t, JoinRequest{Name: name, Again: true}, save)
+}
+
+func join(ctx context.Context, t Token, q JoinRequest, save func(Joined) error) error {
 	own := New()
 	own.Cluster, own.Masters = t.Cluster, t.Addresses
-	key, template := ed25519.NewKeyFromSeed(own.Seed), nodeTemplate(name, t.Role, never)
+	key, template := ed25519.NewKeyFromSeed(own.Seed), nodeTemplate(q.Name, t.Role, never)
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return fmt.Errorf("make the node's key: %w", err)
@@ -86,14 +96,14 @@ func Join(ctx context.Context, t Token, name string, save func(Joined) error) (e
 	settings := TLS(tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, JoinProtocol)
 	settings.VerifyConnection = Trust{Authority: t.Authority}.checkConnection
 	for try := 1; ; try++ {
-		err = joinOnce(ctx, t, name, own, settings, save)
+		err = joinOnce(ctx, t, q, own, settings, save)
 		if !errors.Is(err, errRetry) || try == joinTries || !lifecycle.Sleep(ctx, time.Duration(try)*500*time.Millisecond) {
 			return err
 		}
 	}
 }
 
-func joinOnce(ctx context.Context, t Token, name string, own Identity, settings *tls.Config, save func(Joined) error) error {
+func joinOnce(ctx context.Context, t Token, q JoinRequest, own Identity, settings *tls.Config, save func(Joined) error) error {
 	conn, via, err := dialFirst(ctx, t.Addresses, settings)
 	if err != nil {
 		return err
@@ -102,7 +112,8 @@ func joinOnce(ctx context.Context, t Token, name string, own Identity, settings 
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(JoinTime))
 	var reply JoinReply
-	if err = json.NewEncoder(conn).Encode(JoinRequest{Secret: t.Secret, Name: name, Via: via}); err == nil { //nolint:gosec // the verified master must get the secret
+	q.Secret, q.Via = t.Secret, via
+	if err = json.NewEncoder(conn).Encode(q); err == nil { //nolint:gosec // the verified master must get the secret
 		err = json.NewDecoder(io.LimitReader(conn, maxReply)).Decode(&reply)
 	}
 	switch {

@@ -308,3 +308,12 @@ func TestInvite_TheFirstVoterNeedsTheClustersPort(t *testing.T) {
 	q.Addresses = []string{"192.0.2.1"}
 	m.ask(q)
 }
+
+func TestJoin_OnlyItsOwnHomeTakesAnAbsentWorkersName(t *testing.T) {
+	m, old := newNode(t, "a").lead(nil), newNode(t, "old")
+	old.connected(m).leave(m)
+	check.Eventually(t, "the worker is absent", func() bool { return len(m.member.Absent()) == 1 })
+	token := m.token(identity.Worker, 1)
+	wantError(t, newNode(t, "old").join(token), "is taken")
+	check.Must(t, identity.JoinAgain(t.Context(), token, "old", func(j identity.Joined) error { return old.own.Save(j.Identity) }))
+}

@@ -214,6 +214,7 @@ func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, er
 		return nil, fmt.Errorf("the name %s is taken by the master; give another --name", q.Name)
 	case old != nil && old.Confirmed && !old.hasExpired(now),
 		i.For == "" && slices.ContainsFunc(m.cfg.Workers(), func(w member.Member) bool { return w.Name == q.Name }),
+		i.For == "" && old == nil && !q.Again && slices.ContainsFunc(m.cfg.Absent(), func(d member.Departure) bool { return d.Name == q.Name }),
 		i.For == "" && !i.Role.Votes() && m.isMember(q.Name):
 		return nil, fmt.Errorf("the name %s is taken by another node; give another --name, or, if that node is gone, run 'testudo ctl forget %[1]s' on the master", q.Name)
 	case i.Role.Votes() && old == nil && len(r.root.Trust.Voters) >= maxVoters:
