@@ -9,6 +9,7 @@ import (
 // (docs/reference/identities.md#what-a-compromised-worker-can-still-do). A new command is closed
 // until it is listed here. List it only if its handler takes the node's name from the session,
 // changes nothing but that node's own state, and returns no secret that the worker lacks.
+// t_follow is an exception: several workers' reports of lost packets make a master hand over.
 var workerCommands = []string{
 	// the session itself, and transfers into the worker's own directory
 	"echo", "echo-c", "testudo", "t_version", "t_follow", "cancel_task",
