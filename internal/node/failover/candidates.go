@@ -24,6 +24,28 @@ type admission struct {
 	failure        error
 }
 
+// backoff spaces the attempts to begin the election. Each disconnects the workers, and so
+// resets their admissions.
+type backoff struct {
+	next    time.Time
+	pause   time.Duration
+	failure error
+}
+
+// try calls f, unless the last call has failed too recently. It returns the last call's
+// error. The pause doubles from a minute to an hour.
+func (b *backoff) try(f func() error) error {
+	if !time.Now().Before(b.next) {
+		if b.failure = f(); b.failure == nil {
+			*b = backoff{}
+			return nil
+		}
+		b.pause = min(max(2*b.pause, time.Minute), time.Hour)
+		b.next = time.Now().Add(b.pause)
+	}
+	return b.failure
+}
+
 // AdmitCandidates makes members of the nodes that have joined to vote, until ctx ends. On a
 // fixed master it begins the election first.
 func (c *Controller) AdmitCandidates(ctx context.Context) error {
@@ -101,8 +123,8 @@ func (c *Controller) admit(ctx context.Context, candidate authority.Candidate) (
 	defer release()
 	own := c.Replica()
 	if own == nil {
-		if err := c.found(ctx, candidate.Via); err != nil {
-			return CommandTime / 5, err // each attempt disconnects the workers
+		if err := c.founding.try(func() error { return c.found(ctx, candidate.Via) }); err != nil {
+			return time.Second, err
 		}
 		c.cfg.Log.Info("Began the election of the master, because " + candidate.Name + " has joined to vote.")
 		return 0, nil

@@ -78,6 +78,8 @@ type Controller struct {
 	leases  chan *replica.Lease // carries new leases from the election to Run
 	steps   chan step           // carries steps from commands to Run
 	failed  chan error          // the error that has ended the election
+
+	founding backoff // used only by AdmitCandidates
 }
 
 // plan says which role Run starts next. The zero value means FirstRole.
