@@ -40,7 +40,11 @@ func (x *exam) sharedKey(ctx context.Context) {
 			x.warn(n.Remedy(r.Master), "Node %s still has a %s shared key.", logging.Quote(n.Name), n.Key)
 		}
 	}
-	if r.HasIdentity && len(r.Nodes) == 0 && !r.Refused {
+	switch {
+	case !r.HasIdentity || len(r.Nodes) > 0 || r.Refused:
+	case r.WasShared:
+		x.warn("Set "+config.RefuseKeySetting+": true in "+layout.Settings+".", "No node needs the shared key any more, but whoever has it is still trusted like the master.")
+	default:
 		x.fine("No node needs the shared key any more: to refuse it, set %s: true in %s.", config.RefuseKeySetting, layout.Settings)
 	}
 }

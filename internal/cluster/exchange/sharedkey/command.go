@@ -31,6 +31,7 @@ type Request struct {
 type Report struct {
 	Master      string `json:"master"`
 	HasKey      bool   `json:"has_key"`
+	WasShared   bool   `json:"was_shared"` // a node has connected with a key, or the key was rotated
 	HasIdentity bool   `json:"has_identity"`
 	Refused     bool   `json:"refused"`       // refuse_shared_key is set
 	Previous    int    `json:"previous_keys"` // the number of previous keys that are still accepted
@@ -104,12 +105,12 @@ func (m *Master) withExpected(s state) state {
 }
 
 func (m *Master) report() Report {
-	keys := m.Keys()
+	keys, s := m.Keys(), m.observe()
 	r := Report{
-		Master: m.cfg.Name, HasKey: len(keys) > 0, HasIdentity: m.cfg.HasIdentity(m.cfg.Name),
+		Master: m.cfg.Name, HasKey: len(keys) > 0, WasShared: len(s.Keys) > 0, HasIdentity: m.cfg.HasIdentity(m.cfg.Name),
 		Refused: m.cfg.Holder.Refuses(), Previous: max(len(keys)-1, 0), Nodes: []Node{},
 	}
-	for _, n := range m.users(m.withExpected(m.observe())) {
+	for _, n := range m.users(m.withExpected(s)) {
 		if n.Name != m.cfg.Name {
 			r.Nodes = append(r.Nodes, n)
 		}

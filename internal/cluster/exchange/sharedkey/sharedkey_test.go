@@ -335,3 +335,14 @@ func FuzzOpen(f *testing.F) {
 		}
 	})
 }
+
+func TestReport_SaysWhetherTheKeyWasShared(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.lead("a", nil)
+		before := c.want("0")
+		c.work("w")
+		if after := c.want("0 w:current"); before.WasShared || !after.WasShared {
+			t.Errorf("before: %+v; after: %+v", before, after)
+		}
+	})
+}
