@@ -208,13 +208,10 @@ func oneAtATime(handle func(context.Context, message) []byte) session.LateHandle
 			respond(session.Reply{}, session.PlainError(err.Error()))
 			return
 		}
-		started := s.Go(func(ctx context.Context) {
+		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
 			reply := handle(ctx, m)
 			busy.Store(false)
-			respond(session.OK(reply), nil)
+			return session.OK(reply), nil
 		})
-		if !started {
-			respond(session.Reply{}, session.ErrClosed)
-		}
 	}
 }

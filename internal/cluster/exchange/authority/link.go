@@ -155,16 +155,13 @@ func (m *Master) serveCommand(l *link, payload []byte, respond func(session.Repl
 		return
 	}
 	request := string(payload)
-	started := l.session.Go(func(ctx context.Context) {
+	l.session.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
 		report, err := m.Handle(ctx, []byte(request))
 		if err != nil {
 			err = session.PlainError(err.Error())
 		}
-		respond(session.OK(report), err)
+		return session.OK(report), err
 	})
-	if !started {
-		respond(session.Reply{}, session.ErrClosed)
-	}
 }
 
 // address returns where other voters can reach the worker. The caller holds Master.mu.

@@ -106,39 +106,31 @@ func (w *Worker) renew(_ context.Context, s *session.Session, payload []byte) (s
 
 // compare answers with the result of WorkerConfig.Differs.
 func (w *Worker) compare(_ context.Context, s *session.Session, _ []byte, respond func(session.Reply, error)) {
-	started := s.Go(func(ctx context.Context) {
+	s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
 		names, err := w.cfg.Differs(ctx)
 		if err != nil {
 			err = session.PlainError(err.Error())
 		}
 		text, _ := json.Marshal(names) // can't fail for strings
-		respond(session.OK(text), err)
+		return session.OK(text), err
 	})
-	if !started {
-		respond(session.Reply{}, session.ErrClosed)
-	}
 }
 
 // accept joins with the token of a migration. The reply is empty, or the reason for a failure.
 func (w *Worker) accept(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
 	var m migration
-	if json.Unmarshal(payload, &m) != nil || w.cfg.Own.Has() || !w.joining.TryLock() {
-		respond(session.OK("it has an identity already, or is getting one"), nil)
-		return
-	}
-	started := s.Go(func(ctx context.Context) {
-		defer w.joining.Unlock()
-		var refusal string
-		if err := w.migrate(ctx, m); err != nil && !w.cfg.Own.Has() {
-			refusal = err.Error()
-			w.cfg.Log.Error("Can't get an identity; this node goes on with the shared key.", slog.Any("error", err))
+	err := json.Unmarshal(payload, &m)
+	s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
+		if err != nil || w.cfg.Own.Has() || !w.joining.TryLock() {
+			return session.OK("it has an identity already, or is getting one"), nil
 		}
-		respond(session.OK(refusal), nil)
+		defer w.joining.Unlock()
+		if err := w.migrate(ctx, m); err != nil && !w.cfg.Own.Has() {
+			w.cfg.Log.Error("Can't get an identity; this node goes on with the shared key.", slog.Any("error", err))
+			return session.OK(err.Error()), nil
+		}
+		return session.OK(""), nil
 	})
-	if !started {
-		w.joining.Unlock()
-		respond(session.Reply{}, session.ErrClosed)
-	}
 }
 
 func (w *Worker) migrate(ctx context.Context, m migration) error {

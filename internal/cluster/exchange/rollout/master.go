@@ -72,13 +72,11 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 			respond(session.Reply{}, errors.New("too many requests of this worker are open"))
 			return
 		}
-		if !s.Go(func(ctx context.Context) {
+		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
 			report, err := m.answer(ctx, r)
 			<-open
-			respond(session.OK(report), err)
-		}) {
-			respond(session.Reply{}, session.ErrClosed)
-		}
+			return session.OK(report), err
+		})
 	})
 	return func(ctx context.Context) {
 		m.mu.Lock()

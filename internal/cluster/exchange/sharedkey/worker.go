@@ -61,20 +61,16 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 			respond(session.Reply{}, cmp.Or(err, errors.New("the previous key is still being stored")))
 			return
 		}
-		started := s.Go(func(ctx context.Context) { // the lock's holder may be waiting for other requests
+		s.GoRespond(respond, func(context.Context) (session.Reply, error) { // the lock's holder may be waiting for other requests
 			err := w.Holder.save(key)
 			if busy.Store(false); err != nil {
 				w.failures.Fail(s.Log(), slog.LevelError, "Can't store the cluster's new key; keeping the previous one.", slog.Any("error", err))
-				respond(session.OK(err.Error()), nil)
-				return
+				return session.OK(err.Error()), nil
 			}
 			s.Log().Info("The master has changed the cluster's key; " + config.ConfPath + " now has the new one.")
-			respond(session.OK(""), nil)
-			member.Reconnect(ctx, s)
+			s.Go(func(ctx context.Context) { member.Reconnect(ctx, s) })
+			return session.OK(""), nil
 		})
-		if !started {
-			respond(session.Reply{}, session.ErrClosed)
-		}
 	})
 	return func(ctx context.Context) {
 		for s.PeerHas(feature) && ctx.Err() == nil {

@@ -47,14 +47,11 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 			return
 		}
 		skew := clock.skew(b.sent)
-		started := s.Go(func(context.Context) { // count in the background, because it may raise alerts and block on writing them
+		s.GoRespond(respond, func(context.Context) (session.Reply, error) { // count in the background, because it may raise alerts and block on writing them
 			err := m.take(s.Worker().Name, &b, skew)
 			busy.Store(false)
-			respond(session.OK("Thanks"), err)
+			return session.OK("Thanks"), err
 		})
-		if !started {
-			respond(session.Reply{}, session.ErrClosed)
-		}
 	})
 	return nil
 }

@@ -46,6 +46,14 @@ type Handler func(ctx context.Context, s *Session, payload []byte) (Reply, error
 // session. It must call respond exactly once, and must not keep the payload.
 type LateHandler func(ctx context.Context, s *Session, payload []byte, respond func(Reply, error))
 
+// GoRespond runs task as a task of the session, and passes its result to the respond function
+// of a LateHandler. If the session has ended, it responds with ErrClosed.
+func (s *Session) GoRespond(respond func(Reply, error), task func(context.Context) (Reply, error)) {
+	if !s.Go(func(ctx context.Context) { respond(task(ctx)) }) {
+		respond(Reply{}, ErrClosed)
+	}
+}
+
 // PlainError is an error that is sent to the peer as plain text, not as JSON.
 type PlainError string
 
