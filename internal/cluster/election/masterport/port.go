@@ -165,11 +165,11 @@ func (p *Port) serve(v *visitor) {
 		// once.
 		return
 	}
-	conn := &replayConn{Conn: v.conn, head: head}
+	conn := &member.PeekedConn{Conn: v.conn, Head: head}
 	var protocols []string
 	var err error
 	if member.IsTLS(head) {
-		protocols, err = conn.peekProtocols()
+		protocols, err = peekProtocols(conn)
 	}
 	_ = v.conn.SetReadDeadline(time.Time{})
 	switch {
@@ -195,25 +195,9 @@ func (p *Port) refuse(v *visitor, reason string, level slog.Level, line string, 
 	p.refusals.Log(p.cfg.Log, level, line, append(attrs, slog.String("address", v.host))...)
 }
 
-// replayConn is a connection whose first bytes have been read already.
-type replayConn struct {
-	net.Conn
-	head []byte
-}
-
-// Read implements net.Conn.
-func (c *replayConn) Read(b []byte) (int, error) {
-	if len(c.head) == 0 {
-		return c.Conn.Read(b)
-	}
-	n := copy(b, c.head)
-	c.head = c.head[n:]
-	return n, nil
-}
-
 // peekProtocols returns the ALPN names in a ClientHello, and keeps its bytes for the next Read.
 // They tell another master from a worker, whom only the elected master may answer.
-func (c *replayConn) peekProtocols() (protocols []string, err error) {
+func peekProtocols(c *member.PeekedConn) (protocols []string, err error) {
 	var read bytes.Buffer
 	enough := errors.New("the ClientHello is complete")
 	_ = c.SetReadDeadline(time.Now().Add(handshakeTime))
@@ -227,7 +211,7 @@ func (c *replayConn) peekProtocols() (protocols []string, err error) {
 	if !errors.Is(err, enough) {
 		return nil, err
 	}
-	c.head = append(read.Bytes(), c.head...)
+	c.Head = append(read.Bytes(), c.Head...)
 	return protocols, nil
 }
 

@@ -66,7 +66,7 @@ func (m *Master) greet(ctx context.Context, conn net.Conn) (*session.Session, er
 	cfg.Opened = time.Now()
 	_ = conn.SetDeadline(cfg.Opened.Add(helloTimeout(cfg))) // the session sets its own deadlines
 	peeked := peek(conn)
-	if !IsTLS(peeked.head) {
+	if !IsTLS(peeked.Head) {
 		keys := m.keys()
 		if len(keys) == 0 { // a session without a key would accept plaintext
 			unknown, _ := wire.NewKey((rand.Text() + rand.Text())[:wire.KeySize])

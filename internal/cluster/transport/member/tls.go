@@ -21,30 +21,30 @@ func IsTLS(head []byte) bool {
 	return len(head) >= tlsPrefix && bytes.HasPrefix(head, []byte{0x16, 3}) && head[9] == 3
 }
 
-// peekedConn is a connection whose first bytes have been read already.
-type peekedConn struct {
+// PeekedConn is a connection whose first bytes have been read already.
+type PeekedConn struct {
 	net.Conn
-	head []byte
-	err  error // ended the reading of head
+	Head []byte // Read returns it first
+	err  error  // ended the reading of Head
 }
 
 // peek reads enough of a connection for IsTLS. A failure comes out of a later Read.
-func peek(conn net.Conn) *peekedConn {
-	c := &peekedConn{Conn: conn, head: make([]byte, 0, tlsPrefix)}
-	for len(c.head) < tlsPrefix && c.err == nil {
+func peek(conn net.Conn) *PeekedConn {
+	c := &PeekedConn{Conn: conn, Head: make([]byte, 0, tlsPrefix)}
+	for len(c.Head) < tlsPrefix && c.err == nil {
 		var n int
-		n, c.err = conn.Read(c.head[len(c.head):tlsPrefix])
-		c.head = c.head[:len(c.head)+n]
+		n, c.err = conn.Read(c.Head[len(c.Head):tlsPrefix])
+		c.Head = c.Head[:len(c.Head)+n]
 	}
 	return c
 }
 
 // Read implements net.Conn.
-func (c *peekedConn) Read(b []byte) (int, error) {
+func (c *PeekedConn) Read(b []byte) (int, error) {
 	switch {
-	case len(c.head) > 0:
-		n := copy(b, c.head)
-		c.head = c.head[n:]
+	case len(c.Head) > 0:
+		n := copy(b, c.Head)
+		c.Head = c.Head[n:]
 		return n, nil
 	case c.err != nil:
 		return 0, c.err
@@ -53,7 +53,7 @@ func (c *peekedConn) Read(b []byte) (int, error) {
 }
 
 // CloseWrite shuts down the sending side of the socket; see session.Session.Close.
-func (c *peekedConn) CloseWrite() error { return closeWrite(c.Conn) }
+func (c *PeekedConn) CloseWrite() error { return closeWrite(c.Conn) }
 
 func closeWrite(conn net.Conn) error {
 	if c, ok := conn.(interface{ CloseWrite() error }); ok {
