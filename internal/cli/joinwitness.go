@@ -2,13 +2,9 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
-	"path/filepath"
 	"reflect"
 	"strconv"
 
@@ -17,25 +13,14 @@ import (
 	"testudo/internal/installation/identity"
 )
 
-// witnessPath is the file in a witness's directory with the ports that "testudo join" was given.
-const witnessPath = "etc/witness.json"
-
-// witnessPorts is the content of the file at witnessPath.
-type witnessPorts struct {
-	Version int    `json:"version"`
-	Listen  string `json:"listen"`
-	Metrics string `json:"metrics"`
-}
-
 // isWitness reports whether dir holds a witness that has an identity.
 func isWitness(dir string) bool {
 	if hasConf(dir) || !identity.Exists(dir) {
 		return false
 	}
 	holder, err := identity.Open(dir)
-	if err != nil { // the witness reports the damage when it starts
-		_, err = os.Lstat(filepath.Join(dir, witnessPath))
-		return err == nil
+	if err != nil {
+		return true // the witness reports the damage when it starts
 	}
 	self, _ := holder.Self()
 	return self.Role == identity.Witness
@@ -56,18 +41,7 @@ func (c *witnessCmd) useIdentity() error {
 	if len(c.Join) == 0 {
 		c.Join = own.Masters
 	}
-	path := filepath.Join(c.Dir, witnessPath)
-	text, err := os.ReadFile(filepath.Clean(path))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	var ports witnessPorts
-	if err = cmp.Or(err, json.Unmarshal(text, &ports)); err != nil {
-		return fmt.Errorf("read %s: %w", path, err)
-	} else if ports.Version != 1 {
-		return fmt.Errorf("%s has the unknown version %d", path, ports.Version)
-	}
-	c.Listen, c.Metrics = cmp.Or(c.Listen, ports.Listen), cmp.Or(c.Metrics, ports.Metrics)
+	c.Listen, c.Metrics = cmp.Or(c.Listen, own.Listen), cmp.Or(c.Metrics, own.Metrics)
 	return nil
 }
 
@@ -77,7 +51,7 @@ func (c *joinCmd) planWitness(dir string, token identity.Token) (plan joinPlan, 
 	if !reflect.DeepEqual(c.initPortFlags, initPortFlags{Listen: c.Listen, Bind: c.Bind, Port: c.Port, Metrics: c.Metrics, Enrol: defaultEnrolPort}) {
 		return plan, usageError{text: "the token is for a witness, which has no ports for agents, syslog or the API"}
 	}
-	if err := home.CheckUnused(dir, witnessPath); err != nil && !c.Again {
+	if err := home.CheckUnused(dir); err != nil && !c.Again {
 		return plan, fmt.Errorf("can't keep a witness in %s: the %w; give another --home, or --again if that is a witness's directory", dir, err)
 	}
 	c.Name, c.Address, c.Port = cmp.Or(c.Name, old.Name), cmp.Or(c.Address, old.Address), cmp.Or(c.Port, portOf(old.Listen))
@@ -91,21 +65,18 @@ func (c *joinCmd) planWitness(dir string, token identity.Token) (plan joinPlan, 
 	if host, _, _ := net.SplitHostPort(old.Listen); c.Bind+c.Listen == "" {
 		bind = cmp.Or(host, bind)
 	}
-	ports := witnessPorts{1, net.JoinHostPort(bind, strconv.Itoa(port)), cmp.Or(c.Metrics, old.Metrics)}
-	if ports.Metrics == "off" {
-		ports.Metrics = ""
+	listen, metrics := net.JoinHostPort(bind, strconv.Itoa(port)), cmp.Or(c.Metrics, old.Metrics)
+	if metrics == "off" {
+		metrics = ""
 	}
-	check := witnessCmd{Dir: dir, Name: plan.name, Address: token.Addresses[0], Join: token.Addresses, Listen: ports.Listen, Metrics: ports.Metrics, ElectionTimeout: defaultElectionTimeout}
+	check := witnessCmd{Dir: dir, Name: plan.name, Address: token.Addresses[0], Join: token.Addresses, Listen: listen, Metrics: metrics, ElectionTimeout: defaultElectionTimeout}
 	if _, err := check.settings(); err != nil {
 		return plan, usageError{text: err.Error()}
 	}
 	plan.release, plan.save = func() {}, func(j identity.Joined) error {
 		// A witness has no session, from which the master could take its address.
 		j.Identity.Address = cmp.Or(c.ownAddress(bind, port), net.JoinHostPort(sourceAddress(j.Via), strconv.Itoa(port)))
-		text, _ := json.MarshalIndent(ports, "", "  ") // can't fail for this type
-		if err := home.WriteOwn(dir, witnessPath, append(text, '\n')); err != nil {
-			return err
-		}
+		j.Identity.Listen, j.Identity.Metrics = listen, metrics
 		if err := setAsideElection(dir); err != nil {
 			return err
 		}

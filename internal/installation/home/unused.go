@@ -18,9 +18,8 @@ import (
 const lostAndFound = "lost+found"
 
 // CheckUnused returns an error that wraps ErrNotEmpty if dir holds more than an
-// interrupted Init leaves behind. A directory that doesn't exist is unused. also names
-// further files that may exist.
-func CheckUnused(dir string, also ...string) error {
+// interrupted Init leaves behind. A directory that doesn't exist is unused.
+func CheckUnused(dir string) error {
 	files, err := Spec{}.files()
 	if err != nil {
 		return err
@@ -29,9 +28,6 @@ func CheckUnused(dir string, also ...string) error {
 	known := map[string]bool{
 		auth.Certificate: true, auth.CertificateKey: true, layout.EnrolPassword: true, release.FirstPath: true,
 		ExampleDecoders: true, ExampleRules: true, layout.Overrides: true,
-	}
-	for _, name := range also {
-		known[name] = true
 	}
 	for _, f := range files {
 		known[f.path] = f.path != config.ConfPath

@@ -43,6 +43,9 @@ type Identity struct {
 	// tries Masters until it has a list of masters.
 	Cluster string   `json:"cluster,omitempty"`
 	Masters []string `json:"masters,omitempty"`
+	// Listen and Metrics are the HOST:PORT of a witness's two ports.
+	Listen  string `json:"listen,omitempty"`
+	Metrics string `json:"metrics,omitempty"`
 }
 
 // New returns an identity with a new key, and without credentials.
