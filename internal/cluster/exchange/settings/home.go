@@ -120,11 +120,7 @@ func (k *Keeper) repair() (notes []string, err error) {
 			delete(next, file)
 		}
 	}
-	if cfg != nil && cfg.Cluster.Key != "" { // the key may have been rotated while the change was held
-		if text, err := config.WithClusterKey(next[config.ConfPath], cfg.Cluster.Key); err == nil {
-			next[config.ConfPath] = text
-		}
-	}
+	next = next.withKeyOf(local, false) // an operator may have replaced a leaked key
 	savedIn, err := k.replace(local, next, local.changesTo(next).paths())
 	if err != nil {
 		return notes, fmt.Errorf("the settings are broken (%w), and restoring the last good ones failed: %w", broken, err)

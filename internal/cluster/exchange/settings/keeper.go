@@ -153,9 +153,27 @@ func (k *Keeper) chosen() *config.Config {
 	return k.choice
 }
 
-// Locker returns the lock that keeps the Keeper away from the files while another part of the
-// node edits one of the node's own values.
-func (k *Keeper) Locker() sync.Locker { return &k.mu }
+// Locker returns the lock that keeps the Keeper away from the files while the node changes its
+// <key>. Unlock copies the key to the last good files, which a held change would leave outdated.
+func (k *Keeper) Locker() sync.Locker { return keyLock{&k.mu, k} }
+
+type keyLock struct {
+	*sync.Mutex
+	k *Keeper
+}
+
+func (l keyLock) Unlock() {
+	defer l.Mutex.Unlock()
+	k, local := l.k, Set{}
+	if k.installed == nil || k.readInto(local, []string{config.ConfPath}) != nil {
+		return
+	}
+	good := k.good.withKeyOf(local, true)
+	if err := k.record(k.installed, good); err != nil {
+		k.remember(k.installed, good)
+		k.log.Error("If this node starts with broken settings, it may return to its previous key.", "error", err)
+	}
+}
 
 // Follows reports whether the node takes its settings from the master.
 func (k *Keeper) Follows() bool { return k.chosen().Follows() }

@@ -87,8 +87,8 @@ func (h *home) shareAll(local Set) Set {
 }
 
 // Restore replaces some accepted files; a nil content deletes one. The node keeps its own values
-// as they were last accepted. Restore returns nil once the result is checked, committed and
-// applied; otherwise the files stay as they were. With dry, it only checks.
+// as they were last accepted, and its present key. Restore returns nil once the result is checked,
+// committed and applied; otherwise the files stay as they were. With dry, it only checks.
 func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -102,14 +102,15 @@ func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
 	}
 	set := maps.Clone(r.Accepted)
 	maps.Copy(set, files)
-	rendered, err := render(set, r.local)
+	own := r.local.withKeyOf(local, false)
+	rendered, err := render(set, own)
 	if err != nil {
 		return err
 	}
 	next := maps.Clone(local)
 	for file, content := range files {
 		if next[file] = rendered[file]; content != nil && string(content) == string(r.Accepted[file]) {
-			next[file] = r.local[file] // byte for byte
+			next[file] = own[file] // byte for byte
 		}
 		if next[file] == nil {
 			delete(next, file)

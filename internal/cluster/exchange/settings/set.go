@@ -104,6 +104,21 @@ func (s Set) changesTo(next Set) Set {
 	return changes
 }
 
+// withKeyOf returns the local files s with the cluster's key of local, if that is readable and
+// valid. With orNone, it also drops a key that local lacks.
+func (s Set) withKeyOf(local Set, orNone bool) Set {
+	was, _ := config.CheckConf(config.ConfPath, bytes.NewReader(s[config.ConfPath])) // only the keys matter
+	now, _ := config.CheckConf(config.ConfPath, bytes.NewReader(local[config.ConfPath]))
+	if isDropped := orNone && now.Present && now.Key == ""; now.Key == was.Key || !isDropped && !config.IsClusterKey(now.Key.Reveal()) {
+		return s
+	}
+	if text, err := config.WithClusterKey(s[config.ConfPath], now.Key); err == nil {
+		s = maps.Clone(s)
+		s[config.ConfPath] = text
+	}
+	return s
+}
+
 // values returns the settings of all files.
 func (s Set) values() splice.Values {
 	all := splice.Values{}

@@ -179,6 +179,42 @@ func TestRestartWithBrokenFiles(t *testing.T) {
 	})
 }
 
+func TestNewKeyOutlivesAHeldChange(t *testing.T) {
+	key := strings.Repeat("n", 32)
+	for name, steps := range map[string]func(a *testNode, setKey func()){
+		"rotation, then a file that can't be parsed": func(a *testNode, setKey func()) {
+			lock := a.keeper.Locker()
+			lock.Lock()
+			setKey()
+			lock.Unlock()
+			a.edit("</alerts>", "")
+			a.start()
+		},
+		"edit beside an error": func(a *testNode, setKey func()) {
+			setKey()
+			a.write(layout.Settings, "nonsense: 1\n")
+			a.start()
+		},
+		"edit, then a rollback": func(a *testNode, setKey func()) {
+			setKey()
+			check.Must(a.t, a.master.Restore(a.t.Context(), Set{config.ConfPath: a.master.Review().Accepted[config.ConfPath]}, false))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				a, _ := pair(t)
+				want := a.edited(strings.Repeat("a", 32), key)
+				a.add(fmt.Sprintf(webhook, "etc/absent"))
+				aSecond()
+				steps(a, func() { a.edit(strings.Repeat("a", 32), key) })
+				if got := a.read(config.ConfPath); got != want {
+					t.Errorf("ossec.conf is:\n%s", got)
+				}
+			})
+		})
+	}
+}
+
 func TestCrashBetweenTwoFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newNode(t, "b", "true")
