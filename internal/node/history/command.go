@@ -169,10 +169,18 @@ func (q query) list() Report {
 	}
 	for name := range q.cfg.Sources {
 		if q.snapshots[name] == nil {
-			r.Notes = append(r.Notes, "The master hasn't been able to read and accept its "+name+" yet, so their changes aren't recorded.")
+			r.Notes = append(r.Notes, "Changes of "+name+" aren't recorded: "+q.whyUnknown(name)+".")
 		}
 	}
 	return r
+}
+
+// whyUnknown explains why a source has no snapshot.
+func (q query) whyUnknown(source string) string {
+	if source == SettingsSource && q.cfg.Lease != nil {
+		return "this elected master doesn't follow the cluster's settings (settings.follow), or can't use them"
+	}
+	return "the master hasn't been able to read and accept them yet"
 }
 
 // lastChange returns the number of the latest entry that changed a covered file.

@@ -59,7 +59,7 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	}
 	for name, list := range edits {
 		if q.snapshots[name] == nil {
-			return r, fmt.Errorf("the master hasn't accepted its %s yet; see 'testudo ctl why'", name)
+			return r, fmt.Errorf("can't roll back %s: %s; see 'testudo ctl why', or select other files with --file", name, q.whyUnknown(name))
 		}
 		if err := q.cfg.Sources[name].Check(ctx, list); err != nil {
 			return r, fmt.Errorf("nothing was changed, because the result would be broken: %w", err)

@@ -20,7 +20,9 @@ type Settings struct {
 // Snapshot implements Source.
 func (s *Settings) Snapshot() *Snapshot {
 	r := s.Review()
-	if r == s.reviewed {
+	if r == nil {
+		return nil
+	} else if r == s.reviewed {
 		return s.snapshot
 	}
 	s.reviewed, s.snapshot = r, &Snapshot{

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// Review is the state of a master's files, for its history. A master that nobody follows has one
-// too; it counts every valid version as accepted. A Review never changes.
+// Review is the state of a master's files, for its history. A fixed master that nobody follows has
+// one too; it counts every valid version as accepted. A Review never changes.
 type Review struct {
 	Accepted Set
 	Held     error // why the files on disk aren't accepted, or nil
@@ -23,6 +23,7 @@ type Review struct {
 }
 
 // Review returns the state as of the last look at the disk, or nil if no files were ever good.
+// It is also nil on an elected master whose files are its own, because the next master has others.
 func (m *Master) Review() *Review { return m.reviewed.Load() }
 
 // Rescan looks at the disk at once.
@@ -37,6 +38,11 @@ func (m *Master) Subscribe(wake chan<- struct{}) (cancel func()) {
 
 // review brings the result of Review up to date. The caller holds m.mu.
 func (m *Master) review(isActive, atOnce bool) {
+	if m.cfg.Lease != nil && (!isActive || !m.adopted) {
+		m.reviewed.Store(nil)
+		m.reviewedAt = ""
+		return
+	}
 	var r Review
 	if last := m.Review(); last != nil {
 		r.Accepted, r.local = last.Accepted, last.local
@@ -46,10 +52,8 @@ func (m *Master) review(isActive, atOnce bool) {
 		if e == nil || !m.watch.changedAt.IsZero() || m.reviewedAt == fmt.Sprint(e.id, m.held, m.watch.seen) {
 			return
 		}
-		if m.reviewedAt = fmt.Sprint(e.id, m.held, m.watch.seen); m.adopted {
-			r.Held = m.held
-		}
-		r.Accepted, r.local = e.files, m.good
+		m.reviewedAt = fmt.Sprint(e.id, m.held, m.watch.seen)
+		r.Accepted, r.Held, r.local = e.files, m.held, m.good
 	} else if !m.ownWatch.isDue(&m.home, atOnce) {
 		return
 	}

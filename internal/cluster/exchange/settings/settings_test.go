@@ -340,6 +340,26 @@ func TestFailover(t *testing.T) {
 	})
 }
 
+func TestElectedMasterHasNoHistoryOfItsOwnFiles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l ledgertest.Ledger
+		for _, c := range []struct {
+			follow string
+			want   bool
+		}{{"auto", false}, {"true", true}, {"false", false}} {
+			a, b := newNode(t, "a", c.follow), newNode(t, "b", c.follow)
+			if c.follow == "false" { // a follower makes it pass the ledger's settings on
+				b = newNode(t, "b", "true")
+			}
+			a.lead(l.Elect())
+			b.follow(a)
+			if got := a.master.Review() != nil; got != c.want {
+				t.Errorf("with follow: %s, the history gets the settings: %t", c.follow, got)
+			}
+		}
+	})
+}
+
 func TestUpload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l ledgertest.Ledger
