@@ -39,6 +39,9 @@ func (h *home) check(next, good Set) (*config.Config, error) {
 	if at := slices.IndexFunc(problems, func(p config.Problem) bool { return p.Severity == config.SeverityError }); at >= 0 {
 		return nil, errors.New(h.describe(problems[at]))
 	}
+	if next[layout.EnrolPassword] == nil && good[layout.EnrolPassword] != nil && usesPassword(next) { // a random one would lock the agents out
+		return cfg, doubt{errors.New(layout.EnrolPassword + " is missing")}
+	}
 	faults := h.faults(cfg, next)
 	if len(faults) == 0 || good == nil {
 		return cfg, nil

@@ -141,6 +141,25 @@ func TestBrokenChangeIsHeld(t *testing.T) {
 	}
 }
 
+func TestLossOfPasswordNeedsTheOperator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		a.write(layout.EnrolPassword, "chosen\n")
+		a.edit("<use_password>no", "<use_password>yes")
+		aSecond()
+		check.Must(t, os.Remove(a.path(layout.EnrolPassword)))
+		aWhile()
+		a.wantCondition(condHeld, "authd.pass is missing")
+		a.wantNoFile(layout.EnrolPassword)
+		b.wantFile(layout.EnrolPassword, "chosen")
+		a.accept.Store(true)
+		aSecond()
+		if password := a.read(layout.EnrolPassword); len(password) < 32 || b.read(layout.EnrolPassword) != password {
+			t.Errorf("the nodes have the passwords %q and %q", password, b.read(layout.EnrolPassword))
+		}
+	})
+}
+
 func TestLossOfRulesetNeedsTheOperator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := pair(t)
