@@ -42,25 +42,30 @@ func (h *home) check(next, good Set) (*config.Config, error) {
 	if next[layout.EnrolPassword] == nil && good[layout.EnrolPassword] != nil && usesPassword(next) { // a random one would lock the agents out
 		return cfg, doubt{errors.New(layout.EnrolPassword + " is missing")}
 	}
-	faults := h.faults(cfg, next)
-	if len(faults) == 0 || good == nil {
-		return cfg, nil
-	}
-	before, _ := h.load(good)
-	known := h.faults(before, good)
-	for _, key := range slices.Sorted(maps.Keys(faults)) {
-		if known[key] == "" {
-			return cfg, doubt{errors.New(faults[key])}
-		}
-	}
-	return cfg, nil
+	return cfg, h.newFault(next, good)
 }
 
-// faults describes what wouldn't work with a configuration that has no errors. The keys don't
-// depend on line numbers.
-func (h *home) faults(cfg *config.Config, local Set) map[string]string {
+// newFault returns a doubt if next has a fault that good lacks, unless good is nil.
+func (h *home) newFault(next, good Set) error {
+	faults := h.faults(next)
+	if len(faults) == 0 || good == nil {
+		return nil
+	}
+	known := h.faults(good)
+	for _, key := range slices.Sorted(maps.Keys(faults)) {
+		if known[key] == "" {
+			return doubt{errors.New(faults[key])}
+		}
+	}
+	return nil
+}
+
+// faults describes what wouldn't work with local files. The keys don't depend on line numbers.
+func (h *home) faults(local Set) map[string]string {
+	cfg, problems := h.load(local)
+	problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError })
 	faults := map[string]string{}
-	for _, p := range cfg.Unusable() {
+	for _, p := range append(problems, cfg.Unusable()...) {
 		faults[p.Path+p.Text] = h.describe(p)
 	}
 	if cfg.APIError != nil {

@@ -202,8 +202,8 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 			next[file] = local[file]
 		}
 	}
-	cfg, err := k.check(next, k.good)
-	if _, isDoubt := errors.AsType[doubt](err); err != nil && (!isDoubt || len(k.faults(cfg, next)) > k.tolerated) {
+	_, err = k.check(next, k.good)
+	if _, isDoubt := errors.AsType[doubt](err); err != nil && (!isDoubt || len(k.faults(next)) > k.tolerated) {
 		return nil, err
 	}
 	return next, nil

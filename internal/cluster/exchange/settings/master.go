@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -240,6 +239,9 @@ func (m *Master) checkChange(local Set) error {
 	if !cfg.Testudo.Integrity.HoldBroken {
 		return nil
 	}
+	if err == nil && local[layout.Overrides] != nil { // they can hide a fault that the followers would have
+		err = m.newFault(local.withoutOverrides(), m.good.withoutOverrides())
+	}
 	concernsRules := func(name string) bool {
 		return strings.HasPrefix(name, "ruleset.") || strings.HasPrefix(name, "analysisd.")
 	}
@@ -259,8 +261,7 @@ func (m *Master) checkChange(local Set) error {
 // editionOf returns the edition of local files. A file that nobody has edited keeps its accepted
 // text, which may have sections that this node has no use for.
 func (m *Master) editionOf(local Set) (*edition, error) {
-	set := maps.Clone(local)
-	delete(set, layout.Overrides)
+	set := local.withoutOverrides()
 	for _, file := range splice.Files() {
 		shared, err := m.share(file, local[file])
 		if err != nil {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
@@ -80,8 +79,7 @@ func (m *Master) review(isActive, atOnce bool) {
 
 // shareAll returns local files in shared form. A file that can't be parsed stays as it is.
 func (h *home) shareAll(local Set) Set {
-	set := maps.Clone(local)
-	delete(set, layout.Overrides)
+	set := local.withoutOverrides()
 	for file, content := range set {
 		if shared, err := h.share(file, content); err == nil {
 			set[file] = shared

@@ -37,7 +37,7 @@ type report struct {
 type offer struct {
 	Master  string  `json:"master"`
 	Digests digests `json:"digests"`          // empty if the master has no settings to offer
-	Faults  int     `json:"faults,omitempty"` // the number of things that don't work with them on the master
+	Faults  int     `json:"faults,omitempty"` // the number of things that don't work with them on the master, with or without its overrides
 }
 
 // offer makes e the edition that followers get.
@@ -47,8 +47,7 @@ func (m *Master) offer(e *edition) {
 	}
 	if local, err := m.read(secrets(e.files)); err == nil {
 		if next, err := render(e.files, local); err == nil {
-			cfg, _ := m.load(next) // only the faults matter
-			m.faultCount.Store(int64(len(m.faults(cfg, next))))
+			m.faultCount.Store(int64(max(len(m.faults(next)), len(m.faults(next.withoutOverrides())))))
 		}
 	}
 	files := maps.Clone(e.files)

@@ -84,6 +84,12 @@ func (s Set) part(ruleset bool) Set {
 	return part
 }
 
+func (s Set) withoutOverrides() Set {
+	s = maps.Clone(s)
+	delete(s, layout.Overrides)
+	return s
+}
+
 func (s Set) equal(other Set) bool { return maps.EqualFunc(s, other, bytes.Equal) }
 
 func (s Set) paths() []string { return slices.Sorted(maps.Keys(s)) }

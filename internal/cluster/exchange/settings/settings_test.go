@@ -318,13 +318,31 @@ func TestFaultsOfTheMasterAndOfAFollower(t *testing.T) {
 		a.write(layout.Overrides, "integration.hook_url: https://192.0.2.9/\nintegration.name: slack\nintegration.alert_format: json\n")
 		a.add("<integration><name>slack</name></integration>") // works on the master only
 		aSecond()
-		b.wantCondition(condUnusable, "integration")
-		check.Must(t, os.Remove(a.path(layout.Overrides)))
+		a.wantCondition(condHeld, "integration")
+		b.wantCondition(condUnusable, "")
 		a.edit(">3<", ">7<")
 		aSecond()
 		a.accept.Store(true)
 		aSecond()
 		b.wantLevel(7)
+
+		a, b = pair(t)
+		b.write(layout.Overrides, "integration.hook_url: []\nintegration.alert_format: []\n")
+		a.add("<integration><name>slack</name><hook_url>https://192.0.2.9/</hook_url><alert_format>json</alert_format></integration>")
+		aSecond()
+		a.wantCondition(condHeld, "")
+		b.wantCondition(condUnusable, "integration")
+	})
+}
+
+func TestOverridesDontHideAnError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		a.write(layout.Overrides, "notifications.max_age: 2h\n")
+		a.write(layout.Settings, "notifications:\n  max_age: soon\n")
+		aSecond()
+		a.wantCondition(condHeld, "etc/testudo.yaml")
+		b.wantCondition(condUnusable, "")
 	})
 }
 
