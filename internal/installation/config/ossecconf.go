@@ -46,7 +46,7 @@ func (r *report) readClusterFile(c *Config, text []byte) map[string]int {
 }
 
 func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
-	roots, err := ossecxml.Parse(from, ossecxml.Limits{})
+	roots, strayLines, err := ossecxml.ParseConf(from, ossecxml.Limits{})
 	if err != nil {
 		line, text := 0, systemText(err, r.file)
 		if syntax, ok := errors.AsType[*ossecxml.SyntaxError](err); ok {
@@ -54,6 +54,9 @@ func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
 		}
 		r.unreadable(line, text)
 		return nil
+	}
+	for _, line := range strayLines {
+		r.warnf(line, "", strayText)
 	}
 	roots = c.overrides.applyToConf(roots)
 	var section *ossecxml.Element

@@ -43,6 +43,15 @@ var (
 // listOptions are the options that may be repeated in one section.
 var listOptions = []string{"allowed-ips", "ca_store", "denied-ips", "email_to", "white_list"}
 
+const (
+	strayText   = "text outside a section is ignored; remove it, or put it between <!-- and -->"
+	outsideRoot = "is outside <" + confRoot + "> and is ignored"
+)
+
+// IsStray reports whether p is about text outside the sections of ossec.conf, or about an element
+// outside its roots.
+func (p Problem) IsStray() bool { return p.Text == strayText || strings.Contains(p.Text, outsideRoot) }
+
 // strayElements warns about root elements and sections that no daemon reads. If the
 // file has no proper <cluster> section, an element that looks like a misspelt or
 // misplaced one is an error instead.
@@ -56,7 +65,7 @@ func (r *report) strayElements(roots []*ossecxml.Element, hasCluster bool) {
 	}
 	for _, root := range roots {
 		if root.Name != confRoot {
-			stray(root, "is outside <"+confRoot+"> and is ignored"+didYouMean(root.Name, []string{confRoot}))
+			stray(root, outsideRoot+didYouMean(root.Name, []string{confRoot}))
 			continue
 		}
 		for _, section := range root.Children {

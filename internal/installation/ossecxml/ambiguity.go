@@ -12,7 +12,7 @@ const optionDepth = 3
 // CheckUnambiguous is like Parse, but also returns a *SyntaxError if Wazuh's C daemons
 // could read the document differently. They have their own parser.
 func CheckUnambiguous(r io.Reader, limits Limits) error {
-	_, err := parse(r, limits, true)
+	_, _, err := parse(r, limits, true)
 	return err
 }
 

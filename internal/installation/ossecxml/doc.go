@@ -12,7 +12,7 @@
 //   - '&' is text unless it begins one of the entities amp, apos, quot, backslash, lt
 //     and gt. The first four are decoded; "&lt;" and "&gt;" stay as written.
 //   - Start and end tags must agree in case. Element.Name is in lower case.
-//   - Text outside the root elements is ignored.
+//   - Text outside the root elements is ignored; ParseConf reports it.
 //
 // Unlike Wazuh, this parser allows any run of dashes in a comment.
 package ossecxml

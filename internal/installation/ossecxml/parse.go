@@ -9,20 +9,27 @@ import (
 // Parse reads a document and returns its root elements in order. The error is a
 // *SyntaxError or the reader's error.
 func Parse(r io.Reader, limits Limits) ([]*Element, error) {
+	roots, _, err := parse(r, limits, false)
+	return roots, err
+}
+
+// ParseConf is like Parse. It also returns the numbers of the first lines with text that has no
+// effect, because it is outside the roots or directly in <ossec_config>.
+func ParseConf(r io.Reader, limits Limits) (roots []*Element, strayLines []int, err error) {
 	return parse(r, limits, false)
 }
 
-func parse(r io.Reader, limits Limits, strict bool) ([]*Element, error) {
+func parse(r io.Reader, limits Limits, strict bool) (roots []*Element, strayLines []int, err error) {
 	limits = limits.withDefaults()
 	src, err := readSource(r, limits.Bytes)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	p := parser{source: src, limits: limits, strict: strict}
 	if err := p.document(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return p.roots, nil
+	return p.roots, p.stray, nil
 }
 
 // openElement is an element whose end tag has not been read yet.
@@ -40,6 +47,8 @@ type parser struct {
 	roots    []*Element
 	stack    []*openElement
 	elements int
+	stray    []int // see ParseConf
+	judged   int   // the last line that noteStray has judged
 }
 
 func (p *parser) document() error {
@@ -95,7 +104,27 @@ func (p *parser) characters(text string, length int) {
 	if n := len(p.stack); n > 0 && len(p.stack[n-1].element.Children) == 0 {
 		p.stack[n-1].text.WriteString(text)
 	}
+	if n := len(p.stack); n == 0 || n == 1 && p.stack[0].element.Name == "ossec_config" {
+		p.noteStray(length)
+	}
 	p.advance(length)
+}
+
+// maxStray bounds the lines that ParseConf returns.
+const maxStray = 20
+
+// noteStray records the lines on which the next length bytes have text. A byte order mark, an XML
+// declaration and a DOCTYPE don't count.
+func (p *parser) noteStray(length int) {
+	line, rest := p.line, p.rest()
+	for part := range strings.Lines(rest[:length]) {
+		if line != p.judged && strings.Trim(part, " \t\n\ufeff") != "" {
+			if p.judged = line; len(p.stray) < maxStray && !strings.HasPrefix(rest, "<?xml") && !strings.HasPrefix(rest, "<!DOCTYPE") {
+				p.stray = append(p.stray, line)
+			}
+		}
+		line++
+	}
 }
 
 func (p *parser) comment() error {

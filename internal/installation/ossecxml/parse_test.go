@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -203,5 +204,20 @@ func BenchmarkParse_StrayMarkup(b *testing.B) {
 		if _, err := Parse(strings.NewReader(document), Limits{}); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+func TestParseConf_FindsStrayText(t *testing.T) {
+	for text, want := range map[string][]int{
+		"\ufeff<?xml version='1.0'?>\n<!DOCTYPE q>\n<ossec_config>\n <aa>x</aa>\n</ossec_config>\n<!-- c -->\n": nil,
+		"<ossec_config></ossec_config>\n<oops":                                             {2},
+		"<?xml version='1.0'?>\none & two\n\n<ossec_config>\n<aa/> three\n</ossec_config>": {2, 5},
+	} {
+		if _, got, err := ParseConf(strings.NewReader(text), Limits{}); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%q: lines %v, %v; want %v", text, got, err, want)
+		}
+	}
+	if _, got, _ := ParseConf(strings.NewReader(strings.Repeat("x\n", 2*maxStray)), Limits{}); len(got) != maxStray {
+		t.Errorf("%d lines are reported", len(got))
 	}
 }

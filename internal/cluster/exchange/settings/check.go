@@ -63,10 +63,11 @@ func (h *home) newFault(next, good Set) error {
 // faults describes what wouldn't work with local files. The keys don't depend on line numbers.
 func (h *home) faults(local Set) map[string]string {
 	cfg, problems := h.load(local)
-	problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError })
-	faults := map[string]string{}
+	problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError && !p.IsStray() })
+	faults, seen := map[string]string{}, map[string]int{}
 	for _, p := range append(problems, cfg.Unusable()...) {
-		faults[p.Path+p.Text] = h.describe(p)
+		seen[p.Path+p.Text]++ // one more of the same kind is new too
+		faults[fmt.Sprint(p.Path, p.Text, seen[p.Path+p.Text])] = h.describe(p)
 	}
 	if cfg.APIError != nil {
 		faults[config.APIConfPath] = cfg.APIError.Error()

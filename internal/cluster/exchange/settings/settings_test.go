@@ -108,6 +108,8 @@ func TestBrokenChangeIsHeld(t *testing.T) {
 	for reason, damage := range map[string]func(a *testNode){
 		"etc/ossec.conf:":          func(a *testNode) { a.edit("</alerts>", "") },
 		"etc/ossec.conf is missin": func(a *testNode) { check.Must(a.t, os.Remove(a.path(config.ConfPath))) },
+		"text outside a section":   func(a *testNode) { a.edit("</ossec_config>", "</ossec_config>\n<oops") },
+		"is outside":               func(a *testNode) { a.edit("</ossec_config>", "</ossec_config>\n<labels></labels>") },
 		"etc/testudo.yaml:1":       func(a *testNode) { a.write(layout.Settings, "nonsense: 1\n") },
 		"api.yaml:1":               func(a *testNode) { a.write(config.APIConfPath, "max_upload_size: huge\n") },
 		"integration":              func(a *testNode) { a.add("<integration><name>slack</name></integration>") },
