@@ -279,6 +279,7 @@ func TestUnified(t *testing.T) {
 			"@@ -1,2 +1,2 @@\n <a>\n-<api_key>***</api_key>\n+<api_key>***</api_key>\n"},
 		{SettingsSource, config.ConfPath, "<body>\nSECRET\nSECRET-1\n</body>\nx\n", "<body>\nSECRET\nSECRET-2\n</body>\ny\n", " ***\n-***\n+***\n </body>\n-x\n+y\n"},
 		{SettingsSource, config.ConfPath, "<password>SECRET-1</password>\n", "<pasword>SECRET-1</pasword>\n", "+<pasword>***</pasword>\n"},
+		{SettingsSource, config.ConfPath, "", "<key>SECRET_8901234567890123456789012</key>\n", "+<key>***</key>\n"},
 		{SettingsSource, layout.Settings, "url: https://u:SECRET@h/\n", "url: https://u:SECRET2@h/\n", "+url: https://u:***@h/\n"},
 		{SettingsSource, layout.EnrolPassword, "SECRET", "SECRET2", "etc/authd.pass changed (not shown: it holds a secret)\n"},
 		{SettingsSource, "etc/mail", "SECRET", "SECRET2", "it holds a secret)\n"},

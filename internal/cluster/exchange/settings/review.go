@@ -1,12 +1,16 @@
 package settings
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/splice"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
@@ -67,6 +71,7 @@ func (m *Master) review(isActive, atOnce bool) {
 	}
 	if r.Held != nil && err == nil {
 		r.Edited = m.shareAll(r.local.changesTo(local))
+		m.hideOwn(r.Edited, r.local)
 	}
 	if r.Accepted == nil {
 		return
@@ -86,6 +91,30 @@ func (h *home) shareAll(local Set) Set {
 		}
 	}
 	return set
+}
+
+// keyLike matches a cluster's key, whatever has become of its tags.
+var keyLike = regexp.MustCompile(`\b\w{32}\b`)
+
+// hideOwn removes from edited files what shareAll has missed because of a mistake in them: the
+// cluster's key, and the lines with the own values of the local files good.
+func (h *home) hideOwn(edited, good Set) {
+	for _, file := range splice.Files() {
+		if _, err := h.share(file, edited[file]); err == nil {
+			continue
+		}
+		shared, _ := h.share(file, good[file]) // good files can be shared
+		all, others, kept := slices.Collect(strings.Lines(string(good[file]))), slices.Collect(strings.Lines(string(shared))), []byte{}
+		for line := range strings.Lines(string(edited[file])) {
+			if !slices.Contains(all, line) || slices.Contains(others, line) {
+				kept = append(kept, keyLike.ReplaceAllString(line, "***")...)
+			}
+		}
+		edited[file] = kept
+	}
+	if own, _ := config.CheckConf(config.ConfPath, bytes.NewReader(good[config.ConfPath])); own.Key != "" && len(edited[config.ConfPath]) > 0 {
+		edited[config.ConfPath] = bytes.ReplaceAll(edited[config.ConfPath], []byte(own.Key.Reveal()), []byte("***"))
+	}
 }
 
 // Restore replaces some accepted files; a nil content deletes one. The node keeps its own values

@@ -236,6 +236,20 @@ func TestNewKeyOutlivesAHeldChange(t *testing.T) {
 	}
 }
 
+func TestHeldEditShowsNoOwnValues(t *testing.T) {
+	for _, edit := range [][2]string{{"</alerts>", ""}, {"<key>", "<kye>"}, {"<key>", "<key"}, {"<key>aaaa", "<kye>new_"}} {
+		synctest.Test(t, func(t *testing.T) {
+			a, _ := pair(t)
+			a.edit(edit[0], edit[1])
+			aSecond()
+			got := string(a.master.Review().Edited[config.ConfPath])
+			if !strings.Contains(got, "<alerts>") || strings.Contains(got, "aaaaaaaa") || strings.Contains(got, "<node_name>") {
+				t.Errorf("after the edit %q, the diff gets:\n%s", edit, got)
+			}
+		})
+	}
+}
+
 func TestCrashBetweenTwoFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newNode(t, "b", "true")
