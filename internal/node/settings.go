@@ -21,7 +21,7 @@ func newKeeper(b *base) *settings.Keeper {
 func (s *roleRunner) masterSettings(ctx context.Context, r *role, lease ledger.Lease) {
 	m := r.master
 	m.settings = settings.NewMaster(ctx, s.files.settings, settings.MasterConfig{
-		Lease: lease, Decision: s.files.states.TakeShrinkDecision, Held: s.files.states.SetSettingsHeld, Health: r.health,
+		Lease: lease, Decision: s.files.states.TakeSettingsDecision, Held: s.files.states.SetSettingsHeld, Health: r.health,
 		CheckRuleset: func(cfg *config.Config, shipped map[string][]byte) error {
 			return filecheck.Ruleset(cfg, shipped, m.files.Released)
 		},

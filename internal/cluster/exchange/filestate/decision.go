@@ -26,7 +26,8 @@ type Held struct {
 // SetHeld records the held-back change for other processes to read. nil clears it.
 func (s *Store) SetHeld(ctx context.Context, h *Held) error { return s.setHeld(ctx, shrink, h) }
 
-// SetSettingsHeld is like SetHeld for a change of settings. An empty reason clears it.
+// SetSettingsHeld is like SetHeld for a change of settings. An empty reason clears it. It
+// deletes the decision on the previous change.
 func (s *Store) SetSettingsHeld(ctx context.Context, reason string) error {
 	if reason == "" {
 		return s.setHeld(ctx, heldSettings, nil)
@@ -36,6 +37,11 @@ func (s *Store) SetSettingsHeld(ctx context.Context, reason string) error {
 
 func (s *Store) setHeld(ctx context.Context, kind string, h *Held) error {
 	err := s.database().Write(ctx, func(c *sqlitedb.Conn) error {
+		if kind == heldSettings {
+			if err := sqlitedb.Exec(c, `DELETE FROM decision WHERE kind = ?1`, kind); err != nil {
+				return err
+			}
+		}
 		if h == nil {
 			return sqlitedb.Exec(c, `DELETE FROM held_back WHERE kind = ?1`, kind)
 		}
@@ -69,7 +75,8 @@ func HeldBack(ctx context.Context, path string) (*Held, error) {
 
 // AcceptShrink records an operator's permission to send a held-back change to the
 // workers. The permission expires at until. The database at path must exist; the node
-// that owns it may be running.
+// that owns it may be running. Each kind of change that is held gets a decision of its own.
+// If none is, the decision is for the next change of files.
 func AcceptShrink(ctx context.Context, path string, until time.Time) (err error) {
 	o := options(path)
 	o.Readers, o.Existing = 1, true
@@ -79,7 +86,9 @@ func AcceptShrink(ctx context.Context, path string, until time.Time) (err error)
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	err = db.Write(ctx, func(c *sqlitedb.Conn) error {
-		return sqlitedb.Exec(c, `REPLACE INTO decision VALUES(?1, ?2, ?3)`, shrink, time.Now().UnixMilli(), until.UnixMilli())
+		const query = `REPLACE INTO decision SELECT kind, ?2, ?3 FROM held_back
+			UNION SELECT ?1, ?2, ?3 WHERE NOT EXISTS (SELECT 1 FROM held_back)`
+		return sqlitedb.Exec(c, query, shrink, time.Now().UnixMilli(), until.UnixMilli())
 	})
 	if err != nil {
 		return fmt.Errorf("accept a shrink in %s: %w", path, err)
@@ -91,6 +100,15 @@ func AcceptShrink(ctx context.Context, path string, until time.Time) (err error)
 // that decision. An expired decision doesn't count. The call is cheap enough for every
 // scan.
 func (s *Store) TakeShrinkDecision(ctx context.Context) (bool, error) {
+	return s.takeDecision(ctx, shrink)
+}
+
+// TakeSettingsDecision is like TakeShrinkDecision for the held-back change of settings.
+func (s *Store) TakeSettingsDecision(ctx context.Context) (bool, error) {
+	return s.takeDecision(ctx, heldSettings)
+}
+
+func (s *Store) takeDecision(ctx context.Context, kind string) (bool, error) {
 	db := s.database()
 	found, goodFor := false, time.Time{}
 	find := func(c *sqlitedb.Conn) error {
@@ -98,7 +116,7 @@ func (s *Store) TakeShrinkDecision(ctx context.Context) (bool, error) {
 		return sqlitedb.Select(c, `SELECT good_for FROM decision WHERE kind = ?1`, func(st *sqlitedb.Stmt) error {
 			found, goodFor = true, columnTime(st, 0)
 			return nil
-		}, shrink)
+		}, kind)
 	}
 	err := db.Read(ctx, find)
 	if err == nil && found {
@@ -106,7 +124,7 @@ func (s *Store) TakeShrinkDecision(ctx context.Context) (bool, error) {
 			if err := find(c); err != nil || !found {
 				return err
 			}
-			return sqlitedb.Exec(c, `DELETE FROM decision WHERE kind = ?1`, shrink)
+			return sqlitedb.Exec(c, `DELETE FROM decision WHERE kind = ?1`, kind)
 		})
 	}
 	if err != nil {

@@ -208,6 +208,32 @@ func TestShrinkDecision(t *testing.T) {
 	})
 }
 
+func TestDecisionsOnFilesAndSettings(t *testing.T) {
+	path, ctx := newPath(t), t.Context()
+	s := mustOpen(t, path)
+	for _, c := range []struct {
+		name            string
+		held            *Held
+		before, after   string // the reason of the settings' hold, at the decision and later
+		files, settings bool
+	}{
+		{"in advance", nil, "", "broken", true, false},
+		{"only settings", nil, "broken", "broken", false, true},
+		{"other settings", nil, "broken", "worse", false, false},
+		{"both", &Held{Since: at(0), Detail: "gone"}, "broken", "broken", true, true},
+	} {
+		err := errors.Join(s.SetHeld(ctx, c.held), s.SetSettingsHeld(ctx, c.before), AcceptShrink(ctx, path, time.Now().Add(time.Hour)))
+		if c.after != c.before {
+			err = errors.Join(err, s.SetSettingsHeld(ctx, c.after))
+		}
+		settings, settingsErr := s.TakeSettingsDecision(ctx)
+		files, filesErr := s.TakeShrinkDecision(ctx)
+		if err = errors.Join(err, settingsErr, filesErr); err != nil || files != c.files || settings != c.settings {
+			t.Errorf("%s: files %t, settings %t, %v", c.name, files, settings, err)
+		}
+	}
+}
+
 func TestHeldBack(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
