@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -400,5 +401,20 @@ func TestReload_UnderLoad(t *testing.T) {
 	}
 	if agents := metricValues(l.Node)[`agent_messages_received_total{kind="startup"}`]; agents != "1" || connections.Load() != 1 {
 		t.Errorf("the agent has connected %s times, and the node %d times to the syslog server", agents, connections.Load())
+	}
+}
+
+func TestLastGoodSettings_KeepThePositionsOfNewerDestinations(t *testing.T) {
+	t.Parallel()
+	for _, failure := range []error{nil, errors.New("a port is in use")} {
+		cfg := eventHome(t, goodRules)
+		position := filepath.Join(cfg.Home, layout.NotifyPositions, "newer")
+		check.Must(t, os.MkdirAll(filepath.Dir(position), 0o770), os.WriteFile(position, nil, 0o640))
+		n, err := New(t.Context(), Options{Config: cfg, Log: slog.New(slog.DiscardHandler), UID: -1, GID: -1, StartFailure: failure})
+		check.Must(t, err)
+		n.Close()
+		if _, err := os.Stat(position); (err == nil) != (failure != nil) {
+			t.Errorf("after the failure %v, the position gives %v", failure, err)
+		}
 	}
 }

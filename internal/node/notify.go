@@ -102,8 +102,10 @@ func (s *notifications) use(cfg *config.Config) error {
 	}
 	unusable := cfg.Notifications.Unusable
 	warnOfUnusable(b.health, "notifications-unusable", "A destination of alerts isn't in use", unusable)
+	isFallback := cfg == b.cfg && b.options.StartFailure != nil // the last good settings may lack newer destinations
 	options := forward.Options{
-		Home: b.home, UID: b.uid, GID: b.gid, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health, HasUnusable: len(unusable) > 0,
+		Home: b.home, UID: b.uid, GID: b.gid, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health,
+		HasUnusable: len(unusable) > 0 || isFallback,
 	}
 	if err := s.pool.Use(options, all); err != nil {
 		log.Warn("Can't delete old files in "+layout.NotifyPositions+"; remove them by hand.", "error", err)
