@@ -247,7 +247,7 @@ func (r *runner) reload(built *node.Node, hangup <-chan os.Signal) func(ctx cont
 			} else {
 				r.log.Logger().Info("Reopened the log.")
 			}
-			_ = built.Reload(ctx) // it logs its errors
+			_ = built.ReloadUnlessHeld(ctx) // it logs its errors
 		}
 	}
 }

@@ -418,3 +418,14 @@ func TestLastGoodSettings_KeepThePositionsOfNewerDestinations(t *testing.T) {
 		}
 	}
 }
+
+func TestReloadUnlessHeld(t *testing.T) {
+	t.Parallel()
+	l := newLiveNode(t, "")
+	l.write(layout.Settings, "metrics:\n  address: ''\nenrolment:\n  address: 127.0.0.1\nsettings:\n  follow: true\n")
+	check.Must(t, l.ReloadUnlessHeld(t.Context()))
+	l.configure("<alerts><log_alert_level>9</log_alert_level></alerts><integration><name>slack</name></integration>")
+	if err := l.ReloadUnlessHeld(t.Context()); err == nil || l.Config().Analysis.LogAlertLevel == 9 {
+		t.Errorf("a part of the held change is in force; error: %v", err)
+	}
+}

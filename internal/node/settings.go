@@ -9,6 +9,7 @@ import (
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/filecheck"
+	"testudo/internal/platform/logging"
 )
 
 // newKeeper returns the keeper of the files that follow the master.
@@ -43,8 +44,22 @@ func (n *Node) storeConf(ctx context.Context, text []byte, write func() error) (
 
 // heldSettings returns why this node, as the master, holds back the settings on its disk.
 func (n *Node) heldSettings() error {
-	if m := n.roles.latest().master; m != nil && m.settings.Publishes() && m.settings.Review() != nil {
-		return m.settings.Review().Held
+	if r := n.roles.latest(); r != nil && r.master != nil && r.master.settings.Publishes() {
+		if review := r.master.settings.Review(); review != nil {
+			return review.Held
+		}
 	}
 	return nil
+}
+
+// ReloadUnlessHeld is like Reload, but applies nothing of a change that the master holds back.
+func (n *Node) ReloadUnlessHeld(ctx context.Context) error {
+	if r := n.roles.latest(); r != nil && r.master != nil {
+		r.master.settings.Rescan(ctx)
+	}
+	if err := n.heldSettings(); err != nil {
+		n.taskLog("Settings").Warn("The node doesn't reload, because the changed settings are held back: " + logging.Quote(err.Error()))
+		return err
+	}
+	return n.Reload(ctx)
 }
