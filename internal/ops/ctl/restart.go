@@ -48,6 +48,12 @@ func (r *Rollout) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if len(r.Names) == 0 && arriving(report) != "" { // such a node may need a restart in a moment
+		r.Progress("Waiting, because " + arriving(report) + ".")
+		if err := r.poll(ctx, rollout.Request{}, func(now rollout.Report) string { report = now; return arriving(now) }); err != nil {
+			return fmt.Errorf("nothing was restarted: %w; see its log, or name the nodes to restart", err)
+		}
+	}
 	names, err := r.choose(report)
 	if err != nil {
 		return err
@@ -65,6 +71,16 @@ func (r *Rollout) Run(ctx context.Context) error {
 		r.Progress(fmt.Sprintf("%s is back and ready after %s.", name, seconds(time.Since(began))))
 	}
 	return nil
+}
+
+// arriving describes the first node that is still taking the master's settings, or returns "".
+func arriving(report rollout.Report) string {
+	for _, s := range report.Nodes {
+		if s.Arriving {
+			return s.Node + " hasn't applied the master's settings yet"
+		}
+	}
+	return ""
 }
 
 // choose returns the nodes to restart, in order.

@@ -28,7 +28,7 @@ const (
 type Settings interface {
 	Rescan(ctx context.Context)
 	Publishes() bool
-	Behind(node, edition string) string
+	Behind(node, edition string) (reason string, isArriving bool)
 }
 
 // MasterConfig configures a Master.
@@ -129,8 +129,8 @@ func (m *Master) states(ctx context.Context, workers map[string]*session.Session
 	for i, name := range slices.Sorted(maps.Keys(workers)) {
 		asking.Go(func() {
 			s := ask(ctx, workers[name], Request{})
-			if s.Behind = ""; s.Run != "" && !s.Own {
-				s.Behind = m.cfg.Settings.Behind(name, s.Edition)
+			if s.Behind, s.Arriving = "", false; s.Run != "" && !s.Own {
+				s.Behind, s.Arriving = m.cfg.Settings.Behind(name, s.Edition)
 			}
 			s.Own, s.Edition = s.Own && publishes, ""
 			states[1+i] = s

@@ -47,6 +47,7 @@ type State struct {
 	Own          bool     `json:"own,omitempty"`           // the master offers settings, but the node keeps its own
 	Edition      string   `json:"edition,omitempty"`       // identifies the master's settings that a follower has applied
 	Behind       string   `json:"behind,omitempty"`        // why the node lacks the master's current settings
+	Arriving     bool     `json:"arriving,omitempty"`      // with Behind: the node is still fetching or applying them
 }
 
 // IsDue reports whether a restart would change the node's settings.

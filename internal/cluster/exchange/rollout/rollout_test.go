@@ -29,9 +29,9 @@ func (n *fakeNode) State() State {
 
 type fakeSettings struct{}
 
-func (fakeSettings) Rescan(context.Context)          {}
-func (fakeSettings) Publishes() bool                 { return true }
-func (fakeSettings) Behind(_, edition string) string { return "it has " + edition }
+func (fakeSettings) Rescan(context.Context)                  {}
+func (fakeSettings) Publishes() bool                         { return true }
+func (fakeSettings) Behind(_, edition string) (string, bool) { return "it has " + edition, true }
 
 func newMaster(own Node) *Master {
 	return NewMaster(MasterConfig{
@@ -67,7 +67,7 @@ func TestMaster_ReportsEveryNode(t *testing.T) {
 		pairtest.Connect(t, "wazuh", true, pairtest.Of(m.Offer), pairtest.Of())
 		synctest.Wait()
 		got, _ := json.Marshal(report(t, w, `{}`).Nodes)
-		const want = `[{"node":"m"},{"node":"a","run":"r","needs_restart":["log.format"],"behind":"it has e1"},{"node":"b","unknown":"its answer is too long"},` +
+		const want = `[{"node":"m"},{"node":"a","run":"r","needs_restart":["log.format"],"behind":"it has e1","arriving":true},{"node":"b","unknown":"its answer is too long"},` +
 			`{"node":"old","unsupported":"it runs an older Testudo"},{"node":"wazuh","unsupported":"it runs Wazuh"}]`
 		if string(got) != want {
 			t.Errorf("%s, want %s", got, want)

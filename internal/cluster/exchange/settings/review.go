@@ -180,16 +180,17 @@ func (m *Master) Publishes() bool {
 }
 
 // Behind returns why a follower that has applied this edition lacks the master's settings, or "".
-func (m *Master) Behind(node, applied string) string {
+// isArriving says that it has reported no problem, so that waiting should help.
+func (m *Master) Behind(node, applied string) (reason string, isArriving bool) {
 	m.offerMu.Lock()
 	defer m.offerMu.Unlock()
 	for s, problem := range m.followers {
 		if s.Name() == node {
-			return strings.TrimPrefix(problem, logging.Quote(node)+": ")
+			return strings.TrimPrefix(problem, logging.Quote(node)+": "), false
 		}
 	}
 	if m.offered[0] == nil || slices.ContainsFunc(m.offered[:], func(e *edition) bool { return strings.Join(e.id[:], " ") == applied }) {
-		return ""
+		return "", false
 	}
-	return "they haven't arrived yet"
+	return "they haven't arrived yet", true
 }
