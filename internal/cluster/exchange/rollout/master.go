@@ -28,6 +28,7 @@ const (
 type Settings interface {
 	Rescan(ctx context.Context)
 	Publishes() bool
+	Applies() bool
 	Behind(node, edition string) (reason string, isArriving bool)
 }
 
@@ -137,8 +138,8 @@ func (m *Master) states(ctx context.Context, workers map[string]*session.Session
 		})
 	}
 	states[0] = m.cfg.Node.State()
-	if states[0].Node = m.cfg.Name; publishes {
-		states[0].Unread = nil // the master applies or holds back each change by itself
+	if states[0].Node = m.cfg.Name; m.cfg.Settings.Applies() {
+		states[0].Unread = nil
 	}
 	asking.Wait()
 	return states

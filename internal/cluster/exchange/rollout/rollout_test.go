@@ -27,8 +27,9 @@ func (n *fakeNode) State() State {
 	return s
 }
 
-type fakeSettings struct{}
+type fakeSettings struct{ applies bool }
 
+func (s fakeSettings) Applies() bool                         { return s.applies }
 func (fakeSettings) Rescan(context.Context)                  {}
 func (fakeSettings) Publishes() bool                         { return true }
 func (fakeSettings) Behind(_, edition string) (string, bool) { return "it has " + edition, true }
@@ -92,6 +93,16 @@ func TestMaster_RestartsOneNodeForATrustedPeer(t *testing.T) {
 			t.Error("the wrong node restarts")
 		}
 	})
+}
+
+func TestMaster_HasUnreadFilesUnlessItAppliesThem(t *testing.T) {
+	for _, applies := range []bool{true, false} {
+		m := newMaster(&fakeNode{state: State{Unread: []string{"etc/ossec.conf"}}})
+		m.cfg.Settings = fakeSettings{applies}
+		if own := m.states(t.Context(), nil)[0]; own.IsDue() == applies {
+			t.Errorf("it applies them: %t; state %+v", applies, own)
+		}
+	}
 }
 
 func TestKeepsMajority(t *testing.T) {

@@ -179,6 +179,9 @@ func (m *Master) Publishes() bool {
 	return e != nil
 }
 
+// Applies reports whether the master applies or holds back each change of its files by itself.
+func (m *Master) Applies() bool { return m.Publishes() && m.Review() != nil }
+
 // Behind returns why a follower that has applied this edition lacks the master's settings, or "".
 // isArriving says that it has reported no problem, so that waiting should help.
 func (m *Master) Behind(node, applied string) (reason string, isArriving bool) {

@@ -390,6 +390,9 @@ func TestFailover(t *testing.T) {
 		b.wantFile(config.ConfPath, ">7<")
 		c.wantFile(config.ConfPath, ">12<")
 		c.wantCondition(condHeld, "doesn't follow")
+		if !c.master.Publishes() || c.master.Applies() {
+			t.Error("c must pass the settings on, and not count its own files as applied")
+		}
 	})
 }
 
