@@ -241,6 +241,18 @@ func TestRollback(t *testing.T) {
 	}
 }
 
+func TestRollback_NamesTheWayOutIfOneHalfNeedsTheOther(t *testing.T) {
+	f := newFixture(t)
+	shipped := &fakeSource{accepted: map[string][]byte{"ruleset/a.xml": []byte("old")}, refuse: errors.New("no such parent")}
+	f.cfg.Sources[SettingsSource] = shipped
+	f.must(Request{Op: OpList})
+	shipped.accepted["ruleset/a.xml"] = []byte("new")
+	f.edit(ruleB, "b1\n")
+	f.refuses(Request{Op: OpRollback, Numbers: []int{1}}, "no such parent. "+inTwoSteps)
+	f.must(Request{Op: OpRollback, Numbers: []int{1}, Paths: []string{"etc/rules"}})
+	f.wantFiles("a0\n", "")
+}
+
 func TestHistory_IsBounded(t *testing.T) {
 	f := newFixture(t)
 	f.entries = 2

@@ -19,6 +19,8 @@ import (
 // savedPrefix plus a time names the directory of the held edits that one rollback replaced.
 const savedPrefix = layout.DatabaseBackupDir + "/rollback-"
 
+const inTwoSteps = "If they need the rest of this rollback, do that first: select it with --file, such as etc/decoders and etc/rules, or ruleset and etc/ossec.conf"
+
 // target returns the entry that a rollback returns to, and a description of the step. Without a
 // number, it is the state before the operator's last step: a held edit, or else the last change.
 func (q query) target() (number int, step string, err error) {
@@ -62,6 +64,9 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 			return r, fmt.Errorf("can't roll back %s: %s; see 'testudo ctl why', or select other files with --file", name, q.whyUnknown(name))
 		}
 		if err := q.cfg.Sources[name].Check(ctx, list); err != nil {
+			if len(edits) > 1 {
+				return r, fmt.Errorf("nothing was changed, because the %s alone would be broken: %w. %s", name, err, inTwoSteps)
+			}
 			return r, fmt.Errorf("nothing was changed, because the result would be broken: %w", err)
 		}
 	}
