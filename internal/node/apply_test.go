@@ -2,6 +2,7 @@ package node
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -24,6 +25,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/restart"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
@@ -427,5 +429,21 @@ func TestReloadUnlessHeld(t *testing.T) {
 	l.configure("<alerts><log_alert_level>9</log_alert_level></alerts><integration><name>slack</name></integration>")
 	if err := l.ReloadUnlessHeld(t.Context()); err == nil || l.Config().Analysis.LogAlertLevel == 9 {
 		t.Errorf("a part of the held change is in force; error: %v", err)
+	}
+}
+
+func TestLastGoodSettings_AreOnlyThoseThatWereRead(t *testing.T) {
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, isReused := range []bool{false, true} {
+		cfg := config.Default(t.TempDir())
+		dir := filepath.Join(cfg.Home, layout.DatabaseDir)
+		cfg.ConfFile = filepath.Join(cfg.Home, "ossec.conf")
+		check.Must(t, os.MkdirAll(dir, 0o770), os.WriteFile(cfg.ConfFile, []byte("<ossec_config/>"), 0o640))
+		r := restart.New(restart.Config{Config: func() *config.Config { return cfg }, IsReused: isReused, Log: check.NewLog().Logger()})
+		check.Must(t, r.Run(ended))
+		if saved, _ := os.ReadDir(dir); (len(saved) == 0) != isReused {
+			t.Errorf("reused: %t; saved: %v", isReused, saved)
+		}
 	}
 }

@@ -64,7 +64,8 @@ func newExecd(b *base, isReady func() bool, held func() error) (*execdService, e
 	s.applies("execd", func(c *config.Config) []any { return []any{&c.Execd, &c.Testudo.Execd} }, nil) // "testudo execd" reads the files itself
 	b.restarts = restart.New(restart.Config{
 		Config: b.withCurrentKey, NeedsRestart: b.NeedsRestart, IsReady: isReady, Held: held,
-		Rebuild: b.options.Restart, Failure: b.options.StartFailure, Health: b.health, Log: b.log,
+		Rebuild: b.options.Restart, Failure: b.options.StartFailure, IsReused: b.options.SteppedAside != nil,
+		Health: b.health, Log: b.log,
 	})
 	if b.options.Restart != nil {
 		s.restart = b.restarts.Restart

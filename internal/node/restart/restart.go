@@ -44,8 +44,10 @@ type Config struct {
 	Rebuild func(*config.Config, []config.Problem)
 	// Failure is why the node couldn't start with its files, if it runs with LastGood instead.
 	Failure error
-	Health  *status.Board
-	Log     *slog.Logger
+	// IsReused says that the node has the settings of the previous one, and hasn't read its files.
+	IsReused bool
+	Health   *status.Board
+	Log      *slog.Logger
 }
 
 // Restarter implements rollout.Node.
@@ -65,10 +67,10 @@ type Restarter struct {
 // New returns the Restarter of a node that has just read its settings.
 func New(cfg Config) *Restarter {
 	r := &Restarter{cfg: cfg, run: rand.Text(), requests: make(chan struct{}, 1), read: Read(cfg.Config())}
-	if cfg.Failure == nil {
-		r.good = r.read
-	} else {
+	if cfg.Failure != nil {
 		r.fail(condLastGood, "The node runs with its last good settings, because it couldn't start with the new ones", cfg.Failure)
+	} else if !cfg.IsReused {
+		r.good = r.read
 	}
 	return r
 }
