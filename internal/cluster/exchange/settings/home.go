@@ -108,7 +108,7 @@ func (k *Keeper) repair() (notes []string, err error) {
 		return notes, nil //nolint:nilerr // the node reports unreadable files
 	}
 	cfg, broken := k.check(local, k.good)
-	if broken == nil || cfg != nil && cfg.Testudo.Follow == "false" {
+	if broken == nil || cfg != nil && (cfg.Testudo.Follow == "false" || !cfg.Testudo.Integrity.HoldBroken) {
 		return notes, nil
 	}
 	if _, err := k.check(k.good, nil); err != nil {

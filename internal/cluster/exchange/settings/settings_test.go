@@ -197,6 +197,13 @@ func TestRestartWithBrokenFiles(t *testing.T) {
 		a.lead(nil)
 		b.follow(a)
 		b.wantLevel(9)
+
+		a.stop()
+		a.write(layout.Settings, "integrity:\n  hold_broken: false\n")
+		a.add(fmt.Sprintf(webhook, "etc/absent"))
+		if notes := a.start(); notes != "" {
+			t.Errorf("without hold_broken: %s", notes)
+		}
 	})
 }
 
