@@ -67,9 +67,11 @@ func filesOf(changes []change) []File {
 	files := make([]File, len(changes))
 	for i, c := range changes {
 		files[i] = File{Path: c.Path, Action: "changed", TooLarge: c.New.TooLarge}
-		if !c.Old.exists() {
+		switch {
+		case c.Path == layout.Overrides: // a held edit; the history has no version to compare
+		case !c.Old.exists():
 			files[i].Action = "added"
-		} else if !c.New.exists() {
+		case !c.New.exists():
 			files[i].Action = "deleted"
 		}
 	}

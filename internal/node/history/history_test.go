@@ -294,6 +294,7 @@ func TestUnified(t *testing.T) {
 		{SettingsSource, config.ConfPath, "", "<key>SECRET_8901234567890123456789012</key>\n", "+<key>***</key>\n"},
 		{SettingsSource, layout.Settings, "url: https://u:SECRET@h/\n", "url: https://u:SECRET2@h/\n", "+url: https://u:***@h/\n"},
 		{SettingsSource, layout.EnrolPassword, "SECRET", "SECRET2", "etc/authd.pass changed (not shown: it holds a secret)\n"},
+		{SettingsSource, layout.Overrides, "", "SECRET", "etc/overrides.yaml changed (not shown: it holds a secret)\n"},
 		{SettingsSource, "etc/mail", "SECRET", "SECRET2", "it holds a secret)\n"},
 		{FilesSource, "etc/shared/g/tls", "", "-----BEGIN PRIVATE KEY-----\nSECRET\n", "it holds a secret)\n"},
 		{FilesSource, "etc/shared/g/agent.conf", "", "<command>curl -u a:SECRET h</command>\n", "+<command>curl -u a:*** h</command>\n"},

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
@@ -71,6 +72,9 @@ func (m *Master) review(isActive, atOnce bool) {
 	}
 	if r.Held != nil && err == nil {
 		r.Edited = m.shareAll(r.local.changesTo(local))
+		if !bytes.Equal(local[layout.Overrides], r.local[layout.Overrides]) {
+			r.Edited[layout.Overrides] = local[layout.Overrides]
+		}
 		m.hideOwn(r.Edited, r.local)
 	}
 	if r.Accepted == nil {
@@ -117,9 +121,10 @@ func (h *home) hideOwn(edited, good Set) {
 	}
 }
 
-// Restore replaces some accepted files; a nil content deletes one. The node keeps its own values
-// as they were last accepted, and its present key. Restore returns nil once the result is checked,
-// committed and applied; otherwise the files stay as they were. With dry, it only checks.
+// Restore replaces some accepted files; a nil content deletes one, but returns overrides.yaml to
+// its last accepted version. The node keeps its own values as they were last accepted, and its
+// present key. Restore returns nil once the result is checked, committed and applied; otherwise
+// the files stay as they were. With dry, it only checks.
 func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -257,6 +257,22 @@ func TestHeldEditShowsNoOwnValues(t *testing.T) {
 	}
 }
 
+func TestHeldOverridesCanBeDiscarded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _ := pair(t)
+		a.write(layout.Overrides, "alerts.log_alert_level: 5\n")
+		aSecond()
+		a.write(layout.Overrides, "[")
+		aSecond()
+		if got := a.master.Review().Edited; len(got) != 1 || string(got[layout.Overrides]) != "[" {
+			t.Fatalf("the held edits are %q", got)
+		}
+		check.Must(t, a.master.Restore(t.Context(), Set{layout.Overrides: nil}, false))
+		a.wantFile(layout.Overrides, "level: 5")
+		a.wantCondition(condHeld, "")
+	})
+}
+
 func TestCrashBetweenTwoFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newNode(t, "b", "true")
