@@ -17,7 +17,7 @@ var ErrRefused = errors.New("the change is refused")
 // Install.
 func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
 	m.wanted.Store(true)
-	m.sync(ctx, true)
+	m.Rescan(ctx)
 	if e, _ := m.current(true); e != nil {
 		return e.packs[0], nil
 	}
@@ -27,7 +27,7 @@ func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
 // Upload calls write, which stores text as ossec.conf, if the cluster can use that text. It
 // returns nil once the text is committed and applied.
 func (m *Master) Upload(ctx context.Context, text []byte, write func() error) error {
-	m.sync(ctx, true)
+	m.Rescan(ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.isActive() {

@@ -133,7 +133,7 @@ func (m *Master) hasSame(set Set) bool {
 func (m *Master) Run(ctx context.Context) error {
 	for {
 		select {
-		case <-time.After(m.sync(ctx, false)):
+		case <-time.After(m.sync(ctx)):
 		case <-m.wake:
 		case <-ctx.Done():
 			return nil
@@ -143,15 +143,15 @@ func (m *Master) Run(ctx context.Context) error {
 
 // sync accepts or holds the node's files if they have changed; see watch.isDue. It returns the
 // time until the next call.
-func (m *Master) sync(ctx context.Context, atOnce bool) (pause time.Duration) {
+func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.isActive() {
-		m.review(false, atOnce)
+		m.review(false)
 		return m.ownWatch.pause(idlePoll)
 	}
-	defer m.review(true, atOnce)
-	isDue, overruled := m.watch.isDue(&m.home, atOnce), false
+	defer m.review(true)
+	isDue, overruled := m.watch.isDue(&m.home), false
 	if _, isDoubt := errors.AsType[doubt](m.held); isDoubt && !isDue && m.watch.changedAt.IsZero() && m.cfg.Decision != nil {
 		overruled, _ = m.cfg.Decision(ctx) // the synchronisation of files reports the error
 	}

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
@@ -30,8 +31,15 @@ type Review struct {
 // It is also nil on an elected master whose files are its own, because the next master has others.
 func (m *Master) Review() *Review { return m.reviewed.Load() }
 
-// Rescan looks at the disk at once.
-func (m *Master) Rescan(ctx context.Context) { m.sync(ctx, true) }
+// Rescan looks at the disk. If files have changed, it waits until they have settled and are
+// accepted or held back.
+func (m *Master) Rescan(ctx context.Context) {
+	for m.sync(ctx) == settleTime {
+		if !lifecycle.Sleep(ctx, settleTime) {
+			return
+		}
+	}
+}
 
 // Subscribe signals wake whenever the result of Review changes, until cancel is called. There can
 // be one subscriber.
@@ -41,7 +49,7 @@ func (m *Master) Subscribe(wake chan<- struct{}) (cancel func()) {
 }
 
 // review brings the result of Review up to date. The caller holds m.mu.
-func (m *Master) review(isActive, atOnce bool) {
+func (m *Master) review(isActive bool) {
 	if m.cfg.Lease != nil && (!isActive || !m.adopted) {
 		m.reviewed.Store(nil)
 		m.reviewedAt = ""
@@ -58,7 +66,7 @@ func (m *Master) review(isActive, atOnce bool) {
 		}
 		m.reviewedAt = fmt.Sprint(e.id, m.held, m.watch.seen)
 		r.Accepted, r.Held, r.local = e.files, m.held, m.good
-	} else if !m.ownWatch.isDue(&m.home, atOnce) {
+	} else if !m.ownWatch.isDue(&m.home) {
 		return
 	}
 	local, err := m.readNamed()

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 
@@ -270,6 +271,23 @@ func TestHeldOverridesCanBeDiscarded(t *testing.T) {
 		check.Must(t, a.master.Restore(t.Context(), Set{layout.Overrides: nil}, false))
 		a.wantFile(layout.Overrides, "level: 5")
 		a.wantCondition(condHeld, "")
+	})
+}
+
+func TestRescanWaitsForACopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _ := pair(t)
+		a.write("ruleset/rules/4.xml", "<group/>")
+		var rescan sync.WaitGroup
+		rescan.Go(func() { a.master.Rescan(t.Context()) })
+		pairtest.Quiet(settleTime / 2)
+		if a.master.Review().Accepted["ruleset/rules/4.xml"] != nil {
+			t.Error("half of the copy is accepted")
+		}
+		a.write("ruleset/rules/5.xml", "<group/>")
+		if rescan.Wait(); a.master.Review().Accepted["ruleset/rules/5.xml"] == nil {
+			t.Error("Rescan has returned before the copy was accepted")
+		}
 	})
 }
 

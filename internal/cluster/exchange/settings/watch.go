@@ -20,22 +20,26 @@ const (
 type watch struct {
 	credentials []string // the credentials among the files
 	seen        string
+	seenAt      time.Time // when seen last changed
 	changedAt   time.Time // when a change was first seen; zero if none waits
 	retryAt     time.Time // zero unless the last attempt failed
 }
 
-// isDue reports whether the files have changed and settled, or a retry is due. With atOnce it
-// doesn't wait for them to settle.
-func (w *watch) isDue(h *home, atOnce bool) bool {
+// isDue reports whether the files have changed and settled, or a retry is due. The first call
+// doesn't wait.
+func (w *watch) isDue(h *home) bool {
 	files, err := h.list(w.credentials)
 	if now := fmt.Sprint(h.stamp(files), err); now != w.seen {
 		if w.changedAt.IsZero() {
 			w.changedAt = time.Now()
 		}
-		atOnce = atOnce || w.seen == "" || time.Since(w.changedAt) > maxSettling
-		if w.seen = now; !atOnce {
-			return false
+		if w.seen != "" {
+			w.seenAt = time.Now()
 		}
+		w.seen = now
+	}
+	if !w.changedAt.IsZero() && time.Since(w.seenAt) < settleTime && time.Since(w.changedAt) <= maxSettling {
+		return false
 	}
 	isDue := !w.changedAt.IsZero() || !w.retryAt.IsZero() && time.Now().After(w.retryAt)
 	w.changedAt = time.Time{}

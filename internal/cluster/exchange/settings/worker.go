@@ -70,7 +70,7 @@ func (w *Worker) Run(ctx context.Context) error {
 			wakeup.Notify(w.ask)
 		}
 		if w.follows {
-			if w.watch.isDue(&w.home, false) {
+			if w.watch.isDue(&w.home) {
 				w.sync(ctx)
 			}
 			pause = w.watch.pause(idlePoll)
