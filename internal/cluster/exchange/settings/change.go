@@ -13,8 +13,7 @@ import (
 // ErrRefused is wrapped by the errors for a change that is broken, or made on the wrong node.
 var ErrRefused = errors.New("the change is refused")
 
-// Snapshot returns the cluster's settings without ruleset/, for a node that joins; see Decode and
-// Install.
+// Snapshot returns the cluster's settings without ruleset/, for a node that joins; see Join.
 func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
 	m.wanted.Store(true)
 	m.Rescan(ctx)

@@ -27,25 +27,16 @@ func withHome(o config.LoadOptions, f func(k *Keeper) error) error {
 	return f(&Keeper{home: home{root, o}})
 }
 
-// Install writes a Set into the home dir, in which no node may run. The home keeps its own values
-// and its overrides. If a node couldn't start with the result, Install changes nothing.
-func Install(dir string, set Set) error {
-	_, err := install(config.LoadOptions{Home: dir}, set, false)
-	return err
-}
-
-// Join is like Install, for a home that is about to get an identity, and takes the result of
-// Master.Snapshot. If save is set, it first copies the files that change to the directory savedIn.
+// Join writes the result of Master.Snapshot into the home dir, which is about to get an identity,
+// and in which no node may run. The home keeps its own values and its overrides. If a node couldn't
+// start with the result, Join changes nothing. If save is set, it first copies the files that
+// change to the directory savedIn.
 func Join(dir string, snapshot []byte, save bool) (savedIn string, err error) {
-	set, err := Decode(snapshot)
+	set, err := decodeShared(snapshot)
 	if err != nil {
 		return "", err
 	}
-	return install(config.LoadOptions{Home: dir, Joining: true}, set, save)
-}
-
-func install(o config.LoadOptions, set Set, save bool) (savedIn string, err error) {
-	err = withHome(o, func(k *Keeper) error {
+	err = withHome(config.LoadOptions{Home: dir, Joining: true}, func(k *Keeper) error {
 		local, err := k.read(secrets(set))
 		if err != nil {
 			return err

@@ -139,7 +139,7 @@ type packed struct {
 	Files  Set `json:"files"`
 }
 
-// Encode returns s in the compressed form that Decode reads. It holds secrets.
+// Encode returns s in the compressed form that decodeShared reads. It holds secrets.
 func (s Set) Encode() []byte {
 	var b bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)     // the level is valid
@@ -148,9 +148,9 @@ func (s Set) Encode() []byte {
 	return b.Bytes()
 }
 
-// Decode reads the result of Set.Encode or Master.Snapshot. It refuses files that can't follow
-// the master.
-func Decode(data []byte) (Set, error) {
+// decodeShared reads the result of Set.Encode or Master.Snapshot. It refuses files that can't
+// follow the master.
+func decodeShared(data []byte) (Set, error) {
 	s, err := decode(data)
 	for file, content := range s {
 		if !canFollow(file) || content == nil {
@@ -220,7 +220,7 @@ func unpack(p packs, previous *edition) (_ *edition, err error) {
 		var part Set
 		if previous != nil && bytes.Equal(p[i], previous.packs[i]) {
 			part = previous.files
-		} else if part, err = Decode(p[i]); err != nil {
+		} else if part, err = decodeShared(p[i]); err != nil {
 			return nil, err
 		}
 		maps.Copy(files, part.part(i == 1))

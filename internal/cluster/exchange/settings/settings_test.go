@@ -497,8 +497,8 @@ func TestJoinAndMigrate(t *testing.T) {
 		a.write("ruleset/rules/0.xml", "other")
 		a.lead(nil)
 		snapshot, err := a.master.Snapshot(t.Context())
-		set, decodeErr := Decode(snapshot)
-		check.Must(t, err, decodeErr, Install(b.dir, set))
+		_, joinErr := Join(b.dir, snapshot, false)
+		check.Must(t, err, joinErr)
 		b.wantFile(config.ConfPath, ">7<", "<node_name>b<")
 		b.wantFile("ruleset/rules/0.xml", "<group/>")
 
@@ -546,7 +546,7 @@ func TestDecode_Refuses(t *testing.T) {
 		sets = append(sets, Set{file: []byte("x")})
 	}
 	for _, s := range sets {
-		if _, err := Decode(s.Encode()); err == nil {
+		if _, err := decodeShared(s.Encode()); err == nil {
 			t.Errorf("a set of %d files with %q is accepted", len(s), s.paths()[0])
 		}
 	}
@@ -555,8 +555,8 @@ func TestDecode_Refuses(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	f.Add(Set{config.ConfPath: []byte("<ossec_config/>"), "ruleset/a": {}}.Encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if s, err := Decode(data); err == nil {
-			if again, err := Decode(s.Encode()); err != nil || !again.equal(s) {
+		if s, err := decodeShared(data); err == nil {
+			if again, err := decodeShared(s.Encode()); err != nil || !again.equal(s) {
 				t.Errorf("the set reads back as %q, %v", again, err)
 			}
 		}
