@@ -226,6 +226,9 @@ func TestRollback(t *testing.T) {
 	f.must(Request{Op: OpRollback, Paths: []string{ruleA}})
 	f.wantFiles("a0\n", "b1\n")
 
+	for i := range 25 {
+		check.Must(t, f.cfg.Home.MkdirAll(fmt.Sprint(savedPrefix, 1000+i), 0o700))
+	}
 	f.edit(ruleA, "BROKEN\n")
 	if diff := f.must(Request{Op: OpDiff}).Diff; !strings.HasSuffix(diff, "\n-a0\n+BROKEN\n") {
 		t.Errorf("diff of the held edit:\n%s", diff)
@@ -235,6 +238,9 @@ func TestRollback(t *testing.T) {
 	saved, _ := fs.Glob(f.cfg.Home.FS(), savedPrefix+"*/"+ruleA)
 	if len(saved) != 1 || len(f.source.held) > 0 {
 		t.Fatalf("saved %q, held %q", saved, f.source.held)
+	}
+	if all, _ := fs.Glob(f.cfg.Home.FS(), savedPrefix+"*"); len(all) != 20 {
+		t.Errorf("%d directories of saved edits are kept", len(all))
 	}
 	if got := f.must(Request{Op: OpList, Limit: 1}); got.Entries[0].Number != 7 || got.Entries[0].By.Kind != ByRollback || got.Older != 6 {
 		t.Errorf("%+v", got)

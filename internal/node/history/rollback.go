@@ -8,12 +8,11 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"path"
 	"slices"
 	"time"
 
+	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
 )
 
 // savedPrefix plus a time names the directory of the held edits that one rollback replaced.
@@ -125,24 +124,15 @@ func (q query) install(ctx context.Context, r *Report, revisions []revision, edi
 
 // saveHeld copies the held edits among revisions to a new directory, and returns its name, or
 // "" if there are none.
-func (q query) saveHeld(revisions []revision) (saved string, _ error) {
-	dir, home := savedPrefix+time.Now().UTC().Format("20060102T150405.000Z"), q.cfg.Home
+func (q query) saveHeld(revisions []revision) (saved string, err error) {
+	files := settings.Set{}
 	for _, v := range revisions {
 		if !v.held {
 			continue
 		}
-		content, err := home.ReadFile(v.Path)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		} else if err == nil {
-			err = home.MkdirAll(path.Join(dir, path.Dir(v.Path)), 0o750)
-		}
-		if err == nil {
-			err = atomicfile.Write(home, path.Join(dir, v.Path), content, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
-		}
-		if saved = dir; err != nil {
+		if files[v.Path], err = q.cfg.Home.ReadFile(v.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return "", err
 		}
 	}
-	return saved, nil
+	return settings.Save(q.cfg.Home, savedPrefix, files)
 }

@@ -12,9 +12,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
 )
 
 const (
@@ -39,7 +41,7 @@ func (h *home) replace(local, next Set, edited []string) (savedIn string, err er
 			return "", fmt.Errorf("%s is being edited", file)
 		}
 	}
-	if savedIn, err = h.save(local, edited); err != nil {
+	if savedIn, err = h.save(undonePrefix, local, edited); err != nil {
 		return "", fmt.Errorf("save the edited files: %w", err)
 	}
 	if len(changes) > 1 {
@@ -136,9 +138,15 @@ func (h *home) makeDir(dir string, gid int) error {
 	return errors.Join(h.root.Mkdir(dir, 0o770), h.root.Chmod(dir, 0o770), h.root.Chown(dir, -1, gid))
 }
 
-// save copies those of the files that exist to a new directory in backup/undone, and returns it.
-func (h *home) save(local Set, files []string) (dir string, err error) {
-	name := undonePrefix + time.Now().UTC().Format("20060102T150405.000000Z")
+// Save copies files of the home dir to a new directory, whose name is prefix plus the time. It
+// returns that name, or "" if all contents are nil. It keeps the last 20 such directories.
+func Save(dir confine.Dir, prefix string, files Set) (savedIn string, err error) {
+	h := home{dir, config.LoadOptions{Home: dir.Name()}}
+	return h.save(prefix, files, files.paths())
+}
+
+func (h *home) save(prefix string, local Set, files []string) (dir string, err error) {
+	name := prefix + time.Now().UTC().Format("20060102T150405.000000Z")
 	for _, file := range files {
 		if local[file] != nil {
 			dir = name
@@ -147,7 +155,7 @@ func (h *home) save(local Set, files []string) (dir string, err error) {
 			}
 		}
 	}
-	if all, _ := fs.Glob(h.root.FS(), undonePrefix+"*"); dir != "" { // the pattern is valid
+	if all, _ := fs.Glob(h.root.FS(), prefix+"*"); dir != "" { // the pattern is valid
 		for _, old := range all[:max(0, len(all)-maxUndone)] {
 			_ = h.root.RemoveAll(old) // the next call tries again
 		}
