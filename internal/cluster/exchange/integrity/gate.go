@@ -5,10 +5,12 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"time"
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lifecycle"
 )
 
 // gate decides which version of each file the workers get. It holds back broken files and
@@ -79,6 +81,7 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspectio
 	}
 	in.selected = g.cfg.Checker.Select()
 	var originals [][]byte
+	refillBy := time.Now().Add(refillTime)
 	for _, e := range files.Entries() {
 		if !in.selected(e.Path) || e.Size > maxChecked {
 			continue
@@ -87,6 +90,8 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspectio
 			if last.Digest != e.Digest {
 				in.versions[e.Path] = last
 			}
+		} else if ok && e.Size == 0 && !g.staysEmpty(ctx, e.Path, refillBy) {
+			in.unsettled = append(in.unsettled, e.Path)
 		} else if content, ok := readEntry(g.tree, e); ok {
 			in.changes = append(in.changes, &Change{Path: e.Path, Content: content, Previous: func() ([]byte, bool) { return g.copies.read(e.Path) }})
 			in.versions[e.Path], originals = released{e, e.Digest}, append(originals, content)
@@ -105,6 +110,26 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspectio
 		}
 	}
 	return in
+}
+
+// refillTime is how long a file must stay empty before the gate accepts that. "cp" and editors
+// truncate a file before they write it, and a scan can fall in between. The empty file would
+// then become the last good version, and stay in force if the new content is broken.
+const refillTime = 500 * time.Millisecond
+
+// staysEmpty waits until a file has been empty for refillTime, but not beyond deadline. It
+// reports whether the file is still empty.
+func (g *gate) staysEmpty(ctx context.Context, path string, deadline time.Time) bool {
+	for {
+		info, err := g.cfg.Home.Stat(path)
+		if err != nil || info.Size() > 0 {
+			return false
+		}
+		wait := min(time.Until(info.ModTime().Add(refillTime)), time.Until(deadline), settleDelay)
+		if wait <= 0 || !lifecycle.Sleep(ctx, wait) {
+			return wait <= 0
+		}
+	}
 }
 
 // candidate returns the file list that shrinkGuard checks for accidental deletions. It

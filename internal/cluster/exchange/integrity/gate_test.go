@@ -91,6 +91,26 @@ func TestGate_BrokenFile(t *testing.T) {
 	})
 }
 
+func TestGate_TruncatedBeforeABrokenWrite(t *testing.T) {
+	run(t, func(t *testing.T, c *clustertest.Cluster) {
+		c.Checker = wordChecker{}
+		master, worker := c.StartMaster(), c.StartWorker("1")
+		master.Write(ruleA, "good")
+		settles(t, worker, map[string]string{ruleA: "good"})
+
+		master.Write(ruleA, "")
+		go master.Master.Rescan(t.Context())
+		time.Sleep(200 * time.Millisecond) // fake time
+		master.Write(ruleA, "broken")
+		settles(t, worker, map[string]string{ruleA: "good"})
+
+		master.Write(ruleA, "")
+		if time.Sleep(inStep); worker.Read(ruleA) != "" {
+			t.Error("a file that stays empty hasn't arrived")
+		}
+	})
+}
+
 func TestGate_LossOfOneDirectory(t *testing.T) {
 	run(t, func(t *testing.T, c *clustertest.Cluster) {
 		c.Checker = wordChecker{}
