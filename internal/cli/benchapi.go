@@ -12,13 +12,14 @@ import (
 
 // benchAPICmd benchmarks the HTTP API.
 type benchAPICmd struct {
-	Count    int           `default:"100000" help:"Number of registered agents."`
-	Clients  []int         `default:"1,10" help:"Numbers of concurrent clients to measure."`
-	Crowd    int           `default:"1000" help:"Number of clients in the test of many open connections; 0 skips it."`
-	Pagers   int           `default:"20" help:"Number of clients that page through all agents; 0 skips that test."`
-	Duration time.Duration `default:"3s" help:"How long each call is measured."`
-	Dir      string        `placeholder:"DIR" help:"Put the homes below this directory. Keep the path short: socket paths have a length limit."`
-	JSON     bool          `name:"json" help:"Write JSON."`
+	Count     int           `default:"100000" help:"Number of registered agents."`
+	Clients   []int         `default:"1,10" help:"Numbers of concurrent clients to measure."`
+	Crowd     int           `default:"1000" help:"Number of clients in the test of many open connections; 0 skips it."`
+	Pagers    int           `default:"20" help:"Number of clients that page through all agents; 0 skips that test."`
+	Duration  time.Duration `default:"3s" help:"How long each call is measured."`
+	SharedKey bool          `help:"Connect the nodes with a shared key, as Wazuh does. By default they join, and use TLS."`
+	Dir       string        `placeholder:"DIR" help:"Put the homes below this directory. Keep the path short: socket paths have a length limit."`
+	JSON      bool          `name:"json" help:"Write JSON."`
 	remoteFlags
 }
 
@@ -39,7 +40,7 @@ func (c *benchAPICmd) Validate() error {
 func (c *benchAPICmd) Run(e *env) error {
 	s := screen.New(e.err)
 	o := bench.APIOptions{
-		Agents: c.Count, Clients: c.Clients, Crowd: c.Crowd, Pagers: c.Pagers, Time: c.Duration, Dir: c.Dir,
+		Agents: c.Count, Clients: c.Clients, Crowd: c.Crowd, Pagers: c.Pagers, Time: c.Duration, Shared: c.SharedKey, Dir: c.Dir,
 		Progress: func(text string) { s.Linef("%s", text) },
 	}
 	if c.isRemote() {

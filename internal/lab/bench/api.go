@@ -28,6 +28,7 @@ type APIOptions struct {
 	Crowd   int           // number of clients in the test of many open connections; 0 skips that test
 	Pagers  int           // number of clients that page through all agents; 0 skips that test
 	Time    time.Duration // duration of each measurement
+	Shared  bool          // the nodes share a key, instead of joining
 	Dir     string        // directory in which the nodes are installed; empty for a temporary one
 
 	// Remote, if its URL is set, is a running node to measure instead of a new cluster.
@@ -85,7 +86,7 @@ func API(ctx context.Context, o APIOptions) (*APIReport, error) {
 	b.report.Agents = o.Agents
 	o.Progress(fmt.Sprintf("making %d agents", o.Agents))
 	seed := seedAgents(ctx, o.Agents)
-	cluster := fleet.Options{Workers: 2, Dir: o.Dir, API: true, Prepare: func(n *fleet.Node) error {
+	cluster := fleet.Options{Workers: 2, Join: !o.Shared, Dir: o.Dir, API: true, Prepare: func(n *fleet.Node) error {
 		return errors.Join(seed(n), rewrite(filepath.Join(n.Home, config.APIConfPath), noRequestLimit()))
 	}}
 	return &b.report, withFleet(ctx, cluster, b.cluster)
