@@ -134,6 +134,11 @@ type ctlNodesCmd struct {
 	Names []string `arg:"" optional:"" name:"node" help:"Only these nodes."`
 }
 
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*ctlNodesCmd) Help() string {
+	return "With --url, the list says nothing about identities, settings and restarts, because the HTTP API doesn't report them."
+}
+
 // Run lists the connected nodes.
 func (c *ctlNodesCmd) Run(e *env) error {
 	var nodes []ctl.Node

@@ -45,7 +45,9 @@ func (e *env) completeHints(run *kong.Context) {
 		return
 	}
 	dir, _ := home.Locate(given)
-	e.hints = &hints{root: run.Model.Node, program: programName(e.args[0]), isWorker: sync.OnceValue(func() bool { return mayBeWorker(dir) })}
+	e.hints = &hints{root: run.Model.Node, program: programName(e.args[0]), isWorker: sync.OnceValue(func() bool {
+		return run.Selected().Name == "join" || mayBeWorker(dir)
+	})}
 	e.hints.setHome(dir)
 	e.err = hintWriter{e.err, e.hints.completer(false)}
 	if name := run.Selected().Name; name != "logtest" && name != "call" { // these print log lines and files, which must not be rewritten

@@ -118,7 +118,7 @@ func Open(dir string) (*Holder, error) {
 		h.current.certificate, err = h.current.Identity.certificate()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w; restore it, or forget this node with 'testudo ctl forget', %s", path, err, ComeBack)
+		return nil, fmt.Errorf("%s is damaged: %w; restore it, or forget this node with 'testudo ctl forget NODE' on the master, %s", path, err, ComeBack)
 	}
 	return h, nil
 }

@@ -249,7 +249,7 @@ func TestRollback(t *testing.T) {
 
 func TestRollback_NamesTheWayOutIfOneHalfNeedsTheOther(t *testing.T) {
 	f := newFixture(t)
-	shipped := &fakeSource{accepted: map[string][]byte{"ruleset/a.xml": []byte("old")}, refuse: errors.New("no such parent")}
+	shipped := &fakeSource{home: f.source.home, accepted: map[string][]byte{"ruleset/a.xml": []byte("old")}, refuse: errors.New("no such parent")}
 	f.cfg.Sources[SettingsSource] = shipped
 	f.must(Request{Op: OpList})
 	shipped.accepted["ruleset/a.xml"] = []byte("new")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"reflect"
@@ -120,8 +121,8 @@ func (m *Master) confirm(ctx context.Context, l *link, peer identity.Peer) error
 				return errors.New("the worker isn't in the register, which is full")
 			}
 			n = &record{Peer: identity.Peer{Name: peer.Name, Role: identity.Worker}, PublicKey: peer.Public[:]}
-			l.session.Log().Warn("Registering an unknown key with a valid certificate as a plain worker. Unless the master was restored from a backup, " +
-				"a former voter has signed it: run 'testudo ctl rotate authority', and then 'testudo ctl forget " + peer.Name + "'.")
+			l.session.Log().Warn(fmt.Sprintf("Registering an unknown key with a valid certificate as a plain worker. Unless the master was restored from a backup, "+
+				"a former voter has signed it: run 'testudo ctl rotate authority', and then 'testudo ctl forget %s'.", peer.Name))
 		}
 		switch n.Confirmed = true; {
 		case n.Forgotten:
