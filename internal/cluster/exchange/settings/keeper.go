@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -209,17 +210,24 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 	return next, nil
 }
 
-// edits returns the files in which installing next would undo a local change, and the names of
-// what was changed.
+// edits returns the files in which installing next would undo a local edit, even of a comment,
+// and the names of the edited settings or files.
 func (k *Keeper) edits(local, next Set) (files, names []string) {
 	for _, file := range local.changesTo(next).paths() {
-		now, err := k.share(file, local[file])
-		was, _ := k.share(file, k.good[file]) // good files can be shared
-		if err != nil {
-			files, names = append(files, file), append(names, file)
-		} else if string(now) != string(was) {
-			files, names = append(files, file), append(names, differences(file, was, now)...)
+		unedited := k.installedFiles()[file]
+		if slices.Contains(splice.Files(), file) {
+			unedited, _ = splice.Splice(file, unedited, local[file]) // after an error, the file counts as edited
 		}
+		now, err := k.share(file, local[file])
+		was, _ := k.share(file, unedited)
+		if err == nil && bytes.Equal(now, was) {
+			continue
+		}
+		changed := differences(file, was, now)
+		if err != nil || len(changed) == 0 {
+			changed = []string{file}
+		}
+		files, names = append(files, file), append(names, changed...)
 	}
 	return files, names
 }
@@ -245,7 +253,7 @@ func (k *Keeper) take(e *edition, master string) error {
 		k.log.Info(fmt.Sprintf("This node now follows the settings of the master, %s: %s. Its previous files are saved in %s.", master, few(changed), savedIn))
 	case k.good != nil && len(edited) > 0:
 		k.log.Warn(fmt.Sprintf("Undoing a local change to %s%s. Make the change on the master, %s, or for this node alone in %s.",
-			few(append(names, edited[:max(0, 1-len(names))]...)), savedNote(savedIn), master, layout.Overrides))
+			few(names), savedNote(savedIn), master, layout.Overrides))
 	default:
 		k.log.Info(fmt.Sprintf("Installed the settings of the master, %s: %s.", master, few(changed)))
 	}

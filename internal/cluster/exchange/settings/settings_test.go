@@ -167,6 +167,32 @@ func TestEditsOnAFollower(t *testing.T) {
 	})
 }
 
+func TestReplacedCommentsAreSaved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		b.add("<remote><connection>secure</connection></remote>") // the master has none
+		b.write(config.APIConfPath, "# mine\n")                   // nor this file
+		b.edit("<alerts>", "<!-- a note --><alerts>")
+		aWhile()
+		b.start()
+		b.follow(a)
+		a.edit(">3<", ">7<")
+		a.write(config.APIConfPath, "# the master's\n")
+		aSecond()
+		b.wantLevel(7)
+		b.log.Want(t, "Undoing a local change to api/configuration/api.yaml, etc/ossec.conf")
+		if !strings.Contains(b.saved(config.ConfPath), "a note") || b.saved(config.APIConfPath) != "# mine\n" {
+			t.Errorf("the comments aren't saved:\n%s", b.log)
+		}
+
+		a.edit(">7<", ">8<")
+		aSecond()
+		if b.wantLevel(8); b.log.Count("Undoing") != 1 {
+			t.Errorf("an unedited file counts as edited:\n%s", b.log)
+		}
+	})
+}
+
 func TestFollowerThatCantFollow(t *testing.T) {
 	for reason, c := range map[string]struct {
 		file, text string // on the follower
