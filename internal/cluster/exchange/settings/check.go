@@ -86,6 +86,21 @@ func (h *home) faults(local Set) map[string]string {
 	return faults
 }
 
+// checkDaemonOptions returns an error if the node relies on Wazuh's daemons, and next lacks an
+// option of the node's internal_options.conf. Those daemons have no defaults, and wouldn't start.
+func checkDaemonOptions(cfg *config.Config, local, next Set) error {
+	if !slices.ContainsFunc(config.Services(), func(s config.Service) bool { return !cfg.Runs(s) && cfg.IsInstalled(s) }) {
+		return nil
+	}
+	needed, offered := splice.ValuesOf(config.OptionsPath, local[config.OptionsPath]), next.values()
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(needed)), func(name string) bool { return offered[name] != nil })
+	if len(missing) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the master's %s lacks options that Wazuh's daemons on this node need; copy this node's file to the master, or add them there: %s",
+		config.OptionsPath, few(missing))
+}
+
 func usesPassword(s Set) bool { return slices.Contains(s.values()["auth.use_password"], "yes") }
 
 // describe returns a problem as one line, with its file relative to the home.

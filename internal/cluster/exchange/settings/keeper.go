@@ -203,11 +203,11 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 			next[file] = local[file]
 		}
 	}
-	_, err = k.check(next, k.good)
+	cfg, err := k.check(next, k.good)
 	if _, isDoubt := errors.AsType[doubt](err); err != nil && (!isDoubt || len(k.faults(next)) > k.tolerated) {
 		return nil, err
 	}
-	return next, nil
+	return next, checkDaemonOptions(cfg, local, next)
 }
 
 // edits returns the files in which installing next would undo a local edit, even of a comment,

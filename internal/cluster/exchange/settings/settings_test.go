@@ -226,6 +226,29 @@ func TestFollowerThatCantFollow(t *testing.T) {
 	}
 }
 
+func TestWazuhsDaemonsKeepTheirOptions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const options = "syscheck.debug=0\nwazuh_clusterd.debug=0\n"
+		a, b, c := newNode(t, "a", "true"), newNode(t, "b", "true"), newNode(t, "c", "true")
+		a.write(config.OptionsPath, "wazuh_clusterd.debug=0\n")
+		a.lead(nil)
+		b.write(layout.Settings, "settings:\n  follow: true\nservices:\n  analysis: external\n")
+		for _, n := range []*testNode{b, c} { // c has replaced the daemon
+			n.write("bin/"+config.AnalysisService.Daemon(), "")
+			n.write(config.OptionsPath, options)
+			n.follow(a)
+		}
+		b.wantCondition(condUnusable, "add them there: syscheck.debug")
+		b.wantFile(config.OptionsPath, options)
+		c.wantCondition(condUnusable, "")
+
+		a.write(config.OptionsPath, "syscheck.debug=1\nwazuh_clusterd.debug=0\n")
+		aSecond()
+		b.wantCondition(condUnusable, "")
+		b.wantFile(config.OptionsPath, "syscheck.debug=1")
+	})
+}
+
 func TestFaultsOfTheMasterAndOfAFollower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := pair(t)
