@@ -79,13 +79,6 @@ func effectiveSettings(cfg *config.Config) []config.Setting {
 // or "own". It is "" for the files of a node that doesn't follow.
 func origin(cfg *config.Config, s config.Setting, all []config.Setting) string {
 	isIn := func(file string) bool { return strings.HasPrefix(s.Source, filepath.Join(cfg.Home, file)+":") }
-	isOwn := splice.IsOwn(s.Path) || s.Path == "remote.secure"
-	if parts := strings.Split(s.Path, "."); len(parts) == 3 && parts[0] == "remote" {
-		isSyslog := slices.ContainsFunc(all, func(o config.Setting) bool {
-			return o.Path == "remote."+parts[1]+".connection" && o.Value == `"syslog"`
-		})
-		isOwn = splice.IsOwn("remote."+parts[2]) && (!isSyslog || parts[2] == "local_ip")
-	}
 	switch {
 	case s.Source == config.BuiltIn:
 		return "default"
@@ -93,10 +86,23 @@ func origin(cfg *config.Config, s config.Setting, all []config.Setting) string {
 		return "override"
 	case !cfg.Follows():
 		return ""
-	case !isOwn && slices.ContainsFunc(append(splice.Files(), config.OptionsPath, layout.LocalInternalOptions), isIn):
+	case !isOwnSetting(s.Path, all) && slices.ContainsFunc(append(splice.Files(), config.OptionsPath, layout.LocalInternalOptions), isIn):
 		return "master"
 	}
 	return "own"
+}
+
+// isOwnSetting reports whether a follower keeps its own value of a setting. It looks up the kind
+// of a <remote> section in all.
+func isOwnSetting(path string, all []config.Setting) bool {
+	parts := strings.Split(path, ".")
+	if len(parts) != 3 || parts[0] != "remote" { // not remote.NUMBER.OPTION
+		return splice.IsOwn(path) || path == "remote.secure"
+	}
+	isSyslog := slices.ContainsFunc(all, func(s config.Setting) bool {
+		return s.Path == "remote."+parts[1]+".connection" && s.Value == `"syslog"`
+	})
+	return splice.IsOwnInRemote(parts[2], isSyslog)
 }
 
 func (e *env) checkJSON(cfg *config.Config, problems []config.Problem, settings bool) error {

@@ -24,11 +24,17 @@ var ownSettings = strings.Fields(`cluster remote.port remote.local_ip remote.ipv
 // sharedAnyway lists the exceptions to ownSettings.
 var sharedAnyway = []string{"cluster.hidden", "cluster.haproxy_helper"}
 
-// IsOwn reports whether a setting, such as "auth.port", is a node's own. Of a <remote> section
-// for syslog, only local_ip is.
+// IsOwn reports whether a setting, such as "auth.port", is a node's own. For <remote>, it answers
+// for the agents' section.
 func IsOwn(setting string) bool {
 	covers := func(path string) bool { return strings.HasPrefix(setting+".", path+".") }
 	return slices.ContainsFunc(ownSettings, covers) && !slices.ContainsFunc(sharedAnyway, covers)
+}
+
+// IsOwnInRemote reports whether an option of a <remote> section is a node's own. Syslog sections
+// share their port, but not their address; an IPv6 local_ip works only together with ipv6.
+func IsOwnInRemote(option string, isSyslog bool) bool {
+	return IsOwn("remote."+option) && (!isSyslog || option != "port")
 }
 
 // Files returns the files that can hold own values, relative to the home.
@@ -202,8 +208,9 @@ func ownFor(sections []section, i int, own []section) []value {
 	}
 	for _, prefix := range []string{syslogKind, secureKind} {
 		for _, s := range own {
-			if at := slices.IndexFunc(s.own, func(v value) bool { return v.name == "local_ip" }); at >= 0 && strings.HasPrefix(s.kind, prefix) {
-				return s.own[at : at+1]
+			address := slices.DeleteFunc(slices.Clone(s.own), func(v value) bool { return !IsOwnInRemote(v.name, true) })
+			if len(address) > 0 && strings.HasPrefix(s.kind, prefix) {
+				return address
 			}
 		}
 	}

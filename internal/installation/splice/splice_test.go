@@ -35,6 +35,19 @@ var cases = []struct{ name, file, master, own, want string }{
 			"<remote><local_ip>10.0.0.2</local_ip><connection>syslog</connection><port>514</port></remote>\n"),
 	},
 	{
+		"an IPv6 address brings ipv6 along", config.ConfPath,
+		conf("<remote><connection>secure</connection></remote>\n<remote><connection>syslog</connection></remote>\n"),
+		conf("<remote><connection>secure</connection><port>2</port><local_ip>fd00::2</local_ip><ipv6>yes</ipv6></remote>\n"),
+		conf("<remote><connection>secure</connection><port>2</port><local_ip>fd00::2</local_ip><ipv6>yes</ipv6></remote>\n" +
+			"<remote><local_ip>fd00::2</local_ip><ipv6>yes</ipv6><connection>syslog</connection></remote>\n"),
+	},
+	{
+		"the master's ipv6 stays with its address", config.ConfPath,
+		conf("<remote><connection>syslog</connection><local_ip>fd00::1</local_ip><ipv6>yes</ipv6></remote>\n"),
+		conf("<remote><connection>syslog</connection><local_ip>10.0.0.2</local_ip></remote>\n<alerts/>\n"),
+		conf("<remote><connection>syslog</connection><local_ip>10.0.0.2</local_ip></remote>\n"),
+	},
+	{
 		"a node keeps its choice of services", config.ConfPath,
 		conf("<remote><connection>secure</connection></remote>\n<alerts/>\n"),
 		conf("<auth><port>3</port><purge>no</purge></auth>\n"),

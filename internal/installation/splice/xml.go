@@ -58,7 +58,7 @@ func xmlSections(text string) (normal string, sections []section, err error) {
 			s.kind = syslogKind + childText(e, "protocol") + " " + childText(e, "port")
 		}
 		for _, option := range e.Children {
-			if IsOwn(e.Name+"."+option.Name) && (!isSyslog || option.Name == "local_ip") {
+			if IsOwn(e.Name+"."+option.Name) && (e.Name != "remote" || IsOwnInRemote(option.Name, isSyslog)) {
 				s.own = append(s.own, value{span: wholeLines(text, option), name: option.Name})
 			}
 		}
