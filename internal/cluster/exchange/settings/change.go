@@ -17,7 +17,7 @@ var ErrRefused = errors.New("the change is refused")
 func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
 	m.wanted.Store(true)
 	m.Rescan(ctx)
-	if e, _ := m.current(true); e != nil {
+	if e := m.current(true); e != nil {
 		return e.packs[0], nil
 	}
 	return nil, fmt.Errorf("%w; run 'testudo ctl why' on the master", errNoOffer)
@@ -29,8 +29,8 @@ func (m *Master) Upload(ctx context.Context, text []byte, write func() error) er
 	m.Rescan(ctx)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.isActive() {
-		return write()
+	if !m.isActive() || errors.Is(m.held, errNotFollowing) {
+		return write() // this node's files are its own
 	}
 	local, err := m.readNamed()
 	if err != nil {
@@ -41,9 +41,6 @@ func (m *Master) Upload(ctx context.Context, text []byte, write func() error) er
 	named, _ := m.credentials(next)
 	if err := errors.Join(m.readInto(next, named), m.readInto(local, named)); err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
-	}
-	if errors.Is(m.held, errNotFollowing) {
-		return write() // this node's files are its own
 	}
 	return m.change(ctx, local, next, write)
 }
@@ -64,6 +61,7 @@ func (m *Master) change(ctx context.Context, local, next Set, write func() error
 		return errors.Join(err, back)
 	}
 	m.report(ctx, nil)
+	m.reviewShared()
 	return nil
 }
 

@@ -9,12 +9,18 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/splice"
 	"testudo/internal/platform/textfile"
 )
 
 // doubt is the error for a change with which nodes could start, but would lose something. An
 // operator may overrule it.
 type doubt struct{ error }
+
+func isDoubt(err error) bool {
+	_, ok := errors.AsType[doubt](err)
+	return ok
+}
 
 // maxPassword is the length from which enrolment refuses a password.
 const maxPassword = 4096

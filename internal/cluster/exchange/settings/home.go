@@ -107,9 +107,7 @@ func (k *Keeper) repair() (notes []string, err error) {
 	}
 	next := maps.Clone(local) // keep ruleset/, of which the analysis has its own last good copy
 	for _, file := range slices.Concat(fixedFiles, secrets(k.good), []string{layout.Overrides}) {
-		if next[file] = k.good[file]; next[file] == nil {
-			delete(next, file)
-		}
+		next.put(file, k.good[file])
 	}
 	next = next.withKeyOf(local, false) // an operator may have replaced a leaked key
 	savedIn, err := k.replace(local, next, local.changesTo(next).paths())
@@ -117,17 +115,6 @@ func (k *Keeper) repair() (notes []string, err error) {
 		return notes, fmt.Errorf("the settings are broken (%w), and restoring the last good ones failed: %w", broken, err)
 	}
 	return append(notes, fmt.Sprintf("The settings are broken: %s. The node starts with its last good settings%s.", broken, savedNote(savedIn))), nil
-}
-
-// readNamed returns the node's files, with the credentials that they name. A credential that no
-// setting names any more stays in the Set until it is deleted.
-func (k *Keeper) readNamed() (Set, error) {
-	local, err := k.read(secrets(k.installedFiles()))
-	if err != nil {
-		return nil, err
-	}
-	named, _ := k.credentials(local)
-	return local, k.readInto(local, named)
 }
 
 // Differences returns the names of the effective settings, and of the other files, that would

@@ -44,9 +44,8 @@ type Keeper struct {
 	mu        sync.Mutex // held from reading the files until a change of them is applied
 	installed *edition   // nil if the node has never followed or published
 	good      Set        // the local files at the time when they last matched installed
-	applied   Set        // the local files at the last reload
+	applied   Set        // the local files that the node runs with; nil if that isn't certain
 	tolerated int        // the master's number of faults; more mean that this node is the cause
-	failure   error      // the error of that reload
 
 	choiceMu    sync.Mutex
 	choice      *config.Config // the last valid configuration, for settings.follow
@@ -86,10 +85,8 @@ func (k *Keeper) readState() error {
 		return err
 	}
 	k.remember(e, maps.Clone(e.files))
-	for _, file := range append(splice.Files(), layout.Overrides) {
-		if k.good[file] = s.Own[file]; s.Own[file] == nil {
-			delete(k.good, file)
-		}
+	for _, file := range filesWithOwnValues {
+		k.good.put(file, s.Own[file])
 	}
 	return nil
 }
@@ -100,7 +97,7 @@ func (k *Keeper) record(e *edition, local Set) error {
 		return nil
 	}
 	s := state{Format: formatNow, Packs: e.packs, Own: Set{}}
-	for _, file := range append(splice.Files(), layout.Overrides) {
+	for _, file := range filesWithOwnValues {
 		s.Own[file] = local[file]
 	}
 	data, _ := json.Marshal(s) // bytes can always be encoded
@@ -186,6 +183,17 @@ func (k *Keeper) installedFiles() Set {
 	return k.installed.files
 }
 
+// readNamed returns the node's files, with the credentials that they name, and with more. A
+// credential that no setting names any more stays in the Set until it is deleted.
+func (k *Keeper) readNamed(more ...string) (Set, error) {
+	local, err := k.read(append(secrets(k.installedFiles()), more...))
+	if err != nil {
+		return nil, err
+	}
+	named, _ := k.credentials(local)
+	return local, k.readInto(local, named)
+}
+
 // plan returns the local files that the node would have with set, if it can use them. It takes
 // the own values from the last good files if the present ones are broken.
 func (k *Keeper) plan(set, local Set) (next Set, err error) {
@@ -204,7 +212,7 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 		}
 	}
 	cfg, err := k.check(next, k.good)
-	if _, isDoubt := errors.AsType[doubt](err); err != nil && (!isDoubt || len(k.faults(next)) > k.tolerated) {
+	if err != nil && (!isDoubt(err) || len(k.faults(next)) > k.tolerated) {
 		return nil, err
 	}
 	return next, checkDaemonOptions(cfg, local, next)
@@ -270,13 +278,17 @@ func (k *Keeper) install(local, next Set, edited []string) (savedIn string, err 
 	return k.replace(local, next, edited)
 }
 
-// apply reloads the node unless it already runs with the local files. It returns the error of
-// the last reload.
+// apply reloads the node unless it already runs with the local files.
 func (k *Keeper) apply(ctx context.Context, local Set) error {
-	if k.applied == nil || !k.applied.equal(local) || k.failure != nil {
-		k.applied, k.failure = local, k.reload(ctx)
+	if k.applied.equal(local) {
+		return nil
 	}
-	return k.failure
+	k.applied = nil
+	if err := k.reload(ctx); err != nil {
+		return err
+	}
+	k.applied = local
+	return nil
 }
 
 func savedNote(dir string) string {

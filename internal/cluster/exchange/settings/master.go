@@ -28,7 +28,7 @@ const condHeld = "settings-held"
 // packKeys are the keys of the packs in the ledger's table.
 var packKeys = [2]string{"settings", rulesetDir}
 
-// MasterConfig configures a Master. Its functions may be nil.
+// MasterConfig configures a Master.
 type MasterConfig struct {
 	Lease ledger.Lease // nil on a fixed master
 	// CheckRuleset returns an error if the ruleset wouldn't load with this configuration, and
@@ -53,15 +53,15 @@ type Master struct {
 	subscriber atomic.Pointer[chan<- struct{}]
 
 	// Guarded by Keeper.mu.
-	adopted    bool // the node's files derive from the cluster's, so its edits are the cluster's
-	watch      watch
-	held       error
-	ownWatch   watch // in place of watch while the master isn't active
-	reviewedAt string
-	outside    []string // the credentials outside etc/ that have been logged
+	adopted  bool // the node's files derive from the cluster's, so its edits are the cluster's
+	watch    watch
+	held     error
+	ownWatch watch    // in place of watch while the master isn't active
+	outside  []string // the credentials outside etc/ that have been logged
 
 	offerMu   sync.Mutex
-	offered   [2]*edition // for master-eligible nodes, and for plain workers; nil before the first
+	full      *edition // the offer for nodes that can be the master; nil before the first
+	plain     *edition // the offer for plain workers
 	changed   wakeup.Broadcast
 	followers map[*session.Session]string // the problems that followers have reported
 	problems  logging.Recurring
@@ -147,12 +147,11 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.isActive() {
-		m.review(false)
+		m.reviewOwn()
 		return m.ownWatch.pause(idlePoll)
 	}
-	defer m.review(true)
 	isDue, overruled := m.watch.isDue(&m.home), false
-	if _, isDoubt := errors.AsType[doubt](m.held); isDoubt && !isDue && m.watch.changedAt.IsZero() && m.cfg.Decision != nil {
+	if isDoubt(m.held) && !isDue && !m.watch.isSettling() {
 		overruled, _ = m.cfg.Decision(ctx) // the synchronisation of files reports the error
 	}
 	if overruled {
@@ -168,6 +167,7 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 		err = m.accept(ctx, overruled)
 	}
 	m.report(ctx, err)
+	m.reviewShared()
 	return masterPoll
 }
 
@@ -179,10 +179,8 @@ func (m *Master) accept(ctx context.Context, overruled bool) error {
 	}
 	named, outside := m.credentials(local)
 	m.watch.credentials = slices.Concat(named, secrets(m.installedFiles()))
-	if err := m.checkChange(local); err != nil {
-		if _, isDoubt := errors.AsType[doubt](err); !isDoubt || !overruled {
-			return err
-		}
+	if err := m.checkChange(local); err != nil && (!overruled || !isDoubt(err)) {
+		return err
 	}
 	if local[layout.EnrolPassword] == nil && usesPassword(local) { // otherwise each node would make its own
 		if local[layout.EnrolPassword], err = m.makePassword(); err != nil {
@@ -245,7 +243,7 @@ func (m *Master) checkChange(local Set) error {
 	concernsRules := func(name string) bool {
 		return strings.HasPrefix(name, "ruleset.") || strings.HasPrefix(name, "analysisd.")
 	}
-	if err != nil || m.cfg.CheckRuleset == nil || shipped.equal(before) && !slices.ContainsFunc(local.values().Differences(m.good.values()), concernsRules) {
+	if err != nil || shipped.equal(before) && !slices.ContainsFunc(local.values().Differences(m.good.values()), concernsRules) {
 		return err
 	}
 	if err = m.cfg.CheckRuleset(cfg, shipped); err == nil {
@@ -271,9 +269,7 @@ func (m *Master) editionOf(local Set) (*edition, error) {
 		if accepted := m.installedFiles()[file]; accepted != nil && (bytes.Equal(shared, was) || shared == nil && file == config.APIConfPath) {
 			shared = accepted
 		}
-		if set[file] = shared; shared == nil {
-			delete(set, file)
-		}
+		set.put(file, shared)
 	}
 	return pack(set, m.installed)
 }
@@ -308,7 +304,7 @@ func (m *Master) report(ctx context.Context, err error) {
 	} else {
 		reason = logging.Quote(err.Error())
 		remedy, severity := "Correct this; 'testudo node -t' checks the files.", status.Critical
-		if _, isDoubt := errors.AsType[doubt](err); isDoubt {
+		if isDoubt(err) {
 			remedy = "Correct this, or run 'testudo files --accept-shrink' if it is intended."
 		} else if !m.adopted {
 			remedy, severity = "Correct this, or change the master with 'testudo ctl masters'.", status.Warning
@@ -321,9 +317,6 @@ func (m *Master) report(ctx context.Context, err error) {
 }
 
 func (m *Master) recordHeld(ctx context.Context, reason string) {
-	if m.cfg.Held == nil {
-		return
-	}
 	if err := m.cfg.Held(ctx, reason); err != nil && ctx.Err() == nil {
 		m.log.Warn("'testudo files' may not show whether settings are held back.", "error", err)
 	}

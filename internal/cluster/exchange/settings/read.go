@@ -186,21 +186,26 @@ func (h *home) share(file string, content []byte) ([]byte, error) {
 }
 
 // render returns the local files that a node with the files own has once it has installed set.
-func render(set, own Set) (next Set, err error) {
-	next = maps.Clone(set)
+func render(set, own Set) (Set, error) {
+	next := maps.Clone(set)
 	if len(set.part(true)) == 0 {
 		maps.Copy(next, own.part(true))
 	}
-	for _, file := range append(splice.Files(), layout.Overrides) {
+	next.put(layout.Overrides, own[layout.Overrides])
+	for _, file := range splice.Files() {
 		// Whether a node has api.yaml, and so serves the API, is its own choice.
-		if file == layout.Overrides || file != layout.Settings && (set[file] == nil || own[file] == nil) {
-			next[file] = own[file]
-		} else if next[file], err = splice.Splice(file, set[file], own[file]); err != nil {
+		if file != layout.Settings && (set[file] == nil || own[file] == nil) {
+			next.put(file, own[file])
+			continue
+		}
+		text, err := splice.Splice(file, set[file], own[file])
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		if next[file] == nil || set[file] == nil && len(next[file]) == 0 && file == layout.Settings {
-			delete(next, file)
+		if set[file] == nil && len(text) == 0 {
+			text = nil
 		}
+		next.put(file, text)
 	}
 	return next, nil
 }

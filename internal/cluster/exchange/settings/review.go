@@ -2,8 +2,8 @@ package settings
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -13,7 +13,6 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -48,50 +47,62 @@ func (m *Master) Subscribe(wake chan<- struct{}) (cancel func()) {
 	return func() { m.subscriber.Store(nil) }
 }
 
-// review brings the result of Review up to date. The caller holds m.mu.
-func (m *Master) review(isActive bool) {
-	if m.cfg.Lease != nil && (!isActive || !m.adopted) {
+// reviewShared updates the Review of an active master, after an attempt to accept its files. The
+// caller holds m.mu.
+func (m *Master) reviewShared() {
+	if m.cfg.Lease != nil && !m.adopted {
 		m.reviewed.Store(nil)
-		m.reviewedAt = ""
+	} else if e := m.current(false); e != nil {
+		m.setReview(Review{Accepted: e.files, Held: m.held, local: m.good})
+	}
+}
+
+// reviewOwn updates the Review of an inactive master if its files have changed. The caller holds
+// m.mu.
+func (m *Master) reviewOwn() {
+	if m.cfg.Lease != nil {
+		m.reviewed.Store(nil)
 		return
-	}
-	var r Review
-	if last := m.Review(); last != nil {
-		r.Accepted, r.local = last.Accepted, last.local
-	}
-	if isActive {
-		e, _ := m.current(false)
-		if e == nil || !m.watch.changedAt.IsZero() || m.reviewedAt == fmt.Sprint(e.id, m.held, m.watch.seen) {
-			return
-		}
-		m.reviewedAt = fmt.Sprint(e.id, m.held, m.watch.seen)
-		r.Accepted, r.Held, r.local = e.files, m.held, m.good
 	} else if !m.ownWatch.isDue(&m.home) {
 		return
 	}
-	local, err := m.readNamed()
-	if err == nil {
-		err = m.readInto(local, secrets(r.Accepted))
+	r := *cmp.Or(m.Review(), &Review{})
+	local, err := m.readNamed(secrets(r.Accepted)...)
+	if err != nil {
+		return // the last Review stands until the files can be read
 	}
-	if !isActive && err == nil {
-		if _, r.Held = m.check(local, nil); r.Held == nil {
-			r.Accepted, r.local, m.ownWatch.credentials = m.shareAll(local), local, secrets(local)
-		}
+	if _, r.Held = m.check(local, nil); r.Held == nil {
+		r.Accepted, r.local, m.ownWatch.credentials = m.shareAll(local), local, secrets(local)
 	}
-	if r.Held != nil && err == nil {
-		r.Edited = m.shareAll(r.local.changesTo(local))
-		if !bytes.Equal(local[layout.Overrides], r.local[layout.Overrides]) {
-			r.Edited[layout.Overrides] = local[layout.Overrides]
-		}
-		m.hideOwn(r.Edited, r.local)
+	if r.Accepted != nil {
+		m.setReview(r)
 	}
-	if r.Accepted == nil {
-		return
+}
+
+// setReview fills in r.Edited, makes r the result of Review, and wakes the subscriber.
+func (m *Master) setReview(r Review) {
+	if r.Edited = nil; r.Held != nil {
+		r.Edited = m.editsSince(&r)
 	}
 	m.reviewed.Store(&r)
 	if wake := m.subscriber.Load(); wake != nil {
 		wakeup.Notify(*wake)
 	}
+}
+
+// editsSince returns the value of r.Edited, or nil if the files can't be read.
+func (m *Master) editsSince(r *Review) Set {
+	local, err := m.readNamed(secrets(r.Accepted)...)
+	if err != nil {
+		return nil
+	}
+	changes := r.local.changesTo(local)
+	edited := m.shareAll(changes)
+	if content, ok := changes[layout.Overrides]; ok {
+		edited[layout.Overrides] = content
+	}
+	m.hideOwn(edited, r.local)
+	return edited
 }
 
 // shareAll returns local files in shared form. A file that can't be parsed stays as it is.
@@ -153,11 +164,10 @@ func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
 	}
 	next := maps.Clone(local)
 	for file, content := range files {
-		if next[file] = rendered[file]; content != nil && string(content) == string(r.Accepted[file]) {
-			next[file] = own[file] // byte for byte
-		}
-		if next[file] == nil {
-			delete(next, file)
+		if content != nil && bytes.Equal(content, r.Accepted[file]) {
+			next.put(file, own[file]) // byte for byte
+		} else {
+			next.put(file, rendered[file])
 		}
 	}
 	write := func() error {
@@ -181,16 +191,13 @@ func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
 // applied, for Master.Behind.
 func (w *Worker) Standing() (follows bool, applied string) {
 	if id := w.standing.Load(); id != nil {
-		applied = strings.Join(id[:], " ")
+		applied = id.String()
 	}
 	return w.Follows(), applied
 }
 
 // Publishes reports whether the master offers settings to followers.
-func (m *Master) Publishes() bool {
-	e, _ := m.current(false)
-	return e != nil
-}
+func (m *Master) Publishes() bool { return m.current(false) != nil }
 
 // Applies reports whether the master applies or holds back each change of its files by itself.
 func (m *Master) Applies() bool { return m.Publishes() && m.Review() != nil }
@@ -202,10 +209,10 @@ func (m *Master) Behind(node, applied string) (reason string, isArriving bool) {
 	defer m.offerMu.Unlock()
 	for s, problem := range m.followers {
 		if s.Name() == node {
-			return strings.TrimPrefix(problem, logging.Quote(node)+": "), false
+			return problem, false
 		}
 	}
-	if m.offered[0] == nil || slices.ContainsFunc(m.offered[:], func(e *edition) bool { return strings.Join(e.id[:], " ") == applied }) {
+	if m.full == nil || applied == m.full.id.String() || applied == m.plain.id.String() {
 		return "", false
 	}
 	return "they haven't arrived yet", true

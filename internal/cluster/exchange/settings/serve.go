@@ -42,7 +42,7 @@ type offer struct {
 
 // offer makes e the edition that followers get.
 func (m *Master) offer(e *edition) {
-	if now, _ := m.current(false); now != nil && now.id == e.id {
+	if now := m.current(false); now != nil && now.id == e.id {
 		return
 	}
 	if local, err := m.read(secrets(e.files)); err == nil {
@@ -55,19 +55,25 @@ func (m *Master) offer(e *edition) {
 	plain, _ := pack(files, e) // no larger than e
 	m.offerMu.Lock()
 	defer m.offerMu.Unlock()
-	m.offered = [2]*edition{e, plain}
+	m.full, m.plain = e, plain
 	m.changed.Notify()
 }
 
-// current returns the edition for plain workers or for the others, which may be nil, and a
-// channel that is closed when it changes.
-func (m *Master) current(isPlain bool) (*edition, <-chan struct{}) {
+// current returns the edition for plain workers or for the other nodes, or nil if there is none.
+func (m *Master) current(isPlain bool) *edition {
 	m.offerMu.Lock()
 	defer m.offerMu.Unlock()
 	if isPlain {
-		return m.offered[1], m.changed.Next()
+		return m.plain
 	}
-	return m.offered[0], m.changed.Next()
+	return m.full
+}
+
+// nextOffer returns a channel that is closed when the offer changes.
+func (m *Master) nextOffer() <-chan struct{} {
+	m.offerMu.Lock()
+	defer m.offerMu.Unlock()
+	return m.changed.Next()
 }
 
 // isPlain reports whether the peer has an identity with which it can't be the master.
@@ -90,7 +96,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 			wakeup.Notify(m.wake)
 		}
 		reply := offer{Master: m.name, Faults: int(m.faultCount.Load())}
-		if e, _ := m.current(isPlain(s)); e != nil {
+		if e := m.current(isPlain(s)); e != nil {
 			reply.Digests = e.id
 		}
 		text, err := json.Marshal(reply)
@@ -99,16 +105,15 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.Handle(getCommand, m.get)
 	return func(ctx context.Context) {
 		defer m.note(s, "")
-		_, changed := m.current(false)
 		select {
 		case <-asked:
 		case <-ctx.Done():
 		}
 		for ctx.Err() == nil {
+			changed := m.nextOffer()
 			_, _ = s.Request(ctx, changedCommand, nil) // a follower also asks by itself
 			select {
 			case <-changed:
-				_, changed = m.current(false)
 			case <-ctx.Done():
 			}
 		}
@@ -118,7 +123,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 func (m *Master) get(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	var digest string
 	var offset int
-	e, _ := m.current(isPlain(s))
+	e := m.current(isPlain(s))
 	if _, err := fmt.Sscanf(string(payload), "%64s %d", &digest, &offset); err == nil && e != nil {
 		if i := slices.Index(e.id[:], digest); i >= 0 && offset >= 0 && offset <= len(e.packs[i]) {
 			return session.OK(e.packs[i][offset:min(offset+pieceBytes, len(e.packs[i]))]), nil
@@ -131,19 +136,20 @@ func (m *Master) get(_ context.Context, s *session.Session, payload []byte) (ses
 func (m *Master) note(s *session.Session, problem string) {
 	m.offerMu.Lock()
 	defer m.offerMu.Unlock()
-	if problem != "" {
-		problem = logging.Quote(s.Name()) + ": " + logging.Quote(problem)
-	}
-	if problem == m.followers[s] {
+	if problem = logging.Quote(problem); problem == m.followers[s] {
 		return
 	}
 	const remedy = "Run 'testudo ctl why' on that node."
 	if m.followers[s] = problem; problem == "" {
 		delete(m.followers, s)
 	} else {
-		m.problems.Fail(m.log, slog.LevelWarn, "A node can't follow the settings. "+remedy, slog.String("problem", problem))
+		m.problems.Fail(m.log, slog.LevelWarn, "A node can't follow the settings. "+remedy, slog.String("problem", logging.Quote(s.Name())+": "+problem))
 	}
-	all := slices.Sorted(maps.Values(m.followers))
+	all := make([]string, 0, len(m.followers))
+	for follower, problem := range m.followers {
+		all = append(all, logging.Quote(follower.Name())+": "+problem)
+	}
+	slices.Sort(all)
 	if len(all) == 0 {
 		m.problems.Recovered(m.log, "No connected node has a problem with the settings any more.")
 		m.cfg.Health.Clear(condBehind)

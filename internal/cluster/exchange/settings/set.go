@@ -43,6 +43,9 @@ const (
 // fixedFiles are the files that follow the master whatever the settings say.
 var fixedFiles = append(splice.Files(), config.OptionsPath, layout.LocalInternalOptions, layout.EnrolPassword)
 
+// filesWithOwnValues are the files whose local versions an edition doesn't determine.
+var filesWithOwnValues = append(splice.Files(), layout.Overrides)
+
 // ownFiles never leave a node and are never replaced, even if a setting names one as a credential.
 var ownFiles = []string{
 	layout.Overrides, layout.Identity, layout.Keys, layout.EnrolCertificate, layout.EnrolPrivateKey, "etc/masters.key",
@@ -82,6 +85,15 @@ func (s Set) part(ruleset bool) Set {
 		}
 	}
 	return part
+}
+
+// put sets the content of a file. A nil content removes the file.
+func (s Set) put(file string, content []byte) {
+	if content == nil {
+		delete(s, file)
+	} else {
+		s[file] = content
+	}
 }
 
 func (s Set) withoutOverrides() Set {
@@ -139,8 +151,8 @@ type packed struct {
 	Files  Set `json:"files"`
 }
 
-// Encode returns s in the compressed form that decodeShared reads. It holds secrets.
-func (s Set) Encode() []byte {
+// encode returns s in the compressed form that decode reads. It holds secrets.
+func (s Set) encode() []byte {
 	var b bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)     // the level is valid
 	_ = json.NewEncoder(w).Encode(packed{formatNow, s}) // writing to a buffer can't fail
@@ -148,7 +160,7 @@ func (s Set) Encode() []byte {
 	return b.Bytes()
 }
 
-// decodeShared reads the result of Set.Encode or Master.Snapshot. It refuses files that can't
+// decodeShared reads the result of Set.encode or Master.Snapshot. It refuses files that can't
 // follow the master.
 func decodeShared(data []byte) (Set, error) {
 	s, err := decode(data)
@@ -184,6 +196,8 @@ type packs [2][]byte
 // digests identifies packs.
 type digests [2]string
 
+func (d digests) String() string { return d[0] + " " + d[1] }
+
 // edition is a Set that a master has accepted. It never changes.
 type edition struct {
 	files Set
@@ -206,7 +220,7 @@ func pack(files Set, previous *edition) (*edition, error) {
 	for i := range p {
 		if part := files.part(i == 1); previous != nil && part.equal(previous.files.part(i == 1)) {
 			p[i] = previous.packs[i]
-		} else if p[i] = part.Encode(); len(p[i]) > maxPackBytes {
+		} else if p[i] = part.encode(); len(p[i]) > maxPackBytes {
 			return nil, fmt.Errorf("the files take more than %s when compressed; remove large files from %s/", config.ByteSize(maxPackBytes), rulesetDir)
 		}
 	}

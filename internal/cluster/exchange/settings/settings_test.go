@@ -125,7 +125,7 @@ func TestRescanWaitsForACopy(t *testing.T) {
 func TestCrashBetweenTwoFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newNode(t, "b", "true")
-		b.write(journalFile, string(Set{"ruleset/rules/0.xml": []byte("new"), "ruleset/rules/1.xml": []byte("new"), "ruleset/rules/2.xml": nil, layout.Keys: []byte("x")}.Encode()))
+		b.write(journalFile, string(Set{"ruleset/rules/0.xml": []byte("new"), "ruleset/rules/1.xml": []byte("new"), "ruleset/rules/2.xml": nil, layout.Keys: []byte("x")}.encode()))
 		b.write("ruleset/rules/1.xml", "edited since")
 		journal, err := os.Stat(b.path(journalFile))
 		check.Must(t, err, os.Chtimes(b.path("ruleset/rules/1.xml"), journal.ModTime(), journal.ModTime().Add(idlePoll)))
@@ -393,7 +393,7 @@ func TestLargeRulesetAndBadRequests(t *testing.T) {
 			t.Errorf("the file hasn't arrived:\n%s", b.log)
 		}
 		_, w, _ := pairtest.Connect(t, "x", false, pairtest.Of(a.master.Offer), pairtest.Of())
-		e, _ := a.master.current(false)
+		e := a.master.current(false)
 		for payload, command := range map[string]string{
 			e.id[0] + " -1": getCommand, e.id[0] + " 99999999": getCommand, "other 0": getCommand,
 			`{"problem":"` + strings.Repeat("x", 9*maxProblem) + `"}`: followCommand,
@@ -415,17 +415,17 @@ func TestDecode_Refuses(t *testing.T) {
 		sets = append(sets, Set{file: []byte("x")})
 	}
 	for _, s := range sets {
-		if _, err := decodeShared(s.Encode()); err == nil {
+		if _, err := decodeShared(s.encode()); err == nil {
 			t.Errorf("a set of %d files with %q is accepted", len(s), s.paths()[0])
 		}
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	f.Add(Set{config.ConfPath: []byte("<ossec_config/>"), "ruleset/a": {}}.Encode())
+	f.Add(Set{config.ConfPath: []byte("<ossec_config/>"), "ruleset/a": {}}.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if s, err := decodeShared(data); err == nil {
-			if again, err := decodeShared(s.Encode()); err != nil || !again.equal(s) {
+			if again, err := decodeShared(s.encode()); err != nil || !again.equal(s) {
 				t.Errorf("the set reads back as %q, %v", again, err)
 			}
 		}

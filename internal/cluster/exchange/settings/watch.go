@@ -30,7 +30,7 @@ type watch struct {
 func (w *watch) isDue(h *home) bool {
 	files, err := h.list(w.credentials)
 	if now := fmt.Sprint(h.stamp(files), err); now != w.seen {
-		if w.changedAt.IsZero() {
+		if !w.isSettling() {
 			w.changedAt = time.Now()
 		}
 		if w.seen != "" {
@@ -38,20 +38,23 @@ func (w *watch) isDue(h *home) bool {
 		}
 		w.seen = now
 	}
-	if !w.changedAt.IsZero() && time.Since(w.seenAt) < settleTime && time.Since(w.changedAt) <= maxSettling {
+	if w.isSettling() && time.Since(w.seenAt) < settleTime && time.Since(w.changedAt) <= maxSettling {
 		return false
 	}
-	isDue := !w.changedAt.IsZero() || !w.retryAt.IsZero() && time.Now().After(w.retryAt)
+	isDue := w.isSettling() || !w.retryAt.IsZero() && time.Now().After(w.retryAt)
 	w.changedAt = time.Time{}
 	return isDue
 }
 
+// isSettling reports whether isDue has seen a change that it hasn't reported yet.
+func (w *watch) isSettling() bool { return !w.changedAt.IsZero() }
+
 // pause returns the time until the next call of isDue.
 func (w *watch) pause(usual time.Duration) time.Duration {
-	if w.changedAt.IsZero() {
-		return usual
+	if w.isSettling() {
+		return settleTime
 	}
-	return settleTime
+	return usual
 }
 
 // done records the outcome of an attempt.

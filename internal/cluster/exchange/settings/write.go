@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -45,7 +46,7 @@ func (h *home) replace(local, next Set, edited []string) (savedIn string, err er
 		return "", fmt.Errorf("save the edited files: %w", err)
 	}
 	if len(changes) > 1 {
-		if err := h.writeFile(journalFile, changes.Encode(), 0o600); err != nil {
+		if err := h.writeFile(journalFile, changes.encode(), 0o600); err != nil {
 			return "", err
 		}
 	}
@@ -77,30 +78,28 @@ func (h *home) checkWritable(changes Set) error {
 	return nil
 }
 
-// write applies changes. Deletions come first, because a directory may replace a file.
-func (h *home) write(changes Set) error {
-	var failures []error
+// write applies as many changes as it can, and returns the first error. Deletions come first,
+// because a directory may replace a file.
+func (h *home) write(changes Set) (err error) {
 	files := changes.paths()
 	for _, file := range files {
 		if changes[file] == nil {
-			failures = append(failures, h.remove(file))
+			err = cmp.Or(err, h.remove(file))
 		}
 	}
 	for _, file := range files {
 		now := Set{}
-		if _ = h.readInto(now, []string{file}); changes[file] == nil || now.equal(Set{file: changes[file]}) { // an unreadable file is replaced
+		_ = h.readInto(now, []string{file}) // an unreadable file is replaced
+		if changes[file] == nil || now.equal(Set{file: changes[file]}) {
 			continue
 		}
 		mode := fs.FileMode(0o640)
 		if now[file] != nil && slices.Contains(splice.Files(), file) {
 			mode = 0 // keep it
 		}
-		failures = append(failures, h.writeFile(file, changes[file], mode))
+		err = cmp.Or(err, h.writeFile(file, changes[file], mode))
 	}
-	if at := slices.IndexFunc(failures, func(err error) bool { return err != nil }); at >= 0 {
-		return failures[at]
-	}
-	return nil
+	return err
 }
 
 // remove deletes a file, and the subdirectories of a ruleset that this empties.
