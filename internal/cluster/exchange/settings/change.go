@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -62,6 +63,53 @@ func (m *Master) change(ctx context.Context, local, next Set, write func() error
 	}
 	m.report(ctx, nil)
 	m.reviewShared()
+	return nil
+}
+
+// Restore replaces some accepted files; a nil content deletes one, but returns overrides.yaml to
+// its last accepted version. The node keeps its own values as they were last accepted, and its
+// present key. Restore returns nil once the result is checked, committed and applied; otherwise
+// the files stay as they were. With dry, it only checks.
+func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r := m.Review()
+	if r == nil {
+		return errNoOffer
+	}
+	local, err := m.read(secrets(r.Accepted, files))
+	if err != nil {
+		return err
+	}
+	set := maps.Clone(r.Accepted)
+	maps.Copy(set, files)
+	own := r.local.withKeyOf(local, false)
+	rendered, err := render(set, own)
+	if err != nil {
+		return err
+	}
+	next := maps.Clone(local)
+	for file, content := range files {
+		if content != nil && bytes.Equal(content, r.Accepted[file]) {
+			next.put(file, own[file]) // byte for byte
+		} else {
+			next.put(file, rendered[file])
+		}
+	}
+	write := func() error {
+		_, err := m.install(local, next, nil)
+		return err
+	}
+	if m.isActive() && !dry {
+		return m.change(ctx, local, next, write)
+	}
+	if err := m.checkChange(next); err != nil || dry {
+		return err
+	}
+	if err := write(); err != nil {
+		return err
+	}
+	_ = m.reload(ctx) // the node reports and retries what it can't apply
 	return nil
 }
 

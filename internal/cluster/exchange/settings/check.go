@@ -51,6 +51,40 @@ func (h *home) check(next, good Set) (*config.Config, error) {
 	return cfg, h.newFault(next, good)
 }
 
+// checkChange returns an error if local files must not replace the last good ones.
+func (m *Master) checkChange(local Set) error {
+	cfg, err := m.check(local, m.good)
+	if cfg == nil || m.good == nil {
+		return err
+	}
+	shipped, before := local.part(true), m.good.part(true)
+	if set := cfg.Testudo.Integrity; set.HoldShrink {
+		if err := checkLoss(len(shipped), len(before), set.ShrinkRatio); err != nil {
+			return err
+		}
+	}
+	if !cfg.Testudo.Integrity.HoldBroken {
+		return nil
+	}
+	if err == nil && local[layout.Overrides] != nil { // they can hide a fault that the followers would have
+		err = m.newFault(local.withoutOverrides(), m.good.withoutOverrides())
+	}
+	concernsRules := func(name string) bool {
+		return strings.HasPrefix(name, "ruleset.") || strings.HasPrefix(name, "analysisd.")
+	}
+	if err != nil || shipped.equal(before) && !slices.ContainsFunc(local.values().Differences(m.good.values()), concernsRules) {
+		return err
+	}
+	if err = m.cfg.CheckRuleset(cfg, shipped); err == nil {
+		return nil
+	}
+	old, _ := m.load(m.good)
+	if known := m.cfg.CheckRuleset(old, before); known != nil && known.Error() == err.Error() {
+		return nil // this change isn't the cause
+	}
+	return doubt{err}
+}
+
 // newFault returns a doubt if next has a fault that good lacks, unless good is nil.
 func (h *home) newFault(next, good Set) error {
 	faults := h.faults(next)

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/splice"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -141,6 +141,16 @@ func (m *Master) Run(ctx context.Context) error {
 	}
 }
 
+// Rescan looks at the disk. If files have changed, it waits until they have settled and are
+// accepted or held back.
+func (m *Master) Rescan(ctx context.Context) {
+	for m.sync(ctx) == settleTime {
+		if !lifecycle.Sleep(ctx, settleTime) {
+			return
+		}
+	}
+}
+
 // sync accepts or holds the node's files if they have changed; see watch.isDue. It returns the
 // time until the next call.
 func (m *Master) sync(ctx context.Context) (pause time.Duration) {
@@ -220,40 +230,6 @@ func (m *Master) makePassword() ([]byte, error) {
 	}
 	m.log.Info("Random password chosen for agent authentication; read it in " + layout.EnrolPassword + ".")
 	return content, nil
-}
-
-// checkChange returns an error if local files must not replace the last good ones.
-func (m *Master) checkChange(local Set) error {
-	cfg, err := m.check(local, m.good)
-	if cfg == nil || m.good == nil {
-		return err
-	}
-	shipped, before := local.part(true), m.good.part(true)
-	if set := cfg.Testudo.Integrity; set.HoldShrink {
-		if err := checkLoss(len(shipped), len(before), set.ShrinkRatio); err != nil {
-			return err
-		}
-	}
-	if !cfg.Testudo.Integrity.HoldBroken {
-		return nil
-	}
-	if err == nil && local[layout.Overrides] != nil { // they can hide a fault that the followers would have
-		err = m.newFault(local.withoutOverrides(), m.good.withoutOverrides())
-	}
-	concernsRules := func(name string) bool {
-		return strings.HasPrefix(name, "ruleset.") || strings.HasPrefix(name, "analysisd.")
-	}
-	if err != nil || shipped.equal(before) && !slices.ContainsFunc(local.values().Differences(m.good.values()), concernsRules) {
-		return err
-	}
-	if err = m.cfg.CheckRuleset(cfg, shipped); err == nil {
-		return nil
-	}
-	old, _ := m.load(m.good)
-	if known := m.cfg.CheckRuleset(old, before); known != nil && known.Error() == err.Error() {
-		return nil // this change isn't the cause
-	}
-	return doubt{err}
 }
 
 // editionOf returns the edition of local files. A file that nobody has edited keeps its accepted

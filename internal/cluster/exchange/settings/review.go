@@ -3,8 +3,6 @@ package settings
 import (
 	"bytes"
 	"cmp"
-	"context"
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +10,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -29,16 +26,6 @@ type Review struct {
 // Review returns the state as of the last look at the disk, or nil if no files were ever good.
 // It is also nil on an elected master whose files are its own, because the next master has others.
 func (m *Master) Review() *Review { return m.reviewed.Load() }
-
-// Rescan looks at the disk. If files have changed, it waits until they have settled and are
-// accepted or held back.
-func (m *Master) Rescan(ctx context.Context) {
-	for m.sync(ctx) == settleTime {
-		if !lifecycle.Sleep(ctx, settleTime) {
-			return
-		}
-	}
-}
 
 // Subscribe signals wake whenever the result of Review changes, until cancel is called. There can
 // be one subscriber.
@@ -138,82 +125,4 @@ func (h *home) hideOwn(edited, good Set) {
 	if own, _ := config.CheckConf(config.ConfPath, bytes.NewReader(good[config.ConfPath])); own.Key != "" && len(edited[config.ConfPath]) > 0 {
 		edited[config.ConfPath] = bytes.ReplaceAll(edited[config.ConfPath], []byte(own.Key.Reveal()), []byte("***"))
 	}
-}
-
-// Restore replaces some accepted files; a nil content deletes one, but returns overrides.yaml to
-// its last accepted version. The node keeps its own values as they were last accepted, and its
-// present key. Restore returns nil once the result is checked, committed and applied; otherwise
-// the files stay as they were. With dry, it only checks.
-func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	r := m.Review()
-	if r == nil {
-		return errNoOffer
-	}
-	local, err := m.read(secrets(r.Accepted, files))
-	if err != nil {
-		return err
-	}
-	set := maps.Clone(r.Accepted)
-	maps.Copy(set, files)
-	own := r.local.withKeyOf(local, false)
-	rendered, err := render(set, own)
-	if err != nil {
-		return err
-	}
-	next := maps.Clone(local)
-	for file, content := range files {
-		if content != nil && bytes.Equal(content, r.Accepted[file]) {
-			next.put(file, own[file]) // byte for byte
-		} else {
-			next.put(file, rendered[file])
-		}
-	}
-	write := func() error {
-		_, err := m.install(local, next, nil)
-		return err
-	}
-	if m.isActive() && !dry {
-		return m.change(ctx, local, next, write)
-	}
-	if err := m.checkChange(next); err != nil || dry {
-		return err
-	}
-	if err := write(); err != nil {
-		return err
-	}
-	_ = m.reload(ctx) // the node reports and retries what it can't apply
-	return nil
-}
-
-// Standing reports whether the node follows, and identifies the edition that it has last
-// applied, for Master.Behind.
-func (w *Worker) Standing() (follows bool, applied string) {
-	if id := w.standing.Load(); id != nil {
-		applied = id.String()
-	}
-	return w.Follows(), applied
-}
-
-// Publishes reports whether the master offers settings to followers.
-func (m *Master) Publishes() bool { return m.current(false) != nil }
-
-// Applies reports whether the master applies or holds back each change of its files by itself.
-func (m *Master) Applies() bool { return m.Publishes() && m.Review() != nil }
-
-// Behind returns why a follower that has applied this edition lacks the master's settings, or "".
-// isArriving says that it has reported no problem, so that waiting should help.
-func (m *Master) Behind(node, applied string) (reason string, isArriving bool) {
-	m.offerMu.Lock()
-	defer m.offerMu.Unlock()
-	for s, problem := range m.followers {
-		if s.Name() == node {
-			return problem, false
-		}
-	}
-	if m.full == nil || applied == m.full.id.String() || applied == m.plain.id.String() {
-		return "", false
-	}
-	return "they haven't arrived yet", true
 }

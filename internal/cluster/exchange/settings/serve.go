@@ -158,3 +158,25 @@ func (m *Master) note(s *session.Session, problem string) {
 	text := strings.Join(all[:min(len(all), 3)], "; ")
 	m.cfg.Health.Raise(condBehind, status.Warning, fmt.Sprintf("The settings aren't in force on %d of the nodes: %s.", len(all), text), remedy)
 }
+
+// Publishes reports whether the master offers settings to followers.
+func (m *Master) Publishes() bool { return m.current(false) != nil }
+
+// Applies reports whether the master applies or holds back each change of its files by itself.
+func (m *Master) Applies() bool { return m.Publishes() && m.Review() != nil }
+
+// Behind returns why a follower that has applied this edition lacks the master's settings, or "".
+// isArriving says that it has reported no problem, so that waiting should help.
+func (m *Master) Behind(node, applied string) (reason string, isArriving bool) {
+	m.offerMu.Lock()
+	defer m.offerMu.Unlock()
+	for s, problem := range m.followers {
+		if s.Name() == node {
+			return problem, false
+		}
+	}
+	if m.full == nil || applied == m.full.id.String() || applied == m.plain.id.String() {
+		return "", false
+	}
+	return "they haven't arrived yet", true
+}

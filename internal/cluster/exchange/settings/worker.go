@@ -27,9 +27,6 @@ var (
 	errNotApplied = errors.New("they are installed, but not applied")
 )
 
-// firstOfferTime is how long a busy master may take to check its settings for the first time.
-const firstOfferTime = 10 * time.Second
-
 // Worker is the worker's end. It does nothing unless the node follows.
 type Worker struct {
 	*Keeper
@@ -57,6 +54,15 @@ func (w *Worker) masterName() string {
 		return *name
 	}
 	return "which 'testudo ctl nodes' names"
+}
+
+// Standing reports whether the node follows, and identifies the edition that it has last
+// applied, for Master.Behind.
+func (w *Worker) Standing() (follows bool, applied string) {
+	if id := w.standing.Load(); id != nil {
+		applied = id.String()
+	}
+	return w.Follows(), applied
 }
 
 // Run watches the files until ctx ends. It applies changes of own values, and undoes others.
@@ -230,25 +236,4 @@ func (w *Worker) fetch(ctx context.Context, s *session.Session, r report, known 
 		return nil, errors.New("the master's settings are too large, or don't match their digest")
 	}
 	return unpack(p, known)
-}
-
-// Differences returns the result of Keeper.Differences for the master's settings, whether or not
-// this node follows. The master must follow or have a follower.
-func (w *Worker) Differences(ctx context.Context) ([]string, error) {
-	s := w.session.Load()
-	if s == nil {
-		return nil, errors.New("this node has no connection to the master")
-	}
-	w.mu.Lock()
-	r := report{w.follows, w.problem}
-	w.mu.Unlock()
-	e, err := w.fetch(ctx, s, r, nil)
-	for wait := time.Now().Add(firstOfferTime); errors.Is(err, errNoOffer) && ctx.Err() == nil && time.Now().Before(wait); { // the master may just have got its identity
-		lifecycle.Sleep(ctx, settleTime)
-		e, err = w.fetch(ctx, s, r, nil)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return w.Keeper.Differences(e.files)
 }

@@ -7,13 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"syscall"
 
 	"testudo/internal/installation/config"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
 	"testudo/internal/platform/confine"
 )
 
@@ -115,55 +113,4 @@ func (k *Keeper) repair() (notes []string, err error) {
 		return notes, fmt.Errorf("the settings are broken (%w), and restoring the last good ones failed: %w", broken, err)
 	}
 	return append(notes, fmt.Sprintf("The settings are broken: %s. The node starts with its last good settings%s.", broken, savedNote(savedIn))), nil
-}
-
-// Differences returns the names of the effective settings, and of the other files, that would
-// change if the node followed a master with this Set. It never returns values.
-func (k *Keeper) Differences(set Set) ([]string, error) {
-	local, err := k.read(secrets(set))
-	if err != nil {
-		return nil, err
-	}
-	next, err := render(set, local)
-	if err != nil {
-		return nil, err
-	}
-	var names []string
-	for file := range local.changesTo(next) {
-		if InRuleset(file) {
-			names = append(names, rulesetDir+"/")
-		} else if file != layout.EnrolPassword || usesPassword(next) {
-			names = append(names, differences(file, local[file], next[file])...)
-		}
-	}
-	before, after := k.effective(local), k.effective(next)
-	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { // written differently, such as a default that is spelt out
-		return before[name] != "" && before[name] != "***" && before[name] == after[name]
-	}), nil
-}
-
-func (k *Keeper) effective(local Set) map[string]string {
-	cfg, _ := k.load(local) // invalid values show as their defaults
-	values := map[string]string{}
-	for _, s := range cfg.Explain() {
-		values[s.Path] = s.Value
-	}
-	return values
-}
-
-// SetFollow writes settings.follow into testudo.yaml.
-func (k *Keeper) SetFollow(follow bool) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	local := Set{}
-	err := k.readInto(local, []string{layout.Settings})
-	text, parseErr := splice.WithOwn(local[layout.Settings], config.FollowSetting, strconv.FormatBool(follow))
-	if err = errors.Join(err, parseErr); err == nil {
-		err = k.write(Set{layout.Settings: text})
-	}
-	if err != nil {
-		return fmt.Errorf("set %s in %s: %w", config.FollowSetting, layout.Settings, err)
-	}
-	return nil
 }
