@@ -1,0 +1,205 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/status"
+)
+
+// This file starts and stops parts of a service while the node runs.
+
+// parts holds services that start and stop while the node runs. Their appliers, status and
+// stage are ignored.
+type parts struct {
+	b     *base
+	tasks lifecycle.Set
+
+	mu      sync.Mutex
+	members map[*service]*lifecycle.Member
+}
+
+// newParts adds the task that runs the parts of s.
+func (s *service) newParts(b *base, name string) *parts {
+	p := &parts{b: b, members: map[*service]*lifecycle.Member{}}
+	s.parts = p
+	s.run(name, p.tasks.Run)
+	s.onClose(func() error { return p.remove(p.all()...) })
+	return p
+}
+
+func (p *parts) add(part *service) {
+	group := lifecycle.New(p.b.log)
+	for _, t := range part.tasks {
+		group.Add(t.name, t.run)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.members[part] = p.tasks.Add(group.Run)
+}
+
+// remove stops and closes parts.
+func (p *parts) remove(parts ...*service) (err error) {
+	for _, part := range parts {
+		p.mu.Lock()
+		member := p.members[part]
+		delete(p.members, part)
+		p.mu.Unlock()
+		p.tasks.Remove(member)
+		err = errors.Join(err, part.close())
+	}
+	return err
+}
+
+// drop is like remove, but logs the error, which must not undo a change.
+func (p *parts) drop(part *service) {
+	if err := p.remove(part); err != nil {
+		p.b.log.Error("Closing a service failed", "error", err)
+	}
+}
+
+// all returns the parts in no particular order. p may be nil.
+func (p *parts) all() []*service {
+	if p == nil {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Keys(p.members))
+}
+
+// rebuilt describes a service that is stopped and built anew when its settings change.
+type rebuilt struct {
+	what        string
+	owns, reads config.Selection // reads adds the settings of earlier appliers; either may be nil
+	// prepare is called before the old part is stopped, and can refuse the change. It may be nil.
+	prepare func(next *config.Config) error
+	// build fills in a part. Its conditions on health end with it.
+	build func(part *service, cfg *config.Config, health *status.Board)
+}
+
+func (r rebuilt) service(b *base) *service {
+	s := new(service)
+	parts := s.newParts(b, r.what)
+	start := func(cfg *config.Config) *service {
+		part, health := new(service), b.health.Scope()
+		part.onClose(always(health.ClearOwn))
+		r.build(part, cfg, health)
+		parts.add(part)
+		return part
+	}
+	uses := func(c *config.Config) (all []any) {
+		for _, selected := range []config.Selection{r.owns, r.reads} {
+			if selected != nil {
+				all = append(all, selected(c)...)
+			}
+		}
+		return all
+	}
+	part := start(b.cfg)
+	s.applies(r.what, r.owns, b.onChange(uses, func(_ context.Context, next *config.Config) error {
+		if r.prepare != nil {
+			if err := r.prepare(next); err != nil {
+				return err
+			}
+		}
+		parts.drop(part)
+		part = start(next)
+		return nil
+	}))
+	return s
+}
+
+// port describes a network port that a server of type T listens at.
+type port[T any] struct {
+	number   int
+	udp      bool
+	settings any // what can change only by opening the port again; comparable
+	open     func(part *service) (T, error)
+
+	server T // set once the port is open
+	part   *service
+}
+
+// ports holds the open ports of a service.
+type ports[T any] struct {
+	parts *parts
+	open  atomic.Pointer[[]*port[T]]
+}
+
+func (p *ports[T]) list() []*port[T] {
+	if open := p.open.Load(); open != nil {
+		return slices.Clone(*open)
+	}
+	return nil
+}
+
+// servers returns the servers of the open ports.
+func (p *ports[T]) servers() (all []T) {
+	for _, open := range p.list() {
+		all = append(all, open.server)
+	}
+	return all
+}
+
+func (p *ports[T]) start(at *port[T]) error {
+	part := new(service)
+	server, err := at.open(part)
+	if err == nil {
+		at.server, at.part = server, part
+		p.parts.add(part)
+	}
+	return err
+}
+
+// use opens the wanted ports that aren't open yet, and then closes the others. After an error
+// the old ports are open.
+func (p *ports[T]) use(wanted []*port[T]) (err error) {
+	old, leaving := p.list(), p.list()
+	var fresh, opened, closed []*port[T]
+	for i, w := range wanted {
+		if at := slices.IndexFunc(leaving, func(o *port[T]) bool { return o.settings == w.settings }); at >= 0 {
+			wanted[i] = leaving[at]
+			leaving = slices.Delete(leaving, at, at+1)
+		} else {
+			fresh = append(fresh, w)
+		}
+	}
+	for _, w := range fresh {
+		for err = p.start(w); errors.Is(err, syscall.EADDRINUSE); err = p.start(w) { // perhaps by a port that is to be closed
+			at := slices.IndexFunc(leaving, func(o *port[T]) bool { return o.number == w.number && o.udp == w.udp })
+			if at < 0 {
+				break
+			}
+			p.parts.drop(leaving[at].part)
+			closed = append(closed, leaving[at])
+			leaving = slices.Delete(leaving, at, at+1)
+		}
+		if err != nil {
+			leaving, wanted = opened, slices.DeleteFunc(old, func(o *port[T]) bool { return slices.Contains(closed, o) })
+			break
+		}
+		opened = append(opened, w)
+	}
+	for _, o := range leaving {
+		p.parts.drop(o.part)
+	}
+	for i := 0; err != nil && i < len(closed); i++ {
+		again := *closed[i]
+		if lost := p.start(&again); lost != nil {
+			err = fmt.Errorf("%w; the old port is closed too: %w", err, lost)
+		} else {
+			wanted = append(wanted, &again)
+		}
+	}
+	p.open.Store(&wanted)
+	return err
+}
