@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,10 +69,7 @@ type live struct {
 
 // current returns the settings that are in force. Those that no applier owns equal b.cfg.
 func (b *base) current() *config.Config {
-	if cfg := b.live.running.Load(); cfg != nil {
-		return cfg
-	}
-	return b.cfg
+	return cmp.Or(b.live.running.Load(), b.cfg)
 }
 
 // currentPlan is like b.plan, but knows that enrolment and syslog can be turned on and off.
@@ -137,9 +135,8 @@ func (b *base) settingsStatus() report.Settings {
 
 // applyLocked calls the appliers with b.live.wanted, and reports the outcome.
 func (b *base) applyLocked(ctx context.Context) error {
-	l, log, before := &b.live, b.taskLog("Settings"), *b.current()
-	before.Cluster.Key = b.key.Text() // a rotation changes the key and the file by itself
-	l.running.Store(&before)
+	l, log, before := &b.live, b.taskLog("Settings"), b.withCurrentKey() // a rotation changes the key and the file by itself
+	l.running.Store(before)
 	var failures []error
 	now := report.Settings{ReloadedAt: time.Now()}
 	for _, a := range l.appliers {

@@ -162,44 +162,57 @@ func (p *ports[T]) start(at *port[T]) error {
 
 // use opens the wanted ports that aren't open yet, and then closes the others. After an error
 // the old ports are open.
-func (p *ports[T]) use(wanted []*port[T]) (err error) {
-	old, leaving := p.list(), p.list()
-	var fresh, opened, closed []*port[T]
+func (p *ports[T]) use(wanted []*port[T]) error {
+	unwanted := p.list()
 	for i, w := range wanted {
-		if at := slices.IndexFunc(leaving, func(o *port[T]) bool { return o.settings == w.settings }); at >= 0 {
-			wanted[i] = leaving[at]
-			leaving = slices.Delete(leaving, at, at+1)
-		} else {
-			fresh = append(fresh, w)
+		if at := slices.IndexFunc(unwanted, func(o *port[T]) bool { return o.settings == w.settings }); at >= 0 {
+			wanted[i] = unwanted[at]
+			unwanted = slices.Delete(unwanted, at, at+1)
 		}
 	}
-	for _, w := range fresh {
-		for err = p.start(w); errors.Is(err, syscall.EADDRINUSE); err = p.start(w) { // perhaps by a port that is to be closed
-			at := slices.IndexFunc(leaving, func(o *port[T]) bool { return o.number == w.number && o.udp == w.udp })
+	var opened, closed []*port[T]
+	for _, w := range wanted {
+		if w.part != nil {
+			continue // it is open already
+		}
+		err := p.start(w)
+		for errors.Is(err, syscall.EADDRINUSE) { // an unwanted port may be in the way
+			at := slices.IndexFunc(unwanted, func(o *port[T]) bool { return o.number == w.number && o.udp == w.udp })
 			if at < 0 {
 				break
 			}
-			p.parts.drop(leaving[at].part)
-			closed = append(closed, leaving[at])
-			leaving = slices.Delete(leaving, at, at+1)
+			p.parts.drop(unwanted[at].part)
+			closed = append(closed, unwanted[at])
+			unwanted = slices.Delete(unwanted, at, at+1)
+			err = p.start(w)
 		}
 		if err != nil {
-			leaving, wanted = opened, slices.DeleteFunc(old, func(o *port[T]) bool { return slices.Contains(closed, o) })
-			break
+			return p.undo(opened, closed, err)
 		}
 		opened = append(opened, w)
 	}
-	for _, o := range leaving {
+	for _, o := range unwanted {
 		p.parts.drop(o.part)
 	}
-	for i := 0; err != nil && i < len(closed); i++ {
-		again := *closed[i]
-		if lost := p.start(&again); lost != nil {
-			err = fmt.Errorf("%w; the old port is closed too: %w", err, lost)
+	p.open.Store(&wanted)
+	return nil
+}
+
+// undo reverses a call of use that has failed with err. It returns err, extended by any failure
+// to reopen a port.
+func (p *ports[T]) undo(opened, closed []*port[T], err error) error {
+	for _, o := range opened {
+		p.parts.drop(o.part)
+	}
+	open := slices.DeleteFunc(p.list(), func(o *port[T]) bool { return slices.Contains(closed, o) })
+	for _, o := range closed {
+		reopened := *o // readers of the old list may still use o
+		if failure := p.start(&reopened); failure != nil {
+			err = fmt.Errorf("%w; the old port is closed too: %w", err, failure)
 		} else {
-			wanted = append(wanted, &again)
+			open = append(open, &reopened)
 		}
 	}
-	p.open.Store(&wanted)
+	p.open.Store(&open)
 	return err
 }
