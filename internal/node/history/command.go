@@ -66,16 +66,21 @@ type File struct {
 func filesOf(changes []change) []File {
 	files := make([]File, len(changes))
 	for i, c := range changes {
-		files[i] = File{Path: c.Path, Action: "changed", TooLarge: c.New.TooLarge}
-		switch {
-		case c.Path == layout.Overrides: // a held edit; the history has no version to compare
-		case !c.Old.exists():
-			files[i].Action = "added"
-		case !c.New.exists():
-			files[i].Action = "deleted"
-		}
+		files[i] = File{Path: c.Path, Action: c.action(), TooLarge: c.New.TooLarge}
 	}
 	return files
+}
+
+// action returns the value of File.Action.
+func (c change) action() string {
+	switch {
+	case c.Path == layout.Overrides: // a held edit; the history has no version to compare
+	case !c.Old.exists():
+		return "added"
+	case !c.New.exists():
+		return "deleted"
+	}
+	return "changed"
 }
 
 // Handle runs a Request and returns a Report, both as JSON.
@@ -155,8 +160,17 @@ func (q query) held() map[file]string {
 	return held
 }
 
+// heldByPath returns the value of Report.Held.
+func (q query) heldByPath() map[string]string {
+	held := map[string]string{}
+	for f, reason := range q.held() {
+		held[f.Path] = reason
+	}
+	return held
+}
+
 func (q query) list() Report {
-	r := Report{Dropped: q.store.latest() - len(q.store.entries), Held: map[string]string{}}
+	r := Report{Dropped: q.store.latest() - len(q.store.entries), Held: q.heldByPath()}
 	for _, e := range slices.Backward(q.store.entries) {
 		switch changes := q.changesOf(e); {
 		case len(changes) == 0 && len(q.Paths) > 0 && e.By.Kind != ByStart:
@@ -165,9 +179,6 @@ func (q query) list() Report {
 		default:
 			r.Entries = append(r.Entries, Entry{e.Number, e.Time, e.By, e.Note, filesOf(changes)})
 		}
-	}
-	for f, reason := range q.held() {
-		r.Held[f.Path] = reason
 	}
 	for name := range q.cfg.Sources {
 		if q.snapshots[name] == nil {

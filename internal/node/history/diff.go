@@ -34,26 +34,26 @@ type revision struct {
 }
 
 func (q query) diff(ctx context.Context) (r Report, err error) {
-	var changes []change
-	switch numbers := q.Numbers; {
-	case len(numbers) == 0 && len(q.held()) > 0:
-		return q.diffHeld(ctx), nil
-	case len(numbers) > 1:
-		r.Summary = fmt.Sprintf("From entry %d to entry %d", numbers[0], numbers[1])
-		changes, err = q.between(numbers[0], numbers[1])
-	case len(numbers) == 0:
-		var last int
-		if last, err = q.lastChange(); err != nil {
+	numbers := q.Numbers
+	if len(numbers) == 0 {
+		if len(q.held()) > 0 {
+			return q.diffHeld(ctx), nil
+		}
+		last, err := q.lastChange()
+		if err != nil {
 			return r, err
 		}
 		numbers = []int{last}
-		fallthrough
-	default:
-		r.Summary = fmt.Sprintf("Entry %d", numbers[0])
-		if changes, err = q.between(max(numbers[0]-1, 1), numbers[0]); err == nil {
-			r.Entries = slices.DeleteFunc(q.list().Entries, func(e Entry) bool { return e.Number != numbers[0] })
-		}
 	}
+	from, to := max(numbers[0]-1, 1), numbers[0]
+	if len(numbers) > 1 {
+		from, to = numbers[0], numbers[1]
+		r.Summary = fmt.Sprintf("From entry %d to entry %d", from, to)
+	} else {
+		r.Summary = fmt.Sprintf("Entry %d", to)
+		r.Entries = slices.DeleteFunc(q.list().Entries, func(e Entry) bool { return e.Number != to })
+	}
+	changes, err := q.between(from, to)
 	r.Files, r.Diff = filesOf(changes), unified(q.load(ctx, changes, nil))
 	return r, err
 }
@@ -64,7 +64,7 @@ func (q query) diffHeld(ctx context.Context) Report {
 		v.Old, v.New, v.old, v.new, v.oldErr, v.newErr = v.New, v.Old, v.new, v.old, v.newErr, v.oldErr
 		revisions[i] = v
 	}
-	return Report{Summary: "Edits that the master holds back", Held: q.list().Held, Files: filesOf(changesIn(revisions)), Diff: unified(revisions)}
+	return Report{Summary: "Edits that the master holds back", Held: q.heldByPath(), Files: filesOf(changesIn(revisions)), Diff: unified(revisions)}
 }
 
 func changesIn(revisions []revision) (changes []change) {
@@ -120,7 +120,7 @@ func unified(revisions []revision) string {
 			v.writeHunks(&b)
 			continue
 		}
-		fmt.Fprintf(&b, "%s %s (not shown: %s)\n", escape(v.Path), filesOf([]change{v.change})[0].Action, escape(hidden))
+		fmt.Fprintf(&b, "%s %s (not shown: %s)\n", escape(v.Path), v.action(), escape(hidden))
 	}
 	return b.String()
 }

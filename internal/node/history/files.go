@@ -41,8 +41,7 @@ func (f Files) Snapshot() *Snapshot {
 	if !ok {
 		return nil
 	}
-	withheld := slices.Collect(maps.Keys(accepted.Withheld))
-	s := &Snapshot{Held: map[string]string{}, Open: accepted.Open, Edited: f.Home.ReadFile, Unknown: func(path string) bool { return isBelow(path, withheld) }}
+	s := &Snapshot{Held: map[string]string{}, Open: accepted.Open, Edited: f.Home.ReadFile, Unknown: slices.Collect(maps.Keys(accepted.Withheld))}
 	s.Files = slices.DeleteFunc(slices.Clone(accepted.Files.Entries()), func(e manifest.Entry) bool { return !isRecorded(e.Path) })
 	for path, reason := range accepted.Withheld {
 		if reason, held := strings.CutPrefix(reason, integrity.HeldBack); held && isRecorded(path) {

@@ -40,8 +40,8 @@ type Source interface {
 // Snapshot is the state of a Source at one moment.
 type Snapshot struct {
 	Files   []manifest.Entry
-	Unknown func(path string) bool // reports whether a path that Files lacks may exist nevertheless
-	Held    map[string]string      // the files whose edit isn't accepted, with the reason
+	Unknown []string          // files and directories that may exist although Files lacks them
+	Held    map[string]string // the files whose edit isn't accepted, with the reason
 	Open    func(ctx context.Context, file manifest.Entry) (io.ReadCloser, error)
 	// Edited returns a held file as it is on disk, or fs.ErrNotExist if it was deleted.
 	Edited func(path string) ([]byte, error)
@@ -100,19 +100,8 @@ func (h *History) Run(ctx context.Context) error {
 	}
 	var failures logging.Recurring
 	for ctx.Err() == nil {
-		var changed int
-		err := h.locked(ctx, func() error {
-			if changed = len(h.compare(h.snapshots())); changed > manyFiles && h.store.latest() > 0 {
-				return nil
-			}
-			changed = 0
-			return h.record(ctx)
-		})
-		if changed > 0 && lifecycle.Sleep(ctx, min(time.Duration(changed)*pausePerFile, maxPause)) {
-			err = h.locked(ctx, func() error { return h.record(ctx) })
-		}
 		var retry <-chan time.Time
-		switch {
+		switch err := h.recordGently(ctx); {
 		case err == nil:
 			failures.Recovered(h.cfg.Log, "Changes are recorded in the history again.")
 			h.cfg.Health.Clear(condUnrecorded)
@@ -129,6 +118,22 @@ func (h *History) Run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// recordGently records the accepted changes, after a pause if there are more than manyFiles.
+func (h *History) recordGently(ctx context.Context) error {
+	var pause time.Duration
+	err := h.locked(ctx, func() error {
+		if changed := len(h.compare(h.snapshots())); changed > manyFiles && h.store.latest() > 0 {
+			pause = min(time.Duration(changed)*pausePerFile, maxPause)
+			return nil
+		}
+		return h.record(ctx)
+	})
+	if pause == 0 || !lifecycle.Sleep(ctx, pause) {
+		return err
+	}
+	return h.locked(ctx, func() error { return h.record(ctx) })
 }
 
 // locked calls f with exclusive access to the open store.

@@ -61,7 +61,7 @@ func (s *fakeSource) Snapshot() *Snapshot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	files := maps.Clone(s.accepted)
-	snapshot := &Snapshot{Held: maps.Clone(s.held), Edited: s.home.ReadFile, Unknown: func(string) bool { return false }}
+	snapshot := &Snapshot{Held: maps.Clone(s.held), Edited: s.home.ReadFile}
 	snapshot.Open = func(_ context.Context, e manifest.Entry) (io.ReadCloser, error) {
 		return io.NopCloser(bytes.NewReader(files[e.Path])), nil
 	}

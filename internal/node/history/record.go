@@ -63,7 +63,7 @@ func (s *store) deleted(snapshots map[string]*Snapshot) (changes []change) {
 		}
 	}
 	for f, v := range s.current {
-		if snapshot := snapshots[f.Source]; !present[f] && snapshot != nil && !snapshot.Unknown(f.Path) {
+		if snapshot := snapshots[f.Source]; !present[f] && snapshot != nil && !isBelow(f.Path, snapshot.Unknown) {
 			changes = append(changes, change{file: f, Old: v})
 		}
 	}

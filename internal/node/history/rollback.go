@@ -71,7 +71,7 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	}
 	r = Report{Summary: "This rollback " + step + ".", Files: filesOf(changesIn(revisions)), Plan: fmt.Sprintf("%x", plan.Sum(nil))}
 	if r.Notes = groupNotes(q.snapshots[FilesSource], edits[FilesSource]); q.Op == OpPlan {
-		r.Diff, r.Held = unified(revisions), q.list().Held
+		r.Diff, r.Held = unified(revisions), q.heldByPath()
 		return r, nil
 	}
 	if q.ID != "" && q.ID != r.Plan {

@@ -26,7 +26,7 @@ func (s *Settings) Snapshot() *Snapshot {
 		return s.snapshot
 	}
 	s.reviewed, s.snapshot = r, &Snapshot{
-		Held: map[string]string{}, Unknown: func(string) bool { return false },
+		Held: map[string]string{},
 		Open: func(_ context.Context, e manifest.Entry) (io.ReadCloser, error) {
 			return io.NopCloser(bytes.NewReader(r.Accepted[e.Path])), nil
 		},
