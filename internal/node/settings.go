@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// newKeeper returns the keeper of the files that follow the master.
+// newKeeper returns the Keeper of the files that follow the master.
 func newKeeper(b *base) *settings.Keeper {
 	return settings.NewKeeper(settings.Config{Node: b.cfg, Home: b.home, Reload: b.Reload, Log: b.taskLog("Settings")})
 }
@@ -22,7 +22,7 @@ func newKeeper(b *base) *settings.Keeper {
 func (s *roleRunner) masterSettings(ctx context.Context, r *role, lease ledger.Lease) {
 	m := r.master
 	m.settings = settings.NewMaster(ctx, s.files.settings, settings.MasterConfig{
-		Lease: lease, Decision: s.files.states.TakeSettingsDecision, Held: s.files.states.SetSettingsHeld, Health: r.health,
+		Lease: lease, TakeDecision: s.files.states.TakeSettingsDecision, SetHeld: s.files.states.SetSettingsHeld, Health: r.health,
 		CheckRuleset: func(cfg *config.Config, shipped map[string][]byte) error {
 			return filecheck.Ruleset(cfg, shipped, m.files.Released)
 		},

@@ -36,7 +36,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	}
 	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
-	restarts := &rollout.Worker{Node: s.restarts, Standing: func() (bool, string) { return w.settings.Standing() }}
+	restarts := &rollout.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: identities.Handle,
 		Key: sharedkey.HandleOnWorker, DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },

@@ -42,7 +42,7 @@ func newMaster(own Node) *Master {
 }
 
 func connect(t *testing.T, m *Master, name string, role identity.Role, node Node) *Worker {
-	w := &Worker{Node: node, Standing: func() (bool, string) { return true, "e1" }}
+	w := &Worker{Node: node, FollowState: func() (bool, string) { return true, "e1" }}
 	pairtest.Connect(t, name, false, func(e *pairtest.End) {
 		e.SetIdentity(&identity.Peer{Name: name, Role: role})
 		pairtest.Of(m.Offer)(e)

@@ -12,9 +12,9 @@ import (
 // Worker is a worker's end of the exchange.
 type Worker struct {
 	Node Node
-	// Standing reports whether the node follows the master's settings, and State.Edition.
-	Standing func() (follows bool, edition string)
-	master   atomic.Pointer[session.Session]
+	// FollowState reports whether the node follows the master's settings, and State.Edition.
+	FollowState func() (follows bool, edition string)
+	master      atomic.Pointer[session.Session]
 }
 
 // Offer implements member.Exchange.
@@ -29,7 +29,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 			w.Node.Restart()
 		}
 		state := w.Node.State()
-		follows, edition := w.Standing()
+		follows, edition := w.FollowState()
 		if state.Own, state.Edition = !follows, edition; follows {
 			state.Unread = nil // a follower reads or undoes each change by itself
 		}

@@ -11,12 +11,12 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// ErrRefused is wrapped by the errors for a change that is broken, or made on the wrong node.
+// ErrRefused is wrapped in the error for a change that is broken, or made on the wrong node.
 var ErrRefused = errors.New("the change is refused")
 
 // Snapshot returns the cluster's settings without ruleset/, for a node that joins; see Join.
 func (m *Master) Snapshot(ctx context.Context) ([]byte, error) {
-	m.wanted.Store(true)
+	m.hasFollowers.Store(true)
 	m.Rescan(ctx)
 	if e := m.current(true); e != nil {
 		return e.packs[0], nil
@@ -43,11 +43,12 @@ func (m *Master) Upload(ctx context.Context, text []byte, write func() error) er
 	if err := errors.Join(m.readInto(next, named), m.readInto(local, named)); err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	return m.change(ctx, local, next, write)
+	return m.applyChange(ctx, local, next, write)
 }
 
-// change checks next, has write install it, and accepts it. If that fails, it restores local.
-func (m *Master) change(ctx context.Context, local, next Set, write func() error) error {
+// applyChange checks next, calls write to store it, and accepts it. If accepting fails, it restores
+// local.
+func (m *Master) applyChange(ctx context.Context, local, next Set, write func() error) error {
 	if !m.adopted {
 		return fmt.Errorf("%w: %w", ErrRefused, m.held)
 	}
@@ -58,26 +59,26 @@ func (m *Master) change(ctx context.Context, local, next Set, write func() error
 		return err
 	}
 	if err := m.accept(ctx, false); err != nil {
-		_, back := m.install(next, local, nil)
-		return errors.Join(err, back)
+		_, restoreErr := m.replaceLive(next, local, nil)
+		return errors.Join(err, restoreErr)
 	}
-	m.report(ctx, nil)
+	m.reportHeld(ctx, nil)
 	m.reviewShared()
 	return nil
 }
 
-// Restore replaces some accepted files; a nil content deletes one, but returns overrides.yaml to
-// its last accepted version. The node keeps its own values as they were last accepted, and its
-// present key. Restore returns nil once the result is checked, committed and applied; otherwise
-// the files stay as they were. With dry, it only checks.
-func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
+// Restore replaces some accepted files. A nil content deletes a file, except that it returns
+// overrides.yaml to its last accepted version. The node keeps its last accepted own values and its
+// present key. Restore returns nil once the result is checked, committed and applied; after an
+// error the files are unchanged. With dryRun, it only checks.
+func (m *Master) Restore(ctx context.Context, files Set, dryRun bool) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.Review()
 	if r == nil {
 		return errNoOffer
 	}
-	local, err := m.read(secrets(r.Accepted, files))
+	local, err := m.read(secretFiles(r.Accepted, files))
 	if err != nil {
 		return err
 	}
@@ -97,19 +98,19 @@ func (m *Master) Restore(ctx context.Context, files Set, dry bool) error {
 		}
 	}
 	write := func() error {
-		_, err := m.install(local, next, nil)
+		_, err := m.replaceLive(local, next, nil)
 		return err
 	}
-	if m.isActive() && !dry {
-		return m.change(ctx, local, next, write)
+	if m.isActive() && !dryRun {
+		return m.applyChange(ctx, local, next, write)
 	}
-	if err := m.checkChange(next); err != nil || dry {
+	if err := m.checkChange(next); err != nil || dryRun {
 		return err
 	}
 	if err := write(); err != nil {
 		return err
 	}
-	_ = m.reload(ctx) // the node reports and retries what it can't apply
+	_ = m.reload(ctx) // the node reports and retries failed changes
 	return nil
 }
 
@@ -132,7 +133,7 @@ func (w *Worker) Upload(_ context.Context, text []byte, write func() error) erro
 	present, err := w.share(config.ConfPath, local[config.ConfPath])
 	if names := differences(config.ConfPath, present, uploaded); err == nil && len(names) > 0 {
 		return fmt.Errorf("%w, because this node follows the master's settings: change %s on the master, %s, or for this node alone in its %s",
-			ErrRefused, few(names), w.masterName(), layout.Overrides)
+			ErrRefused, listNames(names), w.masterName(), layout.Overrides)
 	}
 	return write()
 }

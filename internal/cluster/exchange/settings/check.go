@@ -13,16 +13,16 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// doubt is the error for a change with which nodes could start, but would lose something. An
-// operator may overrule it.
-type doubt struct{ error }
+// softError is the error for a change with which nodes could start, but some feature would stop
+// working. An operator may overrule it.
+type softError struct{ error }
 
-func isDoubt(err error) bool {
-	_, ok := errors.AsType[doubt](err)
+func isSoft(err error) bool {
+	_, ok := errors.AsType[softError](err)
 	return ok
 }
 
-// maxPassword is the length from which enrolment refuses a password.
+// maxPassword is the length in bytes from which enrolment refuses a password.
 const maxPassword = 4096
 
 // load reads the configuration that the node would have with these local files.
@@ -35,8 +35,8 @@ func (h *home) load(local Set) (*config.Config, []config.Problem) {
 	return config.Load(o)
 }
 
-// check returns an error if the node couldn't start with the local files next. It returns a
-// doubt if something would stop working that works with good, which may be nil.
+// check returns an error if the node couldn't start with the local files next. It returns the
+// configuration and a softError if next breaks a feature that works with good, which may be nil.
 func (h *home) check(next, good Set) (*config.Config, error) {
 	if next[config.ConfPath] == nil {
 		return nil, errors.New(config.ConfPath + " is missing")
@@ -45,19 +45,19 @@ func (h *home) check(next, good Set) (*config.Config, error) {
 	if at := slices.IndexFunc(problems, func(p config.Problem) bool { return p.Severity == config.SeverityError }); at >= 0 {
 		return nil, errors.New(h.describe(problems[at]))
 	}
-	if next[layout.EnrolPassword] == nil && good[layout.EnrolPassword] != nil && usesPassword(next) { // a random one would lock the agents out
-		return cfg, doubt{errors.New(layout.EnrolPassword + " is missing")}
+	if next[layout.EnrolPassword] == nil && good[layout.EnrolPassword] != nil && usesPassword(next) { // a random password would lock the agents out
+		return cfg, softError{errors.New(layout.EnrolPassword + " is missing")}
 	}
 	return cfg, h.newFault(next, good)
 }
 
 // checkChange returns an error if local files must not replace the last good ones.
 func (m *Master) checkChange(local Set) error {
-	cfg, err := m.check(local, m.good)
-	if cfg == nil || m.good == nil {
+	cfg, err := m.check(local, m.lastGood)
+	if cfg == nil || m.lastGood == nil {
 		return err
 	}
-	shipped, before := local.part(true), m.good.part(true)
+	shipped, before := local.part(true), m.lastGood.part(true)
 	if set := cfg.Testudo.Integrity; set.HoldShrink {
 		if err := checkLoss(len(shipped), len(before), set.ShrinkRatio); err != nil {
 			return err
@@ -66,26 +66,26 @@ func (m *Master) checkChange(local Set) error {
 	if !cfg.Testudo.Integrity.HoldBroken {
 		return nil
 	}
-	if err == nil && local[layout.Overrides] != nil { // they can hide a fault that the followers would have
-		err = m.newFault(local.withoutOverrides(), m.good.withoutOverrides())
+	if err == nil && local[layout.Overrides] != nil { // overrides can hide a fault that the followers would have
+		err = m.newFault(local.withoutOverrides(), m.lastGood.withoutOverrides())
 	}
 	concernsRules := func(name string) bool {
 		return strings.HasPrefix(name, "ruleset.") || strings.HasPrefix(name, "analysisd.")
 	}
-	if err != nil || shipped.equal(before) && !slices.ContainsFunc(local.values().Differences(m.good.values()), concernsRules) {
+	if err != nil || shipped.equal(before) && !slices.ContainsFunc(local.values().Differences(m.lastGood.values()), concernsRules) {
 		return err
 	}
 	if err = m.cfg.CheckRuleset(cfg, shipped); err == nil {
 		return nil
 	}
-	old, _ := m.load(m.good)
+	old, _ := m.load(m.lastGood)
 	if known := m.cfg.CheckRuleset(old, before); known != nil && known.Error() == err.Error() {
 		return nil // this change isn't the cause
 	}
-	return doubt{err}
+	return softError{err}
 }
 
-// newFault returns a doubt if next has a fault that good lacks, unless good is nil.
+// newFault returns a softError if next has a fault that good lacks, unless good is nil.
 func (h *home) newFault(next, good Set) error {
 	faults := h.faults(next)
 	if len(faults) == 0 || good == nil {
@@ -94,19 +94,20 @@ func (h *home) newFault(next, good Set) error {
 	known := h.faults(good)
 	for _, key := range slices.Sorted(maps.Keys(faults)) {
 		if known[key] == "" {
-			return doubt{errors.New(faults[key])}
+			return softError{errors.New(faults[key])}
 		}
 	}
 	return nil
 }
 
-// faults describes what wouldn't work with local files. The keys don't depend on line numbers.
+// faults returns a description of each section, file or credential that wouldn't work with the
+// local files. The keys don't depend on line numbers, so that two results can be compared.
 func (h *home) faults(local Set) map[string]string {
 	cfg, problems := h.load(local)
 	problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return p.Severity != config.SeverityError && !p.IsStray() })
 	faults, seen := map[string]string{}, map[string]int{}
 	for _, p := range append(problems, cfg.Unusable()...) {
-		seen[p.Path+p.Text]++ // one more of the same kind is new too
+		seen[p.Path+p.Text]++ // a second problem with the same text is a new fault
 		faults[fmt.Sprint(p.Path, p.Text, seen[p.Path+p.Text])] = h.describe(p)
 	}
 	if cfg.APIError != nil {
@@ -138,7 +139,7 @@ func checkDaemonOptions(cfg *config.Config, local, next Set) error {
 		return nil
 	}
 	return fmt.Errorf("the master's %s lacks options that Wazuh's daemons on this node need; copy this node's file to the master, or add them there: %s",
-		config.OptionsPath, few(missing))
+		config.OptionsPath, listNames(missing))
 }
 
 func usesPassword(s Set) bool { return slices.Contains(s.values()["auth.use_password"], "yes") }
@@ -155,11 +156,11 @@ func (h *home) describe(p config.Problem) string {
 	return place + ": " + strings.TrimSuffix(p.Text, ".")
 }
 
-// checkLoss returns a doubt if next has lost more than the given fraction of the files in
-// ruleset/. Files that were replaced by others don't count.
+// checkLoss returns a softError if the number of files in ruleset/ has fallen from good to next by
+// more than ratio.
 func checkLoss(next, good int, ratio float64) error {
 	if float64(good-next) <= ratio*float64(good) {
 		return nil
 	}
-	return doubt{fmt.Errorf("%s/ has only %d of its %d files left", rulesetDir, next, good)}
+	return softError{fmt.Errorf("%s/ has only %d of its %d files left", rulesetDir, next, good)}
 }

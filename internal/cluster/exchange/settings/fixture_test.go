@@ -101,8 +101,8 @@ func (n *testNode) lead(lease ledger.Lease) {
 	n.stop()
 	n.health = status.NewBoard()
 	n.master = NewMaster(n.t.Context(), n.keeper, MasterConfig{
-		Lease: lease, Health: n.health, Decision: func(context.Context) (bool, error) { return n.accept.Swap(false), nil },
-		Held: func(context.Context, string) error { return nil },
+		Lease: lease, Health: n.health, TakeDecision: func(context.Context) (bool, error) { return n.accept.Swap(false), nil },
+		SetHeld: func(context.Context, string) error { return nil },
 		CheckRuleset: func(_ *config.Config, shipped map[string][]byte) error {
 			if string(shipped["ruleset/rules/0.xml"]) == "broken" {
 				return os.ErrInvalid

@@ -32,26 +32,27 @@ type Config struct {
 	Log    *slog.Logger
 }
 
-// Keeper looks after the settings of one node, through all its roles.
+// Keeper reads, checks and replaces the settings files of one node. It outlives the node's roles.
 type Keeper struct {
 	home
-	name      string // the node's
-	reload    func(context.Context) error
-	log       *slog.Logger
-	replacing atomic.Bool
-	shipped   atomic.Int64 // the number of installed files in ruleset/
+	name         string // of the node
+	reload       func(context.Context) error
+	log          *slog.Logger
+	replacing    atomic.Bool
+	rulesetFiles atomic.Int64 // the number of installed files in ruleset/
 
-	mu        sync.Mutex // held from reading the files until a change of them is applied
-	installed *edition   // nil if the node has never followed or published
-	good      Set        // the local files at the time when they last matched installed
-	applied   Set        // the local files that the node runs with; nil if that isn't certain
-	tolerated int        // the master's number of faults; more mean that this node is the cause
+	mu           sync.Mutex // held from reading the files until a change of them is applied
+	installed    *edition   // nil if the node has never followed or published
+	lastGood     Set        // the local files at the time when they last matched installed
+	applied      Set        // the local files that the node runs with; nil if that isn't certain
+	masterFaults int        // the master's number of faults; more mean that this node is the cause
 
-	choiceMu    sync.Mutex
-	choice      *config.Config // the last valid configuration, for settings.follow
-	choiceStamp string
+	diskMu    sync.Mutex
+	disk      *config.Config // cached result of diskConfig
+	diskStamp string
 }
 
+// state is the content of stateFile.
 type state struct {
 	Format int   `json:"format"`
 	Packs  packs `json:"packs"`
@@ -60,9 +61,9 @@ type state struct {
 
 // NewKeeper returns the Keeper of a node.
 func NewKeeper(c Config) *Keeper {
-	k := &Keeper{home: home{c.Home, c.Node.ReloadOptions()}, name: c.Node.Cluster.NodeName, reload: c.Reload, log: c.Log, choice: c.Node}
+	k := &Keeper{home: home{c.Home, c.Node.ReloadOptions()}, name: c.Node.Cluster.NodeName, reload: c.Reload, log: c.Log, disk: c.Node}
 	if err := k.readState(); err != nil {
-		k.log.Warn("Can't read the last good settings, so the present files take their place.", "file", stateFile, "error", err)
+		k.log.Warn("Can't read the last good settings; using the present files instead.", "file", stateFile, "error", err)
 	}
 	return k
 }
@@ -77,26 +78,26 @@ func (k *Keeper) readState() error {
 	var s state
 	if err := json.Unmarshal(data, &s); err != nil {
 		return err
-	} else if s.Format != formatNow {
+	} else if s.Format != currentFormat {
 		return fmt.Errorf("unknown format %d", s.Format)
 	}
 	e, err := unpack(s.Packs, nil)
 	if err != nil {
 		return err
 	}
-	k.remember(e, maps.Clone(e.files))
+	k.setInstalled(e, maps.Clone(e.files))
 	for _, file := range filesWithOwnValues {
-		k.good.put(file, s.Own[file])
+		k.lastGood.put(file, s.Own[file])
 	}
 	return nil
 }
 
-// record notes that the local files match an edition.
-func (k *Keeper) record(e *edition, local Set) error {
-	if k.installed != nil && k.installed.id == e.id && k.good.equal(local) {
+// saveState makes e the installed edition and local the last good files, and writes stateFile.
+func (k *Keeper) saveState(e *edition, local Set) error {
+	if k.installed != nil && k.installed.id == e.id && k.lastGood.equal(local) {
 		return nil
 	}
-	s := state{Format: formatNow, Packs: e.packs, Own: Set{}}
+	s := state{Format: currentFormat, Packs: e.packs, Own: Set{}}
 	for _, file := range filesWithOwnValues {
 		s.Own[file] = local[file]
 	}
@@ -104,19 +105,19 @@ func (k *Keeper) record(e *edition, local Set) error {
 	if err := k.writeFile(stateFile, data, 0o640); err != nil {
 		return fmt.Errorf("save the last good settings: %w", err)
 	}
-	k.remember(e, local)
+	k.setInstalled(e, local)
 	return nil
 }
 
-func (k *Keeper) remember(e *edition, good Set) {
-	k.installed, k.good = e, good
-	k.shipped.Store(int64(len(k.installedFiles().part(true))))
+func (k *Keeper) setInstalled(e *edition, good Set) {
+	k.installed, k.lastGood = e, good
+	k.rulesetFiles.Store(int64(len(k.installedFiles().part(true))))
 }
 
-// forget deletes the state of a node that no longer follows.
-func (k *Keeper) forget() {
+// deleteState deletes the state of a node that no longer follows.
+func (k *Keeper) deleteState() {
 	if k.installed != nil && k.remove(stateFile) == nil {
-		k.remember(nil, nil)
+		k.setInstalled(nil, nil)
 	}
 }
 
@@ -126,33 +127,33 @@ func (k *Keeper) IsReplacing() bool { return k.replacing.Load() }
 // CheckLoss returns an error while most of ruleset/ is missing and no operator has accepted that.
 // It looks at the disk, and doesn't wait for a change in progress.
 func (k *Keeper) CheckLoss() error {
-	if k.shipped.Load() == 0 {
+	if k.rulesetFiles.Load() == 0 {
 		return nil
 	}
-	set := k.chosen().Testudo
-	if !set.Integrity.HoldShrink || set.Follow == "false" {
+	cfg := k.diskConfig().Testudo
+	if !cfg.Integrity.HoldShrink || cfg.Follow == "false" {
 		return nil
 	}
 	files, _ := k.walk(rulesetDir, nil) // unreadable files count as lost
-	return checkLoss(len(files), int(k.shipped.Load()), set.Integrity.ShrinkRatio)
+	return checkLoss(len(files), int(k.rulesetFiles.Load()), cfg.Integrity.ShrinkRatio)
 }
 
-// chosen returns the last valid configuration on disk. A running node can gain an identity, or
-// be told to follow.
-func (k *Keeper) chosen() *config.Config {
-	k.choiceMu.Lock()
-	defer k.choiceMu.Unlock()
-	if stamp := k.stamp([]string{layout.Settings, layout.Overrides, layout.Identity, config.ConfPath}); stamp != k.choiceStamp {
-		k.choiceStamp = stamp
+// diskConfig returns the last valid configuration on disk. It can differ from the running one,
+// because a node can gain an identity or a new settings.follow at any time.
+func (k *Keeper) diskConfig() *config.Config {
+	k.diskMu.Lock()
+	defer k.diskMu.Unlock()
+	if stamp := k.stamp([]string{layout.Settings, layout.Overrides, layout.Identity, config.ConfPath}); stamp != k.diskStamp {
+		k.diskStamp = stamp
 		if cfg, problems := config.Load(k.options); !config.HasErrors(problems) {
-			k.choice = cfg
+			k.disk = cfg
 		}
 	}
-	return k.choice
+	return k.disk
 }
 
-// Locker returns the lock that keeps the Keeper away from the files while the node changes its
-// <key>. Unlock copies the key to the last good files, which a held change would leave outdated.
+// Locker returns the lock that the node must hold while it changes its <key>. Unlock copies the key
+// to the last good files, which would otherwise keep the old key while a change is held.
 func (k *Keeper) Locker() sync.Locker { return keyLock{&k.mu, k} }
 
 type keyLock struct {
@@ -166,15 +167,15 @@ func (l keyLock) Unlock() {
 	if k.installed == nil || k.readInto(local, []string{config.ConfPath}) != nil {
 		return
 	}
-	good := k.good.withKeyOf(local, true)
-	if err := k.record(k.installed, good); err != nil {
-		k.remember(k.installed, good)
-		k.log.Error("If this node starts with broken settings, it may return to its previous key.", "error", err)
+	good := k.lastGood.withKeyOf(local, true)
+	if err := k.saveState(k.installed, good); err != nil {
+		k.setInstalled(k.installed, good)
+		k.log.Error("Can't save the new key with the last good settings; a start with broken settings may restore the previous key.", "error", err)
 	}
 }
 
 // Follows reports whether the node takes its settings from the master.
-func (k *Keeper) Follows() bool { return k.chosen().Follows() }
+func (k *Keeper) Follows() bool { return k.diskConfig().Follows() }
 
 func (k *Keeper) installedFiles() Set {
 	if k.installed == nil {
@@ -183,10 +184,11 @@ func (k *Keeper) installedFiles() Set {
 	return k.installed.files
 }
 
-// readNamed returns the node's files, with the credentials that they name, and with more. A
-// credential that no setting names any more stays in the Set until it is deleted.
+// readNamed returns the node's files, with the credentials that the settings name and the
+// credentials in more. An installed credential stays in the Set until its file is deleted, even if
+// no setting names it any more.
 func (k *Keeper) readNamed(more ...string) (Set, error) {
-	local, err := k.read(append(secrets(k.installedFiles()), more...))
+	local, err := k.read(append(secretFiles(k.installedFiles()), more...))
 	if err != nil {
 		return nil, err
 	}
@@ -194,13 +196,13 @@ func (k *Keeper) readNamed(more ...string) (Set, error) {
 	return local, k.readInto(local, named)
 }
 
-// plan returns the local files that the node would have with set, if it can use them. It takes
-// the own values from the last good files if the present ones are broken.
+// plan returns the local files that the node would have with set, or an error if the node couldn't
+// use them. It takes the own values from the last good files if the present files are broken.
 func (k *Keeper) plan(set, local Set) (next Set, err error) {
 	own := maps.Clone(local)
 	for _, file := range splice.Files() {
-		if _, err := k.share(file, local[file]); k.good[file] != nil && (err != nil || local[file] == nil && file != config.APIConfPath) {
-			own[file] = k.good[file]
+		if _, err := k.share(file, local[file]); k.lastGood[file] != nil && (err != nil || local[file] == nil && file != config.APIConfPath) {
+			own[file] = k.lastGood[file]
 		}
 	}
 	if next, err = render(set, own); err != nil {
@@ -211,16 +213,16 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 			next[file] = local[file]
 		}
 	}
-	cfg, err := k.check(next, k.good)
-	if err != nil && (!isDoubt(err) || len(k.faults(next)) > k.tolerated) {
+	cfg, err := k.check(next, k.lastGood)
+	if err != nil && (!isSoft(err) || len(k.faults(next)) > k.masterFaults) {
 		return nil, err
 	}
 	return next, checkDaemonOptions(cfg, local, next)
 }
 
-// edits returns the files in which installing next would undo a local edit, even of a comment,
+// findEdits returns the files in which installing next would undo a local edit, even of a comment,
 // and the names of the edited settings or files.
-func (k *Keeper) edits(local, next Set) (files, names []string) {
+func (k *Keeper) findEdits(local, next Set) (files, names []string) {
 	for _, file := range local.changesTo(next).paths() {
 		unedited := k.installedFiles()[file]
 		if slices.Contains(splice.Files(), file) {
@@ -240,9 +242,10 @@ func (k *Keeper) edits(local, next Set) (files, names []string) {
 	return files, names
 }
 
-// take installs an edition of the named master.
-func (k *Keeper) take(e *edition, master string) error {
-	local, err := k.read(secrets(k.installedFiles(), e.files))
+// install writes an edition of the named master into the home, and saves the edits that this
+// undoes.
+func (k *Keeper) install(e *edition, master string) error {
+	local, err := k.read(secretFiles(k.installedFiles(), e.files))
 	if err != nil {
 		return err
 	}
@@ -250,25 +253,26 @@ func (k *Keeper) take(e *edition, master string) error {
 	if err != nil {
 		return err
 	}
-	edited, names := k.edits(local, next)
-	savedIn, err := k.install(local, next, edited)
+	edited, names := k.findEdits(local, next)
+	savedIn, err := k.replaceLive(local, next, edited)
 	if err != nil {
 		return err
 	}
 	switch changed := local.changesTo(next).paths(); {
 	case len(changed) == 0:
-	case k.good == nil && savedIn != "":
-		k.log.Info(fmt.Sprintf("This node now follows the settings of the master, %s: %s. Its previous files are saved in %s.", master, few(changed), savedIn))
-	case k.good != nil && len(edited) > 0:
+	case k.lastGood == nil && savedIn != "":
+		k.log.Info(fmt.Sprintf("This node now follows the settings of the master, %s: %s. Its previous files are saved in %s.", master, listNames(changed), savedIn))
+	case k.lastGood != nil && len(edited) > 0:
 		k.log.Warn(fmt.Sprintf("Undoing a local change to %s%s. Make the change on the master, %s, or for this node alone in %s.",
-			few(names), savedNote(savedIn), master, layout.Overrides))
+			listNames(names), savedNote(savedIn), master, layout.Overrides))
 	default:
-		k.log.Info(fmt.Sprintf("Installed the settings of the master, %s: %s.", master, few(changed)))
+		k.log.Info(fmt.Sprintf("Installed the settings of the master, %s: %s.", master, listNames(changed)))
 	}
-	return k.record(e, next)
+	return k.saveState(e, next)
 }
 
-func (k *Keeper) install(local, next Set, edited []string) (savedIn string, err error) {
+// replaceLive is replace for a running node.
+func (k *Keeper) replaceLive(local, next Set, edited []string) (savedIn string, err error) {
 	if local.equal(next) {
 		return "", nil
 	}
@@ -298,8 +302,8 @@ func savedNote(dir string) string {
 	return "; the edited files are saved in " + dir
 }
 
-// few lists the first names, safe for the log.
-func few(names []string) string {
+// listNames joins the first five names, and escapes them for the log.
+func listNames(names []string) string {
 	const most = 5
 	if len(names) > most {
 		names = append(slices.Clone(names[:most]), fmt.Sprintf("and %d more", len(names)-most))

@@ -34,61 +34,63 @@ type MasterConfig struct {
 	// CheckRuleset returns an error if the ruleset wouldn't load with this configuration, and
 	// with these files in ruleset/.
 	CheckRuleset func(cfg *config.Config, shipped map[string][]byte) error
-	// Decision reports, once, that an operator has accepted the changes that are held back.
-	Decision func(context.Context) (bool, error)
-	// Held records why a change is held back; "" means that none is.
-	Held   func(ctx context.Context, reason string) error
-	Health *status.Board
+	// TakeDecision reports, once, that an operator has accepted the held change.
+	TakeDecision func(context.Context) (bool, error)
+	// SetHeld stores why a change is held back; "" means that no change is held.
+	SetHeld func(ctx context.Context, reason string) error
+	Health  *status.Board
 }
 
-// Master is the master's end. It does nothing until this node or one of its workers follows.
+// Master is the master's end of the exchange. It is inactive until this node or one of its
+// workers follows, and then checks, commits and publishes each change of its files.
 type Master struct {
 	*Keeper
-	cfg        MasterConfig
-	wanted     atomic.Bool   // a follower has asked for the settings
-	faultCount atomic.Int64  // see offer.Faults
-	wake       chan struct{} // wakes Run
+	cfg          MasterConfig
+	hasFollowers atomic.Bool   // a follower has asked for the settings
+	faultCount   atomic.Int64  // see offer.Faults
+	wake         chan struct{} // wakes Run
 
 	reviewed   atomic.Pointer[Review]
 	subscriber atomic.Pointer[chan<- struct{}]
 
 	// Guarded by Keeper.mu.
-	adopted  bool // the node's files derive from the cluster's, so its edits are the cluster's
-	watch    watch
-	held     error
-	ownWatch watch    // in place of watch while the master isn't active
-	outside  []string // the credentials outside etc/ that have been logged
+	adopted       bool // the node has installed the cluster's settings, so its edits may spread
+	watch         watch
+	held          error    // why the files on disk aren't accepted
+	ownWatch      watch    // used instead of watch while the master is inactive
+	loggedOutside []string // the credentials outside etc/ that the log has named
 
-	offerMu   sync.Mutex
-	full      *edition // the offer for nodes that can be the master; nil before the first
-	plain     *edition // the offer for plain workers
-	changed   wakeup.Broadcast
-	followers map[*session.Session]string // the problems that followers have reported
-	problems  logging.Recurring
+	offerMu    sync.Mutex
+	full       *edition // the offer for nodes that can be the master; nil before the first
+	plain      *edition // the offer for plain workers
+	changed    wakeup.Broadcast
+	problems   map[*session.Session]string // reported by followers, and escaped for the log
+	problemLog logging.Recurring
 }
 
-// NewMaster returns the master's end for one term. On an elected master that follows, it installs
-// and applies the ledger's settings. If this node can't use them, it still serves them to the
-// others, and reports that.
+// NewMaster returns the Master of one term. On an elected master that follows, it installs and
+// applies the ledger's settings. If this node can't use them, it raises a condition, and still
+// serves them to the other nodes.
 func NewMaster(ctx context.Context, k *Keeper, c MasterConfig) *Master {
-	m := &Master{Keeper: k, cfg: c, wake: make(chan struct{}, 1), followers: map[*session.Session]string{}}
+	m := &Master{Keeper: k, cfg: c, wake: make(chan struct{}, 1), problems: map[*session.Session]string{}}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	m.recordHeld(ctx, "") // an earlier run may have left a reason
 	if c.Lease != nil && m.isActive() {
-		m.report(ctx, m.adopt(ctx))
+		m.reportHeld(ctx, m.adopt(ctx))
 	}
 	return m
 }
 
 func (m *Master) isActive() bool {
-	own := m.chosen()
-	return own.Follows() || m.wanted.Load() || m.installed != nil && own.Testudo.Follow != "false"
+	own := m.diskConfig()
+	return own.Follows() || m.hasFollowers.Load() || m.installed != nil && own.Testudo.Follow != "false"
 }
 
-// adopt finds the settings that the master starts from, and makes them the node's.
+// adopt publishes the ledger's settings, or else the last installed edition, and installs them on
+// this node.
 func (m *Master) adopt(ctx context.Context) (err error) {
-	start, own := m.installed, m.chosen()
+	start, own := m.installed, m.diskConfig()
 	var stored packs
 	for i := 0; m.cfg.Lease != nil && i < len(stored); i++ {
 		record, _ := m.cfg.Lease.Get(ledger.Settings, packKeys[i])
@@ -98,19 +100,19 @@ func (m *Master) adopt(ctx context.Context) (err error) {
 		if start, err = unpack(stored, m.installed); err != nil {
 			return err
 		}
-		m.offer(start)
+		m.publish(start)
 	}
 	isInstalled := start == nil || m.installed != nil && m.installed.id == start.id
 	if m.cfg.Lease != nil && !own.Follows() {
-		if own.Testudo.Follow == "false" || !isInstalled && !m.hasSame(start.files) {
+		if own.Testudo.Follow == "false" || !isInstalled && !m.hasSameSettings(start.files) {
 			return errNotFollowing
 		}
 	}
 	if !isInstalled {
-		if err := m.take(start, "which is now this node"); err != nil {
+		if err := m.install(start, "which is now this node"); err != nil {
 			return fmt.Errorf("this node can't use the cluster's settings, so its edits don't spread: %w", err)
 		}
-		_ = m.apply(ctx, m.good) // the node reports and retries what it can't apply
+		_ = m.apply(ctx, m.lastGood) // the node reports and retries failed changes
 	}
 	if start != nil {
 		if err := m.commit(ctx, start); err != nil {
@@ -124,7 +126,7 @@ func (m *Master) adopt(ctx context.Context) (err error) {
 var errNotFollowing = errors.New("this master doesn't follow the cluster's settings, so its edits don't spread; " +
 	"set " + config.FollowSetting + " to true in " + layout.Settings + ", or let another node lead")
 
-func (m *Master) hasSame(set Set) bool {
+func (m *Master) hasSameSettings(set Set) bool {
 	names, err := m.Differences(set)
 	return err == nil && len(names) == 0
 }
@@ -141,7 +143,7 @@ func (m *Master) Run(ctx context.Context) error {
 	}
 }
 
-// Rescan looks at the disk. If files have changed, it waits until they have settled and are
+// Rescan checks the files now. If they have changed, it waits until they have settled and are
 // accepted or held back.
 func (m *Master) Rescan(ctx context.Context) {
 	for m.sync(ctx) == settleTime {
@@ -161,8 +163,8 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 		return m.ownWatch.pause(idlePoll)
 	}
 	isDue, overruled := m.watch.isDue(&m.home), false
-	if isDoubt(m.held) && !isDue && !m.watch.isSettling() {
-		overruled, _ = m.cfg.Decision(ctx) // the synchronisation of files reports the error
+	if isSoft(m.held) && !isDue && !m.watch.isSettling() {
+		overruled, _ = m.cfg.TakeDecision(ctx) // the synchronisation of files reports the error
 	}
 	if overruled {
 		m.log.Warn("The operator has accepted the held-back settings: " + logging.Quote(m.held.Error()))
@@ -176,20 +178,21 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 	if err == nil {
 		err = m.accept(ctx, overruled)
 	}
-	m.report(ctx, err)
+	m.reportHeld(ctx, err)
 	m.reviewShared()
 	return masterPoll
 }
 
-// accept checks the node's files, commits them and applies them.
+// accept checks the node's files, commits them and applies them. With overruled, it ignores a
+// softError.
 func (m *Master) accept(ctx context.Context, overruled bool) error {
 	local, err := m.readNamed()
 	if err != nil {
 		return err
 	}
 	named, outside := m.credentials(local)
-	m.watch.credentials = slices.Concat(named, secrets(m.installedFiles()))
-	if err := m.checkChange(local); err != nil && (!overruled || !isDoubt(err)) {
+	m.watch.credentials = slices.Concat(named, secretFiles(m.installedFiles()))
+	if err := m.checkChange(local); err != nil && (!overruled || !isSoft(err)) {
 		return err
 	}
 	if local[layout.EnrolPassword] == nil && usesPassword(local) { // otherwise each node would make its own
@@ -205,19 +208,19 @@ func (m *Master) accept(ctx context.Context, overruled bool) error {
 		if err := m.commit(ctx, e); err != nil {
 			return err
 		}
-		m.log.Info("Accepted the settings for the cluster: " + few(m.installedFiles().changesTo(e.files).paths()) + ".")
+		m.log.Info("Accepted the settings for the cluster: " + listNames(m.installedFiles().changesTo(e.files).paths()) + ".")
 	}
 	for _, file := range outside {
-		if !slices.Contains(m.outside, file) {
+		if !slices.Contains(m.loggedOutside, file) {
 			m.log.Info("A setting names " + logging.Quote(file) + ", which is outside etc/ and so doesn't follow the master; each node needs its own copy.")
 		}
 	}
-	m.outside = outside
-	if err := m.record(e, local); err != nil {
-		m.remember(e, local) // they are the cluster's already
-		m.log.Error("After a restart, this node may not know the last accepted settings.", "error", err)
+	m.loggedOutside = outside
+	if err := m.saveState(e, local); err != nil {
+		m.setInstalled(e, local) // the change is committed, so it counts even without the file
+		m.log.Error("Can't save the accepted settings; after a restart, this node may take older ones for its last good settings.", "error", err)
 	}
-	_ = m.apply(ctx, local) // the node reports and retries what it can't apply
+	_ = m.apply(ctx, local) // the node reports and retries failed changes
 	return nil
 }
 
@@ -232,8 +235,8 @@ func (m *Master) makePassword() ([]byte, error) {
 	return content, nil
 }
 
-// editionOf returns the edition of local files. A file that nobody has edited keeps its accepted
-// text, which may have sections that this node has no use for.
+// editionOf returns the edition of local files. An unedited file keeps its accepted text, because
+// that text may have sections that this node lacks.
 func (m *Master) editionOf(local Set) (*edition, error) {
 	set := local.withoutOverrides()
 	for _, file := range splice.Files() {
@@ -241,7 +244,7 @@ func (m *Master) editionOf(local Set) (*edition, error) {
 		if err != nil {
 			return nil, err
 		}
-		was, _ := m.share(file, m.good[file]) // good files can be shared
+		was, _ := m.share(file, m.lastGood[file]) // good files always parse
 		if accepted := m.installedFiles()[file]; accepted != nil && (bytes.Equal(shared, was) || shared == nil && file == config.APIConfPath) {
 			shared = accepted
 		}
@@ -263,13 +266,13 @@ func (m *Master) commit(ctx context.Context, e *edition) error {
 			return fmt.Errorf("commit the settings: %w", err)
 		}
 	}
-	m.offer(e)
+	m.publish(e)
 	return nil
 }
 
-// report tells the operator whether a change is held back.
-func (m *Master) report(ctx context.Context, err error) {
-	m.watch.done(err)
+// reportHeld tells the operator that err holds a change back, or with nil that no change is held.
+func (m *Master) reportHeld(ctx context.Context, err error) {
+	m.watch.scheduleRetry(err)
 	if ctx.Err() != nil || errors.Is(err, ledger.ErrDeposed) || fmt.Sprint(err) == fmt.Sprint(m.held) {
 		return
 	}
@@ -280,7 +283,7 @@ func (m *Master) report(ctx context.Context, err error) {
 	} else {
 		reason = logging.Quote(err.Error())
 		remedy, severity := "Correct this; 'testudo node -t' checks the files.", status.Critical
-		if isDoubt(err) {
+		if isSoft(err) {
 			remedy = "Correct this, or run 'testudo files --accept-shrink' if it is intended."
 		} else if !m.adopted {
 			remedy, severity = "Correct this, or change the master with 'testudo ctl masters'.", status.Warning
@@ -293,7 +296,7 @@ func (m *Master) report(ctx context.Context, err error) {
 }
 
 func (m *Master) recordHeld(ctx context.Context, reason string) {
-	if err := m.cfg.Held(ctx, reason); err != nil && ctx.Err() == nil {
-		m.log.Warn("'testudo files' may not show whether settings are held back.", "error", err)
+	if err := m.cfg.SetHeld(ctx, reason); err != nil && ctx.Err() == nil {
+		m.log.Warn("Can't record whether settings are held back; 'testudo files' may be out of date.", "error", err)
 	}
 }

@@ -41,7 +41,7 @@ func (w *Worker) Differences(ctx context.Context) ([]string, error) {
 // Differences returns the names of the effective settings, and of the other files, that would
 // change if the node followed a master with this Set. It never returns values.
 func (k *Keeper) Differences(set Set) ([]string, error) {
-	local, err := k.read(secrets(set))
+	local, err := k.read(secretFiles(set))
 	if err != nil {
 		return nil, err
 	}
@@ -59,11 +59,12 @@ func (k *Keeper) Differences(set Set) ([]string, error) {
 	}
 	before, after := k.effective(local), k.effective(next)
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { // written differently, such as a default that is spelt out
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { // drop settings with the same effect, such as a default that is spelt out
 		return before[name] != "" && before[name] != "***" && before[name] == after[name]
 	}), nil
 }
 
+// effective returns the value of each setting, as "testudo node -t -v" shows it.
 func (k *Keeper) effective(local Set) map[string]string {
 	cfg, _ := k.load(local) // invalid values show as their defaults
 	values := map[string]string{}

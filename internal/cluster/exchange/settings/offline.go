@@ -25,9 +25,9 @@ func withHome(o config.LoadOptions, f func(k *Keeper) error) error {
 	return f(&Keeper{home: home{root, o}})
 }
 
-// Join writes the result of Master.Snapshot into the home dir, which is about to get an identity,
-// and in which no node may run. The home keeps its own values and its overrides. If a node couldn't
-// start with the result, Join changes nothing. If save is set, it first copies the files that
+// Join writes the result of Master.Snapshot into the home dir, which is about to get an identity.
+// No node may be running there. The home keeps its own values and its overrides. If a node couldn't
+// start with the result, Join changes nothing. If save is set, Join first copies the files that
 // change to the directory savedIn.
 func Join(dir string, snapshot []byte, save bool) (savedIn string, err error) {
 	set, err := decodeShared(snapshot)
@@ -35,7 +35,7 @@ func Join(dir string, snapshot []byte, save bool) (savedIn string, err error) {
 		return "", err
 	}
 	err = withHome(config.LoadOptions{Home: dir, Joining: true}, func(k *Keeper) error {
-		local, err := k.read(secrets(set))
+		local, err := k.read(secretFiles(set))
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func Join(dir string, snapshot []byte, save bool) (savedIn string, err error) {
 
 // Recover prepares the files of a node that is about to start. It completes a change that a crash
 // interrupted. If the node follows or has followers, and its files are broken, Recover saves them
-// and restores the last good ones. It returns a message about each repair, and does nothing while
+// and restores the last good files. It returns a message about each repair, and does nothing while
 // a node runs.
 func Recover(o config.LoadOptions) (notes []string, err error) {
 	var stat syscall.Stat_t
@@ -77,12 +77,13 @@ func Recover(o config.LoadOptions) (notes []string, err error) {
 	}
 	if os.Geteuid() != 0 || stat.Uid == 0 {
 		repair()
-	} else if err := homes.RunAs(int(stat.Uid), int(stat.Gid), repair); err != nil { // root mustn't write what the node's account has chosen
+	} else if err := homes.RunAs(int(stat.Uid), int(stat.Gid), repair); err != nil { // the node's account wrote the state, so root mustn't trust its paths
 		return nil, err
 	}
 	return notes, err
 }
 
+// repair does the work of Recover.
 func (k *Keeper) repair() (notes []string, err error) {
 	if finished, err := k.finishJournal(); err != nil {
 		return nil, fmt.Errorf("complete an interrupted change of settings: %w", err)
@@ -96,16 +97,16 @@ func (k *Keeper) repair() (notes []string, err error) {
 	if err != nil {
 		return notes, nil //nolint:nilerr // the node reports unreadable files
 	}
-	cfg, broken := k.check(local, k.good)
+	cfg, broken := k.check(local, k.lastGood)
 	if broken == nil || cfg != nil && (cfg.Testudo.Follow == "false" || !cfg.Testudo.Integrity.HoldBroken) {
 		return notes, nil
 	}
-	if _, err := k.check(k.good, nil); err != nil {
+	if _, err := k.check(k.lastGood, nil); err != nil {
 		return notes, nil //nolint:nilerr // the cause is elsewhere, and the node reports it
 	}
-	next := maps.Clone(local) // keep ruleset/, of which the analysis has its own last good copy
-	for _, file := range slices.Concat(fixedFiles, secrets(k.good), []string{layout.Overrides}) {
-		next.put(file, k.good[file])
+	next := maps.Clone(local) // leave ruleset/ alone, because the analysis keeps its own last good copy
+	for _, file := range slices.Concat(fixedFiles, secretFiles(k.lastGood), []string{layout.Overrides}) {
+		next.put(file, k.lastGood[file])
 	}
 	next = next.withKeyOf(local, false) // an operator may have replaced a leaked key
 	savedIn, err := k.replace(local, next, local.changesTo(next).paths())

@@ -37,14 +37,15 @@ var credentialSettings = strings.Fields(`mail.password_file mail.ca_file
 	integration.body_file integration.ca_file syslog_output.ca_file syslog_output.certificate syslog_output.key
 	auth.ssl_agent_ca remote.tls_client_ca`)
 
-// inHome returns a path from a setting relative to the home, if it is inside.
+// inHome returns a path relative to the home if it is inside the home, and otherwise only cleans
+// it.
 func (h *home) inHome(name string) string {
 	dir, _ := filepath.Abs(h.options.Home) // without a working directory, nothing is inside
 	return strings.TrimPrefix(filepath.Clean(name), dir+"/")
 }
 
-// credentials returns the files that the settings in local name: those that follow the master,
-// and those that each node needs for itself.
+// credentials returns the files that the settings in local name. The shared files follow the
+// master; each node needs its own copy of the files outside etc/.
 func (h *home) credentials(local Set) (shared, outside []string) {
 	values := local.values()
 	var named, own []string //nolint:prealloc // most settings name no file
@@ -86,8 +87,8 @@ func (h *home) list(credentials []string) ([]string, error) {
 	return h.walk(rulesetDir, slices.Concat(fixedFiles, []string{layout.Overrides}, credentials))
 }
 
-// walk appends the files below dir, without those of editors. Like package confine, it follows
-// links to directories only in the first two levels.
+// walk appends the files below dir, except hidden files and editors' temporary files. Like package
+// confine, it follows links to directories only in the first two levels.
 func (h *home) walk(dir string, files []string) ([]string, error) {
 	entries, err := os.ReadDir(h.path(dir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -132,7 +133,7 @@ func (h *home) read(credentials []string) (Set, error) {
 	return local, h.readInto(local, files)
 }
 
-// readInto adds those of the files to local that exist.
+// readInto adds the contents of files to local. It skips missing files.
 func (h *home) readInto(local Set, files []string) error {
 	room := int64(maxSetBytes)
 	for _, content := range local {
@@ -156,8 +157,8 @@ func (h *home) readInto(local Set, files []string) error {
 	return nil
 }
 
-// secrets returns the paths of the credentials in the sets.
-func secrets(sets ...Set) (files []string) {
+// secretFiles returns the paths of the credentials in the sets.
+func secretFiles(sets ...Set) (files []string) {
 	for _, s := range sets {
 		files = append(files, slices.DeleteFunc(s.paths(), func(file string) bool { return !IsSecret(file) || !canFollow(file) })...)
 	}
@@ -185,7 +186,7 @@ func (h *home) share(file string, content []byte) ([]byte, error) {
 	return shared, nil
 }
 
-// render returns the local files that a node with the files own has once it has installed set.
+// render returns a node's local files after it has installed set. own holds its present files.
 func render(set, own Set) (Set, error) {
 	next := maps.Clone(set)
 	if len(set.part(true)) == 0 {
@@ -210,8 +211,8 @@ func render(set, own Set) (Set, error) {
 	return next, nil
 }
 
-// differences returns the names of the settings in which two local versions of a file differ, or
-// else the file's name if it has no settings. Comments don't count.
+// differences returns the names of the settings in which two versions of a file differ. Comments
+// don't count. If the file has no settings or can't be parsed, it returns the file's name.
 func differences(file string, a, b []byte) []string {
 	if bytes.Equal(a, b) {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// Review is the state of a master's files, for its history. A fixed master that nobody follows has
-// one too; it counts every valid version as accepted. A Review never changes.
+// Review is the state of a master's files, for its history. An inactive fixed master has a Review
+// too, which counts every valid version as accepted. A Review never changes.
 type Review struct {
 	Accepted Set
 	Held     error // why the files on disk aren't accepted, or nil
@@ -23,8 +23,9 @@ type Review struct {
 	local Set // the local files that match Accepted
 }
 
-// Review returns the state as of the last look at the disk, or nil if no files were ever good.
-// It is also nil on an elected master whose files are its own, because the next master has others.
+// Review returns the state after the last check of the files, or nil if they were never valid. It
+// also returns nil on an elected master that keeps its own files, because the next master has
+// different files.
 func (m *Master) Review() *Review { return m.reviewed.Load() }
 
 // Subscribe signals wake whenever the result of Review changes, until cancel is called. There can
@@ -40,7 +41,7 @@ func (m *Master) reviewShared() {
 	if m.cfg.Lease != nil && !m.adopted {
 		m.reviewed.Store(nil)
 	} else if e := m.current(false); e != nil {
-		m.setReview(Review{Accepted: e.files, Held: m.held, local: m.good})
+		m.setReview(Review{Accepted: e.files, Held: m.held, local: m.lastGood})
 	}
 }
 
@@ -54,12 +55,12 @@ func (m *Master) reviewOwn() {
 		return
 	}
 	r := *cmp.Or(m.Review(), &Review{})
-	local, err := m.readNamed(secrets(r.Accepted)...)
+	local, err := m.readNamed(secretFiles(r.Accepted)...)
 	if err != nil {
 		return // the last Review stands until the files can be read
 	}
 	if _, r.Held = m.check(local, nil); r.Held == nil {
-		r.Accepted, r.local, m.ownWatch.credentials = m.shareAll(local), local, secrets(local)
+		r.Accepted, r.local, m.ownWatch.credentials = m.shareAll(local), local, secretFiles(local)
 	}
 	if r.Accepted != nil {
 		m.setReview(r)
@@ -79,7 +80,7 @@ func (m *Master) setReview(r Review) {
 
 // editsSince returns the value of r.Edited, or nil if the files can't be read.
 func (m *Master) editsSince(r *Review) Set {
-	local, err := m.readNamed(secrets(r.Accepted)...)
+	local, err := m.readNamed(secretFiles(r.Accepted)...)
 	if err != nil {
 		return nil
 	}
@@ -103,20 +104,20 @@ func (h *home) shareAll(local Set) Set {
 	return set
 }
 
-// keyLike matches a cluster's key, whatever has become of its tags.
+// keyLike matches a cluster's key, even if its tags are damaged.
 var keyLike = regexp.MustCompile(`\b\w{32}\b`)
 
-// hideOwn removes from edited files what shareAll has missed because of a mistake in them: the
-// cluster's key, and the lines with the own values of the local files good.
+// hideOwn removes the own values from edited files that shareAll couldn't parse. It masks the
+// cluster's key, and drops the lines that hold an own value in the local files good.
 func (h *home) hideOwn(edited, good Set) {
 	for _, file := range splice.Files() {
 		if _, err := h.share(file, edited[file]); err == nil {
 			continue
 		}
-		shared, _ := h.share(file, good[file]) // good files can be shared
-		all, others, kept := slices.Collect(strings.Lines(string(good[file]))), slices.Collect(strings.Lines(string(shared))), []byte{}
+		shared, _ := h.share(file, good[file]) // good files always parse
+		goodLines, sharedLines, kept := slices.Collect(strings.Lines(string(good[file]))), slices.Collect(strings.Lines(string(shared))), []byte{}
 		for line := range strings.Lines(string(edited[file])) {
-			if !slices.Contains(all, line) || slices.Contains(others, line) {
+			if !slices.Contains(goodLines, line) || slices.Contains(sharedLines, line) {
 				kept = append(kept, keyLike.ReplaceAllString(line, "***")...)
 			}
 		}

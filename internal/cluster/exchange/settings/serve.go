@@ -24,28 +24,30 @@ const (
 	getCommand     = "t_set_get"  // worker: "DIGEST OFFSET"; the reply is the next piece of that pack
 	changedCommand = "t_set_new"  // master: ask again
 
-	pieceBytes = 1 << 20
-	maxProblem = 1000 // bytes
-	condBehind = "settings-not-followed"
+	pieceBytes      = 1 << 20
+	maxProblem      = 1000 // bytes
+	condNotFollowed = "settings-not-followed"
 )
 
+// report is the payload of followCommand.
 type report struct {
 	Follows bool   `json:"follows"`
 	Problem string `json:"problem,omitempty"` // why the last offer isn't in force
 }
 
+// offer is the reply to followCommand.
 type offer struct {
 	Master  string  `json:"master"`
 	Digests digests `json:"digests"`          // empty if the master has no settings to offer
-	Faults  int     `json:"faults,omitempty"` // the number of things that don't work with them on the master, with or without its overrides
+	Faults  int     `json:"faults,omitempty"` // how many faults the settings have on the master, with or without its overrides
 }
 
-// offer makes e the edition that followers get.
-func (m *Master) offer(e *edition) {
+// publish makes e the edition that followers get.
+func (m *Master) publish(e *edition) {
 	if now := m.current(false); now != nil && now.id == e.id {
 		return
 	}
-	if local, err := m.read(secrets(e.files)); err == nil {
+	if local, err := m.read(secretFiles(e.files)); err == nil {
 		if next, err := render(e.files, local); err == nil {
 			m.faultCount.Store(int64(max(len(m.faults(next)), len(m.faults(next.withoutOverrides())))))
 		}
@@ -76,7 +78,7 @@ func (m *Master) nextOffer() <-chan struct{} {
 	return m.changed.Next()
 }
 
-// isPlain reports whether the peer has an identity with which it can't be the master.
+// isPlain reports whether the peer is a joined node that can't become the master.
 func isPlain(s *session.Session) bool {
 	peer, ok := s.Identity()
 	return ok && !peer.Role.Votes()
@@ -91,8 +93,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if len(payload) > 8*maxProblem || json.Unmarshal(payload, &r) != nil {
 			return session.Reply{}, session.PlainError("invalid report on settings")
 		}
-		m.note(s, r.Problem[:min(len(r.Problem), maxProblem)])
-		if wakeup.Notify(asked); r.Follows && !m.wanted.Swap(true) {
+		m.setProblem(s, r.Problem[:min(len(r.Problem), maxProblem)])
+		if wakeup.Notify(asked); r.Follows && !m.hasFollowers.Swap(true) {
 			wakeup.Notify(m.wake)
 		}
 		reply := offer{Master: m.name, Faults: int(m.faultCount.Load())}
@@ -102,9 +104,9 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		text, err := json.Marshal(reply)
 		return session.OK(text), err
 	})
-	mux.Handle(getCommand, m.get)
+	mux.Handle(getCommand, m.servePiece)
 	return func(ctx context.Context) {
-		defer m.note(s, "")
+		defer m.setProblem(s, "")
 		select {
 		case <-asked:
 		case <-ctx.Done():
@@ -120,7 +122,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}
 }
 
-func (m *Master) get(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
+// servePiece answers getCommand.
+func (m *Master) servePiece(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	var digest string
 	var offset int
 	e := m.current(isPlain(s))
@@ -132,45 +135,47 @@ func (m *Master) get(_ context.Context, s *session.Session, payload []byte) (ses
 	return session.Reply{}, session.PlainError("the master has no such settings")
 }
 
-// note records a follower's problem, or that it has none.
-func (m *Master) note(s *session.Session, problem string) {
+// setProblem records the problem that a follower has reported; "" means none.
+func (m *Master) setProblem(s *session.Session, problem string) {
 	m.offerMu.Lock()
 	defer m.offerMu.Unlock()
-	if problem = logging.Quote(problem); problem == m.followers[s] {
+	if problem = logging.Quote(problem); problem == m.problems[s] {
 		return
 	}
 	const remedy = "Run 'testudo ctl why' on that node."
-	if m.followers[s] = problem; problem == "" {
-		delete(m.followers, s)
+	if m.problems[s] = problem; problem == "" {
+		delete(m.problems, s)
 	} else {
-		m.problems.Fail(m.log, slog.LevelWarn, "A node can't follow the settings. "+remedy, slog.String("problem", logging.Quote(s.Name())+": "+problem))
+		m.problemLog.Fail(m.log, slog.LevelWarn, "A node can't follow the settings. "+remedy, slog.String("problem", logging.Quote(s.Name())+": "+problem))
 	}
-	all := make([]string, 0, len(m.followers))
-	for follower, problem := range m.followers {
+	all := make([]string, 0, len(m.problems))
+	for follower, problem := range m.problems {
 		all = append(all, logging.Quote(follower.Name())+": "+problem)
 	}
 	slices.Sort(all)
 	if len(all) == 0 {
-		m.problems.Recovered(m.log, "No connected node has a problem with the settings any more.")
-		m.cfg.Health.Clear(condBehind)
+		m.problemLog.Recovered(m.log, "No connected node has a problem with the settings any more.")
+		m.cfg.Health.Clear(condNotFollowed)
 		return
 	}
 	text := strings.Join(all[:min(len(all), 3)], "; ")
-	m.cfg.Health.Raise(condBehind, status.Warning, fmt.Sprintf("The settings aren't in force on %d of the nodes: %s.", len(all), text), remedy)
+	m.cfg.Health.Raise(condNotFollowed, status.Warning, fmt.Sprintf("The settings aren't in force on %d of the nodes: %s.", len(all), text), remedy)
 }
 
 // Publishes reports whether the master offers settings to followers.
 func (m *Master) Publishes() bool { return m.current(false) != nil }
 
-// Applies reports whether the master applies or holds back each change of its files by itself.
+// Applies reports whether the master watches its files, and applies or holds back each change
+// without a reload by the operator.
 func (m *Master) Applies() bool { return m.Publishes() && m.Review() != nil }
 
-// Behind returns why a follower that has applied this edition lacks the master's settings, or "".
-// isArriving says that it has reported no problem, so that waiting should help.
+// Behind returns why a follower lacks the master's settings, or "" if it has them. applied is the
+// result of its Worker.FollowState. isArriving is true if the follower has reported no problem, so
+// that waiting should help.
 func (m *Master) Behind(node, applied string) (reason string, isArriving bool) {
 	m.offerMu.Lock()
 	defer m.offerMu.Unlock()
-	for s, problem := range m.followers {
+	for s, problem := range m.problems {
 		if s.Name() == node {
 			return problem, false
 		}

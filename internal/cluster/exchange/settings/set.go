@@ -24,8 +24,8 @@ import (
 )
 
 // Set maps paths in the home to the contents of files, which must not be modified. The exported
-// functions take and return the shared form, without own values (see package splice). A Set
-// without any file of ruleset/ says nothing about that directory.
+// functions take and return the shared form, without own values (see package splice). Installing a
+// Set without any file of ruleset/ leaves that directory unchanged.
 type Set map[string][]byte
 
 // The limits of a Set.
@@ -36,11 +36,11 @@ const (
 )
 
 const (
-	rulesetDir = "ruleset"
-	formatNow  = 1
+	rulesetDir    = "ruleset"
+	currentFormat = 1
 )
 
-// fixedFiles are the files that follow the master whatever the settings say.
+// fixedFiles follow the master even if no setting names them.
 var fixedFiles = append(splice.Files(), config.OptionsPath, layout.LocalInternalOptions, layout.EnrolPassword)
 
 // filesWithOwnValues are the files whose local versions an edition doesn't determine.
@@ -61,8 +61,8 @@ func IsSecret(file string) bool {
 	return file == layout.EnrolPassword || !InRuleset(file) && !slices.Contains(fixedFiles, file)
 }
 
-// canFollow reports whether a Set may hold a file. Another exchange synchronises the usual
-// directories in etc/.
+// canFollow reports whether a Set may hold a file. It may not hold rules, decoders, lists or
+// groups' files in etc/, which package integrity synchronises.
 func canFollow(file string) bool {
 	isBelow := func(dir string) bool { return strings.HasPrefix(file+"/", dir+"/") }
 	switch {
@@ -76,7 +76,8 @@ func canFollow(file string) bool {
 	return strings.HasPrefix(file, "etc/") || path.Dir(file) == config.APITLSDir
 }
 
-// part returns the files of s that are in ruleset/, or the others.
+// part returns the files of s that are inside ruleset/ if ruleset is true, and otherwise the files
+// outside it.
 func (s Set) part(ruleset bool) Set {
 	part := Set{}
 	for file, content := range s {
@@ -106,7 +107,7 @@ func (s Set) equal(other Set) bool { return maps.EqualFunc(s, other, bytes.Equal
 
 func (s Set) paths() []string { return slices.Sorted(maps.Keys(s)) }
 
-// changesTo returns the files that differ in next, with nil for those that it lacks.
+// changesTo returns the files that differ in next. A file that next lacks has the content nil.
 func (s Set) changesTo(next Set) Set {
 	changes := Set{}
 	for file := range s {
@@ -122,12 +123,12 @@ func (s Set) changesTo(next Set) Set {
 	return changes
 }
 
-// withKeyOf returns the local files s with the cluster's key of local, if that is readable and
-// valid. With orNone, it also drops a key that local lacks.
-func (s Set) withKeyOf(local Set, orNone bool) Set {
+// withKeyOf returns the local files s with the cluster's key from local, if that key is readable
+// and valid. With allowNone, it removes the key if local has none.
+func (s Set) withKeyOf(local Set, allowNone bool) Set {
 	was, _ := config.CheckConf(config.ConfPath, bytes.NewReader(s[config.ConfPath])) // only the keys matter
 	now, _ := config.CheckConf(config.ConfPath, bytes.NewReader(local[config.ConfPath]))
-	if isDropped := orNone && now.Present && now.Key == ""; now.Key == was.Key || !isDropped && !config.IsClusterKey(now.Key.Reveal()) {
+	if isDropped := allowNone && now.Present && now.Key == ""; now.Key == was.Key || !isDropped && !config.IsClusterKey(now.Key.Reveal()) {
 		return s
 	}
 	if text, err := config.WithClusterKey(s[config.ConfPath], now.Key); err == nil {
@@ -154,8 +155,8 @@ type packed struct {
 // encode returns s in the compressed form that decode reads. It holds secrets.
 func (s Set) encode() []byte {
 	var b bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)     // the level is valid
-	_ = json.NewEncoder(w).Encode(packed{formatNow, s}) // writing to a buffer can't fail
+	w, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)         // the level is valid
+	_ = json.NewEncoder(w).Encode(packed{currentFormat, s}) // writing to a buffer can't fail
 	_ = w.Close()
 	return b.Bytes()
 }
@@ -181,7 +182,7 @@ func decode(data []byte) (Set, error) {
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("read the cluster's settings: %w", err)
-	case p.Format != formatNow:
+	case p.Format != currentFormat:
 		return nil, fmt.Errorf("the cluster's settings have format %d; upgrade this node", p.Format)
 	case len(p.Files) > maxFiles:
 		return nil, fmt.Errorf("the cluster's settings have more than %d files", maxFiles)
@@ -189,11 +190,11 @@ func decode(data []byte) (Set, error) {
 	return p.Files, nil
 }
 
-// packs holds a Set in encoded form: the settings, and ruleset/. They are stored and sent
-// separately, because the large one seldom changes.
+// packs holds a Set in encoded form: first the settings, then ruleset/. They are stored and sent
+// separately, because ruleset/ is large and seldom changes.
 type packs [2][]byte
 
-// digests identifies packs.
+// digests holds the SHA-256 digest of each pack, in hexadecimal.
 type digests [2]string
 
 func (d digests) String() string { return d[0] + " " + d[1] }

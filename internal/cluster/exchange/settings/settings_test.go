@@ -212,7 +212,7 @@ func TestFollowerThatCantFollow(t *testing.T) {
 				a.write("ruleset/rules/new.xml", "<group/>")
 				aSecond()
 				b.wantCondition(condUnusable, reason)
-				a.wantCondition(condBehind, "b: ")
+				a.wantCondition(condNotFollowed, "b: ")
 				if b.read(config.ConfPath) != before {
 					t.Errorf("ossec.conf has changed:\n%s", b.read(config.ConfPath))
 				}
@@ -220,7 +220,7 @@ func TestFollowerThatCantFollow(t *testing.T) {
 				aWhile()
 				b.wantFile(config.ConfPath, "192.0.2.6")
 				b.wantCondition(condUnusable, "")
-				a.wantCondition(condBehind, "")
+				a.wantCondition(condNotFollowed, "")
 			})
 		})
 	}

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	masterPoll  = 200 * time.Millisecond // how often a master looks at its files
-	idlePoll    = time.Second            // how often other nodes do
+	masterPoll  = 200 * time.Millisecond // how often an active master checks its files
+	idlePoll    = time.Second            // how often any other node checks its files
 	settleTime  = 100 * time.Millisecond // changed files are read once they have been still for this long
 	maxSettling = 2 * time.Second        // or once they have kept changing for this long
 	retryTime   = 5 * time.Second        // between attempts at files that can't be used
@@ -18,8 +18,8 @@ const (
 
 // watch finds changes of the node's files by polling, which also sees through links and mounts.
 type watch struct {
-	credentials []string // the credentials among the files
-	seen        string
+	credentials []string  // the credentials among the files
+	seen        string    // the stamp of the files
 	seenAt      time.Time // when seen last changed
 	changedAt   time.Time // when a change was first seen; zero if none waits
 	retryAt     time.Time // zero unless the last attempt failed
@@ -57,8 +57,9 @@ func (w *watch) pause(usual time.Duration) time.Duration {
 	return usual
 }
 
-// done records the outcome of an attempt.
-func (w *watch) done(err error) {
+// scheduleRetry makes isDue true again after retryTime if err isn't nil, and otherwise cancels the
+// retry.
+func (w *watch) scheduleRetry(err error) {
 	if w.retryAt = (time.Time{}); err != nil {
 		w.retryAt = time.Now().Add(retryTime)
 	}

@@ -24,27 +24,27 @@ const (
 
 var (
 	errNoOffer    = errors.New("the master has no settings to offer")
-	errNotApplied = errors.New("they are installed, but not applied")
+	errNotApplied = errors.New("the settings are installed, but not applied")
 )
 
-// Worker is the worker's end. It does nothing unless the node follows.
+// Worker is the worker's end of the exchange. It does nothing unless the node follows.
 type Worker struct {
 	*Keeper
-	health   *status.Board
-	ask      chan struct{} // asks the master for its offer
-	session  atomic.Pointer[session.Session]
-	master   atomic.Pointer[string]  // the master's name, safe for the log
-	standing atomic.Pointer[digests] // the edition that was last installed and applied
+	health    *status.Board
+	ask       chan struct{} // asks the master for its offer
+	session   atomic.Pointer[session.Session]
+	master    atomic.Pointer[string]  // the master's name, safe for the log
+	appliedID atomic.Pointer[digests] // the edition that was last installed and applied
 
 	// Guarded by Keeper.mu.
-	wanted  *edition // the master's offer; nil without a connection
-	watch   watch
-	follows bool
-	problem string
-	failing logging.Recurring
+	offered    *edition // the master's offer; nil without a connection
+	watch      watch
+	follows    bool   // the last result of Follows
+	problem    string // why the offer isn't in force
+	problemLog logging.Recurring
 }
 
-// NewWorker returns the worker's end for one role.
+// NewWorker returns the Worker of one role.
 func NewWorker(k *Keeper, health *status.Board) *Worker {
 	return &Worker{Keeper: k, health: health, ask: make(chan struct{}, 1)}
 }
@@ -56,23 +56,24 @@ func (w *Worker) masterName() string {
 	return "which 'testudo ctl nodes' names"
 }
 
-// Standing reports whether the node follows, and identifies the edition that it has last
+// FollowState reports whether the node follows, and identifies the edition that it has last
 // applied, for Master.Behind.
-func (w *Worker) Standing() (follows bool, applied string) {
-	if id := w.standing.Load(); id != nil {
+func (w *Worker) FollowState() (follows bool, applied string) {
+	if id := w.appliedID.Load(); id != nil {
 		applied = id.String()
 	}
 	return w.Follows(), applied
 }
 
-// Run watches the files until ctx ends. It applies changes of own values, and undoes others.
+// Run watches the files until ctx ends. It applies edits of own values, and undoes edits of shared
+// values.
 func (w *Worker) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		pause := idlePoll
 		w.mu.Lock()
 		if follows := w.Follows(); follows != w.follows {
-			w.follows, w.wanted = follows, nil
-			w.report(nil)
+			w.follows, w.offered = follows, nil
+			w.reportProblem(nil)
 			wakeup.Notify(w.ask)
 		}
 		if w.follows {
@@ -92,28 +93,29 @@ func (w *Worker) Run(ctx context.Context) error {
 func (w *Worker) sync(ctx context.Context) {
 	var local Set
 	var err error
-	if w.wanted == nil {
-		if local, err = w.read(secrets(w.installedFiles())); err == nil {
-			_, err = w.check(local, w.good)
+	if w.offered == nil {
+		if local, err = w.read(secretFiles(w.installedFiles())); err == nil {
+			_, err = w.check(local, w.lastGood)
 		}
-	} else if err = w.take(w.wanted, w.masterName()); err == nil {
-		local = w.good
+	} else if err = w.install(w.offered, w.masterName()); err == nil {
+		local = w.lastGood
 	}
-	if w.watch.credentials = secrets(w.installedFiles()); err == nil {
+	if w.watch.credentials = secretFiles(w.installedFiles()); err == nil {
 		if err = w.apply(ctx, local); err != nil {
 			err = fmt.Errorf("%w: %w", errNotApplied, err)
 		}
 	}
-	if w.watch.done(err); ctx.Err() == nil {
-		w.report(err)
+	if w.watch.scheduleRetry(err); ctx.Err() == nil {
+		w.reportProblem(err)
 	}
-	if w.wanted != nil && err == nil {
-		w.standing.Store(&w.wanted.id)
+	if w.offered != nil && err == nil {
+		w.appliedID.Store(&w.offered.id)
 	}
 }
 
-// report tells the operator and the master why the node doesn't follow, or that it does.
-func (w *Worker) report(err error) {
+// reportProblem tells the operator and the master why the master's settings aren't in force, or
+// with nil that they are.
+func (w *Worker) reportProblem(err error) {
 	problem := ""
 	if err != nil {
 		problem = err.Error()
@@ -123,14 +125,14 @@ func (w *Worker) report(err error) {
 	}
 	w.problem = problem
 	wakeup.Notify(w.ask)
-	if err == nil || errors.Is(err, errNotApplied) { // the node reports that by itself
-		w.failing.Recovered(w.log, "This node can use the master's settings again.")
+	if err == nil || errors.Is(err, errNotApplied) { // Reload has raised its own condition
+		w.problemLog.Recovered(w.log, "This node can use the master's settings again.")
 		w.health.Clear(condUnusable)
 		return
 	}
 	text := "This node keeps its last good settings, and can't use the master's: " + logging.Quote(problem) + "."
 	remedy := "Correct this here or on the master, or upgrade the older of the two. The node retries by itself."
-	w.failing.Fail(w.log, slog.LevelError, text+" "+remedy)
+	w.problemLog.Fail(w.log, slog.LevelError, text+" "+remedy)
 	w.health.Raise(condUnusable, status.Warning, text, remedy)
 }
 
@@ -155,17 +157,18 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.wanted = nil
+		w.offered = nil
 	}
 }
 
-// follow reports to the master, and takes its offer. It returns false if it should try again soon.
+// follow sends a report to the master, and installs the master's offer. It returns false if the
+// caller should retry soon.
 func (w *Worker) follow(ctx context.Context, s *session.Session) (done bool) {
 	w.mu.Lock()
 	w.follows = w.Follows()
-	r, known := report{w.follows, w.problem}, cmp.Or(w.wanted, w.installed)
+	r, known := report{w.follows, w.problem}, cmp.Or(w.offered, w.installed)
 	if !r.Follows {
-		w.forget()
+		w.deleteState()
 	}
 	w.mu.Unlock()
 	if !r.Follows {
@@ -181,20 +184,20 @@ func (w *Worker) follow(ctx context.Context, s *session.Session) (done bool) {
 	case ctx.Err() != nil, errors.Is(err, session.ErrClosed), isRemote: // the offer may have changed meanwhile
 		return false
 	case errors.Is(err, errNoOffer): // the master reports why
-		w.wanted = nil
+		w.offered = nil
 	case err != nil:
-		w.wanted = nil
-		w.report(err)
+		w.offered = nil
+		w.reportProblem(err)
 		return !s.PeerHas(feature)
-	case e != w.wanted && w.follows:
-		w.wanted = e
+	case e != w.offered && w.follows:
+		w.offered = e
 		w.sync(ctx)
 	}
 	return true
 }
 
-// fetch sends a report and returns the master's offer. It downloads only the packs that known
-// lacks, which may be nil.
+// fetch sends a report and returns the master's offer. It downloads only the packs that differ from
+// known, which may be nil.
 func (w *Worker) fetch(ctx context.Context, s *session.Session, r report, known *edition) (*edition, error) {
 	if !s.PeerHas(feature) {
 		return nil, errors.New("the master is a Wazuh node or an older release, which shares no settings")
@@ -210,7 +213,7 @@ func (w *Worker) fetch(ctx context.Context, s *session.Session, r report, known 
 	}
 	w.master.Store(new(logging.Quote(o.Master[:min(len(o.Master), maxProblem)])))
 	w.mu.Lock()
-	w.tolerated = o.Faults
+	w.masterFaults = o.Faults
 	w.mu.Unlock()
 	switch {
 	case o.Digests == digests{}:

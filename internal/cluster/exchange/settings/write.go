@@ -29,7 +29,7 @@ const (
 )
 
 // replace changes the files from local to next: all of them or, after an error, none. It first
-// saves the files that edited names, and returns their directory.
+// saves the local versions of the edited files, and returns the directory of the copies.
 func (h *home) replace(local, next Set, edited []string) (savedIn string, err error) {
 	changes := local.changesTo(next)
 	now := Set{}
@@ -54,25 +54,25 @@ func (h *home) replace(local, next Set, edited []string) (savedIn string, err er
 		return "", err // keep the journal, so that the next start completes the change
 	}
 	if err != nil && savedIn != "" {
-		_ = h.root.RemoveAll(savedIn) // the edits are still in place, and retries mustn't push out older ones
+		_ = h.root.RemoveAll(savedIn) // the edits are still in place, and retries mustn't push out older copies
 	}
 	return savedIn, errors.Join(err, h.remove(journalFile))
 }
 
-// checkWritable returns an error for the first change that is bound to fail, so that a node
-// doesn't write and take back the others at each retry.
+// checkWritable returns an error for the first change that is bound to fail. Without this check,
+// each retry would write the other files and restore them.
 func (h *home) checkWritable(changes Set) error {
 	for _, file := range changes.paths() {
 		dir := path.Dir(file)
 		for dir != "." && errors.Is(unix.Access(h.path(dir), unix.F_OK), unix.ENOENT) {
 			dir = path.Dir(dir)
 		}
-		ofFile, ofDir := unix.Faccessat(unix.AT_FDCWD, h.path(file), unix.W_OK, unix.AT_EACCESS), unix.Faccessat(unix.AT_FDCWD, h.path(dir), unix.W_OK, unix.AT_EACCESS)
-		if errors.Is(ofFile, unix.EROFS) || errors.Is(ofDir, unix.EROFS) && ofFile != nil {
+		fileErr, dirErr := unix.Faccessat(unix.AT_FDCWD, h.path(file), unix.W_OK, unix.AT_EACCESS), unix.Faccessat(unix.AT_FDCWD, h.path(dir), unix.W_OK, unix.AT_EACCESS)
+		if errors.Is(fileErr, unix.EROFS) || errors.Is(dirErr, unix.EROFS) && fileErr != nil {
 			return fmt.Errorf("%s is on a read-only mount; mount it writable, or make it equal to the master's", file)
 		}
-		if info, err := os.Lstat(h.path(file)); ofDir != nil && (ofFile != nil || err == nil && info.Mode().IsRegular() && InRuleset(file)) {
-			return fmt.Errorf("can't write %s: %w; as root, run 'chmod -R g+w %s'", file, ofDir, h.path(dir))
+		if info, err := os.Lstat(h.path(file)); dirErr != nil && (fileErr != nil || err == nil && info.Mode().IsRegular() && InRuleset(file)) {
+			return fmt.Errorf("can't write %s: %w; as root, run 'chmod -R g+w %s'", file, dirErr, h.path(dir))
 		}
 	}
 	return nil
@@ -95,14 +95,14 @@ func (h *home) write(changes Set) (err error) {
 		}
 		mode := fs.FileMode(0o640)
 		if now[file] != nil && slices.Contains(splice.Files(), file) {
-			mode = 0 // keep it
+			mode = 0 // keep the file's mode
 		}
 		err = cmp.Or(err, h.writeFile(file, changes[file], mode))
 	}
 	return err
 }
 
-// remove deletes a file, and the subdirectories of a ruleset that this empties.
+// remove deletes a file. Below ruleset/, it also deletes nested directories that become empty.
 func (h *home) remove(file string) error {
 	if err := h.root.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return atomicfile.Explain(h.root, file, err)
@@ -113,8 +113,8 @@ func (h *home) remove(file string) error {
 	return nil
 }
 
-// writeFile writes a file and its directories. What root writes gets the group of etc/, so that
-// the node's account can read it.
+// writeFile writes a file and creates its directories. If the process is root, they get the group
+// of etc/, so that the node's account can read them.
 func (h *home) writeFile(file string, content []byte, mode fs.FileMode) error {
 	o := atomicfile.Options{Mode: mode, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
 	var stat syscall.Stat_t
@@ -162,8 +162,8 @@ func (h *home) save(prefix string, local Set, files []string) (dir string, err e
 	return dir, nil
 }
 
-// finishJournal completes a change that a crash interrupted. It leaves the files alone that have
-// been written since.
+// finishJournal completes a change that a crash interrupted. It skips files that are newer than the
+// journal.
 func (h *home) finishJournal() (finished bool, err error) {
 	journal, err := h.root.Stat(journalFile)
 	if err != nil {
