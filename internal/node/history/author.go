@@ -26,7 +26,7 @@ const (
 
 const (
 	maxWrites = 4096
-	writeAge  = time.Minute     // after this time, a write explains no change
+	writeAge  = time.Minute     // an older write is forgotten
 	writeWait = 5 * time.Second // how long after its beginning the history waits for a write
 )
 
@@ -40,8 +40,8 @@ type write struct {
 	paths    []string
 }
 
-// authors remembers recent writes. The master may notice a changed file before its author has
-// named it, so authors also knows the writes under way.
+// authors remembers recent writes. The master may notice a changed file before its author has named
+// it, so authors also tracks the writes in progress.
 type authors struct {
 	mu     sync.Mutex
 	writes []*write
@@ -55,7 +55,7 @@ func (a *authors) begin(w write) *write {
 	return &w
 }
 
-// claim returns the write that began with id, once.
+// claim returns the write with this id, or nil if there is none or it was claimed before.
 func (a *authors) claim(id string) *write {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -81,8 +81,9 @@ func (a *authors) forget(w *write) {
 	a.writes = slices.DeleteFunc(a.writes, func(other *write) bool { return other == w })
 }
 
-// finished waits for the writes under way, and returns all finished ones, the latest first.
-func (a *authors) finished(ctx context.Context) (list []*write) {
+// awaitFinished waits up to writeWait for the writes in progress, and returns all finished writes,
+// the latest first.
+func (a *authors) awaitFinished(ctx context.Context) (list []*write) {
 	a.mu.Lock()
 	a.writes = slices.DeleteFunc(a.writes, func(w *write) bool { return time.Since(w.began) > writeAge })
 	writes := slices.Clone(a.writes)

@@ -18,11 +18,11 @@ const Command = "t_history"
 // The values of Request.Op.
 const (
 	OpList     = "list"     // the latest Limit entries
-	OpDiff     = "diff"     // the latest change, the change in one of Numbers, or between two
-	OpPlan     = "plan"     // what OpRollback would do
-	OpRollback = "rollback" // undo the latest change, or return to the state after one of Numbers
-	OpWriting  = "writing"  // a command is about to change files, and calls this write ID
-	OpWrote    = "wrote"    // the write ID has changed Paths
+	OpDiff     = "diff"     // the latest change, the change of one entry in Numbers, or the difference between two
+	OpPlan     = "plan"     // a dry run of OpRollback
+	OpRollback = "rollback" // undo the latest change, or return to the state after the entry in Numbers
+	OpWriting  = "writing"  // a command is about to change files; ID names this write
+	OpWrote    = "wrote"    // the write named ID has changed Paths
 )
 
 // Request is a command of "testudo config".
@@ -44,7 +44,7 @@ type Report struct {
 	Files   []File            `json:"files,omitempty"`
 	Diff    string            `json:"diff,omitempty"`
 	Notes   []string          `json:"notes,omitempty"`
-	Plan    string            `json:"plan,omitempty"`
+	Plan    string            `json:"plan,omitempty"` // identifies the planned changes; see Request.ID
 }
 
 // Entry is one accepted change.
@@ -96,7 +96,7 @@ func (h *History) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 		h.authors.begin(write{by: Author{Kind: ByCommand}, id: logging.Cut(r.ID)})
 	case OpWrote:
 		if w := h.authors.claim(r.ID); w != nil {
-			h.wrote(ctx, w, r.Paths)
+			h.finishWrite(ctx, w, r.Paths)
 		}
 	default:
 		h.rescan(ctx)
@@ -133,13 +133,14 @@ func (h *History) answer(ctx context.Context, r Request) (report Report, err err
 	return report, err
 }
 
-// query is a Request with the state that it is answered from.
+// query is a Request with the snapshots from which it is answered.
 type query struct {
 	*History
 	Request
 	snapshots map[string]*Snapshot
 }
 
+// covers reports whether the request selects a file.
 func (q query) covers(path string) bool { return len(q.Paths) == 0 || isBelow(path, q.Paths) }
 
 // changesOf returns the changes of e that the request covers.
@@ -209,8 +210,9 @@ func (q query) lastChange() (int, error) {
 	return 0, errors.New("the history has no change yet")
 }
 
-// between returns the covered changes from the state after entry from to that after entry to.
-func (q query) between(from, to int) ([]change, error) {
+// changesBetween returns the covered changes that turn the state after entry from into the state
+// after entry to.
+func (q query) changesBetween(from, to int) ([]change, error) {
 	s := q.store
 	first, last := min(from, to), max(from, to)
 	if last > s.latest() || first < 1 {

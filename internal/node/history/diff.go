@@ -53,18 +53,20 @@ func (q query) diff(ctx context.Context) (r Report, err error) {
 		r.Summary = fmt.Sprintf("Entry %d", to)
 		r.Entries = slices.DeleteFunc(q.list().Entries, func(e Entry) bool { return e.Number != to })
 	}
-	changes, err := q.between(from, to)
-	r.Files, r.Diff = filesOf(changes), unified(q.load(ctx, changes, nil))
+	changes, err := q.changesBetween(from, to)
+	r.Files, r.Diff = filesOf(changes), unifiedDiff(q.loadRevisions(ctx, changes, nil))
 	return r, err
 }
 
+// diffHeld shows the held edits. It reverses the revisions, which lead from the edits to the
+// accepted versions.
 func (q query) diffHeld(ctx context.Context) Report {
-	revisions := q.load(ctx, nil, q.held())
+	revisions := q.loadRevisions(ctx, nil, q.held())
 	for i, v := range revisions {
 		v.Old, v.New, v.old, v.new, v.oldErr, v.newErr = v.New, v.Old, v.new, v.old, v.newErr, v.oldErr
 		revisions[i] = v
 	}
-	return Report{Summary: "Edits that the master holds back", Held: q.heldByPath(), Files: filesOf(changesIn(revisions)), Diff: unified(revisions)}
+	return Report{Summary: "Edits that the master holds back", Held: q.heldByPath(), Files: filesOf(changesIn(revisions)), Diff: unifiedDiff(revisions)}
 }
 
 func changesIn(revisions []revision) (changes []change) {
@@ -74,9 +76,9 @@ func changesIn(revisions []revision) (changes []change) {
 	return changes
 }
 
-// load reads the contents of changes. A held file starts from its edit instead of its old
-// version. If changes lacks it, it ends at its accepted version.
-func (q query) load(ctx context.Context, changes []change, held map[file]string) (revisions []revision) {
+// loadRevisions reads the contents of changes and of the held files. The old side of a held file is
+// its edit on disk. Its new side is its accepted version, unless changes names another.
+func (q query) loadRevisions(ctx context.Context, changes []change, held map[file]string) (revisions []revision) {
 	changes, listed := slices.Clone(changes), map[file]bool{}
 	for _, c := range changes {
 		listed[c.file] = true
@@ -102,8 +104,8 @@ func (q query) load(ctx context.Context, changes []change, held map[file]string)
 	return revisions
 }
 
-// unified returns the revisions as a unified diff that is safe to show.
-func unified(revisions []revision) string {
+// unifiedDiff returns the revisions as a unified diff without secrets or control characters.
+func unifiedDiff(revisions []revision) string {
 	var b strings.Builder
 	for _, v := range revisions {
 		var hidden string
@@ -144,7 +146,7 @@ func (v revision) writeHunks(b *strings.Builder) {
 	// <options> is secret in ossec.conf but not in a rule, so rules are masked as plain text.
 	old, new, mask := v.old, v.new, redact.Text
 	if !settings.InRuleset(v.Path) && !isBelow(v.Path, []string{layout.RulesDir, layout.DecodersDir, layout.ListsDir}) {
-		old, new = masked(v.old), masked(v.new)
+		old, new = maskSecrets(v.old), maskSecrets(v.new)
 		mask = redact.MessageMasker(string(v.old), redact.Secrets(string(v.new))...) // a typo in a tag hides a secret from one side
 	}
 	hunks := slices.Collect(strings.Lines(string(diff.Diff("", old, "", new))))
@@ -154,9 +156,9 @@ func (v revision) writeHunks(b *strings.Builder) {
 	}
 }
 
-// masked masks the secrets in a text. It appends a NUL and a hash of the original to each
+// maskSecrets masks the secrets in a text. It appends a NUL and a hash of the original to each
 // masked line, so that a line whose secret has changed still differs.
-func masked(text []byte) (out []byte) {
+func maskSecrets(text []byte) (out []byte) {
 	shown, i := redact.Lines(string(text)), 0
 	for line := range bytes.Lines(text) {
 		safe := redact.Mask // for the later lines of a long secret
@@ -172,8 +174,8 @@ func masked(text []byte) (out []byte) {
 	return out
 }
 
-// escape writes control characters and invalid bytes as in Go, so that a file can't steer the
-// terminal or hide a line.
+// escape writes control characters and invalid bytes as Go escapes, so that a file can't control
+// the terminal or hide a line.
 func escape(text string) string {
 	var b strings.Builder
 	for len(text) > 0 {

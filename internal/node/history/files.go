@@ -29,8 +29,8 @@ type Files struct {
 	UID, GID int // the owner of restored files
 }
 
-// isRecorded reports whether a synchronised file belongs into the history. Keys, generated
-// files and hidden ones, such as those of .git, don't.
+// isRecorded reports whether the history covers a synchronised file. It leaves out keys, generated
+// files and hidden files, such as the contents of .git.
 func isRecorded(file string) bool {
 	return integrity.IsUserFile(file) && file != layout.SharedMitreDB && !strings.HasPrefix(file, layout.MultigroupsDir+"/")
 }
@@ -117,8 +117,8 @@ func groupOf(file string) string {
 	return ""
 }
 
-// groupChanges returns the groups that get their first file by edits, and those that lose their
-// last one. The default group always stays.
+// groupChanges returns the groups to which edits give their first file, and the groups that lose
+// their last file. The default group always stays.
 func groupChanges(now *Snapshot, edits Edits) (restored, removed []string) {
 	if len(edits) == 0 {
 		return nil, nil
@@ -144,14 +144,14 @@ func groupChanges(now *Snapshot, edits Edits) (restored, removed []string) {
 	return restored, removed
 }
 
-// groupNotes returns what an operator must know about the groups that edits affect.
+// groupNotes returns warnings about the groups that edits restore or remove.
 func groupNotes(now *Snapshot, edits Edits) (notes []string) {
 	restored, removed := groupChanges(now, edits)
 	if len(restored) > 0 {
-		notes = append(notes, "These groups come back without their agents; assign them again: "+strings.Join(restored, ", "))
+		notes = append(notes, "These groups are restored without their agents; assign the agents again: "+strings.Join(restored, ", "))
 	}
 	if len(removed) > 0 {
-		notes = append(notes, "These groups go away, and their agents leave them: "+strings.Join(removed, ", "))
+		notes = append(notes, "These groups are removed, and their agents leave them: "+strings.Join(removed, ", "))
 	}
 	return notes
 }

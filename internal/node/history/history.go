@@ -71,17 +71,17 @@ type History struct {
 	cfg     Config
 	authors authors
 	wake    chan struct{}
-	planKey string // keeps the hash of a plan from revealing the secrets in its files
+	planKey string // HMAC key of Report.Plan, because a plain hash could reveal the secrets in the files
 
-	turn    chan struct{} // a lock that guards the fields below
-	store   *store        // nil until the first use
-	started map[string]bool
+	lock    chan struct{}   // guards the fields below; a channel, so that a context can end the wait
+	store   *store          // nil until the first use
+	scanned map[string]bool // the sources that this History has recorded at least once
 }
 
 // New returns the History of one master role. It opens its files when it first needs them, so
 // that a damaged history never keeps a master from starting.
 func New(cfg Config) *History {
-	return &History{cfg: cfg, planKey: rand.Text(), wake: make(chan struct{}, 1), turn: make(chan struct{}, 1), started: map[string]bool{}}
+	return &History{cfg: cfg, planKey: rand.Text(), wake: make(chan struct{}, 1), lock: make(chan struct{}, 1), scanned: map[string]bool{}}
 }
 
 const (
@@ -101,7 +101,7 @@ func (h *History) Run(ctx context.Context) error {
 	var failures logging.Recurring
 	for ctx.Err() == nil {
 		var retry <-chan time.Time
-		switch err := h.recordGently(ctx); {
+		switch err := h.recordThrottled(ctx); {
 		case err == nil:
 			failures.Recovered(h.cfg.Log, "Changes are recorded in the history again.")
 			h.cfg.Health.Clear(condUnrecorded)
@@ -120,8 +120,8 @@ func (h *History) Run(ctx context.Context) error {
 	return nil
 }
 
-// recordGently records the accepted changes, after a pause if there are more than manyFiles.
-func (h *History) recordGently(ctx context.Context) error {
+// recordThrottled records the accepted changes, after a pause if there are more than manyFiles.
+func (h *History) recordThrottled(ctx context.Context) error {
 	var pause time.Duration
 	err := h.locked(ctx, func() error {
 		if changed := len(h.compare(h.snapshots())); changed > manyFiles && h.store.latest() > 0 {
@@ -139,8 +139,8 @@ func (h *History) recordGently(ctx context.Context) error {
 // locked calls f with exclusive access to the open store.
 func (h *History) locked(ctx context.Context, f func() error) (err error) {
 	select {
-	case h.turn <- struct{}{}:
-		defer func() { <-h.turn }()
+	case h.lock <- struct{}{}:
+		defer func() { <-h.lock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -152,7 +152,7 @@ func (h *History) locked(ctx context.Context, f func() error) (err error) {
 	return f()
 }
 
-// rescan makes the sources look at the disk.
+// rescan calls Rescan of each source.
 func (h *History) rescan(ctx context.Context) {
 	for _, source := range h.cfg.Sources {
 		source.Rescan(ctx)
@@ -171,10 +171,11 @@ func (h *History) Writing(user string) (done func(ctx context.Context, paths []s
 		by.Kind = ByCommand
 	}
 	w := h.authors.begin(write{by: by})
-	return func(ctx context.Context, paths []string) { h.wrote(ctx, w, paths) }
+	return func(ctx context.Context, paths []string) { h.finishWrite(ctx, w, paths) }
 }
 
-func (h *History) wrote(ctx context.Context, w *write, paths []string) {
+// finishWrite records the changes of w, and waits for that for up to recordTime.
+func (h *History) finishWrite(ctx context.Context, w *write, paths []string) {
 	if h.authors.finish(w, paths); len(paths) == 0 {
 		return
 	}

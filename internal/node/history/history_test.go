@@ -254,7 +254,7 @@ func TestRollback_NamesTheWayOutIfOneHalfNeedsTheOther(t *testing.T) {
 	f.must(Request{Op: OpList})
 	shipped.accepted["ruleset/a.xml"] = []byte("new")
 	f.edit(ruleB, "b1\n")
-	f.refuses(Request{Op: OpRollback, Numbers: []int{1}}, "no such parent. "+inTwoSteps)
+	f.refuses(Request{Op: OpRollback, Numbers: []int{1}}, "no such parent. "+twoStepAdvice)
 	f.must(Request{Op: OpRollback, Numbers: []int{1}, Paths: []string{"etc/rules"}})
 	f.wantFiles("a0\n", "")
 }
@@ -308,7 +308,7 @@ func TestUnified(t *testing.T) {
 		{FilesSource, ruleA, "a\n", "\x1b[2J\r\u202e\xff\t\"é\n", "-a\n+\\x1b[2J\\r\\u202e\\xff\t\"é\n"},
 		{FilesSource, ruleA, "a\x00", "b", "it is binary)\n"},
 	} {
-		got := unified(revisionOf(c.source, c.path, c.old, c.new))
+		got := unifiedDiff(revisionOf(c.source, c.path, c.old, c.new))
 		if !strings.HasSuffix(got, c.want) || strings.Contains(got, "SECRET") {
 			t.Errorf("%q to %q:\n%s\nwant the ending\n%s", c.old, c.new, got, c.want)
 		}
@@ -318,7 +318,7 @@ func TestUnified(t *testing.T) {
 func FuzzUnified(f *testing.F) {
 	f.Add("<password>\na\n</password>", "<password>b\x1b")
 	f.Fuzz(func(t *testing.T, old, new string) {
-		got := unified(revisionOf(SettingsSource, config.ConfPath, old, new))
+		got := unifiedDiff(revisionOf(SettingsSource, config.ConfPath, old, new))
 		if strings.ContainsFunc(got, func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }) {
 			t.Errorf("control characters in %q", got)
 		}

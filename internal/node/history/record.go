@@ -18,7 +18,8 @@ const (
 	fileShare, currentShare = 8, 2
 )
 
-// snapshots returns the state of each source that has one.
+// snapshots returns the snapshots of the sources, by name. It omits a source whose files aren't
+// known yet.
 func (h *History) snapshots() map[string]*Snapshot {
 	all := map[string]*Snapshot{}
 	for name, source := range h.cfg.Sources {
@@ -39,7 +40,7 @@ func (h *History) compare(snapshots map[string]*Snapshot) (changes []change) {
 			if c.Old = s.current[c.file]; c.Old.exists() {
 				present++
 			}
-			if c.Old.Digest != c.New.Digest || !h.started[name] && !s.kept[c.Old.Digest] {
+			if c.Old.Digest != c.New.Digest || !h.scanned[name] && !s.stored[c.Old.Digest] {
 				changes = append(changes, c)
 			}
 		}
@@ -55,6 +56,7 @@ func byPath(a, b change) int {
 	return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Source, b.Source))
 }
 
+// deleted returns a change for each recorded file that its source no longer has.
 func (s *store) deleted(snapshots map[string]*Snapshot) (changes []change) {
 	present := make(map[file]bool, len(s.current))
 	for name, snapshot := range snapshots {
@@ -75,12 +77,12 @@ func (h *History) record(ctx context.Context) error {
 	snapshots := h.snapshots()
 	changes, writes := h.compare(snapshots), []*write(nil)
 	if len(changes) > 0 {
-		writes = h.authors.finished(ctx)
+		writes = h.authors.awaitFinished(ctx)
 	}
 	for batch := range slices.Chunk(changes, maxChanges) {
-		batch, err := h.keep(ctx, snapshots, batch)
+		batch, err := h.storeVersions(ctx, snapshots, batch)
 		if err == nil {
-			err = h.enter(ctx, batch, writes)
+			err = h.addByAuthor(ctx, batch, writes)
 		}
 		if err != nil {
 			return err
@@ -88,7 +90,7 @@ func (h *History) record(ctx context.Context) error {
 	}
 	records, starting := map[string][]byte{}, false
 	for name := range snapshots {
-		starting = starting || !h.started[name]
+		starting = starting || !h.scanned[name]
 		if !h.store.sources[name] {
 			records[sourceKey+name] = []byte("{}")
 		}
@@ -100,29 +102,30 @@ func (h *History) record(ctx context.Context) error {
 	if h.store.latest() == 0 {
 		first = []entry{{By: Author{Kind: ByStart}}}
 	}
-	if err := h.add(ctx, records, first...); err != nil {
+	if err := h.addEntries(ctx, records, first...); err != nil {
 		return err
 	}
 	for name := range snapshots {
-		h.started[name] = true
+		h.scanned[name] = true
 	}
 	entries, bytes := h.cfg.Limits()
 	return h.store.prune(ctx, entries, bytes)
 }
 
-// keep copies the new versions that fit into the limits. It drops the changes of files that
-// have changed again; their source will report them once more.
-func (h *History) keep(ctx context.Context, snapshots map[string]*Snapshot, changes []change) (kept []change, _ error) {
+// storeVersions copies the new versions that fit into the limits, and returns the changes to
+// record. It drops the changes of files that have changed again, because their source will report
+// them once more.
+func (h *History) storeVersions(ctx context.Context, snapshots map[string]*Snapshot, changes []change) (kept []change, _ error) {
 	s := h.store
 	_, limit := h.cfg.Limits()
 	room := limit / currentShare
 	for _, v := range s.current {
-		if s.kept[v.Digest] {
+		if s.stored[v.Digest] {
 			room -= v.Size
 		}
 	}
 	for _, c := range changes {
-		if s.kept[c.Old.Digest] {
+		if s.stored[c.Old.Digest] {
 			room += c.Old.Size
 		}
 	}
@@ -159,8 +162,9 @@ func (s *Snapshot) read(ctx context.Context, path string, v version) ([]byte, er
 	return readVersion(r, v)
 }
 
-// enter stores changes as one entry for each author. The first files of a source are no change.
-func (h *History) enter(ctx context.Context, changes []change, writes []*write) error {
+// addByAuthor stores changes as one entry for each author. The initial files of a source get no
+// entry.
+func (h *History) addByAuthor(ctx context.Context, changes []change, writes []*write) error {
 	records := map[string][]byte{}
 	var entries []entry
 	for _, c := range changes {
@@ -173,7 +177,7 @@ func (h *History) enter(ctx context.Context, changes []change, writes []*write) 
 		e := entry{By: Author{Kind: ByEdit}}
 		if i := slices.IndexFunc(writes, func(w *write) bool { return isBelow(c.Path, w.paths) }); i >= 0 {
 			e.By, e.Note = writes[i].by, writes[i].note
-		} else if !h.started[c.Source] {
+		} else if !h.scanned[c.Source] {
 			e.By.Kind = ByOffline
 		}
 		i := slices.IndexFunc(entries, func(other entry) bool { return other.By == e.By })
@@ -182,11 +186,11 @@ func (h *History) enter(ctx context.Context, changes []change, writes []*write) 
 		}
 		entries[i].Changes = append(entries[i].Changes, c)
 	}
-	return h.add(ctx, records, entries...)
+	return h.addEntries(ctx, records, entries...)
 }
 
-// add numbers the entries, and commits them together with records.
-func (h *History) add(ctx context.Context, records map[string][]byte, entries ...entry) (err error) {
+// addEntries numbers the entries, and commits them together with records.
+func (h *History) addEntries(ctx context.Context, records map[string][]byte, entries ...entry) (err error) {
 	for i, e := range entries {
 		e.Number, e.Time = h.store.latest()+1+i, time.Now().UTC()
 		if records[entryKey+strconv.Itoa(e.Number)], err = json.Marshal(e); err != nil {

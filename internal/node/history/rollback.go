@@ -18,10 +18,11 @@ import (
 // savedPrefix plus a time names the directory of the held edits that one rollback replaced.
 const savedPrefix = layout.DatabaseBackupDir + "/rollback-"
 
-const inTwoSteps = "If they need the rest of this rollback, do that first: select it with --file, such as etc/decoders and etc/rules, or ruleset and etc/ossec.conf"
+// twoStepAdvice ends the error for a rollback whose sources depend on each other.
+const twoStepAdvice = "If they need the rest of this rollback, do that first: select it with --file, such as etc/decoders and etc/rules, or ruleset and etc/ossec.conf"
 
 // target returns the entry that a rollback returns to, and a description of the step. Without a
-// number, it is the state before the operator's last step: a held edit, or else the last change.
+// number in the request, the rollback undoes the held edits, or else the last change.
 func (q query) target() (number int, step string, err error) {
 	switch {
 	case len(q.Numbers) > 0:
@@ -39,11 +40,11 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	if err != nil {
 		return r, err
 	}
-	changes, err := q.between(q.store.latest(), number)
+	changes, err := q.changesBetween(q.store.latest(), number)
 	if err != nil {
 		return r, err
 	}
-	revisions := q.load(ctx, changes, q.held())
+	revisions := q.loadRevisions(ctx, changes, q.held())
 	if len(revisions) == 0 {
 		return Report{Summary: fmt.Sprintf("Nothing to roll back: the files are as they were after entry %d.", number)}, nil
 	}
@@ -64,14 +65,14 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 		}
 		if err := q.cfg.Sources[name].Check(ctx, list); err != nil {
 			if len(edits) > 1 {
-				return r, fmt.Errorf("nothing was changed, because the %s alone would be broken: %w. %s", name, err, inTwoSteps)
+				return r, fmt.Errorf("nothing was changed, because the %s alone would be broken: %w. %s", name, err, twoStepAdvice)
 			}
 			return r, fmt.Errorf("nothing was changed, because the result would be broken: %w", err)
 		}
 	}
 	r = Report{Summary: "This rollback " + step + ".", Files: filesOf(changesIn(revisions)), Plan: fmt.Sprintf("%x", plan.Sum(nil))}
 	if r.Notes = groupNotes(q.snapshots[FilesSource], edits[FilesSource]); q.Op == OpPlan {
-		r.Diff, r.Held = unified(revisions), q.heldByPath()
+		r.Diff, r.Held = unifiedDiff(revisions), q.heldByPath()
 		return r, nil
 	}
 	if q.ID != "" && q.ID != r.Plan {
@@ -107,7 +108,7 @@ func (q query) install(ctx context.Context, r *Report, revisions []revision, edi
 		return err
 	}
 	if q.store.latest() == before {
-		if err := q.add(ctx, map[string][]byte{}, entry{By: w.by, Note: note}); err != nil {
+		if err := q.addEntries(ctx, map[string][]byte{}, entry{By: w.by, Note: note}); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 type Settings struct {
 	*settings.Master
 	reviewed *settings.Review
-	snapshot *Snapshot // of reviewed
+	snapshot *Snapshot // cached; made from reviewed
 }
 
 // Snapshot implements Source.

@@ -52,7 +52,7 @@ func (d digest) String() string { return manifest.Digest(d).String() }
 type version struct {
 	Digest   digest `json:"digest"`
 	Size     int64  `json:"size"`
-	TooLarge bool   `json:"too_large,omitempty"` // the content was never kept
+	TooLarge bool   `json:"too_large,omitempty"` // the content was never stored
 }
 
 func (v version) exists() bool { return v.Digest != digest{} }
@@ -78,7 +78,7 @@ type entry struct {
 	Note    string    `json:"note,omitempty"`
 	Changes []change  `json:"changes,omitempty"`
 
-	size int64 // of its record
+	size int64 // of its record in the index, in bytes
 }
 
 // store holds the index of the history, and the contents of its versions. A fixed master has
@@ -88,15 +88,15 @@ type store struct {
 	lease ledger.Lease
 	index *ledger.Store
 
-	entries []entry // the oldest first, numbered without gaps
-	current map[file]version
-	sources map[string]bool
-	kept    map[digest]bool
-	unsent  []digest // put into the ledger's content store, but not yet committed
+	entries     []entry // the oldest first, numbered without gaps
+	current     map[file]version
+	sources     map[string]bool
+	stored      map[digest]bool // whether the history has a content
+	uncommitted []digest        // put into the ledger's content store, but not yet committed
 }
 
 func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *store, err error) {
-	s := &store{home: home, lease: lease, current: map[file]version{}, sources: map[string]bool{}, kept: map[digest]bool{}}
+	s := &store{home: home, lease: lease, current: map[file]version{}, sources: map[string]bool{}, stored: map[digest]bool{}}
 	if s.index, err = ledger.OpenStore(ctx, home, indexTable, lease); err != nil {
 		return nil, err
 	}
@@ -105,7 +105,7 @@ func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *st
 	}
 	if lease != nil {
 		for r := range lease.All(contentTable) {
-			s.kept[digest(r.Content)] = true
+			s.stored[digest(r.Content)] = true
 		}
 	}
 	local, _ := fs.ReadDir(home.FS(), layout.HistoryDir) // versions that can't be listed count as gone
@@ -114,7 +114,7 @@ func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *st
 		if err != nil {
 			_ = home.Remove(path.Join(layout.HistoryDir, f.Name())) // left by a crash
 		} else if lease == nil {
-			s.kept[digest(d)] = true
+			s.stored[digest(d)] = true
 		} else if content, err := home.ReadFile(localPath(digest(d))); err == nil && manifest.DigestOf(content) == d {
 			if err := s.put(digest(d), content); err != nil {
 				return nil, err
@@ -124,7 +124,7 @@ func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *st
 	if lease == nil || len(local) == 0 {
 		return s, nil
 	}
-	if err := s.commit(ctx, nil); err != nil { // the cluster has begun its election
+	if err := s.commit(ctx, nil); err != nil { // a fixed master has become an elected one, so its copies move into the ledger
 		return nil, err
 	}
 	return s, home.RemoveAll(layout.HistoryDir)
@@ -172,33 +172,33 @@ func (s *store) latest() int {
 	return s.entries[len(s.entries)-1].Number
 }
 
-// put keeps a content. Local copies aren't synced to disk; read verifies them.
+// put stores a content. It doesn't sync local copies to disk, because read verifies them.
 func (s *store) put(d digest, content []byte) (err error) {
 	switch {
-	case s.kept[d]:
+	case s.stored[d]:
 	case s.lease != nil:
 		if err = s.lease.Contents().Put(manifest.Digest(d), bytes.NewReader(content)); err == nil {
-			s.unsent = append(s.unsent, d)
+			s.uncommitted = append(s.uncommitted, d)
 		}
 	default:
 		o := atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep}
 		if err = s.home.MkdirAll(layout.HistoryDir, 0o700); err == nil {
 			err = atomicfile.Write(s.home, localPath(d), content, o)
 		}
-		s.kept[d] = err == nil
+		s.stored[d] = err == nil
 	}
 	return err
 }
 
-// read returns the content of a version, or nil if the version is the absence of a file.
+// read returns the content of a version, or nil for the zero version.
 func (s *store) read(ctx context.Context, v version) (content []byte, err error) {
 	var r io.ReadCloser
 	switch {
 	case !v.exists():
 		return nil, nil
-	case !s.kept[v.Digest] && v.TooLarge:
+	case !s.stored[v.Digest] && v.TooLarge:
 		return nil, fmt.Errorf("a version of %d bytes was too large to keep (history.bytes in %s)", v.Size, layout.Settings)
-	case !s.kept[v.Digest]:
+	case !s.stored[v.Digest]:
 		err = fs.ErrNotExist
 	case s.lease != nil:
 		r, err = s.lease.Contents().Open(ctx, manifest.Digest(v.Digest))
@@ -226,9 +226,9 @@ func readVersion(r io.Reader, v version) ([]byte, error) {
 
 // commit replicates the new contents, and then stores records in the index.
 func (s *store) commit(ctx context.Context, records map[string][]byte) error {
-	unsent := s.unsent
-	s.unsent = nil
-	if err := s.refer(ctx, unsent, true); err != nil || len(records) == 0 {
+	uncommitted := s.uncommitted
+	s.uncommitted = nil
+	if err := s.setReferences(ctx, uncommitted, true); err != nil || len(records) == 0 {
 		return err
 	}
 	if err := s.index.Commit(ctx, records); err != nil {
@@ -237,8 +237,8 @@ func (s *store) commit(ctx context.Context, records map[string][]byte) error {
 	return s.apply(records)
 }
 
-// refer adds or deletes the records that make the ledger keep contents.
-func (s *store) refer(ctx context.Context, digests []digest, keep bool) error {
+// setReferences adds or deletes the records that make the ledger keep contents.
+func (s *store) setReferences(ctx context.Context, digests []digest, keep bool) error {
 	for batch := range slices.Chunk(digests, maxChanges) {
 		changes := make([]ledger.Change, len(batch))
 		for i, d := range batch {
@@ -250,23 +250,23 @@ func (s *store) refer(ctx context.Context, digests []digest, keep bool) error {
 			return err
 		}
 		for _, d := range batch {
-			s.kept[d] = keep
+			s.stored[d] = keep
 		}
 	}
 	return nil
 }
 
-// indexShare is the inverse of the share of the byte limit that the entries' own records may
-// take. It is small, because each change rewrites them all.
+// The entries' records may take 1/indexShare of the byte limit. The share is small, because each
+// change rewrites all records.
 const indexShare = 16
 
-// prune deletes the oldest entries beyond the limits, except the latest, and the contents that
-// nothing refers to.
+// prune deletes the oldest entries beyond the limits, except the latest entry. It then deletes the
+// unreferenced contents.
 func (s *store) prune(ctx context.Context, maxEntries int, maxBytes int64) error {
-	needed := make(map[digest]bool, len(s.kept))
+	needed := make(map[digest]bool, len(s.stored))
 	var total, index int64
 	for _, v := range s.current {
-		if s.kept[v.Digest] && !needed[v.Digest] {
+		if s.stored[v.Digest] && !needed[v.Digest] {
 			needed[v.Digest], total = true, total+v.Size
 		}
 	}
@@ -274,7 +274,7 @@ func (s *store) prune(ctx context.Context, maxEntries int, maxBytes int64) error
 	for i, e := range slices.Backward(s.entries) {
 		age, more := len(s.entries)-1-i, map[digest]int64{}
 		for _, c := range e.Changes { // c.New is current, or the old version of a later entry
-			if s.kept[c.Old.Digest] && !needed[c.Old.Digest] {
+			if s.stored[c.Old.Digest] && !needed[c.Old.Digest] {
 				more[c.Old.Digest] = c.Old.Size
 			}
 		}
@@ -292,16 +292,16 @@ func (s *store) prune(ctx context.Context, maxEntries int, maxBytes int64) error
 	if err := s.commit(ctx, old); err != nil {
 		return err
 	}
-	maps.DeleteFunc(s.kept, func(_ digest, kept bool) bool { return !kept })
-	unused := slices.DeleteFunc(slices.Collect(maps.Keys(s.kept)), func(d digest) bool { return needed[d] })
+	maps.DeleteFunc(s.stored, func(_ digest, stored bool) bool { return !stored })
+	unused := slices.DeleteFunc(slices.Collect(maps.Keys(s.stored)), func(d digest) bool { return needed[d] })
 	if s.lease != nil {
-		return s.refer(ctx, unused, false)
+		return s.setReferences(ctx, unused, false)
 	}
 	for _, d := range unused {
 		if err := s.home.Remove(localPath(d)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		s.kept[d] = false
+		s.stored[d] = false
 	}
 	return nil
 }
