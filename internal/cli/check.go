@@ -75,8 +75,8 @@ func effectiveSettings(cfg *config.Config) []config.Setting {
 	return slices.Insert(settings, at+1, presented, stored)
 }
 
-// origin says whose value a setting has: "default", "override", or on a node that follows "master"
-// or "own". It is "" for the files of a node that doesn't follow.
+// origin returns where a setting's value comes from: "default", "override", or on a follower
+// "master" or "own". It returns "" for a value from the files of a node that doesn't follow.
 func origin(cfg *config.Config, s config.Setting, all []config.Setting) string {
 	isIn := func(file string) bool { return strings.HasPrefix(s.Source, filepath.Join(cfg.Home, file)+":") }
 	switch {

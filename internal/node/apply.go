@@ -22,9 +22,9 @@ import (
 
 // This file applies changed settings to a running node (docs/internals/paths.md#a-changed-setting).
 
-// applier brings one part of a node in line with the settings.
+// applier applies changed settings to one part of a node.
 type applier struct {
-	what string           // names the part in errors
+	name string           // names the part in errors
 	owns config.Selection // the settings that count as applied once apply has succeeded; may be nil
 	// apply is called in each reload, even if no setting has changed, because a file may have.
 	// next has the new values of owns, and of the settings of earlier appliers. After an error
@@ -35,8 +35,8 @@ type applier struct {
 type applyFunc func(ctx context.Context, next *config.Config) error
 
 // applies adds an applier. A setting that no applier owns needs a restart.
-func (s *service) applies(what string, owns config.Selection, apply applyFunc) {
-	s.appliers = append(s.appliers, applier{what, owns, apply})
+func (s *service) applies(name string, owns config.Selection, apply applyFunc) {
+	s.appliers = append(s.appliers, applier{name, owns, apply})
 }
 
 // onChange wraps apply, so that it is called only if the selected settings have changed since
@@ -54,20 +54,21 @@ func (b *base) onChange(reads config.Selection, apply applyFunc) applyFunc {
 	}
 }
 
-// live holds the state of Reload.
-type live struct {
+// reloadState holds the state of Reload.
+type reloadState struct {
 	running atomic.Pointer[config.Config] // nil until the first reload
 	status  atomic.Pointer[report.Settings]
-	failed  chan struct{} // wakes the task that retries
+	failed  chan struct{} // wakes retryChanges
 
-	mu       sync.Mutex // held during a reload
-	appliers []applier  // nil while the node is being built, and once it stops
-	wanted   *config.Config
-	files    restart.Files    // those of wanted
+	mu       sync.Mutex       // held during a reload
+	appliers []applier        // nil while the node is being built, and once it stops
+	wanted   *config.Config   // the last valid settings on disk
+	files    restart.Files    // the files from which wanted was read
 	warnings []config.Problem // already logged
 }
 
-// current returns the settings that are in force. Those that no applier owns equal b.cfg.
+// current returns the settings that are in force. Settings without an applier keep their values
+// from b.cfg.
 func (b *base) current() *config.Config {
 	return cmp.Or(b.live.running.Load(), b.cfg)
 }
@@ -90,11 +91,12 @@ const (
 var errNotRunning = errors.New("apply the settings: the node is starting or stopping")
 
 // Reload reads the home's files again, checks them and applies the settings that can change
-// while the node runs. NeedsRestart then lists the others. If the files have errors, Reload
+// while the node runs. NeedsRestart then lists the rest. If the files have errors, Reload
 // returns them, wrapping config.ErrInvalid, and changes nothing. Any other error names the
-// changes that failed; the node retries those, and has applied the rest. Reload logs its errors.
+// changes that failed; the node retries them, and has applied all other changes. Reload logs
+// its errors.
 //
-// Tasks and requests may call Reload, also concurrently. A builder may only pass it on.
+// Tasks and requests may call Reload, also concurrently. A builder must not call it.
 func (b *base) Reload(ctx context.Context) error {
 	l, log := &b.live, b.taskLog("Settings")
 	l.mu.Lock()
@@ -146,7 +148,7 @@ func (b *base) applyLocked(ctx context.Context) error {
 		}
 		if a.apply != nil {
 			if err := a.apply(ctx, next); err != nil {
-				err = fmt.Errorf("%s: %w", a.what, err)
+				err = fmt.Errorf("%s: %w", a.name, err)
 				failures, now.Failures = append(failures, err), append(now.Failures, err.Error())
 				continue
 			}
@@ -180,7 +182,7 @@ func (b *base) reportSettings(condition string, earlier, list []string, text, se
 	}
 }
 
-// The pause before a failed change is tried again doubles between these limits.
+// The pause before a failed change is retried doubles from firstRetry to lastRetry.
 const firstRetry, lastRetry = 250 * time.Millisecond, 10 * time.Second
 
 // newReloads makes Reload work. It must be built after all services that have appliers, so
@@ -195,7 +197,7 @@ func newReloads(b *base, all []*service) *service {
 				return nil
 			})
 	}
-	// The identity and settings.follow are read from the files by those that need them.
+	// The identity and settings.follow need no work here, because their users read the files.
 	s.applies("cluster", func(c *config.Config) []any {
 		return []any{&c.HasIdentity, &c.Testudo.Follow, &c.Testudo.RefuseSharedKey}
 	},
@@ -214,11 +216,11 @@ func newReloads(b *base, all []*service) *service {
 	return s
 }
 
-// retryChanges tries failed changes again. When ctx ends, it waits for a running reload and
-// refuses further ones.
+// retryChanges retries failed changes. When ctx ends, it waits for a running reload, and makes
+// later calls of Reload fail.
 func (b *base) retryChanges(ctx context.Context) error {
 	l := &b.live
-	if (b.options.SteppedAside != nil || b.options.StartFailure != nil) && b.cfg.ConfFile != "" { // the node was rebuilt from old settings, and doesn't know what they lack
+	if (b.options.SteppedAside != nil || b.options.StartFailure != nil) && b.cfg.ConfFile != "" { // the node was built from old settings, so compare them with the files
 		_ = b.Reload(ctx) // it logs its errors
 	}
 	for ctx.Err() == nil {
@@ -238,9 +240,9 @@ func (b *base) retryChanges(ctx context.Context) error {
 	return nil
 }
 
-// newMistake returns an error if a change has made a section unusable. A starting node skips
-// such a section, but a running one would stop work that goes well.
-func newMistake(old, next []config.Problem) error {
+// checkNewlyUnusable returns an error if a change has made a section unusable. A starting node
+// skips an unusable section, but a reload must not stop a section that works.
+func checkNewlyUnusable(old, next []config.Problem) error {
 	for _, p := range next {
 		if !slices.ContainsFunc(old, func(known config.Problem) bool { return known.Text == p.Text }) {
 			return errors.New(p.String())

@@ -32,7 +32,7 @@ type base struct {
 	budget   *descriptors.Budget
 	releases releases
 	key      *sharedkey.Holder // use it in place of cfg.Cluster.Key, which a rotation outdates
-	live     live              // for Reload and NeedsRestart
+	live     reloadState       // for Reload and NeedsRestart
 	restarts *restart.Restarter
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master

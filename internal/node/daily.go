@@ -15,12 +15,12 @@ import (
 // newDaily builds the service that runs the daily maintenance of old logs. The service only
 // uses the log files, so it also works with an external analysis engine.
 func newDaily(b *base, deliveries daily.Deliveries) *service {
-	return rebuilt{
-		what:  "daily work",
+	return rebuildable{
+		name:  "daily work",
 		owns:  func(c *config.Config) []any { return []any{&c.Reports, &c.Daily, &c.Testudo.Retention} },
 		reads: func(c *config.Config) []any { return []any{&c.Analysis.JSONAlerts, &c.Analysis.JSONArchives} },
 		prepare: func(next *config.Config) error {
-			return newMistake(b.current().Reports.Unusable, next.Reports.Unusable)
+			return checkNewlyUnusable(b.current().Reports.Unusable, next.Reports.Unusable)
 		},
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			if b.plan.Embeds(config.MonitorService) {

@@ -248,8 +248,8 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 
 // newInventoryIndex builds the service that keeps the agents' inventory in the indexer, if that is on.
 func newInventoryIndex(b *base, db *database, roles *roleSwitch) *service {
-	s := rebuilt{
-		what:  "inventory in the indexer",
+	s := rebuildable{
+		name:  "inventory in the indexer",
 		reads: func(c *config.Config) []any { return []any{&c.Indexer.Inventory, &c.Indexer.Client} },
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			var mirror *inventoryindex.Mirror

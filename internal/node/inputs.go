@@ -18,11 +18,11 @@ import (
 // newAgentless builds the service that monitors agentless devices. It sends their events to
 // the analysis engine, whether embedded or external.
 func newAgentless(b *base, events events) *service {
-	return rebuilt{
-		what: "agentless checks",
+	return rebuildable{
+		name: "agentless checks",
 		owns: func(c *config.Config) []any { return []any{&c.Agentless, &c.Testudo.Agentless} },
 		prepare: func(next *config.Config) error {
-			return newMistake(b.current().Agentless.Unusable, next.Agentless.Unusable)
+			return checkNewlyUnusable(b.current().Agentless.Unusable, next.Agentless.Unusable)
 		},
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			set := &cfg.Agentless
@@ -51,11 +51,11 @@ func newLocalLogs(b *base, to *analysis) *service {
 		return new(service)
 	}
 	var collector *localfile.Collector
-	return rebuilt{
-		what: "local logs",
+	return rebuildable{
+		name: "local logs",
 		owns: func(c *config.Config) []any { return []any{&c.LocalFiles} },
 		prepare: func(next *config.Config) error {
-			err := newMistake(b.current().LocalFiles.Unusable, next.LocalFiles.Unusable)
+			err := checkNewlyUnusable(b.current().LocalFiles.Unusable, next.LocalFiles.Unusable)
 			if err == nil {
 				collector.HandOver()
 			}

@@ -53,7 +53,7 @@ func newNotifications(b *base) (*notifications, error) {
 		return []any{&c.Notifications, &c.Indexer, &c.Testudo.Notifications, &c.Testudo.Mail}
 	}
 	s.applies("destinations of alerts", owns, func(_ context.Context, next *config.Config) error {
-		if err := newMistake(b.current().Notifications.Unusable, next.Notifications.Unusable); err != nil {
+		if err := checkNewlyUnusable(b.current().Notifications.Unusable, next.Notifications.Unusable); err != nil {
 			return err
 		}
 		for _, err := range unreadableCredentials(next) {

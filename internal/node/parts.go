@@ -17,8 +17,8 @@ import (
 
 // This file starts and stops parts of a service while the node runs.
 
-// parts holds services that start and stop while the node runs. Their appliers, status and
-// stage are ignored.
+// parts holds services that start and stop while the node runs. The node ignores their appliers,
+// status and stage.
 type parts struct {
 	b     *base
 	tasks lifecycle.Set
@@ -27,7 +27,7 @@ type parts struct {
 	members map[*service]*lifecycle.Member
 }
 
-// newParts adds the task that runs the parts of s.
+// newParts gives s an empty set of parts, and adds the task that runs them.
 func (s *service) newParts(b *base, name string) *parts {
 	p := &parts{b: b, members: map[*service]*lifecycle.Member{}}
 	s.parts = p
@@ -76,19 +76,20 @@ func (p *parts) all() []*service {
 	return slices.Collect(maps.Keys(p.members))
 }
 
-// rebuilt describes a service that is stopped and built anew when its settings change.
-type rebuilt struct {
-	what        string
-	owns, reads config.Selection // reads adds the settings of earlier appliers; either may be nil
+// rebuildable describes a service that is stopped and built again when its settings change.
+type rebuildable struct {
+	name        string
+	owns, reads config.Selection // reads selects settings that earlier appliers own; either may be nil
 	// prepare is called before the old part is stopped, and can refuse the change. It may be nil.
 	prepare func(next *config.Config) error
-	// build fills in a part. Its conditions on health end with it.
+	// build fills in a part. The conditions that it raises on health end with the part.
 	build func(part *service, cfg *config.Config, health *status.Board)
 }
 
-func (r rebuilt) service(b *base) *service {
+// service builds the first part, and returns the service that replaces it after each change.
+func (r rebuildable) service(b *base) *service {
 	s := new(service)
-	parts := s.newParts(b, r.what)
+	parts := s.newParts(b, r.name)
 	start := func(cfg *config.Config) *service {
 		part, health := new(service), b.health.Scope()
 		part.onClose(always(health.ClearOwn))
@@ -105,7 +106,7 @@ func (r rebuilt) service(b *base) *service {
 		return all
 	}
 	part := start(b.cfg)
-	s.applies(r.what, r.owns, b.onChange(uses, func(_ context.Context, next *config.Config) error {
+	s.applies(r.name, r.owns, b.onChange(uses, func(_ context.Context, next *config.Config) error {
 		if r.prepare != nil {
 			if err := r.prepare(next); err != nil {
 				return err
@@ -122,7 +123,7 @@ func (r rebuilt) service(b *base) *service {
 type port[T any] struct {
 	number   int
 	udp      bool
-	settings any // what can change only by opening the port again; comparable
+	settings any // comparable; if it differs, the port must be opened again
 	open     func(part *service) (T, error)
 
 	server T // set once the port is open
@@ -160,8 +161,8 @@ func (p *ports[T]) start(at *port[T]) error {
 	return err
 }
 
-// use opens the wanted ports that aren't open yet, and then closes the others. After an error
-// the old ports are open.
+// use opens the wanted ports that aren't open yet, and then closes the unwanted ports. After an
+// error the old ports are open.
 func (p *ports[T]) use(wanted []*port[T]) error {
 	unwanted := p.list()
 	for i, w := range wanted {

@@ -21,14 +21,14 @@ var ownSettings = strings.Fields(`cluster remote.port remote.local_ip remote.ipv
 	version masters services settings.follow metrics.address enrolment.address executor.program
 	api.host api.port api.https.key api.https.cert`)
 
-// sharedAnyway lists the exceptions to ownSettings.
-var sharedAnyway = []string{"cluster.hidden", "cluster.haproxy_helper"}
+// sharedExceptions lists the exceptions to ownSettings.
+var sharedExceptions = []string{"cluster.hidden", "cluster.haproxy_helper"}
 
 // IsOwn reports whether a setting, such as "auth.port", is a node's own. For <remote>, it answers
 // for the agents' section.
 func IsOwn(setting string) bool {
 	covers := func(path string) bool { return strings.HasPrefix(setting+".", path+".") }
-	return slices.ContainsFunc(ownSettings, covers) && !slices.ContainsFunc(sharedAnyway, covers)
+	return slices.ContainsFunc(ownSettings, covers) && !slices.ContainsFunc(sharedExceptions, covers)
 }
 
 // IsOwnInRemote reports whether an option of a <remote> section is a node's own. Syslog sections
@@ -42,7 +42,7 @@ func Files() []string { return []string{config.ConfPath, layout.Settings, config
 
 var errLayout = errors.New("can't tell the node's own values from the shared ones; put each setting on a line of its own")
 
-// document is a file that has been taken apart.
+// document is a parsed file.
 type document struct {
 	shared   string // the text without the own values
 	sections []section
@@ -52,14 +52,15 @@ type document struct {
 type section struct {
 	kind   string // sections of one kind correspond to each other
 	span          // its place in the file
-	body   int    // where an own value goes if nothing better is known
+	body   int    // the offset for an own value whose preceding line isn't found
 	indent int    // in YAML, the indentation of its keys
 	own    []value
 }
 
 type span struct{ start, end int }
 
-// value is one own value with its key or tags, and with its whole lines if it has them alone.
+// value is one own value with its key or tags. Its span covers whole lines, unless other text
+// shares them.
 type value struct {
 	span
 	name  string
@@ -85,7 +86,8 @@ func apply(text string, edits []edit) string {
 	return b.String() + text[at:]
 }
 
-// parse takes a file apart. The spans refer to the normalised text, which it also returns.
+// parse splits a file into its shared text and its own values. The spans refer to the normalised
+// text, which parse also returns.
 func parse(file, text string) (d document, normal string, err error) {
 	if file == config.ConfPath {
 		normal, d.sections, err = xmlSections(text)
@@ -122,7 +124,7 @@ func lastLine(text string) string {
 	return text[strings.LastIndexByte(strings.TrimRight(text, " \t\n"), '\n')+1:]
 }
 
-// parseShared takes the shared form of a text apart, so that the spans refer to document.shared.
+// parseShared parses the shared form of a text, so that the spans refer to document.shared.
 func parseShared(file, text string) (document, error) {
 	first, _, err := parse(file, text)
 	if err != nil {
@@ -144,8 +146,8 @@ func Share(file string, text []byte) ([]byte, error) {
 	return []byte(d.shared), err
 }
 
-// Splice returns the text in shared form with the own values of present, which is the node's
-// version of the same file.
+// Splice inserts a node's own values into the shared form of a file. It takes them from present,
+// the node's version of the same file.
 func Splice(file string, shared, present []byte) ([]byte, error) {
 	if same, err := Share(file, present); err != nil || string(same) == string(shared) {
 		return present, err
@@ -195,8 +197,9 @@ func (d *document) count() (values int) {
 	return values
 }
 
-// ownFor returns the values that belong in section i. Sections of a kind are paired from the
-// end, because the last one counts. A new section for syslog gets the node's usual address.
+// ownFor returns the own values that belong in sections[i]. Sections of a kind are paired from the
+// end, because the last section counts. A new syslog section gets the address of another syslog
+// section, or else of the agents' section.
 func ownFor(sections []section, i int, own []section) []value {
 	kind := sections[i].kind
 	later, pairs := len(ofKind(sections[i+1:], kind)), ofKind(own, kind)
@@ -226,7 +229,8 @@ func ofKind(sections []section, kind string) (found []section) {
 	return found
 }
 
-// place returns the edits that insert values into section i, in their order.
+// place returns the edits that insert values into section i, in their order. With byNeighbour, each
+// value goes after the line that preceded it in the node's file, if the section has that line.
 func (d *document) place(i int, values []value, isXML, byNeighbour bool) (edits []edit) {
 	s := &d.sections[i]
 	at, from := s.body, s.start

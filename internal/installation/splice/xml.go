@@ -36,7 +36,7 @@ func childText(e *ossecxml.Element, name string) string {
 }
 
 // xmlSections finds the sections of ossec.conf that can hold own values. It normalises the line
-// ends, and writes out such a section if it is an empty tag.
+// ends, and expands an empty tag such as <auth/> to a start tag and an end tag.
 func xmlSections(text string) (normal string, sections []section, err error) {
 	text = textfile.UnixLines(text)
 	elements, err := topSections(text)
@@ -80,8 +80,8 @@ func wholeLines(text string, e *ossecxml.Element) span {
 	return span{e.Start, e.End}
 }
 
-// fitXML gives a text the sections for the cluster, enrolment and agents that the node has, and
-// no others: which of these services a node offers is its own choice.
+// fitXML adds or removes <cluster>, <auth> and the agents' <remote>, so that a text has the same of
+// these sections as the node's file. Each node chooses which of these services it offers.
 func fitXML(text string, sections, own []section, ownText string) string {
 	var edits []edit
 	for _, kind := range []string{"cluster", "auth", secureKind} {

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// prefixOf returns what precedes a key of a YAML file in the path of its setting.
+// prefixOf returns the prefix that turns a key of a YAML file into the path of its setting.
 func prefixOf(file string) string {
 	if file == config.APIConfPath {
 		return "api."
@@ -54,8 +54,8 @@ func splitLines(text string) lines {
 	return l
 }
 
-// member returns the lines of key i of a mapping that ends at the offset end: those of its value,
-// and those up to the next key.
+// member returns two spans for key i of a mapping that ends at the offset end. exact has the lines
+// of the key and its value; untilNext adds the blank lines and comments before the next key.
 func (l lines) member(mapping *yaml.Node, i, end int) (exact, untilNext span) {
 	at := func(key *yaml.Node) int { return min(l.starts[min(key.Line, len(l.starts))-1], end) }
 	untilNext = span{at(mapping.Content[i]), end}
@@ -73,7 +73,7 @@ func (l lines) member(mapping *yaml.Node, i, end int) (exact, untilNext span) {
 	return exact, untilNext
 }
 
-// yamlSections finds the sections of a YAML file that can hold own values. The last one is the
+// yamlSections finds the sections of a YAML file that can hold own values. The last section is the
 // whole file.
 func yamlSections(prefix, text string) (normal string, sections []section, err error) {
 	if text, err = blockStyle(prefix, text); err != nil {
@@ -114,8 +114,8 @@ func yamlSections(prefix, text string) (normal string, sections []section, err e
 	return text, append(sections, whole), nil
 }
 
-// blockStyle normalises the encoding and line ends of a text, and rewrites each mapping in
-// braces that can hold own values with a line for each key.
+// blockStyle normalises the encoding and line ends of a text. It converts each flow mapping that
+// can hold own values to block style, with one key on each line.
 func blockStyle(prefix, text string) (string, error) {
 	text, err := textfile.Clean([]byte(text))
 	if err != nil {

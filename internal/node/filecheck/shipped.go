@@ -13,9 +13,9 @@ import (
 	"testudo/internal/installation/home"
 )
 
-// Ruleset returns an error if the ruleset of cfg wouldn't load with the files shipped in place of
-// those in ruleset/. released returns the version of another file that the workers have, which
-// counts if the one on disk is broken.
+// Ruleset returns an error if the ruleset of cfg wouldn't load with shipped as the content of
+// ruleset/. If a file outside ruleset/ is broken, Ruleset uses the workers' version of it, which
+// released returns.
 func Ruleset(cfg *config.Config, shipped map[string][]byte, released func(path string) ([]byte, bool)) error {
 	c := New(cfg, false)
 	c.Select()
@@ -38,7 +38,7 @@ func Ruleset(cfg *config.Config, shipped map[string][]byte, released func(path s
 			return fmt.Errorf("the ruleset doesn't load: %s, %w", file, err)
 		}
 	}
-	return nil // the synchronisation of files holds back many broken ones
+	return nil // many other files are broken, and their synchronisation holds them back
 }
 
 // withShipped returns files with the content of shipped in place of the files in ruleset/.
@@ -58,8 +58,8 @@ func (c *Checker) withShipped(files []ruleset.File, dirs []ruleset.Dir, shipped 
 	return files
 }
 
-// replace gives a file of source the content that the workers have, or removes it if they have
-// none. It reports whether that changes anything.
+// replace sets the content of a file in source, or removes the file unless exists is true. It
+// reports whether source has changed.
 func (c *Checker) replace(source *ruleset.Source, name string, content []byte, exists bool) bool {
 	for _, files := range []*[]ruleset.File{&source.Decoders, &source.Lists, &source.Rules} {
 		at := slices.IndexFunc(*files, func(f ruleset.File) bool { return ruleset.HomePath(c.cfg.Home, f.Name) == name })

@@ -63,7 +63,7 @@ func Edits(cfg *config.Config, files map[string][]byte) error {
 }
 
 // loadsWith returns an error if files keep the ruleset from loading. If the error is in one of
-// them, it also returns its name.
+// files, loadsWith also returns that file's name.
 func (c *Checker) loadsWith(files map[string][]byte, isDecoder func(string) bool) (name string, _ error) {
 	before, err := ruleset.Read(c.cfg.Home, c.settings)
 	if err != nil {

@@ -23,7 +23,8 @@ const (
 	lastGoodVersion = 1
 )
 
-// Files holds the files that config.Load reads, as config.LoadOptions.Files takes them.
+// Files maps the paths of the files that config.Load reads to their contents, like
+// config.LoadOptions.Files.
 type Files map[string][]byte
 
 type lastGood struct {
@@ -31,7 +32,8 @@ type lastGood struct {
 	Files   Files `json:"files"`
 }
 
-// Read returns the files of cfg's settings as they are now. It leaves out unreadable ones.
+// Read returns the present contents of cfg's files. It omits unreadable files; a missing file is
+// nil.
 func Read(cfg *config.Config) Files {
 	files := Files{}
 	for _, name := range []string{
@@ -76,9 +78,9 @@ func saveLastGood(dir string, files Files) error {
 	return atomicfile.Write(home, lastGoodFile, text, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
 }
 
-// LastGood returns the configuration with which the node last ran, for a node that can't start
-// with failed. It returns nil if there is none, or if the files haven't changed since. It
-// changes no file.
+// LastGood returns the configuration with which the node last ran, for a node that can't start with
+// the configuration failed. It returns nil if none is saved, or if the files haven't changed since.
+// It changes no file.
 func LastGood(failed *config.Config) *config.Config {
 	o := failed.ReloadOptions()
 	if o.Files = readLastGood(o.Home); o.Files == nil || len(Read(failed).changed(o.Files)) == 0 {

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// delay passes before the node stops for a restart, so that the request's answer arrives first.
+	// The node waits for delay before it stops for a restart, so that the request's answer arrives.
 	delay = time.Second
 	// A start has succeeded once the node is ready, or has run for trialTime. A worker without a
 	// master doesn't become ready.
@@ -39,12 +39,12 @@ type Config struct {
 	Config       func() *config.Config // returns the node's configuration
 	NeedsRestart func() []string
 	IsReady      func() bool
-	Held         func() error // returns why the master holds back the settings on this node's disk, if it does
+	Held         func() error // returns why this node, as the master, holds back its settings, or nil
 	// Rebuild stops the node and builds it again. If it is nil, the node can't restart.
 	Rebuild func(*config.Config, []config.Problem)
 	// Failure is why the node couldn't start with its files, if it runs with LastGood instead.
 	Failure error
-	// IsReused says that the node has the settings of the previous one, and hasn't read its files.
+	// IsReused is true if the node was rebuilt from its previous settings, without reading its files.
 	IsReused bool
 	Health   *status.Board
 	Log      *slog.Logger
@@ -53,7 +53,7 @@ type Config struct {
 // Restarter implements rollout.Node.
 type Restarter struct {
 	cfg      Config
-	run      string
+	run      string // see rollout.State.Run
 	requests chan struct{}
 
 	mu         sync.Mutex
@@ -109,8 +109,8 @@ func (r *Restarter) Progress() (started, restarting bool) {
 	return r.started, r.restarting
 }
 
-// Reloaded records that the running node has read files. applied says that they are wholly in
-// force, which ends an earlier failure.
+// Reloaded records that the running node has read files. If applied is true, all their settings are
+// in force, which ends an earlier failure.
 func (r *Restarter) Reloaded(files Files, applied bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -136,7 +136,7 @@ func (r *Restarter) saveLocked() {
 // Run saves the node's settings once they have proved good, and serves requests for a restart
 // until ctx ends. It needs Config.Rebuild.
 func (r *Restarter) Run(ctx context.Context) error {
-	if readLastGood(r.cfg.Config().Home) != nil {
+	if readLastGood(r.cfg.Config().Home) != nil { // without older settings, there is nothing to protect by waiting
 		for end := time.Now().Add(trialTime); !r.cfg.IsReady() && time.Now().Before(end) && len(r.requests) == 0; {
 			if !lifecycle.Sleep(ctx, trialStep) {
 				return nil
@@ -163,7 +163,7 @@ func (r *Restarter) Run(ctx context.Context) error {
 func (r *Restarter) restart(ctx context.Context) {
 	running := r.cfg.Config()
 	o := running.ReloadOptions()
-	o.External = slices.DeleteFunc(o.External, func(s config.Service) bool { // what testudo.yaml chose, it can take back
+	o.External = slices.DeleteFunc(o.External, func(s config.Service) bool { // if testudo.yaml made a service external, an edit may embed it again
 		_, line := running.Source(s.Setting())
 		return line > 0
 	})

@@ -27,7 +27,8 @@ func (c *Client) History(ctx context.Context, request history.Request) (report h
 const announceTime = 5 * time.Second
 
 // Writing tells a running master that this command is about to change files, so that the history
-// doesn't take the change for a file edit. Call done with their paths. It does nothing elsewhere.
+// doesn't take the change for a file edit. Call done with their paths. Writing has no effect on a
+// worker or a stopped node.
 func (c *Client) Writing(ctx context.Context) (done func(paths ...string)) {
 	id := rand.Text()
 	send := func(op string, paths []string) error {
@@ -51,14 +52,14 @@ const maxNamed = 3
 func HistoryText(r history.Report, width int) string {
 	rows := make([][]string, len(r.Entries))
 	for i, e := range r.Entries {
-		var what []string
+		var files []string
 		for _, f := range e.Files[:min(len(e.Files), maxNamed)] {
-			what = append(what, fileText(f))
+			files = append(files, fileText(f))
 		}
 		if more := len(e.Files) - maxNamed; more > 0 {
-			what = append(what, fmt.Sprintf("and %d more", more))
+			files = append(files, fmt.Sprintf("and %d more", more))
 		}
-		text := strings.Join(what, ", ")
+		text := strings.Join(files, ", ")
 		if e.By.Kind == history.ByStart {
 			text = "the history begins"
 		} else if e.Note != "" {

@@ -32,7 +32,7 @@ func (c *Client) Restart(ctx context.Context, request rollout.Request) (report r
 // Rollout restarts nodes one at a time.
 type Rollout struct {
 	Client   *Client
-	Names    []string // the nodes to restart; none means those that need it
+	Names    []string // the nodes to restart; if empty, the nodes that need a restart
 	All      bool
 	Timeout  time.Duration // for each step of each node
 	Progress func(line string)
@@ -48,7 +48,7 @@ func (r *Rollout) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(r.Names) == 0 && arriving(report) != "" { // such a node may need a restart in a moment
+	if len(r.Names) == 0 && arriving(report) != "" { // that node may need a restart in a moment
 		r.Progress("Waiting, because " + arriving(report) + ".")
 		if err := r.poll(ctx, rollout.Request{}, func(now rollout.Report) string { report = now; return arriving(now) }); err != nil {
 			return fmt.Errorf("nothing was restarted: %w; see its log, or name the nodes to restart", err)
@@ -95,7 +95,7 @@ func (r *Rollout) choose(report rollout.Report) (names []string, _ error) {
 		switch {
 		case len(r.Names) > 0 && !slices.Contains(r.Names, s.Node):
 		case s.Unknown != "":
-			return nil, fmt.Errorf("%s doesn't tell its state, so nothing was restarted: %s", s.Node, s.Unknown)
+			return nil, fmt.Errorf("%s doesn't report its state, so nothing was restarted: %s", s.Node, s.Unknown)
 		case s.Unsupported != "":
 			r.Skipped[s.Node] = s.Unsupported
 			r.Progress(fmt.Sprintf("Can't restart %s, because %s; restart it on its machine if it needs that.", s.Node, s.Unsupported))
@@ -111,11 +111,11 @@ func (r *Rollout) choose(report rollout.Report) (names []string, _ error) {
 // restart restarts one node and waits until it is ready.
 func (r *Rollout) restart(ctx context.Context, name string) error {
 	var before rollout.State
-	told := ""
+	lastWait := ""
 	err := r.poll(ctx, rollout.Request{Restart: name}, func(report rollout.Report) string {
-		if before, _ = stateOf(report, name); report.Wait != "" && report.Wait != told {
-			told = report.Wait
-			r.Progress(fmt.Sprintf("%s waits: %s.", name, told))
+		if before, _ = stateOf(report, name); report.Wait != "" && report.Wait != lastWait {
+			lastWait = report.Wait
+			r.Progress(fmt.Sprintf("%s waits: %s.", name, lastWait))
 		}
 		return report.Wait
 	})
@@ -144,13 +144,13 @@ func (r *Rollout) restart(ctx context.Context, name string) error {
 	return nil
 }
 
-// poll repeats a request until awaited returns "". It outlasts restarts of the local node and
-// changes of master. After Timeout, it returns the last obstacle.
-func (r *Rollout) poll(ctx context.Context, request rollout.Request, awaited func(rollout.Report) string) error {
+// poll repeats a request until obstacleIn returns "". It keeps trying while the local node restarts
+// or the master changes. After Timeout, it returns the last obstacle.
+func (r *Rollout) poll(ctx context.Context, request rollout.Request, obstacleIn func(rollout.Report) string) error {
 	for deadline := time.Now().Add(r.Timeout); ; {
 		report, err := r.Client.Restart(ctx, request)
 		if err == nil {
-			obstacle := awaited(report)
+			obstacle := obstacleIn(report)
 			if obstacle == "" {
 				return nil
 			}

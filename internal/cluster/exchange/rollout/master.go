@@ -169,7 +169,7 @@ func ask(ctx context.Context, s *session.Session, r Request) (state State) {
 	return state
 }
 
-// restart restarts a node, or returns why that has to wait. worker is nil for the master.
+// restart restarts a node, or returns why the restart has to wait. worker is nil for the master.
 func (m *Master) restart(ctx context.Context, name string, worker *session.Session, nodes []State) (wait string) {
 	if worker == nil && name != m.cfg.Name {
 		return "it isn't connected"
@@ -196,22 +196,22 @@ func (m *Master) restart(ctx context.Context, name string, worker *session.Sessi
 	return ask(ctx, worker, Request{Restart: name}).Unknown
 }
 
-// keepsMajority returns "" if the election works without the named node, and otherwise why not.
-// It lets the only voter go, because no other order of restarts would help.
+// keepsMajority returns "" if the election works without the named node, and otherwise the reason
+// to wait. The only voter may always restart, because waiting wouldn't help.
 func keepsMajority(members []replica.Member, name string) (wait string) {
-	voters, well, votes := 0, 0, false
+	voters, healthy, isVoter := 0, 0, false
 	for _, m := range members {
 		if !m.Voter {
 			continue
 		}
 		if voters++; m.Name == name {
-			votes = true
+			isVoter = true
 		} else if m.Reachable && m.Problem == "" && m.State != replica.StateJoining {
-			well++
+			healthy++
 		}
 	}
-	if !votes || voters == 1 || well > voters/2 {
+	if !isVoter || voters == 1 || healthy > voters/2 {
 		return ""
 	}
-	return fmt.Sprintf("without it, only %d of %d voters would be well, which is no majority; see 'testudo ctl masters'", well, voters)
+	return fmt.Sprintf("without it, only %d of %d voters would be well, which is no majority; see 'testudo ctl masters'", healthy, voters)
 }

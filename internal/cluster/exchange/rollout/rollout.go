@@ -1,4 +1,4 @@
-// Package rollout tells which nodes need a restart, and restarts one on an operator's command
+// Package rollout reports which nodes need a restart, and restarts one on an operator's command
 // (docs/internals/extensions.md#restarts). "testudo ctl restart" drives the order, so that a
 // rollout outlives the restart of any node.
 package rollout
@@ -53,7 +53,7 @@ type State struct {
 // IsDue reports whether a restart would change the node's settings.
 func (s State) IsDue() bool { return len(s.NeedsRestart)+len(s.Unread) > 0 || s.Failure != "" }
 
-// Node is the node that an end of the exchange runs on.
+// Node is the local node.
 type Node interface {
 	State() State
 	// Restart begins a restart. State shows Restarting from then on, until the restart fails.
