@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Selection returns pointers to some fields of a Config. It must not follow a pointer or a
-// slice, because copies of a Config share those.
+// Selection returns pointers to some fields of a Config. It must not follow a pointer or a slice,
+// because copies of a Config share their targets.
 type Selection func(*Config) []any
 
 // With returns a copy of c that has the selected settings of other.
@@ -100,9 +100,9 @@ func pathOf(parent string, f reflect.StructField) string {
 	return parent + "." + name
 }
 
-// Reread loads the files of a running node's configuration again. The result assigns the
-// services as c does, so that it has the same sections; Changes names the services that the
-// files assign otherwise.
+// Reread loads the files of a running node's configuration again. The result has the same embedded
+// and external services as c, so that Load reads the same sections. Changes names the services
+// whose setting differs in the files.
 func (c *Config) Reread() (*Config, []Problem) {
 	next, problems := Load(LoadOptions{Home: c.Home, ConfFile: c.ConfFile, External: c.external, AsClusterd: c.asClusterd, running: c})
 	for s := range serviceCount {
@@ -118,7 +118,7 @@ func (c *Config) Reread() (*Config, []Problem) {
 	return next, problems
 }
 
-// keepServices assigns the services as they were when running was loaded.
+// keepServices makes each service embedded or external as it was when running was loaded.
 func (c *Config) keepServices(running *Config) {
 	for s := range serviceCount {
 		choice := cmp.Or(running.yielded[s], running.Testudo.Services.Choice[s])

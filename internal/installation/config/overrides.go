@@ -41,8 +41,8 @@ func (d *decoder) follow(f *field, n *node) {
 	d.field(f, n)
 }
 
-// The overrides are merged into the parsed files, so that each file's reader validates them.
-// overrideLine is added to their line numbers, to tell them from the file's own lines.
+// overrideLine is added to the line numbers of overrides, to tell them from a file's own lines. The
+// overrides are merged into the parsed files, so that each file's reader validates them.
 const overrideLine = 1 << 30
 
 // addedSections is the key of overrides.yaml whose text is added to ossec.conf.
@@ -80,10 +80,11 @@ func (c *Config) readOverrides() {
 		o.errorf(root.line, "", "must have lines such as \"alerts.log_alert_level: 5\", not %s", root.describe())
 	default:
 		root.markOverride()
-		o.sort(root, "", newDecoder(nil, nil, settingFields(), false), tableOf(internalOptionFields()))
+		o.assign(root, "", newDecoder(nil, nil, settingFields(), false), tableOf(internalOptionFields()))
 	}
 }
 
+// markOverride adds overrideLine to all line numbers in n.
 func (n *node) markOverride() {
 	n.line += overrideLine
 	for _, item := range n.list {
@@ -95,14 +96,14 @@ func (n *node) markOverride() {
 	}
 }
 
-// sort assigns each setting below n to its file.
-func (o *overrides) sort(n *node, prefix string, settings *decoder, options map[string]*field) {
+// assign adds each setting below n to the list of the file that it overrides.
+func (o *overrides) assign(n *node, prefix string, settings *decoder, options map[string]*field) {
 	for _, m := range n.members {
 		m.key = prefix + m.key
 		section, rest, _ := strings.Cut(m.key, ".")
 		switch {
 		case m.value.kind == kindObject:
-			o.sort(m.value, m.key+".", settings, options)
+			o.assign(m.value, m.key+".", settings, options)
 		case options[m.key] != nil:
 			o.options = append(o.options, m)
 		case section == "api":
@@ -139,7 +140,7 @@ func (o *overrides) applyToConf(roots []*ossecxml.Element) []*ossecxml.Element {
 	for _, m := range o.conf {
 		if m.key == addedSections {
 			texts = append(texts, m.value)
-		} else if err := o.change(roots, m); err != nil {
+		} else if err := o.applyOne(roots, m); err != nil {
 			o.errorf(m.line, printable(m.key), "%s", err)
 		}
 	}
@@ -169,9 +170,10 @@ func moveLines(e *ossecxml.Element, by int) {
 	}
 }
 
-// change applies one override, whose key is SECTION, then possibly the section's number, <name>
-// or <connection>, and then the names of the options. New sections go into the last root.
-func (o *overrides) change(roots []*ossecxml.Element, m member) error {
+// applyOne applies one override of ossec.conf. Its key has the form SECTION[.SELECTOR].OPTION,
+// where the selector is the section's number, <name> or <connection>. A new section goes into the
+// last root.
+func (o *overrides) applyOne(roots []*ossecxml.Element, m member) error {
 	names := strings.Split(m.key, ".")
 	name, names := names[0], names[1:]
 	var all, chosen []*ossecxml.Element
@@ -226,13 +228,14 @@ func (o *overrides) change(roots []*ossecxml.Element, m member) error {
 	return nil
 }
 
-// isSelector reports whether the word after a section's name chooses a section, and isn't an option.
+// isSelector reports whether the word after a section's name selects a section, instead of naming
+// an option.
 func isSelector(section, word string) bool {
 	return section == "remote" && (word == "secure" || word == "syslog") || section == "integration" && !slices.Contains(integrationOptions, word)
 }
 
-// setOption replaces the option at a path below e with one for each value. They keep its
-// attributes.
+// setOption replaces the option at the path names below e with one element for each value. The new
+// elements keep the old option's attributes.
 func setOption(e *ossecxml.Element, names []string, values []*node) {
 	old := e.Child(names[0])
 	switch {
