@@ -90,7 +90,7 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspectio
 			if last.Digest != e.Digest {
 				in.versions[e.Path] = last
 			}
-		} else if ok && e.Size == 0 && !g.staysEmpty(ctx, e.Path, refillBy) {
+		} else if ok && e.Size == 0 && e.Path != layout.Keys && !g.staysEmpty(ctx, e.Path, refillBy) {
 			in.unsettled = append(in.unsettled, e.Path)
 		} else if content, ok := readEntry(g.tree, e); ok {
 			in.changes = append(in.changes, &Change{Path: e.Path, Content: content, Previous: func() ([]byte, bool) { return g.copies.read(e.Path) }})
