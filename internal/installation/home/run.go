@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"syscall"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
@@ -59,7 +60,7 @@ func CleanQueue(dir string) error {
 		if e.Name() == Socket && e.Type() == fs.ModeSocket {
 			continue // keep the socket: a stale one is replaced when the node starts listening
 		}
-		if err := queue.RemoveAll(e.Name()); err != nil {
+		if err := queue.RemoveAll(e.Name()); err != nil && !errors.Is(err, syscall.EBUSY) { // a mount point stays, emptied
 			failed = append(failed, fmt.Errorf("clean %s: %w", layout.ClusterDir, err))
 		}
 	}
