@@ -107,7 +107,11 @@ func (h *Handler) restartAgent(r *request) (content, error) {
 
 func (h *Handler) moveAgent(r *request) (content, error) {
 	group := r.PostForm.Get("group")
-	if !slices.Contains(h.groupNames(r), group) {
+	names, err := h.readGroupNames(r)
+	if err != nil {
+		return content{}, err
+	}
+	if !slices.Contains(names, group) {
 		return content{}, &problem{http.StatusBadRequest, "Nothing was changed.", "The group doesn’t exist, or you may not read it."}
 	}
 	return h.changeAgent(r, "/group/"+url.PathEscape(group)+"?force_single_group=true", "moved")

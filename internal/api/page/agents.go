@@ -229,10 +229,15 @@ func (h *Handler) similarAgents(r *request, text string) []agentItem {
 // groupNames returns the groups that the user may read, for a form. Without them the
 // form is still usable, so a failure gives an empty list.
 func (h *Handler) groupNames(r *request) []string {
+	names, _ := h.readGroupNames(r)
+	return names
+}
+
+func (h *Handler) readGroupNames(r *request) ([]string, error) {
 	if !r.who.Permissions.AllowsAny("group:read") {
-		return nil
+		return nil, nil
 	}
-	names, _ := h.groupChoices.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (names []string, err error) {
+	return h.groupChoices.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (names []string, err error) {
 		var found affected[struct{ Name string }]
 		err = h.cfg.API.Do(ctx, r.who, http.MethodGet, "/groups?select=name&sort=name&limit=5000", nil, &found)
 		for _, g := range found.Data.Items {
@@ -240,7 +245,6 @@ func (h *Handler) groupNames(r *request) []string {
 		}
 		return names, err
 	})
-	return names
 }
 
 // nodesAndVersions returns the distinct nodes and versions of the agents that the user may
