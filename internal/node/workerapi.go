@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/rollout"
@@ -37,10 +38,11 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
 	restarts := &rollout.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
+	masterOnly := s.nameMaster(w, identities)
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: identities.Handle,
-		Key: sharedkey.HandleOnWorker, DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
-		History: s.nameMaster(w), Restart: restarts.Handle,
+		Key: masterOnly, DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
+		History: masterOnly, Restart: restarts.Handle,
 		Connected: func() error {
 			if w.isConnected() {
 				return nil
@@ -52,10 +54,10 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 }
 
 // nameMaster returns the handler of a command that only the master answers.
-func (s *roleRunner) nameMaster(w *workerRole) query {
+func (s *roleRunner) nameMaster(w *workerRole, identities *authority.Worker) query {
 	return func(context.Context, []byte) ([]byte, error) {
 		master, _ := s.election.standbyOf()
-		return nil, fmt.Errorf("this node isn't the master; run the command on the master, %s", cmp.Or(master, w.member.MasterAddress()))
+		return nil, fmt.Errorf("this node isn't the master; run the command on the master, %s", cmp.Or(master, identities.MasterName(), w.member.MasterAddress()))
 	}
 }
 

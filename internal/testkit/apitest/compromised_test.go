@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
@@ -357,6 +358,10 @@ func TestJoinedWorker(t *testing.T) {
 		if !fault.Has(err, fault.NotForWorkers) || !strings.Contains(err.Error(), "run it on the master, master-node") {
 			t.Errorf("got %v", err)
 		}
+	}
+	_, err = local.SharedKey(t.Context(), sharedkey.Request{Rotate: true})
+	if err == nil || !strings.Contains(err.Error(), "on the master, master-node") {
+		t.Errorf("ctl rotate key: got %v", err)
 	}
 
 	// A new lifetime ends the user's own token, and all tokens must still be revoked.

@@ -144,6 +144,15 @@ func (w *Worker) migrate(ctx context.Context, m migration) error {
 	})
 }
 
+// MasterName returns the name in the master's certificate, or "" without a session over TLS.
+func (w *Worker) MasterName() string {
+	var master identity.Peer
+	if s := w.master.Load(); s != nil {
+		master, _ = s.Identity()
+	}
+	return master.Name
+}
+
 // Handle passes an operator's command on to the master, which runs it only for a standby with
 // an identity.
 func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {

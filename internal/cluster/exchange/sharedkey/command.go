@@ -118,11 +118,6 @@ func (m *Master) report() Report {
 	return r
 }
 
-// HandleOnWorker answers Command on a worker, which must not be able to choose the key.
-func HandleOnWorker(context.Context, []byte) ([]byte, error) {
-	return nil, errors.New("this node is a worker; run the command on the master")
-}
-
 // Handle answers Command.
 func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 	var request Request
