@@ -145,7 +145,7 @@ func (c *rotateAuthorityCmd) Run(e *env) error {
 
 type ctlMigrateCmd struct {
 	identityFlags
-	ReplaceSettings bool `help:"Let nodes follow the master's settings even if theirs differ."`
+	ReplaceSettings bool `help:"Let the nodes that move now follow the master's settings, even if theirs differ."`
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
@@ -157,7 +157,7 @@ func (*ctlMigrateCmd) Help() string {
 // Run gives each node that uses the shared key an identity.
 func (c *ctlMigrateCmd) Run(e *env) error {
 	r, err := c.run(e, authority.Request{Op: authority.OpMigrate, ReplaceSettings: c.ReplaceSettings},
-		func(r authority.Report) string { return ctl.MigrationText(r.Migrated) })
+		func(r authority.Report) string { return ctl.MigrationText(r.Migrated, c.ReplaceSettings) })
 	if err == nil && slices.ContainsFunc(r.Migrated, func(n authority.Migrated) bool { return n.Problem != "" && !n.Wazuh }) {
 		return errors.New("not all Testudo nodes have moved; remove the causes, and repeat the command")
 	}

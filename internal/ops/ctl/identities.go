@@ -11,6 +11,8 @@ import (
 
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/screen"
 )
 
@@ -60,8 +62,10 @@ func expiry(now, t time.Time) string {
 	return fmt.Sprintf("%s (in %s)", t.Local().Format(time.DateTime), Ago(t, now))
 }
 
-// MigrationText describes the outcome of a migration, a line for each node.
-func MigrationText(nodes []authority.Migrated) string {
+// MigrationText describes the outcome of a migration, a line for each node. replaced is
+// the request's ReplaceSettings.
+func MigrationText(nodes []authority.Migrated, replaced bool) string {
+	const follow = "set " + config.FollowSetting + " to true in its " + layout.Settings + "."
 	var b strings.Builder
 	for _, n := range nodes {
 		line := n.Name + " has its own identity."
@@ -70,9 +74,13 @@ func MigrationText(nodes []authority.Migrated) string {
 			line = n.Name + " keeps the shared key: " + strings.TrimSuffix(n.Problem, ".") + "."
 		case len(n.Differs) > 0:
 			line += " It keeps its own settings, because these differ from the master's: " + strings.Join(n.Differs, ", ") +
-				". Move the values that it needs to its etc/overrides.yaml, then run 'testudo ctl migrate --replace-settings'."
+				". Move the values that it needs to its " + layout.Overrides + ", and then " + follow
 		}
 		b.WriteString(printable(line) + "\n")
 	}
-	return cmp.Or(b.String(), "No node uses the shared key.\n")
+	text := cmp.Or(b.String(), "No node uses the shared key.\n")
+	if replaced {
+		text += "A node that has moved earlier keeps its settings; to let it follow the master, " + follow + "\n"
+	}
+	return text
 }
