@@ -50,7 +50,8 @@ type world struct {
 
 	states  map[string]string // "drain" or "maint", for servers whose state was set explicitly
 	down    map[string]time.Time
-	sticky  bool // agents return to their server, as with "balance source"
+	sticky  bool   // agents return to their server, as with "balance source"
+	silent  string // a node that reports no agents, although its server has connections
 	nodes   []Node
 	agents  map[string]*connection
 	asked   []int // size of each chunk
@@ -159,6 +160,7 @@ func (w *world) Agents(context.Context) (map[string][]string, error) {
 	for _, id := range slices.Sorted(maps.Keys(w.agents)) {
 		byNode[w.agents[id].server] = append(byNode[w.agents[id].server], id)
 	}
+	delete(byNode, w.silent)
 	return byNode, nil
 }
 

@@ -71,6 +71,7 @@ type Helper struct {
 	leftDrained bool   // a migration failed to set some drained servers back to ready
 	lastChange  string // the edits of the last reload
 	lastChanged time.Time
+	suspects    []string // the servers that seemed to loop in the last round; see findLoops
 }
 
 const (

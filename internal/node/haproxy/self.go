@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"testudo/internal/platform/logging"
@@ -103,11 +104,11 @@ func (m *machine) resolve(ctx context.Context, name string) host {
 }
 
 // isSelf reports whether a server's connections would arrive at one of HAProxy's frontends.
-// An existing server isn't judged by m.local, because an API that seems local may be behind a
-// tunnel.
-func (m *machine) isSelf(ctx context.Context, address string, port int, exists bool) bool {
+// If guess is set, the API's machine counts as HAProxy's. That is wrong if HAProxy runs in a
+// container, or the API behind a tunnel.
+func (m *machine) isSelf(ctx context.Context, address string, port int, guess bool) bool {
 	server := m.resolve(ctx, address)
-	isOwn := server.has(netip.Addr.IsLoopback) || server.meets(m.resolve(ctx, m.api)) || !exists && server.meets(m.local) ||
+	isOwn := server.has(netip.Addr.IsLoopback) || guess && (server.meets(m.resolve(ctx, m.api)) || server.meets(m.local)) ||
 		slices.ContainsFunc(m.binds, func(b bind) bool { return b.Port != 0 && server.meets(m.resolve(ctx, b.Address)) })
 	return slices.ContainsFunc(m.binds, func(b bind) bool {
 		if !b.hasPort(port) {
@@ -119,26 +120,43 @@ func (m *machine) isSelf(ctx context.Context, address string, port int, exists b
 	})
 }
 
+// findLoops returns the names of the existing servers that are HAProxy itself. A server on the
+// API's machine may work, so it counts only if it has far more connections than its node has
+// agents. That must hold in two rounds in a row, because nodes report new agents with a delay.
+func (h *Helper) findLoops(ctx context.Context, m *machine, servers []Server, port int) (looping []string) {
+	agents := sync.OnceValues(func() (map[string][]string, error) { return h.Cluster.Agents(ctx) })
+	var suspects []string
+	for _, s := range servers {
+		switch port := cmp.Or(s.port, port); {
+		case m.isSelf(ctx, s.Address, port, false):
+			looping = append(looping, s.Name)
+		case s.Connections > 0 && m.isSelf(ctx, s.Address, port, true):
+			if byNode, err := agents(); err != nil || s.Connections <= 2*len(byNode[s.Name]) {
+				continue
+			}
+			if suspects = append(suspects, s.Name); slices.Contains(h.suspects, s.Name) {
+				looping = append(looping, s.Name)
+			}
+		}
+	}
+	h.suspects = suspects
+	return looping
+}
+
 // avoidSelf returns the nodes that can have a server, the names of the servers that are HAProxy
 // itself, and the problem to report, if any. A node whose own address can't be used keeps a
 // server that the operator has given it.
 func (h *Helper) avoidSelf(ctx context.Context, p proxy, all []Node, port int) (nodes []Node, looping []string, _ error) {
-	m, sound := h.newMachine(ctx, p, port), map[string]string{}
-	for _, s := range p.servers {
-		if m.isSelf(ctx, s.Address, cmp.Or(s.port, port), true) {
-			looping = append(looping, s.Name)
-		} else {
-			sound[s.Name] = s.Address
-		}
-	}
+	m := h.newMachine(ctx, p, port)
+	looping = h.findLoops(ctx, m, p.servers, port)
 	var left []string
 	for _, n := range all {
 		unsure := m.resolve(ctx, n.Address).timedOut || m.resolve(ctx, m.api).timedOut
-		switch address, exists := sound[n.Name]; {
-		case !unsure && !m.isSelf(ctx, n.Address, port, false):
+		switch i := slices.IndexFunc(p.servers, func(s Server) bool { return s.Name == n.Name }); {
+		case !unsure && !m.isSelf(ctx, n.Address, port, true):
 			nodes = append(nodes, n)
-		case exists:
-			nodes = append(nodes, Node{n.Name, address})
+		case i >= 0 && !slices.Contains(looping, n.Name):
+			nodes = append(nodes, Node{n.Name, p.servers[i].Address})
 		case unsure:
 			left = append(left, fmt.Sprintf("%s (%s, until DNS answers)", n.Name, n.Address))
 		default:
@@ -151,7 +169,6 @@ func (h *Helper) avoidSelf(ctx context.Context, p proxy, all []Node, port int) (
 	return nodes, looping, problem{
 		0, fmt.Errorf("no server for %s: with port %d, a loopback address or an address of HAProxy's machine is HAProxy itself", logging.Cut(strings.Join(left, ", ")), port),
 		"set the master's <node> in etc/ossec.conf to an address at which HAProxy reaches it, and let workers connect to that address directly; " +
-			"or add a server with the node's name and another address or port that leads to it, or list the node in <excluded_nodes>; " +
-			"a node on HAProxy's machine needs another port than the frontend's, even if HAProxy runs in a container",
+			"or add a server with the node's name and an address and port that lead to it, or list the node in <excluded_nodes>",
 	}
 }

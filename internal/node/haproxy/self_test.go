@@ -47,14 +47,14 @@ func TestIsSelf(t *testing.T) {
 
 func TestIsSelf_OnTheMastersMachine(t *testing.T) {
 	m := New(Config{Settings: &config.HAProxy{Address: "localhost"}, Lookup: lookup}).newMachine(t.Context(), proxy{}, 1514)
-	if !m.isSelf(t.Context(), "own-name", 1514, false) {
+	if !m.isSelf(t.Context(), "own-name", 1514, true) {
 		t.Error("the machine's name isn't recognised")
 	}
 	interfaces, err := net.InterfaceAddrs()
 	check.Must(t, err)
 	for _, a := range interfaces {
 		ip := a.(*net.IPNet).IP
-		if !m.isSelf(t.Context(), ip.String(), 1514, false) || m.isSelf(t.Context(), ip.String(), 1514, true) != ip.IsLoopback() {
+		if !m.isSelf(t.Context(), ip.String(), 1514, true) || m.isSelf(t.Context(), ip.String(), 1514, false) != ip.IsLoopback() {
 			t.Errorf("%v must get no new server, and lose an existing one only if it is loopback", ip)
 		}
 	}
@@ -75,7 +75,7 @@ func TestNoNewServerWhileDNSTimesOut(t *testing.T) {
 func TestNoServerIsHAProxyItself(t *testing.T) {
 	eachVersion(t, func(t *testing.T, major int) {
 		w := newWorld(t, major)
-		w.nodes = []Node{{"m", "127.0.0.1"}, {"moved", "localhost"}, {"gone", "10.0.0.9"}}
+		w.nodes = []Node{{"m", "127.0.0.1"}, {"moved", "localhost"}, {"gone", "::1"}}
 		w.configure()
 		w.nodes = []Node{{"m", "127.0.0.1"}, {"moved", "10.0.0.2"}, {"proxied", "10.0.0.9"}}
 		w.start()
@@ -86,6 +86,27 @@ func TestNoServerIsHAProxyItself(t *testing.T) {
 			w.conf["backends/b/servers/proxied"] = object{"name": "proxied", "address": "10.0.0.3"}
 		})
 		w.want(3*time.Minute, "1 reloads map[m:0 moved:0 proxied:0]")
+		w.wantCondition("")
+	})
+}
+
+// HAProxy may run in a container on 10.0.0.9, where a node listens on the frontend's port.
+func TestServerOnTheAPIsMachine_StaysUnlessItLoops(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 3)
+		w.nodes = []Node{{"m", "10.0.0.9"}}
+		w.configure().start()
+		w.want(10*time.Minute, "0 reloads map[m:0]")
+		w.after(0, func() { w.connect("m", 30); w.silent = "m" })
+		w.after(seconds(w.set.Frequency), func() { w.silent = "" }) // the node has reported its agents late
+		w.want(10*time.Minute, "0 reloads map[m:30]")
+		w.wantCondition("")
+
+		w.after(0, func() { w.silent = "m" })
+		w.want(3*time.Minute, "1 reloads map[]")
+		w.wantCondition("no server for m (10.0.0.9)")
+		w.after(0, func() { w.conf["backends/b/servers/m"] = object{"name": "m", "address": "10.0.0.9"} })
+		w.want(10*time.Minute, "1 reloads map[m:0]")
 		w.wantCondition("")
 	})
 }
