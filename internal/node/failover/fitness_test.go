@@ -1,9 +1,122 @@
 package failover
 
 import (
+	"context"
+	"net"
+	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"testudo/internal/cluster/election/findmaster"
+	"testudo/internal/cluster/election/masterport"
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/memnet"
 )
+
+// voter is a Controller with a real election, on a network in memory and in virtual time. Its
+// roles do nothing.
+type voter struct {
+	*Controller
+	t *testing.T
+}
+
+func startVoter(t *testing.T, network *memnet.Network, name string) voter {
+	host, log := network.Host(name), check.NewLog().Logger()
+	listener, err := host.Listen("tcp", ":1516")
+	check.Must(t, err)
+	port, err := masterport.New(masterport.Config{
+		Listener: listener, Key: masterport.Key{1}, Cluster: "wazuh", Name: name,
+		Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			return host.DialContext(ctx, "tcp", address)
+		},
+	})
+	check.Must(t, err)
+	own, err := replica.Open(replica.Config{
+		Dir: t.TempDir(), Cluster: "wazuh", Name: name, Address: name + ":1516", Seeds: []string{"a:1516", "b:1516", "c:1516"},
+		MayFound: name == "a", Net: port, NoSync: true,
+	})
+	check.Must(t, err)
+	c := &Controller{
+		cfg:       Config{Node: config.Default(t.TempDir()), Workers: func() []member.Member { return nil }, Log: log, Health: status.NewBoard()},
+		announcer: findmaster.NewAnnouncer(), follower: findmaster.NewWorker(findmaster.WorkerConfig{}), leases: make(chan *replica.Lease),
+	}
+	c.cfg.Node.Cluster.NodeName = name
+	e := &election{listener: listener, port: port, replica: own, tasks: lifecycle.New(log)}
+	e.tasks.Add("cluster port", port.Serve)
+	e.tasks.Add("election", own.Run)
+	e.tasks.Add("leases", func(ctx context.Context) error { return e.passLeases(ctx, c.leases) })
+	e.start(log, nil)
+	c.election.Store(e)
+	ended := make(chan error)
+	go func() {
+		ended <- c.Run(t.Context(), func(ctx context.Context, role Role) error {
+			if role.Master {
+				role.Adopted()
+			}
+			<-ctx.Done()
+			return nil
+		})
+	}()
+	t.Cleanup(func() { check.Must(t, <-ended) })
+	return voter{c, t}
+}
+
+// withVoters runs test with the master a, which watches its fitness, and the standbys b and c.
+func withVoters(t *testing.T, test func(t *testing.T, a, b, c voter)) {
+	synctest.Test(t, func(t *testing.T) {
+		network := memnet.New()
+		a, b, c := startVoter(t, network, "a"), startVoter(t, network, "b"), startVoter(t, network, "c")
+		go func() { _ = a.WatchFitness(t.Context()) }()
+		a.expect(10*time.Second, "a", "")
+		test(t, a, b, c)
+	})
+}
+
+// expect lets virtual time pass, and then checks who is the master, and the node's conditions.
+func (v voter) expect(d time.Duration, master, conditions string) {
+	v.t.Helper()
+	time.Sleep(d)
+	synctest.Wait()
+	var names []string
+	for _, raised := range v.cfg.Health.All() {
+		names = append(names, raised.Name)
+	}
+	slices.Sort(names)
+	if got := v.Replica().Status().Master; got != master || strings.Join(names, " ") != conditions {
+		v.t.Fatalf("the master is %q with the conditions %q, want %q with %q", got, names, master, conditions)
+	}
+}
+
+func TestFitness_AMasterThatCantDistributeFilesHandsOver(t *testing.T) {
+	withVoters(t, func(_ *testing.T, a, b, _ voter) {
+		b.Replica().SetFitness(replica.Fitness{Ailing: true})
+		a.cfg.Health.Raise("files-not-distributed", status.Warning, "The spool is full.", "Free some space.")
+		a.expect(failTime-time.Second, "a", "files-not-distributed")
+		a.expect(2*time.Second, "c", "files-not-distributed master-handed-over")
+		a.cfg.Health.Clear("files-not-distributed")
+		a.expect(2*time.Second, "c", "master-handed-over")
+	})
+}
+
+func TestFitness_AMasterThatLosesPacketsHandsOverOnlyToAFitNode(t *testing.T) {
+	withVoters(t, func(_ *testing.T, a, b, c voter) {
+		lossy := replica.Fitness{Ailing: true, LossyTerm: a.Replica().Status().Term}
+		b.Replica().SetFitness(lossy)
+		a.expect(2*failTime, "a", "") // one standby of two may itself be at fault
+		c.Replica().SetFitness(lossy)
+		a.expect(2*failTime, "a", "workers-lose-packets")
+		lossy.Ailing = false
+		b.Replica().SetFitness(lossy)
+		a.expect(failTime, "b", "master-handed-over")
+	})
+}
 
 func TestFitness_ASharedFaultKeepsTheFormerMasterAway(t *testing.T) {
 	for fault, want := range map[string]bool{workersLossy: true, storesFailing: false, "": false} {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/clustertest"
 )
 
@@ -91,6 +94,23 @@ func TestCluster_UnreadableOnTheMaster(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCluster_UnreadableDirectoryRaisesACondition(t *testing.T) {
+	run(t, func(t *testing.T, c *clustertest.Cluster) {
+		master, _ := twoRules(c)
+		raised := func(want bool) func() string {
+			return func() string {
+				got := slices.ContainsFunc(master.Health.All(), func(c status.Condition) bool { return c.Name == "files-not-distributed" })
+				return mismatch(fmt.Sprint(want), fmt.Sprint(got))
+			}
+		}
+		dir := filepath.Join(master.Home, "etc/rules")
+		check.Must(t, os.Rename(dir, dir+".kept"), os.Symlink("rules", dir)) // a link to itself stops root too
+		c.Wait(2*inStep, raised(true))
+		check.Must(t, os.Remove(dir), os.Rename(dir+".kept", dir))
+		c.Wait(inStep, raised(false))
+	})
 }
 
 // One unreadable file is deleted while another appears, so the manifest doesn't change.
