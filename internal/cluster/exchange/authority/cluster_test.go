@@ -167,7 +167,7 @@ func (n *node) connected(m *master) *worker {
 	w, joined := n.follow(m), n.own.Has()
 	ctx, cancel := context.WithTimeout(n.Context(), time.Minute)
 	defer cancel()
-	if m.await(ctx, func() bool { l := m.links[n.name]; return l != nil && l.self != nil && (!joined || m.isCurrent(l)) }) != nil {
+	if !m.await(ctx, func() bool { l := m.links[n.name]; return l != nil && l.self != nil && (!joined || m.isCurrent(l)) }) {
 		n.Fatalf("%s doesn't connect:\n%s", n.name, n.log)
 	}
 	return w

@@ -43,7 +43,7 @@ func (m *Master) invite(ctx context.Context, i *invitation, valid time.Duration,
 		if r.prune(i.Created); len(r.invitations) >= maxInvitations {
 			return fmt.Errorf("the cluster has %d invitations that haven't expired; revoke some", maxInvitations)
 		}
-		token.Authority = r.root.Fingerprint()
+		token.Authority = r.root.Trust.Authority
 		if r.invitations[hash] = i; i.For != "" && i.Role == identity.Witness {
 			i.Token = token.Reveal()
 		}

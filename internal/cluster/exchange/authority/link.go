@@ -1,6 +1,7 @@
 package authority
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -87,7 +88,7 @@ func (m *Master) change(f func()) {
 func (m *Master) keepCurrent(ctx context.Context, l *link, peer identity.Peer) {
 	var failures logging.Recurring
 	_ = m.confirm(ctx, l, peer) // don't wait for a description, which a thief wouldn't send; the loop repeats a failure
-	for m.await(ctx, func() bool { return l.self != nil && !m.isCurrent(l) }) == nil {
+	for m.await(ctx, func() bool { return l.self != nil && !m.isCurrent(l) }) {
 		err := m.confirm(ctx, l, peer)
 		if err == nil {
 			err = m.sendCredentials(ctx, l)
@@ -101,8 +102,12 @@ func (m *Master) keepCurrent(ctx context.Context, l *link, peer identity.Peer) {
 	}
 }
 
-// isCurrent reports whether the worker has stored its newest credentials. The caller holds m.mu.
+// isCurrent reports whether the worker has stored its newest credentials. l may be nil.
+// The caller holds m.mu.
 func (m *Master) isCurrent(l *link) bool {
+	if l == nil {
+		return false
+	}
 	n := m.current.nodes[l.key]
 	return n != nil && n.Confirmed && n.Issuer == m.current.root.Trust.Authority && reflect.DeepEqual(l.stored, m.current.root.credentials(n))
 }
@@ -155,9 +160,9 @@ func (m *Master) serveCommand(l *link, payload []byte, respond func(session.Repl
 		respond(session.Reply{}, session.PlainError("run it on the master, "+m.cfg.Name))
 		return
 	}
-	request := string(payload)
+	payload = bytes.Clone(payload)
 	l.session.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
-		report, err := m.Handle(ctx, []byte(request))
+		report, err := m.Handle(ctx, payload)
 		if err != nil {
 			err = session.PlainError(err.Error())
 		}
@@ -165,11 +170,12 @@ func (m *Master) serveCommand(l *link, payload []byte, respond func(session.Repl
 	})
 }
 
-// address returns where other voters can reach the worker. The caller holds Master.mu.
-func (l *link) address() string {
+// candidate describes the worker as a future voter. The caller holds Master.mu, and l.self
+// isn't nil.
+func (l *link) candidate() Candidate {
 	host, port, _ := net.SplitHostPort(l.self.Address) // the caller validates the result
 	if host == "" {
 		host, _, _ = net.SplitHostPort(l.session.RemoteAddr().String())
 	}
-	return net.JoinHostPort(host, port)
+	return Candidate{Name: l.session.Worker().Name, Address: net.JoinHostPort(host, port), Via: l.self.Via}
 }

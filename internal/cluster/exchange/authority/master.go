@@ -79,7 +79,8 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) (m *Master, err error) {
 		}
 		return m, nil
 	}
-	if err := m.update(ctx, func(*register) error { return nil }); err != nil && !m.isOwnKnown(m.current) {
+	err = m.update(ctx, func(*register) error { return nil })
+	if self, _ := cfg.Own.Self(); err != nil && !slices.Contains(m.current.root.Trust.Voters, self.Key) {
 		return nil, err
 	}
 	return m, nil // Run repeats a renewal that has failed
@@ -107,7 +108,6 @@ func (m *Master) update(ctx context.Context, change func(*register) error) error
 	if err := change(r); err != nil || r.root == nil {
 		return err
 	}
-	r.updateTrust()
 	own, err := m.renewOwn(r)
 	if err != nil {
 		return err
@@ -120,10 +120,7 @@ func (m *Master) update(ctx context.Context, change func(*register) error) error
 	}
 	own.Credentials = r.root.credentials(r.named(m.cfg.Name))
 	err = m.cfg.Own.Save(own) // before anyone sees r, so that TLS is ready for the nodes in it
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.current = r
-	m.changed.Notify()
+	m.change(func() { m.current = r })
 	if err != nil {
 		return fmt.Errorf("store the master's own identity: %w", err)
 	}
@@ -149,22 +146,13 @@ func (m *Master) renewOwn(r *register) (identity.Identity, error) {
 	return own, r.issue(n, m.cfg.Lifetime)
 }
 
-func (m *Master) isOwnKnown(r *register) bool {
-	self, _ := m.cfg.Own.Self()
-	return slices.Contains(r.root.Trust.Voters, self.Key)
-}
-
 // ensureAuthority creates the cluster's certificate authority if there is none.
 func (m *Master) ensureAuthority(r *register) error {
 	if r.root != nil {
 		return nil
 	}
-	a, err := identity.NewAuthority(nil)
-	if err != nil {
-		return err
-	}
-	r.root = &root{Authority: *a, Trust: identity.Trust{MastersKey: len(m.withoutIdentity(r)) > 0}}
-	return nil
+	r.root = &root{Trust: identity.Trust{MastersKey: len(m.withoutIdentity(r)) > 0}}
+	return r.root.replaceAuthority(nil)
 }
 
 // withoutIdentity returns the other members of the election that still need the masters' key.
@@ -346,19 +334,20 @@ func (m *Master) Revoke(ctx context.Context, name string) (role identity.Role, e
 	return role, nil
 }
 
-// await waits until done, which it calls with m.mu locked, returns true.
-func (m *Master) await(ctx context.Context, done func() bool) error {
+// await waits until done returns true, and calls it with m.mu locked. It returns false if ctx
+// ends first.
+func (m *Master) await(ctx context.Context, done func() bool) bool {
 	for {
 		m.mu.Lock()
 		isDone, changed := done(), m.changed.Next()
 		m.mu.Unlock()
 		if isDone {
-			return nil
+			return true
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return ctx.Err()
+			return false
 		}
 	}
 }

@@ -6,19 +6,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/identity"
 	"testudo/internal/platform/logging"
 )
 
 // migrationTime is how long one node may take to get its identity and to connect with it.
 const migrationTime = 15 * time.Second
-
-var errTooOld = errors.New("it runs an older Testudo; upgrade it")
 
 // migration is the payload of commandInvite.
 type migration struct {
@@ -42,23 +38,23 @@ func (m *Master) migrate(ctx context.Context, replaceSettings bool) (outcomes []
 		return nil, err
 	}
 	for _, w := range m.cfg.Workers() {
-		if m.HasJoined(w.Name) {
-			continue
+		switch {
+		case m.HasJoined(w.Name):
+		case !w.Testudo:
+			outcomes = append(outcomes, Migrated{Name: w.Name, Wazuh: true, Problem: "it runs Wazuh, which needs the shared key"})
+		default:
+			differs, err := m.migrateWorker(ctx, w.Name, replaceSettings)
+			outcomes = append(outcomes, Migrated{Name: w.Name, Differs: differs, Problem: textOf(err)})
 		}
-		role := identity.Worker
-		if slices.ContainsFunc(voters, func(v replica.Member) bool { return v.Name == w.Name }) {
-			role = identity.Eligible
-		}
-		outcomes = append(outcomes, m.migrateWorker(ctx, w, role, replaceSettings))
 	}
 	for _, v := range voters {
 		if v.Witness {
-			outcomes = append(outcomes, outcome(v.Name, m.migrateWitness(ctx, v)))
+			outcomes = append(outcomes, Migrated{Name: v.Name, Problem: textOf(m.migrateWitness(ctx, v))})
 		}
 	}
 	for _, d := range m.cfg.Absent() {
 		if !m.HasJoined(d.Name) {
-			outcomes = append(outcomes, outcome(d.Name, errors.New("it isn't connected; start it, or forget it")))
+			outcomes = append(outcomes, Migrated{Name: d.Name, Problem: "it isn't connected; start it, or forget it"})
 		}
 	}
 	if err := m.renew(ctx); err != nil {
@@ -66,13 +62,6 @@ func (m *Master) migrate(ctx context.Context, replaceSettings bool) (outcomes []
 	}
 	m.awaitSpread(ctx)
 	return outcomes, nil
-}
-
-func outcome(name string, err error) Migrated {
-	if err != nil {
-		return Migrated{Name: name, Problem: err.Error()}
-	}
-	return Migrated{Name: name}
 }
 
 // keyLink returns the session of a worker that can take an invitation.
@@ -83,45 +72,47 @@ func (m *Master) keyLink(name string) (*link, error) {
 	case l == nil:
 		return nil, errors.New("it isn't connected; start it")
 	case !l.session.PeerHas(feature):
-		return nil, errTooOld
+		return nil, errors.New("it runs an older Testudo; upgrade it")
 	default:
 		return l, nil
 	}
 }
 
-func (m *Master) migrateWorker(ctx context.Context, w member.Member, role identity.Role, replaceSettings bool) Migrated {
-	if !w.Testudo {
-		return Migrated{Name: w.Name, Wazuh: true, Problem: "it runs Wazuh, which needs the shared key"}
-	}
+// migrateWorker gives a connected worker an identity. It returns the names of the settings that
+// keep the worker from following the master.
+func (m *Master) migrateWorker(ctx context.Context, name string, replaceSettings bool) (differs []string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, migrationTime)
 	defer cancel()
-	l, err := m.keyLink(w.Name)
+	l, err := m.keyLink(name)
 	if err != nil {
-		return outcome(w.Name, err)
+		return nil, err
 	}
-	var differs []string
 	if !replaceSettings {
 		answer, err := l.session.Request(ctx, commandDiffer, nil)
 		if err = cmp.Or(err, json.Unmarshal(answer, &differs)); err != nil {
-			return outcome(w.Name, fmt.Errorf("can't compare its settings: %s", logging.Quote(err.Error())))
+			return nil, fmt.Errorf("can't compare its settings: %s", logging.Quote(err.Error()))
 		}
-		for i, name := range differs {
-			differs[i] = logging.Quote(name)
+		for i, setting := range differs {
+			differs[i] = logging.Quote(setting)
 		}
 	}
-	token, err := m.invite(ctx, &invitation{Invitation: Invitation{Role: role, Uses: 1}, For: w.Name}, migrationTime, m.addresses())
+	role := identity.Worker
+	if m.isMember(name) {
+		role = identity.Eligible
+	}
+	token, err := m.inviteNode(ctx, name, role)
 	if err != nil {
-		return outcome(w.Name, err)
+		return nil, err
 	}
 	payload, _ := json.Marshal(migration{Token: token.Reveal(), Follow: len(differs) == 0}) // can't fail for these types
 	// The worker reconnects as soon as it has its identity, so its answer may not arrive.
 	if refusal, _ := l.session.Request(ctx, commandInvite, payload); len(refusal) > 0 {
-		return outcome(w.Name, errors.New(logging.Quote(string(refusal))))
+		return nil, errors.New(logging.Quote(string(refusal)))
 	}
-	if m.await(ctx, func() bool { back := m.links[w.Name]; return back != nil && back.key != "" && m.isCurrent(back) }) != nil {
-		return outcome(w.Name, errors.New("it hasn't connected with its identity in time; see its log"))
+	if !m.await(ctx, func() bool { return m.isCurrent(m.links[name]) }) {
+		return nil, errors.New("it hasn't connected with its identity in time; see its log")
 	}
-	return Migrated{Name: w.Name, Differs: differs}
+	return differs, nil
 }
 
 // migrateWitness leaves a token in the ledger, where RunWitness finds it.
@@ -131,11 +122,23 @@ func (m *Master) migrateWitness(ctx context.Context, v replica.Member) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, migrationTime)
 	defer cancel()
-	if _, err := m.invite(ctx, &invitation{Invitation: Invitation{Role: identity.Witness, Uses: 1}, For: v.Name}, migrationTime, m.addresses()); err != nil {
+	if _, err := m.inviteNode(ctx, v.Name, identity.Witness); err != nil {
 		return err
 	}
-	if m.await(ctx, func() bool { return m.current.hasJoined(v.Name) }) != nil {
+	if !m.await(ctx, func() bool { return m.current.hasJoined(v.Name) }) {
 		return errors.New("it hasn't taken its identity; upgrade it if it runs an older Testudo, or else see its log")
 	}
 	return nil
+}
+
+// inviteNode makes a short-lived invitation that only the named node can use.
+func (m *Master) inviteNode(ctx context.Context, name string, role identity.Role) (identity.Token, error) {
+	return m.invite(ctx, &invitation{Invitation: Invitation{Role: role, Uses: 1}, For: name}, migrationTime, m.addresses())
+}
+
+func textOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
 }

@@ -79,12 +79,9 @@ func (m *Master) rotate(ctx context.Context) error {
 		if r.root == nil {
 			return errors.New("this cluster has no certificate authority; 'testudo ctl invite' or 'testudo ctl migrate' makes one")
 		}
-		next, err := identity.NewAuthority(&r.root.Authority)
-		if err != nil {
+		if err := r.root.replaceAuthority(&r.root.Authority); err != nil {
 			return err
 		}
-		r.root.Authority = *next
-		r.updateTrust()
 		return m.renewDue(r)
 	})
 	if err != nil {
@@ -100,7 +97,7 @@ func (m *Master) rotate(ctx context.Context) error {
 func (m *Master) awaitSpread(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, spreadTime)
 	defer cancel()
-	_ = m.await(ctx, func() bool {
+	m.await(ctx, func() bool {
 		for _, l := range m.links {
 			if l.key != "" && !m.isCurrent(l) {
 				return false
@@ -128,7 +125,7 @@ func (m *Master) Candidates() (waiting []Candidate) {
 		case n.Role == identity.Witness:
 			waiting = append(waiting, Candidate{Name: n.Name, Witness: true, Via: n.Via})
 		case l != nil && l.key == n.Key && l.self != nil:
-			waiting = append(waiting, Candidate{Name: n.Name, Address: l.address(), Via: l.self.Via})
+			waiting = append(waiting, l.candidate())
 		}
 	}
 	slices.SortFunc(waiting, func(a, b Candidate) int { return cmp.Compare(a.Name, b.Name) })
@@ -154,7 +151,7 @@ func (m *Master) AsCandidate(name string) (Candidate, error) {
 	if l == nil || l.self == nil || l.key == "" {
 		return Candidate{}, errors.New("it has no identity; run 'testudo ctl migrate' first")
 	}
-	return Candidate{Name: name, Address: l.address(), Via: l.self.Via}, nil
+	return l.candidate(), nil
 }
 
 // MakeEligible gives a connected worker the certificate of a master-eligible node, and returns
@@ -173,10 +170,7 @@ func (m *Master) MakeEligible(ctx context.Context, name string) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, migrationTime)
 	defer cancel()
-	if m.await(limited, func() bool {
-		back := m.links[name]
-		return back != nil && !back.session.PeerIsRestricted() && m.isCurrent(back)
-	}) != nil {
+	if !m.await(limited, func() bool { return m.isCurrent(m.links[name]) && !m.links[name].session.PeerIsRestricted() }) {
 		return errors.New("it hasn't connected with its new certificate in time; see its log")
 	}
 	m.awaitSpread(ctx)

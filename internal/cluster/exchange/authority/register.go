@@ -36,6 +36,15 @@ type root struct {
 	Trust identity.Trust `json:"trust"`
 }
 
+// replaceAuthority makes a new authority, whose certificate previous signs. previous may be nil.
+func (r *root) replaceAuthority(previous *identity.Authority) error {
+	next, err := identity.NewAuthority(previous)
+	if err == nil {
+		r.Authority, r.Trust.Authority = *next, next.Fingerprint()
+	}
+	return err
+}
+
 // record is one key of a node. A name has at most one record that isn't forgotten.
 type record struct {
 	identity.Peer
@@ -137,7 +146,7 @@ func (r *register) hasJoined(name string) bool {
 
 // issue gives n a new certificate, and stores it as its name's only record.
 func (r *register) issue(n *record, lifetime time.Duration) (err error) {
-	n.Issuer, n.Issued = r.root.Fingerprint(), time.Now().UTC()
+	n.Issuer, n.Issued = r.root.Trust.Authority, time.Now().UTC()
 	if n.Certificate, err = r.root.Issue(n.Name, n.Role, n.PublicKey, n.Issued.Add(lifetime)); err != nil {
 		return fmt.Errorf("issue a certificate for %s: %w", n.Name, err)
 	}
@@ -162,7 +171,7 @@ func (r *register) isDue(n *record, lifetime time.Duration) bool {
 // updateTrust derives the root's lists from the records.
 func (r *register) updateTrust() {
 	t := &r.root.Trust
-	t.Authority, t.Voters, t.Barred = r.root.Fingerprint(), nil, nil
+	t.Voters, t.Barred = nil, nil
 	for _, key := range slices.Sorted(maps.Keys(r.nodes)) {
 		switch n := r.nodes[key]; {
 		case !n.Role.Votes():
