@@ -89,11 +89,7 @@ func (c *joinCmd) Run(e *env) error {
 	}
 	defer plan.release()
 	var joined identity.Joined
-	join := identity.Join
-	if hasConf(dir) {
-		join = identity.JoinAgain
-	}
-	err = join(e.ctx, token, plan.name, func(j identity.Joined) error {
+	err = identity.Join(e.ctx, token, identity.JoinRequest{Name: plan.name, Again: hasConf(dir)}, func(j identity.Joined) error {
 		joined = j
 		return plan.save(j)
 	})

@@ -62,22 +62,28 @@ func (i Identity) Text() []byte {
 	return append(text, '\n')
 }
 
-// certificate checks the identity, and returns its key and chain for TLS.
-func (i Identity) certificate() (tls.Certificate, error) {
+// parsed is a valid Identity, with the values that derive from it.
+type parsed struct {
+	Identity
+	self        Peer
+	certificate tls.Certificate
+}
+
+func (i Identity) parse() (*parsed, error) {
 	switch {
 	case i.Version != fileVersion:
-		return tls.Certificate{}, fmt.Errorf("format %d is unknown", i.Version)
+		return nil, fmt.Errorf("format %d is unknown", i.Version)
 	case len(i.Seed) != ed25519.SeedSize || len(i.Chain) < 2 || i.Trust.Authority == "":
-		return tls.Certificate{}, errors.New("the key or a certificate is missing")
+		return nil, errors.New("the key or a certificate is missing")
 	}
 	leaf, err := x509.ParseCertificate(i.Chain[0])
 	if err != nil {
-		return tls.Certificate{}, err
+		return nil, err
 	}
 	if !i.PublicKey().Equal(leaf.PublicKey) {
-		return tls.Certificate{}, errors.New("the certificate is for another key")
+		return nil, errors.New("the certificate is for another key")
 	}
-	return tls.Certificate{Certificate: i.Chain, PrivateKey: ed25519.NewKeyFromSeed(i.Seed), Leaf: leaf}, nil
+	return &parsed{i, PeerOf(leaf), tls.Certificate{Certificate: i.Chain, PrivateKey: ed25519.NewKeyFromSeed(i.Seed), Leaf: leaf}}, nil
 }
 
 // Exists reports whether the home or witness's directory dir has an identity.
@@ -93,13 +99,8 @@ type Holder struct {
 	saving sync.Mutex
 
 	mu      sync.Mutex
-	current *held
+	current *parsed
 	changed wakeup.Broadcast
-}
-
-type held struct {
-	Identity
-	certificate tls.Certificate
 }
 
 // Open reads the identity in the directory dir. Without the file, the Holder has none yet.
@@ -111,11 +112,11 @@ func Open(dir string) (*Holder, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("read the node's identity: %w", err)
 	}
-	h.current = new(held)
-	if err = json.Unmarshal(text, &h.current.Identity); err != nil {
+	var own Identity
+	if json.Unmarshal(text, &own) != nil {
 		err = errors.New("it isn't valid JSON") // the decoder's error could quote the key
 	} else {
-		h.current.certificate, err = h.current.Identity.certificate()
+		h.current, err = own.parse()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w; restore it, or forget this node with 'testudo ctl forget NODE' on the master, %s", path, err, ComeBack)
@@ -123,7 +124,7 @@ func Open(dir string) (*Holder, error) {
 	return h, nil
 }
 
-func (h *Holder) load() *held {
+func (h *Holder) load() *parsed {
 	if h == nil {
 		return nil
 	}
@@ -146,7 +147,7 @@ func (h *Holder) Identity() (Identity, bool) {
 // Self returns the content of the node's own certificate, or false if it has none.
 func (h *Holder) Self() (Peer, bool) {
 	if c := h.load(); c != nil {
-		return PeerOf(c.certificate.Leaf), true
+		return c.self, true
 	}
 	return Peer{}, false
 }
@@ -166,7 +167,7 @@ func (h *Holder) Changed() <-chan struct{} {
 func (h *Holder) Save(i Identity) error {
 	h.saving.Lock()
 	defer h.saving.Unlock()
-	certificate, err := i.certificate()
+	next, err := i.parse()
 	if err != nil {
 		return fmt.Errorf("the new identity is invalid: %w", err)
 	}
@@ -186,7 +187,7 @@ func (h *Holder) Save(i Identity) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.current = &held{i, certificate}
+	h.current = next
 	h.changed.Notify()
 	return nil
 }

@@ -73,19 +73,10 @@ type Joined struct {
 // errRetry marks a failure that a change of the master can cause.
 var errRetry = errors.New("the cluster may have no master at the moment")
 
-// Join asks the token's cluster for an identity under this name, and passes it to save. The
-// private key never leaves this process. If save fails, or the process ends first, the same
-// token and name can join again. Errors name their cause and say what to do.
-func Join(ctx context.Context, t Token, name string, save func(Joined) error) error {
-	return join(ctx, t, JoinRequest{Name: name}, save)
-}
-
-// JoinAgain is like Join, for a node that the master may know as an absent worker.
-func JoinAgain(ctx context.Context, t Token, name string, save func(Joined) error) error {
-	return join(ctx, t, JoinRequest{Name: name, Again: true}, save)
-}
-
-func join(ctx context.Context, t Token, q JoinRequest, save func(Joined) error) error {
+// Join asks the token's cluster for an identity, and passes it to save. The caller sets only
+// q.Name and q.Again. The private key never leaves this process. If save fails, or the process
+// ends first, the same token and name can join again. Errors name their cause and the remedy.
+func Join(ctx context.Context, t Token, q JoinRequest, save func(Joined) error) error {
 	own := New()
 	own.Cluster, own.Masters = t.Cluster, t.Addresses
 	key, template := ed25519.NewKeyFromSeed(own.Seed), nodeTemplate(q.Name, t.Role, never)
@@ -125,11 +116,11 @@ func joinOnce(ctx context.Context, t Token, q JoinRequest, own Identity, setting
 		return errors.New("the master refused: " + logging.Quote(reply.Refusal))
 	}
 	own.Credentials = reply.Credentials
-	certificate, err := own.certificate()
+	valid, err := own.parse()
 	if err != nil {
 		return fmt.Errorf("the master's answer is invalid: %w", err)
 	}
-	if err := save(Joined{Identity: own, Self: PeerOf(certificate.Leaf), Via: via, Master: reply.Master, Settings: reply.Settings}); err != nil {
+	if err := save(Joined{Identity: own, Self: valid.self, Via: via, Master: reply.Master, Settings: reply.Settings}); err != nil {
 		return err
 	}
 	// Wait until the master has noted it. Errors don't matter: the node's first session confirms too.

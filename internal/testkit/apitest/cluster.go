@@ -177,7 +177,7 @@ func (c *Cluster) Join(name, dir string) *identity.Holder {
 	token, tokenErr := identity.ParseToken(report.Token)
 	holder, err := identity.Open(dir)
 	check.Must(c.t, tokenErr, err, os.MkdirAll(filepath.Join(dir, "etc"), 0o750))
-	check.Must(c.t, identity.Join(ctx, token, name, func(j identity.Joined) error { return holder.Save(j.Identity) }))
+	check.Must(c.t, identity.Join(ctx, token, identity.JoinRequest{Name: name}, func(j identity.Joined) error { return holder.Save(j.Identity) }))
 	return holder
 }
 

@@ -83,7 +83,7 @@ func TestJoin_ATokenHasOnlyItsUses(t *testing.T) {
 func TestJoin_AnUnfinishedJoinCanBeRepeated(t *testing.T) {
 	m, b, full := newNode(t, "a").lead(nil), newNode(t, "b"), errors.New("the disk is full")
 	token, first := m.token(identity.Worker, 1), newNode(t, "b")
-	err := identity.Join(t.Context(), token, "b", func(j identity.Joined) error { return errors.Join(first.own.Save(j.Identity), full) })
+	err := identity.Join(t.Context(), token, identity.JoinRequest{Name: "b"}, func(j identity.Joined) error { return errors.Join(first.own.Save(j.Identity), full) })
 	if !errors.Is(err, full) {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestJoin_AnUnfinishedJoinCanBeRepeated(t *testing.T) {
 
 	token = m.token(identity.Worker, 1)
 	for range 1 + spareTries {
-		_ = identity.Join(t.Context(), token, "c", func(identity.Joined) error { return full })
+		_ = identity.Join(t.Context(), token, identity.JoinRequest{Name: "c"}, func(identity.Joined) error { return full })
 	}
 	wantError(t, newNode(t, "c").join(token), "already been used")
 }
@@ -285,7 +285,7 @@ func TestJoin_AnUnfinishedJoinIsListedAndEndsWithItsInvitation(t *testing.T) {
 		"expired": func(i *invitation) { i.Expires = time.Now().Add(-2 * identity.JoinTime) },
 	} {
 		token := m.token(identity.Eligible, 1)
-		_ = identity.Join(t.Context(), token, name, func(identity.Joined) error { return errors.New("no confirmation") })
+		_ = identity.Join(t.Context(), token, identity.JoinRequest{Name: name}, func(identity.Joined) error { return errors.New("no confirmation") })
 		check.Must(t, m.renew(t.Context()))
 		if nodes := m.ask(Request{Op: OpList}).Nodes; len(nodes) != 2 || !nodes[1].Unfinished || !m.HasIssued(name) {
 			t.Errorf("%s: the list is %+v", name, nodes)
@@ -315,5 +315,5 @@ func TestJoin_OnlyItsOwnHomeTakesAnAbsentWorkersName(t *testing.T) {
 	check.Eventually(t, "the worker is absent", func() bool { return len(m.member.Absent()) == 1 })
 	token := m.token(identity.Worker, 1)
 	wantError(t, newNode(t, "old").join(token), "is taken")
-	check.Must(t, identity.JoinAgain(t.Context(), token, "old", func(j identity.Joined) error { return old.own.Save(j.Identity) }))
+	check.Must(t, identity.Join(t.Context(), token, identity.JoinRequest{Name: "old", Again: true}, func(j identity.Joined) error { return old.own.Save(j.Identity) }))
 }

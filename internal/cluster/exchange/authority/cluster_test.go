@@ -125,7 +125,7 @@ func (m *master) edit(change func(*register)) {
 }
 
 func (n *node) join(token identity.Token) error {
-	return identity.Join(n.Context(), token, n.name, func(j identity.Joined) error { return n.own.Save(j.Identity) })
+	return identity.Join(n.Context(), token, identity.JoinRequest{Name: n.name}, func(j identity.Joined) error { return n.own.Save(j.Identity) })
 }
 
 func (m *master) joined(name string, role identity.Role) *node {

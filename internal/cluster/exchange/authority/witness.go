@@ -31,7 +31,7 @@ func RunWitness(ctx context.Context, own *identity.Holder, r *replica.Replica, l
 		} else if text := findToken(r, s.Name); text != "" && text != tried {
 			tried = text
 			token, _ := identity.ParseToken(text) // the master has written it
-			err = identity.Join(ctx, token, s.Name, func(j identity.Joined) error { return own.Save(j.Identity) })
+			err = identity.Join(ctx, token, identity.JoinRequest{Name: s.Name}, func(j identity.Joined) error { return own.Save(j.Identity) })
 		}
 		if err != nil && ctx.Err() == nil {
 			failures.Fail(log, slog.LevelError, "Can't update the witness's identity.", slog.Any("error", err))

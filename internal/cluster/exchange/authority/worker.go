@@ -139,7 +139,7 @@ func (w *Worker) migrate(ctx context.Context, m migration) error {
 		return err
 	}
 	token.Addresses = []string{w.cfg.Via()}
-	return identity.Join(ctx, token, w.cfg.Name, func(j identity.Joined) error {
+	return identity.Join(ctx, token, identity.JoinRequest{Name: w.cfg.Name}, func(j identity.Joined) error {
 		return w.cfg.Migrate(j.Self.Role, m.Follow, func() error { return w.cfg.Own.Save(j.Identity) })
 	})
 }
