@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -74,26 +75,31 @@ func (c *Controller) addOther(ctx context.Context, name, address string) (string
 	if err := c.announcer.CheckWorker(ctx, name); err != nil {
 		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
 	}
-	a := c.cfg.Authority()
-	if a == nil || !a.HasAuthority() {
-		address, err := c.addressOf(worker, address)
-		if err != nil {
-			return "", err
-		}
-		return c.invite(ctx, name, address, "")
+	if register := c.cfg.Authority(); register != nil && register.HasAuthority() {
+		return c.addJoined(ctx, register, worker, address)
 	}
-	joined, err := a.AsCandidate(name)
+	address, err := c.addressOf(worker, address)
+	if err != nil {
+		return "", err
+	}
+	return c.invite(ctx, name, address, "")
+}
+
+// addJoined is the end of addOther in a cluster with identities. It checks the addresses first,
+// because a voter's certificate can't be taken back without revoking the node.
+func (c *Controller) addJoined(ctx context.Context, register *authority.Master, worker member.Member, address string) (message string, _ error) {
+	name := worker.Name
+	joined, err := register.AsCandidate(name)
 	if err == nil {
 		address, err = c.addressOf(worker, cmp.Or(address, joined.Address))
 	}
-	if err == nil && own == nil {
+	if err == nil && c.Replica() == nil {
 		_, err = c.founderAddress(joined.Via)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s can't become master-eligible: %w", name, err)
 	}
-	var message string
-	if err = a.MakeEligible(ctx, name); err == nil {
+	if err = register.MakeEligible(ctx, name); err == nil {
 		message, err = c.invite(ctx, name, address, joined.Via)
 	}
 	if err != nil {

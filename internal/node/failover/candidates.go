@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -46,66 +47,73 @@ func (b *backoff) try(f func() error) error {
 	return b.failure
 }
 
+// admitter is the state of AdmitCandidates.
+type admitter struct {
+	*Controller
+	waiting  map[string]*admission // by the candidate's name
+	founding backoff
+}
+
 // AdmitCandidates makes members of the nodes that have joined to vote, until ctx ends. On a
 // fixed master it begins the election first.
 func (c *Controller) AdmitCandidates(ctx context.Context) error {
-	var (
-		lines   logging.Recurring
-		waiting map[string]*admission
+	const (
+		problem = "A node has joined to vote, but isn't a member of the election"
+		remedy  = "Check that the master and that node reach each other at the cluster's port, and see its log. " +
+			"'testudo ctl masters add NAME --address ADDRESS' tries another address for that node, and without NAME for a master that has no election yet."
 	)
+	var lines logging.Recurring
+	a := admitter{Controller: c}
 	for lifecycle.Sleep(ctx, candidateInterval) {
-		a := c.cfg.Authority()
-		if a == nil && c.master.Load() { // the role is being built
+		var overdue error
+		switch register := c.cfg.Authority(); {
+		case register != nil:
+			overdue = a.admitAll(ctx, register)
+		case c.master.Load(): // the role is being built
 			continue
+		default:
+			a.waiting = nil
 		}
-		var late error
-		if waiting, late = c.admitAll(ctx, a, waiting); late == nil {
+		if overdue == nil {
 			c.cfg.Health.Clear(notAdmitted)
 			continue
 		}
-		const remedy = "Check that the master and that node reach each other at the cluster's port, and see its log. " +
-			"'testudo ctl masters add NAME --address ADDRESS' tries another address for that node, and without NAME for a master that has no election yet."
-		c.cfg.Health.Raise(notAdmitted, status.Warning, fmt.Sprintf("A node has joined to vote, but isn't a member of the election: %v.", late), remedy)
-		lines.Fail(c.cfg.Log, slog.LevelWarn, "A node has joined to vote, but isn't a member of the election. "+remedy, slog.Any("error", late))
+		c.cfg.Health.Raise(notAdmitted, status.Warning, fmt.Sprintf("%s: %v.", problem, overdue), remedy)
+		lines.Fail(c.cfg.Log, slog.LevelWarn, problem+". "+remedy, slog.Any("error", overdue))
 	}
 	return nil
 }
 
-// admitAll takes the next step for each candidate. It returns the new state, and why a node
-// has been waiting for longer than admissionTime.
-func (c *Controller) admitAll(ctx context.Context, a *authority.Master, before map[string]*admission) (waiting map[string]*admission, late error) {
-	if a == nil {
-		return nil, nil
-	}
-	waiting = map[string]*admission{}
-	for _, candidate := range a.Candidates() {
-		state := before[candidate.Name]
-		if state == nil {
-			state = &admission{since: time.Now()}
-		}
+// admitAll takes the next step for each candidate. It returns an error if a candidate has been
+// waiting for longer than admissionTime.
+func (a *admitter) admitAll(ctx context.Context, register *authority.Master) (overdue error) {
+	waiting := map[string]*admission{}
+	for _, candidate := range register.Candidates() {
+		state := cmp.Or(a.waiting[candidate.Name], &admission{since: time.Now()})
 		waiting[candidate.Name] = state
-		if c.isAdmitted(candidate) {
-			state.failure = a.Admitted(ctx, candidate.Name)
+		if a.isAdmitted(candidate) {
+			state.failure = register.Admitted(ctx, candidate.Name)
 		} else if time.Now().After(state.nextTry) {
 			var pause time.Duration
-			pause, state.failure = c.admit(ctx, candidate)
+			pause, state.failure = a.admit(ctx, candidate)
 			state.nextTry = time.Now().Add(pause)
 		}
 		switch {
 		case time.Since(state.since) < admissionTime:
 		case state.failure != nil:
-			late = fmt.Errorf("%s: %w", candidate.Name, state.failure)
+			overdue = fmt.Errorf("%s: %w", candidate.Name, state.failure)
 		default:
-			late = fmt.Errorf("%s doesn't answer at %s", candidate.Name, candidate.Address)
+			overdue = fmt.Errorf("%s doesn't answer at %s", candidate.Name, candidate.Address)
 		}
 	}
-	return waiting, late
+	a.waiting = waiting
+	return overdue
 }
 
 // isAdmitted reports whether the master has nothing more to do for a candidate. A witness asks
 // to join by itself, whenever it starts.
-func (c *Controller) isAdmitted(candidate authority.Candidate) bool {
-	own := c.Replica()
+func (a *admitter) isAdmitted(candidate authority.Candidate) bool {
+	own := a.Replica()
 	if own == nil || own.WasRemoved(candidate.Name) {
 		return false
 	}
@@ -115,18 +123,18 @@ func (c *Controller) isAdmitted(candidate authority.Candidate) bool {
 
 // admit begins the election, or invites a candidate to it. It returns how long to wait before
 // the next call.
-func (c *Controller) admit(ctx context.Context, candidate authority.Candidate) (pause time.Duration, err error) {
-	release, err := c.beginCommand()
+func (a *admitter) admit(ctx context.Context, candidate authority.Candidate) (pause time.Duration, err error) {
+	release, err := a.beginCommand()
 	if err != nil {
 		return 0, err
 	}
 	defer release()
-	own := c.Replica()
+	own := a.Replica()
 	if own == nil {
-		if err := c.founding.try(func() error { return c.found(ctx, candidate.Via) }); err != nil {
+		if err := a.founding.try(func() error { return a.found(ctx, candidate.Via) }); err != nil {
 			return time.Second, err
 		}
-		c.cfg.Log.Info("Began the election of the master, because " + candidate.Name + " has joined to vote.")
+		a.cfg.Log.Info("Began the election of the master, because " + candidate.Name + " has joined to vote.")
 		return 0, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, admissionTime)
@@ -134,9 +142,9 @@ func (c *Controller) admit(ctx context.Context, candidate authority.Candidate) (
 	if err := own.Allow(ctx, candidate.Name); err != nil || candidate.Witness {
 		return time.Second, err
 	}
-	address, err := config.MasterAddress(candidate.Address, c.cfg.Node.Cluster.Port)
+	address, err := config.MasterAddress(candidate.Address, a.cfg.Node.Cluster.Port)
 	if err == nil {
-		err = c.announcer.Invite(ctx, candidate.Name, address)
+		err = a.announcer.Invite(ctx, candidate.Name, address)
 	}
 	if err != nil {
 		return time.Second, err

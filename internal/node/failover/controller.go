@@ -48,11 +48,10 @@ type Config struct {
 	// Workers returns the connected workers, or nil unless this node is the master.
 	Workers  func() []member.Member
 	Identity *identity.Holder // may be nil
-	// Authority returns the register of identities, or nil unless this node is the master. The
-	// field may be nil.
+	// Authority returns the register of identities, or nil unless this node is the master.
 	Authority func() *authority.Master
-	// NotReady returns why the node can't do its work, or "". It may be nil, and isn't called
-	// before WatchFitness.
+	// NotReady returns why the node can't do its work, or "". It isn't called before
+	// WatchFitness.
 	NotReady func() string
 
 	Log     *slog.Logger
@@ -78,8 +77,6 @@ type Controller struct {
 	leases  chan *replica.Lease // carries new leases from the election to Run
 	steps   chan step           // carries steps from commands to Run
 	failed  chan error          // the error that has ended the election
-
-	founding backoff // used only by AdmitCandidates
 }
 
 // plan says which role Run starts next. The zero value means FirstRole.
@@ -99,9 +96,6 @@ type step struct {
 // New returns a Controller. On a master-eligible node it opens the cluster port and the
 // ledger. The caller must call Close.
 func New(ctx context.Context, cfg Config) (*Controller, error) {
-	if cfg.Authority == nil {
-		cfg.Authority = func() *authority.Master { return nil }
-	}
 	c := &Controller{
 		cfg: cfg, announcer: findmaster.NewAnnouncer(),
 		command: make(chan struct{}, 1), leases: make(chan *replica.Lease), steps: make(chan step), failed: make(chan error),

@@ -15,9 +15,6 @@ func (r Report) Election() *why.Election { return why.DescribeElection(r.Replica
 
 // readiness implements replica.Config.Readiness.
 func (c *Controller) readiness() (notReady string, workers []string) {
-	if c.cfg.NotReady == nil {
-		return "", nil
-	}
 	if !c.running.Load() {
 		return "it is starting", nil
 	}
