@@ -59,6 +59,17 @@ const (
 	Retired  Use = "retired"
 )
 
+// useAt converts the result of Master.position.
+func useAt(position int) Use {
+	switch {
+	case position < 0:
+		return Retired
+	case position > 0:
+		return Previous
+	}
+	return Current
+}
+
 // Remedy returns how the node gets the current key, as a sentence.
 func (n Node) Remedy(master string) string {
 	byHand := fmt.Sprintf("Copy <key> from %s on %s into that file on %s, and restart it.", config.ConfPath, master, n.Name)
@@ -85,9 +96,8 @@ func (m *Master) users(s state) (nodes []Node) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		l, connected := links[name]
 		if connected || !m.cfg.HasIdentity(name) {
-			n := Node{Name: name, Connected: connected || name == m.cfg.Name, Follows: all[name].Follows, Problem: l.problem, position: m.position(all[name].Key)}
-			n.Key = []Use{Retired, Current, Previous}[min(n.position+1, 2)]
-			nodes = append(nodes, n)
+			at := m.position(all[name].Key)
+			nodes = append(nodes, Node{Name: name, Key: useAt(at), Connected: connected || name == m.cfg.Name, Follows: all[name].Follows, Problem: l.problem, position: at})
 		}
 	}
 	return nodes
@@ -168,12 +178,10 @@ func (m *Master) rotate(ctx context.Context, key string) error {
 	case len(s.Keys) > maxKeys:
 		return fmt.Errorf("the key is unchanged: nodes still use %d previous keys; update or forget these nodes, or run 'testudo ctl rotate key --retire'", maxKeys-1)
 	}
-	if err := m.commit(ctx, s); err != nil {
+	if err := m.apply(ctx, s); err != nil {
 		return err
 	}
-	m.set(s)
 	m.cfg.Log.Info("Changed the cluster's shared key at an operator's request.")
-	defer m.cfg.Holder.notify()
 	if err := m.reconcile(ctx); err != nil {
 		return fmt.Errorf("the new key is in force, but the master can't %w; it keeps trying", err)
 	}
@@ -210,11 +218,9 @@ func (m *Master) retire(ctx context.Context) error {
 		return nil
 	}
 	s.Keys = s.Keys[:1]
-	if err := m.commit(ctx, s); err != nil {
+	if err := m.apply(ctx, s); err != nil {
 		return err
 	}
-	m.set(s)
 	m.cfg.Log.Info("Retired the previous shared keys at an operator's request.")
-	m.cfg.Holder.notify()
 	return nil
 }

@@ -2,6 +2,7 @@ package sharedkey
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/hpke"
 	"encoding/json"
@@ -177,6 +178,16 @@ func (m *Master) commit(ctx context.Context, s state) error {
 	return nil
 }
 
+// apply commits an operator's change, and then puts it into effect. The caller holds m.changing.
+func (m *Master) apply(ctx context.Context, s state) error {
+	if err := m.commit(ctx, s); err != nil {
+		return err
+	}
+	m.set(s)
+	m.cfg.Holder.notify()
+	return nil
+}
+
 // reconcile brings this node's <key> and the store up to date, and retires the previous keys
 // that no node uses. The caller holds m.changing.
 func (m *Master) reconcile(ctx context.Context) (err error) {
@@ -198,10 +209,7 @@ func (m *Master) reconcile(ctx context.Context) (err error) {
 		}
 	}
 	m.set(s) // also if the commit fails: the next round repeats it
-	if failed := m.commit(ctx, s); failed != nil {
-		return failed
-	}
-	return err
+	return cmp.Or(m.commit(ctx, s), err)
 }
 
 // Run keeps the stored keys and their users up to date until ctx ends.
@@ -304,10 +312,5 @@ func (m *Master) Forget(ctx context.Context, name string) (known bool, err error
 		return false, nil
 	}
 	delete(s.Users, name)
-	if err := m.commit(ctx, s); err != nil {
-		return true, err
-	}
-	m.set(s)
-	m.cfg.Holder.notify()
-	return true, nil
+	return true, m.apply(ctx, s)
 }
