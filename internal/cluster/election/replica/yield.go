@@ -17,6 +17,10 @@ import (
 // That is enough for the others to elect one of themselves.
 const muteTimeouts = 20
 
+// unfitTime is how long a node avoids becoming the master after it has resigned or its disk has
+// failed.
+const unfitTime = 10 * time.Second
+
 var errMuted = errors.New("this node has abdicated")
 
 // Fitness says how well a node would work as the master. The members tell it each other.
@@ -105,4 +109,21 @@ func (l *leadership) abdicate(ctx context.Context, successors []server, reason s
 	request := raftRequest{To: successors[i].ID, TakeOver: &takeOver{Term: l.term, Reason: reason}}
 	_, _ = t.call(ctx, callTimeout, raft.ServerAddress(successors[i].Address), request, nil) // on failure, the standbys miss the heartbeats
 	return nil
+}
+
+// markUnfit records why the node is unfit to hold the lease. The mark expires after
+// unfitTime.
+func (r *Replica) markUnfit(reason string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unfit, r.unfitUntil = reason, time.Now().Add(unfitTime)
+}
+
+func (r *Replica) unfitReason() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Now().Before(r.unfitUntil) {
+		return r.unfit
+	}
+	return ""
 }
