@@ -2,32 +2,22 @@ package authority
 
 import (
 	"context"
-	"crypto/ed25519"
-	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
-	"slices"
 	"strconv"
 	"time"
 
-	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
 )
 
 const (
-	maxUses     = 1000
-	maxValid    = 366 * 24 * time.Hour
-	maxVoters   = 9  // the most members that an election can have
-	spareTries  = 16 // how often the nodes of one invitation may repeat a join that they didn't finish
-	idLength    = 8
-	requestTime = 10 * time.Second // how long a stranger may take to present its token
+	maxUses  = 1000
+	maxValid = 366 * 24 * time.Hour
+	idLength = 8
 )
 
 // invite stores an invitation and returns its token.
@@ -112,119 +102,4 @@ func (m *Master) revokeInvitation(ctx context.Context, id string) error {
 		m.cfg.Log.Info("Revoked an invitation.", slog.String("id", id))
 	}
 	return err
-}
-
-// ServeJoin answers identity.Join on a connection that has finished its handshake. The caller
-// closes the connection.
-func (m *Master) ServeJoin(ctx context.Context, conn *tls.Conn) {
-	defer context.AfterFunc(ctx, func() { _ = conn.NetConn().Close() })()
-	from, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
-	_ = conn.SetDeadline(time.Now().Add(requestTime))
-	q, err := identity.ReadJoinRequest(conn)
-	var (
-		n     *record
-		reply = identity.JoinReply{Master: m.cfg.Name}
-	)
-	if err == nil {
-		_ = conn.SetDeadline(time.Now().Add(identity.JoinTime))
-		key, _ := conn.ConnectionState().PeerCertificates[0].PublicKey.(ed25519.PublicKey)
-		n, err = m.join(ctx, q, key, &reply)
-	}
-	if err != nil {
-		m.refusals.Log(m.cfg.Log, slog.LevelWarn, "Refused a node that wants to join: "+err.Error()+".", slog.String("address", from))
-		reply = identity.JoinReply{Refusal: err.Error(), Retry: errors.Is(err, ledger.ErrDeposed)}
-	}
-	text, _ := json.Marshal(reply) // can't fail for these types
-	var saved [1]byte
-	if _, err := conn.Write(text); err != nil || n == nil {
-		return
-	}
-	if _, err := io.ReadFull(conn, saved[:]); err != nil || saved[0] != identity.Saved {
-		m.cfg.Log.Warn("Node "+n.Name+" didn't finish joining; it can repeat the command with the same token.", slog.String("address", from))
-		return
-	}
-	m.cfg.Log.Info("Node "+n.Name+" has got its identity.", slog.String("role", string(n.Role)), slog.String("invitation", n.Invitation), slog.String("address", from))
-	_ = m.update(ctx, func(r *register) error { // after an error, the node's first session confirms it
-		if own := r.nodes[n.Key]; own != nil {
-			own.Confirmed = true
-		}
-		return nil
-	})
-}
-
-// join registers a node, and fills in the reply.
-func (m *Master) join(ctx context.Context, q identity.JoinRequest, key ed25519.PublicKey, reply *identity.JoinReply) (n *record, err error) {
-	i, err := m.checkJoin(m.register(), q) // check first without the lock, so that strangers can't delay updates
-	switch {
-	case err != nil:
-		return nil, err
-	case key == nil:
-		return nil, errors.New("the node's key isn't an Ed25519 key")
-	case i.Role != identity.Witness && i.For == "":
-		if reply.Settings, err = m.cfg.Settings(ctx); err != nil {
-			return nil, fmt.Errorf("the master can't provide its settings: %w", err)
-		}
-	}
-	err = m.update(ctx, func(r *register) error {
-		if i, err = m.checkJoin(r, q); err != nil {
-			return err
-		}
-		if r.prune(time.Now()); len(r.nodes) >= maxNodes {
-			return fmt.Errorf("the cluster has %d identities; forget the nodes that are gone, and run 'testudo ctl rotate authority'", maxNodes)
-		}
-		for _, other := range r.nodes {
-			if key.Equal(other.PublicKey) && (other.Confirmed || other.Forgotten || other.Name != q.Name) {
-				return errors.New("the node's key has been used before")
-			}
-		}
-		if i.Tries++; !r.isRepeating(q.Name, i) {
-			i.UsedBy = append(i.UsedBy, q.Name)
-		}
-		n = &record{Peer: identity.Peer{Name: q.Name, Role: i.Role}, PublicKey: key, Invitation: i.ID, Candidate: i.Role.Votes() && i.For == ""}
-		n.Via, _ = config.MasterAddress(q.Via, m.cfg.Port) // a bad address only leaves it empty
-		return r.issue(n, m.cfg.Lifetime)
-	})
-	if err != nil {
-		return nil, err
-	}
-	reply.Credentials = m.register().root.credentials(n)
-	return n, nil
-}
-
-// checkJoin returns the request's invitation, or the reason for a refusal.
-func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, error) {
-	const another = "make another with 'testudo ctl invite' on the master"
-	now, i, old := time.Now(), r.invitations[hashOf(q.Secret)], r.named(q.Name)
-	switch {
-	case i == nil, i.For != "" && i.For != q.Name:
-		return nil, errors.New("the token is wrong: this cluster has no such invitation; " + another)
-	case i.Revoked:
-		return nil, errors.New("the token was revoked; " + another)
-	case !now.Before(i.Expires):
-		return nil, fmt.Errorf("the token expired at %s; %s", stamp(i.Expires), another)
-	}
-	if i.Tries >= i.Uses+spareTries || !r.isRepeating(q.Name, i) && len(i.UsedBy) >= i.Uses {
-		return nil, errors.New("the token has already been used as often as it allows; " + another)
-	}
-	if err := config.CheckWorkerName(q.Name); err != nil {
-		return nil, fmt.Errorf("%w; give another --name", err)
-	}
-	switch {
-	case q.Name == m.cfg.Name:
-		return nil, fmt.Errorf("the name %s is taken by the master; give another --name", q.Name)
-	case old != nil && old.Confirmed && !old.hasExpired(now),
-		i.For == "" && slices.ContainsFunc(m.cfg.Workers(), func(w member.Member) bool { return w.Name == q.Name }),
-		i.For == "" && old == nil && !q.Again && slices.ContainsFunc(m.cfg.Absent(), func(d member.Departure) bool { return d.Name == q.Name }),
-		i.For == "" && !i.Role.Votes() && m.isMember(q.Name):
-		return nil, fmt.Errorf("the name %s is taken by another node; give another --name, or, if that node is gone, run 'testudo ctl forget %[1]s' on the master", q.Name)
-	case i.Role.Votes() && old == nil && len(r.root.Trust.Voters) >= maxVoters:
-		return nil, fmt.Errorf("the cluster has %d master-eligible nodes and witnesses, which is the most; forget one", maxVoters)
-	}
-	return i, nil
-}
-
-// isRepeating reports whether the named node has used the invitation without finishing.
-func (r *register) isRepeating(name string, i *invitation) bool {
-	n := r.named(name)
-	return n != nil && !n.Confirmed && n.Invitation == i.ID
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"reflect"
 	"time"
 
@@ -74,14 +73,6 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 		<-ctx.Done()
 	}
-}
-
-// change runs f with m.mu locked, and wakes those who wait for a change.
-func (m *Master) change(f func()) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	f()
-	m.changed.Notify()
 }
 
 // keepCurrent sends a joined worker its credentials, and sends them again after each change.
@@ -168,14 +159,4 @@ func (m *Master) serveCommand(l *link, payload []byte, respond func(session.Repl
 		}
 		return session.OK(report), err
 	})
-}
-
-// candidate describes the worker as a future voter. The caller holds Master.mu, and l.self
-// isn't nil.
-func (l *link) candidate() Candidate {
-	host, port, _ := net.SplitHostPort(l.self.Address) // the caller validates the result
-	if host == "" {
-		host, _, _ = net.SplitHostPort(l.session.RemoteAddr().String())
-	}
-	return Candidate{Name: l.session.Worker().Name, Address: net.JoinHostPort(host, port), Via: l.self.Via}
 }

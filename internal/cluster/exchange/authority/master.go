@@ -1,13 +1,10 @@
 package authority
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"log/slog"
-	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -16,7 +13,6 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -25,9 +21,6 @@ import (
 const (
 	maxNodes       = 4096 // records of nodes, forgotten ones included
 	maxInvitations = 1024
-
-	upkeepInterval = time.Second
-	notRenewed     = "identities-not-renewed" // name of a health condition
 )
 
 // MasterConfig configures a Master.
@@ -160,96 +153,8 @@ func (m *Master) withoutIdentity(r *register) []replica.Member {
 	return slices.DeleteFunc(slices.Clone(m.cfg.Members()), func(v replica.Member) bool { return v.Name == m.cfg.Name || r.hasJoined(v.Name) })
 }
 
-// Run renews the certificates of the nodes that are present, until ctx ends.
-func (m *Master) Run(ctx context.Context) error {
-	var failures logging.Recurring
-	for lifecycle.Sleep(ctx, min(upkeepInterval, m.cfg.Lifetime/10)) {
-		switch err := m.renew(ctx); {
-		case err == nil:
-			m.cfg.Health.Clear(notRenewed)
-			failures.Recovered(m.cfg.Log, "Certificates can be renewed again.")
-		case ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed):
-			m.cfg.Health.Raise(notRenewed, status.Warning, fmt.Sprintf("The nodes' certificates can't be renewed: %v.", err),
-				"Check the free space and the permissions of etc and queue/db.")
-			failures.Fail(m.cfg.Log, slog.LevelError, "Can't renew the nodes' certificates; retrying.", slog.Any("error", err))
-		}
-	}
-	return nil
-}
-
-// renew issues the certificates that are due, forgets abandoned joins, and retires the masters'
-// key once no member needs it.
-func (m *Master) renew(ctx context.Context) error {
-	now := m.register()
-	if now.root == nil {
-		return nil
-	}
-	retires := now.root.Trust.MastersKey && len(m.withoutIdentity(now)) == 0
-	own, _ := m.cfg.Own.Identity()
-	if !retires && len(m.due(now))+len(m.abandoned(now)) == 0 && reflect.DeepEqual(own.Credentials, now.root.credentials(cmp.Or(now.named(m.cfg.Name), &record{}))) {
-		return nil
-	}
-	return m.update(ctx, func(r *register) error {
-		r.root.Trust.MastersKey = r.root.Trust.MastersKey && !retires
-		for _, n := range m.abandoned(r) {
-			n.Forgotten = true
-		}
-		return m.renewDue(r)
-	})
-}
-
-// abandoned returns the unconfirmed nodes whose invitation has ended. It spares members and
-// migrating nodes, which may be running and whose confirmation may only have been lost.
-func (m *Master) abandoned(r *register) (nodes []*record) {
-	for _, n := range r.nodes {
-		if n.Confirmed || n.Forgotten || m.isMember(n.Name) {
-			continue
-		}
-		for _, i := range r.invitations {
-			if i.ID == n.Invitation && i.For == "" && (i.Revoked || time.Since(i.Expires) > identity.JoinTime) {
-				nodes = append(nodes, n)
-			}
-		}
-	}
-	return nodes
-}
-
 func (m *Master) isMember(name string) bool {
 	return slices.ContainsFunc(m.cfg.Members(), func(v replica.Member) bool { return v.Name == name })
-}
-
-// due returns the nodes that are present and need a new certificate.
-func (m *Master) due(r *register) (due []*record) {
-	present := m.present()
-	for _, n := range r.nodes {
-		if !n.Forgotten && n.Confirmed && present[n.Name] && r.isDue(n, m.cfg.Lifetime) {
-			due = append(due, n)
-		}
-	}
-	return due
-}
-
-func (m *Master) renewDue(r *register) error {
-	for _, n := range m.due(r) {
-		if err := r.issue(n, m.cfg.Lifetime); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// present returns the names of the nodes that can get a new certificate now.
-func (m *Master) present() map[string]bool {
-	present := map[string]bool{m.cfg.Name: true}
-	for _, v := range m.cfg.Members() {
-		present[v.Name] = present[v.Name] || v.Witness && v.Reachable
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for name, l := range m.links {
-		present[name] = present[name] || l.key != ""
-	}
-	return present
 }
 
 // ServerTLS returns the settings for one connection of a worker or of a node that joins, or
@@ -350,4 +255,12 @@ func (m *Master) await(ctx context.Context, done func() bool) bool {
 			return false
 		}
 	}
+}
+
+// change runs f with m.mu locked, and wakes those who wait for a change.
+func (m *Master) change(f func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f()
+	m.changed.Notify()
 }
