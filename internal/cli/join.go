@@ -118,8 +118,8 @@ func (c *joinCmd) token(e *env) (_ identity.Token, err error) {
 	return identity.ParseToken(text)
 }
 
-// clusterPort returns the port of a new node: that of --port or --address, else the master's.
-// If that is taken, as on the master's machine, the node gets a free one.
+// clusterPort returns the port of a new node, from --port or --address. The default is the
+// master's port, or a free port if that is in use, as on the master's machine.
 func (c *joinCmd) clusterPort(token identity.Token) (int, error) {
 	port := cmp.Or(c.Port, portOf(c.Address))
 	if port != 0 {
@@ -147,7 +147,7 @@ func portOf(address string) int {
 }
 
 // ownAddress returns the HOST:PORT at which other voters reach a node that listens on bind
-// and port. It returns "" if only the master can tell.
+// and port. It returns "" if the master must take the address from the connection.
 func (c *joinCmd) ownAddress(bind string, port int) string {
 	address, _ := config.MasterAddress(cmp.Or(c.Address, bind), port) // fails for "" and 0.0.0.0
 	return address
@@ -173,7 +173,7 @@ func (c *joinCmd) report(e *env, dir string, j identity.Joined) error {
 		cfg, problems := config.Load(config.LoadOptions{Home: dir})
 		made := &madeHome{cfg: cfg, votes: j.Self.Role.Votes()}
 		if text += made.ports(); cfg.Follows() {
-			text += "Its settings follow the master's; values of its own go into " + layout.Overrides + ".\n"
+			text += "Its settings follow the master's; put its own values into " + layout.Overrides + ".\n"
 		}
 		if c.savedIn != "" {
 			text += "Its previous settings are in " + c.savedIn + ".\n"

@@ -21,11 +21,11 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// joinPlan is what "testudo join" will do in a directory. Making the plan runs all checks that
-// don't need the master, so that a mistake doesn't use the token.
+// joinPlan holds the steps of "testudo join" for one directory. Making the plan runs all checks
+// that don't need the master, so that a mistake doesn't use up the token.
 type joinPlan struct {
 	name    string
-	save    func(identity.Joined) error // writes the identity last, so a home with one is complete
+	save    func(identity.Joined) error // writes the identity last, so a home with an identity is complete
 	release func()                      // unlocks the directory; may be called twice
 }
 
@@ -94,7 +94,7 @@ func nodeAddress(address string) string {
 	return address
 }
 
-// planAgain plans for an existing home, or one in which a join was interrupted.
+// planAgain plans for an existing home, or the remains of an interrupted join.
 func (c *joinCmd) planAgain(cfg *config.Config, token identity.Token) (plan joinPlan, err error) {
 	dir, name, path := cfg.Home, cfg.Cluster.NodeName, filepath.Join(cfg.Home, config.ConfPath)
 	_, listed := cfg.OwnMasterEntry()
@@ -165,7 +165,7 @@ func reserve(dir string) (release func(), err error) {
 const beforeJoin = "before-join"
 
 // setAsideElection moves the state that a voter had under its old identity into a subdirectory.
-// The voter then starts like a new one.
+// The voter then starts without state.
 func setAsideElection(dir string) error {
 	if !replica.HasState(dir) {
 		return nil
@@ -190,5 +190,5 @@ func (c *joinCmd) finish(dir string, j identity.Joined) (err error) {
 			return err
 		}
 	}
-	return home.WriteOwn(dir, identity.Path, j.Identity.Text())
+	return home.WriteIdentity(dir, j.Identity.Text())
 }

@@ -80,7 +80,7 @@ func (c *joinCmd) planWitness(dir string, token identity.Token) (plan joinPlan, 
 		if err := setAsideElection(dir); err != nil {
 			return err
 		}
-		return home.WriteOwn(dir, identity.Path, j.Identity.Text())
+		return home.WriteIdentity(dir, j.Identity.Text())
 	}
 	if c.Again {
 		plan.release, err = reserve(dir)

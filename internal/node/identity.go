@@ -76,7 +76,7 @@ func (s *roleRunner) joinAddresses() (addresses []string) {
 }
 
 // machineAddresses returns the addresses of this machine that others may be able to reach,
-// those of IPv4 first.
+// with IPv4 addresses first.
 func machineAddresses() []string {
 	var v4, v6 []string
 	interfaces, _ := net.Interfaces() // after an error, the operator can give --address
@@ -95,7 +95,7 @@ func machineAddresses() []string {
 	return append(v4, v6...)
 }
 
-// revoke withdraws a node's identity and ends its session. A voter leaves the election first.
+// revoke revokes a node's identity and ends its session. A voter leaves the election first.
 func (s *roleRunner) revoke(ctx context.Context, m *masterRole, name string) (identity.Role, error) {
 	isMember := slices.ContainsFunc(s.election.members(), func(v replica.Member) bool { return v.Name == name })
 	if isMember && m.authority.HasIssued(name) {
@@ -121,7 +121,7 @@ func (s *roleRunner) workerAuthority(r *role) *authority.Worker {
 	})
 }
 
-// migrate gives a running worker the identity that save stores.
+// migrate implements authority.WorkerConfig.Migrate.
 func (s *roleRunner) migrate(role identity.Role, follow bool, save func() error) error {
 	if !follow {
 		if err := s.files.settings.SetFollow(false); err != nil {

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// overrides returns the overrides.yaml of a node that joins, or nil if it needs none. It keeps
-// the choices that the master's settings would replace.
+// overrides returns the overrides.yaml of a node that joins, or nil if it needs none. The file
+// keeps the flags' values, which the master's settings would otherwise replace.
 func (s Spec) overrides() ([]byte, error) {
 	var b bytes.Buffer
 	if s.NoLogs {
@@ -59,7 +59,7 @@ func (s Spec) Check(dir string) error {
 	return err
 }
 
-// Undo removes what Init has created in dir.
+// Undo removes the files and directories that Init has created in dir.
 func (r *Report) Undo(dir string) (err error) {
 	for _, name := range r.Created {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
@@ -105,22 +105,22 @@ func Rejoin(dir, master string, finish func() error) error {
 	defer root.Close()
 	old, readErr := root.ReadFile(config.ConfPath)
 	text, err := JoinedConf(dir, master)
-	same := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
+	keepOwner := atomicfile.Options{UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true}
 	if err = errors.Join(readErr, err); err == nil {
-		err = atomicfile.Write(root, config.ConfPath, text, same)
+		err = atomicfile.Write(root, config.ConfPath, text, keepOwner)
 	}
 	if err != nil {
 		return err
 	}
 	if err := finish(); err != nil {
-		return errors.Join(err, atomicfile.Write(root, config.ConfPath, old, same))
+		return errors.Join(err, atomicfile.Write(root, config.ConfPath, old, keepOwner))
 	}
 	return nil
 }
 
-// WriteOwn writes a file in etc that only the node's account and group can read, such as the
-// identity. For a witness, it first creates dir and etc, and gives them to that account.
-func WriteOwn(dir, name string, text []byte) error {
+// WriteIdentity writes the node's identity, which only its account and group may read. For a
+// witness, it first creates dir and etc, and gives them to that account.
+func WriteIdentity(dir string, text []byte) error {
 	own := currentOwner()
 	if uid, gid, ok := NodeIdentity(dir); ok && os.Geteuid() == 0 {
 		own = owner{uid, gid, true}
@@ -142,5 +142,5 @@ func WriteOwn(dir, name string, text []byte) error {
 			return err
 		}
 	}
-	return atomicfile.Write(root, name, text, atomicfile.Options{Mode: 0o640, UID: uid, GID: gid, Sync: true})
+	return atomicfile.Write(root, layout.Identity, text, atomicfile.Options{Mode: 0o640, UID: uid, GID: gid, Sync: true})
 }

@@ -17,7 +17,7 @@ const maxAuthorities = 8
 // backdate lets tools that check dates accept a new certificate although their clock is slow.
 const backdate = time.Hour
 
-var never = time.Date(9999, time.December, 31, 23, 59, 59, 0, time.UTC)
+var noExpiry = time.Date(9999, time.December, 31, 23, 59, 59, 0, time.UTC)
 
 // Authority is a cluster's certificate authority. Its JSON holds its private key.
 type Authority struct {
@@ -46,7 +46,7 @@ func NewAuthority(previous *Authority) (*Authority, error) {
 	key := ed25519.NewKeyFromSeed(a.Seed)
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "Testudo cluster " + rand.Text()[:8]},
-		NotBefore: time.Now().Add(-backdate), NotAfter: never,
+		NotBefore: time.Now().Add(-backdate), NotAfter: noExpiry,
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
 	}
 	parent, signer := template, key

@@ -204,7 +204,7 @@ func (h *Holder) TLS(protocols ...string) *tls.Config {
 	return settings
 }
 
-// TLS returns the settings for mutual TLS between nodes. They trust nobody until the caller
+// TLS returns the settings for mutual TLS between nodes. They reject every peer until the caller
 // replaces VerifyConnection.
 func TLS(own tls.Certificate, protocols ...string) *tls.Config {
 	return &tls.Config{

@@ -21,7 +21,7 @@ const (
 	JoinProtocol   = "testudo-join/1"   // one call of Join
 )
 
-// Role says what a certificate permits.
+// Role is the kind of node that a certificate was issued for. It decides the node's permissions.
 type Role string
 
 // The roles of nodes.
@@ -73,7 +73,7 @@ var (
 	ErrNotVoter = errors.New("the certificate isn't that of a master-eligible node or a witness")
 )
 
-// Trust tells a node which other nodes it may accept as the master or as voters.
+// Trust lists the certificates that a node accepts from the master and from voters.
 type Trust struct {
 	Authority Fingerprint `json:"authority"`
 	// Voters are accepted whichever authority has signed their certificates. So a voter that
@@ -81,7 +81,7 @@ type Trust struct {
 	Voters []Fingerprint `json:"voters,omitempty"`
 	// Barred are former voters, whose certificates may still say that they vote.
 	Barred []Fingerprint `json:"barred,omitempty"`
-	// MastersKey is set while a voter has no identity yet, so that etc/masters.key still counts.
+	// MastersKey is set while a voter has no identity yet, so that voters still accept etc/masters.key.
 	MastersKey bool `json:"masters_key,omitempty"`
 }
 

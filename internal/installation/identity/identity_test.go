@@ -44,7 +44,7 @@ func TestTrust_CheckVoter(t *testing.T) {
 	before, after := parse(t, issue(t, old, Eligible).Chain...), parse(t, issue(t, current, Witness).Chain...)
 	worker := issue(t, current, Worker)
 	key := ed25519.NewKeyFromSeed(worker.Seed)
-	forged, err := x509.CreateCertificate(rand.Reader, nodeTemplate("node", Eligible, never), parse(t, worker.Chain[0])[0], key.Public(), key)
+	forged, err := x509.CreateCertificate(rand.Reader, nodeTemplate("node", Eligible, noExpiry), parse(t, worker.Chain[0])[0], key.Public(), key)
 	check.Must(t, err)
 	for name, c := range map[string]struct {
 		trust Trust

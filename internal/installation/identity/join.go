@@ -63,7 +63,7 @@ type JoinReply struct {
 
 // Joined is the outcome of Join.
 type Joined struct {
-	Identity Identity // Address is empty
+	Identity Identity // without Address, which the caller may set
 	Self     Peer
 	Via      string // HOST:PORT of the node that answered
 	Master   string // the master's name
@@ -79,7 +79,7 @@ var errRetry = errors.New("the cluster may have no master at the moment")
 func Join(ctx context.Context, t Token, q JoinRequest, save func(Joined) error) error {
 	own := New()
 	own.Cluster, own.Masters = t.Cluster, t.Addresses
-	key, template := ed25519.NewKeyFromSeed(own.Seed), nodeTemplate(q.Name, t.Role, never)
+	key, template := ed25519.NewKeyFromSeed(own.Seed), nodeTemplate(q.Name, t.Role, noExpiry)
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return fmt.Errorf("make the node's key: %w", err)
@@ -123,7 +123,8 @@ func joinOnce(ctx context.Context, t Token, q JoinRequest, own Identity, setting
 	if err := save(Joined{Identity: own, Self: valid.self, Via: via, Master: reply.Master, Settings: reply.Settings}); err != nil {
 		return err
 	}
-	// Wait until the master has noted it. Errors don't matter: the node's first session confirms too.
+	// Wait until the master has stored the confirmation. Ignore errors: the node's first session
+	// confirms the join too.
 	_, _ = conn.Write([]byte{Saved})
 	_, _ = io.Copy(io.Discard, conn)
 	return nil

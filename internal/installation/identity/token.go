@@ -22,14 +22,14 @@ const (
 
 // Errors of ParseToken.
 var (
-	ErrNoToken      = errors.New("this isn't a token; 'testudo ctl invite' on the master prints one that begins with " + tokenPrefix)
+	ErrNoToken      = errors.New("this isn't a token; 'testudo ctl invite' on the master prints a token, which begins with " + tokenPrefix)
 	ErrDamagedToken = errors.New("the token is wrong: it was cut off or changed; copy it again, whole")
 )
 
 var tokenEncoding = base64.RawURLEncoding.Strict()
 
-// Token is an invitation to join a cluster. Only its secret counts on the master; the other
-// fields tell the joining node where to go and what to prepare.
+// Token is an invitation to join a cluster. The master checks only its secret. The joining node
+// uses the other fields to find and verify the master, and to prepare its home.
 type Token struct {
 	Authority Fingerprint
 	Secret    Secret

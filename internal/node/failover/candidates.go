@@ -92,7 +92,7 @@ func (a *admitter) admitAll(ctx context.Context, register *authority.Master) (ov
 		state := cmp.Or(a.waiting[candidate.Name], &admission{since: time.Now()})
 		waiting[candidate.Name] = state
 		if a.isAdmitted(candidate) {
-			state.failure = register.Admitted(ctx, candidate.Name)
+			state.failure = register.MarkAdmitted(ctx, candidate.Name)
 		} else if time.Now().After(state.nextTry) {
 			var pause time.Duration
 			pause, state.failure = a.admit(ctx, candidate)

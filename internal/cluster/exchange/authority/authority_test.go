@@ -92,7 +92,7 @@ func TestJoin_AnUnfinishedJoinCanBeRepeated(t *testing.T) {
 	b.connected(m)
 
 	token = m.token(identity.Worker, 1)
-	for range 1 + spareTries {
+	for range 1 + maxRepeats {
 		_ = identity.Join(t.Context(), token, identity.JoinRequest{Name: "c"}, func(identity.Joined) error { return full })
 	}
 	wantError(t, newNode(t, "c").join(token), "already been used")
@@ -217,11 +217,11 @@ func TestMaster_Candidates(t *testing.T) {
 	if got := m.Candidates(); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
-	check.Must(t, m.MakeEligible(t.Context(), "w"), m.Admitted(t.Context(), "b"))
+	check.Must(t, m.MakeEligible(t.Context(), "w"), m.MarkAdmitted(t.Context(), "b"))
 	if self, _ := w.own.Self(); self.Role != identity.Eligible || !slices.Equal(m.Candidates(), want[1:]) {
 		t.Errorf("w is %s; the candidates are %+v", self.Role, m.Candidates())
 	}
-	if l, err := m.keyLink("w"); err != nil || l.session.PeerIsRestricted() {
+	if l, err := m.invitableLink("w"); err != nil || l.session.PeerIsRestricted() {
 		t.Errorf("the promoted worker has no session, or a restricted one: %v", err)
 	}
 }
@@ -261,7 +261,7 @@ func TestMaster_TheRegisterIsBounded(t *testing.T) {
 	for i := range maxVoters - 1 {
 		check.Must(t, newNode(t, "m"+strconv.Itoa(i)).join(token))
 	}
-	wantError(t, newNode(t, "more").join(token), "which is the most")
+	wantError(t, newNode(t, "more").join(token), "which is the limit")
 	token = m.token(identity.Worker, 1)
 	m.edit(func(r *register) {
 		for i := range maxNodes {

@@ -35,9 +35,9 @@ func (m *Master) Candidates() (waiting []Candidate) {
 	return waiting
 }
 
-// Admitted records that a candidate may take part in the election. It isn't a candidate again
+// MarkAdmitted records that a candidate may take part in the election. It isn't a candidate again
 // if an operator removes it.
-func (m *Master) Admitted(ctx context.Context, name string) error {
+func (m *Master) MarkAdmitted(ctx context.Context, name string) error {
 	return m.update(ctx, func(r *register) error {
 		if n := r.named(name); n != nil {
 			n.Candidate = false
@@ -76,7 +76,7 @@ func (m *Master) MakeEligible(ctx context.Context, name string) error {
 	if !m.await(limited, func() bool { return m.isCurrent(m.links[name]) && !m.links[name].session.PeerIsRestricted() }) {
 		return errors.New("it hasn't connected with its new certificate in time; see its log")
 	}
-	m.awaitSpread(ctx)
+	m.awaitDelivery(ctx)
 	return nil
 }
 

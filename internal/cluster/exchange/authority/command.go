@@ -28,7 +28,7 @@ type Request struct {
 	Role      identity.Role `json:"role,omitempty"`
 	Valid     time.Duration `json:"valid,omitempty"`
 	Uses      int           `json:"uses,omitempty"`
-	Addresses []string      `json:"addresses,omitempty"` // HOST or HOST:PORT for the token; default: those of the master and the standbys
+	Addresses []string      `json:"addresses,omitempty"` // HOST or HOST:PORT for the token; default: the master's and the standbys' addresses
 	ID        string        `json:"id,omitempty"`
 	// ReplaceSettings lets a migrated node follow the master although its settings differ.
 	ReplaceSettings bool `json:"replace_settings,omitempty"`
@@ -38,7 +38,7 @@ type Request struct {
 type Report struct {
 	Master      string               `json:"master"`
 	Authority   identity.Fingerprint `json:"authority,omitempty"` // empty before the first invitation or migration
-	Invitations []Invitation         `json:"invitations"`         // those that can still be used, the oldest first
+	Invitations []Invitation         `json:"invitations"`         // the open invitations, the oldest first
 	Nodes       []Node               `json:"nodes"`               // the nodes with identities, by name
 
 	Token     string     `json:"token,omitempty"`     // only after OpInvite; a secret
@@ -62,9 +62,9 @@ type Node struct {
 	identity.Peer
 	Connected bool `json:"connected"` // a witness has no session, so this says whether the master reaches it
 	// Current is false while the node hasn't stored its newest certificate, such as after a
-	// rotation. It gets it when it connects.
+	// rotation. The master sends the certificate when the node connects.
 	Current bool `json:"current"`
-	// Unfinished is set if the node has got a certificate, but hasn't confirmed that.
+	// Unfinished is set if the node was issued a certificate, but hasn't confirmed storing it.
 	Unfinished bool `json:"unfinished,omitempty"`
 }
 

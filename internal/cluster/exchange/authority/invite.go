@@ -42,8 +42,8 @@ func (m *Master) invite(ctx context.Context, i *invitation, valid time.Duration,
 	return token, err
 }
 
-// inviteAsked runs OpInvite.
-func (m *Master) inviteAsked(ctx context.Context, q Request, report *Report) error {
+// runInvite runs OpInvite.
+func (m *Master) runInvite(ctx context.Context, q Request, report *Report) error {
 	switch {
 	case q.Role != identity.Worker && !q.Role.Votes():
 		return fmt.Errorf("unknown role %s", logging.Quote(string(q.Role)))
@@ -53,7 +53,7 @@ func (m *Master) inviteAsked(ctx context.Context, q Request, report *Report) err
 		return errors.New("--valid must be positive, and at most a year")
 	case len(q.Addresses) > identity.MaxAddresses:
 		return fmt.Errorf("a token holds at most %d addresses", identity.MaxAddresses)
-	case len(m.withoutIdentity(m.register())) > 0:
+	case len(m.membersWithoutIdentity(m.register())) > 0:
 		return errors.New("the master-eligible nodes of this cluster have no identities yet; run 'testudo ctl migrate' first")
 	}
 	if err := m.cfg.CanInvite(q.Role); err != nil {
@@ -78,7 +78,7 @@ func (m *Master) inviteAsked(ctx context.Context, q Request, report *Report) err
 		return err
 	}
 	report.Token, report.ID = token.Reveal(), i.ID
-	m.cfg.Log.Info("Made an invitation.", slog.String("id", i.ID), slog.String("role", string(i.Role)), slog.Int("uses", i.Uses), slog.String("expires", stamp(i.Expires)))
+	m.cfg.Log.Info("Created an invitation.", slog.String("id", i.ID), slog.String("role", string(i.Role)), slog.Int("uses", i.Uses), slog.String("expires", formatTime(i.Expires)))
 	return nil
 }
 

@@ -21,8 +21,8 @@ import (
 
 const (
 	maxVoters   = 9                // the most members that an election can have
-	spareTries  = 16               // how often the nodes of one invitation may repeat an unfinished join
-	requestTime = 10 * time.Second // how long a stranger may take to present its token
+	maxRepeats  = 16               // how often the nodes of one invitation may repeat an unfinished join
+	requestTime = 10 * time.Second // how long an unauthenticated peer may take to present its token
 )
 
 // ServeJoin answers identity.Join on a connection that has finished its handshake. The caller
@@ -54,7 +54,7 @@ func (m *Master) ServeJoin(ctx context.Context, conn *tls.Conn) {
 		m.cfg.Log.Warn("Node "+n.Name+" didn't finish joining; it can repeat the command with the same token.", slog.String("address", from))
 		return
 	}
-	m.cfg.Log.Info("Node "+n.Name+" has got its identity.", slog.String("role", string(n.Role)), slog.String("invitation", n.Invitation), slog.String("address", from))
+	m.cfg.Log.Info("Node "+n.Name+" has joined.", slog.String("role", string(n.Role)), slog.String("invitation", n.Invitation), slog.String("address", from))
 	_ = m.update(ctx, func(r *register) error { // after an error, the node's first session confirms it
 		if own := r.nodes[n.Key]; own != nil {
 			own.Confirmed = true
@@ -65,7 +65,7 @@ func (m *Master) ServeJoin(ctx context.Context, conn *tls.Conn) {
 
 // join registers a node, and fills in the reply.
 func (m *Master) join(ctx context.Context, q identity.JoinRequest, key ed25519.PublicKey, reply *identity.JoinReply) (n *record, err error) {
-	i, err := m.checkJoin(m.register(), q) // check first without the lock, so that strangers can't delay updates
+	i, err := m.checkJoin(m.register(), q) // check first without the lock, so that unauthenticated peers can't delay updates
 	switch {
 	case err != nil:
 		return nil, err
@@ -112,9 +112,9 @@ func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, er
 	case i.Revoked:
 		return nil, errors.New("the token was revoked; " + another)
 	case !now.Before(i.Expires):
-		return nil, fmt.Errorf("the token expired at %s; %s", stamp(i.Expires), another)
+		return nil, fmt.Errorf("the token expired at %s; %s", formatTime(i.Expires), another)
 	}
-	if i.Tries >= i.Uses+spareTries || !r.isRepeating(q.Name, i) && len(i.UsedBy) >= i.Uses {
+	if i.Tries >= i.Uses+maxRepeats || !r.isRepeating(q.Name, i) && len(i.UsedBy) >= i.Uses {
 		return nil, errors.New("the token has already been used as often as it allows; " + another)
 	}
 	if err := config.CheckWorkerName(q.Name); err != nil {
@@ -129,7 +129,7 @@ func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, er
 		i.For == "" && !i.Role.Votes() && m.isMember(q.Name):
 		return nil, fmt.Errorf("the name %s is taken by another node; give another --name, or, if that node is gone, run 'testudo ctl forget %[1]s' on the master", q.Name)
 	case i.Role.Votes() && old == nil && len(r.root.Trust.Voters) >= maxVoters:
-		return nil, fmt.Errorf("the cluster has %d master-eligible nodes and witnesses, which is the most; forget one", maxVoters)
+		return nil, fmt.Errorf("the cluster has %d master-eligible nodes and witnesses, which is the limit; remove one with 'testudo ctl forget NODE'", maxVoters)
 	}
 	return i, nil
 }

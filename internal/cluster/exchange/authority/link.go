@@ -30,8 +30,8 @@ const (
 
 var errRevoked = errors.New("its identity was revoked")
 
-// self is the payload of commandSelf.
-type self struct {
+// description is the payload of commandSelf.
+type description struct {
 	Address string `json:"address"` // HOST:PORT at which voters would reach the worker; HOST may be empty
 	Via     string `json:"via"`     // where the worker has reached the master
 }
@@ -40,8 +40,8 @@ type self struct {
 type link struct {
 	session *session.Session
 	key     identity.Fingerprint // empty if the worker uses the shared key
-	self    *self                // nil until the worker has described itself
-	stored  identity.Credentials // what the worker has last confirmed
+	self    *description         // nil until the worker has described itself
+	acked   identity.Credentials // the credentials that the worker last acknowledged
 }
 
 // Offer implements member.Exchange.
@@ -50,11 +50,11 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	l := &link{session: s, key: peer.Key}
 	mux.Offer(feature)
 	mux.Handle(commandSelf, func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
-		told := new(self)
-		if len(payload) > maxMessage || json.Unmarshal(payload, told) != nil {
+		described := new(description)
+		if len(payload) > maxMessage || json.Unmarshal(payload, described) != nil {
 			return session.Reply{}, session.PlainError("malformed description")
 		}
-		m.change(func() { l.self = told })
+		m.change(func() { l.self = described })
 		return session.OK("Thanks"), nil
 	})
 	mux.HandleLate(Command, func(_ context.Context, _ *session.Session, payload []byte, respond func(session.Reply, error)) {
@@ -78,7 +78,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 // keepCurrent sends a joined worker its credentials, and sends them again after each change.
 func (m *Master) keepCurrent(ctx context.Context, l *link, peer identity.Peer) {
 	var failures logging.Recurring
-	_ = m.confirm(ctx, l, peer) // don't wait for a description, which a thief wouldn't send; the loop repeats a failure
+	_ = m.confirm(ctx, l, peer) // confirm at once, because a hostile worker may never describe itself; the loop retries after an error
 	for m.await(ctx, func() bool { return l.self != nil && !m.isCurrent(l) }) {
 		err := m.confirm(ctx, l, peer)
 		if err == nil {
@@ -88,7 +88,7 @@ func (m *Master) keepCurrent(ctx context.Context, l *link, peer identity.Peer) {
 			failures.Fail(l.session.Log(), slog.LevelWarn, "Can't give the worker its newest certificate; retrying.", slog.String("error", logging.Cut(err.Error())))
 		}
 		if err != nil && !lifecycle.Sleep(ctx, resendTime) {
-			return // await doesn't look at ctx while its condition holds
+			return // await ignores ctx while its condition holds
 		}
 	}
 }
@@ -100,14 +100,14 @@ func (m *Master) isCurrent(l *link) bool {
 		return false
 	}
 	n := m.current.nodes[l.key]
-	return n != nil && n.Confirmed && n.Issuer == m.current.root.Trust.Authority && reflect.DeepEqual(l.stored, m.current.root.credentials(n))
+	return n != nil && n.Confirmed && n.Issuer == m.current.root.Trust.Authority && reflect.DeepEqual(l.acked, m.current.root.credentials(n))
 }
 
 // confirm records that the worker has its identity, and renews its certificate if that is due.
 // It registers an unknown key as a plain worker; see Admit.
 func (m *Master) confirm(ctx context.Context, l *link, peer identity.Peer) error {
-	now := m.register()
-	if n := now.nodes[l.key]; n != nil && n.Confirmed && !now.isDue(n, m.cfg.Lifetime) {
+	published := m.register()
+	if n := published.nodes[l.key]; n != nil && n.Confirmed && !published.isDue(n, m.cfg.Lifetime) {
 		return nil
 	}
 	return m.update(ctx, func(r *register) error {
@@ -141,7 +141,7 @@ func (m *Master) sendCredentials(ctx context.Context, l *link) error {
 	if _, err := l.session.Request(ctx, commandRenew, payload); err != nil {
 		return err
 	}
-	m.change(func() { l.stored = credentials })
+	m.change(func() { l.acked = credentials })
 	return nil
 }
 

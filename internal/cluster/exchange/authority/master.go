@@ -58,8 +58,8 @@ type Master struct {
 	changed wakeup.Broadcast // current or a link has changed
 }
 
-// OpenMaster reads the register. If the cluster has an authority, it brings this node's own
-// identity up to date.
+// OpenMaster reads the register. If the cluster has an authority, it also renews this node's own
+// certificate.
 func OpenMaster(ctx context.Context, cfg MasterConfig) (m *Master, err error) {
 	m = &Master{cfg: cfg, links: map[string]*link{}}
 	if m.current, err = decode(cfg.Store.All()); err != nil {
@@ -76,7 +76,7 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) (m *Master, err error) {
 	if self, _ := cfg.Own.Self(); err != nil && !slices.Contains(m.current.root.Trust.Voters, self.Key) {
 		return nil, err
 	}
-	return m, nil // Run repeats a renewal that has failed
+	return m, nil // Run retries a failed renewal
 }
 
 func (m *Master) register() *register {
@@ -144,12 +144,12 @@ func (m *Master) ensureAuthority(r *register) error {
 	if r.root != nil {
 		return nil
 	}
-	r.root = &root{Trust: identity.Trust{MastersKey: len(m.withoutIdentity(r)) > 0}}
+	r.root = &root{Trust: identity.Trust{MastersKey: len(m.membersWithoutIdentity(r)) > 0}}
 	return r.root.replaceAuthority(nil)
 }
 
-// withoutIdentity returns the other members of the election that still need the masters' key.
-func (m *Master) withoutIdentity(r *register) []replica.Member {
+// membersWithoutIdentity returns the other members of the election that still need the masters' key.
+func (m *Master) membersWithoutIdentity(r *register) []replica.Member {
 	return slices.DeleteFunc(slices.Clone(m.cfg.Members()), func(v replica.Member) bool { return v.Name == m.cfg.Name || r.hasJoined(v.Name) })
 }
 
@@ -180,8 +180,8 @@ func (m *Master) ServerTLS() *tls.Config {
 }
 
 // Admit decides whether a worker may have a session under this name. peer is nil if the worker
-// uses the shared key. Otherwise Admit sets its role from the register. The error tells the
-// worker's operator what to do.
+// uses the shared key. Otherwise Admit sets its role from the register. The error is sent to
+// the worker, and includes a remedy.
 func (m *Master) Admit(name string, peer *identity.Peer) error {
 	r := m.register()
 	if peer == nil {
@@ -205,13 +205,13 @@ func (m *Master) Admit(name string, peer *identity.Peer) error {
 	case n.Role == identity.Witness:
 		return fmt.Errorf("%s has joined as a witness, which can't be a worker", n.Name)
 	case n.hasExpired(time.Now()):
-		return fmt.Errorf("the certificate of %s expired at %s, while the node was away; to bring it back, %s", n.Name, stamp(n.Expires), identity.ComeBack)
+		return fmt.Errorf("the certificate of %s expired at %s, while the node was away; to bring it back, %s", n.Name, formatTime(n.Expires), identity.ComeBack)
 	}
 	peer.Role = n.Role
 	return nil
 }
 
-func stamp(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
+func formatTime(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }
 
 // HasJoined reports whether the named node has an identity.
 func (m *Master) HasJoined(name string) bool { return m.register().hasJoined(name) }
@@ -219,8 +219,8 @@ func (m *Master) HasJoined(name string) bool { return m.register().hasJoined(nam
 // HasIssued is like HasJoined, but also counts a join that wasn't finished.
 func (m *Master) HasIssued(name string) bool { return m.register().named(name) != nil }
 
-// Revoke withdraws the named node's identity. It returns the role that the node had, or "" if
-// it had no identity. The caller must remove a voter from the election before, and end the
+// Revoke revokes the named node's identity. It returns the role that the node had, or "" if
+// it had no identity. The caller must first remove a voter from the election, and end the
 // node's session afterwards.
 func (m *Master) Revoke(ctx context.Context, name string) (role identity.Role, err error) {
 	err = m.update(ctx, func(r *register) error {
@@ -257,7 +257,7 @@ func (m *Master) await(ctx context.Context, done func() bool) bool {
 	}
 }
 
-// change runs f with m.mu locked, and wakes those who wait for a change.
+// change runs f with m.mu locked, and wakes the callers of await.
 func (m *Master) change(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -28,9 +28,9 @@ func (m *Master) migrate(ctx context.Context, replaceSettings bool) (outcomes []
 	if err := m.cfg.CanInvite(identity.Worker); err != nil {
 		return nil, err
 	}
-	voters := m.withoutIdentity(m.register())
+	voters := m.membersWithoutIdentity(m.register())
 	for _, v := range voters { // a member that is left out would cut off the others whenever it is elected
-		if _, err := m.keyLink(v.Name); !v.Witness && err != nil {
+		if _, err := m.invitableLink(v.Name); !v.Witness && err != nil {
 			return nil, fmt.Errorf("nothing was changed, because the master-eligible node %s can't get an identity: %w", v.Name, err)
 		}
 	}
@@ -60,12 +60,12 @@ func (m *Master) migrate(ctx context.Context, replaceSettings bool) (outcomes []
 	if err := m.renew(ctx); err != nil {
 		return nil, err
 	}
-	m.awaitSpread(ctx)
+	m.awaitDelivery(ctx)
 	return outcomes, nil
 }
 
-// keyLink returns the session of a worker that can take an invitation.
-func (m *Master) keyLink(name string) (*link, error) {
+// invitableLink returns the session of a worker that can take an invitation.
+func (m *Master) invitableLink(name string) (*link, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch l := m.links[name]; {
@@ -83,7 +83,7 @@ func (m *Master) keyLink(name string) (*link, error) {
 func (m *Master) migrateWorker(ctx context.Context, name string, replaceSettings bool) (differs []string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, migrationTime)
 	defer cancel()
-	l, err := m.keyLink(name)
+	l, err := m.invitableLink(name)
 	if err != nil {
 		return nil, err
 	}

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// spreadTime is how long a command waits until the connected workers have their new
+// deliveryTime is how long a command waits until the connected workers have their new
 // certificates.
-const spreadTime = 10 * time.Second
+const deliveryTime = 10 * time.Second
 
 // Handle runs a Request and returns a Report, both as JSON.
 func (m *Master) Handle(ctx context.Context, payload []byte) (_ []byte, err error) {
@@ -28,7 +28,7 @@ func (m *Master) Handle(ctx context.Context, payload []byte) (_ []byte, err erro
 	switch q.Op {
 	case OpList:
 	case OpInvite:
-		err = m.inviteAsked(ctx, q, &report)
+		err = m.runInvite(ctx, q, &report)
 	case OpRevoke:
 		err = m.revokeInvitation(ctx, q.ID)
 	case OpRotate:
@@ -71,7 +71,7 @@ func (m *Master) describe(report *Report) {
 	slices.SortFunc(report.Nodes, func(a, b Node) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// rotate replaces the certificate authority. Sessions go on, and absent nodes get their new
+// rotate replaces the certificate authority. Sessions stay open, and absent nodes get their new
 // certificates when they return.
 func (m *Master) rotate(ctx context.Context) error {
 	err := m.update(ctx, func(r *register) error {
@@ -87,14 +87,14 @@ func (m *Master) rotate(ctx context.Context) error {
 		return err
 	}
 	m.cfg.Log.Info("Replaced the certificate authority.")
-	m.awaitSpread(ctx)
+	m.awaitDelivery(ctx)
 	return nil
 }
 
-// awaitSpread waits until each connected node with an identity has its newest credentials, or
-// spreadTime is over. The Report shows those that haven't.
-func (m *Master) awaitSpread(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, spreadTime)
+// awaitDelivery waits until each connected node with an identity has its newest credentials, or
+// deliveryTime is over. Node.Current in the Report marks the late nodes.
+func (m *Master) awaitDelivery(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, deliveryTime)
 	defer cancel()
 	m.await(ctx, func() bool {
 		for _, l := range m.links {

@@ -138,7 +138,7 @@ func (r *register) named(name string) *record {
 	return nil
 }
 
-// hasJoined reports whether the named node has stored an identity that still counts.
+// hasJoined reports whether the named node has stored an identity that isn't revoked.
 func (r *register) hasJoined(name string) bool {
 	n := r.named(name)
 	return n != nil && n.Confirmed
@@ -187,8 +187,8 @@ func (r *root) credentials(n *record) identity.Credentials {
 	return identity.Credentials{Chain: append([][]byte{n.Certificate}, r.Chain...), Trust: r.Trust}
 }
 
-// prune deletes the records that no longer matter, once the table is half full. Until then
-// they let the master say why it refuses a node or a token.
+// prune deletes the records of unusable certificates and tokens, once the table is half full.
+// Until then they let the master explain a refusal.
 func (r *register) prune(now time.Time) {
 	if len(r.nodes) >= maxNodes/2 {
 		maps.DeleteFunc(r.nodes, func(_ identity.Fingerprint, n *record) bool {

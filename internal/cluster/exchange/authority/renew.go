@@ -41,17 +41,18 @@ func (m *Master) Run(ctx context.Context) error {
 // renew issues the certificates that are due, forgets abandoned joins, and retires the masters'
 // key once no member needs it.
 func (m *Master) renew(ctx context.Context) error {
-	now := m.register()
-	if now.root == nil {
+	published := m.register()
+	if published.root == nil {
 		return nil
 	}
-	retires := now.root.Trust.MastersKey && len(m.withoutIdentity(now)) == 0
+	retireKey := published.root.Trust.MastersKey && len(m.membersWithoutIdentity(published)) == 0
 	own, _ := m.cfg.Own.Identity()
-	if !retires && len(m.due(now))+len(m.abandoned(now)) == 0 && reflect.DeepEqual(own.Credentials, now.root.credentials(cmp.Or(now.named(m.cfg.Name), &record{}))) {
-		return nil
+	ownIsSaved := reflect.DeepEqual(own.Credentials, published.root.credentials(cmp.Or(published.named(m.cfg.Name), &record{})))
+	if ownIsSaved && !retireKey && len(m.due(published))+len(m.abandoned(published)) == 0 {
+		return nil // skip update, which decodes the whole register
 	}
 	return m.update(ctx, func(r *register) error {
-		r.root.Trust.MastersKey = r.root.Trust.MastersKey && !retires
+		r.root.Trust.MastersKey = r.root.Trust.MastersKey && !retireKey
 		for _, n := range m.abandoned(r) {
 			n.Forgotten = true
 		}
@@ -59,8 +60,8 @@ func (m *Master) renew(ctx context.Context) error {
 	})
 }
 
-// abandoned returns the unconfirmed nodes whose invitation has ended. It spares members and
-// migrating nodes, which may be running and whose confirmation may only have been lost.
+// abandoned returns the unconfirmed nodes whose invitation has ended. It skips members and
+// migrating nodes: they may be running, and only their confirmation may have been lost.
 func (m *Master) abandoned(r *register) (nodes []*record) {
 	for _, n := range r.nodes {
 		if n.Confirmed || n.Forgotten || m.isMember(n.Name) {

@@ -40,6 +40,7 @@ func RunWitness(ctx context.Context, own *identity.Holder, r *replica.Replica, l
 	return nil
 }
 
+// refresh saves the witness's newest credentials from the ledger.
 func refresh(own *identity.Holder, r *replica.Replica) error {
 	var (
 		authority root

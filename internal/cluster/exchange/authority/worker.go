@@ -32,8 +32,8 @@ type WorkerConfig struct {
 	Via  func() string // HOST:PORT of the current connection to the master
 	// Differs returns the names of the settings in which this node differs from the master.
 	Differs func(context.Context) ([]string, error)
-	// Migrate prepares the home for an identity, calls save, and tidies up. Unless follow is
-	// set, the node must keep its own settings.
+	// Migrate prepares the home for an identity, calls save, and deletes an unneeded <key>.
+	// Unless follow is set, the node must keep its own settings.
 	Migrate func(role identity.Role, follow bool, save func() error) error
 
 	Log    *slog.Logger
@@ -69,18 +69,18 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}
 }
 
-func (w *Worker) describe() self {
-	told, host := self{Via: w.cfg.Via()}, w.cfg.Bind
+func (w *Worker) describe() description {
+	described, host := description{Via: w.cfg.Via()}, w.cfg.Bind
 	if ip, err := netip.ParseAddr(host); err == nil && ip.IsUnspecified() {
 		host = ""
 	}
-	told.Address = net.JoinHostPort(host, strconv.Itoa(w.cfg.Port))
+	described.Address = net.JoinHostPort(host, strconv.Itoa(w.cfg.Port))
 	if own, ok := w.cfg.Own.Identity(); ok {
 		if address, err := config.MasterAddress(own.Address, w.cfg.Port); err == nil {
-			told.Address = address
+			described.Address = address
 		}
 	}
-	return told
+	return described
 }
 
 // renew stores the credentials that the master sends.

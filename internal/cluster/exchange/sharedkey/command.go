@@ -104,7 +104,7 @@ func (m *Master) users(s state) (nodes []Node) {
 }
 
 // withExpected adds the known nodes that have no record, because they haven't connected since
-// the master was upgraded. They are taken to have the current key.
+// the master was upgraded. It assumes that they have the current key.
 func (m *Master) withExpected(s state) state {
 	for _, name := range slices.Concat(m.cfg.Absent(), m.cfg.Eligible()) {
 		if _, known := s.Users[name]; !known && name != m.cfg.Name && len(m.Keys()) > 0 && !m.cfg.HasIdentity(name) {
@@ -155,7 +155,7 @@ func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 func (m *Master) rotate(ctx context.Context, key string) error {
 	if key == "" {
 		key = (rand.Text() + rand.Text())[:wire.KeySize]
-	} else if isNoKey(key) {
+	} else if isInvalidKey(key) {
 		return errors.New("a key must have 32 letters, digits or underscores")
 	}
 	m.changing.Lock()
@@ -164,17 +164,17 @@ func (m *Master) rotate(ctx context.Context, key string) error {
 	if own := m.cfg.Holder.Key(); len(s.Keys) == 0 && own != nil {
 		s.Keys, s.Users[m.cfg.Name] = []string{m.cfg.Holder.Text().Reveal()}, user{own.Fingerprint(), true}
 	}
-	var older []string
+	var outdated []string
 	for _, n := range m.users(s) {
 		if !n.Follows && slices.Contains(m.cfg.Eligible(), n.Name) {
-			older = append(older, logging.Quote(n.Name))
+			outdated = append(outdated, logging.Quote(n.Name))
 		}
 	}
 	s.Keys, s.Rotated = append([]string{key}, slices.DeleteFunc(s.Keys, func(k string) bool { return k == key })...), true
 	switch {
-	case len(older) > 0:
+	case len(outdated) > 0:
 		return fmt.Errorf("the key is unchanged: %s may become the master, and would then accept only the present key; "+
-			"upgrade Testudo there and let it connect, or remove it with 'testudo ctl masters remove NAME'", strings.Join(older, ", "))
+			"upgrade Testudo there and let it connect, or remove it with 'testudo ctl masters remove NAME'", strings.Join(outdated, ", "))
 	case len(s.Keys) > maxKeys:
 		return fmt.Errorf("the key is unchanged: nodes still use %d previous keys; update or forget these nodes, or run 'testudo ctl rotate key --retire'", maxKeys-1)
 	}
@@ -195,15 +195,15 @@ func (m *Master) awaitFollowers(ctx context.Context) {
 	defer cancel()
 	awaited := map[string]bool{}
 	for ctx.Err() == nil {
-		changed, waits := m.cfg.Holder.next(), false
+		changed, pending := m.cfg.Holder.next(), false
 		for _, n := range m.report().Nodes {
 			awaited[n.Name] = awaited[n.Name] || n.Connected
-			waits = waits || awaited[n.Name] && n.Key == Previous && n.Follows && n.Problem == ""
+			pending = pending || awaited[n.Name] && n.Key == Previous && n.Follows && n.Problem == ""
 		}
-		if !waits {
+		if !pending {
 			break
 		}
-		await(ctx, changed)
+		awaitChange(ctx, changed)
 	}
 	m.changing.Lock()
 	defer m.changing.Unlock()

@@ -1,4 +1,4 @@
-// Package sharedkey changes the cluster's shared key while the nodes run, and tells which nodes
+// Package sharedkey changes the cluster's shared key while the nodes run, and reports which nodes
 // still need it (docs/internals/extensions.md#the-shared-key).
 //
 // After a rotation the master accepts the previous key too, until no node uses it. It sends the

@@ -26,15 +26,15 @@ const (
 	stateRecord  = "state"
 	stateVersion = 1
 
-	maxKeys  = 8    // the current key and the previous ones; a stranger's hello is tried with each
-	maxUsers = 4096 // recorded nodes; any further one counts only while it is connected
+	maxKeys  = 8    // the current key and the previous ones; the master tries each on a new connection's hello
+	maxUsers = 4096 // recorded nodes; further nodes count only while they are connected
 
 	retryTime = 10 * time.Second
 	// followTime is how long a worker may take after its hello to send cmdFollow.
 	followTime = 5 * time.Second
 )
 
-// state is what the master stores. It is empty until a node connects with the key or the key is
+// state is the master's stored record. It is empty until a node connects with the key or the key is
 // rotated, so a cluster of joined nodes doesn't replicate the key.
 type state struct {
 	Version int             `json:"version"`
@@ -88,19 +88,19 @@ func NewMaster(ctx context.Context, cfg MasterConfig) (_ *Master, err error) {
 	}
 	s := state{Version: stateVersion, Users: map[string]user{}}
 	if text := m.store.All()[stateRecord]; text != nil {
-		if json.Unmarshal(text, &s) != nil || s.Version != stateVersion || s.Users == nil || slices.ContainsFunc(s.Keys, isNoKey) {
+		if json.Unmarshal(text, &s) != nil || s.Version != stateVersion || s.Users == nil || slices.ContainsFunc(s.Keys, isInvalidKey) {
 			return nil, fmt.Errorf("%s is damaged, or from a later Testudo", ledger.StorePath(ledger.SharedKey))
 		}
 	}
 	if own := cfg.Holder.Text().Reveal(); len(s.Keys) > 0 && s.Keys[0] != own && m.prefersOwnKey(s) {
 		cfg.Log.Info("<key> in " + config.ConfPath + " isn't the key that the cluster has used so far; accepting only this <key> from now on.")
-		s.Keys, s.Rotated = slices.DeleteFunc([]string{own}, isNoKey), false
+		s.Keys, s.Rotated = slices.DeleteFunc([]string{own}, isInvalidKey), false
 	}
 	m.set(s)
 	return m, nil
 }
 
-func isNoKey(text string) bool { return !config.IsClusterKey(text) }
+func isInvalidKey(text string) bool { return !config.IsClusterKey(text) }
 
 func fingerprint(key *wire.Key) string {
 	if key == nil {
@@ -109,8 +109,8 @@ func fingerprint(key *wire.Key) string {
 	return key.Fingerprint()
 }
 
-// prefersOwnKey tells a <key> that the operator has chosen from one that has missed a change,
-// because the node was off or has an identity.
+// prefersOwnKey reports whether the operator has edited this node's <key>. A <key> that differs
+// from the stored key may also be stale, because the node was off or has an identity.
 func (m *Master) prefersOwnKey(s state) bool {
 	own := m.cfg.Holder.Key()
 	if own == nil && m.cfg.Lease != nil {
@@ -208,7 +208,7 @@ func (m *Master) reconcile(ctx context.Context) (err error) {
 			m.cfg.Log.Info("Retired a previous shared key, because no node uses it any more.")
 		}
 	}
-	m.set(s) // also if the commit fails: the next round repeats it
+	m.set(s) // even if the commit fails, because the next round retries it
 	return cmp.Or(m.commit(ctx, s), err)
 }
 
@@ -223,13 +223,13 @@ func (m *Master) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			failures.Fail(m.cfg.Log, slog.LevelWarn, "Can't save the cluster's shared key; trying again.", slog.Any("error", err))
 		}
-		await(ctx, changed)
+		awaitChange(ctx, changed)
 	}
 	return nil
 }
 
-// await waits for a change, but at most for retryTime.
-func await(ctx context.Context, changed <-chan struct{}) {
+// awaitChange waits for a change, but at most for retryTime.
+func awaitChange(ctx context.Context, changed <-chan struct{}) {
 	select {
 	case <-changed:
 	case <-time.After(retryTime):
@@ -268,7 +268,7 @@ func (m *Master) update(change func()) {
 	m.cfg.Holder.notify()
 }
 
-// serve sends a worker the current key, and ends its session when its own key stops counting.
+// serve sends a worker the current key, and ends its session when the master no longer accepts its key.
 func (m *Master) serve(ctx context.Context, l *link) {
 	var sent string
 	var retry time.Time
@@ -287,7 +287,7 @@ func (m *Master) serve(ctx context.Context, l *link) {
 			problem := send(ctx, l.session, public, config.Secret(sent))
 			m.update(func() { l.problem = problem })
 		}
-		await(ctx, changed)
+		awaitChange(ctx, changed)
 	}
 }
 
