@@ -44,7 +44,7 @@ const (
 	ModeWorker   = "worker"   // the node is configured as a worker
 )
 
-// Report is what a node knows about the masters.
+// Report is a node's view of the election.
 type Report struct {
 	Mode    string              `json:"mode"`
 	Node    string              `json:"node"`

@@ -97,8 +97,7 @@ func savedAddress(cfg *config.Config) (string, error) {
 }
 
 // startElection makes the node master-eligible at address. A node without election state
-// asks to join; it contacts the nodes listed in testudo.yaml and those in the argument
-// others.
+// asks to join; it contacts the nodes in testudo.yaml and in the argument others.
 func (c *Controller) startElection(ctx context.Context, address string, others []findmaster.Master) error {
 	cfg := c.cfg.Node
 	if err := cfg.CheckEligible(); err != nil {

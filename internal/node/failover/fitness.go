@@ -32,16 +32,16 @@ const (
 	avoidTime = 10 * time.Minute
 )
 
-// ailment is a fault that keeps a node from working as the master. The zero value is none.
-type ailment struct {
-	condition string // also the kind of fault that the other members are told
+// fault is a problem that keeps a node from working as the master. The zero value is none.
+type fault struct {
+	condition string // also the kind of fault that the node reports to the other members
 	err       error
 	probed    bool // a standby would notice it too
 }
 
 // describe returns the texts for the node with the given name.
-func (a ailment) describe(name string) (reason, summary, remedy string) {
-	if a.condition == workersLossy {
+func (f fault) describe(name string) (reason, summary, remedy string) {
+	if f.condition == workersLossy {
 		return name + " had a network fault", "The node's network fails", findmaster.LossRemedy + "."
 	}
 	return "the stores of " + name + " failed", "The node's stores fail",
@@ -50,18 +50,18 @@ func (a ailment) describe(name string) (reason, summary, remedy string) {
 
 // fitnessWatch is the state of WatchFitness.
 type fitnessWatch struct {
-	since      time.Time // start of the current ailment; zero while there is none
+	since      time.Time // start of the current fault; zero while there is none
 	nextTry    time.Time
 	handedOver time.Time
-	cause      string // the ailment's condition at that time
+	cause      string // the fault's condition at that time
 	avoidUntil time.Time
 	lines      logging.Recurring
 }
 
-// noteMasterFault keeps a former master out of the way while its successor has the same
-// fault. Otherwise a shared fault would send the role round for ever.
-func (w *fitnessWatch) noteMasterFault(fault string, now time.Time) {
-	if now.Before(w.avoidUntil) && fault == w.cause {
+// noteMasterFault keeps a former master from being chosen while its successor has the same
+// fault. Otherwise a shared fault would cause endless hand-overs.
+func (w *fitnessWatch) noteMasterFault(kind string, now time.Time) {
+	if now.Before(w.avoidUntil) && kind == w.cause {
 		w.avoidUntil = now.Add(avoidTime)
 	}
 }
@@ -80,68 +80,68 @@ func (c *Controller) WatchFitness(ctx context.Context) error {
 
 func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time.Time) {
 	own, lossyTerm := c.Replica(), c.reportLoss()
-	var a ailment
+	var f fault
 	if own != nil { // don't probe a fixed master: its files may be read-only on purpose, and its stores report failed writes
-		a = c.findAilment(own)
+		f = c.findFault(own)
 		if !c.master.Load() {
 			w.noteMasterFault(own.MasterFault(), now)
 		}
-		own.SetFitness(replica.Fitness{Ailing: a.err != nil || now.Before(w.avoidUntil), Fault: a.condition, LossyTerm: lossyTerm})
+		own.SetFitness(replica.Fitness{Ailing: f.err != nil || now.Before(w.avoidUntil), Fault: f.condition, LossyTerm: lossyTerm})
 	}
 	if now.Sub(w.handedOver) > avoidTime && now.After(w.avoidUntil) {
 		c.cfg.Health.Clear(handedOver)
 	}
 	for _, condition := range []string{storesFailing, workersLossy} {
-		if condition != a.condition {
+		if condition != f.condition {
 			c.cfg.Health.Clear(condition)
 		}
 	}
 	switch {
-	case a.err == nil:
+	case f.err == nil:
 		w.since = time.Time{}
 		w.lines.Recovered(c.cfg.Log, "The node can work as the master again.")
 	case w.since.IsZero():
 		w.since, w.nextTry = now, now.Add(failTime)
 	case !now.Before(w.nextTry):
 		w.nextTry = now.Add(time.Second)
-		c.treat(ctx, w, own, a, now)
+		c.handOverOrReport(ctx, w, own, f, now)
 	}
 }
 
-// treat hands the master's role over if possible, and reports the ailment.
-func (c *Controller) treat(ctx context.Context, w *fitnessWatch, own *replica.Replica, a ailment, now time.Time) {
-	reason, summary, remedy := a.describe(c.name())
+// handOverOrReport hands the master's role over if possible, and reports the fault.
+func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own *replica.Replica, f fault, now time.Time) {
+	reason, summary, remedy := f.describe(c.name())
 	severity, effect := status.Warning, "It can't work as the master"
 	if c.master.Load() {
-		if own.Yield(ctx, fmt.Errorf("%s: %w", reason, a.err)) == nil {
-			if !a.probed || now.Sub(w.handedOver) < avoidTime {
+		if own.Yield(ctx, fmt.Errorf("%s: %w", reason, f.err)) == nil {
+			if !f.probed || now.Sub(w.handedOver) < avoidTime {
 				w.avoidUntil = now.Add(avoidTime)
 			}
-			w.handedOver, w.cause = now, a.condition
-			c.cfg.Health.Raise(handedOver, status.Warning, fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, a.err), remedy)
-			c.cfg.Log.Error(summary+"; it has given up its role. "+remedy, slog.Any("error", a.err))
+			w.handedOver, w.cause = now, f.condition
+			c.cfg.Health.Raise(handedOver, status.Warning, fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
+			c.cfg.Log.Error(summary+"; it has given up its role. "+remedy, slog.Any("error", f.err))
 			return
 		}
 		severity, effect = status.Critical, "It stays the master, because no other node can take over"
 	}
-	c.cfg.Health.Raise(a.condition, severity, fmt.Sprintf("%s: %v. %s.", summary, a.err, effect), remedy)
-	w.lines.Fail(c.cfg.Log, slog.LevelError, summary+". "+effect+". "+remedy, slog.Any("error", a.err))
+	c.cfg.Health.Raise(f.condition, severity, fmt.Sprintf("%s: %v. %s.", summary, f.err, effect), remedy)
+	w.lines.Fail(c.cfg.Log, slog.LevelError, summary+". "+effect+". "+remedy, slog.Any("error", f.err))
 }
 
-func (c *Controller) findAilment(own *replica.Replica) ailment {
+func (c *Controller) findFault(own *replica.Replica) fault {
 	if probed, err := c.storeFailure(); err != nil {
-		return ailment{storesFailing, err, probed}
+		return fault{storesFailing, err, probed}
 	}
 	lease := c.adopted.Load()
 	if lease == nil || lease.Err() != nil {
-		return ailment{}
+		return fault{}
 	}
 	names, most := own.LossyStandbys()
 	names = slices.Compact(slices.Sorted(slices.Values(append(names, c.announcer.Lossy(lease.Term())...))))
 	if !most && (len(names) < 2 || len(names) <= c.countWorkersBesides(own, names)) {
-		return ailment{}
+		return fault{}
 	}
-	return ailment{condition: workersLossy, err: fmt.Errorf("%s can't exchange full-sized packets with it", logging.Cut(strings.Join(names, ", ")))}
+	return fault{condition: workersLossy, err: fmt.Errorf("%s can't exchange full-sized packets with it", logging.Cut(strings.Join(names, ", ")))}
 }
 
 // countWorkersBesides counts the connected workers that are neither named nor members. Members
@@ -157,7 +157,7 @@ func (c *Controller) countWorkersBesides(own *replica.Replica, names []string) (
 }
 
 // reportLoss raises a condition while this node can't exchange full-sized packets with the
-// master. It returns the master's term if the node can with another member, and otherwise 0.
+// master. It returns the master's term if such packets reach another member, and otherwise 0.
 func (c *Controller) reportLoss() (lossyTerm uint64) {
 	loss := c.follower.Loss()
 	if loss.Term == 0 || c.master.Load() {

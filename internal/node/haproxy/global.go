@@ -77,9 +77,9 @@ func defaultsToName(text string) string {
 	return defaults[len(defaults)-1][1]
 }
 
-// inherit gives the section that e creates, if any, a "from" like the others'. Only the
-// transaction's text tells whether the API has added one to them. If that can't be read, the
-// section goes without, which costs only a warning of HAProxy.
+// inherit adds "from" to the section that e creates, if the other sections have it. Only the
+// transaction's text shows whether the API has added "from" to them. If that text can't be read,
+// inherit leaves e unchanged, and HAProxy only prints a warning.
 func (c *client) inherit(ctx context.Context, transaction string, e edit) edit {
 	if e.path != backendsPath && e.path != frontendsPath {
 		return e

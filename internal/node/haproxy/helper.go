@@ -37,7 +37,7 @@ type Cluster interface {
 	Reconnect(ctx context.Context, ids []string) (int, error)
 }
 
-// Config holds what a Helper needs.
+// Config configures a Helper.
 type Config struct {
 	Settings *config.HAProxy
 	Home     string // base directory for relative paths of certificates
@@ -236,12 +236,12 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 	for _, ids := range agents {
 		count += len(ids)
 	}
-	var unset error // a failure to set hard-stop-after doesn't hold up the edits
+	var hardStopErr error // a failure to set hard-stop-after doesn't hold up the edits
 	if needed := hardStopAfter(count, nodes, h.Settings); needed > p.hardStop {
 		// Set twice the needed time. The value takes effect only at the next reload, and
 		// the cluster may have grown by then.
-		if unset = c.setHardStop(ctx, max(2*needed, minHardStop)); unset != nil && len(edits) == 0 {
-			return unset
+		if hardStopErr = c.setHardStop(ctx, max(2*needed, minHardStop)); hardStopErr != nil && len(edits) == 0 {
+			return hardStopErr
 		}
 	}
 	began := time.Now()
@@ -252,7 +252,7 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 	h.Metrics.Inc(reloads)
 	h.Log.Info("Changed HAProxy's configuration.", "added", fmt.Sprint(ch.add), "removed", logging.Cut(strings.Join(ch.remove, " ")))
 	if !slices.ContainsFunc(p.servers, func(s Server) bool { return s.Connections > 0 }) {
-		return unset
+		return hardStopErr
 	}
 	if p.hardStop > 0 { // end the migration before the old process cuts its connections, so that no server is still drained then
 		var cancel context.CancelFunc
@@ -263,7 +263,7 @@ func (h *Helper) reload(ctx context.Context, c *client, p proxy, ch change, edit
 	h.imbalance = imbalance{next: time.Now().Add(seconds(h.Settings.StabilityTime))}
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		h.Log.Info("HAProxy's hard-stop-after has passed; the remaining agents reconnect by themselves.")
-		return unset
+		return hardStopErr
 	}
-	return cmp.Or(err, unset)
+	return cmp.Or(err, hardStopErr)
 }

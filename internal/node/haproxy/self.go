@@ -43,11 +43,11 @@ type host struct {
 
 func (a host) has(test func(netip.Addr) bool) bool { return slices.ContainsFunc(a.addresses, test) }
 
-func (a host) meets(b host) bool {
+func (a host) overlaps(b host) bool {
 	return a.name == b.name || a.has(func(x netip.Addr) bool { return slices.Contains(b.addresses, x) })
 }
 
-// machine is what one round knows about HAProxy's machine.
+// machine holds the addresses and binds of HAProxy's machine, for one round.
 type machine struct {
 	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
 	hosts  map[string]host // caches resolve
@@ -67,7 +67,7 @@ func (h *Helper) newMachine(ctx context.Context, p proxy, port int) *machine {
 			m.local.addresses = append(m.local.addresses, prefix.Addr())
 		}
 	}
-	if api := m.resolve(ctx, m.api); !api.meets(m.local) && !api.has(netip.Addr.IsLoopback) {
+	if api := m.resolve(ctx, m.api); !api.overlaps(m.local) && !api.has(netip.Addr.IsLoopback) {
 		m.local = host{}
 	}
 	clear(m.hosts) // resolve depends on m.local
@@ -90,10 +90,10 @@ func (m *machine) resolve(ctx context.Context, name string) host {
 	default:
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		found, err := m.lookup(ctx, "ip", h.name) // an unknown name alone is compared; HAProxy may have other resolvers
+		found, err := m.lookup(ctx, "ip", h.name) // after an error, compare only the name; HAProxy may have other resolvers
 		h.timedOut = os.IsTimeout(err)
 		for _, a := range found {
-			// A machine often finds its own name at 127.0.1.1, where HAProxy on another machine doesn't.
+			// A machine often resolves its own name to 127.0.1.1, but HAProxy on another machine doesn't.
 			if !a.IsLoopback() || m.local.addresses != nil {
 				h.addresses = append(h.addresses, a.Unmap())
 			}
@@ -108,15 +108,15 @@ func (m *machine) resolve(ctx context.Context, name string) host {
 // container, or the API behind a tunnel.
 func (m *machine) isSelf(ctx context.Context, address string, port int, guess bool) bool {
 	server := m.resolve(ctx, address)
-	isOwn := server.has(netip.Addr.IsLoopback) || guess && (server.meets(m.resolve(ctx, m.api)) || server.meets(m.local)) ||
-		slices.ContainsFunc(m.binds, func(b bind) bool { return b.Port != 0 && server.meets(m.resolve(ctx, b.Address)) })
+	isOwn := server.has(netip.Addr.IsLoopback) || guess && (server.overlaps(m.resolve(ctx, m.api)) || server.overlaps(m.local)) ||
+		slices.ContainsFunc(m.binds, func(b bind) bool { return b.Port != 0 && server.overlaps(m.resolve(ctx, b.Address)) })
 	return slices.ContainsFunc(m.binds, func(b bind) bool {
 		if !b.hasPort(port) {
 			return false
 		}
 		// For HAProxy, an unspecified server is the address to which the agent has connected.
 		at := m.resolve(ctx, b.Address)
-		return server.has(netip.Addr.IsUnspecified) || server.meets(at) || isOwn && at.has(netip.Addr.IsUnspecified)
+		return server.has(netip.Addr.IsUnspecified) || server.overlaps(at) || isOwn && at.has(netip.Addr.IsUnspecified)
 	})
 }
 
@@ -149,25 +149,25 @@ func (h *Helper) findLoops(ctx context.Context, m *machine, servers []Server, po
 func (h *Helper) avoidSelf(ctx context.Context, p proxy, all []Node, port int) (nodes []Node, looping []string, _ error) {
 	m := h.newMachine(ctx, p, port)
 	looping = h.findLoops(ctx, m, p.servers, port)
-	var left []string
+	var skipped []string
 	for _, n := range all {
-		unsure := m.resolve(ctx, n.Address).timedOut || m.resolve(ctx, m.api).timedOut
+		unresolved := m.resolve(ctx, n.Address).timedOut || m.resolve(ctx, m.api).timedOut
 		switch i := slices.IndexFunc(p.servers, func(s Server) bool { return s.Name == n.Name }); {
-		case !unsure && !m.isSelf(ctx, n.Address, port, true):
+		case !unresolved && !m.isSelf(ctx, n.Address, port, true):
 			nodes = append(nodes, n)
 		case i >= 0 && !slices.Contains(looping, n.Name):
 			nodes = append(nodes, Node{n.Name, p.servers[i].Address})
-		case unsure:
-			left = append(left, fmt.Sprintf("%s (%s, until DNS answers)", n.Name, n.Address))
+		case unresolved:
+			skipped = append(skipped, fmt.Sprintf("%s (%s, until DNS answers)", n.Name, n.Address))
 		default:
-			left = append(left, fmt.Sprintf("%s (%s)", n.Name, n.Address))
+			skipped = append(skipped, fmt.Sprintf("%s (%s)", n.Name, n.Address))
 		}
 	}
-	if left == nil {
+	if skipped == nil {
 		return nodes, looping, nil
 	}
 	return nodes, looping, problem{
-		0, fmt.Errorf("no server for %s: with port %d, a loopback address or an address of HAProxy's machine is HAProxy itself", logging.Cut(strings.Join(left, ", ")), port),
+		0, fmt.Errorf("no server for %s: with port %d, a loopback address or an address of HAProxy's machine is HAProxy itself", logging.Cut(strings.Join(skipped, ", ")), port),
 		"set the master's <node> in etc/ossec.conf to an address at which HAProxy reaches it, and let workers connect to that address directly; " +
 			"or add a server with the node's name and an address and port that lead to it, or list the node in <excluded_nodes>",
 	}

@@ -20,15 +20,15 @@ const (
 type Loss struct {
 	Master string
 	Term   uint64
-	// Relay names a standby with which the worker can. It is empty if there is none; then
-	// the fault is probably at the worker's end.
+	// Relay names a standby that full-sized packets do reach. It is empty if there is none;
+	// then the fault is probably at the worker's end.
 	Relay string
 }
 
-// LossRemedy tells the operator what to do about a Loss.
+// LossRemedy is the advice for the operator about a Loss.
 const LossRemedy = "Give the interfaces and tunnels between the nodes the same MTU, and let ICMP pass"
 
-// Loss returns the latest finding, or the zero value if full-sized packets pass.
+// Loss returns the current loss, or the zero value if full-sized packets pass.
 func (w *Worker) Loss() Loss {
 	if loss := w.loss.Load(); loss != nil {
 		return *loss
@@ -51,7 +51,7 @@ func (w *Worker) avoidLoss(v *view) (target, error) {
 	before, loss := w.Loss(), Loss{master.Name, master.Term, relay.Name}
 	w.loss.Store(&loss)
 	w.lossLines.Fail(w.cfg.Log, slog.LevelWarn, "Full-sized packets get lost between this node and the master. "+LossRemedy+".", slog.String("master", master.Name))
-	// Even a relayed worker connects anew, because it reports a loss when a session begins.
+	// Even a relayed worker reconnects, because it reports a loss when a session begins.
 	if found && (v.route.Through == "" || before.Term != loss.Term || before.Relay == "") {
 		return relay, fmt.Errorf("full-sized packets reach the master %s only through %s", master.Name, relay.Name)
 	}

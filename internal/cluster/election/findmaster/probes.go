@@ -46,10 +46,10 @@ func (t target) route() member.Route {
 	return route
 }
 
-// targets is what the worker knows about the nodes, in the order of the list.
+// targets holds the probed nodes, in the order of the list.
 type targets []target
 
-// newTargets returns the nodes to probe: those in w.list, the seeds and the given
+// newTargets returns the nodes to probe: w.list, the seeds and the given
 // addresses. It leaves out duplicates and this node. It returns nil if there is neither a
 // list nor a seed. The caller holds w.mu.
 func (w *Worker) newTargets(addresses ...string) targets {
@@ -119,14 +119,14 @@ func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration,
 	ctx, cancel := context.WithCancel(ctx)
 	results := make(chan target)
 	var probers sync.WaitGroup
-	var doubt atomic.Bool // the master's latest full probe didn't come back
+	var masterLossy atomic.Bool // the master's latest full probe didn't come back
 	for _, t := range all {
 		probers.Go(func() {
 			for n, wait := 0, pause; ctx.Err() == nil; lifecycle.Sleep(ctx, wait) {
 				due := t.Role == masterport.Master && (n%fullProbeEvery == 0 || !t.passed)
 				n++
-				if t = w.probe(ctx, t, full && (due || doubt.Load())); t.Role == masterport.Master {
-					doubt.Store(t.losses > 0)
+				if t = w.probe(ctx, t, full && (due || masterLossy.Load())); t.Role == masterport.Master {
+					masterLossy.Store(t.losses > 0)
 				}
 				select {
 				case results <- t:

@@ -93,7 +93,7 @@ func (w *Worker) MasterAnswers(ctx context.Context) bool {
 	return s != nil && ping(ctx, s) == nil
 }
 
-// view is what Watch knows about a route and its alternatives.
+// view is the state of Watch: a route and its alternatives.
 type view struct {
 	route   member.Route
 	session *session.Session // nil before the hello is accepted, and between attempts

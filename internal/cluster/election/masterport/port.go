@@ -215,7 +215,7 @@ func peekProtocols(c *member.PeekedConn) (protocols []string, err error) {
 	return protocols, nil
 }
 
-// readOnlyConn reads from r, and discards what is written.
+// readOnlyConn reads from r, and discards all writes.
 type readOnlyConn struct {
 	net.Conn
 	r io.Reader

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 )
 
-// Role is what a node says about itself in the answer to a probe.
+// Role is a node's state in its answer to a probe.
 type Role string
 
 // The roles that Probe returns.

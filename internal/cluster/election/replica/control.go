@@ -77,7 +77,7 @@ func (r *Replica) exchangeReports(ctx context.Context, c *client, address string
 		peer.LastContact = time.Now().Add(peer.LastContact.Sub(peer.Now))
 	}
 	if err == nil {
-		r.notice(peer, address)
+		r.checkReport(peer, address)
 	}
 	return peer, err
 }
@@ -111,7 +111,7 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 func (r *Replica) execute(ctx context.Context, request *controlRequest) error {
 	switch request.Op {
 	case opReport:
-		r.notice(request.Node, "")
+		r.checkReport(request.Node, "")
 		return nil
 	case opRemoved:
 		return r.becomeRemoved(ctx, request.Node.ID)

@@ -67,7 +67,7 @@ type instance struct {
 
 	startIndex uint64        // the last entry at the start
 	startMarks ledger.Record // the marks at startIndex, which raft applies only once it has a leader
-	inquired   time.Time     // see beforeCandidacy
+	peersAsked time.Time     // see beforeCandidacy
 
 	leadership atomic.Pointer[leadership] // the most recent leadership; it may have ended
 	invitation atomic.Pointer[takeOver]   // why this node last called an election

@@ -24,8 +24,8 @@ const (
 	strangersEvery = 3
 )
 
-// contacts returns the addresses of the other members. If all is true, it adds those of the
-// seeds, of former and of moved members, and a member's own, where a clone's original may answer.
+// contacts returns the addresses of the other members. If all is true, it adds the seeds, the
+// former and moved members, and this member's own address, where a clone's original may answer.
 func (r *Replica) contacts(all bool) []string {
 	id, in := r.current()
 	members := membersOf(id, in)
@@ -215,7 +215,7 @@ func (r *Replica) foundIfFirst(ctx context.Context, a answers) error {
 func (r *Replica) join(ctx context.Context, id identity, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, masterTimeout)
 	defer cancel()
-	heir, self := r.currentStanding().heir, r.report()
+	nextSerial, self := r.currentStanding().nextSerial, r.report()
 	if now, _ := r.current(); now.Serial != id.Serial {
 		return nil
 	}
@@ -229,16 +229,16 @@ func (r *Replica) join(ctx context.Context, id identity, address string) error {
 		return nil
 	case response.Error != "":
 		return errors.New(response.Error)
-	case id.Lineage.exists() && heir == "":
+	case id.Lineage.exists() && nextSerial == "":
 		return nil
 	}
 	return r.do(ctx, func(now identity) error {
 		if now.Serial != id.Serial || now.Lineage != id.Lineage || !response.Node.Lineage.exists() {
 			return nil
 		}
-		if heir != "" { // the old ID is no member any more, so no majority needs its log
+		if nextSerial != "" { // the old ID is no member any more, so no majority needs its log
 			now = now.successor(now.Lineage)
-			now.Serial = heir
+			now.Serial = nextSerial
 		}
 		now.Lineage, now.Removed = response.Node.Lineage, false
 		now.Former = append(slices.Clone(now.Former), address)

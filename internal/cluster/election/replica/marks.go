@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// marks holds, for each member, the index of a committed entry that it is known to have had.
+// marks holds, for each member, the index of a committed entry that the member once had.
 // A member whose log is shorter has been rolled back.
 type marks map[raft.ServerID]uint64
 

@@ -20,7 +20,7 @@ import (
 const termGap = 1000
 
 var (
-	errNoLedger   = errors.New("no node that answers has a copy of the ledger; start one that has, or restore a backup")
+	errNoLedger   = errors.New("no node that answers has a copy of the ledger; start a node with a copy, or restore a backup")
 	errSuperseded = errors.New("another node was promoted already, and this node is about to join it")
 )
 
@@ -30,7 +30,7 @@ type survivors struct {
 	term    uint64   // the highest term among the answers
 	others  []server // the other nodes of that lineage
 	newest  report   // report of the node with the newest log; LastIndex is 0 if no node has a log
-	unread  report   // report of a node that has a log, but doesn't tell how far it goes
+	unread  report   // report of a node that has a log, but doesn't report its last index
 }
 
 // askWithoutMaster asks all known nodes for their state. It fails if any node, including
@@ -83,8 +83,8 @@ func (p report) hasNewerLog(than report) bool {
 	return cmp.Or(cmp.Compare(p.LastTerm, than.LastTerm), cmp.Compare(p.LastIndex, than.LastIndex)) > 0
 }
 
-// hasUnreadLog reports whether p is a member, and so has a log, but doesn't tell its end. A
-// node of an earlier release never does while its raft is stopped.
+// hasUnreadLog reports whether p is a member, and so has a log, but doesn't report its last
+// index. A node of an earlier release omits the index while its raft is stopped.
 func (p report) hasUnreadLog() bool {
 	return p.LastIndex == 0 && (p.Suspended || p.State != StateJoining && p.State != StateRemoved)
 }

@@ -19,8 +19,8 @@ func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Re
 	if in == nil || in.ctx.Err() != nil || request.To != in.id.serverID() || request.Lineage != in.id.Lineage {
 		return raftResponse{Error: "this member isn't running here"}
 	}
-	r.timeout.hear(request.Timeout)
-	defer func() { response.Timeout, response.Fitness = r.timeout.wanted(false), *r.fitness.Load() }()
+	r.timeout.notePeer(request.Timeout)
+	defer func() { response.Timeout, response.Fitness = r.timeout.requested(false), *r.fitness.Load() }()
 	switch {
 	case request.Append != nil:
 		r.masterFitness.Store(new(request.Fitness))

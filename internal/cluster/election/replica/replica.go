@@ -26,7 +26,7 @@ type Replica struct {
 	contents *content.Store
 	control  *client
 	timeout  adaptiveTimeout
-	process  string // random; tells this process from a clone
+	process  string // random; distinguishes this process from a clone
 
 	jobs       chan func()   // run by Run's goroutine, the only one that changes the identity
 	saveNow    chan struct{} // signalled when the identity is out of date; see updateIdentity

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// report is what a node tells the others about itself.
+// report is a node's state, as it sends it to the other nodes.
 type report struct {
 	ID       raft.ServerID
 	Address  string
@@ -42,10 +42,10 @@ func (r *Replica) report() report {
 		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
 		Process:  r.process, Term: end.term,
 	}
-	if standing.doubt != "" {
-		id.Serial = standing.heir
+	if standing.suspension != "" {
+		id.Serial = standing.nextSerial
 		self.ID, self.State, self.Suspended = id.serverID(), StateJoining, true
-		joinProblem = standing.doubt + "; " + cmp.Or(joinProblem, "it waits for a master or a promotion")
+		joinProblem = standing.suspension + "; " + cmp.Or(joinProblem, "it waits for a master or a promotion")
 	}
 	leader, led := in.leader()
 	if led {

@@ -17,33 +17,33 @@ import (
 )
 
 // Raft assumes that each ID has one process, whose log never goes back, and it knows nothing
-// of lineages. This file checks those assumptions (docs/internals/masters.md#copies-and-returns).
+// of lineages. This file checks these assumptions (docs/internals/masters.md#copies-and-returns).
 
 const (
 	// absentTimeouts is how many times the election timeout a node may be without a leader before
-	// it must ask the others what it has missed.
+	// it must ask the others for their state.
 	absentTimeouts = 8
 	// frozenTime is the gap in a leader's activity that counts as a freeze. A promotion
-	// waits longer than that for its answer.
+	// waits longer than that for the leader's answer.
 	frozenTime = 3 * callTimeout / 4
-	// inquiryTime limits how long the only voter waits for a member's answer.
-	inquiryTime = 10 * time.Second
+	// slowAnswerTime limits how long the only voter waits for a member's answer.
+	slowAnswerTime = 10 * time.Second
 )
 
 // standing holds the reasons why an identity must not run raft. It lasts until the identity
 // is replaced or the process ends.
 type standing struct {
 	rival report // the node with the highest lineage that this node has met
-	// doubt, if set, says why the node's log may be a copy. The node is then suspended: it
-	// keeps the log for a promotion, and asks to join as a new member with the serial heir.
-	doubt, heir string
+	// suspension, if set, says why the node's log may be a copy. The node is then suspended: it
+	// keeps the log for a promotion, and asks to join as a new member with nextSerial.
+	suspension, nextSerial string
 	// behind, if set, says how the node knows that its log lacks entries. It is saved with the
-	// identity, because the node that has told it may be off at the next start.
+	// identity, because the peer that revealed it may be off at the next start.
 	behind string
 }
 
 func (s standing) bars(id identity) bool {
-	return s.doubt != "" || s.rival.Lineage.supersedes(id.Lineage)
+	return s.suspension != "" || s.rival.Lineage.supersedes(id.Lineage)
 }
 
 // updateStanding calls change, unless id has been replaced. It stops raft if the result bars id.
@@ -71,23 +71,23 @@ func (r *Replica) currentStanding() standing {
 	return r.standing
 }
 
-func (r *Replica) suspend(id identity, doubt string) {
+func (r *Replica) suspend(id identity, suspension string) {
 	first := false
 	r.updateStanding(id, func(s *standing) {
-		if first = s.doubt == ""; first {
-			s.doubt, s.heir = doubt, randomText()
+		if first = s.suspension == ""; first {
+			s.suspension, s.nextSerial = suspension, randomText()
 		}
 	})
 	if first {
-		r.cfg.Log.Warn("This node doesn't vote until a master has admitted it again: " + doubt +
+		r.cfg.Log.Warn("This node doesn't vote until a master has admitted it again: " + suspension +
 			". If there is no master and the missing nodes are gone for good, see 'testudo ctl masters promote --help'")
 	}
 }
 
 // suspendAsBehind is like suspend, but outlasts a restart.
-func (r *Replica) suspendAsBehind(id identity, doubt string) {
-	r.suspend(id, doubt)
-	r.updateStanding(id, func(s *standing) { s.behind = cmp.Or(s.behind, doubt) })
+func (r *Replica) suspendAsBehind(id identity, suspension string) {
+	r.suspend(id, suspension)
+	r.updateStanding(id, func(s *standing) { s.behind = cmp.Or(s.behind, suspension) })
 	wakeup.Notify(r.saveNow)
 }
 
@@ -99,9 +99,9 @@ func (r *Replica) checkAddress(id identity) {
 	}
 }
 
-// notice acts at once on a peer's report. asked is the address that has answered with it,
+// checkReport acts at once on a peer's report. asked is the address that has answered with it,
 // or empty if it came with a request.
-func (r *Replica) notice(peer report, asked string) {
+func (r *Replica) checkReport(peer report, asked string) {
 	id, in := r.current()
 	if !id.Lineage.exists() || peer.Process == r.process {
 		return
@@ -133,29 +133,29 @@ func (r *Replica) notice(peer report, asked string) {
 	}
 }
 
-// inquire asks all known nodes for their state, after this node was absent for the given
+// askPeers asks all known nodes for their state, after this node was absent for the given
 // time. The only voter gives a slow member much longer than a poll does, because that member
 // may have been promoted meanwhile. Other voters don't, or one dead machine would stall the
 // majority.
-func (in *instance) inquire(absent time.Duration) {
+func (in *instance) askPeers(absent time.Duration) {
 	r, members := in.r, in.servers()
 	alone := isOnlyVoter(members, in.id.serverID())
-	patient := newClient(in.cfg.Net, ProtocolControl)
-	patient.dialTimeout = inquiryTime
-	defer patient.close()
+	slowClient := newClient(in.cfg.Net, ProtocolControl)
+	slowClient.dialTimeout = slowAnswerTime
+	defer slowClient.close()
 	var tasks sync.WaitGroup
 	for _, address := range r.contacts(true) {
 		s, isMember := findServer(members, func(s server) bool { return s.Address == address && s.ID != in.id.serverID() })
 		wait := callTimeout
 		if isMember && alone {
-			wait = 2 * min(absent, inquiryTime/2)
+			wait = 2 * min(absent, slowAnswerTime/2)
 		}
 		tasks.Go(func() {
 			ctx, cancel := context.WithTimeout(in.ctx, wait)
 			defer cancel()
 			err := context.DeadlineExceeded
 			for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // the Network may have a shorter timeout
-				_, err = r.exchangeReports(ctx, patient, address)
+				_, err = r.exchangeReports(ctx, slowClient, address)
 			}
 			if err != nil && isMember && alone && in.ctx.Err() == nil {
 				in.cfg.Log.Warn(fmt.Sprintf("This node acts as the master although %s doesn't answer. If %[1]s was promoted meanwhile, "+
@@ -173,9 +173,9 @@ func (in *instance) beforeCandidacy() {
 	if in.raft.State() != raft.Candidate {
 		return
 	}
-	if absent := min(time.Since(in.raft.LastContact()), time.Since(in.inquired)); absent > absentTimeouts*in.r.timeout.get() {
-		in.inquire(absent)
-		in.inquired = time.Now()
+	if absent := min(time.Since(in.raft.LastContact()), time.Since(in.peersAsked)); absent > absentTimeouts*in.r.timeout.get() {
+		in.askPeers(absent)
+		in.peersAsked = time.Now()
 	}
 	// A clone that still has its original's address gets no requests.
 	for !in.r.reached.Load() && !isOnlyVoter(in.servers(), in.id.serverID()) && lifecycle.Sleep(in.ctx, retryDelay) {
@@ -200,7 +200,7 @@ func (l *leadership) checkAwake() error {
 		}
 		defer l.waking.release()
 		if absent := gap(); absent > frozenTime {
-			if l.in.inquire(absent); l.ctx.Err() != nil {
+			if l.in.askPeers(absent); l.ctx.Err() != nil {
 				return ledger.ErrDeposed
 			}
 			l.awake.Store(new(time.Now()))
@@ -219,7 +219,7 @@ func (l *leadership) stayAwake() {
 }
 
 // isImpostor reports whether a request for a vote comes from another address than that of
-// the member with its ID. Only a node of an earlier release sends such a request.
+// the member with its ID. Only a clone of an earlier release sends one.
 func (in *instance) isImpostor(from raft.RPCHeader) bool {
 	s, known := findServer(in.servers(), withID(raft.ServerID(from.ID)))
 	return known && s.Address != string(from.Addr)

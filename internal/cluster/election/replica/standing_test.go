@@ -225,7 +225,7 @@ func TestStalledMaster_IsNotHeldUpByADeadMember(t *testing.T) {
 		if took := commitAfter(time.Minute); took > callTimeout+time.Second {
 			t.Errorf("the commit after a freeze took %v", took)
 		}
-		a.timeout.hear(maxTimeout)
+		a.timeout.notePeer(maxTimeout)
 		if took := commitAfter(maxTimeout / 2); took > time.Second {
 			t.Errorf("the commit after a stall within the timeout took %v", took)
 		}

@@ -22,13 +22,13 @@ import (
 const (
 	// maxTimeout limits the growth of the timeout. A longer delay is an outage.
 	maxTimeout = 10 * time.Second
-	// calmTime is how long a delay counts.
-	calmTime = 2 * time.Minute
-	// toldTime is how long another member's timeout counts. It outlasts an election.
-	toldTime = 2 * maxTimeout
+	// delayWindow is how long a delay affects the timeout.
+	delayWindow = 2 * time.Minute
+	// peerTimeoutTTL is how long another member's request for a timeout applies. It outlasts an election.
+	peerTimeoutTTL = 2 * maxTimeout
 )
 
-// delay is a time in which a node or a peer's answer was held up.
+// delay is a period in which this process stalled, or a peer's answer was late.
 type delay struct {
 	length time.Duration
 	ended  time.Time
@@ -38,37 +38,37 @@ type delay struct {
 type adaptiveTimeout struct {
 	base time.Duration // Config.Timeout
 
-	mu     sync.Mutex
-	delays []delay       // the oldest first; they don't overlap
-	needed time.Duration // what those delays call for; 0 if base is enough
-	told   time.Duration // the longest timeout that another member has asked for
-	toldAt time.Time
+	mu       sync.Mutex
+	delays   []delay       // the oldest first; they don't overlap
+	needed   time.Duration // the timeout that the delays require; 0 if base is enough
+	byPeer   time.Duration // the longest timeout that another member has asked for
+	byPeerAt time.Time
 }
 
 // get returns the timeout in force.
-func (t *adaptiveTimeout) get() time.Duration { return max(t.base, t.wanted(true)) }
+func (t *adaptiveTimeout) get() time.Duration { return max(t.base, t.requested(true)) }
 
-// wanted returns the timeout to ask of another member, or 0 for none. Only a leader
-// includes the wishes of others; otherwise a wish would be echoed for ever.
-func (t *adaptiveTimeout) wanted(withOthers bool) time.Duration {
+// requested returns the timeout to request from another member, or 0 for none. Only a leader
+// includes other members' requests; otherwise members would echo a request for ever.
+func (t *adaptiveTimeout) requested(withOthers bool) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if n := len(t.delays); n > 0 && time.Since(t.delays[n-1].ended) > calmTime {
+	if n := len(t.delays); n > 0 && time.Since(t.delays[n-1].ended) > delayWindow {
 		t.delays, t.needed = nil, 0
 	}
-	if withOthers && time.Since(t.toldAt) < toldTime {
-		return max(t.needed, t.told)
+	if withOthers && time.Since(t.byPeerAt) < peerTimeoutTTL {
+		return max(t.needed, t.byPeer)
 	}
 	return t.needed
 }
 
-// hear records the timeout that another member asks for. A shorter one replaces a longer one
-// that hasn't been repeated for a while.
-func (t *adaptiveTimeout) hear(wanted time.Duration) {
+// notePeer records the timeout that another member asks for. A shorter timeout replaces a
+// longer one only if no member has repeated the longer one for a while.
+func (t *adaptiveTimeout) notePeer(requested time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if wanted = min(wanted, maxTimeout); wanted >= t.told || wanted > 0 && time.Since(t.toldAt) >= toldTime/2 {
-		t.told, t.toldAt = wanted, time.Now()
+	if requested = min(requested, maxTimeout); requested >= t.byPeer || requested > 0 && time.Since(t.byPeerAt) >= peerTimeoutTTL/2 {
+		t.byPeer, t.byPeerAt = requested, time.Now()
 	}
 }
 
@@ -87,7 +87,7 @@ func (t *adaptiveTimeout) observe(due time.Time) {
 	} else {
 		t.delays = append(t.delays, late)
 	}
-	for len(t.delays) > 2 && time.Since(t.delays[0].ended) > calmTime {
+	for len(t.delays) > 2 && time.Since(t.delays[0].ended) > delayWindow {
 		t.delays = t.delays[1:]
 	}
 	if n := len(t.delays); n > 1 {

@@ -82,7 +82,7 @@ func TestTimeout_GrowsUntilElectionsSettle(t *testing.T) {
 			return // minutes of heartbeats take too long
 		}
 		stalling.Store(false)
-		c.eventually("the timeout is the configured one", calmTime+2*toldTime+period, func() bool { return c.haveTimeout(defaultTimeout) })
+		c.eventually("the timeout is the configured one", delayWindow+2*peerTimeoutTTL+period, func() bool { return c.haveTimeout(defaultTimeout) })
 		time.Sleep(time.Second)
 		check.Must(t, lease.Err())
 		if log := n.log.String(); !strings.Contains(log, "Raised the election's timeout to 4s") || !strings.Contains(log, "Lowered the election's timeout to 500ms") {
@@ -152,7 +152,7 @@ func TestAdaptiveTimeout(t *testing.T) {
 			if got := timeout.get(); got != tt.want {
 				t.Errorf("%s: got %v, want %v", name, got, tt.want)
 			}
-			if timeout.hear(time.Hour); timeout.get() != maxTimeout {
+			if timeout.notePeer(time.Hour); timeout.get() != maxTimeout {
 				t.Errorf("%s: a peer has set the timeout to %v", name, timeout.get())
 			}
 		})

@@ -69,13 +69,13 @@ type transport struct {
 	client *client
 	rpcs   chan raft.RPC
 
-	mutedUntil atomic.Pointer[time.Time] // see leadership.abdicate
+	mutedUntil atomic.Pointer[time.Time] // see leadership.stepDown
 
 	mu        sync.Mutex
 	followers map[raft.ServerID]*follower
 }
 
-// follower is what a leader knows of another member.
+// follower is a leader's view of another member.
 type follower struct {
 	term    uint64
 	contact time.Time // time of its last answer to a heartbeat
@@ -129,7 +129,7 @@ func (t *transport) call(ctx context.Context, timeout time.Duration, address raf
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	request.Lineage, request.Timeout = t.in.id.Lineage, t.in.r.timeout.wanted(request.Append != nil)
+	request.Lineage, request.Timeout = t.in.id.Lineage, t.in.r.timeout.requested(request.Append != nil)
 	request.Fitness = *t.in.r.fitness.Load()
 	var response raftResponse
 	err := t.client.call(ctx, string(address), &request, &response, body)
@@ -137,7 +137,7 @@ func (t *transport) call(ctx context.Context, timeout time.Duration, address raf
 		err = errors.New(response.Error)
 	}
 	if err == nil {
-		t.in.r.timeout.hear(response.Timeout)
+		t.in.r.timeout.notePeer(response.Timeout)
 	}
 	return response, err
 }

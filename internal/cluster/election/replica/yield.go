@@ -13,17 +13,18 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// muteTimeouts is how many times the timeout a leader stays silent after it has abdicated.
-// That is enough for the others to elect one of themselves.
+// muteTimeouts is how many times the timeout a leader stays silent after it has stepped down.
+// That is enough for the others to elect a successor.
 const muteTimeouts = 20
 
 // unfitTime is how long a node avoids becoming the master after it has resigned or its disk has
 // failed.
 const unfitTime = 10 * time.Second
 
-var errMuted = errors.New("this node has abdicated")
+var errMuted = errors.New("this node has stepped down")
 
-// Fitness says how well a node would work as the master. The members tell it each other.
+// Fitness says how well a node would work as the master. The members exchange it with raft's
+// requests.
 type Fitness struct {
 	Ailing bool   // an ailing master doesn't hand over to this node
 	Fault  string // the kind of fault that the node has now; empty for none
@@ -32,7 +33,7 @@ type Fitness struct {
 	LossyTerm uint64
 }
 
-// SetFitness sets what this node tells the other members.
+// SetFitness sets the Fitness that this node reports to the other members.
 func (r *Replica) SetFitness(f Fitness) { r.fitness.Store(&f) }
 
 // MasterFault returns the Fitness.Fault of the last leader that this node has followed.
@@ -79,7 +80,7 @@ func (r *Replica) Yield(ctx context.Context, cause error) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*handOverTimeout)
 	defer cancel()
 	if lossy, most := l.lossyStandbys(); most {
-		return l.abdicate(ctx, lossy, cause.Error())
+		return l.stepDown(ctx, lossy, cause.Error())
 	}
 	err := l.handOver(ctx, "", cause.Error())
 	if err != nil && (errors.Is(cause, syscall.EMFILE) || errors.Is(cause, syscall.ENFILE)) && len(l.standbys()) > 0 {
@@ -91,12 +92,12 @@ func (r *Replica) Yield(ctx context.Context, cause error) error {
 	return err
 }
 
-// abdicate gives up the role without bringing a successor up to date, which would take
-// full-sized packets, as does a new connection. The node stays silent for a while, because
+// stepDown gives up the role without bringing a successor up to date, because that needs
+// full-sized packets. A new connection needs them too. The node stays silent for a while, because
 // it would win the election with its longer log.
-func (l *leadership) abdicate(ctx context.Context, successors []server, reason string) error {
+func (l *leadership) stepDown(ctx context.Context, successors []server, reason string) error {
 	t := l.in.transport
-	// A successor that lacks entries of another wouldn't get that one's vote.
+	// Prefer the longest log, because a voter refuses a candidate with a shorter log than its own.
 	slices.SortFunc(successors, func(a, b server) int {
 		return cmp.Compare(t.follower(b.ID, l.term).match, t.follower(a.ID, l.term).match)
 	})
