@@ -121,12 +121,11 @@ func TestMaster_RenewsAndExpires(t *testing.T) {
 		r.named("w").Expires = time.Now().Add(m.cfg.Lifetime / 2)
 		r.named("away").Expires, r.named("standby").Expires = time.Now(), time.Now()
 	})
-	changed := w.own.Changed()
 	check.Must(t, m.renew(t.Context()))
-	<-changed
-	if after, _ := w.own.Identity(); slices.Equal(after.Chain[0], before.Chain[0]) || !slices.Equal(after.Seed, before.Seed) {
-		t.Error("want a new certificate for the same key")
-	}
+	check.Eventually(t, "the worker has a new certificate for the same key", func() bool {
+		after, _ := w.own.Identity()
+		return !slices.Equal(after.Chain[0], before.Chain[0]) && slices.Equal(after.Seed, before.Seed)
+	})
 	standby.connected(m)
 	refused := away.follow(m)
 	refused.awaitLine("expired at")
