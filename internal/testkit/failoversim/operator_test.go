@@ -152,7 +152,13 @@ func (n *node) promoteAndReturn() func() {
 	restartOthers := killEach(s.except(n)...)
 	all(resume...)()
 	n.promote()
-	speedUp := n.slowBy(between(s.rand, 400*time.Millisecond, time.Second))
+	latency := between(s.rand, 400*time.Millisecond, time.Second)
+	if s.size > 2 {
+		// A returning majority waits only 2 s for n, which must cover two round trips. The master
+		// of two waits 10 s (docs/reference/failover.md#moves-clones-and-snapshots).
+		latency = latency * 2 / 5
+	}
+	speedUp := n.slowBy(latency)
 	restartOthers()
 	time.Sleep(8 * time.Second)
 	return speedUp
