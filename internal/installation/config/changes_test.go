@@ -65,7 +65,7 @@ func TestChanges_NamesEveryField(t *testing.T) {
 		}
 	}
 	visit("", nil, reflect.TypeFor[Config]())
-	if want := []string{".Analysis.Release"}; !slices.Equal(ignored, want) { // it follows from Installed
+	if want := []string{".HasIdentity", ".Analysis.Release"}; !slices.Equal(ignored, want) { // neither is a setting
 		t.Errorf("changes of %q go unnoticed", ignored)
 	}
 }

@@ -23,7 +23,7 @@ type Config struct {
 	// Installed is the release of the Wazuh installation in the home; zero if there is none.
 	Installed release.Release `setting:"the installed release of Wazuh"`
 	// HasIdentity is true if the home had layout.Identity when Load ran.
-	HasIdentity bool
+	HasIdentity bool `setting:"-"`
 	// Cluster is the <cluster> section of ossec.conf.
 	Cluster Cluster
 	// Items, Intervals and DistributedAPI come from cluster.json.

@@ -31,7 +31,7 @@ const (
 
 	condRefused  = "restart-refused"
 	condLastGood = "last-good-settings"
-	remedy       = "Remove the cause, or correct the settings ('testudo node -t' checks them, 'testudo config rollback' undoes a change); then run 'testudo ctl restart'."
+	remedy       = "Remove the cause, correct the settings ('testudo node -t' checks them), or undo the change with 'testudo config rollback' on the master. Then run 'testudo ctl restart' on the master."
 )
 
 // Config configures a Restarter.
@@ -86,8 +86,10 @@ func (r *Restarter) State() rollout.State {
 	r.mu.Lock()
 	s.Restarting, s.Failure, s.Unread = r.restarting, r.failure, now.changed(r.read)
 	r.mu.Unlock()
-	if len(s.Unread) > 0 { // comments and a rotated key need no restart
-		if next, problems := running.Reread(); !config.HasErrors(problems) && len(running.Changes(next)) == 0 {
+	s.RefusesKey = running.Testudo.RefuseSharedKey
+	if len(s.Unread) > 0 { // comments, a rotated key and settings.follow need no restart
+		isOther := func(name string) bool { return name != config.FollowSetting }
+		if next, problems := running.Reread(); !config.HasErrors(problems) && !slices.ContainsFunc(running.Changes(next), isOther) {
 			s.Unread = nil
 		}
 	}

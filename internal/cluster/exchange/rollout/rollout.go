@@ -45,6 +45,7 @@ type State struct {
 	Unread       []string `json:"unread,omitempty"`        // files of settings that have changed since the node read them
 	Failure      string   `json:"failure,omitempty"`       // why the node couldn't start with its new settings
 	Own          bool     `json:"own,omitempty"`           // the master offers settings, but the node keeps its own
+	RefusesKey   bool     `json:"refuses_key,omitempty"`   // as the master, the node would refuse the shared key
 	Edition      string   `json:"edition,omitempty"`       // identifies the master's settings that a follower has applied
 	Behind       string   `json:"behind,omitempty"`        // why the node lacks the master's current settings
 	Arriving     bool     `json:"arriving,omitempty"`      // with Behind: the node is still fetching or applying them
