@@ -26,7 +26,11 @@ const (
 // Run checks the node's installation and prints the findings.
 func (c *doctorCmd) Run(e *env) error {
 	dir, _ := home.Locate(c.Home)
-	report := doctor.Examine(e.ctx, dir)
+	examine := doctor.Examine
+	if isWitness(dir) {
+		examine = doctor.ExamineWitness
+	}
+	report := examine(e.ctx, dir)
 	if err := e.ctx.Err(); err != nil {
 		return err
 	}

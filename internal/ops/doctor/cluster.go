@@ -3,18 +3,23 @@ package doctor
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/failover"
 	"testudo/internal/platform/logging"
 )
 
 // clusterCheck is the name of the check that reports absent and rejected nodes.
 const clusterCheck = "cluster"
 
-// cluster reports a running master's absent workers and the peers that it rejects.
+// cluster reports a running master's absent workers, the peers that it rejects, and the state of
+// the other nodes' settings.
 func (x *exam) cluster(ctx context.Context) {
 	if !x.answers() || x.isWorker() {
 		return
@@ -26,11 +31,44 @@ func (x *exam) cluster(ctx context.Context) {
 	for _, f := range why.Lost(reports) {
 		x.warn(f.Remedy, "%s", f.Text)
 	}
-	x.sharedKey(ctx)
+	states, _ := x.client.Restart(ctx, rollout.Request{}) // an older node has no states
+	x.otherSettings(states.Nodes)
+	x.sharedKey(ctx, states.Nodes)
+}
+
+// otherSettings reports the workers that don't run with the master's settings. The master raises
+// a condition for those that are behind.
+func (x *exam) otherSettings(states []rollout.State) {
+	for _, s := range states {
+		switch name := logging.Quote(s.Node); {
+		case s.Node == x.Node: // the "node" check reports it
+		case s.Failure != "":
+			x.warn("Remove the cause, or undo the change with 'testudo config rollback'; then run 'testudo ctl restart'.",
+				"Node %s can't start with its new settings, and runs with its last good ones: %s.", name, logging.Quote(strings.TrimSuffix(s.Failure, ".")))
+		case s.IsDue():
+			x.warn("Run 'testudo ctl restart'; 'testudo ctl nodes' names the settings.", "Node %s needs a restart for its changed settings.", name)
+		case s.Own:
+			x.fine("Node %s keeps its own settings, so the master's changes don't reach it; see %s.", name, config.FollowSetting)
+		}
+	}
+}
+
+// standbysRefuseKey reports the standbys that would accept the shared key after a failover.
+func (x *exam) standbysRefuseKey(ctx context.Context, states []rollout.State) {
+	report, _ := x.client.Masters(ctx, failover.Request{Op: failover.OpStatus}) // the "masters" check reports an error
+	if report.Replica == nil {
+		return
+	}
+	for _, s := range states {
+		if s.Own && !s.RefusesKey && slices.ContainsFunc(report.Replica.Members, func(m replica.Member) bool { return m.Name == s.Node }) {
+			x.warn("Set "+config.RefuseKeySetting+": true in its "+layout.Settings+", and reload it.",
+				"Node %s keeps its own settings, and would accept the shared key again if it became the master.", logging.Quote(s.Node))
+		}
+	}
 }
 
 // sharedKey reports the nodes that lack the master's current key, or that no node needs the key.
-func (x *exam) sharedKey(ctx context.Context) {
+func (x *exam) sharedKey(ctx context.Context, states []rollout.State) {
 	r, err := x.client.SharedKey(ctx, sharedkey.Request{})
 	if err != nil {
 		return // the node is older, or has just lost its role
@@ -41,7 +79,9 @@ func (x *exam) sharedKey(ctx context.Context) {
 		}
 	}
 	switch {
-	case !r.HasIdentity || len(r.Nodes) > 0 || r.Refused:
+	case r.Refused:
+		x.standbysRefuseKey(ctx, states)
+	case !r.HasIdentity || len(r.Nodes) > 0:
 	case r.WasShared:
 		x.warn("Set "+config.RefuseKeySetting+": true in "+layout.Settings+".", "No node needs the shared key any more, but whoever has it is still trusted like the master.")
 	default:
