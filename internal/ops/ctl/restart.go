@@ -70,6 +70,9 @@ func (r *Rollout) Run(ctx context.Context) error {
 		r.Restarted = append(r.Restarted, name)
 		r.Progress(fmt.Sprintf("%s is back and ready after %s.", name, seconds(time.Since(began))))
 	}
+	if now, err := r.Client.Restart(ctx, rollout.Request{}); err == nil && now.Nodes[0].Node != report.Nodes[0].Node {
+		r.Progress(fmt.Sprintf("The master is now %s. Edit settings and rules there; an edit on %s would be undone.", now.Nodes[0].Node, report.Nodes[0].Node))
+	}
 	return nil
 }
 
