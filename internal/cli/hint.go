@@ -99,7 +99,7 @@ func (h *hints) complete(text string) string {
 			return hint
 		}
 		verb, rest := findVerb(h.root, strings.Fields(command))
-		if h.home != "" && findFlag(verb, "--home") != nil && !slices.Contains(rest, "--home") {
+		if h.home != "" && findFlag(verb, "--home") != nil && !slices.Contains(rest, "--home") && !slices.Contains(rest, "--help") {
 			command += " --home " + h.home
 		}
 		return "'" + h.program + " " + command + "'" + place

@@ -29,6 +29,7 @@ func TestHints(t *testing.T) {
 		{"it's 'testudo doctor' or 'testudo ctl why w1'.", "it's './t doctor --home /h' or './t ctl why w1 --home /h'.", false},
 		{"'testudo agents --keys' once", "'./t agents --keys --home /h' once", false},
 		{"'testudo node --home /x'", "'./t node --home /x'", false},
+		{"'testudo ctl invite --help'", "'./t ctl invite --help'", false},
 		{"'testudo demo'", "'./t demo'", false},
 		{"what 'testudo ctl why' says there", "what 'testudo ctl why' says there", false},
 		{"'testudo doctor' on w1", "'testudo doctor' on w1", false},

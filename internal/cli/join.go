@@ -166,7 +166,7 @@ func (c *joinCmd) reportJoined(e *env, dir string) error {
 // report prints the summary, and warns about anything that keeps the node from starting.
 func (c *joinCmd) report(e *env, dir string, j identity.Joined) error {
 	kind := map[identity.Role]string{identity.Worker: "worker", identity.Eligible: "master-eligible node", identity.Witness: "witness"}[j.Self.Role]
-	text := fmt.Sprintf("Joined cluster %s, whose master is %s at %s.\nHome of %s %s: %s\n",
+	text := fmt.Sprintf("Joined cluster %s, whose master is %s, through %s.\nHome of %s %s: %s\n",
 		printable(j.Identity.Cluster), printable(j.Master), printable(j.Via), kind, printable(j.Self.Name), dir)
 	report, next := joinReport{Home: dir, Peer: j.Self, Master: j.Master}, "# start the witness"
 	if j.Self.Role != identity.Witness {

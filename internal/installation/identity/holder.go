@@ -28,7 +28,7 @@ const (
 	fileVersion = 1
 
 	// ComeBack tells the operator how a node gets a new identity.
-	ComeBack = "run 'testudo ctl invite' on the master, stop this node, and give the token to 'testudo join --again --token-file -'"
+	ComeBack = "run 'testudo ctl invite' on the master, stop the node, and give the token to 'testudo join --again --token-file -' on that node"
 )
 
 // Identity is the content of the file at Path.

@@ -184,5 +184,5 @@ func unreachable(addresses []string, failures []error) error {
 	if closed {
 		return fmt.Errorf("%s; %w, or it isn't the token's cluster; see 'testudo ctl masters' there", text, errRetry)
 	}
-	return errors.New(text + "; check that it runs and that its port is open, or make a token with 'testudo ctl invite --address HOST'")
+	return errors.New(text + "; check that it runs and that its port is open, or make a token with 'testudo ctl invite --address HOST' on the master")
 }

@@ -258,7 +258,7 @@ func (r *Replica) becomeRemoved(ctx context.Context, target raft.ServerID) error
 		if err := r.replace(next, nil, 0); err != nil {
 			return err
 		}
-		r.cfg.Log.Warn("An operator has removed this node from the masters; 'testudo ctl masters add " + id.Name + "' on the master adds it again")
+		r.cfg.Log.Warn("An operator has removed this node from the masters; 'testudo ctl masters add " + id.Name + "' on the master adds it again. A node that was also forgotten needs a new token instead.")
 		return nil
 	})
 }

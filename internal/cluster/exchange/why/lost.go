@@ -112,7 +112,7 @@ func undecryptablePeer(s member.Stranger, absent []member.Departure) Finding {
 	}
 	if s.NoKey {
 		f.Text = fmt.Sprintf("A peer at %s uses a shared key, but this master has none", s.Address)
-		f.Remedy = sentence("give that node an identity with 'testudo join'; or " + member.NoKeyRemedy)
+		f.Remedy = sentence("give that node an identity by running 'testudo join --again --token-file -' there; or " + member.NoKeyRemedy)
 	}
 	if s.WrongClock {
 		f.Code = 0

@@ -95,7 +95,7 @@ func (w *Worker) failHandshake(err error, took time.Duration) {
 	text, remedy := "the TLS handshake fails: "+connectionText(err), "see the master's log"
 	switch alert := alertOf(err); {
 	case errors.Is(err, errNoCredentials):
-		text, remedy = err.Error(), "give it an identity with 'testudo join', or set the master's <key> in "+config.ConfPath+" and restart it"
+		text, remedy = err.Error(), "give it an identity with 'testudo join --again --token-file -', or set the master's <key> in "+config.ConfPath+" and restart it"
 	case errors.Is(err, identity.ErrForeign):
 		text, remedy = "the master's certificate is from another cluster's authority", checkNode+"; to join that cluster, "+identity.ComeBack
 	case errors.Is(err, identity.ErrNotVoter):

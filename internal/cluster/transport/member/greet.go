@@ -38,7 +38,7 @@ type Identities interface {
 // ErrKeyRefused is the refusal of a node with the shared key, if the master accepts only
 // identities.
 var ErrKeyRefused = plainRefusal(errors.New("the master accepts only nodes with an identity, not the shared key; " +
-	"give this node one with 'testudo join', or set " + config.RefuseKeySetting + " to false in the master's " + layout.Settings))
+	"stop the refused node and run 'testudo join --again --token-file -' there, or set " + config.RefuseKeySetting + " to false in the master's " + layout.Settings))
 
 // NoKeyRemedy says how a master without a shared key gets one.
 const NoKeyRemedy = "put that node's <key> into a file, and run 'testudo ctl rotate key --key-file FILE' on the master"
