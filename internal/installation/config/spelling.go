@@ -40,6 +40,33 @@ var (
 		port protocol queue_size rids_closing_time tls_certificate tls_client_ca tls_key`)
 )
 
+// OptionsOf returns all names that may occur in a section of ossec.conf, if it is a section for
+// destinations or logins, and otherwise nil. isSection is false for any other name.
+func OptionsOf(section string) (options []string, isSection bool) {
+	switch section {
+	case "integration":
+		options = integrationOptions
+	case "agentless":
+		options = agentlessOptions
+	case "syslog_output":
+		options = syslogOutOptions
+	case "email_alerts":
+		options = mailRuleOptions
+	case "global":
+		options = slices.Concat(sharedOptions["global"], sharedOptions["global.limits"], sharedOptions["global.limits.eps"])
+	}
+	return options, slices.Contains(knownSections, section)
+}
+
+// YAMLKeys returns the keys that testudo.yaml and api.yaml may have, at any depth.
+func YAMLKeys() []string {
+	keys := strings.Fields("masters name witness allow_headers exceptions expose_headers path use_only_authd") // these have no field
+	for _, f := range slices.Concat(settingFields(), apiFields()) {
+		keys = append(keys, strings.Split(f.path, ".")...)
+	}
+	return keys
+}
+
 // listOptions are the options that may be repeated in one section.
 var listOptions = []string{"allowed-ips", "ca_store", "denied-ips", "email_to", "white_list"}
 

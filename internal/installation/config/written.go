@@ -65,7 +65,7 @@ func (d *daemonReader) list(path string, e *ossecxml.Element) {
 // isSecretOption reports whether the value of an option may hold a credential. It goes by
 // parts of the name, so that it also covers a misspelt option.
 func isSecretOption(name string) bool {
-	return slices.ContainsFunc([]string{"key", "url", "pass", "secret", "token", "options", "arg", "header", "body"},
+	return slices.ContainsFunc([]string{"key", "url", "hook", "pass", "secret", "token", "options", "arg", "header", "body"},
 		func(part string) bool { return strings.Contains(name, part) }) || strings.HasPrefix(name, "proxy")
 }
 

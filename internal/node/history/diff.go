@@ -146,7 +146,11 @@ func (v revision) writeHunks(b *strings.Builder) {
 	// <options> is secret in ossec.conf but not in a rule, so rules are masked as plain text.
 	old, new, mask := v.old, v.new, redact.Text
 	if !settings.InRuleset(v.Path) && !isBelow(v.Path, []string{layout.RulesDir, layout.DecodersDir, layout.ListsDir}) {
-		old, new = maskSecrets(v.old), maskSecrets(v.new)
+		lines := redact.Lines
+		if v.Source == SettingsSource && path.Ext(v.Path) == ".yaml" {
+			lines = redact.YAMLLines
+		}
+		old, new = maskSecrets(v.old, lines), maskSecrets(v.new, lines)
 		mask = redact.MessageMasker(string(v.old), redact.Secrets(string(v.new))...) // a typo in a tag hides a secret from one side
 	}
 	hunks := slices.Collect(strings.Lines(string(diff.Diff("", old, "", new))))
@@ -156,10 +160,10 @@ func (v revision) writeHunks(b *strings.Builder) {
 	}
 }
 
-// maskSecrets masks the secrets in a text. It appends a NUL and a hash of the original to each
-// masked line, so that a line whose secret has changed still differs.
-func maskSecrets(text []byte) (out []byte) {
-	shown, i := redact.Lines(string(text)), 0
+// maskSecrets masks a text with the function lines. It appends a NUL and a hash of the original to
+// each masked line, so that a line whose secret has changed still differs.
+func maskSecrets(text []byte, lines func(string) []string) (out []byte) {
+	shown, i := lines(string(text)), 0
 	for line := range bytes.Lines(text) {
 		safe := redact.Mask // for the later lines of a long secret
 		if i < len(shown) && (shown[i] != "\n" || len(line) == 1) {

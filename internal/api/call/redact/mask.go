@@ -9,8 +9,11 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
+	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
+	"testudo/internal/platform/spelling"
 )
 
 // Mask is the placeholder that is shown instead of a credential.
@@ -18,7 +21,21 @@ const Mask = "***"
 
 // secretName matches the options whose whole value is a credential, or may hold one.
 var secretName = regexp.MustCompile(`^(?:hook_url|proxy_url|header|body|options|arguments|secret_value|external_id|authd\.pass|` +
-	`(?:api|access|secret|application|account|shared|auth|private)_?key|(?:\w+_)?(?:password|passphrase|secret|token))$`)
+	`(?:api|access|secret|application|account|shared|auth|private)_?key|(?:\w+_)?(?:password|passphrase|secret|token|passwd|pass|pwd))$`)
+
+// longNames are the secret options, without underscores, and the last words of secret options, that
+// are long enough to be recognised despite a typo.
+var longNames = strings.Fields(`hookurl proxyurl secretvalue externalid apikey accesskey secretkey applicationkey accountkey sharedkey
+	authkey privatekey password passphrase secret token`)
+
+// isMisspelt reports whether name is at most one typo away from a secret option.
+func isMisspelt(name string) bool {
+	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return r == '_' || r == '-' })
+	whole := strings.Join(words, "")
+	return len(words) > 0 && slices.ContainsFunc(longNames, func(known string) bool {
+		return spelling.Distance(whole, known, 1) <= 1 || spelling.Distance(words[len(words)-1], known, 1) <= 1
+	})
+}
 
 var clusterKey = regexp.MustCompile(`^\w{32}$`)
 
@@ -28,7 +45,7 @@ func isSecret(name, value string) bool {
 	if name == "key" {
 		return value == Mask || clusterKey.MatchString(value)
 	}
-	return name != "use_password" && secretName.MatchString(name)
+	return name != "use_password" && (secretName.MatchString(name) || isMisspelt(name))
 }
 
 // inline matches credentials inside other text, such as a URL, a command or a line of a
@@ -98,6 +115,35 @@ func Lines(text string) []string {
 		masked.WriteString(shown + strings.Repeat("\n", strings.Count(t.text, "\n")-strings.Count(shown, "\n")))
 	}
 	return slices.Collect(strings.Lines(masked.String()))
+}
+
+// yamlKey matches a key of a YAML text, even in a comment. Its capture group is the key.
+var yamlKey = regexp.MustCompile(`(?:^[\s-]*|^\s*#\s*|[{,]\s*)["']?([\w.-]+)["']?\s*(?::\s|:$|=)`)
+
+// YAMLLines is like Lines, for testudo.yaml and api.yaml. It also masks the value of each unknown
+// key: these files only name the files of credentials, but a user may have written the credential.
+func YAMLLines(text string) []string {
+	lines, known, isUnknown := Lines(text), config.YAMLKeys(), false
+	for i, line := range lines {
+		line, start := strings.TrimRight(line, "\r\n"), 0
+		isComment := strings.HasPrefix(strings.TrimSpace(line), "#")
+		hide := isUnknown && !isComment // a value may continue on later lines
+		for _, at := range yamlKey.FindAllStringSubmatchIndex(line, -1) {
+			if isComment && unicode.IsUpper(rune(line[at[2]])) {
+				break // a sentence
+			}
+			if hide, start = !slices.Contains(known, line[at[2]:at[3]]), at[1]; hide {
+				break
+			}
+		}
+		if !isComment {
+			isUnknown = hide
+		}
+		if hide && strings.TrimSpace(line[start:]) != "" {
+			lines[i] = line[:start] + Mask + "\n"
+		}
+	}
+	return lines
 }
 
 // Secrets returns the values of the secret options in a configuration.

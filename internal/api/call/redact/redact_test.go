@@ -23,6 +23,8 @@ var withCredentials = []string{
 	`<extra_args>-v --db-password sesame PGPASSWORD='open sesame'</extra_args>`, `<!-- https://hooks.slack.com/services/sesame -->`,
 	`<extra_args>--token sesame</extra_args>`, `<command>sshpass -p sesame ssh db mysql -u ann -p'open sesame' -e 'show status'</command>`,
 	`<subscriber><external_id>sesame</external_id><apikey>sesame</apikey><passphrase>sesame</passphrase></subscriber>`,
+	`<hookurl>https://example.com/sesame</hookurl><Api-Kye>sesame</Api-Kye><haproxy_pasword>sesame</haproxy_pasword><pwd>sesame</pwd>`,
+	`<integration><!-- as in <alerts> --><webhook>https://example.com/sesame</webhook></integration><global><smtp_login>sesame</smtp_login></global>`,
 	`<cluster><key>sesame78901234567890123456789012</key></cluster>`, `Random password chosen for agent authentication: sesame`,
 }
 
@@ -43,7 +45,9 @@ func TestXML_MasksAndRestoreReturns(t *testing.T) {
 
 func TestXML_KeepsOtherText(t *testing.T) {
 	const text = `<auth><use_password>yes</use_password></auth><key>/etc/tls/key.pem</key><api_key/><password> </password>
-<client_secret_path>/x</client_secret_path><!-- *** change <api_key> yearly *** --><url>https://example.com:8/a@b</url>`
+<client_secret_path>/x</client_secret_path><!-- *** change <api_key> yearly *** --><url>https://example.com:8/a@b</url>
+<integration><name>a</name><hook_url_file>b</hook_url_file><!-- level > 3, see <docs> --></integration><novel>c</novel>
+<global><limits><eps><maximum>5</maximum></eps></limits><localfile><!-- see <global> --><query>d</query></localfile>`
 	if got := XML(text); got != text || HasMask(text) {
 		t.Errorf("got %s", got)
 	}

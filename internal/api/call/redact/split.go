@@ -2,7 +2,10 @@ package redact
 
 import (
 	"regexp"
+	"slices"
 	"strings"
+
+	"testudo/internal/installation/config"
 )
 
 type tokenKind int
@@ -72,7 +75,8 @@ func splitMarkup(tokens []token, text string) []token {
 
 // findSecrets returns the start and end offsets of each secret option's value. A value
 // extends to the option's end tag, even if it contains text that looks like markup. If
-// there is no end tag, the value ends at the next tag.
+// there is no end tag, the value ends at the next tag. In a section for destinations or
+// logins, an unknown option counts as secret, because it may be a misspelt one.
 func findSecrets(text string) (found [][2]int) {
 	tags := anyTag.FindAllStringSubmatchIndex(text, -1)
 	ends, next := make([]int, len(tags)), map[string]int{} // the index of the next tag with the same name
@@ -80,9 +84,12 @@ func findSecrets(text string) (found [][2]int) {
 		name := strings.ToLower(text[tags[i][2]:tags[i][3]])
 		ends[i], next[name] = next[name], i
 	}
-	done := 0
+	done, section, known := 0, "", []string(nil) // known lists the options of the open section, if it has a list
 	for i, tag := range tags {
 		written, name := text[tag[0]:tag[1]], strings.ToLower(text[tag[2]:tag[3]])
+		if written[1] == '/' && name == section {
+			known = nil
+		}
 		if tag[0] < done || written[1] == '/' || !strings.HasSuffix(written, ">") || strings.HasSuffix(written, "/>") || strings.HasSuffix(written, "-->") {
 			continue
 		}
@@ -92,7 +99,14 @@ func findSecrets(text string) (found [][2]int) {
 		} else if i+1 < len(tags) {
 			value = text[tag[1]:tags[i+1][0]]
 		}
-		if !isSecret(name, strings.TrimSpace(value)) {
+		if options, isSection := config.OptionsOf(name); isSection || name == "ossec_config" {
+			if isClosed || !strings.Contains(value, "-->") { // otherwise a comment only mentions the section
+				section, known = name, options
+			}
+			continue
+		}
+		isUnknown := known != nil && !slices.Contains(known, name) && (isClosed || !strings.HasPrefix(written, "<!--"))
+		if !isUnknown && !isSecret(name, strings.TrimSpace(value)) {
 			continue
 		}
 		if before, _, endsComment := strings.Cut(value, "-->"); endsComment && !isClosed {
