@@ -177,6 +177,7 @@ func (o *overrides) applyOne(roots []*ossecxml.Element, m member) error {
 	names := strings.Split(m.key, ".")
 	name, names := names[0], names[1:]
 	var all, chosen []*ossecxml.Element
+	var numbers []string // of the chosen sections
 	for _, root := range roots {
 		for _, s := range root.Children {
 			if root.Name != confRoot || s.Name != name {
@@ -184,7 +185,7 @@ func (o *overrides) applyOne(roots []*ossecxml.Element, m member) error {
 			}
 			all = append(all, s)
 			if len(names) > 0 && slices.Contains([]string{strconv.Itoa(len(all)), childText(s, "name"), childText(s, "connection")}, names[0]) {
-				chosen = append(chosen, s)
+				chosen, numbers = append(chosen, s), append(numbers, strconv.Itoa(len(all)))
 			}
 		}
 	}
@@ -193,6 +194,9 @@ func (o *overrides) applyOne(roots []*ossecxml.Element, m member) error {
 		values = []*node{m.value}
 	}
 	switch {
+	case len(chosen) > 1 && len(names) > 1:
+		return fmt.Errorf("fits the sections <%s> number %s; choose by number, as in %[1]s.%[3]s.%[4]s",
+			name, strings.Join(numbers, " and "), numbers[0], printable(strings.Join(names[1:], ".")))
 	case chosen != nil:
 		names = names[1:]
 	case len(names) > 0 && strings.Trim(names[0], "0123456789") == "", len(names) > 0 && isSelector(name, names[0]):

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -50,6 +51,20 @@ analysisd.debug: 1
 	}
 	if c.API.MaxUploadSize != 7 {
 		t.Errorf("max_upload_size is %d", c.API.MaxUploadSize)
+	}
+}
+
+func TestLoad_OverrideMustChooseOneSection(t *testing.T) {
+	const syslog = "<remote><connection>syslog</connection><protocol>%s</protocol><port>%d</port><allowed-ips>192.0.2.0/24</allowed-ips></remote>"
+	conf := "<ossec_config><cluster><key>0123456789abcdef0123456789abcdef</key><nodes><node>192.0.2.1</node></nodes></cluster>" +
+		"<remote><connection>secure</connection></remote>" + fmt.Sprintf(syslog+syslog, "udp", 514, "tcp", 1601) + "</ossec_config>"
+	for line, want := range map[string]string{
+		"remote.syslog.port: 5514": "number 2 and 3; choose by number, as in remote.2.port", "remote.2.port: 5514": "<nil>", "remote.syslog: []": "<nil>",
+	} {
+		_, problems := Load(LoadOptions{Home: t.TempDir(), Files: map[string][]byte{ConfPath: []byte(conf), layout.Overrides: []byte(line)}})
+		if got := fmt.Sprint(Error(problems)); !strings.Contains(got, want) {
+			t.Errorf("%s gives %s, want %s", line, got, want)
+		}
 	}
 }
 
