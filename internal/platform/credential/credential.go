@@ -116,7 +116,7 @@ func readPEM(path string) ([]byte, error) {
 func read(path string) ([]byte, error) {
 	file, _, err := openfile.Regular(os.OpenFile, path)
 	if err != nil {
-		return nil, err
+		return nil, openfile.WithAdvice(err)
 	}
 	defer file.Close()
 	return io.ReadAll(io.LimitReader(file, maxFileBytes))

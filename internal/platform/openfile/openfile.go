@@ -34,6 +34,15 @@ func Regular(open Opener, name string) (*os.File, fs.FileInfo, error) {
 	return file, info, nil
 }
 
+// WithAdvice adds a remedy to the error of opening a file that an operator has written for the
+// node, if the cause is a missing permission.
+func WithAdvice(err error) error {
+	if errors.Is(err, syscall.EACCES) {
+		return fmt.Errorf("%w; give the file the group of the home's etc/ (chgrp), and mode 640", err)
+	}
+	return err
+}
+
 // HasName reports whether path still refers to the open file. Writes to a deleted or
 // replaced file succeed, but are lost.
 func HasName(file *os.File, path string) bool {

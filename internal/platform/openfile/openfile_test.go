@@ -5,9 +5,20 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 )
+
+func TestWithAdvice(t *testing.T) {
+	denied := &fs.PathError{Op: "open", Path: "etc/a.pass", Err: syscall.EACCES}
+	if err := WithAdvice(denied); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), "etc/a.pass: permission denied; give the file") {
+		t.Error(err)
+	}
+	if err := WithAdvice(fs.ErrNotExist); err.Error() != fs.ErrNotExist.Error() {
+		t.Error(err)
+	}
+}
 
 func TestRegular(t *testing.T) {
 	dir := t.TempDir()

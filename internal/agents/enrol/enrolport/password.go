@@ -62,7 +62,7 @@ func warnAboutPassword(password agent.Secret, log *slog.Logger) {
 func ReadPassword(root confine.Dir) (agent.Secret, error) {
 	f, _, err := openfile.Regular(root.OpenFile, layout.EnrolPassword)
 	if err != nil {
-		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", err)
+		return agent.Secret{}, fmt.Errorf("read password for enrolment: %w", openfile.WithAdvice(err))
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, 8*maxPassword)) // enough for the longest password, even in UTF-32

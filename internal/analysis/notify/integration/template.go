@@ -55,7 +55,7 @@ func loadTemplate(set *config.Webhook, contentType string, markup func(string) s
 	if set.BodyFile != "" {
 		file, _, err := openfile.Regular(os.OpenFile, set.BodyFile)
 		if err != nil {
-			return nil, fmt.Errorf("<body_file>: %w", err)
+			return nil, fmt.Errorf("<body_file>: %w", openfile.WithAdvice(err))
 		}
 		defer file.Close()
 		data, err := io.ReadAll(io.LimitReader(file, maxTemplate+1))
