@@ -17,6 +17,7 @@ import (
 	"testudo/internal/analysis/respond/response"
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
+	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
@@ -61,7 +62,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		Env:      module.Env{Database: db.queries, Sender: sender, Log: log},
 		Settings: &cfg.Analysis, Home: cfg.Home, UID: b.uid, GID: b.gid,
 	})
-	reloads := &analysisReloads{base: b}
+	reloads := &analysisReloads{base: b, settings: files.settings}
 	c := analyser.Config{
 		Home: cfg.Home, Settings: b.analysisSettings(cfg), NodeName: cfg.Cluster.NodeName,
 		UID: b.uid, GID: b.gid, Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
@@ -89,9 +90,9 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 
 // analysisSettings returns the analysis' part of cfg, with the release that the node has chosen.
 func (b *base) analysisSettings(cfg *config.Config) *config.Analysis {
-	settings := cfg.Analysis
-	settings.Release = b.homeRelease()
-	return &settings
+	a := cfg.Analysis
+	a.Release = b.homeRelease()
+	return &a
 }
 
 func responseSettings(c *config.Config) []any {
@@ -147,9 +148,10 @@ func (s *analysis) ready() bool { return s.analyser == nil || s.analyser.Running
 // reloads its ruleset.
 type analysisReloads struct {
 	*base
-	latest atomic.Pointer[config.Config] // the last valid result of read; nil before the first
-	names  atomic.Pointer[mitre.Names]   // set before the first ruleset comes into use
-	logged []config.Problem              // the problems that prepare found last time, so that they aren't logged again
+	settings *settings.Keeper
+	latest   atomic.Pointer[config.Config] // the last valid result of read; nil before the first
+	names    atomic.Pointer[mitre.Names]   // set before the first ruleset comes into use
+	logged   []config.Problem              // the problems that prepare found last time, so that they aren't logged again
 }
 
 // read rereads the configuration files and returns the settings of the analysis.
@@ -157,6 +159,8 @@ func (r *analysisReloads) read() (*config.Analysis, error) {
 	cfg, problems := r.cfg.Reread()
 	if !config.HasErrors(problems) {
 		r.latest.Store(cfg)
+	} else if r.settings.IsWatching() { // it reports the error, and reloads the node after the repair
+		return r.analysisSettings(r.current()), nil
 	}
 	return r.analysisSettings(cfg), config.Error(problems)
 }

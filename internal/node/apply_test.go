@@ -187,6 +187,26 @@ func TestReload_NeedsRestart(t *testing.T) {
 	}
 }
 
+func TestBrokenSettingsDontBlameTheRuleset(t *testing.T) {
+	t.Parallel()
+	const broken = "<alerts><log_alert_level>high</log_alert_level></alerts>"
+	l := newLiveNode(t, "")
+	l.configure(broken)
+	l.analysis.analyser.RereadRuleset(t.Context())
+	if got := fmt.Sprint(l.health.All()); !strings.Contains(got, "because the configuration is not valid: /") {
+		t.Errorf("conditions of a node with its own settings: %s", got)
+	}
+
+	l.configure("")
+	l.write(layout.Settings, liveSettings+"settings: {follow: true}\n")
+	check.Eventually(t, "the master watches its settings", l.files.settings.IsWatching)
+	l.configure(broken)
+	check.Eventually(t, "the change is held", func() bool { return l.has("settings-held") })
+	if l.analysis.analyser.RereadRuleset(t.Context()); l.has("ruleset-broken") {
+		t.Errorf("conditions of a held change: %v", l.health.All())
+	}
+}
+
 func TestReload_Destinations(t *testing.T) {
 	t.Parallel()
 	l, h := newLiveNode(t, ""), newHook(t)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )
 
@@ -80,13 +81,16 @@ func (l *loader) refuse(faults []*ruleset.Problem) {
 	// not drop a node that is still analysing events.
 	severity, effect := status.Warning, "The changed ruleset is broken, so the last good one stays in use: "
 	remedy := "Correct the file (on the master, if this node is a worker). The node then reloads it automatically."
+	if strings.HasPrefix(faults[0].Text, config.ErrInvalid.Error()) {
+		effect = "The last good ruleset stays in use, and changed rules wait, because the "
+	}
 	if state.Rules == 0 {
 		severity, effect = status.Critical, "No events are analysed: "
 		remedy += " Events wait until then."
 	}
 	reasons := make([]string, len(faults))
 	for i, p := range faults {
-		reasons[i] = p.Error()
+		reasons[i] = strings.ReplaceAll(p.Error(), "\n", " ")
 	}
 	detail := effect + strings.Join(reasons, "; ")
 	if detail != l.broken {

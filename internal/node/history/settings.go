@@ -31,7 +31,9 @@ func (s *Settings) Snapshot() *Snapshot {
 			return io.NopCloser(bytes.NewReader(r.Accepted[e.Path])), nil
 		},
 		Edited: func(path string) ([]byte, error) {
-			if r.Edited[path] == nil {
+			if path == r.Unread {
+				return nil, r.Held
+			} else if r.Edited[path] == nil {
 				return nil, fs.ErrNotExist
 			}
 			return r.Edited[path], nil
@@ -42,6 +44,9 @@ func (s *Settings) Snapshot() *Snapshot {
 	}
 	for path := range r.Edited {
 		s.snapshot.Held[path] = r.Held.Error()
+	}
+	if r.Unread != "" {
+		s.snapshot.Held[r.Unread] = r.Held.Error()
 	}
 	return s.snapshot
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/textfile"
@@ -153,7 +154,8 @@ func (h *home) describe(p config.Problem) string {
 	if p.Path != "" {
 		place += ": " + p.Path
 	}
-	return place + ": " + strings.TrimSuffix(p.Text, ".")
+	preamble := fault.New(fault.ReadConfig, fault.UnknownComponent.Text()+": ").Error() // Wazuh's words for any syntax error
+	return place + ": " + strings.TrimSuffix(strings.TrimPrefix(p.Text, preamble), ".")
 }
 
 // checkLoss returns a softError if the number of files in ruleset/ has fallen from good to next by

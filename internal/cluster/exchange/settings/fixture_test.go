@@ -56,9 +56,10 @@ type testNode struct {
 	accept    atomic.Bool // the operator has run "files --accept-shrink"
 	role      identity.Role
 
-	master *Master
-	worker *Worker
-	stop   func()
+	roleHealth *status.Board
+	master     *Master
+	worker     *Worker
+	stop       func()
 }
 
 func newNode(t *testing.T, name, follow string) *testNode {
@@ -82,7 +83,8 @@ func (n *testNode) start() string {
 	root, openErr := confine.Open(n.dir)
 	check.Must(n.t, err, config.Error(problems), openErr)
 	n.t.Cleanup(func() { _ = root.Close() })
-	n.keeper = NewKeeper(Config{Node: cfg, Home: root, Log: n.log.Logger(), Reload: func(context.Context) error {
+	n.health = status.NewBoard()
+	n.keeper = NewKeeper(Config{Node: cfg, Home: root, Health: n.health, Log: n.log.Logger(), Reload: func(context.Context) error {
 		cfg, problems := config.Load(cfg.ReloadOptions())
 		n.level.Store(int64(cfg.Analysis.LogAlertLevel))
 		return config.Error(problems)
@@ -99,9 +101,10 @@ func (n *testNode) run(task func(context.Context) error, disconnect func()) {
 
 func (n *testNode) lead(lease ledger.Lease) {
 	n.stop()
-	n.health = status.NewBoard()
+	n.roleHealth.ClearOwn()
+	n.roleHealth = n.health.Scope()
 	n.master = NewMaster(n.t.Context(), n.keeper, MasterConfig{
-		Lease: lease, Health: n.health, TakeDecision: func(context.Context) (bool, error) { return n.accept.Swap(false), nil },
+		Lease: lease, Health: n.roleHealth, TakeDecision: func(context.Context) (bool, error) { return n.accept.Swap(false), nil },
 		SetHeld: func(context.Context, string) error { return nil },
 		CheckRuleset: func(_ *config.Config, shipped map[string][]byte) error {
 			if string(shipped["ruleset/rules/0.xml"]) == "broken" {
@@ -115,8 +118,9 @@ func (n *testNode) lead(lease ledger.Lease) {
 
 func (n *testNode) follow(master *testNode) {
 	n.stop()
-	n.health = status.NewBoard()
-	n.worker = NewWorker(n.keeper, n.health)
+	n.roleHealth.ClearOwn()
+	n.roleHealth = n.health.Scope()
+	n.worker = NewWorker(n.keeper, n.roleHealth)
 	_, _, disconnect := pairtest.Connect(n.t, n.name, false, func(e *pairtest.End) {
 		if n.role != "" {
 			e.SetIdentity(&identity.Peer{Name: n.name, Role: n.role})

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/pairtest"
 )
 
 func TestBrokenChangeIsHeld(t *testing.T) {
@@ -49,6 +51,69 @@ func TestBrokenChangeIsHeld(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSyntaxErrorIsNamedPlainly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _ := pair(t)
+		a.edit("</alerts>", "</alert>")
+		aSecond()
+		a.wantCondition(condHeld, "etc/ossec.conf:14: closing tag")
+	})
+}
+
+// A directory in the place of a file can't be read by any account.
+func TestUnreadableFileHidesNoEdit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _ := pair(t)
+		good := a.read(config.ConfPath)
+		check.Must(t, os.Mkdir(a.path("etc/token"), 0o750))
+		a.add(fmt.Sprintf(webhook, "etc/token"))
+		aSecond()
+		r := a.master.Review()
+		if len(r.Edited) != 1 || r.Edited[config.ConfPath] == nil || !strings.Contains(r.Held.Error(), "etc/token") {
+			t.Fatalf("the held edits are %q, because of %v", r.Edited, r.Held)
+		}
+		check.Must(t, a.master.Restore(t.Context(), Set{config.ConfPath: r.Accepted[config.ConfPath]}, false))
+		a.wantFile(config.ConfPath, good)
+
+		check.Must(t, os.Mkdir(a.path(layout.EnrolPassword), 0o750))
+		aSecond()
+		if r := a.master.Review(); len(r.Edited) > 0 || r.Unread != layout.EnrolPassword {
+			t.Errorf("the held edits are %q and %q", r.Edited, r.Unread)
+		}
+	})
+}
+
+func TestMissingPermissionNamesTheRemedy(t *testing.T) {
+	h := home{options: config.LoadOptions{Home: t.TempDir()}}
+	const want = "can't read etc/authd.pass; as root in the home, run 'chgrp --reference=etc etc/authd.pass && chmod ug+rX etc/authd.pass'"
+	if err := h.explain(layout.EnrolPassword, &os.PathError{Op: "openat", Err: syscall.EACCES}); !strings.HasSuffix(err.Error(), want) {
+		t.Error(err)
+	}
+}
+
+func TestUndoneEditRaisesAWarning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := pair(t)
+		b.edit(">3<", ">5<")
+		aWhile()
+		b.wantCondition(condUndone, "etc/ossec.conf was undone, because the settings follow the master; the edited files are saved in "+undonePrefix)
+		if remedy := b.health.All()[0].Remedy; !strings.Contains(remedy, "on the master, a,") {
+			t.Error(remedy)
+		}
+		a.edit(">3<", ">5<")
+		aSecond()
+		b.wantCondition(condUndone, "")
+
+		b.edit(">5<", ">6<")
+		aWhile()
+		b.wantCondition(condUndone, "was undone")
+		b.stop() // an hour of polling takes too long
+		a.stop()
+		pairtest.Quiet(undoneTime)
+		b.wantCondition(condUndone, "")
+	})
 }
 
 func TestLossOfPasswordNeedsTheOperator(t *testing.T) {

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,22 +14,31 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/splice"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
 )
 
 // stateFile holds the edition that the node has installed or accepted, and its last good files.
 const stateFile = layout.DatabaseDir + "/testudo-settings"
+
+// condUndone warns of an undone edit. It ends with the master's next change, or after undoneTime.
+const (
+	condUndone = "settings-undone"
+	undoneTime = time.Hour
+)
 
 // Config configures a Keeper.
 type Config struct {
 	Node   *config.Config
 	Home   confine.Dir
 	Reload func(context.Context) error // applies the home's files to the running node
+	Health *status.Board
 	Log    *slog.Logger
 }
 
@@ -38,14 +48,17 @@ type Keeper struct {
 	name         string // of the node
 	reload       func(context.Context) error
 	log          *slog.Logger
+	nodeHealth   *status.Board // outlives the roles' boards
 	replacing    atomic.Bool
+	hasEdition   atomic.Bool  // installed isn't nil
 	rulesetFiles atomic.Int64 // the number of installed files in ruleset/
 
-	mu           sync.Mutex // held from reading the files until a change of them is applied
-	installed    *edition   // nil if the node has never followed or published
-	lastGood     Set        // the local files at the time when they last matched installed
-	applied      Set        // the local files that the node runs with; nil if that isn't certain
-	masterFaults int        // the master's number of faults; more mean that this node is the cause
+	mu           sync.Mutex  // held from reading the files until a change of them is applied
+	installed    *edition    // nil if the node has never followed or published
+	lastGood     Set         // the local files at the time when they last matched installed
+	applied      Set         // the local files that the node runs with; nil if that isn't certain
+	masterFaults int         // the master's number of faults; more mean that this node is the cause
+	undone       *time.Timer // clears condUndone; nil before the first undone edit
 
 	diskMu    sync.Mutex
 	disk      *config.Config // cached result of diskConfig
@@ -61,7 +74,7 @@ type state struct {
 
 // NewKeeper returns the Keeper of a node.
 func NewKeeper(c Config) *Keeper {
-	k := &Keeper{home: home{c.Home, c.Node.ReloadOptions()}, name: c.Node.Cluster.NodeName, reload: c.Reload, log: c.Log, disk: c.Node}
+	k := &Keeper{home: home{c.Home, c.Node.ReloadOptions()}, name: c.Node.Cluster.NodeName, reload: c.Reload, log: c.Log, nodeHealth: c.Health, disk: c.Node}
 	if err := k.readState(); err != nil {
 		k.log.Warn("Can't read the last good settings; using the present files instead.", "file", stateFile, "error", err)
 	}
@@ -110,7 +123,11 @@ func (k *Keeper) saveState(e *edition, local Set) error {
 }
 
 func (k *Keeper) setInstalled(e *edition, good Set) {
+	if e == nil || k.installed != nil && k.installed.id != e.id {
+		k.nodeHealth.Clear(condUndone)
+	}
 	k.installed, k.lastGood = e, good
+	k.hasEdition.Store(e != nil)
 	k.rulesetFiles.Store(int64(len(k.installedFiles().part(true))))
 }
 
@@ -123,6 +140,11 @@ func (k *Keeper) deleteState() {
 
 // IsReplacing reports whether files are being replaced, so that some may be new and others old.
 func (k *Keeper) IsReplacing() bool { return k.replacing.Load() }
+
+// IsWatching reports whether the node checks each edit of its settings, and reports a broken one.
+func (k *Keeper) IsWatching() bool {
+	return k.hasEdition.Load() && k.diskConfig().Testudo.Follow != "false"
+}
 
 // CheckLoss returns an error while most of ruleset/ is missing and no operator has accepted that.
 // It looks at the disk, and doesn't wait for a change in progress.
@@ -186,14 +208,11 @@ func (k *Keeper) installedFiles() Set {
 
 // readNamed returns the node's files, with the credentials that the settings name and the
 // credentials in more. An installed credential stays in the Set until its file is deleted, even if
-// no setting names it any more.
+// no setting names it any more. After an error, the Set has the files that could be read.
 func (k *Keeper) readNamed(more ...string) (Set, error) {
 	local, err := k.read(append(secretFiles(k.installedFiles()), more...))
-	if err != nil {
-		return nil, err
-	}
 	named, _ := k.credentials(local)
-	return local, k.readInto(local, named)
+	return local, cmp.Or(err, k.readInto(local, named))
 }
 
 // plan returns the local files that the node would have with set, or an error if the node couldn't
@@ -263,12 +282,22 @@ func (k *Keeper) install(e *edition, master string) error {
 	case k.lastGood == nil && savedIn != "":
 		k.log.Info(fmt.Sprintf("This node now follows the settings of the master, %s: %s. Its previous files are saved in %s.", master, listNames(changed), savedIn))
 	case k.lastGood != nil && len(edited) > 0:
-		k.log.Warn(fmt.Sprintf("Undoing a local change to %s%s. Make the change on the master, %s, or for this node alone in %s.",
-			listNames(names), savedNote(savedIn), master, layout.Overrides))
+		remedy := fmt.Sprintf("Make the change on the master, %s, or for this node alone in %s.", master, layout.Overrides)
+		k.log.Warn(fmt.Sprintf("Undoing a local change to %s%s. %s", listNames(names), savedNote(savedIn), remedy))
+		// Defer the warning, because saveState ends it if the edition is new.
+		defer k.warnUndone(fmt.Sprintf("A local edit of %s was undone, because the settings follow the master%s.", listNames(edited), savedNote(savedIn)), remedy)
 	default:
 		k.log.Info(fmt.Sprintf("Installed the settings of the master, %s: %s.", master, listNames(changed)))
 	}
 	return k.saveState(e, next)
+}
+
+func (k *Keeper) warnUndone(text, remedy string) {
+	if k.undone != nil {
+		k.undone.Stop()
+	}
+	k.nodeHealth.Raise(condUndone, status.Warning, text, remedy+" This warning ends with the master's next change, or after an hour.")
+	k.undone = time.AfterFunc(undoneTime, func() { k.nodeHealth.Clear(condUndone) })
 }
 
 // replaceLive is replace for a running node.

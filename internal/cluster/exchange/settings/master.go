@@ -187,11 +187,10 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 // softError.
 func (m *Master) accept(ctx context.Context, overruled bool) error {
 	local, err := m.readNamed()
-	if err != nil {
+	named, outside := m.credentials(local)
+	if m.watch.credentials = slices.Concat(named, secretFiles(m.installedFiles())); err != nil {
 		return err
 	}
-	named, outside := m.credentials(local)
-	m.watch.credentials = slices.Concat(named, secretFiles(m.installedFiles()))
 	if err := m.checkChange(local); err != nil && (!overruled || !isSoft(err)) {
 		return err
 	}
@@ -285,6 +284,8 @@ func (m *Master) reportHeld(ctx context.Context, err error) {
 		remedy, severity := "Correct this; 'testudo node -t' checks the files.", status.Critical
 		if isSoft(err) {
 			remedy = "Correct this, or run 'testudo files --accept-shrink' if it is intended."
+		} else if _, isUnread := errors.AsType[readError](err); isUnread {
+			remedy = "Correct this; the node retries by itself."
 		} else if !m.adopted {
 			remedy, severity = "Correct this, or change the master with 'testudo ctl masters'.", status.Warning
 		}

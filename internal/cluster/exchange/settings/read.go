@@ -2,6 +2,7 @@ package settings
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
@@ -93,6 +97,8 @@ func (h *home) walk(dir string, files []string) ([]string, error) {
 	entries, err := os.ReadDir(h.path(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return files, nil
+	} else if err != nil {
+		return files, h.explain(dir, err)
 	}
 	for _, e := range entries {
 		name, isDir := dir+"/"+e.Name(), e.IsDir()
@@ -105,9 +111,9 @@ func (h *home) walk(dir string, files []string) ([]string, error) {
 		}
 		switch {
 		case !canFollow(name):
-			err = fmt.Errorf("the name %.200q isn't printable UTF-8; rename the file", name)
+			err = readError{dir, fmt.Errorf("the name %.200q isn't printable UTF-8; rename the file", name)}
 		case len(files) >= maxFiles:
-			err = fmt.Errorf("%s/ has more than %d files", rulesetDir, maxFiles)
+			err = readError{dir, fmt.Errorf("%s/ has more than %d files", rulesetDir, maxFiles)}
 		case isDir:
 			files, err = h.walk(name, files)
 		default:
@@ -120,21 +126,40 @@ func (h *home) walk(dir string, files []string) ([]string, error) {
 	return files, err
 }
 
-// read returns the node's files, with the given credentials.
+// readError is the error for a file or directory of the home that can't be read.
+type readError struct {
+	file string
+	error
+}
+
+func (e readError) Unwrap() error { return e.error }
+
+// explain returns a readError. If the node lacks a permission, it gives the commands that grant it.
+func (h *home) explain(file string, err error) error {
+	if errors.Is(err, syscall.EACCES) {
+		closed := file
+		for closed != "." && errors.Is(unix.Faccessat(unix.AT_FDCWD, h.path(closed), unix.F_OK, unix.AT_EACCESS), unix.EACCES) {
+			closed = path.Dir(closed)
+		}
+		err = fmt.Errorf("the node's account can't read %s; as root in the home, run 'chgrp --reference=etc %s && chmod ug+rX %[2]s'", file, closed)
+	}
+	return readError{file, err}
+}
+
+// read returns the node's files, with the given credentials. After an error, it still returns the
+// files that it could read.
 func (h *home) read(credentials []string) (Set, error) {
 	if conf := h.options.ConfFile; conf != "" && conf != h.path(config.ConfPath) {
 		return nil, fmt.Errorf("the node reads %s instead of %s; start it without -c", conf, config.ConfPath)
 	}
 	files, err := h.list(credentials)
-	if err != nil {
-		return nil, err
-	}
 	local := Set{}
-	return local, h.readInto(local, files)
+	return local, cmp.Or(err, h.readInto(local, files))
 }
 
-// readInto adds the contents of files to local. It skips missing files.
-func (h *home) readInto(local Set, files []string) error {
+// readInto adds the contents of files to local. It skips missing files. It also skips files that
+// it can't open, and returns the first such error.
+func (h *home) readInto(local Set, files []string) (first error) {
 	room := int64(maxSetBytes)
 	for _, content := range local {
 		room -= int64(len(content))
@@ -144,17 +169,19 @@ func (h *home) readInto(local Set, files []string) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
-			return err
+			first = cmp.Or(first, h.explain(file, err))
+			continue
 		}
-		local[file], err = io.ReadAll(io.LimitReader(f, room+1))
+		content, err := io.ReadAll(io.LimitReader(f, room+1))
 		if err = errors.Join(err, f.Close()); err != nil {
-			return err
+			return readError{file, err}
 		}
-		if room -= int64(len(local[file])); room < 0 {
-			return fmt.Errorf("with %s, the files take more than %s", file, config.ByteSize(maxSetBytes))
+		if room -= int64(len(content)); room < 0 {
+			return readError{file, fmt.Errorf("with %s, the files take more than %s", file, config.ByteSize(maxSetBytes))}
 		}
+		local[file] = content
 	}
-	return nil
+	return first
 }
 
 // secretFiles returns the paths of the credentials in the sets.

@@ -3,6 +3,10 @@ package settings
 import (
 	"bytes"
 	"cmp"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,8 +21,9 @@ import (
 // too, which counts every valid version as accepted. A Review never changes.
 type Review struct {
 	Accepted Set
-	Held     error // why the files on disk aren't accepted, or nil
-	Edited   Set   // with Held: the files that differ on disk, with nil for deleted ones
+	Held     error  // why the files on disk aren't accepted, or nil
+	Edited   Set    // with Held: the files that differ on disk, with nil for deleted ones
+	Unread   string // with Held but no Edited: the file or directory that can't be read, if any
 
 	local Set // the local files that match Accepted
 }
@@ -56,10 +61,10 @@ func (m *Master) reviewOwn() {
 	}
 	r := *cmp.Or(m.Review(), &Review{})
 	local, err := m.readNamed(secretFiles(r.Accepted)...)
-	if err != nil {
-		return // the last Review stands until the files can be read
+	if m.ownWatch.scheduleRetry(err); err == nil {
+		_, err = m.check(local, nil)
 	}
-	if _, r.Held = m.check(local, nil); r.Held == nil {
+	if r.Held = err; err == nil {
 		r.Accepted, r.local, m.ownWatch.credentials = m.shareAll(local), local, secretFiles(local)
 	}
 	if r.Accepted != nil {
@@ -67,10 +72,13 @@ func (m *Master) reviewOwn() {
 	}
 }
 
-// setReview fills in r.Edited, makes r the result of Review, and wakes the subscriber.
+// setReview fills in r.Edited and r.Unread, makes r the result of Review, and wakes the subscriber.
 func (m *Master) setReview(r Review) {
-	if r.Edited = nil; r.Held != nil {
+	if r.Edited, r.Unread = nil, ""; r.Held != nil {
 		r.Edited = m.editsSince(&r)
+	}
+	if unread, ok := errors.AsType[readError](r.Held); ok && len(r.Edited) == 0 {
+		r.Unread = unread.file
 	}
 	m.reviewed.Store(&r)
 	if wake := m.subscriber.Load(); wake != nil {
@@ -78,13 +86,14 @@ func (m *Master) setReview(r Review) {
 	}
 }
 
-// editsSince returns the value of r.Edited, or nil if the files can't be read.
+// editsSince returns the value of r.Edited. It leaves out the files that can't be read.
 func (m *Master) editsSince(r *Review) Set {
-	local, err := m.readNamed(secretFiles(r.Accepted)...)
-	if err != nil {
-		return nil
-	}
+	local, _ := m.readNamed(secretFiles(r.Accepted)...) // r.Held has the error
 	changes := r.local.changesTo(local)
+	maps.DeleteFunc(changes, func(file string, content []byte) bool {
+		_, err := os.Stat(m.path(file))
+		return content == nil && !errors.Is(err, fs.ErrNotExist)
+	})
 	edited := m.shareAll(changes)
 	if content, ok := changes[layout.Overrides]; ok {
 		edited[layout.Overrides] = content
