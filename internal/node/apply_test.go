@@ -188,6 +188,7 @@ func TestReload_NeedsRestart(t *testing.T) {
 }
 
 func TestBrokenSettingsDontBlameTheRuleset(t *testing.T) {
+	long.Only(t)
 	t.Parallel()
 	const broken = "<alerts><log_alert_level>high</log_alert_level></alerts>"
 	l := newLiveNode(t, "")

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/logging"
 )
 
 // workerAPI builds a worker's handlers for requests from local programs. It returns the
@@ -38,7 +39,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
 	restarts := &rollout.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
-	masterOnly := s.nameMaster(w, identities)
+	masterOnly := s.nameMaster(w, identities, nodes)
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: identities.Handle,
 		Key: masterOnly, DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
@@ -54,10 +55,15 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 }
 
 // nameMaster returns the handler of a command that only the master answers.
-func (s *roleRunner) nameMaster(w *workerRole, identities *authority.Worker) query {
-	return func(context.Context, []byte) ([]byte, error) {
+func (s *roleRunner) nameMaster(w *workerRole, identities *authority.Worker, nodes *nodeinfo.Worker) query {
+	return func(ctx context.Context, _ []byte) ([]byte, error) {
 		master, _ := s.election.standbyOf()
-		return nil, fmt.Errorf("this node isn't the master; run the command on the master, %s", cmp.Or(master, identities.MasterName(), w.member.MasterAddress()))
+		if master = cmp.Or(master, identities.MasterName()); master == "" { // a worker with the shared key has to ask
+			if found, _, _ := nodes.Nodes(ctx, nodeinfo.NodeFilter{Type: "master"}); len(found) > 0 {
+				master = logging.Quote(found[0].Name)
+			}
+		}
+		return nil, fmt.Errorf("this node isn't the master; run the command on the master, %s", cmp.Or(master, w.member.MasterAddress()))
 	}
 }
 
