@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
@@ -91,7 +92,7 @@ func TestReadAgain(t *testing.T) {
 			if errors != test.errors {
 				t.Errorf("%d errors, want %d: %v", errors, test.errors, problems)
 			}
-			reloads := analysisReloads{base: &base{cfg: cfg}}
+			reloads := analysisReloads{settings: new(settings.Keeper), base: &base{cfg: cfg}}
 			if _, err := reloads.read(); (err != nil) != (test.errors > 0) {
 				t.Errorf("reload: %v", err)
 			}
