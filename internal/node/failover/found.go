@@ -12,13 +12,16 @@ import (
 
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/lifecycle"
 )
 
-// reconnectPoll is how often foundFor checks whether the worker has reconnected.
-const reconnectPoll = 20 * time.Millisecond
+const (
+	reconnectPoll = 20 * time.Millisecond // how often foundFor checks whether the workers have reconnected
+	reconnectTime = 15 * time.Second      // how long it waits for the workers other than the named one
+)
 
 // foundFor sets up the election (see found). That disconnects the workers, so it then waits
 // until the named worker has reconnected.
@@ -28,15 +31,37 @@ func (c *Controller) foundFor(ctx context.Context, name, address string) (*repli
 	} else if created {
 		return nil, fmt.Errorf("%s didn't exist and was created; copy it to %s, with the same owner and mode, and repeat the command", c.path(home.MastersKeyPath), name)
 	}
+	before := c.cfg.Workers()
 	if err := c.found(ctx, address); err != nil {
 		return nil, err
 	}
-	for _, back := c.worker(name); !back; _, back = c.worker(name) {
-		if !lifecycle.Sleep(ctx, reconnectPoll) {
-			return nil, fmt.Errorf("%s hasn't connected again; repeat the command when it has: %w", name, ctx.Err())
-		}
+	c.awaitWorkers(ctx, before)
+	if !c.awaitWorker(ctx, name) {
+		return nil, fmt.Errorf("%s hasn't connected again; repeat the command when it has: %w", name, ctx.Err())
 	}
 	return c.Replica(), nil
+}
+
+// awaitWorkers gives the Testudo workers reconnectTime to connect again, so that the
+// operator's next command finds them.
+func (c *Controller) awaitWorkers(ctx context.Context, workers []member.Member) {
+	ctx, cancel := context.WithTimeout(ctx, reconnectTime)
+	defer cancel()
+	for _, w := range workers {
+		if w.Testudo && !c.awaitWorker(ctx, w.Name) {
+			return
+		}
+	}
+}
+
+// awaitWorker waits until the named worker is connected. It returns false if ctx ends first.
+func (c *Controller) awaitWorker(ctx context.Context, name string) bool {
+	for _, back := c.worker(name); !back; _, back = c.worker(name) {
+		if !lifecycle.Sleep(ctx, reconnectPoll) {
+			return false
+		}
+	}
+	return true
 }
 
 // ensureKey creates the masters' key if the node has neither it nor an identity.
