@@ -63,6 +63,9 @@ func TestTokens_OnRealNodes(t *testing.T) {
 
 	master.Stop()
 	c.Wait("worker1 misses its master", func() bool { return strings.Contains(string(alice.Get(me).Body), "3023") })
+	if a := get(worker1, admin.Token); !strings.Contains(string(a.Body), "3023") {
+		t.Errorf("a token that worker1 can't check gets %s", a.Body)
+	}
 	master.Start()
 	c.WaitReady()
 	c.Wait("the token is good again", func() bool { return alice.Get(me).Status == http.StatusOK })

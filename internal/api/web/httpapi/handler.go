@@ -105,7 +105,7 @@ func (s *Server) answer(c *call) *operation.Answer {
 	if !login {
 		tokenErr = s.checkToken(c) // authenticate before checkLimits, because rate limits are per user
 	}
-	if refusal := s.checkLimits(c); refusal != nil {
+	if refusal := s.checkLimits(c, tokenErr); refusal != nil {
 		return s.audited(c, refusal)
 	}
 	switch {
@@ -209,7 +209,7 @@ func (c *call) accept(who auth.Identity) {
 
 // checkLimits counts the request against the rate limits. It returns an error answer if the
 // client has exceeded a limit, its address is blocked or the request body is too large.
-func (s *Server) checkLimits(c *call) *operation.Answer {
+func (s *Server) checkLimits(c *call, tokenErr error) *operation.Answer {
 	var excess int
 	var wait time.Duration
 	if c.who.User == "" {
@@ -226,7 +226,9 @@ func (s *Server) checkLimits(c *call) *operation.Answer {
 			return c.tooMany(fault.New(fault.TooManyEvents, detail), excess, wait)
 		}
 	}
-	if c.who.User == "" && s.cfg.Auth.Blocked(c.address) { // valid tokens bypass the block, because an operator may share the attacker's address
+	// An operator may share the attacker's address. So valid tokens bypass the block, and a
+	// token that can't be checked without the master gets that error instead.
+	if (errors.Is(tokenErr, errNoToken) || errors.Is(tokenErr, auth.ErrToken)) && s.cfg.Auth.Blocked(c.address) {
 		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.address.String())
 		return operation.Problem(fault.New(fault.LoginsBlocked, nil))
 	}
