@@ -20,9 +20,10 @@ type Settings struct {
 // Snapshot implements Source.
 func (s *Settings) Snapshot() *Snapshot {
 	r := s.Review()
-	if r == nil {
+	switch r {
+	case nil:
 		return nil
-	} else if r == s.reviewed {
+	case s.reviewed:
 		return s.snapshot
 	}
 	s.reviewed, s.snapshot = r, &Snapshot{
