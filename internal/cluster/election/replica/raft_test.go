@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -52,6 +53,7 @@ func TestLog_HasNoEntryAfterItsCompaction(t *testing.T) {
 		in := a.instance()
 		c.put(lease, "1")
 		c.eventually("the log is compacted", 3*time.Second, func() bool { return in.disk.snapshots.latest().Index == in.raft.LastIndex() })
+		synctest.Wait() // raft deletes the entries after it has stored the snapshot
 		var e raft.Log
 		if err := in.log.GetLog(in.raft.LastIndex(), &e); !errors.Is(err, raft.ErrLogNotFound) {
 			t.Errorf("GetLog returned %+v, %v", e, err)
