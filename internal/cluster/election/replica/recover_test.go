@@ -303,13 +303,14 @@ func TestCompaction_OldMasterGetsASnapshot(t *testing.T) {
 			go lease.Commit(t.Context(), ledger.Put(ledger.Keys, "lost", nil))
 		}
 		next, nextLease := c.master("b", "c")
+		_, in := next.current()
+		elected := in.raft.LastIndex()
 		for range 3 {
 			check.Must(c.t, nextLease.Commit(t.Context(), ledger.Put(ledger.Keys, "big", make([]byte, compactBytes/3))))
 		}
-		_, in := next.current()
 		c.eventually("the log is compacted", 3*time.Second, func() bool {
-			last, _ := in.disk.store.LastIndex()
-			return last == 0
+			first, _ := in.disk.store.FirstIndex()
+			return first == 0 || first > elected // the members' marks may follow the compaction
 		})
 		c.isolate("a", false)
 		c.put(nextLease, "next")
