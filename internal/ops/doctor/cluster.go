@@ -37,7 +37,7 @@ func (x *exam) cluster(ctx context.Context) {
 }
 
 // otherSettings reports the workers that don't run with the master's settings. The master raises
-// a condition for those that are behind.
+// its own condition for workers that are behind.
 func (x *exam) otherSettings(states []rollout.State) {
 	for _, s := range states {
 		switch name := logging.Quote(s.Node); {

@@ -137,7 +137,7 @@ func TestRollback_OfTheOnlyVoter(t *testing.T) {
 					c.kill("a")
 					c.kill("b")
 					a := c.start("a", old)
-					c.wantNoMaster("a") // although nobody can tell it again
+					c.wantNoMaster("a") // a remembers its rollback, although b is off
 					c.start("b")
 					time.Sleep(2 * time.Second)
 					check.Must(t, a.Promote(t.Context()))

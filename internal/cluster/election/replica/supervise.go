@@ -205,6 +205,6 @@ func (r *Replica) replace(next identity, t *tables, term uint64) error {
 // the log. halt ignores an earlier failure of the instance, because reopening runs into it
 // again.
 func (r *Replica) halt() error {
-	_ = r.stopInstance()
+	_ = r.stopInstance() // a failure is logged already
 	return r.closeOpened()
 }

@@ -75,8 +75,8 @@ func HeldBack(ctx context.Context, path string) (*Held, error) {
 
 // AcceptShrink records an operator's permission to send a held-back change to the
 // workers. The permission expires at until. The database at path must exist; the node
-// that owns it may be running. Each kind of change that is held gets a decision of its own.
-// If none is, the decision is for the next change of files.
+// that owns it may be running. Held files and held settings each get their own decision.
+// If nothing is held, the decision applies to the next change of files.
 func AcceptShrink(ctx context.Context, path string, until time.Time) (err error) {
 	o := options(path)
 	o.Readers, o.Existing = 1, true
