@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"testudo/internal/agents/db/wdb"
@@ -93,22 +92,28 @@ func (e *enrolTest) verdict() []keyhistory.Final {
 	return nil
 }
 
+// enrolLast enrols an agent after all faults and removals, so nothing can excuse the loss
+// of its key.
+func (e *enrolTest) enrolLast() keyhistory.Entry {
+	e.t.Helper()
+	master := e.f.Master()
+	r := e.h.Enrol(within(e.t, time.Minute), enrolAddress(master), keyhistory.Registration{Agent: "last", Node: master.Name, Name: "last"})
+	if r.Outcome != keyhistory.Done {
+		e.t.Fatalf("no enrolment after the faults: %s; the master's log ends:\n%s", r.Text, tail(master, 20))
+	}
+	return r.Entry
+}
+
 // checkDetectsLoss tests the checker itself: it deletes one key from a copy of the
 // final state and expects a finding.
-func (e *enrolTest) checkDetectsLoss(finals []keyhistory.Final) {
+func (e *enrolTest) checkDetectsLoss(finals []keyhistory.Final, gone keyhistory.Entry) {
 	e.t.Helper()
-	for _, gone := range slices.Backward(e.done) {
-		line := []byte(gone.ID + " " + gone.Name + " " + gone.Address + " " + gone.Key + "\n")
-		if !bytes.Contains(finals[0].Keys, line) {
-			continue
-		}
-		spoilt := slices.Clone(finals)
-		for i, f := range finals {
-			spoilt[i] = keyhistory.Final{Node: f.Node, Keys: bytes.Replace(f.Keys, line, nil, 1)}
-		}
-		if findings := e.h.Check(spoilt...); len(findings) == 1 && findings[0].Kind == keyhistory.Lost {
-			return
-		}
+	line := []byte(gone.ID + " " + gone.Name + " " + gone.Address + " " + gone.Key + "\n")
+	var spoilt []keyhistory.Final
+	for _, f := range finals {
+		spoilt = append(spoilt, keyhistory.Final{Node: f.Node, Keys: bytes.Replace(f.Keys, line, nil, 1)})
 	}
-	e.t.Error("the history check doesn't detect a lost key")
+	if findings := e.h.Check(spoilt...); len(findings) != 1 || findings[0].Kind != keyhistory.Lost {
+		e.t.Errorf("without the key of agent %s, the history check finds %v; want one lost key", gone.ID, findings)
+	}
 }

@@ -143,7 +143,7 @@ func TestKill_AtRandomInstants(t *testing.T) {
 			t.Fatalf("at kill %d, of %s", i, n.Name)
 		}
 	}
-	for ; !long.Enabled() && k.receiving == 0 && kills < 200; kills++ { // the short run may miss every transfer, so kill until one is hit
+	for limit := kills + 200; k.receiving == 0 && kills < limit; kills++ { // random kills may miss every transfer, so go on until one is hit
 		k.until, k.left = time.Now().Add(time.Second), 1
 		k.kill(t, worker, worker)
 	}

@@ -102,16 +102,16 @@ func TestLife_TerminatedDuringASync(t *testing.T) {
 	w := newWriter(master.Home, seedOf(t))
 	for round := range long.Pick(2, 4) {
 		n := []*fleet.Node{master, worker}[round%2]
-		for i := range long.Pick(2, 4) {
-			path := fmt.Sprintf("%s/%s-large%d", chaosDirs[2], magic, i)
-			body := make([]byte, 4<<20)
-			for k := range body {
-				body[k] = byte(w.rand.Uint32())
+		check.Within(t, time.Minute, func() string { // a transfer may end unseen, so each attempt causes a new one
+			for i := range long.Pick(2, 4) {
+				path := fmt.Sprintf("%s/%s-large%d", chaosDirs[2], magic, i)
+				body := make([]byte, 4<<20)
+				for k := range body {
+					body[k] = byte(w.rand.Uint32())
+				}
+				put(t, master, path, string(withHeader(path, body)))
 			}
-			put(t, master, path, string(withHeader(path, body)))
-		}
-		check.Within(t, 20*time.Second, func() string {
-			if receiving, _ := transferPhase(worker); !receiving {
+			if !check.Poll(5*time.Second, 2*time.Millisecond, func() bool { receiving, _ := transferPhase(worker); return receiving }) {
 				return "no package is on its way"
 			}
 			return ""
