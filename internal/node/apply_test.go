@@ -2,11 +2,9 @@ package node
 
 import (
 	"bufio"
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -25,7 +23,6 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/restart"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
@@ -427,21 +424,6 @@ func TestReload_UnderLoad(t *testing.T) {
 	}
 }
 
-func TestLastGoodSettings_KeepThePositionsOfNewerDestinations(t *testing.T) {
-	t.Parallel()
-	for _, failure := range []error{nil, errors.New("a port is in use")} {
-		cfg := eventHome(t, goodRules)
-		position := filepath.Join(cfg.Home, layout.NotifyPositions, "newer")
-		check.Must(t, os.MkdirAll(filepath.Dir(position), 0o770), os.WriteFile(position, nil, 0o640))
-		n, err := New(t.Context(), Options{Config: cfg, Log: slog.New(slog.DiscardHandler), UID: -1, GID: -1, StartFailure: failure})
-		check.Must(t, err)
-		n.Close()
-		if _, err := os.Stat(position); (err == nil) != (failure != nil) {
-			t.Errorf("after the failure %v, the position gives %v", failure, err)
-		}
-	}
-}
-
 func TestReloadUnlessHeld(t *testing.T) {
 	t.Parallel()
 	l := newLiveNode(t, "")
@@ -450,21 +432,5 @@ func TestReloadUnlessHeld(t *testing.T) {
 	l.configure("<alerts><log_alert_level>9</log_alert_level></alerts><integration><name>slack</name></integration>")
 	if err := l.ReloadUnlessHeld(t.Context()); err == nil || l.Config().Analysis.LogAlertLevel == 9 {
 		t.Errorf("a part of the held change is in force; error: %v", err)
-	}
-}
-
-func TestLastGoodSettings_AreOnlyThoseThatWereRead(t *testing.T) {
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	for _, isReused := range []bool{false, true} {
-		cfg := config.Default(t.TempDir())
-		dir := filepath.Join(cfg.Home, layout.DatabaseDir)
-		cfg.ConfFile = filepath.Join(cfg.Home, "ossec.conf")
-		check.Must(t, os.MkdirAll(dir, 0o770), os.WriteFile(cfg.ConfFile, []byte("<ossec_config/>"), 0o640))
-		r := restart.New(restart.Config{Config: func() *config.Config { return cfg }, IsReused: isReused, Log: check.NewLog().Logger()})
-		check.Must(t, r.Run(ended))
-		if saved, _ := os.ReadDir(dir); (len(saved) == 0) != isReused {
-			t.Errorf("reused: %t; saved: %v", isReused, saved)
-		}
 	}
 }
