@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -60,6 +62,10 @@ const CommandTime = 5 * time.Minute
 
 // electionTime is how long a command waits for the election of a master.
 const electionTime = 30 * time.Second
+
+// settleTime is how long a transfer waits for the members to take up their new roles, so that
+// its report doesn't show the change itself as a problem.
+const settleTime = 5 * time.Second
 
 var errNotEligible = errors.New("this node isn't master-eligible; run the command on a node that is, or begin with 'testudo ctl masters add'")
 
@@ -146,7 +152,19 @@ func transfer(ctx context.Context, own *replica.Replica, name string) (string, e
 		return "", err
 	}
 	s, err := waitMaster(ctx, own, name)
+	if err == nil {
+		waitReady(ctx, own)
+	}
 	return s.Master + " is the master.", err
+}
+
+// waitReady waits at most settleTime for all members that answer to be ready.
+func waitReady(ctx context.Context, own *replica.Replica) {
+	ctx, cancel := context.WithTimeout(ctx, settleTime)
+	defer cancel()
+	isUnready := func(m replica.Member) bool { return m.NotReady != "" }
+	for slices.ContainsFunc(own.Survey(ctx).Members, isUnready) && lifecycle.Sleep(ctx, settleTime/100) {
+	}
 }
 
 // waitMaster waits until the named node is the master, or any node if name is empty.
