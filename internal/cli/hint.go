@@ -46,7 +46,7 @@ func (e *env) completeHints(run *kong.Context) {
 	}
 	dir, _ := home.Locate(given)
 	e.hints = &hints{root: run.Model.Node, program: programName(e.args[0]), isWorker: sync.OnceValue(func() bool {
-		return run.Selected().Name == "join" || mayBeWorker(dir)
+		return run.Selected().Name == "join" || isWitness(dir) || mayBeWorker(dir)
 	})}
 	e.hints.setHome(dir)
 	e.err = hintWriter{e.err, e.hints.completer(false)}

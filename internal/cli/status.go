@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
@@ -46,6 +47,8 @@ type statusReport struct {
 	PID     int    `json:"pid,omitempty"`
 	ctl.Status
 	Error string `json:"error,omitempty"` // why a running node gave no answer
+
+	witness replica.State // empty unless the home is a witness's
 }
 
 func (r statusReport) ready() bool { return r.Ready != nil && *r.Ready }
@@ -117,16 +120,18 @@ func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
 	if r.PID, r.Running, err = ctl.FindProcess(ctx, dir); err != nil {
 		return r, err
 	}
+	if r.Running {
+		r.State = "running"
+	}
 	if isWitness(dir) {
 		w := witnessCmd{Dir: dir}
-		err = w.useIdentity()
-		if r.Status = (ctl.Status{Node: w.Name, Role: string(identity.Witness), Ready: new(r.Running)}); r.Running {
-			r.State = "running"
+		if err = w.useIdentity(); err == nil {
+			r.witness, err = replica.WitnessState(dir)
 		}
+		r.Status = ctl.Status{Node: w.Name, Role: string(identity.Witness), Ready: new(r.Running && r.witness == replica.StateWitness)}
 		return r, err
 	}
 	if r.Running {
-		r.State = "running"
 		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
 		if r.Status, err = ctl.New(dir).Status(ctx); err == nil {
@@ -155,8 +160,12 @@ func (r statusReport) summary() string {
 		return node + " is not running. It has crashed or was killed; see " + layout.ClusterLog + "."
 	case !r.Running:
 		return node + " is not running. Start it with 'testudo node'."
-	case r.Role == string(identity.Witness):
-		return running + ". Whether it votes, 'testudo ctl masters' on a node shows."
+	case r.witness == replica.StateRemoved:
+		return running + ", but an operator has removed it; see 'testudo doctor'."
+	case r.witness == replica.StateJoining:
+		return running + ", but isn't a member yet; see " + layout.ClusterLog + "."
+	case r.witness == replica.StateWitness:
+		return running + " and is a member. To see whether the master reaches it, run 'testudo ctl masters' on a node."
 	case r.Error != "":
 		return running + ", but doesn't answer. Unless it is starting or stopping, see 'testudo doctor'."
 	case r.Ready == nil:

@@ -167,6 +167,21 @@ func HasState(dir string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
+// WitnessState returns the state that the witness in dir has saved last: StateJoining,
+// StateWitness or StateRemoved.
+func WitnessState(dir string) (State, error) {
+	path := filepath.Join(dir, identityFile)
+	id := identity{Witness: true}
+	if data, err := os.ReadFile(filepath.Clean(path)); errors.Is(err, fs.ErrNotExist) {
+		return StateJoining, nil
+	} else if err != nil {
+		return "", err
+	} else if err := json.Unmarshal(data, &id); err != nil {
+		return "", fmt.Errorf("%s is damaged: %w", path, err)
+	}
+	return stateOf(id, nil), nil
+}
+
 // readIdentity returns the saved identity, or a new one if there is none.
 func readIdentity(cfg Config) (identity, error) {
 	path := filepath.Join(cfg.Dir, identityFile)
