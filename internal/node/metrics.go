@@ -26,6 +26,7 @@ import (
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/config"
 	"testudo/internal/node/haproxy"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
@@ -67,11 +68,13 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	s.run("survey", functions.survey.Run)
 	s.show(snapshotOf("descriptors", b.budget.Status))
 	s.show(snapshotOf("conditions", b.health.All))
+	s.applies("profiles", func(c *config.Config) []any { return []any{&c.Testudo.Metrics.Profiles} }, nil)
 	address := b.cfg.Testudo.Metrics.Address // no check here: package config warns if this isn't a loopback address
 	if address == "" {
 		return s
 	}
 	server := &status.Server{Registry: b.metrics, Health: b.health, Ready: ready, Election: election.viewOrNil, Log: b.log}
+	server.Profiles = func() bool { return b.current().Testudo.Metrics.Profiles }
 	server.Conns = b.budget.Claim("metrics", descriptors.Medium, status.MaxConns).Limit()
 	listener, err := server.Listen(ctx, address)
 	if err != nil {

@@ -132,7 +132,8 @@ type ExecutorSettings struct {
 
 // MetricsSettings is the "metrics" section of testudo.yaml.
 type MetricsSettings struct {
-	Address string // host:port that serves /metrics, /healthz and /readyz; empty disables them
+	Address  string // host:port that serves /metrics, /healthz and /readyz; empty disables them
+	Profiles bool   // also serve /debug/pprof, to clients on the same machine
 }
 
 // LogSettings is the "log" section of testudo.yaml.

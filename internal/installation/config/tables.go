@@ -73,6 +73,8 @@ func settingFields() []field {
 			doc: "Take the settings and ruleset/ from the master: true, false, or auto for a node that has\njoined. Addresses, ports, services and anything in etc/overrides.yaml stay the node's own."},
 		{path: "metrics.address", check: checkListen, at: func(c *Config) any { return &c.Testudo.Metrics.Address },
 			doc: "Where /metrics, /healthz and /readyz are served, as host:port. \"\" turns them off.\nThere is no password: keep it on the loopback address or behind a firewall."},
+		{path: "metrics.profiles", at: func(c *Config) any { return &c.Testudo.Metrics.Profiles },
+			doc: "Also serve Go's profiles at /debug/pprof/, to clients on this machine only."},
 		{path: "log.format", check: checkLogFormat, at: func(c *Config) any { return &c.Testudo.Log.Format },
 			doc: "Format of logs/cluster.log: \"text\" (as in Wazuh) or \"json\"."},
 	}

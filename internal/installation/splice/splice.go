@@ -18,7 +18,7 @@ import (
 // A path includes everything below it.
 var ownSettings = strings.Fields(`cluster remote.port remote.local_ip remote.ipv6
 	auth.disabled auth.port auth.ipv6 auth.ssl_manager_cert auth.ssl_manager_key
-	version masters services settings.follow metrics.address enrolment.address executor.program
+	version masters services settings.follow metrics.address metrics.profiles enrolment.address executor.program
 	api.host api.port api.https.key api.https.cert`)
 
 // sharedExceptions lists the exceptions to ownSettings.

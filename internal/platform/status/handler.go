@@ -38,6 +38,7 @@ func (s *Server) handler() http.Handler {
 		mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { s.writeJSON(w, s.Registry, true) })
 		mux.Handle("GET /metrics", s.Registry.Handler())
 	}
+	mux.HandleFunc("/debug/pprof/", s.serveProfile)
 	return withHeaders(mux)
 }
 

@@ -26,6 +26,7 @@ type Server struct {
 	Health   *Board      // source of the conditions in /healthz and /readyz
 	Ready    func() bool // nil means always ready
 	Election func() any  // returns the election state to show in /healthz and /readyz, or nil
+	Profiles func() bool // whether /debug/pprof/ is served at the moment; nil means never
 	Conns    int         // limit of open connections; further clients wait in the listen backlog
 	Log      *slog.Logger
 }
