@@ -147,6 +147,14 @@ func listenerHint(err error) string {
 // node has no such port.
 func (s *agentListener) ready() bool { return s.listener == nil || s.listener.Serving() }
 
+// whyTurnsAway returns why the node sends its agents to other nodes, or "" if it doesn't.
+func (s *agentListener) whyTurnsAway() string {
+	if s.listener == nil {
+		return ""
+	}
+	return s.listener.WhyTurnsAway()
+}
+
 // portStatus returns the status of the agents' port, or nil if the node has no such port.
 func (s *agentListener) portStatus() *report.Port {
 	if s.listener == nil {

@@ -205,7 +205,7 @@ func (n *Node) buildOperations(ctx context.Context) error {
 	b, roles := n.base, &n.roles
 	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles)
 	n.add(n.http)
-	n.add(newMetrics(ctx, b, n.files, n.election, n.functions, roles, n.ready))
+	n.add(newMetrics(ctx, b, n.files, n.election, n.functions, roles, n.takesAgents))
 	keeper, err := newUpkeep(ctx, b, n.provided, n.sockets)
 	if n.add(keeper); err != nil {
 		return err

@@ -30,6 +30,11 @@ func (n *Node) whyNotReady() string {
 	return ""
 }
 
+// takesAgents is like ready, but also false while the node turns its agents away. Load
+// balancers get this answer. A drained node is still ready to be the master, and its start
+// still counts as a success.
+func (n *Node) takesAgents() bool { return n.ready() && n.listen.whyTurnsAway() == "" }
+
 // whyUnwell is like whyNotReady, but also objects to a worker that is cut off from its master.
 func (n *Node) whyUnwell() string {
 	if w := n.roles.latest().worker; w != nil && w.member.Connected().IsZero() {

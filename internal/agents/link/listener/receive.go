@@ -168,6 +168,9 @@ func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte)
 		return
 	}
 	l.count.control.Add(1)
+	if l.sendsElsewhere(s.agent, c, text) {
+		return
+	}
 	p := (&link{c, from, s.registration}).peer(s.registration)
 	s.agent.controlMu.Lock()
 	defer s.agent.controlMu.Unlock()

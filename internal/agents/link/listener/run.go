@@ -28,8 +28,11 @@ type Listener struct {
 	c   Config
 	log *slog.Logger
 
-	tcp *net.TCPListener
-	udp *udpServer
+	address   netip.AddrPort
+	tcp       *net.TCPListener // replaced when the port opens again; see runAdmission
+	udp       *udpServer
+	accepted  uint64 // number of the latest connection
+	admission admission
 
 	keys     *keyTable
 	counters *counters
@@ -50,6 +53,8 @@ type Listener struct {
 	undecrypted *slog.Logger // rate-limited log of decryption failures
 	failing     logging.Recurring
 	serving     atomic.Bool
+
+	cannotReopen atomic.Bool // another program has taken the closed TCP port
 
 	keyRefusal atomic.Pointer[string] // why a message was last refused for an unknown or wrong key
 }
@@ -86,6 +91,7 @@ func New(c Config) (*Listener, error) {
 		c: c, log: c.Log, keys: newKeyTable(c.Home, c.Log), counters: counters, pending: newPendingConns(c.MaxPending, c.Descriptors.Agents()),
 		conns: map[*conn]struct{}{}, dropped: dropped.New(c.Log, c.Metrics), undecrypted: logging.Limited(c.Log),
 	}
+	l.admission.changed = make(chan struct{}, 1)
 	l.life, l.kill = context.WithCancel(context.Background())
 	l.window.Store(l.newWindow())
 	if err := l.listen(); err != nil {
@@ -111,29 +117,41 @@ func (l *Listener) listen() error {
 }
 
 func (l *Listener) bind() error {
-	family := "4"
-	if l.c.IPv6 {
-		family = ""
-	}
 	address := l.c.Address
 	if l.c.TCP {
-		config := net.ListenConfig{KeepAliveConfig: l.c.KeepAlive, Control: boundBuffers}
-		tcp, err := config.Listen(context.Background(), "tcp"+family, address)
-		if err != nil {
+		if err := l.bindTCP(address); err != nil {
 			return err
 		}
-		l.tcp = tcp.(*net.TCPListener)
-		address = l.tcp.Addr().String() // if port 0 was requested, UDP uses the port that TCP got
+		l.address = l.tcp.Addr().(*net.TCPAddr).AddrPort()
+		address = l.address.String() // if port 0 was requested, UDP uses the port that TCP got
 	}
 	if !l.c.UDP {
 		return nil
 	}
-	udp, err := net.ListenPacket("udp"+family, address)
+	udp, err := net.ListenPacket(l.network("udp"), address)
 	if err != nil {
 		return err
 	}
 	l.udp = newUDPServer(l, udp.(*net.UDPConn))
+	l.address = cmp.Or(l.address, udp.LocalAddr().(*net.UDPAddr).AddrPort())
 	return nil
+}
+
+func (l *Listener) bindTCP(address string) error {
+	config := net.ListenConfig{KeepAliveConfig: l.c.KeepAlive, Control: boundBuffers}
+	tcp, err := config.Listen(context.Background(), l.network("tcp"), address)
+	if err == nil {
+		l.tcp = tcp.(*net.TCPListener)
+	}
+	return err
+}
+
+// network returns the name that package net has for a protocol in the configured address families.
+func (l *Listener) network(protocol string) string {
+	if l.c.IPv6 {
+		return protocol
+	}
+	return protocol + "4"
 }
 
 // socketBuffer is the size of a connection's kernel buffer in each direction. Without a
@@ -153,12 +171,7 @@ func boundBuffers(_, _ string, raw syscall.RawConn) error {
 }
 
 // Addr returns the address that the listener is bound to.
-func (l *Listener) Addr() netip.AddrPort {
-	if l.tcp != nil {
-		return l.tcp.Addr().(*net.TCPAddr).AddrPort()
-	}
-	return l.udp.conn.LocalAddr().(*net.UDPAddr).AddrPort()
-}
+func (l *Listener) Addr() netip.AddrPort { return l.address }
 
 // Serving reports whether Run has started and its context hasn't ended yet.
 func (l *Listener) Serving() bool { return l.serving.Load() }
@@ -208,19 +221,10 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 		l.tasks.Go(l.udp.read)
 		l.tasks.Go(l.udp.submit)
 	}
-	accepting := make(chan struct{})
-	if l.tcp != nil {
-		go func() {
-			defer close(accepting)
-			l.accept(ctx)
-		}()
-	} else {
-		close(accepting)
-	}
 	l.serving.Store(true)
-	<-ctx.Done()
+	l.runAdmission(ctx)
 	l.serving.Store(false)
-	l.stop(accepting)
+	l.stop()
 	close(stopped)
 	l.kill()
 	helpers.Wait()
@@ -248,7 +252,7 @@ func (l *Listener) housekeep(ticks <-chan time.Time, stop <-chan struct{}) {
 const acceptPause = 100 * time.Millisecond
 
 func (l *Listener) accept(ctx context.Context) {
-	for number := uint64(1); ; number++ {
+	for {
 		tcp, err := l.tcp.AcceptTCP()
 		if errors.Is(err, net.ErrClosed) {
 			return
@@ -262,11 +266,16 @@ func (l *Listener) accept(ctx context.Context) {
 			}
 			continue
 		}
-		if c, ok := l.wrap(tcp, number); !ok || !l.pending.enter(ctx, c) {
+		l.accepted++
+		c, ok := l.wrap(tcp, l.accepted)
+		if !ok || !l.pending.enter(ctx, c) {
 			_ = tcp.Close()
-		} else {
-			l.tasks.Go(func() { l.serve(c) })
+			continue
 		}
+		l.mu.Lock()
+		l.conns[c] = struct{}{}
+		l.mu.Unlock()
+		l.tasks.Go(func() { l.serve(c) })
 	}
 }
 
@@ -282,9 +291,6 @@ func (l *Listener) wrap(tcp *net.TCPConn, number uint64) (*conn, bool) {
 
 func (l *Listener) serve(c *conn) {
 	l.log.Debug("New TCP connection", slog.Uint64("connection", c.number), slog.String("from", c.remote.String()))
-	l.mu.Lock()
-	l.conns[c] = struct{}{}
-	l.mu.Unlock()
 	l.count.connections.Add(1)
 	defer l.count.connections.Add(-1)
 	c.serve()

@@ -96,6 +96,7 @@ type outbox struct {
 	size    int  // unwritten bytes, including those that flush is writing
 	writing bool // flush is running
 	closed  bool
+	sealed  bool // the last message is written or queued; see sendLast
 
 	current []byte // input of tryWrite, which stores the number of bytes written in n
 	n       int
@@ -106,7 +107,7 @@ type outbox struct {
 func (c *conn) write(frame []byte) error {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
-	if c.out.closed {
+	if c.out.closed || c.out.sealed {
 		return ErrNotConnected
 	}
 	if c.out.writing {

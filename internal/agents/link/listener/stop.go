@@ -10,26 +10,19 @@ import (
 // older than Wazuh 4.3 ignore the request and are disconnected after this time.
 const leaveTime = time.Second
 
-var reconnectMessage = []byte("#!-force_reconnect")
-
-// stop closes all connections without losing events. It lets agents close first,
-// because that guarantees delivery of everything they sent, even through a load
-// balancer.
-func (l *Listener) stop(accepting <-chan struct{}) {
-	if l.tcp != nil {
-		_ = l.tcp.Close()
-	}
-	<-accepting
+// stop dismisses all agents, and returns once their connections have ended and their events are
+// delivered. The TCP port must be closed.
+func (l *Listener) stop() {
+	l.TurnAway("it is stopping") // else an agent that uses UDP would connect again before the port closes
 	began := time.Now()
-	if l.udp != nil {
-		l.dismissUDP()
-		_ = l.udp.conn.SetReadDeadline(began.Add(leaveTime / 10)) // leave time to read the datagrams already received
-	}
-	for _, c := range l.connections() {
-		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout))
-		if a := c.agent.Load(); a != nil {
-			_ = l.sendOn(a, c, reconnectMessage)
+	for _, d := range l.departures() {
+		if d.conn != nil {
+			_ = d.conn.tcp.SetReadDeadline(began.Add(l.c.StopTimeout))
 		}
+		l.dismiss(d)
+	}
+	if l.udp != nil {
+		_ = l.udp.conn.SetReadDeadline(time.Now().Add(leaveTime / 10)) // leave time to read the datagrams already received
 	}
 	ended := make(chan struct{})
 	go func() {
@@ -45,7 +38,6 @@ func (l *Listener) stop(accepting <-chan struct{}) {
 	}
 	l.pending.closeIdle(time.Now())
 	for _, c := range l.connections() {
-		_ = c.tcp.SetReadDeadline(began.Add(l.c.StopTimeout)) // also covers connections that were added after the loop above
 		_ = c.tcp.CloseWrite()
 	}
 	patience.Reset(l.c.StopTimeout)
@@ -54,21 +46,6 @@ func (l *Listener) stop(accepting <-chan struct{}) {
 	case <-patience.C:
 		l.kill()
 		<-ended
-	}
-}
-
-// dismissUDP asks UDP agents to reconnect. Otherwise they would keep sending events to
-// a closed port until their keep-alives time out.
-func (l *Listener) dismissUDP() {
-	var agents []Peer
-	l.Connected(func(p Peer) bool {
-		if p.UDP {
-			agents = append(agents, p)
-		}
-		return true
-	})
-	for _, p := range agents {
-		_ = l.Reply(p, reconnectMessage)
 	}
 }
 

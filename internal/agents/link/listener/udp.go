@@ -62,7 +62,9 @@ func (d *udpServer) handleMessage(wire []byte, from netip.AddrPort) {
 	}
 	if bytes.HasPrefix(wire, []byte(envelope.Ping)) {
 		d.l.count.pings.Add(1)
-		_ = d.l.writeUDP([]byte(envelope.Pong), from)
+		if !d.l.admission.isClosed() { // a ping is a health check
+			_ = d.l.writeUDP([]byte(envelope.Pong), from)
+		}
 		return
 	}
 	var s sender

@@ -1,0 +1,264 @@
+package listener
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+// This file sends agents to other nodes without losing their events.
+
+const (
+	// dismissBatch agents are asked to leave every dismissInterval: 2,000 a second.
+	dismissBatch    = 200
+	dismissInterval = 100 * time.Millisecond
+	// dismissPatience is how long a dismissed agent gets to close its connection, before the
+	// listener closes its own half. Agents older than Wazuh 4.3 leave only then.
+	dismissPatience = 3 * time.Second
+
+	portClosed = "agents-port-closed" // a health condition
+)
+
+var (
+	reconnectMessage = []byte("#!-force_reconnect")
+	// Any reply but an ack makes an agent give up its attempt at once. Since 4.6 it logs the text.
+	elsewhereMessage = []byte(`#!-err {"message":"This node sends its agents to other nodes"}`)
+	startupMark      = []byte("agent startup ")
+)
+
+// admission holds the reasons for which the listener turns agents away.
+type admission struct {
+	changed chan struct{} // wakes runAdmission
+
+	mu      sync.Mutex
+	reasons []string
+	leaving []departure // connections that haven't been asked to leave yet
+}
+
+// departure is a TCP connection, or else the UDP link of an agent.
+type departure struct {
+	conn *conn
+	peer Peer
+}
+
+// TurnAway makes the listener send its agents to other nodes, until TakeBack is called with the
+// same reason. The reason is a clause such as "it is drained"; several reasons can hold at once.
+// The TCP port closes, and connected agents are asked to leave in batches. The listener still
+// reads everything that they have sent. The UDP port stays open for late events, but refuses
+// start-up messages and doesn't answer pings.
+//
+// TurnAway doesn't block. It may be called repeatedly, and before Run.
+func (l *Listener) TurnAway(reason string) {
+	a := &l.admission
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !slices.Contains(a.reasons, reason) {
+		a.reasons = append(a.reasons, reason)
+		wakeup.Notify(a.changed)
+	}
+}
+
+// TakeBack withdraws a reason of TurnAway, if it holds. The port opens again once none is left.
+func (l *Listener) TakeBack(reason string) {
+	a := &l.admission
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if i := slices.Index(a.reasons, reason); i >= 0 {
+		a.reasons = slices.Delete(a.reasons, i, i+1)
+		wakeup.Notify(a.changed)
+	}
+}
+
+// WhyTurnsAway returns the reasons of TurnAway that hold, or "" if the listener takes agents.
+func (l *Listener) WhyTurnsAway() string {
+	a := &l.admission
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if len(a.reasons) == 0 && l.cannotReopen.Load() {
+		return "it can't open the agents' port again"
+	}
+	return strings.Join(a.reasons, ", and ")
+}
+
+func (a *admission) isClosed() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.reasons) > 0
+}
+
+// setLeaving replaces the connections that wait to be dismissed.
+func (a *admission) setLeaving(all []departure) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.leaving = all
+}
+
+// nextBatch removes and returns the connections to dismiss next.
+func (a *admission) nextBatch() []departure {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	n := min(len(a.leaving), dismissBatch)
+	batch := a.leaving[:n]
+	if a.leaving = a.leaving[n:]; len(a.leaving) == 0 {
+		a.leaving = nil
+	}
+	return batch
+}
+
+// runAdmission accepts connections while no reason to turn agents away holds, and dismisses
+// agents. It owns l.tcp, and returns with the port closed once ctx ends.
+func (l *Listener) runAdmission(ctx context.Context) {
+	closePort := l.startAccepting(ctx)
+	defer func() { closePort() }()
+	for isOpen := true; ctx.Err() == nil; {
+		var again <-chan time.Time
+		switch mustClose := l.admission.isClosed(); {
+		case mustClose && isOpen:
+			closePort()
+			isOpen = false
+			all := l.departures()
+			l.admission.setLeaving(all)
+			l.log.Info(fmt.Sprintf("The node sends its agents to other nodes, because %s.", l.WhyTurnsAway()), slog.Int("agents", len(all)))
+		case !mustClose && !isOpen:
+			l.admission.setLeaving(nil)
+			if isOpen = l.reopen(); isOpen {
+				closePort = l.startAccepting(ctx)
+				l.log.Info("The node takes agents again.")
+			} else {
+				again = time.After(time.Second)
+			}
+		}
+		for _, d := range l.admission.nextBatch() {
+			l.dismiss(d)
+			if again == nil {
+				again = time.After(dismissInterval)
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-l.admission.changed:
+		case <-again:
+		}
+	}
+}
+
+// startAccepting serves the TCP port, if there is one, until the returned function closes it.
+func (l *Listener) startAccepting(ctx context.Context) (closePort func()) {
+	if !l.c.TCP {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var accepting sync.WaitGroup
+	accepting.Go(func() { l.accept(ctx) })
+	return func() {
+		cancel()
+		_ = l.tcp.Close()
+		accepting.Wait()
+	}
+}
+
+// reopen binds the TCP port again, and reports whether that worked.
+func (l *Listener) reopen() bool {
+	if !l.c.TCP {
+		return true
+	}
+	err := l.bindTCP(l.address.String())
+	l.cannotReopen.Store(err != nil)
+	if err != nil {
+		l.c.Health.Raise(portClosed, status.Critical, fmt.Sprintf("Can't open the agents' port again: %v.", err),
+			"Stop the program that has taken the port; the node retries every second.")
+		l.failing.Fail(l.log, slog.LevelError, "Can't open the agents' port again; retrying every second", slog.Any("err", err))
+		return false
+	}
+	l.c.Health.Clear(portClosed)
+	return true
+}
+
+// departures returns all TCP connections and UDP links.
+func (l *Listener) departures() (all []departure) {
+	for _, c := range l.connections() {
+		all = append(all, departure{conn: c})
+	}
+	if l.udp != nil {
+		l.Connected(func(p Peer) bool {
+			if p.UDP {
+				all = append(all, departure{peer: p})
+			}
+			return true
+		})
+	}
+	return all
+}
+
+// dismiss asks an agent to reconnect. It lets the agent close first, because that guarantees
+// the delivery of everything that the agent has sent, even through a load balancer.
+func (l *Listener) dismiss(d departure) {
+	c := d.conn
+	if c == nil {
+		if a := l.keys.byID([]byte(d.peer.ID)); a != nil {
+			l.sendLastDatagram(a, reconnectMessage)
+		}
+		return
+	}
+	if a := c.agent.Load(); a != nil {
+		c.sendLast(a, reconnectMessage)
+	}
+	time.AfterFunc(dismissPatience, c.closeWriteWhenRead)
+}
+
+// sendLast sends a message, and refuses all later ones. An agent's kernel resets a closed
+// connection if more data arrives, and drops the events that it hasn't sent yet.
+func (c *conn) sendLast(a *agentState, message []byte) {
+	_ = c.l.sendOn(a, c, message) // if it fails, the agent leaves at the end of dismissPatience
+	c.out.mu.Lock()
+	defer c.out.mu.Unlock()
+	c.out.sealed = true
+}
+
+// closeWriteWhenRead closes the listener's half of the connection. It waits while the
+// listener is behind with reading, because a load balancer may answer by closing both halves,
+// and drop what it holds.
+func (c *conn) closeWriteWhenRead() {
+	if c.throttled.Load() && !c.hasEnded() {
+		time.AfterFunc(dismissPatience, c.closeWriteWhenRead)
+		return
+	}
+	_ = c.tcp.CloseWrite()
+}
+
+// sendLastDatagram sends a message to an agent that uses UDP, which then no longer counts as
+// connected. If the datagram is lost, the agent's next keep-alive gets another.
+func (l *Listener) sendLastDatagram(a *agentState, message []byte) {
+	if k := a.link.Load(); k != nil && k.conn == nil {
+		_ = l.sendUDP(a, k, message)
+		a.link.CompareAndSwap(k, nil)
+	}
+}
+
+// sendsElsewhere answers a control message itself if the agent must go to another node, and
+// reports whether it did. c is nil for UDP.
+func (l *Listener) sendsElsewhere(a *agentState, c *conn, text []byte) bool {
+	isStartup := bytes.HasPrefix(text, startupMark)
+	switch {
+	case c != nil && !isStartup, !l.admission.isClosed():
+		return false
+	case c != nil:
+		c.sendLast(a, elsewhereMessage)
+		c.replace() // the agent would keep the connection open until its next attempt
+	case isStartup:
+		l.sendLastDatagram(a, elsewhereMessage)
+	case bytes.HasPrefix(text, []byte("agent shutdown ")), bytes.HasPrefix(text, []byte("req ")):
+		return false
+	default:
+		l.sendLastDatagram(a, reconnectMessage)
+	}
+	return true
+}

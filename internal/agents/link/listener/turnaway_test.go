@@ -1,0 +1,97 @@
+package listener
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"testing"
+
+	"testudo/internal/platform/status"
+	"testudo/internal/testkit/check"
+)
+
+func (n *node) acceptsTCP() bool {
+	c, err := net.Dial("tcp", n.l.Addr().String())
+	if err == nil {
+		c.Close()
+	}
+	return err == nil
+}
+
+func TestTurnAway_ReadsWhatWasSent(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	c := n.dial("tcp", threeKeys)
+	c.startUp()
+	n.l.TurnAway("it is drained")
+	c.expect("#!-force_reconnect")
+	if n.acceptsTCP() {
+		t.Error("the port is open")
+	}
+	check.Eventually(t, "that nothing more is sent", func() bool { return errors.Is(n.l.Send("001", []byte("x")), ErrNotConnected) })
+	for i := range 100 {
+		c.send(fmt.Sprint("1:a:", i))
+	}
+	c.conn.Close()
+	for i := range 100 {
+		if got, want := next(t, n.events), fmt.Sprint("1:[001] (web-01) any->a:", i); got != want {
+			t.Fatalf("event %q, want %q", got, want)
+		}
+	}
+}
+
+func TestTurnAway_OldAgentSeesTheEnd(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	c := n.dial("tcp", threeKeys)
+	c.startUp()
+	n.l.TurnAway("it is drained")
+	c.expect("#!-force_reconnect")
+	c.expectClosed()
+	c.send("1:a:late")
+	next(t, n.events)
+}
+
+func TestTurnAway_UntilTheLastReasonEnds(t *testing.T) {
+	t.Parallel()
+	health := status.NewBoard()
+	n := start(t, threeKeys, func(_ *node, c *Config) { c.Health = health })
+	n.l.TurnAway("a")
+	n.l.TurnAway("b")
+	n.l.TurnAway("a")
+	if got := n.l.WhyTurnsAway(); got != "a, and b" {
+		t.Errorf("reasons: %q", got)
+	}
+	n.l.TakeBack("a")
+	var other net.Listener
+	check.Eventually(t, "a free port", func() bool {
+		other, _ = net.Listen("tcp", n.l.Addr().String())
+		return other != nil
+	})
+	n.l.TakeBack("b")
+	check.Eventually(t, "the condition", func() bool { return health.Worst() == status.Critical && n.l.WhyTurnsAway() != "" })
+	other.Close()
+	check.Eventually(t, "an open port", func() bool { return health.Worst() == 0 && n.l.WhyTurnsAway() == "" })
+	n.dial("tcp", threeKeys).startUp()
+}
+
+func TestTurnAway_UDP(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	c := n.dial("udp", threeKeys)
+	c.startUp()
+	n.l.TurnAway("it is drained")
+	c.expect("#!-force_reconnect")
+	c.send("1:a:late")
+	next(t, n.events)
+	c.send("#!-Linux\n") // a keep-alive, as if the request had been lost
+	c.expect("#!-force_reconnect")
+	c.send("#!-agent startup ")
+	c.expect(string(elsewhereMessage))
+	check.Eventually(t, "that the agent has left", func() bool {
+		_, err := n.l.Peer("001")
+		return errors.Is(err, ErrNotConnected)
+	})
+	n.l.TakeBack("it is drained")
+	c.startUp()
+}
