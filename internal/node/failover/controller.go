@@ -66,6 +66,7 @@ type Controller struct {
 	cfg       Config
 	announcer *findmaster.Announcer
 	follower  *findmaster.Worker
+	feed      ledger.Feed
 
 	election    atomic.Pointer[election]      // nil unless the node is master-eligible
 	fixedMaster atomic.Bool                   // whether the node is the master while there is no election
@@ -130,6 +131,10 @@ func (c *Controller) Replica() *replica.Replica {
 	}
 	return nil
 }
+
+// Feed returns the changes of the node's copy of the ledger. It lasts as long as the node,
+// which may enter and leave the election meanwhile.
+func (c *Controller) Feed() *ledger.Feed { return &c.feed }
 
 // FirstRole returns the role with which Run begins.
 func (c *Controller) FirstRole() Role {

@@ -120,7 +120,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(home.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
 		Seeds: addresses(slices.Concat(listed(cfg), others)), MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout,
-		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Health: c.cfg.Health, Readiness: c.readiness,
+		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Health: c.cfg.Health, Readiness: c.readiness, Feed: &c.feed,
 	}, c.announce)
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
 )
 
@@ -42,6 +43,7 @@ type process struct {
 	log     *slog.Logger
 	port    *port
 	replica *replica.Replica
+	feed    ledger.Feed
 	master  atomic.Pointer[master] // nil unless the process accepts requests as a master
 
 	stop   context.CancelFunc
@@ -63,7 +65,7 @@ func (n *node) start() {
 	p.replica, err = replica.Open(replica.Config{
 		Dir: filepath.Join(n.home, home.MastersDir), Cluster: "wazuh", Name: n.name, Address: n.address,
 		Witness: n.witness, Seeds: s.addresses(), MayFound: n == s.nodes[0],
-		Net: p.port, NoSync: true, Disk: p.disk, CompactBytes: s.compactBytes, Log: p.log,
+		Net: p.port, NoSync: true, Disk: p.disk, CompactBytes: s.compactBytes, Log: p.log, Feed: &p.feed,
 	})
 	if err != nil {
 		s.fail("%s doesn't start: %v", n.name, err)

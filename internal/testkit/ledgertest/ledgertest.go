@@ -24,6 +24,15 @@ type Ledger struct {
 	contents map[manifest.Digest][]byte
 	current  *Lease
 	commits  int
+
+	feed      ledger.Feed // locked before mu
+	connected sync.Once
+}
+
+// Feed returns the ledger's changes, as a node's copy would show them.
+func (l *Ledger) Feed() *ledger.Feed {
+	l.connected.Do(func() { l.feed.Replace((&Lease{l: l}).All) })
+	return &l.feed
 }
 
 // Elect ends the current term and returns the lease of the next.
@@ -67,7 +76,14 @@ func (s *Lease) Resigned() error {
 }
 
 // Commit implements ledger.Lease.
-func (s *Lease) Commit(ctx context.Context, changes ...ledger.Change) error {
+func (s *Lease) Commit(ctx context.Context, changes ...ledger.Change) (err error) {
+	s.l.feed.Update(func(report reporter) { err = s.commit(ctx, changes, report) })
+	return err
+}
+
+type reporter = func(table ledger.Table, before, after *ledger.Record)
+
+func (s *Lease) commit(ctx context.Context, changes []ledger.Change, report reporter) error {
 	l := s.l
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,11 +107,17 @@ func (s *Lease) Commit(ctx context.Context, changes ...ledger.Change) error {
 		if l.tables[c.Table] == nil {
 			l.tables[c.Table] = map[string]ledger.Record{}
 		}
+		var before *ledger.Record
+		if old, ok := l.tables[c.Table][c.Key]; ok {
+			before = &old
+		}
 		if c.Delete {
 			delete(l.tables[c.Table], c.Key)
+			report(c.Table, before, nil)
 		} else {
 			c.Value = bytes.Clone(c.Value)
 			l.tables[c.Table][c.Key] = c.Record
+			report(c.Table, before, &c.Record)
 		}
 	}
 	l.commits++

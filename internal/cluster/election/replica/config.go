@@ -14,6 +14,7 @@ import (
 	"net"
 	"time"
 
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/status"
 )
 
@@ -51,6 +52,9 @@ type Config struct {
 	// Readiness, if set, returns why the node can't do its work, or "". On the master it
 	// also returns the names of the connected workers. It may call Replica.Status.
 	Readiness func() (notReady string, workers []string)
+
+	// Feed receives the changes of the tables; see ledger.Observer. It may be nil.
+	Feed *ledger.Feed
 
 	Net Network
 	// Timeout is how long a follower waits for the leader, and the leader for a majority.

@@ -82,8 +82,9 @@ func (r *Replica) startInstance(ctx context.Context, id identity, d *disk, reaso
 	in.log = &guardedLog{Store: d.store, snapshots: d.snapshots, fail: in.stop, committed: in.committed, beforeTerm: in.beforeCandidacy}
 	in.machine = &machine{
 		onEntry: in.applied, onError: in.stop, notable: in.wake, newWants: make(chan struct{}, 1),
-		tables: newTables(), wanted: map[manifest.Digest]bool{},
+		feed: r.cfg.Feed, tables: newTables(), wanted: map[manifest.Digest]bool{},
 	}
+	in.cfg.Feed.Replace(in.machine.all)
 	in.transport = newTransport(in)
 	context.AfterFunc(in.ctx, d.store.StopWrites)
 	cache, err := raft.NewLogCache(cachedEntries, in.log)
@@ -92,6 +93,7 @@ func (r *Replica) startInstance(ctx context.Context, id identity, d *disk, reaso
 	}
 	if err != nil {
 		in.stop(err)
+		in.cfg.Feed.Replace(nil)
 		return nil, errors.Join(context.Cause(in.ctx), d.store.Close())
 	}
 	if t, err := in.loggedTables(); err == nil { // otherwise raft runs into the same error
@@ -142,6 +144,7 @@ func (w debugWriter) Write(line []byte) (int, error) {
 func (in *instance) close() error {
 	in.stop(ErrClosed)
 	in.tasks.Wait()
+	in.cfg.Feed.Replace(nil)
 	if err := in.disk.store.Close(); err != nil {
 		in.cfg.Log.Warn("Closing the log of the masters failed", "error", err)
 	}

@@ -24,6 +24,7 @@ type machine struct {
 	onError  func(error)                 // called for an entry that can't be read
 	notable  chan<- struct{}             // signalled when the members or this package's tables change
 	newWants chan struct{}               // woken when the set "wanted" grows
+	feed     *ledger.Feed                // locked before mu
 
 	mu         sync.RWMutex
 	tables     *tables
@@ -48,17 +49,22 @@ func (m *machine) Apply(logged *raft.Log) any {
 	return nil
 }
 
-func (m *machine) apply(e entry, logged *raft.Log) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.err != nil || !m.tables.apply(e, logged.Index, logged.Term) {
-		return false
+func (m *machine) apply(e entry, logged *raft.Log) (applied bool) {
+	m.feed.Update(func(report reporter) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if applied = m.err == nil && m.tables.apply(e, logged.Index, logged.Term, report); !applied {
+			return
+		}
+		m.want(slices.Values(e.changes))
+		if len(e.changes) > 0 && isOwn(e.changes[0].Table) {
+			m.readOwnTables()
+		}
+	})
+	if applied && e.kind == kindRestore {
+		m.feed.Replace(m.all)
 	}
-	m.want(slices.Values(e.changes))
-	if len(e.changes) > 0 && isOwn(e.changes[0].Table) {
-		m.readOwnTables()
-	}
-	return true
+	return applied
 }
 
 func (m *machine) want(changes iter.Seq[ledger.Change]) {
@@ -104,10 +110,11 @@ func (m *machine) Restore(snapshot io.ReadCloser) error {
 		return err
 	}
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.tables = t
 	m.want(t.all())
 	m.readOwnTables()
+	m.mu.Unlock()
+	m.feed.Replace(m.all)
 	return nil
 }
 

@@ -73,17 +73,34 @@ func (t *tables) change(c ledger.Change) {
 	}
 }
 
+// reporter receives a change of one record; see ledger.Observer.
+type reporter = func(table ledger.Table, before, after *ledger.Record)
+
+func (t *tables) reportChange(c *ledger.Change, report reporter) {
+	var before, after *ledger.Record
+	if old, ok := t.records[c.Table][c.Key]; ok {
+		before = &old
+	}
+	if !c.Delete {
+		after = &c.Record
+	}
+	report(c.Table, before, after)
+}
+
 // apply applies an entry that was logged at index in term. It ignores an entry that was
 // proposed in another term, and returns false. That happens if the master lost and regained
-// the lease in between.
-func (t *tables) apply(e entry, index, term uint64) bool {
+// the lease in between. report, unless nil, receives the changes of a kindChange.
+func (t *tables) apply(e entry, index, term uint64, report reporter) bool {
 	t.index = index
 	if e.term != term || e.lineage != t.lineage {
 		return false
 	}
 	switch e.kind {
 	case kindChange:
-		for _, c := range e.changes {
+		for i, c := range e.changes {
+			if report != nil {
+				t.reportChange(&e.changes[i], report)
+			}
 			t.change(c)
 		}
 	case kindStage:
@@ -143,7 +160,7 @@ func (t *tables) replay(logs raft.LogStore) error {
 		if err != nil {
 			return fmt.Errorf("read log entry %d: %w", index, err)
 		}
-		t.apply(e, index, logged.Term)
+		t.apply(e, index, logged.Term, nil)
 	}
 	return nil
 }

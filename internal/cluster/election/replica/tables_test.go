@@ -39,7 +39,7 @@ func TestTables_IgnoreADecisionOfAnotherTerm(t *testing.T) {
 		tables := newTables()
 		tables.lineage = 2
 		e := entry{kind: kindChange, lineage: test.lineage, term: test.term, changes: []ledger.Change{ledger.Put(ledger.Keys, "1", nil)}}
-		if got := tables.apply(e, 10, 5); got != test.want || (len(tables.records) == 1) != test.want {
+		if got := tables.apply(e, 10, 5, nil); got != test.want || (len(tables.records) == 1) != test.want {
 			t.Errorf("%+v: applied %v, tables %v", test, got, tables.records)
 		}
 	}
