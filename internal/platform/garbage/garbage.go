@@ -6,20 +6,24 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync/atomic"
+	"time"
 )
 
 const (
-	// garbagePercent is the lowest GOGC value that a node uses.
+	// A node lets as much garbage gather as the collector has to scan, within these
+	// percentages of the live heap. A collection costs in proportion to the memory with
+	// pointers, and a large fleet's data has few. With Go's default of 100, a node would use
+	// almost twice the memory that it needs.
 	//
-	// Most of the live heap is agent data, while most garbage comes from large,
-	// short-lived synchronisation messages. With Go's default of 100, a node would use
-	// almost twice the memory that it needs. At 50 it collects twice as often, which is
-	// cheap because the agent data has few pointers.
-	//
-	// We set a percentage rather than a memory limit, because the collector would
-	// thrash if the agent data outgrew a fixed limit, as it might with a million
-	// agents.
-	garbagePercent = 50
+	// We set a percentage rather than a memory limit, because the collector would thrash if
+	// the agent data outgrew a fixed limit.
+	leastPercent, garbagePercent = 15, 50
+
+	// quietTime without a collection ends a burst of work, such as a start or a restore.
+	quietTime = 3 * time.Second
+	// minRelease is the least amount of memory that is worth an extra collection.
+	minRelease = 32 << 20
 
 	// minGarbage is the minimum number of bytes allocated between two garbage
 	// collections, however small the heap is. Without it a small node would collect
@@ -28,13 +32,13 @@ const (
 	minGarbage = 16 << 20
 )
 
-// Tune makes the process adapt its GC percentage to the size of its live heap.
-// It does nothing if GOGC is set.
+// Tune makes the process adapt its GC percentage to the size of its live heap, and
+// return the memory of a burst of work to the system. It does nothing if GOGC is set.
 func Tune() {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	debug.SetGCPercent(percentFor(minGarbage)) // start as if minGarbage bytes were live, to skip collections of the small initial heap
+	debug.SetGCPercent(percentFor(minGarbage, minGarbage)) // start as if minGarbage bytes were live, to skip collections of the small initial heap
 	adjustAfterCollections()
 }
 
@@ -42,11 +46,12 @@ func Tune() {
 // finaliser that re-arms itself on a new object each time it runs.
 func adjustAfterCollections() {
 	type collected struct{ percent *int } // the pointer keeps it out of Go's tiny allocator, which may skip finalisers
+	var settled atomic.Uint64
+	quiet := time.AfterFunc(quietTime, func() { release(&settled) })
 	var found func(*collected)
 	found = func(c *collected) {
-		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-		metrics.Read(live)
-		if percent := percentFor(live[0].Value.Uint64()); percent != *c.percent {
+		quiet.Reset(quietTime)
+		if percent := percentFor(read("/gc/heap/live:bytes"), read("/gc/scan/heap:bytes")); percent != *c.percent {
 			*c.percent = percent
 			debug.SetGCPercent(percent)
 		}
@@ -55,10 +60,30 @@ func adjustAfterCollections() {
 	runtime.SetFinalizer(&collected{new(int)}, found)
 }
 
-// percentFor returns the GC percentage for a live heap of this many bytes. It is
-// rounded to steps of 25, so that it rarely changes.
-func percentFor(live uint64) int {
-	const step, maxPercent = 25, 800
-	percent := int(minGarbage * 100 / max(live, 1<<20) / step * step)
-	return min(max(percent, garbagePercent), maxPercent)
+// release returns unused memory to the system, if the heap has outgrown its normal cycle since
+// the last call that did so. settled is the heap's size after that call. The runtime alone
+// would keep a burst's memory until its next collection, two minutes later on an idle node.
+func release(settled *atomic.Uint64) {
+	held := func() uint64 {
+		return read("/memory/classes/heap/objects:bytes") + read("/memory/classes/heap/unused:bytes") + read("/memory/classes/heap/free:bytes")
+	}
+	if held() > settled.Load()*(100+read("/gc/gogc:percent"))/100+minRelease {
+		debug.FreeOSMemory()
+		settled.Store(held())
+	}
+}
+
+func read(metric string) uint64 {
+	sample := []metrics.Sample{{Name: metric}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
+}
+
+// percentFor returns the GC percentage for a live heap of this many bytes, of which the
+// collector has to scan scanned. It is rounded to steps of 5, so that it rarely changes.
+func percentFor(live, scanned uint64) int {
+	const step, maxPercent = 5, 800
+	garbage := max(minGarbage, min(scanned, live*garbagePercent/100))
+	percent := int(garbage * 100 / max(live, 1<<20) / step * step)
+	return min(max(percent, leastPercent), maxPercent)
 }

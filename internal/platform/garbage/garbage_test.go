@@ -2,6 +2,7 @@ package garbage
 
 import (
 	"runtime/debug"
+	"sync/atomic"
 	"testing"
 )
 
@@ -16,12 +17,27 @@ func TestTune_LeavesAnOperatorsChoice(t *testing.T) {
 }
 
 func TestPercentFor(t *testing.T) {
-	for live, want := range map[uint64]int{
-		0: 800, 1 << 20: 800, 4 << 20: 400, 10 << 20: 150, 16 << 20: 100, 30 << 20: garbagePercent,
-		32 << 20: garbagePercent, 33 << 20: garbagePercent, 1 << 40: garbagePercent,
+	const mb = 1 << 20
+	for heap, want := range map[[2]uint64]int{
+		{0, 0}: 800, {mb, mb}: 800, {4 * mb, mb}: 400, {16 * mb, 0}: 100, {32 * mb, 0}: 50, {100 * mb, 90 * mb}: garbagePercent,
+		{400 * mb, 100 * mb}: 25, {400 * mb, 10 * mb}: leastPercent,
 	} {
-		if got := percentFor(live); got != want {
-			t.Errorf("%d bytes in use: %d percent, want %d", live, got, want)
+		if got := percentFor(heap[0], heap[1]); got != want {
+			t.Errorf("%d bytes in use, %d with pointers: %d percent, want %d", heap[0], heap[1], got, want)
 		}
+	}
+}
+
+var burst []byte
+
+func TestRelease_CollectsOnceAfterABurst(t *testing.T) {
+	var settled atomic.Uint64
+	burst = make([]byte, 2*minRelease)
+	burst = nil
+	before := read("/gc/cycles/forced:gc-cycles")
+	release(&settled)
+	release(&settled)
+	if forced := read("/gc/cycles/forced:gc-cycles") - before; forced != 1 || settled.Load() > minRelease {
+		t.Errorf("%d collections have left %d bytes", forced, settled.Load())
 	}
 }
