@@ -3,6 +3,8 @@ package ledger
 import (
 	"context"
 	"fmt"
+	"iter"
+	"slices"
 )
 
 // importBytes is the size at which Import commits a batch of records and starts the next.
@@ -25,27 +27,37 @@ func Reimport(table Table) Change {
 // Import replaces the content of a table with records, using several commits if necessary.
 // It also deletes the records left by an interrupted import.
 func Import(ctx context.Context, l Lease, table Table, records []Record) error {
-	wanted := make(map[string]bool, len(records))
-	changes := make([]Change, 0, len(records)+1)
-	for _, r := range records {
-		wanted[r.Key] = true
-		changes = append(changes, Change{Table: table, Record: r})
+	return ImportSeq(ctx, l, table, slices.Values(records))
+}
+
+// ImportSeq is like Import, but keeps only one batch of the records in memory.
+func ImportSeq(ctx context.Context, l Lease, table Table, records iter.Seq[Record]) (err error) {
+	var batch []Change
+	size := 0
+	add := func(c Change) bool {
+		batch = append(batch, c)
+		if size += c.Size(); size >= importBytes || c.Table == imported {
+			err = l.Commit(ctx, batch...)
+			batch, size = batch[:0], 0
+		}
+		return err == nil
 	}
+	stale := map[string]bool{}
 	for r := range l.All(table) {
-		if !wanted[r.Key] {
-			changes = append(changes, Delete(table, r.Key))
+		stale[r.Key] = true
+	}
+	for r := range records {
+		if delete(stale, r.Key); !add(Change{Table: table, Record: r}) {
+			break
 		}
 	}
-	changes = append(changes, Put(imported, string(table), nil))
-	for len(changes) > 0 {
-		n, size := 0, 0
-		for ; n < len(changes) && size < importBytes; n++ {
-			size += changes[n].Size()
+	for key := range stale {
+		if err != nil || !add(Delete(table, key)) {
+			break
 		}
-		if err := l.Commit(ctx, changes[:n]...); err != nil {
-			return fmt.Errorf("import table %s: %w", table, err)
-		}
-		changes = changes[n:]
+	}
+	if err != nil || !add(Put(imported, string(table), nil)) {
+		return fmt.Errorf("import table %s: %w", table, err)
 	}
 	return nil
 }

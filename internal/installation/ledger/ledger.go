@@ -91,7 +91,8 @@ type Lease interface {
 	Commit(ctx context.Context, changes ...Change) error
 	// Get returns a committed record.
 	Get(table Table, key string) (Record, bool)
-	// All returns a snapshot of a table's committed records, in no particular order.
+	// All returns a snapshot of a table's committed records, in no particular order. It copies
+	// no record, and holds no lock while the caller iterates.
 	All(table Table) iter.Seq[Record]
 	// Resign ends the term, without waiting. An owner calls it if it can't write a
 	// committed change to its files, because it would then validate changes against stale

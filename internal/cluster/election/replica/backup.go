@@ -55,18 +55,15 @@ func (r *Replica) Backup(ctx context.Context, w io.Writer) error {
 		}
 	}
 	t.discardStaged()
-	if err := in.fetch(ctx, digests(t.all())); err != nil {
+	if err := in.fetch(ctx, digests(t.withContents())); err != nil {
 		return fmt.Errorf("this node lacks replicated files: %w", err)
 	}
 	return r.writeBackup(w, backupHeader{Lineage: id.Lineage, Term: in.raft.CurrentTerm()}, t)
 }
 
 func (r *Replica) writeBackup(w io.Writer, header backupHeader, t *tables) error {
-	var encoded bytes.Buffer
-	if err := t.write(&encoded); err != nil {
-		return err
-	}
-	header.Version, header.Tables = backupVersion, manifest.DigestOf(encoded.Bytes()).String()
+	size, sum := t.measure()
+	header.Version, header.Tables = backupVersion, sum.String()
 	text, err := json.Marshal(header)
 	if err != nil {
 		return err
@@ -75,12 +72,11 @@ func (r *Replica) writeBackup(w io.Writer, header backupHeader, t *tables) error
 	if err := addToArchive(archive, backupHeaderName, int64(len(text)), bytes.NewReader(text)); err != nil {
 		return err
 	}
-	if err := addToArchive(archive, backupTablesName, int64(encoded.Len()), &encoded); err != nil {
+	if err := t.stream(func(encoded io.Reader) error { return addToArchive(archive, backupTablesName, size, encoded) }); err != nil {
 		return err
 	}
-	for _, d := range digests(t.all()) {
-		// Encode the tables once just to measure them: the archive needs the size before
-		// the data.
+	for _, d := range digests(t.withContents()) {
+		// Read the file once just to measure it: the archive needs the size before the data.
 		var size int64
 		err := r.readContent(d, func(f io.Reader) (err error) {
 			size, err = io.Copy(io.Discard, f)
@@ -127,17 +123,17 @@ func (r *Replica) readBackup(ctx context.Context, from io.Reader) (header backup
 	if _, err := archive.Next(); err != nil {
 		return header, nil, fmt.Errorf("the tables are missing: %w", err)
 	}
-	encoded, err := io.ReadAll(archive)
-	if err != nil || manifest.DigestOf(encoded).String() != header.Tables {
+	hasher := manifest.NewHasher()
+	t, err = readTables(io.TeeReader(archive, hasher))
+	if _, unread := io.Copy(hasher, archive); unread != nil || hasher.Digest().String() != header.Tables {
 		return header, nil, errors.New("the tables are damaged")
-	}
-	if t, err = readTables(bytes.NewReader(encoded)); err != nil {
+	} else if err != nil {
 		return header, nil, err
 	}
 	if err := r.storeContents(ctx, archive); err != nil {
 		return header, nil, err
 	}
-	if named := digests(t.all()); len(named) > 0 {
+	if named := digests(t.withContents()); len(named) > 0 {
 		err = r.contents.Sync(named...)
 	}
 	return header, t, err

@@ -25,6 +25,8 @@ const (
 	// probeSize is the size of a test write, in bytes. After a disk failure, that write
 	// must succeed before the node uses the disk again.
 	probeSize = 1 << 20
+	// deleteStep is how many compacted entries one transaction deletes. Commits wait for it.
+	deleteStep = 4096
 )
 
 // keyCurrentTerm is the key under which raft stores its term in the vote file.
@@ -214,6 +216,11 @@ func (g *guardedLog) DeleteRange(first, last uint64) error {
 	if first > g.snapshots.latest().Index && first <= g.committed() {
 		g.fail(errRewritten)
 		return errRewritten
+	}
+	for ; last <= g.snapshots.latest().Index && first+deleteStep < last; first += deleteStep {
+		if err := g.Store.DeleteRange(first, first+deleteStep-1); err != nil {
+			return g.check(err)
+		}
 	}
 	return g.check(g.Store.DeleteRange(first, last))
 }

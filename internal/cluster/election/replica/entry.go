@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 
@@ -74,7 +73,7 @@ func appendChange(b []byte, c ledger.Change) []byte {
 	return b
 }
 
-// decodeEntry returns an entry that shares no memory with data.
+// decodeEntry returns an entry whose values point into data.
 func decodeEntry(data []byte) (entry, error) {
 	d := decoder{rest: data}
 	e := entry{kind: entryKind(d.byte()), lineage: d.number(), term: d.number(), sequence: d.number()}
@@ -92,6 +91,7 @@ func decodeEntry(data []byte) (entry, error) {
 type decoder struct {
 	rest   []byte
 	failed bool
+	table  ledger.Table // of the last change; most changes reuse the string
 }
 
 func (d *decoder) fail() { d.rest, d.failed = nil, true }
@@ -125,10 +125,13 @@ func (d *decoder) number() uint64 {
 
 func (d *decoder) change() ledger.Change {
 	flags := d.byte()
-	c := ledger.Change{Table: ledger.Table(d.take(d.number())), Delete: flags == flagDelete}
+	if name := d.take(d.number()); string(name) != string(d.table) {
+		d.table = ledger.Table(name)
+	}
+	c := ledger.Change{Table: d.table, Delete: flags == flagDelete}
 	c.Key = string(d.take(d.number()))
 	if value := d.take(d.number()); len(value) > 0 {
-		c.Value = bytes.Clone(value)
+		c.Value = value
 	}
 	switch flags {
 	case 0, flagDelete:

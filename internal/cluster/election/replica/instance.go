@@ -32,9 +32,9 @@ const (
 	// retryDelay is the pause between attempts that are expected to succeed soon.
 	retryDelay = 100 * time.Millisecond
 
-	// A snapshot replaces the log once the log has grown by compactBytes or by the size of
-	// the last snapshot, whichever is larger. The newest entries stay, for a lagging
-	// follower.
+	// A snapshot replaces the log once the log has grown by compactBytes or by a quarter of
+	// the last snapshot, whichever is larger. So a change costs the same for tables of any
+	// size. The newest entries stay, for a lagging follower.
 	compactBytes    = 8 << 20
 	trailingEntries = 1024
 	trailingBytes   = 2 << 20
@@ -97,7 +97,8 @@ func (r *Replica) startInstance(ctx context.Context, id identity, d *disk, reaso
 		return nil, errors.Join(context.Cause(in.ctx), d.store.Close())
 	}
 	if t, err := in.loggedTables(); err == nil { // otherwise raft runs into the same error
-		in.startIndex, in.startMarks = t.index, t.records[tableCluster][keyMarks]
+		in.startIndex = t.index
+		in.startMarks, _ = t.records[tableCluster].get(keyMarks)
 	}
 	in.log.running.Store(true)
 	in.raft.RegisterObserver(raft.NewObserver(nil, false, func(*raft.Observation) bool {
@@ -258,11 +259,12 @@ func (in *instance) end() position {
 // compact takes a snapshot whenever the log has grown enough.
 func (in *instance) compact() {
 	var failures logging.Recurring
-	_, earlier := in.measureTail(in.disk.snapshots.latest().Index, in.cfg.CompactBytes)
+	limit := func() int64 { return max(in.cfg.CompactBytes, in.disk.snapshots.latest().Size/4) }
+	_, earlier := in.measureTail(in.disk.snapshots.latest().Index, limit())
 	in.log.growth.Add(earlier)
 	for lifecycle.Sleep(in.ctx, time.Second) {
 		growth := in.log.growth.Load()
-		if growth < max(in.cfg.CompactBytes, in.disk.snapshots.latest().Size) {
+		if growth < limit() {
 			continue
 		}
 		if applied, _ := in.machine.progress(); applied <= in.disk.snapshots.latest().Index {

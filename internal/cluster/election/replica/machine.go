@@ -76,7 +76,7 @@ func (m *machine) want(changes iter.Seq[ledger.Change]) {
 
 func (m *machine) readOwnTables() {
 	m.changes = nil
-	for _, record := range m.tables.records[tableChanges] {
+	for record := range m.tables.records[tableChanges].all() {
 		var c Change
 		if json.Unmarshal(record.Value, &c) == nil {
 			m.changes = append(m.changes, c)
@@ -111,7 +111,7 @@ func (m *machine) Restore(snapshot io.ReadCloser) error {
 	}
 	m.mu.Lock()
 	m.tables = t
-	m.want(t.all())
+	m.want(t.withContents())
 	m.readOwnTables()
 	m.mu.Unlock()
 	m.feed.Replace(m.all)
@@ -130,8 +130,7 @@ func (frozenTables) Release() {}
 func (m *machine) get(table ledger.Table, key string) (ledger.Record, bool) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	record, ok := m.tables.records[table][key]
-	return record, ok
+	return m.tables.records[table].get(key)
 }
 
 func (m *machine) has(table ledger.Table, key string) bool {
@@ -142,8 +141,7 @@ func (m *machine) has(table ledger.Table, key string) bool {
 func (m *machine) all(table ledger.Table) iter.Seq[ledger.Record] {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	records := m.tables.records[table]
-	return slices.Values(slices.AppendSeq(make([]ledger.Record, 0, len(records)), maps.Values(records)))
+	return m.tables.records[table].clone().all()
 }
 
 func (m *machine) clone() *tables {
@@ -180,7 +178,7 @@ func (m *machine) named() map[manifest.Digest]bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	named := map[manifest.Digest]bool{}
-	for _, digest := range digests(m.tables.all()) {
+	for _, digest := range digests(m.tables.withContents()) {
 		named[digest] = true
 	}
 	maps.DeleteFunc(m.wanted, func(digest manifest.Digest, _ bool) bool { return !named[digest] })

@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"testudo/internal/cluster/election/replica/content"
-	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
 )
 
@@ -138,7 +137,7 @@ func (r *Replica) Promote(ctx context.Context, expected ...string) error {
 	}
 	// Tolerate contents that no node has: the first master replaces them with its own
 	// copies of the files.
-	if err := r.fetchFrom(ctx, s.others, digests(t.all())); err != nil && !errors.Is(err, content.ErrMissing) {
+	if err := r.fetchFrom(ctx, s.others, digests(t.withContents())); err != nil && !errors.Is(err, content.ErrMissing) {
 		return fmt.Errorf("copy replicated files from %w; try again, or stop that node to do without them", err)
 	}
 	if err := r.contents.Sync(); err != nil {
@@ -214,15 +213,13 @@ func (r *Replica) exportTables(ctx context.Context, inline bool) (controlRespons
 	if err != nil {
 		return controlResponse{}, err
 	}
-	var encoded bytes.Buffer
-	if err := t.write(&encoded); err != nil {
-		return controlResponse{}, err
+	size, d := t.measure()
+	if inline && size <= ledger.MaxCommit {
+		encoded := bytes.NewBuffer(make([]byte, 0, size))
+		err := t.write(encoded)
+		return controlResponse{Inline: encoded.Bytes()}, err
 	}
-	if inline && encoded.Len() <= ledger.MaxCommit {
-		return controlResponse{Inline: encoded.Bytes()}, nil
-	}
-	d := manifest.DigestOf(encoded.Bytes())
-	return controlResponse{Tables: d}, r.contents.Put(d, &encoded)
+	return controlResponse{Tables: d}, t.stream(func(encoded io.Reader) error { return r.contents.Put(d, encoded) })
 }
 
 // importTables makes another node run exportTables, and fetches the exported tables.

@@ -113,15 +113,10 @@ func (r *Replica) saveBackup(name string, header backupHeader, t *tables) error 
 		return err
 	}
 	t.dropIncomplete(r.contents.Has)
-	reader, writer := io.Pipe()
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		writer.CloseWithError(r.writeBackup(writer, header, t))
-	}()
-	_, err = atomicfile.WriteFrom(root, name, reader, r.cfg.fileOptions())
-	reader.CloseWithError(err)
-	<-written
+	err = pipe(func(w io.Writer) error { return r.writeBackup(w, header, t) }, func(backup io.Reader) error {
+		_, err := atomicfile.WriteFrom(root, name, backup, r.cfg.fileOptions())
+		return err
+	})
 	return errors.Join(err, root.Close())
 }
 

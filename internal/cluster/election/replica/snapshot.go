@@ -23,6 +23,9 @@ import (
 const (
 	snapshotFile    = "snapshot"
 	snapshotPattern = "snapshot-*.tmp"
+	// syncBytes is how much of a snapshot is written between two syncs. One sync of a large
+	// snapshot would hold up those of the log, and the disk would count as hung.
+	syncBytes = 4 << 20
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -167,7 +170,12 @@ func (k *snapshotSink) ID() string { return k.meta.ID }
 
 // Write implements raft.SnapshotSink.
 func (k *snapshotSink) Write(p []byte) (int, error) {
-	k.meta.Size += int64(len(p))
+	before := k.meta.Size
+	if k.meta.Size += int64(len(p)); k.meta.Size/syncBytes > before/syncBytes && !k.store.cfg.NoSync {
+		if err := k.file.Sync(); err != nil {
+			return 0, err
+		}
+	}
 	return io.MultiWriter(k.sum, k.file).Write(p)
 }
 

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/hashicorp/raft"
 
@@ -45,32 +46,28 @@ var errTables = errors.New("the tables are malformed or come from a later releas
 type tables struct {
 	lineage uint64
 	index   uint64 // index of the last entry applied
-	records map[ledger.Table]map[string]ledger.Record
+	records map[ledger.Table]*table
 }
 
 func newTables() *tables {
-	return &tables{records: map[ledger.Table]map[string]ledger.Record{}}
+	return &tables{records: map[ledger.Table]*table{}}
 }
 
+// clone returns independent tables that share the records' memory with t.
 func (t *tables) clone() *tables {
 	c := newTables()
 	c.lineage, c.index = t.lineage, t.index
 	for name, table := range t.records {
-		c.records[name] = maps.Clone(table)
+		c.records[name] = table.clone()
 	}
 	return c
 }
 
 func (t *tables) change(c ledger.Change) {
-	table := t.records[c.Table]
-	switch {
-	case c.Delete:
-		delete(table, c.Key)
-	case table == nil:
-		t.records[c.Table] = map[string]ledger.Record{c.Key: c.Record}
-	default:
-		table[c.Key] = c.Record
+	if t.records[c.Table] == nil {
+		t.records[c.Table] = new(table)
 	}
+	t.records[c.Table].change(c)
 }
 
 // reporter receives a change of one record; see ledger.Observer.
@@ -78,7 +75,7 @@ type reporter = func(table ledger.Table, before, after *ledger.Record)
 
 func (t *tables) reportChange(c *ledger.Change, report reporter) {
 	var before, after *ledger.Record
-	if old, ok := t.records[c.Table][c.Key]; ok {
+	if old, ok := t.records[c.Table].get(c.Key); ok {
 		before = &old
 	}
 	if !c.Delete {
@@ -111,7 +108,7 @@ func (t *tables) apply(e entry, index, term uint64, report reporter) bool {
 	case kindDiscard:
 		t.discardStaged()
 	case kindRestore:
-		next := map[ledger.Table]map[string]ledger.Record{}
+		next := map[ledger.Table]*table{}
 		for name, table := range t.records {
 			if target, staged := strings.CutPrefix(string(name), stagedPrefix); staged {
 				next[ledger.Table(target)] = table
@@ -137,7 +134,7 @@ func newEpoch() ledger.Change {
 func isOwn(table ledger.Table) bool { return strings.HasPrefix(string(table), ownPrefix) }
 
 func (t *tables) discardStaged() {
-	maps.DeleteFunc(t.records, func(name ledger.Table, _ map[string]ledger.Record) bool {
+	maps.DeleteFunc(t.records, func(name ledger.Table, _ *table) bool {
 		return strings.HasPrefix(string(name), stagedPrefix)
 	})
 }
@@ -168,9 +165,21 @@ func (t *tables) replay(logs raft.LogStore) error {
 // all returns one ledger.Change for each record. Applying the changes recreates the
 // records.
 func (t *tables) all() iter.Seq[ledger.Change] {
+	return t.recordsOf(func(*table) bool { return true })
+}
+
+// withContents is like all, but skips the tables in which no record has a content.
+func (t *tables) withContents() iter.Seq[ledger.Change] {
+	return t.recordsOf(func(table *table) bool { return table.contents > 0 })
+}
+
+func (t *tables) recordsOf(isWanted func(*table) bool) iter.Seq[ledger.Change] {
 	return func(yield func(ledger.Change) bool) {
-		for name, table := range t.records {
-			for _, record := range table {
+		for _, name := range slices.Sorted(maps.Keys(t.records)) {
+			if !isWanted(t.records[name]) {
+				continue
+			}
+			for record := range t.records[name].all() {
 				if !yield(ledger.Change{Table: name, Record: record}) {
 					return
 				}
@@ -200,7 +209,7 @@ func digests(changes iter.Seq[ledger.Change]) []manifest.Digest {
 func (t *tables) dropIncomplete(has func(manifest.Digest) bool) {
 	t.discardStaged()
 	var dropped []ledger.Table
-	for c := range t.all() {
+	for c := range t.withContents() {
 		if !c.Content.IsZero() && !slices.Contains(dropped, c.Table) && !has(c.Content) {
 			dropped = append(dropped, c.Table)
 		}
@@ -211,7 +220,8 @@ func (t *tables) dropIncomplete(has func(manifest.Digest) bool) {
 	}
 }
 
-// write writes the magic line, the lineage, the index and all records.
+// write writes the magic line, the lineage, the index and all records, always in the same
+// order.
 func (t *tables) write(to io.Writer) error {
 	w := bufio.NewWriterSize(to, 64<<10)
 	b := binary.AppendUvarint(binary.AppendUvarint([]byte(tablesMagic), t.lineage), t.index)
@@ -227,22 +237,59 @@ func (t *tables) write(to io.Writer) error {
 	return w.Flush()
 }
 
+// measure returns the size and the digest of the output of write.
+func (t *tables) measure() (size int64, d manifest.Digest) {
+	hasher := manifest.NewHasher()
+	_ = t.stream(func(r io.Reader) (err error) { // neither end can fail
+		size, err = io.Copy(hasher, r)
+		return err
+	})
+	return size, hasher.Digest()
+}
+
+// stream lets read consume the output of write, which is never in memory as a whole.
+func (t *tables) stream(read func(io.Reader) error) error { return pipe(t.write, read) }
+
+// pipe connects write to read, and returns the error of read.
+func pipe(write func(io.Writer) error, read func(io.Reader) error) error {
+	r, w := io.Pipe()
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	writing.Go(func() { w.CloseWithError(write(w)) })
+	defer r.CloseWithError(io.ErrClosedPipe)
+	return read(r)
+}
+
+// readTables reads the output of write, one record at a time.
 func readTables(r io.Reader) (*tables, error) {
-	data, err := io.ReadAll(r)
-	if err != nil {
-		return nil, err
+	var d decoder
+	var c ledger.Change
+	t, begun := newTables(), false
+	scanner := bufio.NewScanner(r)
+	scanner.Buffer(make([]byte, 64<<10), ledger.MaxCommit)
+	scanner.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		if d.rest, d.failed = data, false; begun {
+			c = d.change()
+		} else if string(d.take(uint64(len(tablesMagic)))) == tablesMagic {
+			t.lineage, t.index = d.number(), d.number()
+		} else {
+			d.fail()
+		}
+		switch {
+		case !d.failed:
+			return len(data) - len(d.rest), data, nil
+		case atEOF && (len(data) > 0 || !begun):
+			return 0, nil, errTables
+		}
+		return 0, nil, nil
+	})
+	for ; scanner.Scan(); begun = true {
+		if begun {
+			t.change(c)
+		}
 	}
-	d := decoder{rest: data}
-	if string(d.take(uint64(len(tablesMagic)))) != tablesMagic {
+	if errors.Is(scanner.Err(), bufio.ErrTooLong) {
 		return nil, errTables
 	}
-	t := newTables()
-	t.lineage, t.index = d.number(), d.number()
-	for len(d.rest) > 0 {
-		t.change(d.change())
-	}
-	if d.failed {
-		return nil, errTables
-	}
-	return t, nil
+	return t, scanner.Err()
 }

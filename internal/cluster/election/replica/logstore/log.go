@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -225,6 +226,7 @@ func (s *Store) StoreLogs(entries []*raft.Log) error {
 // DeleteRange deletes the entries from first to last, inclusive. They must include the
 // start or the end of the log.
 func (s *Store) DeleteRange(first, last uint64) error {
+	defer s.releasePages()
 	return s.write(OpDelete, LogFile, func() error {
 		return transact(s.db.Update, func(b *bbolt.Bucket, held span) error {
 			dropped := span{max(first, held.first), min(last, held.last)}
@@ -245,6 +247,15 @@ func (s *Store) DeleteRange(first, last uint64) error {
 			}
 			return putSpan(b, kept)
 		})
+	})
+}
+
+// releasePages takes the mapped file out of the process's resident memory. The file never
+// shrinks, so each page that was ever read would stay. Pages return when they are read again.
+func (s *Store) releasePages() {
+	_ = s.db.View(func(tx *bbolt.Tx) error { // only a hint; the transaction keeps the mapping in place
+		_, _, _ = syscall.Syscall(syscall.SYS_MADVISE, s.db.Info().Data, uintptr(tx.Size()), syscall.MADV_DONTNEED)
+		return nil
 	})
 }
 
