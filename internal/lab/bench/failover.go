@@ -54,7 +54,8 @@ type failoverBench struct {
 }
 
 // Failover repeatedly kills the elected master of a cluster under load. It measures how
-// long agents can't enrol, and finally checks that every acknowledged change has survived.
+// long agents can't enrol, and checks after each kill and at the end that every acknowledged
+// change has survived.
 // Lost changes and a cluster that doesn't recover aren't returned as errors; see
 // FailoverReport.OK.
 func Failover(ctx context.Context, o FailoverOptions) (*FailoverReport, error) {
@@ -83,7 +84,11 @@ func (b *failoverBench) run(ctx context.Context, f *fleet.Fleet) error {
 	stopChanges := poll.Start(ctx, b.enrolments.Run, b.uploads.run)
 	defer stopChanges()
 	for i := 0; i < b.o.Kills && b.report.Problem == ""; i++ {
-		if err := withTimeout(ctx, b.round); err != nil {
+		err := withTimeout(ctx, b.round)
+		if err == nil {
+			err = b.checkLosses(ctx)
+		}
+		if err != nil {
 			b.report.Problem = fmt.Sprintf("kill %d: %v", i+1, err) // stop here, but still report the earlier rounds
 		}
 	}
@@ -171,7 +176,7 @@ func (b *failoverBench) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	restarted, uploads := time.Now(), b.uploads.count.Load()
+	restarted, uploads := time.Now(), len(b.uploads.uploaded())
 	if err := victim.Start(); err != nil {
 		return err
 	}
@@ -186,6 +191,25 @@ func (b *failoverBench) round(ctx context.Context) error {
 	b.o.Progress(fmt.Sprintf("kill %d of %d: %s died, %s enrols after %.2f s; %[3]s was back %.2[6]f s later",
 		len(b.report.Kills), b.o.Kills, k.Node, k.Next, k.Outage, k.Return))
 	return errors.Join(b.awaitAgents(ctx), b.uploads.awaitMore(ctx, uploads))
+}
+
+// checkLosses waits until every home has each key and rule file acknowledged so far, and each
+// event sent so far has arrived. The loads go on meanwhile.
+func (b *failoverBench) checkLosses(ctx context.Context) error {
+	homes := fleet.Homes(b.fleet.Nodes())
+	var keys Changes
+	for _, e := range []*simulate.Enrolment{b.first, b.enrolments} {
+		if err := e.CheckHomes(ctx, homes, recoveryTime); err != nil {
+			return err
+		}
+		keys.addEnrolment(e.Report())
+	}
+	if keys.Lost > 0 {
+		return fmt.Errorf("%d acknowledged keys are missing", keys.Lost)
+	}
+	return withTimeout(ctx, func(ctx context.Context) error {
+		return errors.Join(b.uploads.await(ctx, homes), b.agents.AwaitSent(ctx))
+	})
 }
 
 // verify compares the homes and completes the report. Call it after the loads have stopped.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"testudo/api/client"
@@ -33,11 +33,12 @@ func ruleContent(number int) []byte {
 // uploader uploads rule files through the HTTP API, at one node after the other. Each
 // upload is a new file, because overwriting would hide the loss of an earlier one.
 type uploader struct {
-	clients      []*client.Client
-	interval     time.Duration
-	count        atomic.Int64 // len(acknowledged), safe to read from other goroutines
-	acknowledged []int        // numbers of the files whose upload succeeded
-	failures     map[string]int
+	clients  []*client.Client
+	interval time.Duration
+	failures map[string]int
+
+	mu           sync.Mutex
+	acknowledged []int // numbers of the files whose upload succeeded
 }
 
 // newUploader logs in at every node. rate is the number of uploads per second.
@@ -72,15 +73,23 @@ func (u *uploader) run(ctx context.Context) {
 		if err := withTimeout(context.WithoutCancel(ctx), func(ctx context.Context) error { return u.upload(ctx, number) }); err != nil {
 			u.failures[failureText(err)]++
 		} else {
+			u.mu.Lock()
+			defer u.mu.Unlock()
 			u.acknowledged = append(u.acknowledged, number)
-			u.count.Add(1)
 		}
 	})
 }
 
+// uploaded returns the numbers of the files that were acknowledged so far.
+func (u *uploader) uploaded() []int {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return slices.Clone(u.acknowledged)
+}
+
 // awaitMore waits until more than count uploads have been acknowledged.
-func (u *uploader) awaitMore(ctx context.Context, count int64) error {
-	if err := poll.UntilTrue(ctx, 10*time.Millisecond, func() bool { return u.count.Load() > count }); err != nil {
+func (u *uploader) awaitMore(ctx context.Context, count int) error {
+	if err := poll.UntilTrue(ctx, 10*time.Millisecond, func() bool { return len(u.uploaded()) > count }); err != nil {
 		return fmt.Errorf("no upload of a rule file succeeds: %w", err)
 	}
 	return nil
@@ -108,14 +117,24 @@ func failureText(err error) string {
 // check counts the acknowledged files that are missing from any home. Call it after run has
 // returned.
 func (u *uploader) check(homes []string) Changes {
-	c := Changes{Acknowledged: len(u.acknowledged), Failures: u.failures}
-	for _, number := range u.acknowledged {
-		if slices.ContainsFunc(homes, func(home string) bool {
+	return Changes{Acknowledged: len(u.acknowledged), Failures: u.failures, Lost: len(missingRules(u.uploaded(), homes))}
+}
+
+// await waits until every home has all files that were acknowledged before the call.
+func (u *uploader) await(ctx context.Context, homes []string) error {
+	missing := u.uploaded()
+	if poll.UntilTrue(ctx, 50*time.Millisecond, func() bool { missing = missingRules(missing, homes); return len(missing) == 0 }) != nil {
+		return fmt.Errorf("%d acknowledged rule files are missing", len(missing))
+	}
+	return nil
+}
+
+// missingRules reduces numbers to the files that some home lacks.
+func missingRules(numbers []int, homes []string) []int {
+	return slices.DeleteFunc(numbers, func(number int) bool {
+		return !slices.ContainsFunc(homes, func(home string) bool {
 			content, err := os.ReadFile(filepath.Join(home, layout.RulesDir, ruleName(number)))
 			return err != nil || !bytes.Equal(content, ruleContent(number))
-		}) {
-			c.Lost++
-		}
-	}
-	return c
+		})
+	})
 }

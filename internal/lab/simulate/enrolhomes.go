@@ -9,15 +9,18 @@ import (
 	"testudo/internal/lab/poll"
 )
 
-// CheckHomes waits until all keys of this run are in the client.keys of every node
+// CheckHomes waits until all keys that this run has got so far are in the client.keys of every node
 // directory in homes, or until the timeout patience expires. Keys that are still
 // missing appear in the report and are not an error.
 func (e *Enrolment) CheckHomes(ctx context.Context, homes []string, patience time.Duration) error {
 	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	given := map[agent.ID]agent.Key{}
-	for _, k := range e.tally.keys {
+	e.tally.mu.Lock()
+	keys := e.tally.keys // only appended to
+	e.tally.mu.Unlock()
+	given := make(map[agent.ID]agent.Key, len(keys))
+	for _, k := range keys {
 		given[k.ID] = k
 	}
 	found := make([]HomeReport, len(homes))

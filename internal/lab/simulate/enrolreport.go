@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"fmt"
+	"maps"
 
 	"testudo/internal/installation/agent"
 )
@@ -50,7 +51,7 @@ func (e *Enrolment) Report() EnrolReport {
 	defer t.mu.Unlock()
 	r := EnrolReport{
 		Mark: e.o.Mark, Asked: e.o.Rate, Seconds: seconds(t.elapsed), Agents: t.begun, Enrolled: len(t.keys), GaveUp: t.givenUp,
-		Late: float64(t.late.Milliseconds()), Latency: latencyOf(t.took), Failures: t.outcomes, Homes: t.homes,
+		Late: float64(t.late.Milliseconds()), Latency: latencyOf(t.took), Failures: maps.Clone(t.outcomes), Homes: t.homes,
 		Servers: make([]ServerReport, 0, len(t.servers)),
 	}
 	if t.elapsed > 0 {

@@ -177,7 +177,7 @@ func (f *Fleet) Run(ctx context.Context) {
 	if f.arrived != nil {
 		patience, cancel := context.WithTimeout(context.WithoutCancel(ctx), f.o.Patience)
 		defer cancel()
-		_ = poll.UntilTrue(patience, countEvery, func() bool { return f.missing().lost == 0 }) // ignore a timeout: Report counts the missing events
+		_ = f.AwaitSent(patience) // Report counts the missing and doubled events
 	}
 }
 

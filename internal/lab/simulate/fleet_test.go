@@ -164,6 +164,11 @@ func TestFleet_ReportsLosses(t *testing.T) {
 	if r.Lost != 1 || r.Twice != 1 || r.Problem != "1 events are lost" || len(r.Examples) != 1 || r.Examples[0] != "event 5 of agent 001" {
 		t.Errorf("got %+v", r)
 	}
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+	if err := f.AwaitSent(ctx); err == nil || err.Error() != "1 events are missing: event 5 of agent 001" {
+		t.Errorf("AwaitSent: %v", err)
+	}
 }
 
 func TestNewFleet_Options(t *testing.T) {

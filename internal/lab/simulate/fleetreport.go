@@ -1,11 +1,15 @@
 package simulate
 
 import (
+	"context"
 	"fmt"
 	"maps"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"testudo/internal/lab/poll"
 )
 
 // fleetTally holds the counters of a Fleet. It is safe for concurrent use.
@@ -103,12 +107,41 @@ type missing struct {
 	examples []string
 }
 
-func (f *Fleet) missing() (sum missing) {
+// sentSoFar returns the number of events that each agent has sent.
+func (f *Fleet) sentSoFar() []uint64 {
+	sent := make([]uint64, len(f.members))
+	for i, m := range f.members {
+		m.mu.Lock()
+		sent[i] = m.sent
+		m.mu.Unlock()
+	}
+	return sent
+}
+
+// AwaitSent waits until each event that was sent before the call has arrived or is excused.
+// It fails if some are missing when ctx ends, or if an event has arrived twice. The Fleet must
+// have FleetOptions.Homes.
+func (f *Fleet) AwaitSent(ctx context.Context) error {
+	var gone missing
+	sent := f.sentSoFar()
+	if poll.UntilTrue(ctx, countEvery, func() bool { gone = f.missing(sent); return gone.lost == 0 }) != nil {
+		return fmt.Errorf("%d events are missing: %s", gone.lost, strings.Join(gone.examples, ", "))
+	}
+	f.arrived.mu.Lock()
+	defer f.arrived.mu.Unlock()
+	if f.arrived.duplicates > 0 {
+		return fmt.Errorf("%d events arrived twice", f.arrived.duplicates)
+	}
+	return nil
+}
+
+// missing looks for the events of each agent up to its number in sent.
+func (f *Fleet) missing(sent []uint64) (sum missing) {
 	f.arrived.mu.Lock()
 	defer f.arrived.mu.Unlock()
 	for i, m := range f.members {
 		m.mu.Lock()
-		for event := uint64(1); event <= m.sent; event++ {
+		for event := uint64(1); event <= sent[i]; event++ {
 			if f.arrived.has(i, event) {
 				continue
 			}
@@ -191,7 +224,7 @@ func (f *Fleet) Report() FleetReport {
 }
 
 func (r *FleetReport) readArrivals(f *Fleet) {
-	gone := f.missing()
+	gone := f.missing(f.sentSoFar())
 	a := f.arrived
 	a.mu.Lock()
 	defer a.mu.Unlock()
