@@ -3,11 +3,13 @@ package bench
 import (
 	"bufio"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
@@ -70,8 +72,13 @@ func seedSettings(dir string) error {
 	if err := rewrite(filepath.Join(dir, layout.Settings), allowBulkSQL()); err != nil {
 		return err
 	}
-	for i := range seedGroups {
-		group := filepath.Join(dir, layout.SharedDir, seedGroup(i))
+	return makeGroups(dir, seedGroups, seedGroup)
+}
+
+// makeGroups creates the directories of count groups in the node's home dir.
+func makeGroups(dir string, count int, name func(i int) string) error {
+	for i := range count {
+		group := filepath.Join(dir, layout.SharedDir, name(i))
 		if err := os.MkdirAll(group, 0o770); err != nil {
 			return err
 		}
@@ -96,22 +103,28 @@ func copyFile(from, to string) (err error) {
 	return errors.Join(err, out.Close())
 }
 
-func seedKey(id int) string { return fmt.Sprintf("%064x", id) }
+// seedKey returns the secret of a generated agent. It compresses as badly as a real one.
+func seedKey(id int) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(strconv.Itoa(id)))) }
 
 func writeSeedKeys(path string, agents int) error {
+	return writeAgentLines(path, agents, seedKey)
+}
+
+// writeAgentLines writes the line "ID NAME any TEXT" for each generated agent.
+func writeAgentLines(path string, agents int, text func(id int) string) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
 	if err != nil {
 		return err
 	}
 	out := bufio.NewWriterSize(file, 1<<20)
 	for id := 1; id <= agents; id++ {
-		fmt.Fprintf(out, "%03d agent-%d any %s\n", id, id, seedKey(id))
+		fmt.Fprintf(out, "%03d agent-%d any %s\n", id, id, text(id))
 	}
 	return errors.Join(out.Flush(), file.Close())
 }
 
 // seedDatabase creates an agent database in which each agent has two groups.
-func seedDatabase(ctx context.Context, path string, agents int) (err error) {
+func seedDatabase(ctx context.Context, path string, agents int) error {
 	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: true}) // opened only to create the schema
 	if err == nil {
 		err = store.Close()
@@ -119,8 +132,25 @@ func seedDatabase(ctx context.Context, path string, agents int) (err error) {
 	if err != nil {
 		return err
 	}
+	return fillDatabase(ctx, path, agents, func(id int) seedRow {
+		row := seedRow{node: seedNode, status: "active", version: "Wazuh v4.7.5", inDefault: true}
+		if id%20 == 0 {
+			row.status, row.version = "disconnected", "Wazuh v4.7.4"
+		}
+		return row
+	})
+}
+
+// seedRow is the state of a generated agent.
+type seedRow struct {
+	node, status, version string
+	inDefault             bool // the agent is in "default" as well as in its seedGroup
+}
+
+// fillDatabase inserts groups and agents into an existing agent database.
+func fillDatabase(ctx context.Context, path string, agents int, rowOf func(id int) seedRow) (err error) {
 	db, err := sqlitedb.Open(ctx, sqlitedb.Options{
-		Path: path, Rollback: true, Setup: func(*sqlitedb.Conn) error { return nil }, // nothing to do: the schema was created above
+		Path: path, Rollback: true, Setup: func(*sqlitedb.Conn) error { return nil }, // the schema exists
 	})
 	if err != nil {
 		return err
@@ -130,7 +160,7 @@ func seedDatabase(ctx context.Context, path string, agents int) (err error) {
 		if err := fillGroups(c); err != nil {
 			return err
 		}
-		return fillAgents(c, agents)
+		return fillAgents(c, agents, rowOf)
 	})
 }
 
@@ -156,20 +186,21 @@ const insertAgent = `INSERT INTO agent (id, name, ip, register_ip, internal_key,
 	VALUES (?1, ?2, ?3, 'any', ?4, 'Ubuntu', '22.04.4 LTS', '22', '04', 'Jammy Jellyfish', 'ubuntu', ?5, 'x86_64', ?6,
 	'ab73af41699f13fdd81903b5f23d8d00', 'f10b8f2bf9e8a3d1e2d1d9e4f8a1c0b7', ?7, ?7, ?8, ?8, ?9, ?10, ?11, 'synced')`
 
-func fillAgents(c *sqlitedb.Conn, agents int) error {
+func fillAgents(c *sqlitedb.Conn, agents int, rowOf func(id int) seedRow) error {
 	began := time.Now().Add(-time.Hour).Unix()
 	for id := 1; id <= agents; id++ {
 		name := fmt.Sprintf("agent-%d", id)
 		uname := "Linux |" + name + " |5.15.0-105-generic |#115-Ubuntu SMP Mon Apr 15 09:52:04 UTC 2024 |x86_64"
-		groups := agent.GroupsText([]string{agent.DefaultGroup, seedGroup(id)})
-		status, version := "active", "Wazuh v4.7.5"
-		if id%20 == 0 {
-			status, version = "disconnected", "Wazuh v4.7.4"
+		row := rowOf(id)
+		names, belongs := []string{seedGroup(id)}, `INSERT INTO belongs (id_agent, id_group, priority) VALUES (?1, ?2, 0)`
+		if row.inDefault {
+			names, belongs = []string{agent.DefaultGroup, seedGroup(id)}, `INSERT INTO belongs (id_agent, id_group, priority) VALUES (?1, 1, 0), (?1, ?2, 1)`
 		}
-		err := sqlitedb.Exec(c, insertAgent, id, name, fmt.Sprintf("10.%d.%d.%d", id>>16&255, id>>8&255, id&255), seedKey(id), uname, version,
-			seedNode, began, groups, agent.GroupHash(groups), status)
+		groups := agent.GroupsText(names)
+		err := sqlitedb.Exec(c, insertAgent, id, name, fmt.Sprintf("10.%d.%d.%d", id>>16&255, id>>8&255, id&255), seedKey(id), uname, row.version,
+			row.node, began, groups, agent.GroupHash(groups), row.status)
 		if err == nil {
-			err = sqlitedb.Exec(c, `INSERT INTO belongs (id_agent, id_group, priority) VALUES (?1, 1, 0), (?1, ?2, 1)`, id, id%seedGroups+2)
+			err = sqlitedb.Exec(c, belongs, id, id%seedGroups+2)
 		}
 		if err != nil {
 			return err
