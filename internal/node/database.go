@@ -230,6 +230,7 @@ func (db *database) serve(b *base) error {
 func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]agent.ID)) {
 	db.run("agent database backups", db.store.RunBackups)
 	db.run("agent database upgrades", db.store.RunUpgrades)
+	db.run("enrolment times", db.store.RunDateCorrection)
 	table := storeadapter.Table{Store: db.store}
 	db.reconciler = reconcile.New(reconcile.Config{
 		Home: b.home, IsMaster: b.isMaster.Load, NodeName: b.cfg.Cluster.NodeName, Release: b.releases.presented,
@@ -291,6 +292,14 @@ func (db *database) newMirror(b *base, cfg *config.Config, health *status.Board,
 		},
 		HighestRemoved: func() int { return keystore.RecordedHighest(b.home) },
 	})
+}
+
+// observe lets the embedded database follow the node's copy of the ledger, so that it can take
+// over without reading all memberships.
+func (db *database) observe(feed *ledger.Feed) {
+	if db.store != nil {
+		feed.Observe(ledger.Members, db.store.MembersObserver()) // the feed ends with the node
+	}
 }
 
 // takeOver switches the embedded database to the master role. If client.keys was restored

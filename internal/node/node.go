@@ -148,6 +148,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	if n.add(n.db); err != nil {
 		return err
 	}
+	n.db.observe(n.election.controller.Feed())
 	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles) // Late: n reports on the listener, analysis and HTTP API, which are built later
 	n.add(n.functions)
 	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: n.analysis is built later

@@ -252,7 +252,7 @@ func (h *Handler) readGroupNames(r *request) ([]string, error) {
 func (h *Handler) nodesAndVersions(r *request) (nodes, versions []string) {
 	pairs, _ := h.agentChoices.get(r.Context(), r.permissionsKey(), func(ctx context.Context) ([]agentItem, error) {
 		var found affected[agentItem]
-		target := "/agents/stats/distinct?fields=node_name,version&limit=5000&q=" + url.QueryEscape("id>0;status!=never_connected")
+		target := "/agents/stats/distinct?fields=node_name,version&limit=5000&q=" + url.QueryEscape("id>0")
 		err := h.cfg.API.Do(ctx, r.who, http.MethodGet, target, nil, &found)
 		return found.Data.Items, err
 	})

@@ -15,14 +15,16 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/membership"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/sums"
 )
 
 const (
 	groupDirMode = 0o770
 )
 
-// adopt makes the database match the ledger's groups, memberships and keys. If the ledger
+// adopt makes the database match the ledger's groups and memberships. If the ledger
 // has no groups yet, adopt imports the database's groups into it instead. It must run
 // inside runExclusive.
 func (s *Store) adopt(ctx context.Context, lease ledger.Lease) error {
@@ -48,14 +50,13 @@ func (s *Store) adopt(ctx context.Context, lease ledger.Lease) error {
 	}
 	var used map[string]bool
 	o := &op{fn: func(t *tx) (err error) {
-		if used, err = t.adoptGroups(lease); err == nil {
-			err = t.adoptRegistrations(lease)
-		}
+		used, err = t.adoptGroups(lease, own.names)
 		return asQueryError(err)
 	}}
 	if s.commit(ctx, []*op{o}); o.err != nil {
 		return o.err
 	}
+	s.roster.setConsistent(true)
 	return s.makeGroupDirs(lease, used)
 }
 
@@ -101,23 +102,27 @@ func (s *Store) commitNewGroups(ctx context.Context, lease ledger.Lease, names [
 
 func (s *Store) groupDir(name string) string { return s.homePath(path.Join(layout.SharedDir, name)) }
 
-// adoptGroups makes the groups and all agents' memberships match the ledger. It returns the
-// groups that have members.
-func (t *tx) adoptGroups(lease ledger.Lease) (used map[string]bool, err error) {
-	var all []assignment
-	for r := range t.s.roster.after(beforeAll) {
-		all = append(all, assignment{id: r.id})
-	}
+// adoptGroups makes the groups and all agents' memberships match the ledger. It reads only the
+// agents in the buckets whose sums differ. names lists the database's groups, sorted. It returns
+// the groups that have members.
+func (t *tx) adoptGroups(lease ledger.Lease, names []string) (used map[string]bool, err error) {
+	ids, others := t.s.roster.differingFrom(t.s.ledgerMembers.Of(lease))
 	used, lists := map[string]bool{}, map[string]*groupList{}
-	for i := range all {
-		text := agentrecord.Groups(lease, all[i].id)
+	listOf := func(text string) *groupList {
 		if lists[text] == nil {
 			lists[text] = &groupList{names: agentrecord.GroupNames(text)}
 			for _, name := range lists[text].names {
 				used[name] = true
 			}
 		}
-		all[i].list = lists[text]
+		return lists[text]
+	}
+	for _, text := range others {
+		listOf(text)
+	}
+	all := make([]assignment, len(ids))
+	for i, id := range ids {
+		all[i] = assignment{id, listOf(agentrecord.Groups(lease, id))}
 	}
 	wanted := maps.Clone(used)
 	for r := range lease.All(ledger.Groups) {
@@ -125,7 +130,11 @@ func (t *tx) adoptGroups(lease ledger.Lease) (used map[string]bool, err error) {
 			wanted[r.Key] = true
 		}
 	}
-	if err := t.insertMissingGroups(slices.Sorted(maps.Keys(wanted))); err != nil {
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(name string) bool {
+		_, exists := slices.BinarySearch(names, name)
+		return exists
+	})
+	if err := t.insertMissingGroups(missing); err != nil {
 		return nil, err
 	}
 	for part := range slices.Chunk(all, relationBatch) {
@@ -134,6 +143,28 @@ func (t *tx) adoptGroups(lease ledger.Lease) (used map[string]bool, err error) {
 		}
 	}
 	return used, t.deleteGroupsExcept(wanted)
+}
+
+// differingFrom returns the agents whose memberships may differ from those with the given sums,
+// and the distinct group lists of all other agents.
+func (r *roster) differingFrom(theirs *sums.Table) (ids []agent.ID, others []string) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	scope := membership.Scope{Buckets: membership.BucketsOf(r.sums.Differing(theirs)), Last: membership.LastID}
+	for i := 0; r.inconsistent && i < len(scope.Buckets); i++ {
+		scope.Buckets[i] = 0xff
+	}
+	selected := map[string]int{}
+	for id := range r.inScope(&scope) {
+		ids = append(ids, id)
+		selected[r.groupsOf(id)]++
+	}
+	for text, agents := range r.groupLists() {
+		if agents > selected[text] {
+			others = append(others, text)
+		}
+	}
+	return ids, others
 }
 
 // deleteGroupsExcept deletes the groups that aren't in wanted. They must have no members.
@@ -183,6 +214,7 @@ func (s *Store) adoptAfterRestore(ctx context.Context) error {
 	if err := s.adopt(ctx, lease); err != nil {
 		return resign(lease, err)
 	}
+	s.adoptedSignal.notify()
 	s.log.Warn("Groups and memberships are replicated, so the backup's are not restored; 'testudo ctl masters restore FILE' restores them.")
 	return nil
 }

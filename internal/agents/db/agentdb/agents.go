@@ -32,7 +32,9 @@ type NewAgent struct {
 // has for it.
 func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 	return s.write(ctx, true, func(t *tx) error {
-		if t.isProvisional(a.ID) {
+		if provisional, err := t.isProvisional(a.ID); err != nil {
+			return err
+		} else if provisional {
 			return t.enrolProvisional(a)
 		}
 		return t.insertAgent(a)
@@ -44,35 +46,80 @@ func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 // that InsertAgent call succeeds even if FollowAgent has added the agent in between. A
 // DateAdd that is 0 or in the future becomes the current time.
 func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
-	return s.write(ctx, true, func(t *tx) error {
-		if _, exists := t.get(a.ID); exists {
-			return nil
-		}
-		if a.DateAdd <= 0 || a.DateAdd > t.time {
-			a.DateAdd = t.time
-		}
-		if err := t.insertAgent(a); err != nil {
-			return err
-		}
-		if s.master.Load() {
-			return t.setProvisional(a.ID, true)
-		}
-		return nil
-	})
+	return s.FollowAgents(ctx, []NewAgent{a})
 }
 
+// FollowAgents is like FollowAgent for many agents, and is fastest if their ids ascend. After an
+// error, some of the agents may have been added.
+func (s *Store) FollowAgents(ctx context.Context, agents []NewAgent) error {
+	for len(agents) > 0 {
+		batch := agents[:min(len(agents), setBatch)]
+		agents = agents[len(batch):]
+		err := s.write(ctx, len(agents) == 0, func(t *tx) error { // syncing the last commit syncs the earlier ones too
+			for _, a := range batch {
+				if err := t.followAgent(a); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *tx) followAgent(a NewAgent) error {
+	if _, exists := t.get(a.ID); exists {
+		return nil
+	}
+	if a.DateAdd <= 0 || a.DateAdd > t.time {
+		a.DateAdd = t.time
+	}
+	if err := t.insertAgent(a); err != nil || !t.s.master.Load() || !t.s.hasProvisional {
+		return err
+	}
+	return asQueryError(t.execInts("INSERT OR REPLACE INTO t_foreseen (id, since) VALUES (?1, ?2)", int64(a.ID), t.time))
+}
+
+// insertAgent inserts an agent's row, with the groups that were waiting for it.
 func (t *tx) insertAgent(a NewAgent) error {
-	err := t.exec("INSERT INTO agent (id, name, ip, register_ip, internal_key, date_add, `group`)"+
-		" VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
-		int64(a.ID), a.Name, a.IP, a.RegisterIP, a.InternalKey, a.DateAdd, a.Group)
+	groups, err := t.storableList(t.waitingGroups(a.ID))
 	if err != nil {
+		return asQueryError(err)
+	}
+	st, err := t.c.Prepare("INSERT INTO agent (id, name, ip, register_ip, internal_key, date_add, `group`, group_hash)" +
+		" VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)")
+	if err != nil {
+		return asQueryError(err)
+	}
+	var hash *string
+	if len(groups.relations) > 0 {
+		a.Group, hash = &groups.text, &groups.hash
+	}
+	st.BindInt64(1, int64(a.ID))
+	st.BindText(2, a.Name)
+	bindText(st, 3, a.IP)
+	bindText(st, 4, a.RegisterIP)
+	bindText(st, 5, a.InternalKey)
+	st.BindInt64(6, a.DateAdd)
+	bindText(st, 7, a.Group)
+	bindText(st, 8, hash)
+	if err := step(st); err != nil {
 		return err
 	}
 	t.add(record{
-		id: a.ID, name: a.Name, hasIP: a.IP != nil, ip: orEmpty(a.IP), node: unknownNode, group: orEmpty(a.Group),
+		id: a.ID, name: a.Name, hasIP: a.IP != nil, ip: orEmpty(a.IP), node: unknownNode, group: orEmpty(a.Group), grouped: hash != nil,
 		status: agent.NeverConnected, keepalive: nullTime, addedAt: a.DateAdd, key: HashKey(orEmpty(a.InternalKey)),
 	})
 	t.invalidateGroupsHash()
+	for _, r := range groups.relations {
+		if err := t.insertRelation(a.ID, r); err != nil {
+			return asQueryError(err)
+		}
+		t.setWaiting(a.ID, "")
+	}
 	return t.assignCommitted(a.ID)
 }
 
@@ -119,7 +166,7 @@ func (t *tx) deleteAgent(id agent.ID) error {
 	}
 	t.remove(id)
 	t.invalidateGroupsHash()
-	return t.setProvisional(id, false)
+	return nil
 }
 
 // UpdateKeepalive sets an agent's last keep-alive to now, stores its connection status,

@@ -60,14 +60,6 @@ func BenchmarkSetSyncInfo(b *testing.B) {
 	})
 }
 
-// clearFingerprints forgets the hash of each agent's last stored data. SetSyncInfo then
-// can't skip unchanged data and has to write every row in full.
-func (r *roster) clearFingerprints() {
-	for i := range r.records {
-		r.records[i].fingerprint = 0
-	}
-}
-
 // BenchmarkPendingInfo measures how fast a worker builds and confirms a report of
 // 100,000 agents.
 func BenchmarkPendingInfo(b *testing.B) {
@@ -204,7 +196,7 @@ func BenchmarkLists(b *testing.B) {
 			id: agent.ID(i), name: fmt.Sprintf("agent-%07d", i), ip: fmt.Sprintf("10.%d.%d.%d", i>>16, i>>8&255, i&255), hasIP: true,
 			node: fmt.Sprintf("worker%d", i%5), version: fmt.Sprintf("Wazuh v4.7.%d", 5-i%20/19), group: fmt.Sprintf("default,g%d", i%50),
 			status: agent.Statuses()[i%4],
-		}}, nil)
+		}}, nil, nil)
 	}
 	b.Run("memory", func(b *testing.B) {
 		began := time.Now()

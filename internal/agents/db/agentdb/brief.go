@@ -40,11 +40,11 @@ func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (li
 	}
 	var pending []pendingAgent
 	last = after
-	for r := range s.roster.after(after) {
+	for r := range s.roster.having(traitSyncreq, after) {
 		if len(pending) == limit {
 			break
 		}
-		if r.syncreq && r.ackedFingerprint != 0 {
+		if r.ackedFingerprint != 0 {
 			pending, last = append(pending, pendingAgent{id: r.id, seq: r.seq, fingerprint: r.ackedFingerprint}), r.id
 			list = appendBrief(list, &briefRow{id: r.id, status: r.status, keepalive: r.keepalive, disconnectedAt: r.disconnectedAt, code: r.code, fingerprint: r.ackedFingerprint})
 		}
@@ -69,11 +69,11 @@ func (s *Store) PendingBrief(ctx context.Context, after agent.ID, limit int) (li
 func (s *Store) PendingWhole(ctx context.Context, after agent.ID, limit int) (chunks [][]byte, last agent.ID, confirm func(context.Context) error, err error) {
 	var pending []pendingAgent
 	last = after
-	for r := range s.roster.after(after) {
+	for r := range s.roster.having(traitSyncreq, after) {
 		if len(pending) == limit {
 			break
 		}
-		if r.syncreq && r.ackedFingerprint == 0 {
+		if r.ackedFingerprint == 0 {
 			pending, last = append(pending, pendingAgent{id: r.id, seq: r.seq}), r.id
 		}
 	}

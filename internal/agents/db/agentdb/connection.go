@@ -51,8 +51,8 @@ func (s *Store) disconnectIf(ctx context.Context, after agent.ID, sync string, i
 	var page Page
 	err := s.writeInNewTx(ctx, false, func(t *tx) error {
 		silent, ids := newPager(), []agent.ID(nil)
-		for r := range s.roster.after(after) {
-			if !isConnected(r.status) || r.keepalive == nullTime || !isSilent(r) {
+		for r := range s.roster.having(traitConnected, after) {
+			if r.keepalive == nullTime || !isSilent(r) {
 				continue
 			}
 			if !silent.add(func(dst []byte) []byte { return appendID(dst, r.id) }) {
@@ -112,7 +112,7 @@ func (s *Store) ResetConnections(ctx context.Context, sync string) error {
 	if _, valid := parseMark(sync); !valid {
 		return s.rejectSyncStatus(ctx, sync)
 	}
-	return s.updateMatching(ctx, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
+	return s.updateMatching(ctx, traitConnected, (*record).isConnected, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
 // ResetConnectionsAt is like ResetConnections, but only for agents that belong to the
@@ -122,7 +122,7 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 	here := func(r *record) bool {
 		return r.isConnected() && (r.node == node || !isNode(r.node))
 	}
-	return s.updateMatching(ctx, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
+	return s.updateMatching(ctx, traitConnected, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
 // FillUnknownTimes replaces two kinds of missing time with the current time:
@@ -130,8 +130,7 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 // programs and older releases store 0 there, which clients take to mean 1970 or "still
 // connected".
 func (s *Store) FillUnknownTimes(ctx context.Context) error {
-	unknown := func(r *record) bool { return r.addedAt <= 0 || r.status == agent.Disconnected && r.disconnectedAt <= 0 }
-	return s.updateMatching(ctx, unknown, func(t *tx, id agent.ID) error {
+	return s.updateMatching(ctx, traitUnknownTime, (*record).hasUnknownTime, func(t *tx, id agent.ID) error {
 		r, _ := t.get(id)
 		if r.addedAt <= 0 {
 			if err := t.exec("UPDATE agent SET date_add = ?1 WHERE id = ?2", t.time, int64(id)); err != nil {
@@ -165,13 +164,13 @@ func (s *Store) rejectSyncStatus(ctx context.Context, sync string) error {
 	})
 }
 
-// updateMatching calls change for every agent for which match returns true, in batches
-// of batchSize. match runs while s.roster is locked.
-func (s *Store) updateMatching(ctx context.Context, match func(*record) bool, change func(*tx, agent.ID) error) error {
+// updateMatching calls change for every agent that has the flag and for which match returns
+// true, in batches of batchSize. match runs while s.roster is locked.
+func (s *Store) updateMatching(ctx context.Context, flag trait, match func(*record) bool, change func(*tx, agent.ID) error) error {
 	for after, more := beforeAll, true; more; {
 		err := s.writeInNewTx(ctx, false, func(t *tx) error {
 			var ids []agent.ID
-			for r := range s.roster.after(after) {
+			for r := range s.roster.having(flag, after) {
 				if !match(r) {
 					continue
 				}
@@ -205,7 +204,7 @@ func (s *Store) ReportAll(ctx context.Context, node string) error {
 		return r.node == node && r.mark() != markRow && r.id > agent.Manager &&
 			r.status != agent.NeverConnected && (r.status != agent.Disconnected || r.code != codeReset)
 	}
-	return s.updateMatching(ctx, mine, func(t *tx, id agent.ID) error {
+	return s.updateMatching(ctx, anyTrait, mine, func(t *tx, id agent.ID) error {
 		if r, _ := t.get(id); r.partial.isPartial() { // write to the file: setSyncreq can't replace a stored partial mark (see syncMark)
 			return t.setKeepalive(id, nullTime, true)
 		}

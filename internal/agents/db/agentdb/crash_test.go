@@ -33,7 +33,8 @@ func writeForever(t *testing.T, path string) {
 		}
 	}
 	const writers = 4
-	first := int(s.roster.records[s.Size()-1].id)/writers + 1
+	highest, _ := s.Select(Selection{After: -1, WithManager: true, Offset: s.Size() - 1})
+	first := int(highest[0])/writers + 1
 	var all sync.WaitGroup
 	for w := range writers {
 		all.Go(func() {

@@ -61,6 +61,8 @@ func (s *Store) UpdateData(ctx context.Context, d Data) error {
 		}
 		if r := t.edit(d.ID); r != nil {
 			r.keepalive, r.node, r.version = t.keepaliveTime(d.ID), orEmpty(d.NodeName), orEmpty(d.Version)
+			r.system = System{orEmpty(d.OSName), orEmpty(d.OSPlatform), orEmpty(d.OSVersion)}
+			r.configSynced = orEmpty(d.GroupConfigStatus) == synced
 			r.clearFingerprints()
 			r.setStatus(orEmpty(d.ConnectionStatus), sync)
 			if d.AgentIP != nil {

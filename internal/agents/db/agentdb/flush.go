@@ -111,13 +111,11 @@ func (t *tx) flushSyncStatus(ids []agent.ID) error {
 // dirtyIDs returns at most limit agents whose sync_status hasn't been flushed.
 func (r *roster) dirtyIDs(limit int) (ids []agent.ID) {
 	limit = min(limit, int(r.dirtyCount.Load()))
-	for a := range r.after(beforeAll) {
+	for a := range r.having(traitSyncDirty, beforeAll) {
 		if len(ids) == limit {
 			break
 		}
-		if a.syncDirty {
-			ids = append(ids, a.id)
-		}
+		ids = append(ids, a.id)
 	}
 	return ids
 }

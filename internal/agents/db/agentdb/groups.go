@@ -1,6 +1,7 @@
 package agentdb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,6 +59,9 @@ func (s *Store) InsertGroup(ctx context.Context, name string) error {
 			return err
 		}
 		t.noteGroup(name, true)
+		t.lists = nil // they may lack the group
+		s.groupsAdded.Add(1)
+		s.groupAddedSignal.notify()
 		return nil
 	})
 }
@@ -103,51 +107,38 @@ func findGroupID(c *sqlitedb.Conn, name string) (number int64, ok bool, err erro
 
 // DistinctGroups returns a page of the distinct group lists that agents have, in the form
 // [{"group":…,"group_hash":…},…]. The page is ordered by hash and starts after afterHash.
+// It answers from memory.
 func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, error) {
-	type list struct{ text, hash string }
-	var lists []list
-	for text := range s.roster.distinctGroupLists() {
-		if hash := agent.GroupHash(text); hash > afterHash {
-			lists = append(lists, list{text, hash})
-		}
-	}
-	slices.SortFunc(lists, func(a, b list) int { return strings.Compare(a.hash+a.text, b.hash+b.text) })
-	p := newPager()
-	err := s.read(ctx, func(c *sqlitedb.Conn) error {
-		for _, l := range lists {
-			// Skip the list unless some row has its group_hash. An agent that was inserted
-			// with a group list has no group_hash until its groups first change.
-			known := false
-			err := sqlitedb.Select(c, "SELECT 1 FROM agent WHERE group_hash = ?1 AND id > 0 LIMIT 1",
-				func(*sqlitedb.Stmt) error { known = true; return nil }, l.hash)
-			if err != nil {
-				return err
-			}
-			if known && !p.add(func(dst []byte) []byte {
-				dst = appendText(append(dst, `{"group":`...), l.text)
-				return append(appendText(append(dst, `,"group_hash":`...), l.hash), '}')
-			}) {
-				return nil
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return Page{}, err
-	}
-	return p.page(), nil
+	return s.groupLists(afterHash, ""), context.Cause(ctx)
 }
 
-// distinctGroupLists returns the distinct comma-separated group lists of all agents
-// except the manager (id 0).
-func (r *roster) distinctGroupLists() map[string]bool {
-	texts := make(map[string]bool)
-	for a := range r.after(agent.Manager) {
-		if a.group != "" && !texts[a.group] {
-			texts[a.group] = true
+// Multigroups is like DistinctGroups for the lists of two or more groups.
+func (s *Store) Multigroups(ctx context.Context, afterHash string) (Page, error) {
+	return s.groupLists(afterHash, ","), context.Cause(ctx)
+}
+
+func (s *Store) groupLists(afterHash, containing string) Page {
+	type list struct{ text, hash string }
+	var lists []list
+	s.roster.mu.RLock()
+	for text := range s.roster.groupLists() {
+		if strings.Contains(text, containing) {
+			lists = append(lists, list{text, agent.GroupHash(text)})
 		}
 	}
-	return texts
+	s.roster.mu.RUnlock()
+	lists = slices.DeleteFunc(lists, func(l list) bool { return l.hash <= afterHash })
+	slices.SortFunc(lists, func(a, b list) int { return cmp.Or(strings.Compare(a.hash, b.hash), strings.Compare(a.text, b.text)) })
+	p := newPager()
+	for _, l := range lists {
+		if !p.add(func(dst []byte) []byte {
+			dst = appendText(append(dst, `{"group":`...), l.text)
+			return append(appendText(append(dst, `,"group_hash":`...), l.hash), '}')
+		}) {
+			break
+		}
+	}
+	return p.page()
 }
 
 // GroupsOf returns each agent's group names, ordered by priority. Unknown agents are
@@ -156,7 +147,7 @@ func (s *Store) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]st
 	sorted := slices.Clone(ids)
 	slices.Sort(sorted)
 	sorted = slices.Compact(sorted)
-	sorted = slices.DeleteFunc(sorted, func(id agent.ID) bool { return !s.roster.has(id) })
+	sorted = slices.DeleteFunc(sorted, func(id agent.ID) bool { return !s.Has(id) })
 	groups := make(map[agent.ID][]string, len(sorted))
 	err := s.read(ctx, func(c *sqlitedb.Conn) error {
 		all, err := readGroupNames(c)
@@ -176,13 +167,6 @@ func (s *Store) GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]st
 		return nil, err
 	}
 	return groups, nil
-}
-
-func (r *roster) has(id agent.ID) bool {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	_, ok := r.indexLocked(id)
-	return ok
 }
 
 // readGroupNames returns the names of all groups by id.

@@ -20,6 +20,7 @@ type groupList struct {
 	relations []relation
 	missing   bool // one of the groups doesn't exist
 	text      string
+	hash      string // of text
 }
 
 // assignment is one agent's entry in a message from the master.
@@ -42,6 +43,7 @@ func (s *Store) SetSyncGroups(ctx context.Context, list []byte) error {
 	if err != nil {
 		return err
 	}
+	s.roster.forgetWaiting() // they are from another master
 	var failed error
 	for part := range slices.Chunk(all, relationBatch) {
 		var batchErr error
@@ -186,7 +188,7 @@ func (g *groupWriter) assignAll(all []assignment, ids []agent.ID) error {
 		if a.list.missing {
 			g.fail(id, "no such group")
 		}
-		if r, _ := g.t.get(id); !r.groupsPending && r.group == a.list.text && sameGroups(of, a.list.relations) {
+		if r, _ := g.t.get(id); !r.groupsPending && r.group == a.list.text && r.grouped == (r.group != "") && sameGroups(of, a.list.relations) {
 			return nil
 		}
 		from := len(buf)
@@ -225,6 +227,7 @@ func (g *groupWriter) resolve(l *groupList) error {
 		names[i] = g.names[r.group]
 	}
 	l.relations, l.missing, l.text, l.resolved = now, missing, agent.GroupsText(names), true
+	l.hash = agent.GroupHash(l.text)
 	return nil
 }
 

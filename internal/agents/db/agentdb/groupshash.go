@@ -131,10 +131,8 @@ func (s *Store) GroupsIntegrity(ctx context.Context, hash string) (Page, error) 
 
 // anyGroupsPending reports whether any agent's groups wait to be sent to the workers.
 func (r *roster) anyGroupsPending() bool {
-	for a := range r.after(beforeAll) {
-		if a.groupsPending {
-			return true
-		}
+	for range r.having(traitGroupsPending, beforeAll) {
+		return true
 	}
 	return false
 }
@@ -155,6 +153,7 @@ func (s *Store) RecalculateGroupHashes(ctx context.Context) error {
 			return err
 		}
 	}
+	s.roster.setConsistent(true)
 	return nil
 }
 
@@ -244,7 +243,7 @@ func (t *tx) writeGroupText(id agent.ID, text, sync string) error {
 		return err
 	}
 	if r := t.edit(id); r != nil {
-		r.group = text
+		r.group, r.grouped = text, text != ""
 		if sync != "" {
 			if r.groupsPending = sync == syncReq; r.groupsPending {
 				t.s.groupsSeq++

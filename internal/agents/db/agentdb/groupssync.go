@@ -144,11 +144,11 @@ func hashText(hash string, ok bool) []byte {
 // after. A negative limit means no limit.
 func (r *roster) groupCandidates(after agent.ID, q GroupsQuery, now int64, limit int) []agent.ID {
 	var ids []agent.ID
-	for a := range r.after(after) {
+	for a := range r.having(traitGroupsPending.when(q.Condition == GroupsPending), after) {
 		// Don't treat an agent as recently added if its time is in the future. That only
 		// means that the clock was set back.
 		recent := a.addedAt >= now-q.RegistrationDelta && a.addedAt <= now
-		if q.Condition == GroupsPending && !a.groupsPending || recent {
+		if recent {
 			continue
 		}
 		if ids = append(ids, a.id); len(ids) == limit {
@@ -257,13 +257,18 @@ func (s *Store) PendingGroups(ctx context.Context) (chunks [][]byte, confirm fun
 	return chunks, func(ctx context.Context) error { return s.confirmGroups(ctx, sent) }, nil
 }
 
+// MarkGroupsSent marks the groups of all agents as synced, and reports whether any were pending.
+// Call it if no connected worker depends on the marks.
+func (s *Store) MarkGroupsSent(ctx context.Context) (marked bool, err error) {
+	sent := s.roster.pendingGroups()
+	return len(sent) > 0, s.confirmGroups(ctx, sent)
+}
+
 // pendingGroups returns the agents whose groups wait to be sent to the workers.
 func (r *roster) pendingGroups() []sentGroups {
 	var due []sentGroups
-	for a := range r.after(agent.Manager) {
-		if a.groupsPending {
-			due = append(due, sentGroups{a.id, a.groupsSeq})
-		}
+	for a := range r.having(traitGroupsPending, agent.Manager) {
+		due = append(due, sentGroups{a.id, a.groupsSeq})
 	}
 	return due
 }
@@ -360,12 +365,9 @@ func (t *tx) confirmRange(sent []sentGroups) (whole bool, err error) {
 // waiting to be sent, and those groups must be unchanged.
 func (r *roster) pendingGroupsEqual(list []sentGroups) bool {
 	i := 0
-	for a := range r.after(list[0].id - 1) {
+	for a := range r.having(traitGroupsPending, list[0].id-1) {
 		if a.id > list[len(list)-1].id {
 			break
-		}
-		if !a.groupsPending {
-			continue
 		}
 		if i == len(list) || list[i].id != a.id || a.groupsSeq != list[i].groupsSeq {
 			return false

@@ -48,32 +48,22 @@ func (s *Store) Agents(ctx context.Context, f Filter) (list []Agent, total int, 
 		f.Limit = defaultListed
 	}
 	f.Limit = min(f.Limit, maxListed)
-	from := beforeAll
-	if f.After >= 0 {
-		from = agent.Manager
-	}
-	err = s.roster.scan(ctx, from, func(r *record) {
-		if !f.matches(r) {
-			return
+	sel := Selection{Name: f.Name, After: f.After, WithManager: f.After < 0, Limit: f.Limit}
+	if f.Status != "" || f.Node != "" || f.Version != "" {
+		sel.State = func(v State) bool {
+			return (f.Status == "" || v.Status == f.Status) && (f.Node == "" || v.Node == f.Node) && (f.Version == "" || v.Version == f.Version)
 		}
-		total++
-		if r.id > f.After && len(list) < f.Limit {
+	}
+	if f.Group != "" {
+		sel.Groups = func(list string) bool { return hasGroup(list, f.Group) }
+	}
+	ids, total := s.Select(sel)
+	for _, id := range ids {
+		if r, ok := s.roster.get(id); ok {
 			list = append(list, r.listed())
 		}
-	})
-	if err != nil {
-		return nil, 0, err
 	}
-	return list, total, nil
-}
-
-// matches reports whether an agent passes the filter, ignoring After and Limit.
-func (f *Filter) matches(r *record) bool {
-	return (f.Status == "" || r.status == f.Status) &&
-		(f.Node == "" || r.node == f.Node) &&
-		(f.Version == "" || r.version == f.Version) &&
-		(f.Group == "" || hasGroup(r.group, f.Group)) &&
-		(f.Name == "" || strings.Contains(r.name, f.Name))
+	return list, total, context.Cause(ctx)
 }
 
 // hasGroup reports whether a comma-separated list of groups contains group.
@@ -177,14 +167,24 @@ func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string, 
 		name string
 		key  KeyHash
 	}
-	all := make([]named, 0, s.Size())
-	if err := s.roster.scan(ctx, -1, func(r *record) { all = append(all, named{r.id, r.name, r.key}) }); err != nil {
-		return err
-	}
-	for _, a := range all {
-		f(a.id, a.name, a.key)
+	var batch []named
+	for after, more := agent.ID(-1), true; more; {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		batch = batch[:0]
+		after, more = s.roster.visitBatch(after, func(r *record) { batch = append(batch, named{r.id, r.name, r.key}) })
+		for _, a := range batch {
+			f(a.id, a.name, a.key)
+		}
 	}
 	return nil
+}
+
+// KeyOf returns an agent's name and the hash of its key, from memory.
+func (s *Store) KeyOf(id agent.ID) (name string, key KeyHash, ok bool) {
+	r, ok := s.roster.get(id)
+	return r.name, r.key, ok
 }
 
 // Each calls f with every agent, including agent 0, by ascending id. It answers from
@@ -199,8 +199,8 @@ func (s *Store) Each(ctx context.Context, f func(Agent)) error {
 func (s *Store) Has(id agent.ID) bool {
 	s.roster.mu.RLock()
 	defer s.roster.mu.RUnlock()
-	_, found := s.roster.indexLocked(id)
-	return found
+	_, e := s.roster.find(id)
+	return e != nil
 }
 
 // EachNode calls f with each agent's node name, which is "" or "unknown" if the agent
@@ -228,16 +228,5 @@ func (s *Store) EachNode(ctx context.Context, ids []agent.ID, f func(id agent.ID
 func (s *Store) Size() int {
 	s.roster.mu.RLock()
 	defer s.roster.mu.RUnlock()
-	return len(s.roster.records)
-}
-
-// IDAt returns the id of the agent at an index in the list of all agents, which is sorted
-// by id and starts with the manager. It answers from memory.
-func (s *Store) IDAt(index int) (id agent.ID, ok bool) {
-	s.roster.mu.RLock()
-	defer s.roster.mu.RUnlock()
-	if index < 0 || index >= len(s.roster.records) {
-		return 0, false
-	}
-	return s.roster.records[index].id, true
+	return s.roster.size
 }

@@ -14,78 +14,39 @@ import (
 // rebuilt from client.keys, for which no enrolment follows.
 const provisionalTTL = 24 * time.Hour
 
-// provisionalAgents holds the agents that FollowAgent added from client.keys and that
-// enrolment hasn't inserted yet, each with the time it was added in seconds since 1970.
-// It mirrors the table t_foreseen and has at most one entry per agent. Only the writer
-// uses it.
-type provisionalAgents map[agent.ID]int64
-
-// isProvisional reports whether an agent was added from client.keys and enrolment
-// hasn't inserted it yet (see provisionalAgents). It includes this transaction's
-// changes.
-func (t *tx) isProvisional(id agent.ID) bool {
-	_, exists := t.get(id)
-	if provisional, changed := t.provisional[id]; changed {
-		return exists && provisional
+// isProvisional reports whether FollowAgent has added an agent from client.keys, and enrolment
+// hasn't inserted it yet. The table t_foreseen lists these agents, each with the time it was
+// added. Only a master has the table, because only a master enrols agents.
+func (t *tx) isProvisional(id agent.ID) (provisional bool, err error) {
+	if _, exists := t.get(id); !exists || !t.s.hasProvisional {
+		return false, nil
 	}
-	since, provisional := t.s.provisional[id]
-	return exists && provisional && t.time-since < int64(provisionalTTL/time.Second)
+	err = sqlitedb.Select(t.c, "SELECT 1 FROM t_foreseen WHERE id = ?1 AND since > ?2", func(*sqlitedb.Stmt) error {
+		provisional = true
+		return nil
+	}, int64(id), t.time-int64(provisionalTTL/time.Second))
+	return provisional, asQueryError(err)
 }
 
-// setProvisional marks an agent as provisional, or removes the mark.
-func (t *tx) setProvisional(id agent.ID, provisional bool) error {
-	var err error
-	if _, was := t.s.provisional[id]; provisional {
-		err = t.exec("INSERT OR REPLACE INTO t_foreseen (id, since) VALUES (?1, ?2)", int64(id), t.time)
-	} else if was || t.provisional[id] {
-		err = t.exec("DELETE FROM t_foreseen WHERE id = ?1", int64(id))
-	}
-	if err != nil {
-		return err
-	}
-	if t.provisional == nil {
-		t.provisional = make(map[agent.ID]bool)
-	}
-	t.provisional[id] = provisional
-	return nil
-}
-
-// publishProvisional updates the in-memory set of provisional agents, s.provisional,
-// with the changes of a committed transaction.
-func (s *Store) publishProvisional(t *tx) {
-	for id, provisional := range t.provisional {
-		if provisional {
-			s.provisional[id] = t.time
-		} else {
-			delete(s.provisional, id)
-		}
-	}
-}
-
-// loadProvisional loads the provisional agents (see provisionalAgents) from the table
-// t_foreseen, which it creates if necessary. It first deletes the rows that have
-// expired or whose agent doesn't exist. Only a master has the table, because only a
-// master enrols agents.
-func (s *Store) loadProvisional(c *sqlitedb.Conn) error {
-	clear(s.provisional)
-	if !s.master.Load() {
+// prepareProvisional creates the table t_foreseen on a master.
+func (s *Store) prepareProvisional(c *sqlitedb.Conn) error {
+	if s.hasProvisional = false; !s.master.Load() {
 		return nil
 	}
-	err := sqlitedb.Exec(c, provisionalTable)
-	if err == nil {
-		oldest := time.Now().Add(-provisionalTTL).Unix()
-		err = sqlitedb.Exec(c, "DELETE FROM t_foreseen WHERE since <= ?1 OR id NOT IN (SELECT id FROM agent)", oldest)
+	if err := sqlitedb.Exec(c, provisionalTable); err != nil {
+		return fmt.Errorf("create the table of provisional agents: %w", err)
 	}
-	if err == nil {
-		err = sqlitedb.Select(c, "SELECT id, since FROM t_foreseen", func(st *sqlitedb.Stmt) error {
-			s.provisional[agent.ID(st.ColumnInt64(0))] = st.ColumnInt64(1)
-			return nil
-		})
-	}
-	if err != nil {
-		return fmt.Errorf("load provisional agents: %w", err)
-	}
+	s.hasProvisional = true
 	return nil
+}
+
+// expireProvisional is like prepareProvisional, and also deletes the rows that have expired or
+// whose agent doesn't exist.
+func (s *Store) expireProvisional(c *sqlitedb.Conn) error {
+	if err := s.prepareProvisional(c); err != nil || !s.hasProvisional {
+		return err
+	}
+	return sqlitedb.Exec(c, "DELETE FROM t_foreseen WHERE since <= ?1 OR id NOT IN (SELECT id FROM agent)", time.Now().Add(-provisionalTTL).Unix())
 }
 
 // enrolProvisional completes the enrolment of an agent that was already added from
@@ -111,5 +72,5 @@ func (t *tx) enrolProvisional(a NewAgent) error {
 	if err := t.assignCommitted(a.ID); err != nil {
 		return err
 	}
-	return t.setProvisional(a.ID, false)
+	return t.exec("DELETE FROM t_foreseen WHERE id = ?1", int64(a.ID))
 }

@@ -53,8 +53,8 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	}
 	add(insert, NewAgent{ID: 2, Name: "db"}, false)
 	add(insert, NewAgent{ID: 2, Name: "db"}, true)
-	if len(s.provisional) != 0 {
-		t.Errorf("%d agents are still provisional", len(s.provisional))
+	if left := dump(t, s, "SELECT id FROM t_foreseen"); left != "[]" {
+		t.Errorf("still provisional: %s", left)
 	}
 }
 

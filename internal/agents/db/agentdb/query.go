@@ -3,6 +3,7 @@ package agentdb
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"testudo/internal/installation/agent"
@@ -137,6 +138,9 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 			s.journal.clear()
 			s.groupsEpoch.Add(1)
 			s.reloadAfterWrite(c, setsOnlyStates(statement))
+			if lower := strings.ToLower(statement); strings.Contains(lower, "belongs") || strings.Contains(lower, "group") {
+				s.roster.setConsistent(false)
+			}
 			s.infoSignal.notify()
 			s.groupsSignal.notify()
 		})
@@ -223,6 +227,19 @@ func (s *Store) Query(ctx context.Context, statement string, args []any, each fu
 	if strings.Contains(statement, "last_keepalive") {
 		s.journal.pause()
 		if err := s.flushJournal(ctx); err != nil {
+			return err
+		}
+	}
+	return s.read(ctx, func(c *sqlitedb.Conn) error { return s.recent.Select(c, statement, each, args...) })
+}
+
+// QueryAgents is like Query for a statement that reads only the rows of the given agents. It first
+// writes only their latest keep-alives to the rows, not those of all agents.
+func (s *Store) QueryAgents(ctx context.Context, ids []agent.ID, statement string, args []any, each func(*sqlitedb.Stmt) error) error {
+	ctx, cancel := context.WithTimeout(ctx, s.o.QueryTime)
+	defer cancel()
+	if strings.Contains(statement, "last_keepalive") {
+		if err := s.flushRows(ctx, slices.DeleteFunc(slices.Clone(ids), func(id agent.ID) bool { return !s.journal.isBehind(id) })); err != nil {
 			return err
 		}
 	}

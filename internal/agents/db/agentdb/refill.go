@@ -69,14 +69,7 @@ func (s *Store) unpackNewest(ctx context.Context, path string) (string, error) {
 // memory (the roster).
 func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	var stale []agent.ID
-	s.roster.mu.Lock()
-	ids := make([]agent.ID, 0, len(s.roster.records))
-	for i := range s.roster.records {
-		r := &s.roster.records[i]
-		r.clearFingerprints() // so that the agent's next update writes all columns
-		ids = append(ids, r.id)
-	}
-	s.roster.mu.Unlock()
+	ids := s.roster.clearFingerprints() // so that each agent's next update writes all columns
 	err := sqlitedb.Select(c, "SELECT id, date_add FROM agent", func(st *sqlitedb.Stmt) error {
 		id := agent.ID(st.ColumnInt64(0))
 		if r, ok := s.roster.get(id); !ok || id != agent.Manager && r.addedAt != st.ColumnInt64(1) {
@@ -101,16 +94,28 @@ func (s *Store) writeRoster(c *sqlitedb.Conn) error {
 	return nil
 }
 
+// clearFingerprints resets the fingerprints of all agents, and returns their ids.
+func (r *roster) clearFingerprints() (ids []agent.ID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for b, e := range r.entries(beforeAll, anyTrait) {
+		e.fingerprint, e.ackedFingerprint, ids = 0, 0, append(ids, b.id(e))
+	}
+	return ids
+}
+
 func writeRecord(c *sqlitedb.Conn, r *record) error {
 	const (
 		columns = "name, ip, node_name, version, last_keepalive, date_add, disconnection_time," +
-			" connection_status, sync_status, group_sync_status, status_code"
-		values = "?2, iif(?3, ?4, NULL), nullif(?5, ''), nullif(?6, ''), ?7, ?8, ?9, ?10, ?11, ?12, nullif(?13, ?14)"
+			" connection_status, sync_status, group_sync_status, status_code, os_name, os_platform, os_version, group_config_status"
+		values = "?2, iif(?3, ?4, NULL), nullif(?5, ''), nullif(?6, ''), ?7, ?8, ?9, ?10, ?11, ?12, nullif(?13, ?14)," +
+			" nullif(?15, ''), nullif(?16, ''), nullif(?17, ''), iif(?18, 'synced', 'not synced')"
 		upsert = "INSERT INTO agent (id, " + columns + ") VALUES (?1, " + values + ")" +
 			" ON CONFLICT DO UPDATE SET (" + columns + ") = (" + values + ")"
 	)
 	err := sqlitedb.Exec(c, upsert, r.id, r.name, r.hasIP, r.ip, r.node, r.version, timeOrNil(r.keepalive), r.addedAt,
-		timeOrNil(r.disconnectedAt), r.status, r.storedMark().String(), markIf(r.groupsPending).String(), r.code, nullCode)
+		timeOrNil(r.disconnectedAt), r.status, r.storedMark().String(), markIf(r.groupsPending).String(), r.code, nullCode,
+		r.system.Name, r.system.Platform, r.system.Version, r.configSynced)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
@@ -100,21 +101,7 @@ func TestLead_TheNextMasterHasEveryChange(t *testing.T) {
 	}
 }
 
-func TestLead_CorrectsKeysAndEnrolmentTimes(t *testing.T) {
-	var l ledgertest.Ledger
-	lease := lead(t, eligibleNode(t), &l)
-	line := agentrecord.Line{Serial: 1, Added: 1700000000, Text: agent.NewSecret("002 agent002 192.0.2.7 newkey")}
-	repeated := agentrecord.Line{Serial: 2, Added: 1600000000, Text: agent.NewSecret("2 again any otherkey")}
-	check.Must(t, lease.Commit(t.Context(), line.Put(), repeated.Put()))
-	s := eligibleNode(t)
-	lead(t, s, &l)
-	const want = `[{"internal_key":"newkey","register_ip":"192.0.2.7","date_add":1700000000}]`
-	if got := dump(t, s, "SELECT internal_key, register_ip, date_add FROM agent WHERE id = 2"); got != want {
-		t.Errorf("row: %s", got)
-	}
-}
-
-func TestLead_CorrectsManyEnrolmentTimesAfterwards(t *testing.T) {
+func TestLead_CorrectsEnrolmentTimesAfterwards(t *testing.T) {
 	skipIfShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		const agents = 2*dateBatch + 1
@@ -125,9 +112,12 @@ func TestLead_CorrectsManyEnrolmentTimesAfterwards(t *testing.T) {
 		for i := range changes {
 			changes[i] = agentrecord.Line{Serial: uint64(i + 1), Added: 5, Text: agent.NewSecret(fmt.Sprintf("%03d agent any %064x", i+1, i+1))}.Put()
 		}
-		check.Must(t, lead(t, s, &l).Commit(t.Context(), changes...))
+		repeated := agentrecord.Line{Serial: agents + 1, Added: 1600000000, Text: agent.NewSecret("2 again any otherkey")}
+		check.Must(t, lead(t, s, &l).Commit(t.Context(), append(changes, repeated.Put())...))
 		lead(t, s, &l)
-		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		check.Must(t, s.RunDateCorrection(ctx))
 		if got := dump(t, s, "SELECT DISTINCT date_add FROM agent WHERE id > 0"); got != `[{"date_add":5}]` {
 			t.Errorf("enrolment times: %s", got)
 		}

@@ -24,7 +24,8 @@ func (s *Store) Lead(ctx context.Context, lease ledger.Lease) error {
 	}
 	return s.runExclusive(ctx, func(uncancelled context.Context) error {
 		s.master.Store(true)
-		if err := s.db.Load().Write(uncancelled, s.loadProvisional); err != nil {
+		s.roster.forgetWaiting()
+		if err := s.db.Load().Write(uncancelled, s.prepareProvisional); err != nil {
 			return err
 		}
 		if lease == nil {
@@ -36,9 +37,14 @@ func (s *Store) Lead(ctx context.Context, lease ledger.Lease) error {
 			return fmt.Errorf("adopt the replicated groups: %w", err)
 		}
 		s.term.Store(&term{lease})
+		s.adoptedSignal.notify()
 		return nil
 	})
 }
+
+// MembersObserver returns the observer for the ledger's table of memberships. Once it is
+// registered, Lead reads only the memberships that may differ from the ledger's.
+func (s *Store) MembersObserver() ledger.Observer { return &s.ledgerMembers }
 
 // Follow switches the store to the worker role. It doesn't wait for the writer. If the
 // store was an elected master, SetGroups fails with ledger.ErrDeposed until the next Lead.

@@ -1,16 +1,11 @@
 package agentdb
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"math"
-	"slices"
-	"sort"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"unique"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/monotime"
@@ -27,7 +22,8 @@ const (
 	beforeAll agent.ID = math.MinInt32
 )
 
-// record is the in-memory copy of an agent's most used columns. NULL strings are "".
+// record is the in-memory copy of an agent's most used columns. NULL strings are "". The
+// roster stores it packed, as an entry.
 type record struct {
 	id            agent.ID
 	hasIP         bool     // the column ip is not NULL
@@ -48,6 +44,12 @@ type record struct {
 	node    string
 	version string
 	group   string // comma-separated group names
+	system  System
+
+	configSynced bool // group_config_status is "synced"
+	// grouped is true if the column group_hash is not NULL. An agent that was inserted with a
+	// group list isn't a member of these groups until they are first set.
+	grouped bool
 
 	key KeyHash // of internal_key
 
@@ -55,9 +57,9 @@ type record struct {
 	addedAt        int64 // seconds since 1970
 	disconnectedAt int64 // seconds since 1970, or nullTime; 0 while connected
 
-	// seq is the record's version number. It grows with every transaction that changes
+	// seq is the record's version number. It differs after every transaction that changes
 	// the record.
-	seq uint64
+	seq uint32
 
 	// fingerprint is a hash of the agent's labels and rarely changing columns, used to
 	// avoid writing the same data again. It is set when they are all written together,
@@ -70,82 +72,51 @@ type record struct {
 	ackedFingerprint uint64
 }
 
+// hasUnknownTime reports whether the agent lacks its enrolment time, or is disconnected and
+// lacks the time of that.
+func (r *record) hasUnknownTime() bool {
+	return r.addedAt <= 0 || r.status == agent.Disconnected && r.disconnectedAt <= 0
+}
+
 // roster is the in-memory cache that holds a record for every agent. Only the writer
-// goroutine changes it, so that goroutine may read it without the lock. 100,000 records
-// take 18 MB without their strings, and scanning them all takes a few milliseconds at
-// most (BenchmarkLists).
+// goroutine changes it. An agent takes 72 bytes plus its name and address.
 type roster struct {
-	mu      sync.RWMutex
-	records []record // by ascending id
-	seq     uint64   // the highest record.seq; only the writer uses it
+	mu  sync.RWMutex
+	seq uint32 // the latest record.seq; only the writer uses it
+	records
 
 	dirtyCount atomic.Int64 // number of records with syncDirty set
-
-	// counts holds the number of agents for each node and status, excluding the manager.
-	// Entries that reach 0 are deleted. The map saves the cluster's get_health request from
-	// scanning all records once per node (BenchmarkLists/health).
-	counts map[nodeStatus]int
-}
-
-// nodeStatus is a node's name and a connection status.
-type nodeStatus struct {
-	node   string
-	status agent.Status
-}
-
-// countLocked adds n to the entry of r.counts for the agent's node and status.
-func (r *roster) countLocked(a *record, n int) {
-	if a.id == agent.Manager {
-		return
-	}
-	if r.counts == nil {
-		r.counts = make(map[nodeStatus]int)
-	}
-	key := nodeStatus{a.node, a.status}
-	if r.counts[key] += n; r.counts[key] == 0 {
-		delete(r.counts, key)
-	}
-}
-
-// indexLocked returns the index of an agent, or the index at which it would be inserted.
-func (r *roster) indexLocked(id agent.ID) (i int, found bool) {
-	i = sort.Search(len(r.records), func(i int) bool { return r.records[i].id >= id })
-	return i, i < len(r.records) && r.records[i].id == id
 }
 
 // get returns a copy of an agent's record.
-func (r *roster) get(id agent.ID) (record, bool) {
+func (r *roster) get(id agent.ID) (c record, ok bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if i, ok := r.indexLocked(id); ok {
-		return r.records[i], true
+	b, e := r.find(id)
+	if e != nil {
+		r.unpack(&c, b, e)
 	}
-	return record{}, false
+	return c, e != nil
 }
 
 // after yields the agents with an id above the given one, ascending. It holds the read
 // lock during the loop, so the loop body must not call the roster's methods or keep the
 // pointer.
-func (r *roster) after(id agent.ID) iter.Seq[*record] {
+func (r *roster) after(id agent.ID) iter.Seq[*record] { return r.having(anyTrait, id) }
+
+// having is like after, for the agents that have one of the counted flags. It doesn't read the
+// blocks without such an agent.
+func (r *roster) having(t trait, after agent.ID) iter.Seq[*record] {
 	return func(yield func(*record) bool) {
 		r.mu.RLock()
 		defer r.mu.RUnlock()
-		records := r.afterLocked(id)
-		for i := range records {
-			if !yield(&records[i]) {
+		var c record
+		for b, e := range r.entries(after, t) {
+			if r.unpack(&c, b, e); !yield(&c) {
 				return
 			}
 		}
 	}
-}
-
-// afterLocked returns the records with an id above the given one.
-func (r *roster) afterLocked(id agent.ID) []record {
-	i, found := r.indexLocked(id)
-	if found {
-		i++
-	}
-	return r.records[i:]
 }
 
 // scanBatch is how many agents scan visits before it releases the lock.
@@ -165,125 +136,71 @@ func (r *roster) scan(ctx context.Context, after agent.ID, visit func(*record)) 
 }
 
 func (r *roster) visitBatch(after agent.ID, visit func(*record)) (last agent.ID, more bool) {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-	records := r.afterLocked(after)
-	for i := range min(len(records), scanBatch) {
-		visit(&records[i])
-		last = records[i].id
+	visited := 0
+	for c := range r.after(after) {
+		if visited++; visited > scanBatch {
+			return last, true
+		}
+		visit(c)
+		last = c.id
 	}
-	return last, len(records) > scanBatch
+	return last, false
 }
 
-// apply stores the records in changed, which must have distinct ids, and drops the
-// agents in removed. However many agents are added or removed, each element of
-// r.records is moved at most twice.
-func (r *roster) apply(changed []*record, removed []agent.ID) {
+// apply stores the records in changed and drops the agents in removed. It ignores unknown ids in
+// removed. waiting holds the changes of memberships.waiting, where "" deletes. apply reports
+// whether a membership has changed.
+func (r *roster) apply(changed []*record, removed []agent.ID, waiting map[agent.ID]string) (regrouped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var added []record
+	number, now := r.number, monotime.Seconds()
 	for _, c := range changed {
-		if i, ok := r.indexLocked(c.id); ok {
-			r.storeLocked(&r.records[i], c)
-		} else {
-			added = append(added, record{id: c.id, heardAt: monotime.Seconds()})
-			r.countLocked(&added[len(added)-1], 1) // count the placeholder, because storeLocked subtracts the record that it overwrites
-			r.storeLocked(&added[len(added)-1], c)
+		was := r.groupsOf(c.id)
+		_, e := r.find(c.id)
+		if c.heardAt = now; e != nil && e.keepalive == packTime(c.keepalive) {
+			c.heardAt = e.heardAt
+		}
+		r.countDirty(e, c.syncDirty)
+		r.put(c)
+		r.noteGroups(c.id, was)
+	}
+	for _, id := range removed {
+		if _, e := r.find(id); e != nil {
+			was := r.groupsOf(id)
+			r.countDirty(e, false)
+			r.remove(id)
+			r.noteGroups(id, was)
 		}
 	}
-	r.insertLocked(added)
-	r.removeLocked(removed)
+	for id, text := range waiting {
+		r.setWaiting(id, text)
+	}
+	return r.number != number
 }
 
-// storeLocked overwrites dst with src and updates the counts.
-func (r *roster) storeLocked(dst, src *record) {
-	switch {
-	case src.syncDirty && !dst.syncDirty:
+// countDirty updates dirtyCount before an entry gets the value is for syncDirty. e is nil for a new agent.
+func (r *roster) countDirty(e *entry, is bool) {
+	switch was := e != nil && e.traits&traitSyncDirty != 0; {
+	case is && !was:
 		r.dirtyCount.Add(1)
-	case dst.syncDirty && !src.syncDirty:
+	case was && !is:
 		r.dirtyCount.Add(-1)
 	}
-	old := *dst
-	*dst = *src
-	dst.heardAt = old.heardAt
-	if dst.keepalive != old.keepalive {
-		dst.heardAt = monotime.Seconds()
-	}
-	dst.ownStrings(&old)
-	if dst.node != old.node || dst.status != old.status {
-		r.countLocked(&old, -1)
-		r.countLocked(dst, 1)
-	}
-}
-
-// ownStrings replaces r's strings with copies, because a caller's string may be a slice
-// of a large message and would keep all of it in memory. Where a string equals the one
-// in old, that one is reused. Values that many agents have in common share one copy.
-func (r *record) ownStrings(old *record) {
-	r.name = reuse(old.name, r.name, strings.Clone)
-	r.ip = reuse(old.ip, r.ip, strings.Clone)
-	r.status = agent.Status(reuse(string(old.status), string(r.status), sharedCopy))
-	r.node = reuse(old.node, r.node, sharedCopy)
-	r.version = reuse(old.version, r.version, sharedCopy)
-	r.group = reuse(old.group, r.group, sharedCopy)
-}
-
-func reuse(old, s string, clone func(string) string) string {
-	if s == old {
-		return old
-	}
-	return clone(s)
-}
-
-func sharedCopy(s string) string { return unique.Make(s).Value() }
-
-// insertLocked merges records with new ids into the roster, from the end backwards.
-func (r *roster) insertLocked(added []record) {
-	slices.SortFunc(added, func(a, b record) int { return cmp.Compare(a.id, b.id) })
-	end := len(r.records)
-	r.records = append(r.records, added...)
-	for k := len(added) - 1; k >= 0; k-- {
-		i := sort.Search(end, func(i int) bool { return r.records[i].id > added[k].id })
-		copy(r.records[i+k+1:], r.records[i:end])
-		r.records[i+k], end = added[k], i
-	}
-}
-
-// removeLocked drops agents and ignores unknown ids.
-func (r *roster) removeLocked(ids []agent.ID) {
-	var gaps []int
-	for _, id := range ids {
-		if i, ok := r.indexLocked(id); ok {
-			gaps = append(gaps, i)
-			r.countLocked(&r.records[i], -1)
-			if r.records[i].syncDirty {
-				r.dirtyCount.Add(-1)
-			}
-		}
-	}
-	slices.Sort(gaps)
-	n, size := len(gaps), len(r.records)
-	gaps = append(gaps, size)
-	for k := range n {
-		copy(r.records[gaps[k]-k:], r.records[gaps[k]+1:gaps[k+1]])
-	}
-	r.records = slices.Delete(r.records, size-n, size)
 }
 
 // publish applies a committed transaction to the in-memory records, and notifies the
-// channels of InfoChanged and GroupsChanged.
+// channels of InfoChanged, GroupsChanged and MembershipsChanged.
 func (s *Store) publish(t *tx) {
 	if t.groupsChanged {
 		s.groupsEpoch.Add(1)
 	}
-	s.publishProvisional(t)
 	if t.reload {
 		s.reloadAfterWrite(t.c, false)
 		s.infoSignal.notify()
 		s.groupsSignal.notify()
 		return
 	}
-	if len(t.changed) == 0 {
+	if len(t.changed)+len(t.waiting) == 0 {
 		return
 	}
 	changed := make([]*record, 0, len(t.changed))
@@ -300,7 +217,9 @@ func (s *Store) publish(t *tx) {
 		changed = append(changed, r)
 		infoPending, groupsPending = infoPending || r.syncreq, groupsPending || r.groupsPending
 	}
-	s.roster.apply(changed, removed)
+	if s.roster.apply(changed, removed, t.waiting) {
+		s.membershipsSignal.notify()
+	}
 	if infoPending {
 		s.infoSignal.notify()
 	}

@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/sums"
 	"testudo/internal/testkit/long"
 )
 
@@ -74,6 +75,7 @@ func checkRoster(t testing.TB, s *Store) {
 		}
 		got = append(got, r)
 	}
+	checkSummary(t, s, want)
 	size := s.Size()
 	if d := cmp.Diff(want, got, cmp.AllowUnexported(record{})); d != "" || size != len(want) {
 		t.Errorf("roster of %d is not the table: %s", size, d)
@@ -190,7 +192,8 @@ func recordOf(id agent.ID, n int) record {
 		id: id, status: agent.Statuses()[n%4], hasIP: n%5 > 0, syncreq: n%2 == 0, groupsPending: n%3 == 0, syncDirty: n%7 == 0, code: int32(n),
 		name: strings.Repeat("ab", n%4) + fmt.Sprint(id), ip: strings.Repeat("1", n%6),
 		node: fmt.Sprint("w", n%3), version: []string{"", "v1", "v2"}[n/3%3], group: []string{"", "default", "web", "default,web", "webs"}[n/2%5],
-		keepalive: int64(n), addedAt: int64(2 * n), disconnectedAt: int64(3 * n), seq: uint64(n), groupsSeq: uint32(n), fingerprint: uint64(n), ackedFingerprint: uint64(n),
+		system: System{Name: fmt.Sprint("os", n%7)}, configSynced: n%11 > 4, grouped: n%13 > 2,
+		keepalive: []int64{int64(n), nullTime, managerKeepalive, -1, packedNull}[n%17%5], addedAt: int64(n / 100), disconnectedAt: int64(3 * n), seq: uint32(n), groupsSeq: uint32(n), fingerprint: uint64(n), ackedFingerprint: uint64(n),
 	}
 }
 
@@ -214,11 +217,12 @@ func TestRoster_MatchesModel(t *testing.T) {
 				want[id] = recordOf(id, n)
 				changed = append(changed, new(want[id]))
 			}
-			s.roster.apply(changed, removed)
+			s.roster.apply(changed, removed, nil)
 		}
 		list := slices.SortedFunc(maps.Values(want), func(a, b record) int { return int(a.id - b.id) })
 		checkRecords(t, s.roster, list)
 		checkCounts(t, s.roster, list)
+		checkSummary(t, s, list)
 		for range 20 {
 			checkSearch(t, s, list)
 		}
@@ -237,6 +241,54 @@ func checkCounts(t *rapid.T, r *roster, records []record) {
 	}
 }
 
+// checkSummary compares the counts and sums that the roster keeps with those of the records.
+func checkSummary(t interface{ Errorf(string, ...any) }, s *Store, records []record) {
+	states, systems, sizes := map[State]int{}, map[System]int{}, map[string]int{}
+	var table sums.Table
+	var newest *record
+	for i := range records {
+		r := &records[i]
+		if r.id == agent.Manager {
+			continue
+		}
+		states[r.state()]++
+		systems[r.system]++
+		if r.grouped && r.group != "" {
+			sums.Add(&table, int(r.id), r.group)
+			for name := range strings.SplitSeq(r.group, ",") {
+				sizes[name]++
+			}
+		}
+		if newest == nil || r.addedAt > newest.addedAt {
+			newest = r
+		}
+	}
+	sum := s.OrderedSummary()
+	for _, c := range sum.States {
+		if first := slices.IndexFunc(records, func(r record) bool { return r.id != agent.Manager && r.state() == c.Value }); first < 0 || records[first].id != c.first {
+			t.Errorf("the first agent of %v isn't %v", c.Value, c.first)
+		}
+	}
+	gotSizes, _ := s.GroupSizes()
+	if !maps.Equal(states, countsOf(sum.States)) || !maps.Equal(systems, countsOf(sum.Systems)) || !maps.Equal(sizes, gotSizes) {
+		t.Errorf("counts: %v and %v, want %v, %v and %v", sum, gotSizes, states, systems, sizes)
+	}
+	if newest != nil && sum.Newest != newest.id {
+		t.Errorf("the newest agent is %v, want %v", sum.Newest, newest.id)
+	}
+	if waiting, _ := s.Waiting(); waiting == 0 && *s.MembershipSums() != table {
+		t.Errorf("the sums differ in the buckets %v", s.MembershipSums().Differing(&table))
+	}
+}
+
+func countsOf[V comparable](list []Count[V]) map[V]int {
+	counts := map[V]int{}
+	for _, c := range list {
+		counts[c.Value] = c.Agents
+	}
+	return counts
+}
+
 func checkRecords(t *rapid.T, r *roster, want []record) {
 	var got []record
 	lagging := int64(0)
@@ -249,6 +301,22 @@ func checkRecords(t *rapid.T, r *roster, want []record) {
 	}
 	if !slices.Equal(want, got) {
 		t.Fatal(cmp.Diff(want, got, cmp.AllowUnexported(record{})))
+	}
+	for flag, has := range map[trait]func(*record) bool{
+		traitSyncreq: func(c *record) bool { return c.syncreq }, traitGroupsPending: func(c *record) bool { return c.groupsPending },
+		traitSyncDirty: func(c *record) bool { return c.syncDirty }, traitUnknownTime: (*record).hasUnknownTime,
+		traitConnected: func(c *record) bool { return isConnected(c.status) },
+	} {
+		rest := slices.DeleteFunc(slices.Clone(want), func(c record) bool { return !has(&c) })
+		for c := range r.having(flag, beforeAll) {
+			if len(rest) == 0 || rest[0].id != c.id {
+				t.Fatalf("flag %d: unexpected agent %v", flag, c.id)
+			}
+			rest = rest[1:]
+		}
+		if len(rest) > 0 {
+			t.Fatalf("flag %d: agent %v is missing", flag, rest[0].id)
+		}
 	}
 	if n := r.dirtyCount.Load(); n != lagging {
 		t.Fatalf("%d records are counted as dirty, want %d", n, lagging)
@@ -281,6 +349,10 @@ func checkSearch(t *rapid.T, s *Store, all []record) {
 			want = append(want, c.id)
 		}
 	}
+	offset := rapid.IntRange(0, len(all)).Draw(t, "offset")
+	if ids, n := s.Select(Selection{After: -1, WithManager: true, Offset: offset, Limit: 1}); n != len(all) || len(ids) != min(n-offset, 1) || len(ids) == 1 && ids[0] != all[offset].id {
+		t.Fatalf("offset %d gives %v of %d", offset, ids, n)
+	}
 	list, gotTotal, err := s.Agents(t.Context(), f)
 	var got []agent.ID
 	for _, a := range list {
@@ -297,7 +369,7 @@ func TestRoster_ScanBetweenChanges(t *testing.T) {
 	const highest = 6 * scanBatch
 	r := new(roster)
 	for id := agent.ID(2); id <= highest; id += 2 {
-		r.apply([]*record{{id: id}}, nil)
+		r.apply([]*record{{id: id}}, nil, nil)
 	}
 	rng := rand.New(rand.NewPCG(1, 2))
 	visited, removed := map[agent.ID]bool{}, map[agent.ID]bool{}
@@ -312,7 +384,7 @@ func TestRoster_ScanBetweenChanges(t *testing.T) {
 		for range 30 {
 			id := 2 * agent.ID(rng.Int32N(highest/2)+1)
 			removed[id] = true
-			r.apply([]*record{{id: 2*agent.ID(rng.Int32N(highest/2)) + 1}}, []agent.ID{id})
+			r.apply([]*record{{id: 2*agent.ID(rng.Int32N(highest/2)) + 1}}, []agent.ID{id}, nil)
 		}
 	}
 	for id := agent.ID(2); id <= highest; id += 2 {
@@ -331,7 +403,7 @@ func TestRoster_CopiesStrings(t *testing.T) {
 	message := strings.Repeat("active", 1000)
 	part := message[:6]
 	r := new(roster)
-	r.apply([]*record{{id: 1, status: agent.Status(part), name: part, ip: part, node: part, version: part, group: part}}, nil)
+	r.apply([]*record{{id: 1, status: agent.Status(part), name: part, ip: part, node: part, version: part, group: part}}, nil, nil)
 	c, _ := r.get(1)
 	for i, s := range []string{string(c.status), c.name, c.ip, c.node, c.version, c.group} {
 		if s != part || reflect.ValueOf(s).Pointer() == reflect.ValueOf(message).Pointer() {

@@ -2,15 +2,19 @@ package agentdb
 
 import (
 	"errors"
+	"hash/maphash"
 	"log/slog"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/membership"
 	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/sqlitedb"
 )
 
 const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_keepalive, date_add, disconnection_time," +
-	" connection_status, sync_status, group_sync_status, status_code, internal_key FROM agent"
+	" connection_status, sync_status, status_code, internal_key, os_name, os_platform, os_version," +
+	" (group_sync_status = 'syncreq') + 2 * (group_config_status = 'synced') + 4 * (group_hash IS NOT NULL) + 8 * (ip IS NOT NULL)" +
+	" FROM agent"
 
 // loadRoster reloads all in-memory agent records from the agent table. With
 // keepFingerprints, each record keeps its fingerprint, the hash that lets us skip data
@@ -18,19 +22,10 @@ const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_kee
 func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 	s.roster.seq++ // count all agents as changed, so a sync in progress can't mark them as synced
 	s.groupsSeq++
-	var records []record
-	err := sqlitedb.Select(c, "SELECT count(*) FROM agent", func(st *sqlitedb.Stmt) error {
-		records = make([]record, 0, st.ColumnInt(0))
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	var previous record
-	now := monotime.Seconds()
-	err = sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
-		r := readRecord(st)
-		r.ownStrings(&previous)
+	all, now := new(records), monotime.Seconds()
+	var row recordReader
+	err := sqlitedb.Select(c, selectRecord+" ORDER BY id", func(st *sqlitedb.Stmt) error {
+		r := row.read(st)
 		r.seq, r.groupsSeq, r.heardAt = s.roster.seq, s.groupsSeq, now
 		if old, ok := s.roster.get(r.id); ok {
 			if r.keepalive == old.keepalive {
@@ -40,7 +35,17 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 				r.fingerprint, r.ackedFingerprint = old.fingerprint, old.ackedFingerprint
 			}
 		}
-		records, previous = append(records, r), r
+		all.put(r)
+		if r.grouped {
+			all.sumGroups(r.id, "", r.group)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	err = sqlitedb.Select(c, "SELECT count(*) FROM belongs", func(st *sqlitedb.Stmt) error {
+		all.inconsistent = st.ColumnInt(0) != all.countMemberships()
 		return nil
 	})
 	if err != nil {
@@ -48,54 +53,63 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 	}
 	s.roster.mu.Lock()
 	defer s.roster.mu.Unlock()
-	s.roster.records, s.roster.counts = records, nil
-	for i := range records {
-		s.roster.countLocked(&records[i], 1)
-	}
+	all.number = s.roster.number + membership.MaxEntries + 1 // the earlier changes are unknown now
+	s.roster.records = *all
 	s.roster.dirtyCount.Store(0)
+	s.membershipsSignal.notify()
 	return nil
 }
 
 // reloadAfterWrite reloads the state in memory after a write that bypassed tx.edit. It
 // logs failures.
 func (s *Store) reloadAfterWrite(c *sqlitedb.Conn, keepFingerprints bool) {
-	err := errors.Join(s.loadRoster(c, keepFingerprints), s.loadProvisional(c))
+	err := errors.Join(s.loadRoster(c, keepFingerprints), s.prepareProvisional(c))
 	if err != nil {
 		s.log.Error("Can't reload the agents from the database; lists and counts are out of date until the node restarts.", slog.Any("error", err))
 	}
 }
 
-// readRecord reads one row of selectRecord.
-func readRecord(st *sqlitedb.Stmt) record {
-	c := record{
-		id:             agent.ID(st.ColumnInt64(0)),
-		name:           st.ColumnText(1),
-		hasIP:          !st.ColumnIsNull(2),
-		ip:             st.ColumnText(2),
-		node:           st.ColumnText(3),
-		version:        st.ColumnText(4),
-		group:          st.ColumnText(5),
-		keepalive:      nullTime,
-		addedAt:        st.ColumnInt64(7),
-		disconnectedAt: nullTime,
-		status:         agent.Status(st.ColumnText(9)),
-		groupsPending:  st.ColumnText(11) == syncReq,
-		code:           nullCode,
-		key:            HashKey(st.ColumnText(13)),
-	}
-	mark, _ := parseMark(st.ColumnText(10))
-	c.setMark(mark)
-	if !st.ColumnIsNull(8) {
-		c.disconnectedAt = st.ColumnInt64(8)
-	}
-	if !st.ColumnIsNull(12) {
-		c.code = int32(st.ColumnInt64(12))
-	}
-	if !st.ColumnIsNull(6) {
-		c.keepalive = st.ColumnInt64(6)
-	}
-	return c
+// recordReader reads rows of selectRecord. It allocates a string only if it differs from the
+// previous row's.
+type recordReader struct {
+	record
+	sync string
+	buf  []byte
 }
+
+// read returns the current row. The record is valid until the next call.
+func (c *recordReader) read(st *sqlitedb.Stmt) *record {
+	text := func(column int, previous string) string {
+		if c.buf = sqlitedb.AppendColumn(c.buf[:0], st, column); string(c.buf) == previous {
+			return previous
+		}
+		return string(c.buf)
+	}
+	number := func(column int, null int64) int64 {
+		if n := st.ColumnInt64(column); n != 0 || !st.ColumnIsNull(column) {
+			return n
+		}
+		return null
+	}
+	flags := st.ColumnInt64(16)
+	c.record = record{
+		id: agent.ID(st.ColumnInt64(0)), name: text(1, c.name), ip: text(2, c.ip),
+		node: text(3, c.node), version: text(4, c.version), group: text(5, c.group),
+		keepalive: number(6, nullTime), addedAt: st.ColumnInt64(7), disconnectedAt: number(8, nullTime),
+		status: agent.Status(text(9, string(c.status))), code: int32(number(11, nullCode)),
+		system:        System{text(13, c.system.Name), text(14, c.system.Platform), text(15, c.system.Version)},
+		groupsPending: flags&1 != 0, configSynced: flags&2 != 0, grouped: flags&4 != 0, hasIP: flags&8 != 0,
+	}
+	c.sync = text(10, c.sync)
+	mark, _ := parseMark(c.sync)
+	c.setMark(mark)
+	c.buf = sqlitedb.AppendColumn(c.buf[:0], st, 12)
+	c.key = KeyHash(maphash.Bytes(keySeed, c.buf))
+	return &c.record
+}
+
+// readRecord reads one row of selectRecord.
+func readRecord(st *sqlitedb.Stmt) record { return *new(recordReader).read(st) }
 
 // reloadRecord reads an agent's record back from its row. This is needed when SQLite
 // may have converted a value to the column's type.

@@ -103,7 +103,7 @@ func firstRows(version int) []string {
 	}
 }
 
-// provisionalTable creates the table that stores [provisionalAgents]: the agents that
+// provisionalTable creates the table that stores the provisional agents, which
 // were found in client.keys before enrolment inserted them. Wazuh ignores this table.
 // If Wazuh deletes an agent, the foreign key deletes the agent's row here too.
 const provisionalTable = "CREATE TABLE IF NOT EXISTS t_foreseen" +

@@ -271,6 +271,8 @@ func (t *tx) updateRecord(id agent.ID, r *infoRow) error {
 	c.hasIP, c.ip = r.columns[colIP].kind == text, r.columns[colIP].text
 	c.node = r.columns[colNodeName].text
 	c.version = r.columns[colVersion].text
+	c.system = System{r.columns[colOSName].text, r.columns[colOSPlatform].text, r.columns[colOSVersion].text}
+	c.configSynced = r.columns[colGroupConfigStatus].text == synced
 	c.status = agent.Status(r.columns[colConnectionStatus].text)
 	c.disconnectedAt, c.keepalive, c.code = r.columns[colDisconnectionTime].time(), r.columns[colLastKeepalive].time(), nullCode
 	if code := &r.columns[colStatusCode]; code.kind == number {

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/commit"
@@ -85,36 +86,38 @@ type Store struct {
 	schema         atomic.Int32 // the version of the open file
 	upgradeFailing logging.Recurring
 
-	master atomic.Bool          // whether the node is currently a master; see Options.Master
-	term   atomic.Pointer[term] // nil unless the store has been an elected master
+	master        atomic.Bool          // whether the node is currently a master; see Options.Master
+	term          atomic.Pointer[term] // nil unless the store has been an elected master
+	ledgerMembers agentrecord.MemberSums
 
 	ops     *commit.Queue[*op]
 	close   func() error
 	release func() error // releases the lock on the file
 
-	roster      *roster
-	groupsEpoch atomic.Uint64 // grows whenever the groups of an agent may have changed
-	journal     *journal
-	hashCache   hashCache // the last result of GroupsHash
+	roster                   *roster
+	groupsEpoch              atomic.Uint64 // grows whenever the groups of an agent may have changed
+	groupsAdded, groupsTried atomic.Uint64 // calls of InsertGroup: all, and those before the last StoreWaiting
+	journal                  *journal
+	hashCache                hashCache // the last result of GroupsHash
 
 	rowPool sync.Pool          // holds *[]infoRow buffers for SetSyncInfo
 	recent  sqlitedb.StmtCache // caches the prepared statements that Query uses
 
-	infoSignal, groupsSignal, replacedSignal signal
+	infoSignal, groupsSignal, replacedSignal           signal
+	membershipsSignal, groupAddedSignal, adoptedSignal signal
 
 	backupMu      sync.Mutex // held while a backup is made
 	hadGroupFiles bool       // true if Open upgraded a schema that kept groups in files
 
 	// Only the writer uses these fields.
-	tx          *tx
-	provisional provisionalAgents
-	clocks      nodeClocks
-	cursor      agent.ID // the last id that SyncInfo returned
-	groupsSeq   uint32   // counts group changes; the last value assigned to a record.groupsSeq
-	diskFull    diskFull
+	tx        *tx
+	clocks    nodeClocks
+	cursor    agent.ID // the last id that SyncInfo returned
+	groupsSeq uint32   // counts group changes; the last value assigned to a record.groupsSeq
+	diskFull  diskFull
 
-	misdated       []registration // rows whose enrolment times are yet to be corrected
-	misdatedSignal signal
+	maxWaitingBytes int
+	hasProvisional  bool // the table t_foreseen is in use
 }
 
 // Open opens the database, creating it if necessary. If its schema is older than that of
@@ -135,10 +138,10 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	s := &Store{
 		o: o, log: o.Log, seed: maphash.MakeSeed(),
 		ops:    commit.New[*op](queueLength, ErrClosed, nil),
-		roster: new(roster), journal: newJournal(), provisional: make(provisionalAgents), infoSignal: newSignal(), groupsSignal: newSignal(), replacedSignal: newSignal(),
-		misdatedSignal: newSignal(),
+		roster: new(roster), journal: newJournal(), infoSignal: newSignal(), groupsSignal: newSignal(), replacedSignal: newSignal(),
+		adoptedSignal: newSignal(), membershipsSignal: newSignal(), groupAddedSignal: newSignal(),
 	}
-	s.tx, s.diskFull.quiet = newTx(s), quietPeriod
+	s.tx, s.diskFull.quiet, s.maxWaitingBytes = newTx(s), quietPeriod, maxWaitingBytes
 	s.master.Store(o.Master)
 	s.close = sync.OnceValue(s.shutDown)
 	unlock, err := claim(ctx, o.Path)
@@ -175,7 +178,7 @@ func (s *Store) load(ctx context.Context) error {
 		err = db.Read(ctx, func(c *sqlitedb.Conn) error { return s.loadRoster(c, false) })
 	}
 	if err == nil {
-		err = db.Write(ctx, s.loadProvisional)
+		err = db.Write(ctx, s.expireProvisional)
 	}
 	if err == nil {
 		err = db.Protect(ctx, sqlitedb.Protection{Log: s.log, Health: s.o.Health, Refill: s.refill})

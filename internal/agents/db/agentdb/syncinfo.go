@@ -134,7 +134,7 @@ func (t *tx) syncInfo() (Page, error) {
 // confirms, the agent stays pending.
 type pendingAgent struct {
 	id          agent.ID
-	seq         uint64
+	seq         uint32
 	fingerprint uint64 // hash of the row that is sent; set only on request
 }
 
@@ -142,13 +142,11 @@ type pendingAgent struct {
 // master, by ascending id. A limit of 0 means no limit.
 func (r *roster) pendingInfo(after agent.ID, limit int) []pendingAgent {
 	var list []pendingAgent
-	for a := range r.after(after) {
+	for a := range r.having(traitSyncreq, after) {
 		if limit > 0 && len(list) == limit {
 			break
 		}
-		if a.syncreq {
-			list = append(list, pendingAgent{id: a.id, seq: a.seq})
-		}
+		list = append(list, pendingAgent{id: a.id, seq: a.seq})
 	}
 	return list
 }

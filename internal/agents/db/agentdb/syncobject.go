@@ -16,10 +16,7 @@ import (
 func (s *Store) PendingObject(ctx context.Context) (object []byte, confirm func(context.Context) error, err error) {
 	var pending, whole []pendingAgent
 	var entries [markRow + 1][]byte // one list of agents per mark; a comma precedes each agent
-	for r := range s.roster.after(0) {
-		if !r.syncreq {
-			continue
-		}
+	for r := range s.roster.having(traitSyncreq, 0) {
 		pending = append(pending, pendingAgent{id: r.id, seq: r.seq})
 		if m := r.mark(); m.isPartial() {
 			entries[m] = appendPartial(append(entries[m], ','), r)

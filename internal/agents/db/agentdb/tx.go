@@ -22,9 +22,10 @@ type tx struct {
 	records        []record
 	fullRowQueries [8]string // cached results of fullRowQuery
 	journal        journalChanges
-	provisional    map[agent.ID]bool // changes to the "provisional" marks: true if set, false if removed; see provisionalAgents
-	groupsChanged  bool              // the global group hash may have changed
-	reload         bool              // reload all in-memory records after the commit
+	waiting        map[agent.ID]string   // changes to memberships.waiting; "" deletes
+	lists          map[string]*groupList // the results of storableList
+	groupsChanged  bool                  // the global group hash may have changed
+	reload         bool                  // reload all in-memory records after the commit
 
 	lease     ledger.Lease    // nil unless this is an elected master
 	termOver  bool            // this node's term as elected master has ended; see Store.Follow
@@ -42,7 +43,7 @@ func (t *tx) reset() {
 	}
 	clear(t.changed)
 	clear(t.records)
-	clear(t.provisional)
+	t.waiting, t.lists = nil, nil
 	t.records = t.records[:0]
 	t.groupsChanged, t.reload = false, false
 	t.lease, t.termOver = t.s.lease()

@@ -97,8 +97,6 @@ func (s *Store) writeLoop(ctx context.Context) error {
 		case <-s.diskFull.due:
 			probe = s.probe()
 			batch = append(batch, probe)
-		case <-s.misdatedSignal:
-			s.correctMoreDates(ctx)
 		}
 		batch = s.ops.Fill(batch)
 		s.groupsLast(batch)

@@ -88,9 +88,9 @@ func (r Table) UpdateSelf(ctx context.Context, columns map[string]string) error 
 	return r.UpdateData(ctx, d)
 }
 
-// DistinctGroups implements groups.Source.
+// DistinctGroups implements groups.Source. It leaves out single groups, which the builder ignores.
 func (r Table) DistinctGroups(ctx context.Context, after string) (page []byte, more bool, err error) {
-	p, err := r.Store.DistinctGroups(ctx, after)
+	p, err := r.Multigroups(ctx, after)
 	return p.JSON, p.More, err
 }
 

@@ -33,12 +33,6 @@ type Database interface {
 	Rows(ctx context.Context, s query.Statement, each func(Row) error) error
 }
 
-// indexed is an optional interface of a Database that has all agents' ids in memory.
-type indexed interface {
-	Size() int
-	IDAt(index int) (id agent.ID, ok bool)
-}
-
 // Row is one row of a query result. It is valid only during the callback.
 type Row interface {
 	Null(column int) bool

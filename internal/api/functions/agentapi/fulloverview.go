@@ -13,14 +13,14 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// fullOverview implements get_full_overview. Wazuh runs six queries for it; here one
-// scan of the agents yields all counts.
+// fullOverview implements get_full_overview. Wazuh runs six queries for it; here the
+// counts come from memory, or else from one scan of the agents.
 func (a *API) fullOverview(ctx context.Context, c *dapi.Call, _ struct{}) (result.Result, error) {
 	p, err := a.readable(ctx, c, nil)
 	if err != nil {
 		return nil, err
 	}
-	o, err := a.scanOverview(ctx, &p)
+	o, err := a.countOverview(ctx, &p)
 	if err != nil {
 		return nil, err
 	}
@@ -64,8 +64,8 @@ type groupCount struct {
 	key    []byte // scratch buffer for the current row's values as a JSON object
 }
 
-// add counts a row. The values to group by start at the given column index.
-func (g *groupCount) add(w *rowWriter, r Row, column int) {
+// add counts a row n times. The values to group by start at the given column index.
+func (g *groupCount) add(w *rowWriter, r Row, column, n int) {
 	g.key = w.append(g.key[:0], shifted{r, column})
 	at, known := g.index[string(g.key)]
 	if !known {
@@ -73,7 +73,7 @@ func (g *groupCount) add(w *rowWriter, r Row, column int) {
 		g.index[string(g.key)] = at
 		g.counts = append(g.counts, 0)
 	}
-	g.counts[at]++
+	g.counts[at] += n
 }
 
 func (g *groupCount) items() []json.RawMessage {
@@ -97,14 +97,35 @@ func (s shifted) AppendText(dst []byte, column int) []byte {
 	return s.Row.AppendText(dst, column+s.by)
 }
 
-// scanOverview computes the overview counts for the permitted agents.
+// overviewFields lists the fields by which the overview counts nodes, systems and versions.
+var overviewFields = [][]string{{"node_name"}, {"os.name", "os.platform", "os.version"}, {"version"}}
+
+// countOverview computes the overview counts for the permitted agents.
+func (a *API) countOverview(ctx context.Context, p *permit) (*overviewCounts, error) {
+	store := a.storeFor(p)
+	if store == nil {
+		return a.scanOverview(ctx, p)
+	}
+	sum := store.OrderedSummary()
+	o := &overviewCounts{states: *statusesOf(&sum), found: sum.Newest != agent.Manager, last: sum.Newest}
+	for i, g := range []*groupCount{&o.nodes, &o.systems, &o.versions} {
+		fields, err := a.agentTable().Selected(overviewFields[i], nil)
+		if err != nil {
+			return nil, err
+		}
+		*g, _ = a.countBy(&sum, fields) // the summary has all these fields
+	}
+	return o, nil
+}
+
+// scanOverview is like countOverview, and reads the row of each agent.
 func (a *API) scanOverview(ctx context.Context, p *permit) (*overviewCounts, error) {
 	table := a.agentTable()
 	o := &overviewCounts{states: statusCounts{connection: map[agent.Status]int{}}}
 	columns, at := []string{"id", "date_add", "connection_status", "group_config_status"}, []int{}
 	groups := []*groupCount{&o.nodes, &o.systems, &o.versions}
 	var writers []*rowWriter
-	for i, names := range [][]string{{"node_name"}, {"os.name", "os.platform", "os.version"}, {"version"}} {
+	for i, names := range overviewFields {
 		fields, err := table.Selected(names, nil)
 		if err != nil {
 			return nil, err
@@ -134,7 +155,7 @@ func (a *API) scanOverview(ctx context.Context, p *permit) (*overviewCounts, err
 			o.states.notSynced++
 		}
 		for i, g := range groups {
-			g.add(writers[i], r, at[i])
+			g.add(writers[i], r, at[i], 1)
 		}
 		return nil
 	})
@@ -143,10 +164,9 @@ func (a *API) scanOverview(ctx context.Context, p *permit) (*overviewCounts, err
 
 // agentItem returns one agent with all fields, as a list of at most one item.
 func (a *API) agentItem(ctx context.Context, id agent.ID) ([]json.RawMessage, error) {
-	table := a.agentTable()
-	fields, err := table.Selected(nil, nil)
+	fields, err := a.agentTable().Selected(nil, nil)
 	if err != nil {
 		return nil, err
 	}
-	return a.rowReader().byKeys(ctx, table, []int64{int64(id)}, fields, newRowWriter(fields).append)
+	return a.agentItems(ctx, []agent.ID{id}, fields)
 }

@@ -155,8 +155,15 @@ func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum
 	}
 	var list []group
 	statement := "SELECT name, (SELECT count(*) FROM belongs WHERE id_group = `group`.id) FROM `group` ORDER BY name"
+	var sizes map[string]int
+	if e, embedded := a.cfg.Database.(Embedded); embedded {
+		if counted, ok := e.GroupSizes(); ok {
+			sizes, statement = counted, "SELECT name, 0 FROM `group` ORDER BY name"
+		}
+	}
 	err := a.cfg.Database.Rows(ctx, query.Statement{SQL: statement, Columns: 2}, func(r Row) error {
 		if g := (group{string(r.AppendText(nil, 0)), r.Int64(1)}); wanted(g.name) {
+			g.agents += int64(sizes[g.name])
 			list = append(list, g)
 		}
 		return nil

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 )
 
@@ -37,6 +38,7 @@ func (a *API) agents(ctx context.Context, c *dapi.Call, args agentsArgs) (result
 type listing struct {
 	selected  []string // default fields if the request selects none
 	always    []string
+	group     string                     // only members of this group; may be empty
 	condition func(w *query.Where) error // extra condition; may be nil
 }
 
@@ -68,30 +70,30 @@ func (a *API) list(ctx context.Context, c *dapi.Call, args agentsArgs, l listing
 	if err != nil {
 		return nil, err
 	}
+	if l.group != "" {
+		w.HasName("`group`", l.group)
+	}
 	if req.Distinct {
 		w.Filled(fields)
 	}
 	if s := req.Sort; s != nil && s.Order == "asc" && slices.Equal(s.Fields, []string{"id"}) && !req.Distinct {
 		req.Sort = nil // ascending ID is already the default order
 	}
-	if index, ok := a.cfg.Database.(indexed); ok && w.Plain(&req) && !p.isEmpty() {
-		if first, ok := index.IDAt(req.Offset); ok {
-			// Start at the page's first agent. With OFFSET, SQLite would step through all
-			// earlier rows (BenchmarkAgents/offset_9000).
-			w.And("id >= ?", int64(first))
-			req.Offset, r.Total = 0, index.Size()
-			s, err := w.Rows(&req, fields)
-			if err == nil {
-				r.Items, err = a.rowReader().encode(ctx, s, newRowWriter(fields).append)
-			}
-			return r, err
-		}
-	}
-	if len(p.ids) == 1 { // a single agent needs no sorting, so skip page's extra query for primary keys
-		r.Items, r.Total, err = a.rowReader().rows(ctx, w, &req, fields, newRowWriter(fields).append, false)
+	if sel, ok := selectionOf(&req, args.Filters, l.group); ok && l.condition == nil && a.storeFor(&p) != nil {
+		var ids []agent.ID
+		ids, r.Total = a.storeFor(&p).Select(sel)
+		r.Items, err = a.agentItems(ctx, ids, fields)
 		return r, err
 	}
-	r.Items, r.Total, err = a.rowReader().page(ctx, table, w, &req, fields, newRowWriter(fields).append, p.isEmpty())
+	reader := a.rowReader()
+	if !p.all {
+		reader = a.readerOf(p.ids)
+	}
+	if len(p.ids) == 1 { // a single agent needs no sorting, so skip page's extra query for primary keys
+		r.Items, r.Total, err = reader.rows(ctx, w, &req, fields, newRowWriter(fields).append, false)
+		return r, err
+	}
+	r.Items, r.Total, err = reader.page(ctx, table, w, &req, fields, newRowWriter(fields).append, p.isEmpty())
 	return r, err
 }
 
@@ -277,10 +279,7 @@ func (a *API) inGroup(ctx context.Context, c *dapi.Call, args inGroupArgs) (resu
 	if err != nil {
 		return nil, err
 	}
-	return a.list(ctx, c, args.agentsArgs, listing{always: []string{"id"}, condition: func(w *query.Where) error {
-		w.HasName("`group`", name)
-		return nil
-	}})
+	return a.list(ctx, c, args.agentsArgs, listing{always: []string{"id"}, group: name})
 }
 
 // outdated implements get_outdated_agents: it lists the agents whose version differs

@@ -3,6 +3,8 @@ package agentapi
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -59,6 +61,9 @@ func (a *API) summaryStatus(ctx context.Context, c *dapi.Call, args namedArgs) (
 }
 
 func (a *API) countStatuses(ctx context.Context, p *permit) (*statusCounts, error) {
+	if store := a.storeFor(p); store != nil {
+		return statusesOf(new(store.Summary())), nil
+	}
 	w, err := a.permittedWhere(p)
 	if err != nil {
 		return nil, err
@@ -98,6 +103,12 @@ func (a *API) summaryOS(ctx context.Context, c *dapi.Call, args namedArgs) (resu
 		NoneMsg: "Could not get the operative system of the agents",
 	}
 	p.addFailures(r)
+	if store := a.storeFor(&p); store != nil {
+		for _, platform := range slices.Sorted(maps.Keys(platformsOf(new(store.Summary())))) {
+			r.Items, r.Total = append(r.Items, appendText(nil, []byte(platform))), r.Total+1
+		}
+		return r, nil
+	}
 	w, err := a.permittedWhere(&p)
 	if err != nil {
 		return nil, err
@@ -155,6 +166,19 @@ func (a *API) grouped(ctx context.Context, p *permit, req *query.Request, names 
 	s, err := w.Groups(req, fields)
 	if err != nil || p.isEmpty() {
 		return nil, 0, err
+	}
+	if store := a.storeFor(p); store != nil && isUnconditional(req) {
+		sum := store.OrderedSummary()
+		if req.Q == "" {
+			sum = sum.WithManager()
+		}
+		if counts, ok := a.countBy(&sum, fields); ok {
+			items = counts.items()
+			if items = items[min(req.Offset, len(items)):]; req.Limit > 0 {
+				items = items[:min(req.Limit, len(items))]
+			}
+			return items, statusesOf(&sum).total(), nil
+		}
 	}
 	if items, err = a.rowReader().encode(ctx, s, newRowWriter(append(fields, &countField)).withNullAs(a.cfg.Release.Get().MissingValue()).append); err != nil {
 		return nil, 0, err

@@ -2,6 +2,8 @@ package agentapi
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strconv"
 
 	"testudo/internal/api/call/dapi"
@@ -28,15 +30,7 @@ func (a *API) summary(ctx context.Context, c *dapi.Call, args namedArgs) (result
 	for _, status := range agent.Statuses() {
 		statuses[status] = counts.connection[status]
 	}
-	w, err := a.permittedWhere(&p)
-	if err != nil {
-		return nil, err
-	}
-	platforms, err := a.top(ctx, "SELECT os_platform AS value FROM agent"+w.String(), w)
-	if err != nil {
-		return nil, err
-	}
-	groups, err := a.top(ctx, "SELECT g.name AS value FROM `group` g JOIN belongs ON id_group = g.id WHERE id_agent IN (SELECT id FROM agent"+w.String()+")", w)
+	platforms, groups, err := a.topValues(ctx, &p)
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +39,40 @@ func (a *API) summary(ctx context.Context, c *dapi.Call, args namedArgs) (result
 		Platforms result.Object        `json:"os"`
 		Groups    result.Object        `json:"groups"`
 	}{statuses, platforms, groups})
+}
+
+// topValues returns the most frequent platforms and groups of the agents in p.
+func (a *API) topValues(ctx context.Context, p *permit) (platforms, groups result.Object, err error) {
+	if store := a.storeFor(p); store != nil {
+		if sizes, ok := store.GroupSizes(); ok {
+			if platforms, err = topOf(platformsOf(new(store.Summary()))); err == nil {
+				groups, err = topOf(sizes)
+			}
+			return platforms, groups, err
+		}
+	}
+	w, err := a.permittedWhere(p)
+	if err != nil {
+		return nil, nil, err
+	}
+	if platforms, err = a.top(ctx, "SELECT os_platform AS value FROM agent"+w.String(), w); err != nil {
+		return nil, nil, err
+	}
+	groups, err = a.top(ctx, "SELECT g.name AS value FROM `group` g JOIN belongs ON id_group = g.id WHERE id_agent IN (SELECT id FROM agent"+w.String()+")", w)
+	return platforms, groups, err
+}
+
+// topOf returns the maxTop keys with the highest counts. Ties go to the lower key.
+func topOf(counts map[string]int) (result.Object, error) {
+	keys := slices.Sorted(maps.Keys(counts))
+	slices.SortStableFunc(keys, func(a, b string) int { return counts[b] - counts[a] })
+	top := result.Object{}
+	for _, key := range keys[:min(len(keys), maxTop)] {
+		if err := top.Set(key, counts[key]); err != nil {
+			return nil, err
+		}
+	}
+	return top, nil
 }
 
 // top returns the maxTop most frequent values that an SQL query yields, with their counts.
