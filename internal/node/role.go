@@ -230,6 +230,13 @@ func (s *roleRunner) hasFiles() bool {
 	return s.hadFiles.Load() || s.roles.latest().hasFiles()
 }
 
+// hasGroups reports whether the database has received the groups of all agents. After a change of
+// role, it is true if hasFiles is.
+func (s *roleRunner) hasGroups() bool {
+	w := s.roles.latest().worker
+	return w == nil || s.hadFiles.Load() || w.memberships.Ready()
+}
+
 // showRole adds the role to /status. While the role is changing, /status shows the previous
 // role.
 func (s *roleRunner) showRole() {

@@ -22,6 +22,8 @@ func (n *Node) whyNotReady() string {
 		return "it hasn't got the cluster's files yet"
 	case !n.db.ready():
 		return "its agent database doesn't match the keys and groups yet"
+	case !n.runner.hasGroups(): // after the database, which must have the agents and groups first
+		return "it hasn't got the groups of all agents yet"
 	case !n.listen.ready():
 		return "it doesn't serve the agents' port"
 	case !n.analysis.ready() && n.currentPlan().ReceivesEvents():

@@ -29,15 +29,16 @@ import (
 
 // workerRole holds the parts that only a worker has. masterRole holds their counterparts.
 type workerRole struct {
-	files      *integrity.Worker
-	settings   *settings.Worker
-	keys       *keystore.Local // nil if enrolment is external
-	requests   *dapi.Worker
-	daemons    *sendsync.Worker // sends requests to the master's daemons
-	enrolments *sendsync.Watch  // sends enrolment requests to the master
-	groups     *control.WorkerGroups
-	member     *member.Worker
-	reload     chan struct{} // asks for a reload of the ruleset
+	files       *integrity.Worker
+	settings    *settings.Worker
+	keys        *keystore.Local // nil if enrolment is external
+	requests    *dapi.Worker
+	daemons     *sendsync.Worker // sends requests to the master's daemons
+	enrolments  *sendsync.Watch  // sends enrolment requests to the master
+	groups      *control.WorkerGroups
+	memberships *agentgroups.Worker
+	member      *member.Worker
+	reload      chan struct{} // asks for a reload of the ruleset
 }
 
 // sendSyncMargin is added to the master's own timeout to get the time that a worker
@@ -57,7 +58,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	if err != nil {
 		return err
 	}
-	s.workerCluster(r, slices.Concat(s.workerAgents(daemons), []member.Exchange{r.worker.files, r.worker.settings, s.election.controller.Follower()}, api, s.sightings.workerEnd()))
+	s.workerCluster(r, slices.Concat(s.workerAgents(r.worker), []member.Exchange{r.worker.files, r.worker.settings, s.election.controller.Follower()}, api, s.sightings.workerEnd()))
 	s.workerKeys(r)
 	return nil
 }
@@ -184,15 +185,16 @@ func (s *roleRunner) keepNewKeys(ctx context.Context, local *keystore.Local) err
 }
 
 // workerAgents returns the worker's ends of agent-info and agent-groups.
-func (s *roleRunner) workerAgents(daemons *sendsync.Worker) []member.Exchange {
+func (s *roleRunner) workerAgents(w *workerRole) []member.Exchange {
 	own := s.cfg.Intervals.Worker
+	w.memberships = agentgroups.NewWorker(agentgroups.WorkerConfig{
+		Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit,
+	}, s.db.groupSink)
 	return []member.Exchange{
 		agentinfo.NewWorker(agentinfo.WorkerConfig{
-			Node: s.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: daemons.Ask,
+			Node: s.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: w.daemons.Ask,
 		}, s.db.infoSource),
-		agentgroups.NewWorker(agentgroups.WorkerConfig{
-			Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit,
-		}, s.db.groupSink),
+		w.memberships,
 	}
 }
 

@@ -19,6 +19,8 @@ import (
 var (
 	_ Source           = (*agentdb.Store)(nil)
 	_ Sink             = (*agentdb.Store)(nil)
+	_ StreamSource     = (*agentdb.Store)(nil)
+	_ StreamSink       = (*agentdb.Store)(nil)
 	_ agentinfo.Source = (*agentdb.Store)(nil)
 	_ agentinfo.Sink   = (*agentdb.Store)(nil)
 )
@@ -131,7 +133,10 @@ func TestDatabases_AgreeInBothDirections(t *testing.T) {
 				_, end, _ := pairtest.Connect(t, "w1", plain, masterEnd, workerEnd)
 				pairtest.Quiet(35 * time.Second)
 				sameGroups(t, master, worker, n)
-				end.Log.Want(t, `level=WARN msg="Groups of 1 agents differed from the master's: 002 (was db,default, is db)`)
+				end.Log.Want(t, "002 (was db,default, is db)")
+				if plain {
+					end.Log.Want(t, `level=WARN msg="Groups of 1 agents differed from the master's: 002`)
+				}
 			})
 		})
 	}

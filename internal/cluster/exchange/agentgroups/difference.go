@@ -1,6 +1,7 @@
 package agentgroups
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -56,24 +57,31 @@ func (d *difference) add(ctx context.Context, sink Sink, data []byte) error {
 		if known && slices.Equal(groups, e.Groups) {
 			continue
 		}
-		if d.count++; d.count > maxNamed {
-			continue
-		}
 		was := "unknown here"
 		if known {
-			was = "was " + list(groups)
+			was = "was " + list(agent.GroupsText(groups))
 		}
-		d.named = append(d.named, fmt.Sprintf("%s (%s, is %s)", e.ID, was, list(e.Groups)))
+		d.name(e.ID, was, agent.GroupsText(e.Groups))
 	}
 	return nil
 }
 
-func list(groups []string) string {
-	if len(groups) == 0 {
-		return "none"
+// note adds an agent that had the comma-separated groups was.
+func (d *difference) note(id agent.ID, was, is string) {
+	if d.count >= maxNamed {
+		d.count++
+		return
 	}
-	return logging.Quote(strings.Join(groups, ","))
+	d.name(id, "was "+list(was), is)
 }
+
+func (d *difference) name(id agent.ID, was, is string) {
+	if d.count++; d.count <= maxNamed {
+		d.named = append(d.named, fmt.Sprintf("%s (%s, is %s)", id, was, list(is)))
+	}
+}
+
+func list(groups string) string { return logging.Quote(cmp.Or(groups, "none")) }
 
 // String returns the log line that names the agents.
 func (d *difference) String() string {

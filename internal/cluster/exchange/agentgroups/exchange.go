@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/membership"
+	"testudo/internal/platform/sums"
 )
 
 // Cluster commands for sending changed group assignments, and for sending all of them
@@ -17,6 +19,15 @@ const (
 	cmdFull          = "syn_g_m_w_c"
 	cmdFullDone      = "syn_wgc_e"
 	cmdFullFailed    = "syn_wgc_err"
+)
+
+// The feature and commands with which Testudo nodes send only changes, and repair differences by
+// sums (docs/internals/extensions.md#memberships).
+const (
+	feature      = "memberships"
+	cmdSubscribe = "t_gr_sub"
+	cmdBatch     = "t_gr_batch"
+	cmdSums      = "t_gr_sums"
 )
 
 // Tags of the log lines.
@@ -78,4 +89,32 @@ type Sink interface {
 	GroupNames(ctx context.Context) ([]string, error)
 	// GroupsOf returns the groups of the given agents. It omits unknown agents.
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
+}
+
+// Summer is a database that keeps the sums of its memberships.
+type Summer interface {
+	// CheckMemberships makes the sums valid after another program has changed the database.
+	CheckMemberships(ctx context.Context) error
+	MembershipSums() *sums.Table
+}
+
+// StreamSource is a Source that numbers its changes. agentdb.Store implements it, and describes
+// the methods.
+type StreamSource interface {
+	Summer
+	MembershipsChanged() <-chan struct{}
+	MembershipChanges(since uint64) (b membership.Batch, number uint64, complete bool)
+	MembershipsIn(buckets *membership.Buckets, after agent.ID) membership.Batch
+	MarkGroupsSent(ctx context.Context) (marked bool, err error)
+}
+
+// StreamSink is a Sink that takes batches, and keeps the memberships that arrive before their
+// agent or group. agentdb.Store implements it, and describes the methods.
+type StreamSink interface {
+	Summer
+	StoreMemberships(ctx context.Context, b membership.Batch, differed func(id agent.ID, was, is string)) (total uint64, err error)
+	GroupAdded() <-chan struct{}
+	IsWaitingDue() bool
+	StoreWaiting(ctx context.Context) error
+	Waiting() (count int, first agent.ID)
 }

@@ -9,6 +9,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	long.SampleProperties(15)
 	long.UseMemory()
 	goleak.VerifyTestMain(m)
 }

@@ -51,18 +51,21 @@ const (
 type Master struct {
 	cfg      MasterConfig
 	src      Source
+	stream   StreamSource // nil unless src is one
+	batches  batchCache
 	progress chan struct{} // signalled when a worker confirms, fails or disconnects
 	full     fullCache
 	source   logging.Recurring
 	unmarked logging.Recurring
 
-	mu         sync.Mutex
-	workers    map[*workerLink]struct{} // connected workers
-	number     uint64                   // number of the last message
-	lastChange uint64                   // number of the last message with changes
-	settled    uint64                   // number of the newest confirmed message
-	away       map[string]uint64        // for each disconnected worker, the newest message it had stored
-	open       []unconfirmed            // messages not yet stored by all workers, oldest first
+	mu          sync.Mutex
+	workers     map[*workerLink]struct{} // connected workers that get Wazuh's messages
+	subscribers map[*workerLink]struct{} // connected workers that get batches
+	number      uint64                   // number of the last message
+	lastChange  uint64                   // number of the last message with changes
+	settled     uint64                   // number of the newest confirmed message
+	away        map[string]uint64        // for each disconnected worker, the newest message it had stored
+	open        []unconfirmed            // messages not yet stored by all workers, oldest first
 }
 
 // message holds the master's pending changes at one moment. All workers get the same
@@ -90,7 +93,11 @@ func NewMaster(cfg MasterConfig, src Source) *Master {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Master{cfg: cfg, src: src, progress: make(chan struct{}, 1), workers: make(map[*workerLink]struct{}), away: make(map[string]uint64)}
+	stream, _ := src.(StreamSource)
+	return &Master{
+		cfg: cfg, src: src, stream: stream, progress: make(chan struct{}, 1),
+		workers: make(map[*workerLink]struct{}), subscribers: make(map[*workerLink]struct{}), away: make(map[string]uint64),
+	}
 }
 
 // Offer implements member.Exchange.
@@ -101,7 +108,16 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.Handle(cmdFullDone, c.fullOutbox.HandleDone)
 	mux.Handle(cmdFullFailed, c.fullOutbox.HandleFailed)
 	mux.Handle(cmdAsk, c.handleAsk)
-	return c.run
+	if m.stream == nil {
+		return c.run
+	}
+	unsubscribed, subscribe := context.WithCancel(context.Background())
+	mux.Offer(feature)
+	mux.Handle(cmdSubscribe, func(context.Context, *session.Session, []byte) (session.Reply, error) {
+		subscribe()
+		return session.OK("Thanks"), nil
+	})
+	return func(ctx context.Context) { c.serve(ctx, unsubscribed) }
 }
 
 // WorkerStatus is the state of the group synchronisation with one worker, as the master
@@ -127,9 +143,11 @@ func (m *Master) Status(worker string) (WorkerStatus, bool) {
 func (m *Master) find(worker string) *workerLink {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for c := range m.workers {
-		if c.s.Name() == worker {
-			return c
+	for _, links := range []map[*workerLink]struct{}{m.subscribers, m.workers} {
+		for c := range links {
+			if c.s.Name() == worker {
+				return c
+			}
 		}
 	}
 	return nil
@@ -189,6 +207,11 @@ func (m *Master) connected() []*workerLink {
 func (m *Master) Run(ctx context.Context) error {
 	log := m.cfg.Log.With(logging.Task(taskLocal))
 	log.Info(fmt.Sprintf("Sleeping %ds before starting the agent-groups task, waiting for the workers connection.", int(m.cfg.StartDelay.Seconds())))
+	if m.stream != nil {
+		var announcer sync.WaitGroup
+		defer announcer.Wait()
+		announcer.Go(func() { m.announce(ctx) })
+	}
 	var changed <-chan struct{}
 	if src, ok := m.src.(Changer); ok && m.cfg.Early > 0 {
 		changed = src.Changed()
@@ -254,6 +277,10 @@ func (l *lateRound) record(done, early bool) {
 func (m *Master) round(ctx context.Context, log *slog.Logger, early bool) (done bool) {
 	m.confirm(ctx, log)
 	workers := m.connected()
+	if len(workers) == 0 && len(m.subscribed()) > 0 {
+		m.markSent(ctx, log)
+		return true
+	}
 	if early && !slices.ContainsFunc(workers, (*workerLink).isTestudo) {
 		return true
 	}
@@ -346,7 +373,12 @@ func (m *Master) confirm(ctx context.Context, log *slog.Logger) {
 	if done == nil {
 		return
 	}
-	if err := done.confirm(ctx); err != nil {
+	m.noteMarking(ctx, log, done.confirm(ctx))
+}
+
+// noteMarking logs the result of marking groups as sent.
+func (m *Master) noteMarking(ctx context.Context, log *slog.Logger, err error) {
+	if err != nil {
 		if ctx.Err() == nil { // the changes stay pending and are sent again
 			m.unmarked.Fail(log, slog.LevelError, "Can't mark the groups as sent to the workers; they will be sent again: "+logging.Quote(err.Error()))
 		}

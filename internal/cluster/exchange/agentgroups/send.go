@@ -6,10 +6,12 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -26,6 +28,7 @@ type workerLink struct {
 	failed        logging.Recurring
 	partial       logging.Recurring
 	problem       status.Tracker
+	inStep        atomic.Bool // a subscribed worker's total matched after the last batch
 
 	mu            sync.Mutex
 	busy          bool // a transfer is in progress
@@ -113,6 +116,9 @@ func (c *workerLink) handleAsk(context.Context, *session.Session, []byte) (sessi
 func (c *workerLink) run(ctx context.Context) {
 	c.m.arrived(c)
 	defer c.m.left(c)
+	if c.m.stream != nil {
+		lifecycle.Sleep(ctx, subscribeTime)
+	}
 	later := time.NewTimer(time.Hour)
 	defer later.Stop()
 	for ctx.Err() == nil {

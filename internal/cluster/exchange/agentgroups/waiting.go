@@ -92,6 +92,13 @@ func (r *waitingRoom) store(ctx context.Context, list []byte) error {
 	return nil
 }
 
+func (r *waitingRoom) clear() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.waiting)
+	r.bytes = 0
+}
+
 func (r *waitingRoom) isEmpty() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/cluster/exchange/chunks"
@@ -36,6 +37,10 @@ type Worker struct {
 	sink Sink
 	room waitingRoom
 
+	stream   StreamSink  // nil unless sink is one
+	complete atomic.Bool // the groups of all agents have arrived
+	ready    atomic.Bool // see Ready
+
 	mu      sync.Mutex
 	changes Status
 	full    Status
@@ -45,7 +50,8 @@ type Worker struct {
 func NewWorker(cfg WorkerConfig, sink Sink) *Worker {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 40*time.Second)
 	cfg.Mismatches = cmp.Or(cfg.Mismatches, 5)
-	return &Worker{cfg: cfg, sink: sink, room: waitingRoom{
+	stream, _ := sink.(StreamSink)
+	return &Worker{cfg: cfg, sink: sink, stream: stream, room: waitingRoom{
 		sink: sink, maxBytes: maxWaiting, wake: make(chan struct{}, 1), waiting: map[agent.ID]waiter{},
 	}}
 }
@@ -73,6 +79,10 @@ type masterLink struct {
 	theirs           string        // the master's checksum at the last mismatch
 	stableMismatches int           // mismatches in a row with both checksums unchanged and no assignment left to store
 	diff             difference    // agents whose groups the last full sync corrected
+
+	storing  sync.Mutex // held while a batch is stored; guards the fields below
+	repair   Status     // the current repair
+	repaired difference // agents whose groups it has corrected
 }
 
 // Offer implements member.Exchange.
@@ -86,7 +96,21 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		Name: exchangeName, Task: taskRecvFull, Command: setCommand, Done: cmdFullDone, Failed: cmdFullFailed,
 		Store: c.storeAll, After: c.explain, Finally: c.recalculate,
 	}))
-	return func(ctx context.Context) { w.room.run(ctx, s.Log().With(logging.Task(taskRecv))) }
+	if w.stream != nil {
+		mux.HandleLate(cmdBatch, c.handleBatch)
+		mux.Handle(cmdSums, c.handleSums)
+	}
+	return func(ctx context.Context) {
+		log := s.Log().With(logging.Task(taskRecv))
+		if w.stream != nil && s.PeerHas(feature) {
+			w.room.clear()
+			c.subscribe(ctx, log)
+			w.storeWaiting(ctx, log)
+			return
+		}
+		w.ready.Store(true)
+		w.room.run(ctx, log)
+	}
 }
 
 // storeChanges stores the chunks of a message.

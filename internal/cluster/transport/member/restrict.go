@@ -20,7 +20,7 @@ var workerCommands = []string{
 	"t_settings", "t_set_get", "t_id_self",
 	// agents' states, groups and events
 	"syn_a_w_m_p", "syn_a_w_m", "t_ag_brief",
-	"syn_w_g_c", "syn_w_g_e", "syn_w_g_err", "syn_wgc_e", "syn_wgc_err",
+	"syn_w_g_c", "syn_w_g_e", "syn_w_g_err", "syn_wgc_e", "syn_wgc_err", "t_gr_sub",
 	"t_sightings",
 	// the state of the nodes; t_restart gives a restricted worker only its report
 	"get_nodes", "get_health", "t_why", "t_restart",

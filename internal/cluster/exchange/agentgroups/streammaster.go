@@ -1,0 +1,247 @@
+package agentgroups
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/membership"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sums"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	// batchPause is the shortest time between two batches of changes.
+	batchPause = 50 * time.Millisecond
+	// subscribeTime is how long the master waits for a new worker's subscription before it sends
+	// Wazuh's messages, which cost as much as the fleet is large.
+	subscribeTime = 2 * time.Second
+	// recheckPause is the time after which a failed batch is repeated, and differing totals are
+	// compared again. They differ for a moment if a removal of a key overtakes a batch.
+	recheckPause = time.Second
+)
+
+// batch holds the encoded changes with the numbers since+1 to number.
+type batch struct {
+	since, number uint64
+	complete      bool // false if the changes are unknown or too many, and so left out
+	total         uint64
+	data          []byte
+}
+
+// batchCache lets all workers that are up to date share one batch.
+type batchCache struct {
+	mu     sync.Mutex
+	latest *batch
+}
+
+// get returns the changes after the number since. With fresh, it doesn't return an earlier result.
+func (c *batchCache) get(src StreamSource, since uint64, fresh bool) *batch {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if fresh || c.latest == nil || c.latest.since != since {
+		b, number, complete := src.MembershipChanges(since)
+		c.latest = &batch{since, number, complete, b.Total, b.Encode()}
+	}
+	return c.latest
+}
+
+func (c *batchCache) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.latest = nil
+}
+
+// announce wakes the links of the subscribed workers after changes, and once in each interval.
+func (m *Master) announce(ctx context.Context) {
+	tick := time.NewTicker(m.cfg.Interval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.stream.MembershipsChanged():
+		case <-tick.C:
+		}
+		m.batches.forget()
+		for _, c := range m.subscribed() {
+			wakeup.Notify(c.wake)
+		}
+		lifecycle.Sleep(ctx, batchPause)
+	}
+}
+
+func (m *Master) subscribed() []*workerLink {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Collect(maps.Keys(m.subscribers))
+}
+
+// markSent clears the marks of pending groups if only subscribed workers are connected, since
+// they don't need the marks. Any other worker gets a full sync when it returns.
+func (m *Master) markSent(ctx context.Context, log *slog.Logger) {
+	if !slices.ContainsFunc(m.subscribed(), func(c *workerLink) bool { return c.inStep.Load() }) {
+		return
+	}
+	marked, err := m.stream.MarkGroupsSent(ctx)
+	if marked {
+		m.mu.Lock()
+		m.number++
+		m.settled, m.lastChange, m.open = m.number, m.number, nil
+		for c := range m.workers { // they have connected meanwhile
+			c.setHistory(true, true)
+		}
+		m.mu.Unlock()
+	}
+	m.noteMarking(ctx, log, err)
+}
+
+// serve sends Wazuh's messages to the worker until it subscribes, and batches from then on.
+// unsubscribed ends with the subscription.
+func (c *workerLink) serve(ctx, unsubscribed context.Context) {
+	before, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(unsubscribed, cancel)()
+	if c.run(before); ctx.Err() == nil {
+		c.stream(ctx)
+	}
+}
+
+// stream sends batches to a subscribed worker until the session ends. The worker answers each
+// with the total of its sums. If that differs from the master's, stream repairs the difference.
+func (c *workerLink) stream(ctx context.Context) {
+	m, log := c.m, c.s.Log().With(logging.Task(taskSend))
+	m.mu.Lock()
+	m.subscribers[c] = struct{}{}
+	delete(m.away, c.s.Name())
+	m.mu.Unlock()
+	defer func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		delete(m.subscribers, c)
+	}()
+	var p position
+	for ctx.Err() == nil {
+		err := c.sendBatch(ctx, &p)
+		if ctx.Err() != nil || errors.Is(err, session.ErrClosed) {
+			return
+		}
+		c.problem.Record(err)
+		c.inStep.Store(err == nil && p.mismatches == 0)
+		if err != nil {
+			c.failed.Fail(log, slog.LevelError, "Error sending agent-groups information to "+c.s.Name()+": "+logging.Quote(err.Error()))
+			lifecycle.Sleep(ctx, recheckPause)
+			continue
+		}
+		if c.failed.Recovered(log, "Groups reach the worker again."); p.repaired {
+			continue
+		}
+		var again <-chan time.Time
+		if p.mismatches > 0 {
+			again = time.After(recheckPause)
+		}
+		select {
+		case <-ctx.Done():
+		case <-c.wake:
+		case <-again:
+		}
+	}
+}
+
+// position says how far a subscribed worker has got.
+type position struct {
+	number     uint64    // of the last change that it has stored
+	mismatches int       // batches in a row after which the totals differed
+	differs    time.Time // the first of them
+	repaired   bool      // the last step was a repair
+	lastRepair time.Time
+}
+
+// sendBatch sends the changes that the worker lacks, and starts a repair if one is due.
+func (c *workerLink) sendBatch(ctx context.Context, p *position) error {
+	if err := c.m.stream.CheckMemberships(ctx); err != nil {
+		return err
+	}
+	began := time.Now()
+	b := c.m.batches.get(c.m.stream, p.number, p.repaired) // a cached batch may be older than the repair
+	total, err := c.deliver(ctx, b.data)
+	if err != nil {
+		return err
+	}
+	c.mu.Lock()
+	c.last = Status{Started: began, Ended: time.Now(), Chunks: 1}
+	c.mu.Unlock()
+	if p.repaired = false; total == b.total {
+		p.number, p.mismatches = b.number, 0
+		return nil
+	}
+	if p.mismatches++; p.mismatches == 1 {
+		p.differs = began
+	}
+	if b.complete && (time.Since(p.differs) < recheckPause || time.Since(p.lastRepair) < c.m.cfg.Interval) {
+		p.number = b.number
+		return nil
+	}
+	if err := c.repair(ctx); err != nil {
+		return err
+	}
+	p.number, p.repaired, p.lastRepair = b.number, true, time.Now()
+	return nil
+}
+
+// deliver sends an encoded batch, and returns the worker's total after it has stored the batch.
+func (c *workerLink) deliver(ctx context.Context, data []byte) (total uint64, err error) {
+	reply, err := c.s.Request(ctx, cmdBatch, data)
+	if err != nil {
+		return 0, err
+	}
+	if len(reply) != 8 {
+		return 0, fmt.Errorf("the reply to a batch has %d bytes instead of 8", len(reply))
+	}
+	return binary.LittleEndian.Uint64(reply), nil
+}
+
+// repair sends the memberships of the buckets whose sums differ, in pieces that the worker
+// confirms one by one. After a failure, the next repair finds only what is still missing.
+func (c *workerLink) repair(ctx context.Context) error {
+	log := c.s.Log().With(logging.Task(taskSendFull))
+	log.Info("Starting.")
+	done := Status{Started: time.Now()}
+	c.setFull(done)
+	reply, err := c.s.Request(ctx, cmdSums, nil)
+	if err != nil {
+		return err
+	}
+	theirs, err := sums.Decode(reply)
+	if err != nil {
+		return err
+	}
+	buckets := membership.BucketsOf(c.m.stream.MembershipSums().Differing(theirs))
+	for after := agent.Manager; after != membership.LastID; done.Chunks++ {
+		piece := c.m.stream.MembershipsIn(&buckets, after)
+		if _, err := c.deliver(ctx, piece.Encode()); err != nil {
+			return err
+		}
+		after = piece.Scope.Last
+	}
+	done.Ended = time.Now()
+	c.setFull(done)
+	log.Info(fmt.Sprintf("Finished in %.3fs. Updated %d chunks.", done.Ended.Sub(done.Started).Seconds(), done.Chunks))
+	return nil
+}
+
+func (c *workerLink) setFull(s Status) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.full = s
+}
