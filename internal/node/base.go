@@ -8,6 +8,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/node/restart"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/confine"
@@ -24,6 +25,7 @@ type base struct {
 	plan     services.Plan
 	cfg      *config.Config // from plan.Config(); may mark more services as external than options.Config does
 	home     confine.Dir
+	keys     *keytable.Table
 	identity *identity.Holder
 	uid, gid int // the owner of new files
 	log      *slog.Logger

@@ -75,7 +75,7 @@ type database struct {
 	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless indexer.inventory is on
 	tasks      wdb.EmbeddedTasks
 	reconciler *reconcile.Reconciler
-	watcher    *filetree.Tree // watches client.keys and etc/shared
+	watcher    *filetree.Tree // watches etc/shared
 	backup     func(context.Context) (path string, err error)
 }
 
@@ -157,7 +157,7 @@ func (db *database) useEmbedded(b *base) {
 }
 
 // open opens the embedded database and the agents' own databases, and sets up the watcher
-// for client.keys and etc/shared.
+// for etc/shared.
 func (db *database) open(ctx context.Context, b *base) (err error) {
 	cfg, set := b.cfg, b.cfg.Testudo.AgentDB
 	db.store, err = agentdb.Open(ctx, agentdb.Options{
@@ -178,7 +178,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		Timeout: set.QueryTime, Log: b.taskLog("Database"), Health: b.health, Backups: b.path(layout.DatabaseBackupDir),
 		FileBytes: int64(set.FileBytes), Release: b.releases.stored, Registered: db.store.Has,
 		Descriptors: b.budget, Metrics: b.metrics,
-		Register: func(ctx context.Context, id agent.ID) { db.reconciler.AddIfKeyed(ctx, id, db.store.Has) },
+		Register: func(ctx context.Context, id agent.ID) { db.reconciler.AddIfKeyed(ctx, id) },
 		Changed: func(id agent.ID, c agenttable.Change) {
 			if mirror := db.mirror.Load(); mirror != nil {
 				mirror.Mark(id, c)
@@ -190,7 +190,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 	}
 	db.onClose(db.inventory.Close)
 	followed := filetree.Options{Items: manifest.DefaultItems(), Log: b.taskLog("Database")}
-	followed.Items.List = slices.DeleteFunc(followed.Items.List, func(i manifest.Item) bool { return i.Key != "etc/" && i.Key != layout.SharedDir+"/" })
+	followed.Items.List = slices.DeleteFunc(followed.Items.List, func(i manifest.Item) bool { return i.Key != layout.SharedDir+"/" })
 	if cfg.Testudo.Integrity.Watch {
 		followed.Log = nil // avoid duplicates: the synchronised tree also warns about unwatchable directories
 	}
@@ -233,7 +233,7 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 	db.run("enrolment times", db.store.RunDateCorrection)
 	table := storeadapter.Table{Store: db.store}
 	db.reconciler = reconcile.New(reconcile.Config{
-		Home: b.home, IsMaster: b.isMaster.Load, NodeName: b.cfg.Cluster.NodeName, Release: b.releases.presented,
+		Home: b.home, Keys: b.keys, IsMaster: b.isMaster.Load, NodeName: b.cfg.Cluster.NodeName, Release: b.releases.presented,
 		Agents: table, Groups: table, Self: table, Watch: db.watcher.Watch, Replaced: db.store.Replaced(),
 		Databases: db.inventory, KeysArrived: roles.keysArrived,
 		Removed:  func(ctx context.Context, id agent.ID) error { return rows.RemoveInventory(ctx, db.inventory, id) },

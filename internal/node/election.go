@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
@@ -18,6 +19,7 @@ const strandedAfter = 10 * time.Second
 type election struct {
 	service
 	controller *failover.Controller
+	keys       *keystore.Committed
 	first      roleSpec // the role in which the node starts
 }
 
@@ -37,6 +39,7 @@ func newElection(ctx context.Context, b *base, roles *roleSwitch, notReady func(
 		return s, err
 	}
 	s.onClose(always(s.controller.Close))
+	s.keys = keystore.Observe(s.controller.Feed())
 	s.show(snapshotOf("masters", s.controller.Report))
 	s.first = specOf(s.controller.FirstRole())
 	b.setMaster(s.first.master)

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/roster"
 	"testudo/internal/platform/confine"
@@ -28,7 +29,8 @@ type files struct {
 	roster   roster.Roster // manages the nodes recorded in the states database
 }
 
-// newFiles opens the home as b.home and its identity as b.identity, and then its synchronised files.
+// newFiles opens the home as b.home, its identity as b.identity and its keys as b.keys, and then its
+// synchronised files.
 func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	s = &files{service: service{stage: stageFiles}}
 	if b.home, err = confine.Open(b.cfg.Home); err != nil {
@@ -38,6 +40,8 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 	if b.identity, err = identity.Open(b.cfg.Home); err != nil {
 		return s, err
 	}
+	b.keys = keytable.Open(keytable.File{Home: b.home, UID: b.uid, GID: b.gid, NoSync: true})
+	s.run("table of keys", b.keys.Run)
 	s.settings = newKeeper(b)
 	b.key = sharedkey.NewHolder(b.cfg, b.home, s.settings.Locker())
 	s.tree, err = filetree.Open(b.cfg.Home, filetree.Options{

@@ -84,6 +84,7 @@ func agentFunctions(b *base, db *database) (*agentapi.API, *agentapi.Changes) {
 	read, change := db.read, db.change
 	read.Home, read.Release = b.home, b.releases.presented
 	change.Home, change.Dir, change.Log, change.Reader = b.home, b.cfg.Home, b.log, agentapi.New(read)
+	change.Keys = b.keys
 	change.Owner.UID, change.Owner.GID = apiFileOwner()
 	return change.Reader, agentapi.NewChanges(change)
 }

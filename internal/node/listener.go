@@ -116,7 +116,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 func listenerConfig(b *base) listener.Config {
 	secure, options := b.cfg.Remote.Secure, &b.cfg.Remote.Options
 	c := listener.Config{
-		Home: b.home, Address: secure.Address(), TCP: secure.TCP, UDP: secure.UDP, IPv6: secure.IPv6,
+		Home: b.home, Keys: b.keys, Address: secure.Address(), TCP: secure.TCP, UDP: secure.UDP, IPv6: secure.IPv6,
 		OvertakeAfter: secure.Overtake, DisconnectedAfter: b.cfg.Agents.DisconnectionTime,
 		VerifyCounters: options.VerifyCounters, CounterFlush: options.CounterFlush,
 		SendQueue: options.SendBuffer, QueueSize: secure.QueueSize,

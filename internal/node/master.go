@@ -195,7 +195,10 @@ func (s *roleRunner) masterKeys(r *role, lease ledger.Lease) (err error) {
 	if !s.cfg.CanEnrol() && lease == nil {
 		return nil
 	}
-	o := keystore.Options{PurgeNow: func() bool { return s.current().Auth.Purge }, UID: s.uid, GID: s.gid, Ledger: lease, Log: s.taskLog("Enrolment")}
+	o := keystore.Options{
+		Table: s.keys, Ledger: lease, Committed: s.election.keys,
+		PurgeNow: func() bool { return s.current().Auth.Purge }, UID: s.uid, GID: s.gid, Log: s.taskLog("Enrolment"),
+	}
 	if r.master.keys, err = keystore.Open(s.home, o); err != nil {
 		return fmt.Errorf("open agents' keys: %w", err)
 	}

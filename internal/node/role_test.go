@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/config"
@@ -72,6 +73,9 @@ func (n *changingNode) run(r *role) {
 // become stops the node's current role, starts the role in spec and waits until it serves.
 func (n *changingNode) become(spec roleSpec) {
 	n.stopRole()
+	if lease, ok := spec.lease.(*ledgertest.Lease); ok {
+		n.election.keys = keystore.Observe(lease.Feed())
+	}
 	r, err := n.runner.buildRole(n.site.Context(), spec)
 	n.site.must(err)
 	n.run(r)

@@ -86,8 +86,11 @@ func (s *roleRunner) workerFiles(r *role) {
 			Members: set.Limits.ManifestFiles + 1, MemberBytes: int64(set.Limits.BundleBytes), TotalBytes: int64(set.Limits.BundleBytes),
 		},
 		Limits: s.manifestLimits(), Checker: filecheck.New(cfg, false), Standby: s.election.standbyOf, BackupAgents: s.db.backup,
-		Applied: func(d manifest.Difference) { s.reloadIfRuleset(w, d) },
-		Home:    s.home, States: s.files.states, Health: r.health, Metrics: s.metrics, Log: s.log,
+		Applied: func(d manifest.Difference) {
+			s.keys.Refresh()
+			s.reloadIfRuleset(w, d)
+		},
+		Home: s.home, States: s.files.states, Health: r.health, Metrics: s.metrics, Log: s.log,
 	}
 	if s.cfg.CanEnrol() {
 		c.Ahead = integrity.Ahead{Path: layout.Keys, Is: func() bool { return w.keys.Ahead() }}
@@ -148,10 +151,10 @@ func (s *roleRunner) workerKeys(r *role) {
 		return
 	}
 	w := r.worker
-	w.keys = keystore.OpenLocal(s.home)
+	w.keys = keystore.OpenLocal(s.home, s.keys)
 	w.keys.Log = s.taskLog("Enrolment")
 	if s.election.controller.Replica() != nil {
-		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{UID: s.uid, GID: s.gid, Log: s.taskLog("Enrolment")}))
+		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{Table: s.keys, UID: s.uid, GID: s.gid, Log: s.taskLog("Enrolment")}, r.hasFiles))
 	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.keys.Learn,
@@ -160,28 +163,8 @@ func (s *roleRunner) workerKeys(r *role) {
 		Confirmations: s.confirmations, Settings: s.authSettings, Log: s.log, Metrics: s.metrics,
 	})
 	r.registrar = forwarder
-	r.group.Add("new keys", func(ctx context.Context) error { return s.keepNewKeys(ctx, w.keys) })
+	r.group.Add("new keys", w.keys.Run)
 	r.group.Add("enrolment", forwarder.Run)
-}
-
-// keepNewKeys puts newly enrolled keys back into client.keys whenever synchronisation
-// overwrites it with an older version from the master. It uses the file watcher if the
-// node has one, and otherwise polls every second.
-func (s *roleRunner) keepNewKeys(ctx context.Context, local *keystore.Local) error {
-	changed := make(chan struct{}, 1)
-	if s.db.watcher == nil {
-		return local.Run(ctx, nil)
-	}
-	watching := make(chan struct{})
-	go func() {
-		defer close(watching)
-		if err := s.db.watcher.Watch(ctx, changed); err != nil && ctx.Err() == nil {
-			s.log.Warn("Can't watch client.keys for changes", "error", err)
-		}
-	}()
-	err := local.Run(ctx, changed)
-	<-watching
-	return err
 }
 
 // workerAgents returns the worker's ends of agent-info and agent-groups.

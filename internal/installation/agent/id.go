@@ -17,8 +17,8 @@ type ID int32
 // Manager is the id under which the manager itself appears in the list of agents.
 const Manager ID = 0
 
-// maxIDLength bounds the length of an id's text, including leading zeros.
-const maxIDLength = 32
+// MaxIDLength bounds the length of an id's text, including leading zeros.
+const MaxIDLength = 32
 
 // String returns the id with at least three digits, such as "007".
 func (id ID) String() string { return fmt.Sprintf("%03d", int32(id)) }
@@ -26,7 +26,7 @@ func (id ID) String() string { return fmt.Sprintf("%03d", int32(id)) }
 // ParseID parses an unsigned decimal number, which may have leading zeros. It returns
 // ErrID for other text and for numbers above 2147483647.
 func ParseID(text string) (ID, error) {
-	if text == "" || len(text) > maxIDLength {
+	if text == "" || len(text) > MaxIDLength {
 		return 0, ErrID
 	}
 	var n int64

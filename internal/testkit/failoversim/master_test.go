@@ -130,7 +130,7 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	if err := m.files.Adopt(ctx); err != nil {
 		return err
 	}
-	m.keys, err = keystore.Open(m.root, keystore.Options{Purge: m.sim.purge, NoSync: true, Ledger: m.lease, Log: m.log})
+	m.keys, err = keystore.Open(m.root, keystore.Options{Purge: m.sim.purge, NoSync: true, Ledger: m.lease, Committed: m.committed, Log: m.log})
 	if err != nil {
 		return err
 	}

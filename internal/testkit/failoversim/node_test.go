@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/installation/home"
@@ -39,12 +40,13 @@ type node struct {
 // process is one run of a node.
 type process struct {
 	*node
-	home    string // this process's home; after a kill, the node continues with a copy
-	log     *slog.Logger
-	port    *port
-	replica *replica.Replica
-	feed    ledger.Feed
-	master  atomic.Pointer[master] // nil unless the process accepts requests as a master
+	home      string // this process's home; after a kill, the node continues with a copy
+	log       *slog.Logger
+	port      *port
+	replica   *replica.Replica
+	feed      ledger.Feed
+	committed *keystore.Committed
+	master    atomic.Pointer[master] // nil unless the process accepts requests as a master
 
 	stop   context.CancelFunc
 	exited chan struct{}
@@ -62,6 +64,7 @@ func (n *node) start() {
 	p.alive, p.die = context.WithCancel(context.Background())
 	p.log = s.trace.logger(p.alive, n.host)
 	var err error
+	p.committed = keystore.Observe(&p.feed)
 	p.replica, err = replica.Open(replica.Config{
 		Dir: filepath.Join(n.home, home.MastersDir), Cluster: "wazuh", Name: n.name, Address: n.address,
 		Witness: n.witness, Seeds: s.addresses(), MayFound: n == s.nodes[0],

@@ -75,6 +75,9 @@ func (s *Lease) Resigned() error {
 	return s.resigned
 }
 
+// Feed returns the Feed of the lease's Ledger.
+func (s *Lease) Feed() *ledger.Feed { return s.l.Feed() }
+
 // Commit implements ledger.Lease.
 func (s *Lease) Commit(ctx context.Context, changes ...ledger.Change) (err error) {
 	s.l.feed.Update(func(report reporter) { err = s.commit(ctx, changes, report) })

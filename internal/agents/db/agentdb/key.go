@@ -16,6 +16,12 @@ var keySeed = maphash.MakeSeed()
 // HashKey returns the hash of a key's text. A row without a key has the hash of "".
 func HashKey(text string) KeyHash { return KeyHash(maphash.String(keySeed, text)) }
 
+// Registration returns an agent's name and the hash of its key. It answers from memory.
+func (s *Store) Registration(id agent.ID) (name string, key KeyHash, ok bool) {
+	r, ok := s.roster.get(id)
+	return r.name, r.key, ok
+}
+
 // SetKey stores an agent's key and registration address. An unknown id is not an error.
 func (s *Store) SetKey(ctx context.Context, key agent.Key) error {
 	return s.write(ctx, true, func(t *tx) error { return t.setKey(key) })

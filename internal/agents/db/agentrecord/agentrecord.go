@@ -49,6 +49,12 @@ func DeleteLine(serial uint64) ledger.Change {
 	return ledger.Delete(ledger.Keys, strconv.FormatUint(serial, 10))
 }
 
+// GetLine returns the committed line with the given serial number.
+func GetLine(l ledger.Lease, serial uint64) (Line, bool) {
+	r, _ := l.Get(ledger.Keys, strconv.FormatUint(serial, 10))
+	return ParseLine(r)
+}
+
 // ParseLine parses a record of the table "keys". It returns false if the record is not
 // a line.
 func ParseLine(r ledger.Record) (Line, bool) {

@@ -1,11 +1,9 @@
 package reconcile
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"io/fs"
 	"log/slog"
 	"maps"
@@ -16,32 +14,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 )
 
-// identity distinguishes an agent from an earlier one with the same id.
-type identity struct {
-	id   agent.ID
-	name string
-}
-
-// fingerprint is an order-independent checksum of agents' ids, names and keys.
-type fingerprint struct {
-	valid bool
-	count int
-	sum   uint64
-}
-
-func (r *Reconciler) addToFingerprint(s *fingerprint, id agent.ID, name string, key agentdb.KeyHash) {
-	s.count++
-	s.sum += maphash.Comparable(r.seed, agentRow{id: id, name: name, key: key})
-}
-
-// mismatches tracks agents that are in client.keys but not in the database, or the
-// reverse. It maps each agent's id to the time when that was first noticed.
+// mismatches tracks agents that are in the database but not in client.keys.
+// It maps each agent's id to the time when that was first noticed.
 type mismatches map[agent.ID]time.Time
 
 // due replaces the tracked agents with ids, and returns those that have been mismatched
@@ -63,117 +42,70 @@ func (a *mismatches) due(now time.Time, grace time.Duration, ids []agent.ID) (du
 	return due
 }
 
-// reconcileAgents compares client.keys with the agents in the database, and updates the
-// database to match.
-func (r *Reconciler) reconcileAgents(ctx context.Context, result *Result) error {
-	if quiet, err := r.nothingNew(ctx); quiet || err != nil {
-		return err
+// reconcileAgents updates the rows of the agents whose keys have changed since the last
+// comparison, and of those that still differed then. With full, it compares all agents.
+func (r *Reconciler) reconcileAgents(ctx context.Context, full bool, result *Result) error {
+	state := r.cfg.Keys.Refresh()
+	text := state.Text
+	if state.Err != nil && !errors.Is(state.Err, agent.ErrKeysUnreadable) {
+		return state.Err
+	} else if state.Err != nil || state.Missing {
+		text = r.noKeys
 	}
-	known, err := r.readRows(ctx)
-	if err != nil {
-		return err
+	ids, all, cursor := text.ChangedSince(r.cursor)
+	if full = full || all; full {
+		var err error
+		if ids, err = r.suspects(ctx, text); err != nil {
+			return err
+		}
 	}
-	diff, info, err := r.readKeys(known, r.badBefore)
-	if err != nil {
-		return err
-	}
-	if len(diff.badLines) > 0 {
-		r.badLines.Fail(r.log, slog.LevelWarn, "Skipping malformed lines in client.keys.",
-			slog.Int("lines", len(diff.badLines)), slog.Any("first", diff.badLines[0]))
+	summary := text.Summary()
+	if summary.BadLines > 0 {
+		r.badLines.Fail(r.log, slog.LevelWarn, "Skipping malformed lines in client.keys.", slog.Int("lines", summary.BadLines), slog.Any("first", summary.Bad[0]))
 	} else {
 		r.badLines.Recovered(r.log, "All lines of client.keys are valid again.")
 	}
-	r.file = keysFile{info: info, flawless: diff.damage == intact && len(diff.badLines) == 0}
-	r.lastMatch.valid = false
-	err = r.apply(ctx, diff, known, result)
-	if err == nil && len(r.missing)+len(r.extra) == 0 {
-		r.lastMatch = diff.all
-		r.lastMatch.valid = true
-		r.badBefore = len(diff.badLines)
+	d := damageOf(state, summary, r.badBefore)
+	err := r.apply(ctx, r.compare(text, slices.AppendSeq(ids, maps.Keys(r.extra))), d, !full, result)
+	if err == nil {
+		r.cursor = cursor
+		r.reached.Store(state.Version)
+	} else if full {
+		r.cursor = keytable.Cursor{} // the next comparison must find the failed agents again
+	}
+	agreed := err == nil && len(r.extra) == 0
+	if r.flawless = agreed && d == intact && summary.BadLines == 0; agreed {
+		r.badBefore = summary.BadLines
 	}
 	return err
 }
 
-// readRows returns the agents in the database, without agent 0, sorted by id.
-func (r *Reconciler) readRows(ctx context.Context) (list agentRows, err error) {
-	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string, key agentdb.KeyHash) {
-		if id != agent.Manager {
-			list = append(list, agentRow{id: id, name: name, key: key})
-		}
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read agents of the database: %w", err)
-	}
-	slices.SortFunc(list, func(a, b agentRow) int { return cmp.Compare(a.id, b.id) })
-	return list, nil
-}
-
-// keysChanged reports whether client.keys has changed since the last comparison.
-func (r *Reconciler) keysChanged() bool {
-	info, err := r.cfg.Home.Stat(layout.Keys)
-	if err != nil {
-		return r.file.info != nil || !r.started
-	}
-	return !filetree.Unchanged(info, r.file.info)
-}
-
-// nothingNew reports whether client.keys and the database agreed at the last comparison
-// and neither has changed since. It checks only the file's metadata, not its content.
-func (r *Reconciler) nothingNew(ctx context.Context) (bool, error) {
-	if !r.lastMatch.valid {
-		return false, nil
-	}
-	info, err := r.cfg.Home.Stat(layout.Keys)
-	if err != nil || !filetree.Unchanged(info, r.file.info) {
-		return false, nil //nolint:nilerr // readKeys will report the error
-	}
-	var rows fingerprint
-	err = r.cfg.Agents.EachAgent(ctx, func(id agent.ID, name string, key agentdb.KeyHash) {
-		if id != agent.Manager {
-			r.addToFingerprint(&rows, id, name, key)
-		}
-	})
-	if err != nil {
-		return false, fmt.Errorf("read agents of the database: %w", err)
-	}
-	return rows.count == r.lastMatch.count && rows.sum == r.lastMatch.sum, nil
-}
-
 // apply inserts, updates and deletes rows to match client.keys.
-func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, known agentRows, result *Result) error {
-	missing := slices.Sorted(maps.Keys(diff.missing)) // sorted, so that neighbouring rows are written together
-	var extra []agent.ID
-	for i := range known {
-		if !known[i].hasKey {
-			extra = append(extra, known[i].id)
-		}
-	}
+func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, d damage, recent bool, result *Result) error {
 	grace := time.Duration(0)
 	if r.cfg.IsMaster() && r.started && !r.trusted {
 		grace = Grace
 	}
 	r.started = true
 	now := time.Now()
-	missing, gone := r.missing.due(now, 0, missing), r.extra.due(now, grace, extra)
+	gone := r.extra.due(now, grace, diff.extra)
 	if len(gone) > 0 && r.cfg.Expected != nil {
 		expected := r.cfg.Expected()
 		gone = slices.DeleteFunc(gone, func(id agent.ID) bool { return expected[id] })
 	}
-	gone = r.release(diff.damage, gone, len(known), now)
-	added, addErr := r.insert(ctx, diff, missing)
-	named, nameErr := each(ctx, slices.Sorted(maps.Keys(diff.renamed)), func(id agent.ID) error {
-		return r.cfg.Agents.RenameAgent(ctx, id, diff.renamed[id])
-	})
-	keyed, keyErr := each(ctx, slices.Sorted(maps.Keys(diff.newKeys)), func(id agent.ID) error {
-		return r.cfg.Agents.SetKey(ctx, diff.newKeys[id])
-	})
-	removed, removeErr := r.removeAll(ctx, diff, known, gone)
+	gone = r.release(d, gone, r.rows(), now)
+	added, addErr := r.insert(ctx, diff, recent)
+	named, nameErr := diff.eachKey(ctx, diff.renamed, func(key agent.Key) error { return r.cfg.Agents.RenameAgent(ctx, key.ID, key.Name) })
+	keyed, keyErr := diff.eachKey(ctx, diff.newKeys, func(key agent.Key) error { return r.cfg.Agents.SetKey(ctx, key) })
+	removed, removeErr := each(ctx, gone, func(id agent.ID) error { return r.remove(ctx, diff.text, id) })
 	result.AgentsAdded, result.AgentsRenamed, result.AgentsRemoved = len(added), len(named), len(removed)
 	result.KeysUpdated = len(keyed)
-	forget(r.missing, added)
 	forget(r.extra, removed)
 	return errors.Join(wrap("insert agents", addErr), wrap("rename agents", nameErr), wrap("update keys", keyErr), wrap("delete agents", removeErr))
 }
+
+// rows returns the number of agents in the database, without agent 0.
+func (r *Reconciler) rows() int { return max(r.cfg.Agents.Size()-1, 0) }
 
 func forget(a mismatches, ids []agent.ID) {
 	for _, id := range ids {
@@ -188,14 +120,26 @@ func wrap(what string, err error) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, ids []agent.ID) ([]agent.ID, error) {
-	if len(ids) == 0 {
+// insert adds the missing rows. recent is as for enrolmentTimes.
+func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, recent bool) ([]agent.ID, error) {
+	if len(diff.missing) == 0 {
 		return nil, nil
 	}
-	times := readTimestamps(r.cfg.Home)
+	times := r.enrolmentTimes(diff.text, diff.missing, recent)
+	return diff.eachKey(ctx, diff.missing, func(key agent.Key) error {
+		at, _ := slices.BinarySearch(diff.missing, key.ID)
+		return r.cfg.Agents.AddAgent(ctx, key, times[at])
+	})
+}
+
+// eachKey is like each, but passes the agents' keys. It skips agents that have lost their key since
+// the comparison.
+func (d *keyDiff) eachKey(ctx context.Context, ids []agent.ID, do func(agent.Key) error) ([]agent.ID, error) {
 	return each(ctx, ids, func(id agent.ID) error {
-		key := diff.missing[id]
-		return r.cfg.Agents.AddAgent(ctx, key, times[identity{id, key.Name}])
+		if key, ok := d.text.Key(id); ok {
+			return do(key)
+		}
+		return nil
 	})
 }
 
@@ -234,25 +178,11 @@ func each(ctx context.Context, ids []agent.ID, do func(id agent.ID) error) (done
 	return done, errors.Join(append(errs, ctx.Err())...)
 }
 
-// removeAll deletes the agents in gone and returns the ids it deleted.
-func (r *Reconciler) removeAll(ctx context.Context, diff *keyDiff, known agentRows, gone []agent.ID) (removed []agent.ID, err error) {
-	if len(gone) == 0 {
-		return nil, nil
-	}
-	names := make(map[string]bool, len(gone))
-	for _, id := range gone {
-		names[known.find(id).name] = true
-	}
-	used := diff.inUse(known, names)
-	return each(ctx, gone, func(id agent.ID) error {
-		name := known.find(id).name
-		return r.remove(ctx, id, name, used[name])
-	})
-}
-
 // remove deletes an agent's row and then its other data. Only a failure to delete the
 // row is returned; leftover files are harmless and are just logged.
-func (r *Reconciler) remove(ctx context.Context, id agent.ID, name string, used bool) error {
+func (r *Reconciler) remove(ctx context.Context, text *keytable.Text, id agent.ID) error {
+	name, _, _ := r.cfg.Agents.Registration(id)
+	_, used := text.Find(keytable.Name, name, nil)
 	if err := r.cfg.Agents.DeleteAgent(ctx, id); err != nil {
 		return err
 	}

@@ -138,16 +138,14 @@ func TestAgents_BulkInsert(t *testing.T) {
 	}
 }
 
-func TestAgents_QuietRoundsDoNotReadTheFile(t *testing.T) {
+func TestAgents_OnlyFullRoundsReadAllRows(t *testing.T) {
 	w := newFixture(t, false)
-	w.put("etc/client.keys", keyLines(1, 3))
+	w.put("etc/client.keys", keyLines(1, 2))
 	w.round()
-	w.round()
-	info := w.file.info
 	looks := w.db.fullReads
-	w.round()
-	if w.db.fullReads != looks+1 || w.file.info != info {
-		t.Errorf("the rows were read %d times", w.db.fullReads-looks)
+	w.put("etc/client.keys", keyLines(1, 3))
+	if err := w.Sync(t.Context()); err != nil || w.db.fullReads != looks || len(w.db.names) != 4 {
+		t.Errorf("%d rows after reading all %d times: %v", len(w.db.names), w.db.fullReads-looks, err)
 	}
 	w.db.names[2] = "changed behind our back"
 	if got := w.round(); got.AgentsRenamed != 1 {
@@ -211,7 +209,8 @@ func TestAgents_HintsAboutOtherFiles(t *testing.T) {
 	}
 	w.put("etc/client.keys", keyLines(1, 4))
 	w.mkdir("web")
-	if got, want := hinted(), (Result{AgentsAdded: 2, GroupsAdded: 1}); got != want {
+	w.groupsHinted.Store(true)
+	if got, want := hinted(), (Result{AgentsAdded: 1, GroupsAdded: 1}); got != want { // only a full comparison finds agent 3
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
@@ -271,17 +270,6 @@ func TestRun_ByTimeByHintAndAfterFailure(t *testing.T) {
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
-		}
-	})
-}
-
-func FuzzTimestamps(f *testing.F) {
-	f.Add([]byte("001 a any 2026-11-20 10:00:00\n002 b 10.0.0.1 x y\n"))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		for who, at := range parseTimestamps(data) {
-			if who.id < 0 || at <= 0 {
-				t.Errorf("agent %v at %d", who.id, at)
-			}
 		}
 	})
 }

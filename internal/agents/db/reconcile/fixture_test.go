@@ -68,6 +68,19 @@ func (s *fakeDatabase) EachAgent(_ context.Context, f func(agent.ID, string, age
 	})
 }
 
+func (s *fakeDatabase) Registration(id agent.ID) (string, agentdb.KeyHash, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	name, ok := s.names[id]
+	return name, agentdb.HashKey(s.keys[id].Secret.Reveal()), ok
+}
+
+func (s *fakeDatabase) Size() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.names)
+}
+
 func (s *fakeDatabase) AddAgent(_ context.Context, key agent.Key, added int64) error {
 	s.mu.Lock()
 	s.busy++

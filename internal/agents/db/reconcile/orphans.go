@@ -32,10 +32,10 @@ func (r *Reconciler) findOrphans() []agent.ID {
 // holdTime). Agreement alone isn't enough, because a lost global.db is rebuilt from
 // client.keys, however incomplete that file is.
 func (r *Reconciler) removeOrphans(ctx context.Context, orphans []agent.ID) error {
-	if !r.lastMatch.valid || !r.file.flawless {
+	if !r.flawless {
 		return nil
 	}
-	if holdTime(intact, r.cfg.IsMaster(), len(orphans), len(orphans)+r.lastMatch.count) > 0 {
+	if holdTime(intact, r.cfg.IsMaster(), len(orphans), len(orphans)+r.rows()) > 0 {
 		r.holdingOrphans.Fail(r.log, slog.LevelWarn, "Keeping the databases of many agents that aren't in client.keys; "+
 			"restore client.keys, or delete their files queue/db/NNN.db.", slog.Int("count", len(orphans)), slog.String("first", orphans[0].String()))
 		return nil

@@ -3,7 +3,6 @@ package reconcile
 import (
 	"context"
 	"errors"
-	"hash/maphash"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -11,6 +10,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/release"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -21,6 +21,9 @@ import (
 type Agents interface {
 	// EachAgent calls f for every agent, including agent 0.
 	EachAgent(ctx context.Context, f func(id agent.ID, name string, key agentdb.KeyHash)) error
+	// Registration returns an agent's name and key, and Size the number of rows. Both answer from memory.
+	Registration(id agent.ID) (name string, key agentdb.KeyHash, ok bool)
+	Size() int
 	// AddAgent inserts the row of a new agent without groups. added is the enrolment
 	// time in Unix seconds, or 0 if unknown. AddAgent is called concurrently. The
 	// enrolment service may insert the same agent a moment later, and that must still
@@ -59,6 +62,9 @@ const (
 	maxCooldown = 5 * time.Second
 	// retryDelay is the time until the next attempt after a failure.
 	retryDelay = 5 * time.Second
+	// fullBudget is the number of agents whose comparison is worth one Config.Every. Full
+	// comparisons are only a safety net, so a larger fleet gets them less often.
+	fullBudget = 100_000
 	// parallel is the number of concurrent database changes. The database commits
 	// concurrent changes in one transaction.
 	parallel = 256
@@ -67,14 +73,15 @@ const (
 // Config configures a Reconciler.
 type Config struct {
 	Home     confine.Dir
-	IsMaster func() bool // reports the node's current role; nil means worker
+	Keys     *keytable.Table // the node's keys; if nil, the Reconciler reads client.keys itself
+	IsMaster func() bool     // reports the node's current role; nil means worker
 	NodeName string
 	Release  *release.Current // supplies the version for the node's own row
 	Agents   Agents
 	Groups   Groups
 	Self     Self
-	Every    time.Duration // time between full comparisons; default 1 min
-	// Watch must send a value on the channel whenever a file may have changed, until
+	Every    time.Duration // time between full comparisons, for each fullBudget agents; default 1 min
+	// Watch must send a value on the channel whenever a group may have changed, until
 	// ctx ends. If it is nil, only the periodic comparisons find changes.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
 	// Replaced receives a value when the database has been replaced, which triggers a
@@ -99,27 +106,29 @@ type Config struct {
 
 // Reconciler keeps the agent database in step with client.keys and etc/shared.
 type Reconciler struct {
-	cfg  Config
-	log  *slog.Logger
-	seed maphash.Seed
+	cfg    Config
+	log    *slog.Logger
+	noKeys *keytable.Text // stands for a missing or unreadable client.keys
 
-	mu         sync.Mutex  // held during a comparison
-	selfDone   bool        // agent 0 is up to date
-	started    bool        // agents have been compared at least once
-	file       keysFile    // metadata of client.keys at the last comparison
-	lastMatch  fingerprint // checksum of the agents when client.keys and the database last agreed
-	badBefore  int         // number of malformed lines when client.keys and the database last agreed
-	missing    mismatches  // agents in client.keys but not in the database
-	extra      mismatches  // agents in the database but not in client.keys
-	groupDirs  stability   // how long the group directories have been unchanged
-	groupsDone bool        // the last comparison of groups succeeded
-	trusted    bool        // the running comparison was started by Sync
+	mu         sync.Mutex      // held during a comparison
+	selfDone   bool            // agent 0 is up to date
+	started    bool            // agents have been compared at least once
+	cursor     keytable.Cursor // the changes of the keys that the database has
+	periods    int             // periodic comparisons since the last full one of the agents
+	flawless   bool            // at the last comparison, client.keys listed agents, was undamaged and agreed with the database
+	badBefore  int             // number of malformed lines when client.keys and the database last agreed
+	extra      mismatches
+	groupDirs  stability // how long the group directories have been unchanged
+	groupsDone bool      // the last comparison of groups succeeded
+	trusted    bool      // the running comparison was started by Sync
 
-	newcomers newcomers
+	groupsHinted atomic.Bool // Config.Watch has reported a change since the last comparison
 
-	ready atomic.Bool // once set, Ready always returns true
+	// Versions of the keys: the one that the database has, and the one that makes it ready.
+	reached, needed atomic.Uint64
+	ready           atomic.Bool // once set, Ready always returns true
 
-	failing, badLines, holding, holdingGroups, holdingOrphans logging.Recurring
+	failing, newcomers, badLines, holding, holdingGroups, holdingOrphans logging.Recurring
 }
 
 // New returns a Reconciler.
@@ -133,7 +142,10 @@ func New(cfg Config) *Reconciler {
 	if cfg.IsMaster == nil {
 		cfg.IsMaster = func() bool { return false }
 	}
-	return &Reconciler{cfg: cfg, log: cfg.Log, seed: maphash.MakeSeed()}
+	if cfg.Keys == nil {
+		cfg.Keys = keytable.Open(keytable.File{Home: cfg.Home})
+	}
+	return &Reconciler{cfg: cfg, log: cfg.Log, noKeys: keytable.Empty()}
 }
 
 // Run compares the database with the files and updates it: immediately, then at
@@ -146,18 +158,29 @@ func (r *Reconciler) Run(ctx context.Context) error {
 		defer watching.Wait()
 		watching.Go(func() {
 			if err := r.cfg.Watch(ctx, changed); err != nil && ctx.Err() == nil {
-				r.log.Warn("Can't watch client.keys and the group directories; changes will be found by periodic comparisons.", slog.Any("error", err))
+				r.log.Warn("Can't watch the group directories; changes will be found by periodic comparisons.", slog.Any("error", err))
 			}
 		})
 	}
 	presented := r.cfg.Release.Changed()
+	_, keysChanged := r.cfg.Keys.State()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	full := time.Now() // time of the next full comparison
 	due := full
 	var rest time.Time // end of the cooldown, which limits comparisons to about 10% of the time
+	hurry := func() {
+		soon := time.Now().Add(debounce)
+		if soon.Before(rest) {
+			soon = rest
+		}
+		if soon.Before(due) {
+			due = soon
+			timer.Reset(time.Until(due))
+		}
+	}
 	renew := func() {
-		r.forgetSelf()
+		r.forgetAll()
 		full = time.Now()
 		due = full
 		timer.Reset(0)
@@ -166,15 +189,12 @@ func (r *Reconciler) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-keysChanged:
+			_, keysChanged = r.cfg.Keys.State()
+			hurry()
 		case <-changed:
-			soon := time.Now().Add(debounce)
-			if soon.Before(rest) {
-				soon = rest
-			}
-			if soon.Before(due) {
-				due = soon
-				timer.Reset(time.Until(due))
-			}
+			r.groupsHinted.Store(true)
+			hurry()
 		case <-r.cfg.Replaced:
 			renew()
 		case <-presented:
@@ -241,11 +261,17 @@ type Result struct {
 
 // Ready reports whether the database has caught up with the files at least once since
 // the start. That means that the group table has matched the directories, and the
-// agents have been compared with client.keys. On a worker, call it only after the
-// master's files have arrived.
+// agents have matched the keys that the node had at the first call. On a worker, call it only
+// after the master's files and keys have arrived.
 func (r *Reconciler) Ready() bool {
 	if r.ready.Load() {
 		return true
+	}
+	if r.needed.Load() == 0 {
+		r.needed.Store(r.cfg.Keys.Refresh().Version)
+	}
+	if r.reached.Load() < r.needed.Load() {
+		return false
 	}
 	if !r.mu.TryLock() {
 		return false // a comparison is running and holds the lock; don't wait for it
@@ -260,9 +286,22 @@ func (r *Reconciler) Ready() bool {
 // Round runs one full comparison and updates the database: the node's own row (agent
 // 0), the groups and the agents. A failure in one part doesn't stop the others; the
 // error joins the failures.
-func (r *Reconciler) Round(ctx context.Context) (Result, error) { return r.round(ctx, false) }
+func (r *Reconciler) Round(ctx context.Context) (Result, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.cursor = keytable.Cursor{}
+	return r.roundLocked(ctx, false)
+}
 
-// Sync is like Round, for files that were just written from replicated state. Anything
+// forgetAll makes the next comparison write agent 0 again, and compare all agents.
+func (r *Reconciler) forgetAll() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.selfDone, r.cursor = false, keytable.Cursor{}
+}
+
+// Sync catches up with files that were just written from replicated state. It compares only the
+// agents whose keys have changed since the last comparison. Anything
 // missing from them was removed on purpose, so Sync deletes any number of agents and groups
 // without delay. Only an unusable client.keys, or a missing default group, still delays
 // that.
@@ -279,9 +318,7 @@ func (r *Reconciler) Sync(ctx context.Context) error {
 // round compares the database with the files once and updates it.
 //
 // hinted is true if a change notification triggered the comparison. round then skips
-// the groups if their directories are unchanged, and the agents if client.keys is
-// unchanged. This saves time: a notification can be about any synchronised file, and
-// reading all agents is slow.
+// the groups if their directories are unchanged, and the agents whose keys are.
 func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -291,18 +328,20 @@ func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 func (r *Reconciler) roundLocked(ctx context.Context, hinted bool) (Result, error) {
 	var result Result
 	err := r.updateSelf(ctx)
-	if !hinted || r.directoriesChanged() {
+	if !hinted || r.groupsHinted.Swap(false) && r.directoriesChanged() {
 		groupsErr := r.reconcileGroups(ctx, &result)
 		r.groupsDone = groupsErr == nil
 		err = errors.Join(err, groupsErr)
 	}
 	var orphans []agent.ID
-	if !hinted {
+	full := false
+	if !hinted && !r.trusted {
 		orphans = r.findOrphans()
+		if r.periods++; r.periods > r.rows()/fullBudget || len(orphans) > 0 {
+			full, r.periods = true, 0
+		}
 	}
-	if !hinted || r.keysChanged() {
-		err = errors.Join(err, r.reconcileAgents(ctx, &result))
-	}
+	err = errors.Join(err, r.reconcileAgents(ctx, full, &result))
 	if err == nil {
 		err = r.removeOrphans(ctx, orphans)
 	}

@@ -43,13 +43,6 @@ func (r *Reconciler) updateSelf(ctx context.Context) error {
 	return nil
 }
 
-// forgetSelf makes the next comparison write the node's own row (agent 0) again.
-func (r *Reconciler) forgetSelf() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.selfDone = false
-}
-
 // machine holds the fields of uname(2).
 type machine struct{ system, node, release, version, arch string }
 

@@ -25,7 +25,7 @@ func (s *Store) commitAdd(t *testing.T, a Addition) error {
 // kill abandons a store as if its process had been killed.
 func (s *Store) kill() {
 	s.presence.f.Close()
-	s.file.forget()
+	s.file.Forget()
 }
 
 // An editor leaves the last line without a newline while the store is open. A later
@@ -121,7 +121,7 @@ func TestUnclean_SurvivesAChangeByATool(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer g.Release()
-			if err := root.WriteFile(layout.Keys, []byte("001 a any aa\n005 e any ee\n"), newMode); err != nil {
+			if err := root.WriteFile(layout.Keys, []byte("001 a any aa\n005 e any ee\n"), 0o640); err != nil {
 				t.Fatal(err)
 			}
 		},

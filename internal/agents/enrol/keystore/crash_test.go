@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
@@ -71,7 +72,7 @@ func TestAdd_FullDisk(t *testing.T) {
 	root, dir := newHome(t)
 	mountSmallDisk(t, dir, 64)
 	write(t, dir, "etc/ballast", strings.Repeat("x", 40<<10))
-	s, stop := start(t, root, Options{})
+	s, stop := start(t, root, Options{SmallFile: 1 << 20})
 	var answered strings.Builder
 	name := 0
 	fillUp := func() {
@@ -93,9 +94,9 @@ func TestAdd_FullDisk(t *testing.T) {
 	wantFile(t, dir, layout.Keys, answered.String())
 	wantFile(t, dir, layout.AgentTimestamps, stampsOf(s))
 
-	// A removal must fail too, because it needs space for a second copy of the file.
+	// A removal fails too if it must add a line that marks the agent, and leaves the key as it was.
 	first, _ := s.ByID("001")
-	if _, err := s.Remove(t.Context(), "001", true); !errors.Is(err, unix.ENOSPC) {
+	if _, err := s.Remove(t.Context(), "001", false); !errors.Is(err, unix.ENOSPC) {
 		t.Fatal(err)
 	}
 	if got, ok := s.ByID("001"); !ok || !got.Same(first) {
@@ -122,16 +123,14 @@ func TestAdd_FullDisk(t *testing.T) {
 func stampsOf(s *Store) string {
 	var b []byte
 	s.Each(func(e Entry) bool {
-		l := newLine(e, live)
-		b = timestamp(b, &l)
+		b = timestamp(b, e)
 		return true
 	})
 	return string(b)
 }
 
-// If the disk is too full to rewrite the file, the operations of a batch that only
-// append a line still succeed.
-func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
+// A disk that is too full for a second copy of the file still takes removals.
+func TestCommit_RemovesWithoutRoomForACopy(t *testing.T) {
 	root, dir := newHome(t)
 	mountSmallDisk(t, dir, 64)
 	write(t, dir, layout.Keys, keyLines(400))
@@ -145,10 +144,10 @@ func TestCommit_AdditionsBesideAFailedRemoval(t *testing.T) {
 	replacing.Replace = []Entry{old}
 	batch := []*op{{add: &add}, {remove: "001"}, {add: &replacing}}
 	s.commit(t.Context(), batch)
-	if batch[0].err != nil || !errors.Is(batch[1].err, unix.ENOSPC) || !errors.Is(batch[2].err, unix.ENOSPC) {
+	if batch[0].err != nil || batch[1].err != nil || batch[2].err != nil {
 		t.Error(batch[0].err, batch[1].err, batch[2].err)
 	}
-	if _, ok := s.ByName("new"); !ok || s.Len() != 401 {
+	if _, ok := s.ByName("new"); !ok || s.Len() != 400 {
 		t.Error("not added", s.Len())
 	}
 	if err := s.Close(); err != nil {
@@ -164,15 +163,12 @@ func TestAppend_FileMovedAway(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.file.openEnd(); err != nil {
-		t.Fatal(err)
-	}
 	// An editor replaces the file between our check and our write.
 	write(t, dir, "etc/new", "001 a any aa\n002 b any bb\n")
 	if err := os.Rename(filepath.Join(dir, "etc/new"), filepath.Join(dir, layout.Keys)); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.file.append([]byte("002 c any cc\n")); !errors.Is(err, errMoved) {
+	if err := s.file.Write(keytable.Edit{Append: []byte("002 c any cc\n")}); !errors.Is(err, keytable.ErrMoved) {
 		t.Fatal(err)
 	}
 	add := newcomer("c", "any")
@@ -182,7 +178,7 @@ func TestAppend_FileMovedAway(t *testing.T) {
 		t.Error(o.result, o.err)
 	}
 	// Retrying an addition that was already written returns the same entry.
-	if p, err := s.try(t.Context(), []*op{o}); err != nil || o.result.ID != "003" || len(p.fresh.lines) != 0 {
+	if err := s.try(t.Context(), []*op{o}); err != nil || o.result.ID != "003" || s.Len() != 3 {
 		t.Error(o.result, o.err, err)
 	}
 	if err := s.Close(); err != nil {

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/ledger"
 )
 
@@ -68,8 +70,11 @@ func (s *Store) Undelivered() []Entry { return s.takeover.undelivered }
 // deletion of that line.
 func (s *Store) deliveryChanges() (changes []ledger.Change) {
 	for _, e := range s.deliveries.takeDue() {
-		if at := s.t.ids.find(s.t.lines, e.ID, nil); at >= 0 && s.t.lines[at].entry().Same(e) {
-			record := s.t.lines[at].record()
+		l, ok := find(s.text(), keytable.ID, e.ID, nil)
+		if !ok || !entryOf(l, 0).Same(e) {
+			continue
+		}
+		if record, ok := agentrecord.GetLine(s.o.Ledger, s.o.Committed.serialOf(l.Text, nil)); ok {
 			record.Undelivered = false
 			changes = append(changes, record.Put())
 		}

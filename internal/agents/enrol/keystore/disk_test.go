@@ -31,7 +31,7 @@ func wantFile(t testing.TB, dir, name, want string) {
 	}
 }
 
-func lineText(e Entry) string { return newLine(e, live).text + "\n" }
+func lineText(e Entry) string { return e.line("") + "\n" }
 
 func mustAdd(t testing.TB, s *Store, a Addition) Entry {
 	t.Helper()
@@ -70,11 +70,11 @@ func TestAdd_AppendsAndRemoveRewrites(t *testing.T) {
 	if _, err := s.Remove(t.Context(), "007", false); err != nil {
 		t.Fatal(err)
 	}
-	wantFile(t, dir, layout.Keys, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n009 new any key-of-new\n003 !old any bb\n007 !web-01 any aa\n")
+	wantFile(t, dir, layout.Keys, "# keys of the site\n003 !old any bb\nbroken\n008 db-01 10.0.0.0/24 cc\n009 new any key-of-new\n007 !web-01 any aa\n")
 	if _, err := s.Remove(t.Context(), "009", true); err != nil {
 		t.Fatal(err)
 	}
-	wantFile(t, dir, layout.Keys, "# keys of the site\nbroken\n008 db-01 10.0.0.0/24 cc\n003 !old any bb\n007 !web-01 any aa\n")
+	wantFile(t, dir, layout.Keys, "# keys of the site\n003 !old any bb\nbroken\n008 db-01 10.0.0.0/24 cc\n007 !web-01 any aa\n")
 	wantFile(t, dir, markPath, `{"highest":9,"open":true}`+"\n")
 	wantFile(t, dir, layout.AgentTimestamps, "")
 	stop()

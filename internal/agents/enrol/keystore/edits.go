@@ -1,16 +1,18 @@
 package keystore
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"path"
-	"strings"
 
 	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
@@ -32,45 +34,53 @@ const (
 var ErrRejected = errors.New("the edit of client.keys isn't replicated")
 
 // commitEdit commits t to the ledger; t is client.keys as another program has edited it. If
-// the edit looks like an accident, commitEdit sets s.rejected and returns false.
+// the edit looks like an accident, commitEdit sets s.rejected instead.
 //
 // It doesn't delete the groups of agents that the edit removes, so that a half-saved file
 // can't cost an agent its groups. They stay in the ledger until the agent's database row is
 // deleted.
-func (s *Store) commitEdit(ctx context.Context, t *table) (accepted bool, err error) {
-	if s.rejected = s.checkAccident(t, s.t); errors.Is(s.rejected, ErrRejected) {
-		return false, nil
-	}
-	left := matchLines(t.lines, s.t.lines)
-	changes := s.numberLines(t.lines)
-	for i := range left {
-		changes = append(changes, agentrecord.DeleteLine(left[i].serial))
-	}
-	if t.highest > agentrecord.Highest(s.o.Ledger) {
-		changes = append(changes, agentrecord.PutHighest(t.highest))
-	}
-	if len(changes) > 0 {
-		err = s.o.Ledger.Commit(ctx, changes...)
-	}
-	switch {
-	case errors.Is(err, ledger.ErrTooLarge):
+func (s *Store) commitEdit(ctx context.Context, t *keytable.Text) error {
+	if s.rejected = checkAccident(t.Summary(), s.text().Summary()); s.rejected == nil {
+		err := s.commitDifference(ctx, t)
+		if !errors.Is(err, ledger.ErrTooLarge) {
+			return err
+		}
 		s.rejected = fmt.Errorf("%w: it changes too many lines at once", ErrRejected)
-		return false, nil
-	case err != nil:
-		s.file.forget() // so that the next check finds the edit again
-		return false, fmt.Errorf("replicate the edit of %s: %w", layout.Keys, err)
 	}
-	return true, nil
+	return nil
+}
+
+func (s *Store) commitDifference(ctx context.Context, t *keytable.Text) error {
+	extra, absent := s.o.Committed.compare(t)
+	var changes []ledger.Change
+	if len(extra) > 0 {
+		times := s.readTimes(t)
+		for _, l := range extra {
+			changes = append(changes, s.put(l.Text, times.of(l.Key().Text), false))
+		}
+	}
+	for _, serial := range absent {
+		changes = append(changes, agentrecord.DeleteLine(serial))
+	}
+	if highest := t.Summary().Highest; highest > agentrecord.Highest(s.o.Ledger) {
+		changes = append(changes, agentrecord.PutHighest(highest))
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	if err := s.o.Ledger.Commit(ctx, changes...); err != nil {
+		return fmt.Errorf("replicate the edit of %s: %w", layout.Keys, err)
+	}
+	return nil
 }
 
 // checkAccident compares an edited client.keys with the committed keys. It returns an error
-// that wraps ErrRejected if the edit seems to have lost keys by accident. edit must come
-// from the latest call of s.parse.
-func (s *Store) checkAccident(edit, committed *table) error {
-	switch lost := committed.live - edit.live; {
-	case edit.live == 0 && lost > 0:
+// that wraps ErrRejected if the edit seems to have lost keys by accident.
+func checkAccident(edit, committed keytable.Summary) error {
+	switch lost := committed.Live - edit.Live; {
+	case edit.Live == 0 && lost > 0:
 		return fmt.Errorf("%w: the file has no keys left", ErrRejected)
-	case lost > manyKeys && lost > edit.live && (s.file.unterminated || s.badLines != ""):
+	case lost > manyKeys && lost > edit.Live && (edit.Unterminated || edit.BadLines > 0):
 		return fmt.Errorf("%w: the file is cut off or malformed, and has lost most of its keys", ErrRejected)
 	}
 	return nil
@@ -78,70 +88,63 @@ func (s *Store) checkAccident(edit, committed *table) error {
 
 // needsRestoring reports whether client.keys must be rewritten from the replicated keys.
 func (s *Store) needsRestoring() bool {
-	return s.o.Ledger != nil && (s.rejected != nil || s.file.missing && s.t.live > 0)
+	return s.o.Ledger != nil && (s.rejected != nil || s.file.Missing && s.Len() > 0)
 }
 
 // restore rewrites a missing or rejected client.keys, unless it has changed again.
 func (s *Store) restore(ctx context.Context) error {
-	if touched, err := s.file.modified(); err != nil || touched {
+	if touched, err := s.file.Modified(); err != nil || touched {
 		return s.reload(ctx)
 	}
 	if err := s.o.Ledger.Commit(ctx); err != nil {
 		return err
 	}
-	if s.file.missing {
+	if s.file.Missing {
 		s.o.Log.Warn("client.keys was missing; it is restored from the replicated keys.")
 	}
-	return s.overwrite(s.t)
+	return s.overwrite(change{})
 }
 
-// overwrite writes the committed table t to client.keys and makes it the store's table. If
-// another program has just edited the file, overwrite merges that edit, or saves a backup
-// of it if merging fails.
-func (s *Store) overwrite(t *table) error {
-	s.emptied.Store(t.live == 0) // set first, so that Emptied is right as soon as the new file is visible
-	err := errMoved
+// overwrite writes the store's keys to client.keys. If another program has just edited the file,
+// overwrite merges that edit with c, the latest change, or saves a backup of it if merging fails.
+func (s *Store) overwrite(c change) error {
+	err := keytable.ErrMoved
 	for tries := 0; isReplaced(err) && tries < maxTries; tries++ {
-		err = s.writeTable(t)
+		err = s.tryOverwrite(c)
 	}
 	if err != nil {
 		return err
 	}
-	s.rejected, s.unreadable, s.untidy = nil, nil, false
-	s.noteTimes(s.o.rewriteTimestamps(s.root, t))
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.t = t
+	s.rejected, s.unreadable = nil, nil
 	return nil
 }
 
-// writeTable makes one attempt to write t to client.keys, for [Store.overwrite].
-func (s *Store) writeTable(t *table) error {
-	touched, err := s.file.modified()
+func (s *Store) tryOverwrite(c change) error {
+	touched, err := s.file.Modified()
 	if err != nil {
 		return err
 	}
 	if touched {
-		if err := s.mergeEdit(t); err != nil || s.rejected == nil {
+		if err := s.mergeEdit(c); err != nil || s.rejected == nil {
 			return err
 		}
 	}
-	if s.rejected != nil && !s.file.missing {
+	if s.rejected != nil && !s.file.Missing {
 		if err := s.undoEdit(); err != nil {
 			return err
 		}
 	}
-	return s.file.rewrite(t)
+	return s.file.Save(s.text())
 }
 
 // undoEdit saves and reports a rejected edit of client.keys that is about to be overwritten.
 func (s *Store) undoEdit() error {
-	text, err := s.file.read()
+	text, err := s.file.Bytes()
 	if err != nil {
 		return err
 	}
 	attrs := []any{slog.Any("reason", s.rejected)}
-	if text != "" {
+	if len(text) > 0 {
 		name, err := s.o.saveUndone(s.root, text)
 		if err != nil {
 			return err
@@ -154,11 +157,11 @@ func (s *Store) undoEdit() error {
 
 // saveUndone saves a version of client.keys in layout.UndoneDir and returns the copy's
 // path. It deletes all but the newest maxUndone copies.
-func (o *Options) saveUndone(root confine.Dir, text string) (name string, err error) {
+func (o *Options) saveUndone(root confine.Dir, text []byte) (name string, err error) {
 	const unique = 4 // number of random characters that distinguish copies made in the same second
 	name = path.Join(layout.UndoneDir, undonePrefix+o.Now().UTC().Format("20060102-150405")+"-"+rand.Text()[:unique])
 	if err = root.MkdirAll(layout.UndoneDir, 0o750); err == nil {
-		_, err = o.replace(root, name, strings.NewReader(text), true)
+		_, err = o.replace(root, name, bytes.NewReader(text), true)
 	}
 	if err != nil {
 		return "", fmt.Errorf("save a copy of %s: %w", layout.Keys, err)
@@ -170,4 +173,9 @@ func (o *Options) saveUndone(root confine.Dir, text string) (name string, err er
 		}
 	}
 	return name, nil
+}
+
+// replace writes a file atomically. An existing file keeps its mode and owner.
+func (o *Options) replace(root confine.Dir, name string, r io.Reader, sync bool) (int64, error) {
+	return (&keytable.File{Home: root, UID: o.UID, GID: o.GID}).ReplaceOther(name, r, sync)
 }

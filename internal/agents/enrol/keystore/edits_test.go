@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
@@ -139,9 +140,9 @@ func TestLedger_AnEditDuringACommit(t *testing.T) {
 				write(t, dir, layout.Keys, a+b)
 				check.Must(t, root.Chtimes(layout.Keys, time.Unix(1, 0), time.Unix(1, 0))) // backdate the file, so that the edit changes its modification time
 				lease := &busyLease{Lease: l.Elect()}
-				s, _ := start(t, root, Options{Ledger: lease})
+				s, _ := start(t, root, Options{Ledger: lease, Committed: Observe(l.Feed())})
 				lease.during = func() {
-					if err := errors.Join(root.WriteFile(path, []byte(tt.edit), newMode), root.Rename(path, layout.Keys)); err != nil {
+					if err := errors.Join(root.WriteFile(path, []byte(tt.edit), 0o640), root.Rename(path, layout.Keys)); err != nil {
 						t.Error(err)
 					}
 				}
@@ -167,7 +168,7 @@ func TestLedger_BoundsTheSavedCopies(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	m := elect(t, &l, "", Options{Now: func() time.Time { now = now.Add(time.Second); return now }})
 	for i := range maxUndone + 2 {
-		_, err := m.o.saveUndone(m.root, fmt.Sprint(i))
+		_, err := m.o.saveUndone(m.root, fmt.Append(nil, i))
 		check.Must(t, err)
 	}
 	if saved := m.undone(t); len(saved) != maxUndone || saved[0] != "2" {
@@ -188,7 +189,7 @@ func TestKeepEdits(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			root, dir := homeInMemory(t)
 			write(t, dir, layout.Keys, tt.own)
-			task := KeepEdits(root, Options{})
+			task := KeepEdits(root, Options{Table: keytable.Open(keytable.File{Home: root})}, func() bool { return false })
 			write(t, dir, "etc/new", masters)
 			check.Must(t, root.Rename("etc/new", layout.Keys))
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // simulated time

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 )
 
 // Entry is an agent that has a key.
@@ -22,6 +23,29 @@ type Entry struct {
 // Same reports whether e and o are equal apart from Added.
 func (e Entry) Same(o Entry) bool {
 	return e.ID == o.ID && e.Name == o.Name && e.Address == o.Address && e.Secret.Equal(o.Secret)
+}
+
+// line returns the entry's line of client.keys, without a newline. mark is put before the name.
+func (e Entry) line(mark string) string {
+	return e.ID + " " + mark + e.Name + " " + e.Address + " " + e.Secret.Reveal()
+}
+
+// entryOf converts a line that has a key. added is the enrolment time in Unix seconds, or 0.
+func entryOf(l keytable.Line, added int64) Entry {
+	key := l.Key()
+	e := Entry{ID: key.Text, Name: key.Name, Address: key.Address, Secret: key.Secret}
+	if added != 0 {
+		e.Added = time.Unix(added, 0)
+	}
+	return e
+}
+
+// find returns the first agent's line in t whose field has the value. Unlike t.Find, it compares
+// ids as text. It skips the lines for whose offset skip, which may be nil, returns true.
+func find(t *keytable.Text, f keytable.Field, value string, skip func(at int) bool) (keytable.Line, bool) {
+	return t.Find(f, value, func(l keytable.Line) bool {
+		return (f != keytable.ID || strings.HasPrefix(l.Text, value+" ")) && (skip == nil || !skip(l.At))
+	})
 }
 
 // Addition is an entry to add, with the entries that it replaces.
@@ -85,13 +109,10 @@ func (e *ConflictError) Unwrap() error { return e.Err }
 const anyAddress = "any"
 
 // BareAddress returns an address from client.keys without its prefix length.
-func BareAddress(address string) string {
-	bare, _, _ := strings.Cut(address, "/")
-	return bare
-}
+func BareAddress(address string) string { return keytable.BareAddress(address) }
 
 const (
-	maxID       = 99_999_999 // highest agent id (eight digits)
+	maxID       = keytable.MaxID
 	maxIDDigits = 8
 	maxLine     = agent.MaxKeyLine
 )

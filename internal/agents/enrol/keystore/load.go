@@ -1,6 +1,8 @@
 package keystore
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -29,45 +31,44 @@ func (s *Store) load(alone bool) error {
 	if err != nil {
 		return err
 	}
-	text, err := s.file.read()
-	if err != nil {
-		return err
-	}
-	if s.file.seen != nil {
-		s.modified = s.file.seen.ModTime()
-	}
-	s.modified, s.unclean = m.crash(alone, s.modified)
+	s.modified, s.unclean = m.crash(alone, s.file.ModTime())
 	if m.Open && alone {
 		s.cleanTemporary()
-		// An unterminated last line may be our own interrupted write. But we never
-		// write CR or UTF-16, so if the text has either, it comes from an editor and is
-		// kept.
-		tail := text[strings.LastIndexByte(text, '\n')+1:]
-		if tail != "" && !strings.Contains(tail, "\r") && agent.CheckKeysEncoding(text) == nil {
-			if text, err = s.cutTail(text); err != nil {
-				return err
-			}
+		if err := s.cutTail(); err != nil {
+			return fmt.Errorf("remove a partial last line: %w", err)
 		}
 	}
-	s.t = s.parse(text)
-	s.highest = max(m.Highest, s.t.highest)
+	if s.file.Missing || s.unreadable != nil {
+		s.t.Store(keytable.Empty())
+	}
+	s.takeText(s.text())
+	s.highest = max(m.Highest, s.text().Summary().Highest)
 	return nil
 }
 
 // cutTail removes the partial last line that a crashed process left. No agent has
 // received that key.
-func (s *Store) cutTail(text string) (string, error) {
-	whole := text[:strings.LastIndexByte(text, '\n')+1]
-	if err := cutFile(s.root, layout.Keys, int64(len(whole)), int64(len(text))); err != nil {
-		return "", fmt.Errorf("remove a partial last line: %w", err)
+func (s *Store) cutTail() error {
+	if s.unreadable == nil && !s.text().Summary().Unterminated {
+		return nil
 	}
-	s.o.Log.Warn("Removed a partial last line that a crash left in client.keys. No agent had received that key.", slog.Int("bytes", len(text)-len(whole)))
-	info, err := s.root.Stat(layout.Keys)
-	if err != nil {
-		return "", err
+	data, err := s.file.Bytes()
+	whole := bytes.LastIndexByte(data, '\n') + 1
+	// We never write CR or UTF-16, so if the text has either, it comes from an editor and is kept.
+	if err != nil || whole == len(data) || bytes.IndexByte(data[whole:], '\r') >= 0 || agent.CheckKeysEncoding(string(data[:min(len(data), 64)])) != nil {
+		return err
 	}
-	s.file.seen, s.file.unterminated = info, false
-	return whole, nil
+	if err := cutFile(s.root, layout.Keys, int64(whole), int64(len(data))); err != nil {
+		return err
+	}
+	s.o.Log.Warn("Removed a partial last line that a crash left in client.keys. No agent had received that key.", slog.Int("bytes", len(data)-whole))
+	t, err := s.file.Load(keytable.Empty())
+	if s.unreadable = nil; errors.Is(err, agent.ErrKeysUnreadable) {
+		s.unreadable = err
+		return nil
+	}
+	s.t.Store(cmp.Or(t, s.text()))
+	return err
 }
 
 // cleanTemporary removes the temporary files that a crashed process left.
@@ -91,42 +92,31 @@ func (s *Store) cleanTemporary() {
 	}
 }
 
-// parse parses the text of client.keys and fills in the agents' enrolment times. It
-// also records whether the text can't be parsed (s.unreadable) or needs reformatting
-// (s.untidy).
-func (s *Store) parse(text string) *table {
-	t, bad := parseTable(text)
-	s.unreadable, s.untidy = nil, t.untidy
-	if t.untidy { // parse the cleaned text instead, because the file will be rewritten that way
-		t, bad = parseTable(agent.CleanKeys(text))
+// takeText makes t, which was read from client.keys, the store's keys.
+func (s *Store) takeText(t *keytable.Text) {
+	if s.o.Ledger == nil { // otherwise the ledger has the times
+		times := s.readTimes(t)
+		s.timesMu.Lock()
+		s.times = times
+		s.timesMu.Unlock()
 	}
-	if len(bad) > 0 {
-		_, err := agent.ReadKeys(strings.NewReader(text), agent.KeyLimits{}, func(agent.Key) {})
-		if errors.Is(err, agent.ErrKeysUnreadable) {
-			s.unreadable = fmt.Errorf("%s, %w", layout.Keys, err)
-			return newTable(0)
-		}
-	}
-	if err := readTimestamps(s.root, t); err != nil {
-		s.o.Log.Warn("Can't read the agents' enrolment times.", slog.Any("error", err))
-	}
-	s.logBad(bad)
-	return t
+	s.t.Store(t)
+	s.logBad(t.Summary())
 }
 
 // maxBadLines is the maximum number of line numbers in the warning about malformed lines.
 const maxBadLines = 20
 
 // logBad logs the numbers of malformed lines, unless they are the same as last time.
-func (s *Store) logBad(bad []int) {
+func (s *Store) logBad(t keytable.Summary) {
 	numbers := make([]string, 0, maxBadLines)
-	for _, number := range bad[:min(len(bad), maxBadLines)] {
-		numbers = append(numbers, strconv.Itoa(number))
+	for _, bad := range t.Bad[:min(len(t.Bad), maxBadLines)] {
+		numbers = append(numbers, strconv.Itoa(bad.Line))
 	}
 	text := strings.Join(numbers, ", ")
 	if text != s.badLines && text != "" {
 		s.o.Log.Warn("Lines of client.keys are not of the form \"ID NAME ADDRESS KEY\". They are kept as they are.",
-			slog.String("lines", text), slog.Int("count", len(bad)))
+			slog.String("lines", text), slog.Int("count", t.BadLines))
 	}
 	s.badLines = text
 }
@@ -134,56 +124,54 @@ func (s *Store) logBad(bad []int) {
 // reload rereads client.keys if another program has changed it. The caller must hold
 // the lock on the file (see withLock).
 func (s *Store) reload(ctx context.Context) error {
-	touched, err := s.file.modified()
+	touched, err := s.file.Modified()
 	if err != nil {
-		return fmt.Errorf("stat %s: %w", layout.Keys, err)
+		s.unreadable = err
+		s.file.Forget()
+		return err
 	}
-	if s.file.missing && s.t.live > 0 {
+	known := s.text()
+	if s.file.Missing && s.Len() > 0 {
 		s.missingFile.Fail(s.o.Log, slog.LevelWarn, "client.keys is missing; the next change will recreate it.")
 	} else {
 		s.missingFile.Recovered(s.o.Log, "client.keys exists again.")
 	}
-	if s.file.missing {
+	if s.file.Missing {
 		s.unreadable = nil
 	}
 	if !touched {
 		return s.unreadable
 	}
-	text, err := s.file.read()
-	if err != nil {
-		return fmt.Errorf("read %s: %w", layout.Keys, err)
-	}
-	if s.file.missing {
-		return nil
-	}
-	m, err := readMark(s.root)
-	if err != nil {
+	t, err := s.file.Load(known)
+	if s.unreadable = err; err != nil || s.file.Missing {
 		return err
 	}
-	t := s.parse(text)
-	if s.unreadable != nil {
-		return s.unreadable
+	m, err := readMark(s.root)
+	if err == nil && s.o.Ledger != nil {
+		err = s.commitEdit(ctx, t)
 	}
-	if s.o.Ledger != nil {
-		if accepted, err := s.commitEdit(ctx, t); !accepted {
-			s.untidy = false
-			return err
-		}
+	if err != nil {
+		s.file.Forget() // so that the next check finds the edit again
 	}
-	s.highest = max(s.highest, m.Highest, t.highest)
-	if t.highest < s.highest && m.Highest < s.highest {
+	if err != nil || s.rejected != nil {
+		return err
+	}
+	now := t.Summary()
+	s.highest = max(s.highest, m.Highest, now.Highest)
+	if now.Highest < s.highest && m.Highest < s.highest {
 		if err := s.writeMark(s.highest); err != nil {
+			s.file.Forget()
 			return err
 		}
 	}
-	known := s.t
-	s.mu.Lock()
-	s.t = t
-	s.mu.Unlock()
-	if !t.sameEntries(known) {
+	if t == known {
+		return nil
+	}
+	s.takeText(t)
+	if t.Sums().Total() != known.Sums().Total() {
 		s.emptied.Store(false)
-		s.emptiedByOthers = t.live == 0
-		s.o.Log.Info("Reloaded client.keys after another program changed it.", slog.Int("agents", t.live), slog.Int("before", known.live))
+		s.emptiedByOthers = now.Live == 0
+		s.o.Log.Info("Reloaded client.keys after another program changed it.", slog.Int("agents", now.Live), slog.Int("before", known.Summary().Live))
 	}
 	return nil
 }
@@ -195,23 +183,29 @@ func (s *Store) reload(ctx context.Context) error {
 //   - repair its formatting
 //   - add a missing final newline, so that crash recovery doesn't remove the last key
 //   - record a new highest id in the state file, so that no id is reused after a crash
+//   - make Wazuh's programs notice a removal
 func (s *Store) refresh(ctx context.Context) {
 	restore := s.needsRestoring() // decide before checking the file again, so that an editor gets one interval to finish
-	touched, err := s.file.modified()
+	touched, err := s.file.Modified()
 	switch {
 	case restore && s.unreadable == nil:
 		err = s.withLock(ctx, s.restore)
-	case err != nil || touched || s.file.missing:
+	case err != nil || touched || s.file.Missing:
 		err = s.withLock(ctx, s.reload)
 	case s.unreadable != nil:
 		err = s.unreadable
-	case s.untidy:
+	case s.file.Untidy || s.text().Summary().Unterminated:
 		err = s.withLock(ctx, s.tidy)
-	case s.file.unterminated:
-		err = s.withLock(ctx, s.endLine)
 	case s.marked && s.highest > s.markedHighest:
 		err = s.withLock(ctx, func(context.Context) error { return s.writeMark(s.highest) })
+	case s.file.HasNews():
+		err = s.withLock(ctx, func(context.Context) error { s.file.Announce(); return nil })
 	}
+	s.noteCheck(ctx, err)
+}
+
+// noteCheck logs the outcome of a check of client.keys, unless it is the same as before.
+func (s *Store) noteCheck(ctx context.Context, err error) {
 	switch {
 	case err == nil:
 		s.checkFailures.Recovered(s.o.Log, "Checking client.keys for changes works again.")
@@ -222,39 +216,35 @@ func (s *Store) refresh(ctx context.Context) {
 	}
 }
 
-// withLock calls do while holding the lock on client.keys.
+// withLock calls do while holding the lock on client.keys, and publishes the result.
 func (s *Store) withLock(ctx context.Context, do func(context.Context) error) error {
 	release, err := s.o.lock(ctx, s.root)
 	if err != nil {
 		return err
 	}
 	defer release()
+	defer s.publish()
 	return do(ctx)
 }
 
-// endLine appends the missing final newline to client.keys; markOpen explains why that
-// matters. If the file has changed since it was read, endLine reloads it instead.
-func (s *Store) endLine(ctx context.Context) error {
-	if touched, err := s.file.modified(); err == nil && !touched {
-		if err := s.file.endLine(); !errors.Is(err, errMoved) {
+// tidy rewrites a file that an editor has saved in a form that Wazuh 4.7.5 misreads, or else
+// appends the missing final newline; markOpen explains why that matters. If the file has changed
+// since it was read, tidy reloads it instead.
+func (s *Store) tidy(ctx context.Context) error {
+	if touched, err := s.file.Modified(); err != nil || touched || s.file.Missing {
+		return s.reload(ctx)
+	}
+	if !s.file.Untidy {
+		if err := s.apply(keytable.Edit{}); !errors.Is(err, keytable.ErrMoved) {
 			return err
 		}
+		return s.reload(ctx)
 	}
-	return s.reload(ctx)
-}
-
-// tidy rewrites a file that an editor has saved in a form that Wazuh 4.7.5 misreads. It
-// skips a file that is still changing.
-func (s *Store) tidy(ctx context.Context) error {
-	seen := s.file.seen
-	text, err := s.file.read()
-	if clean := agent.CleanKeys(text); err == nil && filetree.Unchanged(seen, s.file.seen) && clean != text {
-		if _, err = s.o.replace(s.root, layout.Keys, strings.NewReader(clean), !s.o.NoSync); err == nil {
-			s.o.Log.Info("Rewrote client.keys without byte-order marks, CRs and extra blanks, which Wazuh 4.7.5 misreads.")
-		}
+	if err := s.file.Save(s.text()); err != nil {
+		return err
 	}
-	s.file.forget()
-	return errors.Join(err, s.reload(ctx))
+	s.o.Log.Info("Rewrote client.keys without byte-order marks, CRs and extra blanks, which Wazuh 4.7.5 misreads.")
+	return nil
 }
 
 // writeMark updates the state file (markPath): it records that the store is open, and

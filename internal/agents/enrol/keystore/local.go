@@ -17,6 +17,7 @@ import (
 
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -39,6 +40,7 @@ type Local struct {
 	Log *slog.Logger // optional; set it before first use
 
 	root    confine.Dir
+	table   *keytable.Table
 	failing logging.Recurring
 
 	mu         sync.Mutex
@@ -56,7 +58,9 @@ type learned struct {
 
 // OpenLocal returns a Local for the installation directory root. The caller must keep
 // root open.
-func OpenLocal(root confine.Dir) *Local { return &Local{root: root, learned: map[string]*learned{}} }
+func OpenLocal(root confine.Dir, table *keytable.Table) *Local {
+	return &Local{root: root, table: table, learned: map[string]*learned{}}
+}
 
 // Learn appends an entry to client.keys immediately. If, within learnedTime, the file
 // is replaced by one that lacks the entry, the entry is appended again. If there is no
@@ -118,21 +122,19 @@ func (l *Local) Ahead() bool {
 }
 
 // Run restores the keys added by Learn whenever client.keys is replaced, until ctx
-// ends. It checks the file every second, and immediately when it receives from the
-// channel changed.
-func (l *Local) Run(ctx context.Context, changed <-chan struct{}) error {
+// ends. It checks the file every second, and whenever the table changes.
+func (l *Local) Run(ctx context.Context) error {
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
+	_, changed := l.table.State()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case _, open := <-changed:
-			if !open {
-				changed = nil
-			}
+		case <-changed:
 		case <-ticker.C:
 		}
+		_, changed = l.table.State()
 		l.check()
 	}
 }
@@ -160,20 +162,19 @@ func (l *Local) checkLocked() {
 		return
 	}
 	if err == nil {
-		err = l.restoreLocked()
+		err = l.restoreLocked(info)
 	}
 	if err != nil && l.Log != nil {
 		l.failing.Fail(l.Log, slog.LevelWarn, "Can't restore new keys in client.keys; their agents can connect once the master's file arrives.", slog.Any("error", err))
 	}
 }
 
-func (l *Local) restoreLocked() error {
-	file := keysFile{root: l.root}
-	text, err := file.read()
-	if err != nil {
-		return fmt.Errorf("read %s: %w", layout.Keys, err)
+func (l *Local) restoreLocked(info fs.FileInfo) error {
+	state := l.table.Refresh()
+	if state.Err != nil {
+		return state.Err
 	}
-	newest := l.arrivedLocked(text, file.seen)
+	newest := l.arrivedLocked(state.Text, info)
 	missing := make([]Entry, 0, len(l.learned))
 	for _, id := range slices.Sorted(maps.Keys(l.learned)) {
 		if numericID(id) < newest {
@@ -184,7 +185,7 @@ func (l *Local) restoreLocked() error {
 		missing = append(missing, l.learned[id].entry)
 	}
 	before, after, err := l.appendLocked(missing)
-	if err == nil && filetree.Unchanged(file.seen, before) {
+	if err == nil && filetree.Unchanged(info, before) {
 		l.seen = after
 	}
 	return err
@@ -194,11 +195,11 @@ func (l *Local) restoreLocked() error {
 // of client.keys. It returns the highest agent id in text, ignoring lines that we may
 // have appended ourselves. Ids are assigned in ascending order, so this id shows how
 // recent the master's file is.
-func (l *Local) arrivedLocked(text string, info fs.FileInfo) (newest int) {
+func (l *Local) arrivedLocked(text *keytable.Text, info fs.FileInfo) (newest int) {
 	ours := l.appendedTo != nil && info != nil && os.SameFile(l.appendedTo, info)
 	var arrived []string
-	for line := range agent.KeyLines(text) {
-		id := line.Key.Text // empty for a line without a key
+	for line := range text.Lines() {
+		id := line.Key().Text // empty for a line without a key
 		_, learnt := l.learned[id]
 		if learnt {
 			arrived = append(arrived, id)
@@ -218,7 +219,7 @@ func (l *Local) arrivedLocked(text string, info fs.FileInfo) (newest int) {
 func (l *Local) appendLocked(entries []Entry) (before, after fs.FileInfo, err error) {
 	for range maxTries {
 		before, after, err = l.appendOnce(entries)
-		if !errors.Is(err, errMoved) {
+		if !errors.Is(err, keytable.ErrMoved) {
 			break
 		}
 	}
@@ -256,7 +257,7 @@ func (l *Local) appendOnce(entries []Entry) (before, after fs.FileInfo, err erro
 	l.appendedTo = before
 	after, err = l.root.Stat(layout.Keys)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(before, after) {
-		err = errMoved
+		err = keytable.ErrMoved
 	}
 	return before, after, err
 }
@@ -274,7 +275,7 @@ func missingLines(f *os.File, size int64, entries []Entry) ([]byte, error) {
 		data = []byte{'\n'}
 	}
 	for _, e := range entries {
-		text := newLine(e, live).text
+		text := e.line("")
 		if !bytes.Contains(tail, []byte("\n"+text)) {
 			data = append(append(data, text...), '\n')
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 )
 
@@ -39,18 +40,15 @@ func learn(t *testing.T, l *Local, id, name string) Entry {
 func runLocal(t *testing.T, l *Local) (runCheck func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	changed, ended := make(chan struct{}), make(chan error, 1)
-	go func() { ended <- l.Run(ctx, changed) }()
+	ended := make(chan error, 1)
+	go func() { ended <- l.Run(ctx) }()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-ended; err != nil {
 			t.Error(err)
 		}
 	})
-	return func() {
-		changed <- struct{}{}
-		changed <- struct{}{} // this second send blocks until the first check has finished
-	}
+	return l.check
 }
 
 // old is the content of the master's client.keys before any new agent enrols.
@@ -62,7 +60,7 @@ func newLocal(t *testing.T) (dir string, l *Local, runCheck func()) {
 	t.Helper()
 	root, dir := newHome(t)
 	write(t, dir, layout.Keys, old)
-	l = OpenLocal(root)
+	l = OpenLocal(root, keytable.Open(keytable.File{Home: root}))
 	return dir, l, l.check
 }
 
@@ -149,7 +147,7 @@ func TestLocal_OwnLineIsNoSignOfAge(t *testing.T) {
 func TestLocal_Forget(t *testing.T) {
 	root, dir := newHome(t)
 	write(t, dir, layout.Keys, "")
-	l := OpenLocal(root)
+	l := OpenLocal(root, keytable.Open(keytable.File{Home: root}))
 	runCheck := runLocal(t, l)
 	two := learn(t, l, "002", "b")
 	learn(t, l, "003", "c")
@@ -162,7 +160,7 @@ func TestLocal_Forget(t *testing.T) {
 // If there is no client.keys yet, a key passed to Learn is added when the file arrives.
 func TestLocal_NoFileYet(t *testing.T) {
 	root, dir := newHome(t)
-	l := OpenLocal(root)
+	l := OpenLocal(root, keytable.Open(keytable.File{Home: root}))
 	runCheck := runLocal(t, l)
 	two := learn(t, l, "002", "b")
 	receiveFile(t, dir, "001 a any aa")
@@ -188,7 +186,7 @@ func TestLocal_ManyAtOnce(t *testing.T) {
 
 func TestLocal_Bound(t *testing.T) {
 	root, _ := newHome(t) // there is no client.keys, so nothing is written
-	l := OpenLocal(root)
+	l := OpenLocal(root, keytable.Open(keytable.File{Home: root}))
 	for n := range maxLearned + 10 {
 		learn(t, l, fmt.Sprint(n+1), "name")
 	}
@@ -214,7 +212,7 @@ func TestLocal_Ahead(t *testing.T) {
 	check("replaced", false)
 	runCheck()
 	check("put back", true)
-	receiveFile(t, dir, old+newLine(two, live).text+"\n")
+	receiveFile(t, dir, old+two.line("")+"\n")
 	runCheck()
 	check("the master's file has it", false)
 	learn(t, l, "003", "c")

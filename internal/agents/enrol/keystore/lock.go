@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 )
 
@@ -30,7 +31,7 @@ var ErrLocked = errors.New("another program holds the lock of client.keys")
 
 // lockFile opens a lock file, creating it if necessary.
 func (o *Options) lockFile(root confine.Dir, name string) (*os.File, error) {
-	f, err := root.OpenFile(name, os.O_RDONLY|os.O_CREATE, newMode)
+	f, err := root.OpenFile(name, os.O_RDONLY|os.O_CREATE, keytable.FileMode)
 	if err != nil || o.UID <= 0 {
 		return f, err
 	}

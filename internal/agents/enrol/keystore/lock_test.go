@@ -82,7 +82,7 @@ func TestStore_OwnerOfNewFiles(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		if o := info.Sys().(*syscall.Stat_t); o.Uid != 1234 || o.Gid != 2345 || info.Mode() != newMode {
+		if o := info.Sys().(*syscall.Stat_t); o.Uid != 1234 || o.Gid != 2345 || info.Mode() != 0o640 {
 			t.Errorf("%s belongs to %d:%d, mode %v", name, o.Uid, o.Gid, info.Mode())
 		}
 	}

@@ -3,7 +3,10 @@ package keystore
 import (
 	"errors"
 	"fmt"
-	"slices"
+	"strings"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 )
 
 // Another program may change client.keys while the store commits a batch. The store then
@@ -11,74 +14,67 @@ import (
 
 var errEditConflict = errors.New("it concerns an agent that was added or removed at the same moment")
 
-// mergeEdit applies a committed batch to a client.keys that another program has edited
-// meanwhile. The batch is the difference between s.t and next. If the edit can't be kept,
-// mergeEdit sets s.rejected and leaves the file alone.
-func (s *Store) mergeEdit(next *table) error {
-	text, err := s.file.read()
-	if err != nil {
+// mergeEdit applies a committed change to a client.keys that another program has edited
+// meanwhile. The store's text has the change already. If the edit can't be kept, mergeEdit sets
+// s.rejected and leaves the file alone.
+func (s *Store) mergeEdit(c change) error {
+	edit, err := s.file.Load(nil)
+	switch {
+	case errors.Is(err, agent.ErrKeysUnreadable):
+		s.rejected = fmt.Errorf("%w: %w", ErrRejected, err)
+		return nil
+	case err != nil:
 		return err
+	case edit == nil:
+		return keytable.ErrMoved
 	}
-	added, deleted := linesNotIn(next, s.t), linesNotIn(s.t, next)
-	edit := s.parse(text)
-	changed := slices.Concat(added, deleted)
-	rest := withoutLines(edit, changed)
-	if s.rejected = s.checkMerge(rest, withoutLines(next, added), changed); s.rejected != nil {
+	changed := map[string]bool{}
+	for text := range strings.Lines(string(c.Append)) {
+		changed[strings.TrimSuffix(text, "\n")] = true
+	}
+	for _, l := range c.deleted {
+		changed[l.Text] = true
+	}
+	untouched := true // the edit has none of the changed lines
+	committed := s.text().Filter(func(l keytable.Line) bool { return !changed[l.Text] }, nil)
+	rest := edit.Filter(func(l keytable.Line) bool {
+		untouched = untouched && !changed[l.Text]
+		return !changed[l.Text]
+	}, nil)
+	left := rest.Summary()
+	left.Unterminated = edit.Summary().Unterminated
+	if s.rejected = checkMerge(rest, committed, changed); s.rejected == nil {
+		s.rejected = checkAccident(left, committed.Summary())
+	}
+	if s.rejected != nil {
 		return nil
 	}
-	defer s.file.forget() // so that the next check reads the edit
+	defer s.file.Forget() // so that the next check reads the edit
 	switch {
-	case len(deleted) == 0 && len(rest.lines) == len(edit.lines):
-		return s.file.append(textOf(added)) // append instead of replacing the file, because an editor may still be writing to it
-	case s.file.unterminated:
+	case len(c.deleted) == 0 && untouched:
+		return s.file.Write(c.Edit) // append instead of replacing the file, because an editor may still be writing to it
+	case left.Unterminated:
 		s.rejected = fmt.Errorf("%w: the file was cut off while agents were added or removed", ErrRejected)
 		return nil
 	}
-	for _, l := range added {
-		rest.add(l)
-	}
-	return s.file.rewrite(rest)
+	rest.Apply(keytable.Edit{Append: c.Append})
+	return s.file.Save(rest)
 }
 
-// checkMerge returns the reason why an edit of client.keys can't be merged with a batch, or
-// nil. changed holds the lines that the batch adds or deletes. The caller must have removed
-// those lines from edit and committed.
-func (s *Store) checkMerge(edit, committed *table, changed []line) error {
-	if s.unreadable != nil {
-		return fmt.Errorf("%w: %w", ErrRejected, s.unreadable)
-	}
-	for i := range changed {
-		for _, of := range []func(*table) *index{byID, byName, byAddress} {
-			key := of(edit).key(&changed[i])
-			if of(edit).find(edit.lines, key, nil) >= 0 && of(committed).find(committed.lines, key, nil) < 0 {
+// checkMerge returns an error if an edit of client.keys gives another agent the id, name or
+// address of one of the changed lines. Neither edit nor committed may have those lines.
+func checkMerge(edit, committed *keytable.Text, changed map[string]bool) error {
+	for text := range changed {
+		if keytable.KindOf(text) != keytable.Live {
+			continue
+		}
+		key := keytable.Line{Text: text}.Key()
+		for _, k := range []lookup{{keytable.ID, key.Text}, {keytable.Name, key.Name}, {keytable.Address, BareAddress(key.Address)}} {
+			_, inEdit := find(edit, k.field, k.value, nil)
+			if _, before := find(committed, k.field, k.value, nil); inEdit && !before {
 				return fmt.Errorf("%w: %w", ErrRejected, errEditConflict)
 			}
 		}
 	}
-	return s.checkAccident(edit, committed)
-}
-
-// linesNotIn returns the lines of t that other lacks. It compares serial numbers, so both
-// tables must have been committed to the ledger.
-func linesNotIn(t, other *table) []line {
-	serials := make(map[uint64]bool, len(other.lines))
-	for i := range other.lines {
-		serials[other.lines[i].serial] = true
-	}
-	return slices.DeleteFunc(slices.Clone(t.lines), func(l line) bool { return serials[l.serial] })
-}
-
-// withoutLines returns a copy of t without the given lines, which it compares by text.
-func withoutLines(t *table, lines []line) *table {
-	drop := make(map[string]bool, len(lines))
-	for i := range lines {
-		drop[lines[i].text] = true
-	}
-	rest := newTable(len(t.lines))
-	for _, l := range t.lines {
-		if !drop[l.text] {
-			rest.add(l)
-		}
-	}
-	return rest
+	return nil
 }

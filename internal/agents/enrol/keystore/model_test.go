@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
@@ -248,82 +247,4 @@ func TestStore_ManyAtOnce(t *testing.T) {
 	for l := range got {
 		t.Errorf("the file has %q", l)
 	}
-}
-
-// FuzzTable checks that parsing and rewriting a file preserves its entries, its removed
-// agents and its comments.
-func FuzzTable(f *testing.F) {
-	f.Add("001 a any k\n# comment\n002 !b 10.0.0.1 k\n\n x\nbroken\n003 c !10.0.0.0/8 k more\r\n")
-	f.Add("1 a any k\n1 a any k\n01 #a any k")
-	f.Add("0")
-	f.Add("\ufeff1\ta  any k\r2 b any k")
-	f.Fuzz(func(t *testing.T, content string) {
-		first, _ := parseTable(agent.CleanKeys(content))
-		count, removedOnes := 0, 0
-		if _, err := agent.ReadKeys(strings.NewReader(content), agent.KeyLimits{Line: maxLine}, func(k agent.Key) {
-			if k.Removed {
-				removedOnes++
-				return
-			}
-			if first.ids.find(first.lines, k.Text, nil) < 0 {
-				t.Errorf("%q is not found", k.Text)
-			}
-			count++
-		}); errors.Is(err, agent.ErrKeysUnreadable) {
-			return // the store refuses such a file
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		if first.live != count {
-			t.Errorf("%d entries, want %d", first.live, count)
-		}
-		saved := newPlan(first, 0, time.Time{}).rewritten(false)
-		var b strings.Builder
-		kept := 0
-		for _, l := range saved.lines {
-			b.WriteString(l.text + "\n")
-			if l.kind == removed {
-				kept++
-			}
-		}
-		again, _ := parseTable(b.String())
-		if !again.sameEntries(first) || kept != removedOnes || len(again.lines) != len(first.lines) || again.highest != first.highest {
-			t.Errorf("saved as %q", b.String())
-		}
-		for i := range first.lines {
-			if l := first.lines[i]; l.kind == live {
-				if n := newLine(l.entry(), live); l.entry().check() == nil && !n.entry().Same(l.entry()) {
-					t.Errorf("%q is written as %q", l.text, n.text)
-				}
-			}
-		}
-	})
-}
-
-// FuzzTimestamps checks that comments and removed agents never get an enrolment time,
-// and that the times survive being written and read again.
-func FuzzTimestamps(f *testing.F) {
-	f.Add("007 web-01 any 2026-01-02 03:04:05\n")
-	f.Add("008 db-01 any 2026-01-02 03:04:05\n007 web-01 any 2026-01-02 03:04:05")
-	f.Add("007 web-01 2026-01-02 03:04:05\n007\n\n 007 web-01\n007 web-01 2026-13-02 03:04:05")
-	f.Fuzz(func(t *testing.T, content string) {
-		keys, _ := parseTable("007 web-01 any k\n# comment\n008 db-01 10.0.0.0/8 k\n003 !gone any k\n")
-		next := 0
-		for text := range strings.Lines(content) {
-			next = keys.stamp(text, next)
-		}
-		again, _ := parseTable("007 web-01 any k\n# comment\n008 db-01 10.0.0.0/8 k\n003 !gone any k\n")
-		for i := range keys.lines {
-			l := &keys.lines[i]
-			if l.added != 0 && l.kind != live {
-				t.Errorf("%q has a time", l.text)
-			}
-			if b := timestamp(nil, l); len(b) > 0 {
-				again.stamp(string(b), i)
-			}
-			if again.lines[i].added != l.added {
-				t.Errorf("%q: %d is written as %d", l.text, l.added, again.lines[i].added)
-			}
-		}
-	})
 }

@@ -7,10 +7,12 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+	"strings"
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 )
@@ -42,6 +44,7 @@ func (s *Store) answerReplicated(ctx context.Context, batch []*op) {
 	if errors.Is(err, context.Canceled) {
 		err = errTermOver
 	}
+	s.publish()
 	for _, o := range batch {
 		if err != nil {
 			o.result, o.err = Entry{}, err
@@ -60,7 +63,7 @@ func (s *Store) commitReplicated(ctx context.Context, batch []*op) error {
 	p := s.planOf(batch)
 	var err error
 	switch {
-	case len(p.fresh.lines) > 0 || p.needsRewrite():
+	case !p.isEmpty():
 		err = s.writeReplicated(ctx, p, batch)
 	case slices.ContainsFunc(batch, func(o *op) bool { return !o.refresh }):
 		err = s.o.Ledger.Commit(ctx, s.deliveryChanges()...)
@@ -78,17 +81,11 @@ func (s *Store) writeReplicated(ctx context.Context, p *plan, batch []*op) error
 	if err := s.markOpen(); err != nil {
 		return fmt.Errorf("write %s: %w", layout.Keys, err)
 	}
-	if s.file.seen != nil && !p.needsRewrite() && s.file.seen.Size()+int64(textSize(p.fresh.lines)) > maxFile {
-		return home.ErrKeysTooLarge
+	c := p.change(s.o.Purge)
+	if err := s.text().Check(c.Edit); err != nil {
+		return err
 	}
-	var next *table // the new table, unless the plan only appends
-	var changes []ledger.Change
-	if p.needsRewrite() || s.file.missing || s.file.seen == nil || s.rejected != nil {
-		next = p.rewritten(s.o.Purge)
-		changes = append(p.deletions(s.o.Purge), s.numberLines(next.lines)...)
-	} else {
-		changes = s.numberLines(p.fresh.lines)
-	}
+	changes := s.lineChanges(c)
 	if p.highest > agentrecord.Highest(s.o.Ledger) {
 		changes = append(changes, agentrecord.PutHighest(p.highest))
 	}
@@ -96,37 +93,39 @@ func (s *Store) writeReplicated(ctx context.Context, p *plan, batch []*op) error
 		return err
 	}
 	s.highest = p.highest
-	if err := s.writeCommitted(p, next); err != nil {
+	if err := s.writeCommitted(c); err != nil {
 		return s.resign(err)
 	}
 	return nil
 }
 
-// writeCommitted writes a committed plan to the files. next is the plan's result, or nil
-// if appending is enough.
-func (s *Store) writeCommitted(p *plan, next *table) error {
-	if next != nil {
-		return s.overwrite(next)
+// writeCommitted makes a committed change in memory and in the files.
+func (s *Store) writeCommitted(c change) error {
+	s.appendTimes(c.added)
+	s.emptied.Store(c.live == 0) // set first, so that Emptied is right as soon as the file has changed
+	touched, err := s.file.Modified()
+	switch {
+	case err != nil:
+	case touched || s.rejected != nil:
+		err = keytable.ErrMoved
+	default:
+		err = s.file.Write(c.Edit)
 	}
-	if touched, err := s.file.modified(); err == nil && !touched && !s.file.missing {
-		_, err := s.o.appendTimestamps(s.root, p.fresh.lines)
-		s.noteTimes(err)
-		s.emptied.Store(false)
-		err = s.file.append(textOf(p.fresh.lines))
-		switch {
-		case err == nil && s.file.seen != nil: // the append succeeded, and no other program has changed the file
-			s.addLines(p.fresh.lines)
-			return nil
-		case err != nil && !isReplaced(err):
-			return err
-		}
+	s.text().Apply(c.Edit)
+	if isReplaced(err) || err == nil && !s.file.IsKnown() { // another program has changed the file
+		err = s.overwrite(c)
 	}
-	return s.overwrite(p.rewritten(false))
+	if err == nil {
+		s.compactAfter(c.Edit)
+	}
+	return err
 }
 
 // isReplaced reports whether a write failed because another program had replaced or
 // deleted client.keys.
-func isReplaced(err error) bool { return errors.Is(err, errMoved) || errors.Is(err, fs.ErrNotExist) }
+func isReplaced(err error) bool {
+	return errors.Is(err, keytable.ErrMoved) || errors.Is(err, fs.ErrNotExist)
+}
 
 // resign gives up the master role because a committed change couldn't be written to disk.
 // It returns the error for the batch's operations.
@@ -153,27 +152,26 @@ func (s *Store) syncReplicated() error {
 	return errors.Join(f.Sync(), f.Close())
 }
 
-// numberLines gives a serial number to each line that has none, and returns the changes
-// that store these lines in the ledger.
-func (s *Store) numberLines(lines []line) (changes []ledger.Change) {
-	for i := range lines {
-		if l := &lines[i]; isUncommitted(*l) {
-			s.serial++
-			l.serial = s.serial
-			changes = append(changes, l.record().Put())
-		}
-	}
-	return changes
+// put returns the change that stores a new line in the ledger, under the next serial number.
+func (s *Store) put(text string, added int64, undelivered bool) ledger.Change {
+	s.serial++
+	return agentrecord.Line{Serial: s.serial, Added: added, Text: agent.NewSecret(text), Undelivered: undelivered}.Put()
 }
 
-// deletions returns the ledger changes that delete the lines of the agents that p removes.
-// With purge, they also delete the lines of agents that were removed earlier.
-func (p *plan) deletions(purge bool) (changes []ledger.Change) {
-	for at := range p.base.lines {
-		l := &p.base.lines[at]
-		if _, goes := p.gone[at]; goes || purge && l.kind == removed {
-			changes = append(changes, agentrecord.DeleteLine(l.serial))
+// lineChanges returns the ledger changes that delete and add the lines of c.
+func (s *Store) lineChanges(c change) (changes []ledger.Change) {
+	taken := map[uint64]bool{}
+	for _, l := range c.deleted {
+		serial := s.o.Committed.serialOf(l.Text, taken)
+		taken[serial], changes = true, append(changes, agentrecord.DeleteLine(serial))
+	}
+	added := c.added
+	for text := range strings.Lines(string(c.Append)) {
+		if text = strings.TrimSuffix(text, "\n"); len(added) == 0 {
+			changes = append(changes, s.put(text, 0, false)) // the line of a removed agent
+			continue
 		}
+		changes, added = append(changes, s.put(text, added[0].Added.Unix(), added[0].undelivered)), added[1:]
 	}
 	return changes
 }
@@ -187,8 +185,8 @@ func (s *Store) groupChanges(p *plan, batch []*op) (changes []ledger.Change) {
 			groups[agent.ID(numericID(id))] = text
 		}
 	}
-	for at := range p.gone {
-		set(p.base.lines[at].id(), "")
+	for _, l := range p.gone {
+		set(l.ID, "")
 	}
 	named := map[string]bool{}
 	for _, o := range batch {
@@ -219,7 +217,7 @@ func (s *Store) groupChanges(p *plan, batch []*op) (changes []ledger.Change) {
 func (p *plan) hasOtherSpelling(id string) bool {
 	padded := fmt.Sprintf("%0*d", maxIDDigits, numericID(id))
 	for ; padded != ""; padded = padded[1:] {
-		if _, exists := p.find(byID, padded); exists && padded != id {
+		if padded != id && p.find(keytable.ID, padded) != nil {
 			return true
 		}
 		if padded[0] != '0' {

@@ -35,7 +35,7 @@ func elect(t *testing.T, l *ledgertest.Ledger, text string, o Options) elected {
 	root, dir := homeInMemory(t)
 	write(t, dir, layout.Keys, text)
 	lease := l.Elect()
-	o.Ledger = lease
+	o.Ledger, o.Committed = lease, Observe(l.Feed())
 	s, stop := start(t, root, o)
 	return elected{s, dir, lease, stop}
 }
@@ -130,7 +130,7 @@ func TestLedger_AdoptsOverTheNodesOwnFile(t *testing.T) {
 			write(t, dir, markPath, "damaged")
 			before, err := root.Stat(layout.Keys)
 			check.Must(t, err)
-			s, _ := start(t, root, Options{Ledger: l.Elect()})
+			s, _ := start(t, root, Options{Ledger: l.Elect(), Committed: Observe(l.Feed())})
 			check.Must(t, s.Refresh(t.Context()))
 			wantFile(t, dir, layout.Keys, tt.want)
 			if after, err := root.Stat(layout.Keys); err != nil || os.SameFile(before, after) == tt.rewritten {
@@ -162,7 +162,7 @@ func TestLedger_ABatchWithItsGroupsIsOneCommit(t *testing.T) {
 		var l ledgertest.Ledger
 		root, _ := homeInMemory(t)
 		lease := l.Elect()
-		s, err := Open(root, Options{Ledger: lease})
+		s, err := Open(root, Options{Ledger: lease, Committed: Observe(l.Feed())})
 		check.Must(t, err)
 		var tasks sync.WaitGroup
 		defer tasks.Wait()
@@ -239,7 +239,7 @@ func TestLedger_ResignsIfACommittedKeyCannotBeWritten(t *testing.T) {
 	var l ledgertest.Ledger
 	m := elect(t, &l, "", Options{})
 	mustAdd(t, m.Store, newcomer("a", "any"))
-	check.Must(t, m.file.end.Close()) // the next append fails
+	check.Must(t, m.root.Remove(layout.Keys), m.root.Remove("etc")) // the next write fails
 	if _, err := m.Add(t.Context(), newcomer("b", "any")); !errors.Is(err, ledger.ErrDeposed) || m.lease.Resigned() == nil {
 		t.Errorf("error %v, resigned with %v", err, m.lease.Resigned())
 	}
@@ -295,7 +295,7 @@ func BenchmarkAdopt(b *testing.B) {
 	root, dir := newHome(b)
 	write(b, dir, layout.Keys, text.String())
 	open := func() {
-		s, err := Open(root, Options{Ledger: l.Elect()})
+		s, err := Open(root, Options{Ledger: l.Elect(), Committed: Observe(l.Feed())})
 		check.Must(b, err)
 		check.Must(b, s.Close())
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 )
 
 func TestEntry_NeverShowsItsKey(t *testing.T) {
@@ -28,13 +29,13 @@ func TestEntry_NeverShowsItsKey(t *testing.T) {
 	}
 	for _, text := range []string{
 		fmt.Sprintf("%v %+v %#v", e, e, e), fmt.Sprintf("%v %+v %#v", within, within, within), fmt.Sprint(&within), log.String(), string(data),
-		fmt.Sprintf("%v %+v", newLine(e, live), []line{newLine(e, live)}),
+		fmt.Sprintf("%v %+v", &line{inFile: keytable.Line{Text: e.line("")}}, []keytable.Line{{Text: e.line("")}}),
 	} {
 		if strings.Contains(text, "topsecret") || strings.Contains(text, fmt.Sprintf("%x", "topsecret")) {
 			t.Error(text)
 		}
 	}
-	if text := newLine(e, live).text; text != "007 web-01 any topsecret" {
+	if text := e.line(""); text != "007 web-01 any topsecret" {
 		t.Errorf("the file is to have %q", text)
 	}
 }

@@ -3,10 +3,9 @@ package keystore
 import (
 	"context"
 	"log/slog"
-	"os"
-	"strings"
 	"time"
 
+	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 )
@@ -15,26 +14,24 @@ import (
 const replacedPoll = time.Second
 
 // KeepEdits backs up keys that were added to client.keys by hand while this node was
-// stopped or was being deposed as master. It reads client.keys at once, so call it before
-// the node synchronises files as a standby.
+// stopped or was being deposed as master. It looks at Options.Table at once, so call it before
+// the node synchronises its keys as a standby.
 //
-// The returned task waits for the master's client.keys. If that lacks such keys, the task
-// saves the earlier file in backup/undone. The task returns when ctx ends.
-func KeepEdits(root confine.Dir, o Options) (task func(context.Context) error) {
+// The returned task waits for the master's keys, which have arrived when arrived returns true. If
+// they lack such keys, the task saves the earlier file in backup/undone. It returns when ctx ends.
+func KeepEdits(root confine.Dir, o Options, arrived func() bool) (task func(context.Context) error) {
 	o = o.withDefaults()
-	file := keysFile{root: root, o: o}
-	before, _ := file.read() // ignore the error: an unreadable file has no keys to back up
-	seen := file.seen
+	before := o.Table.Refresh().Text
+	size := before.Summary().Size // later lines are from enrolments at this node
 	return func(ctx context.Context) error {
-		for before != "" && lifecycle.Sleep(ctx, replacedPoll) {
-			if touched, err := file.modified(); err != nil || !touched {
-				continue
+		for before != nil && lifecycle.Sleep(ctx, replacedPoll) {
+			done := arrived()
+			if now := o.Table.Refresh().Text; now != before {
+				o.saveIfEdited(root, before.Filter(func(l keytable.Line) bool { return l.At < size }, nil), now)
+				done = true
 			}
-			now, err := file.read()
-			appended := os.SameFile(file.seen, seen) && strings.HasPrefix(now, before) // an enrolment at this node appended a key; keep waiting for the master's file
-			if err == nil && !file.missing && !appended {
-				o.saveIfEdited(root, before, now)
-				before = ""
+			if done {
+				before = nil
 			}
 		}
 		<-ctx.Done()
@@ -42,15 +39,13 @@ func KeepEdits(root confine.Dir, o Options) (task func(context.Context) error) {
 	}
 }
 
-// saveIfEdited saves a backup of this node's earlier client.keys (before) if that has a key
-// which was added by hand. now is the master's file; see hasOwnKey.
-func (o *Options) saveIfEdited(root confine.Dir, before, now string) {
-	own, _ := parseTable(before)
-	masters, _ := parseTable(now)
-	if !hasOwnKey(own, masters, masters.highest) {
+// saveIfEdited saves a backup of this node's earlier keys if they have one that was added by hand;
+// see hasOwnKey.
+func (o *Options) saveIfEdited(root confine.Dir, before, masters *keytable.Text) {
+	if !hasOwnKey(before.Lines(), masters.Summary().Highest, func(id string) (keytable.Line, bool) { return find(masters, keytable.ID, id, nil) }) {
 		return
 	}
-	name, err := o.saveUndone(root, before)
+	name, err := o.saveUndone(root, before.Bytes())
 	if err != nil {
 		o.Log.Error("The master's client.keys has replaced keys that only this node had.", slog.Any("error", err))
 		return

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/commit"
 	"testudo/internal/platform/confine"
@@ -24,6 +27,7 @@ type Options struct {
 	NoSync        bool             // don't sync writes to disk
 	MaxQueued     int              // maximum number of queued operations; default 16,384
 	CheckInterval time.Duration    // how often Run checks for outside edits; default 2 s, negative for never
+	SmallFile     int              // the size in bytes below which every removal compacts the file; default 16 KiB
 	Now           func() time.Time // default time.Now
 
 	// PurgeNow, if set, updates Purge before each batch of changes.
@@ -32,6 +36,12 @@ type Options struct {
 	// Ledger, if set, is the source of truth for the keys. Open rewrites client.keys from
 	// it, and every change is committed to it before the file is written.
 	Ledger ledger.Lease
+	// Committed must observe the Ledger's table of keys. It is required with a Ledger.
+	Committed *Committed
+
+	// Table is the node's table of keys, which the store owns until Close. If it is nil, the
+	// store opens one of its own.
+	Table *keytable.Table
 }
 
 func (o Options) withDefaults() Options {
@@ -65,11 +75,14 @@ type Store struct {
 
 	deliveries deliveryQueue
 
-	mu sync.RWMutex
-	t  *table // the parsed keys; only the writer goroutine changes them, while holding mu
+	t       atomic.Pointer[keytable.Text] // the keys; only the writer goroutine changes them
+	recheck chan struct{}                 // Options.Table has found that the file has changed
+
+	timesMu sync.RWMutex
+	times   times // the enrolment times; nil with a ledger, which has them
 
 	// After Open, only the writer goroutine uses the remaining fields.
-	file              keysFile
+	file              keytable.File
 	presence          presence
 	marked            bool // we have recorded in the state file that the store is open
 	highest           int  // highest agent id ever assigned
@@ -78,14 +91,15 @@ type Store struct {
 	emptiedByOthers   bool              // another program emptied the file
 	missingFile       logging.Recurring // limits log messages about a missing client.keys
 	timestampFailures logging.Recurring // limits log messages about failures to write the enrolment times
+	compactFailures   logging.Recurring // limits log messages about failed compactions
 	checkFailures     logging.Recurring // limits log messages about failed checks for outside edits
 
 	unreadable error // why the file can't be parsed; while set, nothing is written to it
-	untidy     bool  // the file has CRs, extra blanks or the like; see agent.CleanKeys
 
 	// Only a store with a ledger uses these fields.
-	serial   uint64 // the last serial number given to a line
-	rejected error  // why an outside edit of client.keys was rejected; see commitEdit
+	serial    uint64 // the last serial number given to a line
+	rejected  error  // why an outside edit of client.keys was rejected; see commitEdit
+	unstamped int    // offset of the first line that the timestamps file still lacks, or 0; see rewriteTimes
 }
 
 // Open reads client.keys in the installation directory root, which must stay open as
@@ -93,12 +107,9 @@ type Store struct {
 // last line after a crash.
 func Open(root confine.Dir, o Options) (*Store, error) {
 	o = o.withDefaults()
-	s := &Store{
-		o: o, root: root, file: keysFile{root: root, o: o},
-		errClosed: ErrClosed,
-	}
+	s := &Store{o: o, root: root, errClosed: ErrClosed, recheck: make(chan struct{}, 1)}
 	if o.Ledger != nil {
-		s.errClosed, s.file.o.NoSync = errTermOver, true
+		s.errClosed = errTermOver
 	}
 	s.ops = commit.New[*op](o.MaxQueued, s.errClosed, ErrBusy)
 	release, err := o.lock(context.Background(), root)
@@ -111,13 +122,25 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 		return nil, err
 	}
 	s.presence = p
-	if err := s.open(alone); err != nil {
-		s.file.forget()
+	if o.Table == nil {
+		s.o.Table = keytable.Open(keytable.File{Home: root})
+	}
+	state, file := s.o.Table.Acquire(s.recheck)
+	s.file, s.file.UID, s.file.GID, s.file.NoSync = file, o.UID, o.GID, o.NoSync || o.Ledger != nil
+	if err := s.open(state, alone); err != nil {
+		s.o.Table.Release(false)
 		s.presence.f.Close()
 		return nil, err
 	}
+	s.publish()
 	return s, nil
 }
+
+// text returns the keys.
+func (s *Store) text() *keytable.Text { return s.t.Load() }
+
+// publish shows the keys to the readers of the node's table.
+func (s *Store) publish() { s.o.Table.Publish(s.text(), s.file, s.unreadable) }
 
 // Close stops the store and records a clean shutdown. Run returns, and queued
 // operations fail with ErrClosed.
@@ -125,7 +148,7 @@ func (s *Store) Close() error {
 	s.closeOnce.Do(func() {
 		s.ops.Close()
 		s.closeErr = errors.Join(s.syncReplicated(), s.unmark(), s.presence.f.Close())
-		s.file.forget()
+		s.o.Table.Release(s.rejected == nil)
 	})
 	return s.closeErr
 }
@@ -172,40 +195,43 @@ func (s *Store) Refresh(ctx context.Context) error {
 func (s *Store) Emptied() bool { return s.emptied.Load() }
 
 // ByID returns the entry with the given id, compared as a string.
-func (s *Store) ByID(id string) (Entry, bool) { return s.find(byID, id) }
+func (s *Store) ByID(id string) (Entry, bool) { return s.find(keytable.ID, id) }
 
 // ByName returns the entry with the given name.
-func (s *Store) ByName(name string) (Entry, bool) { return s.find(byName, name) }
+func (s *Store) ByName(name string) (Entry, bool) { return s.find(keytable.Name, name) }
 
 // ByBareAddress returns the entry whose address, without its prefix length, equals the
 // argument. "any" matches no entry.
-func (s *Store) ByBareAddress(bare string) (Entry, bool) { return s.find(byAddress, bare) }
+func (s *Store) ByBareAddress(bare string) (Entry, bool) { return s.find(keytable.Address, bare) }
 
-func (s *Store) find(of func(*table) *index, key string) (Entry, bool) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	at := of(s.t).find(s.t.lines, key, nil)
-	if at < 0 {
+func (s *Store) find(f keytable.Field, value string) (Entry, bool) {
+	l, ok := find(s.text(), f, value, nil)
+	if !ok {
 		return Entry{}, false
 	}
-	return s.t.lines[at].entry(), true
+	return s.entry(l), true
+}
+
+// entry converts an agent's line, and adds its enrolment time.
+func (s *Store) entry(l keytable.Line) Entry {
+	if s.o.Ledger != nil {
+		r, _ := agentrecord.GetLine(s.o.Ledger, s.o.Committed.serialOf(l.Text, nil))
+		return entryOf(l, r.Added)
+	}
+	id, _, _ := strings.Cut(l.Text, " ")
+	s.timesMu.RLock()
+	defer s.timesMu.RUnlock()
+	return entryOf(l, s.times.of(id))
 }
 
 // Len returns the number of entries.
-func (s *Store) Len() int {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.t.live
-}
+func (s *Store) Len() int { return s.text().Summary().Live }
 
-// Each calls f for a snapshot of the entries, in file order, until f returns false. f
-// may use the store.
+// Each calls f for the entries, in file order, until f returns false. f may use the store. It may
+// or may not see the changes that are made meanwhile.
 func (s *Store) Each(f func(Entry) bool) {
-	s.mu.RLock()
-	lines := s.t.lines
-	s.mu.RUnlock()
-	for i := range lines {
-		if l := &lines[i]; l.kind == live && !f(l.entry()) {
+	for l := range s.text().Lines() {
+		if l.Kind == keytable.Live && !f(s.entry(l)) {
 			return
 		}
 	}

@@ -1,94 +1,135 @@
 package keystore
 
 import (
-	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"os"
 	"strings"
 	"time"
 
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
-const (
-	maxTimestamp = 1024 // maximum line length in bytes; longer lines are ignored
-)
+// timesBatch is the number of enrolment times that an elected master copies from the ledger to the
+// timestamps file at once.
+const timesBatch = 10_000
 
-// readTimestamps sets the enrolment times of t's lines from the timestamps file. It skips
-// malformed lines. If an agent has several lines, the last one wins.
-func readTimestamps(root confine.Dir, t *table) error {
-	f, err := root.Open(layout.AgentTimestamps)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
+// times holds enrolment times in Unix seconds, by the agents' ids as they are written.
+type times map[uint32]uint32
+
+func timesKey(id string) uint32 { return uint32(numericID(id)<<4 | len(id)&15) }
+
+// of returns an agent's enrolment time, or 0 if it is unknown.
+func (t times) of(id string) int64 { return int64(t[timesKey(id)]) }
+
+// readTimes reads the enrolment times of t's agents from the timestamps file. Of several lines
+// with an agent's id and name, the last one wins.
+func (s *Store) readTimes(t *keytable.Text) times {
+	all := times{}
+	err := keytable.ReadTimes(s.root, 0, func(id, name string, added int64) {
+		if l, ok := find(t, keytable.ID, id, nil); ok && strings.HasPrefix(l.Text[len(id)+1:], name+" ") {
+			all[timesKey(id)] = uint32(added)
+		}
+	})
 	if err != nil {
-		return fmt.Errorf("read enrolment times: %w", err)
+		s.o.Log.Warn("Can't read the agents' enrolment times.", slog.Any("error", err))
 	}
-	defer f.Close()
-	b := bufio.NewReaderSize(io.LimitReader(f, maxFile), 1<<16)
-	for next := 0; ; {
-		text, err := b.ReadSlice('\n')
-		if len(text) > 0 && len(text) <= maxTimestamp {
-			next = t.stamp(string(text), next)
-		}
-		switch {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil && !errors.Is(err, bufio.ErrBufferFull):
-			return fmt.Errorf("read enrolment times: %w", err)
-		}
-	}
+	return all
 }
 
-// stamp parses one line of the timestamps file, "ID NAME ADDRESS YYYY-MM-DD HH:MM:SS"
-// in local time, and sets the enrolment time of the agent with that id and name. That
-// file usually has the same order as client.keys, so stamp looks at t.lines[next]
-// first. It returns the value of next for the following call.
-func (t *table) stamp(text string, next int) int {
-	text = strings.TrimRight(text, "\r\n")
-	id, rest, _ := strings.Cut(text, " ")
-	name, _, _ := strings.Cut(rest, " ")
-	at := next
-	if at >= len(t.lines) || t.lines[at].id() != id {
-		at = t.ids.find(t.lines, id, nil)
-	}
-	if at < 0 || t.lines[at].name() != name || len(text) < len(time.DateTime) {
-		return next
-	}
-	when, err := time.ParseInLocation(time.DateTime, text[len(text)-len(time.DateTime):], time.Local)
-	if err == nil && when.Unix() > 0 {
-		t.lines[at].added = when.Unix()
-	}
-	return at + 1
-}
-
-// timestamp appends l's line for the timestamps file to b. It appends nothing for a
-// comment, a removed agent or an unknown enrolment time.
-func timestamp(b []byte, l *line) []byte {
-	if l.kind != live || l.added == 0 {
+// timestamp appends e's line for the timestamps file to b, unless its enrolment time is unknown.
+func timestamp(b []byte, e Entry) []byte {
+	if e.Added.IsZero() {
 		return b
 	}
-	b = append(b, l.id()...)
-	b = append(append(b, ' '), l.name()...)
-	b = append(append(b, ' '), l.address()...)
-	b = time.Unix(l.added, 0).AppendFormat(append(b, ' '), time.DateTime)
-	return append(b, '\n')
+	b = append(b, e.ID+" "+e.Name+" "+e.Address+" "...)
+	return append(e.Added.Local().AppendFormat(b, time.DateTime), '\n')
 }
 
-// appendTimestamps appends the enrolment times of new lines to the timestamps file. It
-// returns a function that removes them again.
-func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(), err error) {
+// noteTimes logs when writing the agents' enrolment timestamps fails or works again.
+// Such a failure doesn't fail the change to client.keys.
+func (s *Store) noteTimes(err error) {
+	if err != nil {
+		s.timestampFailures.Fail(s.o.Log, slog.LevelWarn, "Can't write the agents' enrolment times.", slog.Any("error", err))
+		return
+	}
+	s.timestampFailures.Recovered(s.o.Log, "Writing the agents' enrolment times works again.")
+}
+
+// appendTimes records the enrolment times of new agents. It returns a function that removes them
+// from the file again.
+func (s *Store) appendTimes(added []*line) (undo func()) {
+	if len(added) == 0 {
+		return func() {}
+	}
+	var data []byte
+	s.timesMu.Lock()
+	for _, l := range added {
+		if data = timestamp(data, l.Entry); s.times != nil {
+			s.times[timesKey(l.ID)] = uint32(l.Added.Unix())
+		}
+	}
+	s.timesMu.Unlock()
+	undo, err := s.o.appendTimestamps(s.root, data)
+	s.noteTimes(err)
+	if undo == nil {
+		return func() {}
+	}
+	return undo
+}
+
+// rewriteTimes replaces the timestamps file with the times of the present agents. With a ledger it
+// writes only the first batch, and leaves the others to continueTimes.
+func (s *Store) rewriteTimes() {
+	s.unstamped = 0
+	data := s.nextTimes()
+	_, err := s.o.replace(s.root, layout.AgentTimestamps, bytes.NewReader(data), false)
+	if errors.Is(err, fs.ErrPermission) { // only root may write to the directory
+		err = overwrite(s.root, layout.AgentTimestamps, bytes.NewReader(data))
+	}
+	s.noteTimes(err)
+}
+
+// continueTimes appends the next batch of times that rewriteTimes has left out.
+func (s *Store) continueTimes() {
+	if s.unstamped > 0 {
+		_, err := s.o.appendTimestamps(s.root, s.nextTimes())
+		s.noteTimes(err)
+	}
+}
+
+// nextTimes returns the timestamps of the lines from s.unstamped on, and advances that offset.
+func (s *Store) nextTimes() (data []byte) {
+	from, count := s.unstamped, 0
+	s.unstamped = 0
+	for l := range s.text().LinesFrom(from) {
+		if count++; count > timesBatch && s.o.Ledger != nil {
+			s.unstamped = l.At
+			break
+		}
+		if l.Kind == keytable.Live {
+			data = timestamp(data, s.entry(l))
+		}
+	}
+	return data
+}
+
+// appendTimestamps appends lines to the timestamps file. It returns a function that removes them
+// again, or nil.
+func (o *Options) appendTimestamps(root confine.Dir, data []byte) (undo func(), err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("write enrolment times: %w", err)
 		}
 	}()
 	_, statErr := root.Stat(layout.AgentTimestamps)
-	f, err := root.OpenFile(layout.AgentTimestamps, os.O_RDWR|os.O_CREATE|os.O_APPEND, newMode)
+	f, err := root.OpenFile(layout.AgentTimestamps, os.O_RDWR|os.O_CREATE|os.O_APPEND, keytable.FileMode)
 	if err != nil {
 		return nil, err
 	}
@@ -102,15 +143,11 @@ func (o *Options) appendTimestamps(root confine.Dir, lines []line) (undo func(),
 	if err != nil {
 		return nil, err
 	}
-	var data []byte
 	if size := info.Size(); size > 0 {
 		var last [1]byte
 		if _, err := f.ReadAt(last[:], size-1); err == nil && last[0] != '\n' {
-			data = append(data, '\n')
+			data = append([]byte{'\n'}, data...)
 		}
-	}
-	for i := range lines {
-		data = timestamp(data, &lines[i])
 	}
 	n, err := f.Write(data)
 	undo = func() { _ = cutFile(root, layout.AgentTimestamps, info.Size(), info.Size()+int64(n)) }
@@ -132,19 +169,6 @@ func cutFile(root confine.Dir, name string, to, from int64) error {
 		return err
 	}
 	return f.Truncate(to)
-}
-
-// rewriteTimestamps replaces the content of the timestamps file with the times of all
-// entries. If the directory is writable only by root, it overwrites the file in place.
-func (o *Options) rewriteTimestamps(root confine.Dir, t *table) error {
-	_, err := o.replace(root, layout.AgentTimestamps, &lineReader{lines: t.lines, format: timestamp}, false)
-	if errors.Is(err, fs.ErrPermission) {
-		err = overwrite(root, layout.AgentTimestamps, &lineReader{lines: t.lines, format: timestamp})
-	}
-	if err != nil {
-		return fmt.Errorf("write enrolment times: %w", err)
-	}
-	return nil
 }
 
 // overwrite replaces the content of an existing file in place.

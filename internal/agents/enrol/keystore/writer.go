@@ -1,12 +1,15 @@
 package keystore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
 )
@@ -40,6 +43,9 @@ func (s *Store) writeLoop(ctx context.Context) {
 		case <-checks:
 			s.refresh(ctx)
 			s.commitDeliveries(ctx)
+			s.continueTimes()
+		case <-s.recheck:
+			s.noteCheck(ctx, s.withLock(ctx, s.reload))
 		case o := <-s.ops.Ops():
 			s.commit(ctx, s.ops.Fill([]*op{o}))
 		}
@@ -62,41 +68,12 @@ func (s *Store) commit(ctx context.Context, batch []*op) {
 		s.answerReplicated(ctx, batch)
 		return
 	}
-	for tries := 1; len(batch) > 0; tries++ {
-		var p *plan
-		if p, err = s.try(ctx, batch); err == nil {
-			answer(batch, nil)
-			return
-		}
-		switch {
-		case errors.Is(err, errMoved) && tries < maxTries:
-		case p != nil && p.needsRewrite():
-			// The disk may be too full for a second copy of the file, yet have room for
-			// a few more lines. So retry only the operations that just append a line.
-			var additions []*op
-			if additions, batch = splitAdditions(batch); len(additions) == 0 {
-				answer(batch, err)
-				return
-			}
-			answer(batch, err)
-			batch = additions
-		default:
-			answer(batch, err)
-			return
-		}
+	err = keytable.ErrMoved
+	for tries := 0; errors.Is(err, keytable.ErrMoved) && tries < maxTries; tries++ {
+		err = s.try(ctx, batch)
 	}
-}
-
-// splitAdditions separates the operations that only append from the others.
-func splitAdditions(batch []*op) (additions, others []*op) {
-	for _, o := range batch {
-		if o.add != nil && len(o.add.Replace) == 0 {
-			additions = append(additions, o)
-		} else {
-			others = append(others, o)
-		}
-	}
-	return additions, others
+	s.publish()
+	answer(batch, err)
 }
 
 // planOf runs the operations of a batch on a new plan.
@@ -104,7 +81,7 @@ func (s *Store) planOf(batch []*op) *plan {
 	if s.o.PurgeNow != nil {
 		s.o.Purge = s.o.PurgeNow()
 	}
-	p := newPlan(s.t, s.highest, s.o.Now())
+	p := s.newPlan()
 	for _, o := range batch {
 		o.run(p, s.o.Purge)
 	}
@@ -112,37 +89,80 @@ func (s *Store) planOf(batch []*op) *plan {
 }
 
 // try reloads the file, applies the batch to it and writes the result.
-func (s *Store) try(ctx context.Context, batch []*op) (*plan, error) {
+func (s *Store) try(ctx context.Context, batch []*op) error {
 	if err := s.reload(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	p := s.planOf(batch)
+	if p.isEmpty() {
+		return nil
+	}
 	if err := s.write(p); err != nil {
-		return p, fmt.Errorf("write %s: %w", layout.Keys, err)
+		return fmt.Errorf("write %s: %w", layout.Keys, err)
 	}
 	s.highest = p.highest
-	return p, nil
+	return nil
 }
 
 // write applies a plan, first on disk and then in memory.
 func (s *Store) write(p *plan) error {
-	if len(p.fresh.lines) == 0 && !p.needsRewrite() {
-		return nil
+	c := p.change(s.o.Purge)
+	if err := s.text().Check(c.Edit); err != nil {
+		return err
 	}
 	if err := s.markOpen(); err != nil {
 		return err
 	}
-	undo, err := s.o.appendTimestamps(s.root, p.fresh.lines)
-	s.noteTimes(err)
-	if p.needsRewrite() || s.file.missing || s.file.seen == nil {
-		err = s.rewrite(p)
-	} else {
-		err = s.append(p)
+	// If the line with the highest id may go, save that id first, so that it is never reused.
+	if p.highest > s.markedHighest && slices.ContainsFunc(p.removed, func(l *line) bool { return numericID(l.ID) == p.highest }) {
+		if err := s.writeMark(p.highest); err != nil {
+			return err
+		}
 	}
-	if err != nil && undo != nil {
+	if !s.file.IsKnown() || s.file.Untidy && len(c.Wipe) > 0 {
+		if err := s.file.Save(s.text()); err != nil {
+			return err
+		}
+	}
+	undo := s.appendTimes(c.added)
+	s.emptied.Store(c.live == 0 && !s.emptiedByOthers) // set first, so that Emptied is right as soon as the file has changed
+	if s.o.ShortLived && s.Emptied() {                 // a tool removes the last agent: tell the master that it is deliberate
+		removal.Announce(s.root, layout.Keys)
+	}
+	err := s.apply(c.Edit)
+	if err != nil {
+		s.emptied.Store(false)
 		undo()
 	}
 	return err
+}
+
+// apply makes an edit in the file and then in memory.
+func (s *Store) apply(e keytable.Edit) error {
+	if err := s.file.Write(e); err != nil {
+		return err
+	}
+	s.text().Apply(e)
+	s.compactAfter(e)
+	return nil
+}
+
+// smallFile is the size below which client.keys is compacted after every removal. That costs next
+// to nothing, and spares those who read a short file its wiped lines.
+const smallFile = 16 << 10
+
+// compactAfter drops the wiped lines if e has wiped one, and they fill a quarter of the file.
+func (s *Store) compactAfter(e keytable.Edit) {
+	if now := s.text().Summary(); len(e.Wipe) == 0 || now.DeadBytes < now.Size/4 && now.Size >= cmp.Or(s.o.SmallFile, smallFile) {
+		return
+	}
+	switch err := s.file.Compact(s.text()); {
+	case err == nil:
+		s.rewriteTimes()
+		s.compactFailures.Recovered(s.o.Log, "Compacting client.keys works again.")
+	case !errors.Is(err, keytable.ErrMoved):
+		s.compactFailures.Fail(s.o.Log, slog.LevelWarn, "Can't compact client.keys; the next removal tries again.", slog.Any("error", err))
+	}
 }
 
 // markOpen records in the state file that the store is open. It runs before the store's
@@ -155,76 +175,10 @@ func (s *Store) markOpen() error {
 	if s.marked {
 		return nil
 	}
-	if err := s.file.endLine(); err != nil {
-		return err
-	}
-	return s.writeMark(s.highest)
-}
-
-// noteTimes logs when writing the agents' enrolment timestamps fails or works again.
-// Such a failure doesn't fail the change to client.keys.
-func (s *Store) noteTimes(err error) {
-	if err != nil {
-		s.timestampFailures.Fail(s.o.Log, slog.LevelWarn, "Can't write the agents' enrolment times.", slog.Any("error", err))
-		return
-	}
-	s.timestampFailures.Recovered(s.o.Log, "Writing the agents' enrolment times works again.")
-}
-
-// textSize returns the number of bytes that lines take in the file.
-func textSize(lines []line) (size int) {
-	for i := range lines {
-		size += len(lines[i].text) + 1
-	}
-	return size
-}
-
-// textOf returns lines as they are written to the file.
-func textOf(lines []line) []byte {
-	data := make([]byte, 0, textSize(lines))
-	for i := range lines {
-		data = append(append(data, lines[i].text...), '\n')
-	}
-	return data
-}
-
-func (s *Store) append(p *plan) error {
-	s.emptied.Store(false)
-	if err := s.file.append(textOf(p.fresh.lines)); err != nil {
-		return err
-	}
-	s.addLines(p.fresh.lines)
-	return nil
-}
-
-func (s *Store) addLines(lines []line) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, l := range lines {
-		s.t.add(l)
-	}
-}
-
-func (s *Store) rewrite(p *plan) error {
-	t := p.rewritten(s.o.Purge)
-	if t.highest < p.highest {
-		// The agent with the highest id is about to be purged. Save the id in the state
-		// file first, so that it is never reused.
-		if err := s.writeMark(p.highest); err != nil {
+	if s.text().Summary().Unterminated && s.file.IsKnown() && s.rejected == nil {
+		if err := s.apply(keytable.Edit{}); err != nil {
 			return err
 		}
 	}
-	s.emptied.Store(t.live == 0 && !s.emptiedByOthers) // set first, so that Emptied is right as soon as the new file is visible
-	if s.o.ShortLived && s.Emptied() {                 // a tool removed the last agent: tell the master that it was deliberate
-		removal.Announce(s.root, layout.Keys)
-	}
-	if err := s.file.rewrite(t); err != nil {
-		s.emptied.Store(false)
-		return err
-	}
-	s.noteTimes(s.o.rewriteTimestamps(s.root, t))
-	s.mu.Lock()
-	s.t = t
-	s.mu.Unlock()
-	return nil
+	return s.writeMark(s.highest)
 }

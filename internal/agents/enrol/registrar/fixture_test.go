@@ -199,7 +199,11 @@ func openElected(t testing.TB, dir string, db *fakeDatabase, lease ledger.Lease,
 	for _, f := range tweaks {
 		f(&cfg)
 	}
-	if w.keys, err = keystore.Open(root, keystore.Options{NoSync: true, Purge: cfg.Settings().Purge, CheckInterval: -1, Ledger: lease}); err != nil {
+	o := keystore.Options{NoSync: true, Purge: cfg.Settings().Purge, CheckInterval: -1, Ledger: lease}
+	if lease != nil {
+		o.Committed = keystore.Observe(lease.(interface{ Feed() *ledger.Feed }).Feed())
+	}
+	if w.keys, err = keystore.Open(root, o); err != nil {
 		t.Fatal(err)
 	}
 	cfg.Keys = w.keys

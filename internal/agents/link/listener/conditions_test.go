@@ -71,7 +71,7 @@ func TestWatch_CannotAccept(t *testing.T) {
 	if all := l.c.Health.All(); len(all) != 1 || !strings.Contains(all[0].Remedy, "limit of open files") {
 		t.Fatalf("conditions %v", all)
 	}
-	l.conns, l.keys = map[*conn]struct{}{}, newKeyTable(nil, nil)
+	l.conns, l.keys = map[*conn]struct{}{}, &keyTable{}
 	s := l.Statistics()
 	last := l.updateConditions(healthCounters{}, &s)
 	if got := conditions(l.c.Health); got != cannotAccept {

@@ -16,6 +16,7 @@ import (
 	"net/netip"
 	"time"
 
+	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/proxy"
@@ -64,6 +65,7 @@ type Config struct {
 	// Home is the installation directory. The listener reads etc/client.keys and keeps
 	// its counters in queue/rids. The caller closes Home after Run returns.
 	Home confine.Dir
+	Keys *keytable.Table // the node's keys; if nil, the listener reads client.keys itself
 
 	Address string // host and port; "" means ":1514"
 	TCP     bool

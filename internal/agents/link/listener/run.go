@@ -88,7 +88,7 @@ func New(c Config) (*Listener, error) {
 		return nil, err
 	}
 	l := &Listener{
-		c: c, log: c.Log, keys: newKeyTable(c.Home, c.Log), counters: counters, pending: newPendingConns(c.MaxPending, c.Descriptors.Agents()),
+		c: c, log: c.Log, keys: newKeyTable(c), counters: counters, pending: newPendingConns(c.MaxPending, c.Descriptors.Agents()),
 		conns: map[*conn]struct{}{}, dropped: dropped.New(c.Log, c.Metrics), undecrypted: logging.Limited(c.Log),
 	}
 	l.admission.changed = make(chan struct{}, 1)
@@ -234,13 +234,14 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	return nil
 }
 
-// housekeep runs until stop is closed. On every tick it reloads client.keys if it has
-// changed, and closes connections that haven't authenticated in time.
+// housekeep runs until stop is closed. It follows the changes of the keys. On every tick it
+// checks client.keys, and closes connections that haven't authenticated in time.
 func (l *Listener) housekeep(ticks <-chan time.Time, stop <-chan struct{}) {
 	for {
 		select {
 		case <-stop:
 			return
+		case <-l.keys.follow():
 		case now := <-ticks:
 			l.keys.refresh()
 			l.pending.closeIdle(now.Add(-l.c.AuthTimeout))

@@ -40,7 +40,7 @@ func (l *Listener) Statistics() Statistics {
 		ReceivedBytes: l.count.receivedBytes.Load(), SentBytes: l.count.sentBytes.Load(),
 		Events: l.count.events.Load(), Control: l.count.control.Load(), Orphaned: l.count.orphaned.Load(), Pings: l.count.pings.Load(),
 		Unsent: l.count.unsent.Load(), AcceptFailures: l.count.acceptFailures.Load(),
-		KeyReloads: l.keys.reloadCount(), QueueSize: l.c.QueueSize, Connections: int(l.count.connections.Load()),
+		KeyReloads: l.keys.reloads.Load(), QueueSize: l.c.QueueSize, Connections: int(l.count.connections.Load()),
 	}
 	for i := range s.Refused {
 		s.Refused[i] = l.count.refused[i].Load()

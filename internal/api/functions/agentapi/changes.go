@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
@@ -11,6 +12,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 )
 
@@ -47,21 +49,22 @@ type States interface {
 // ChangeConfig describes the node that Changes operates on.
 type ChangeConfig struct {
 	Home          confine.Dir
-	Dir           string        // path of the Home directory, needed to connect to sockets
-	Reader        *API          // the read-only functions; must use the same Home
-	Groups        Memberships   // if nil, functions that need it fail with error 2005
-	States        States        // if nil, Reader's database is queried
-	Owner         groups.Owner  // owner of new files and directories
-	SendTimeout   time.Duration // time limit for sending a request's messages to agents; default 5 s
-	SocketTimeout time.Duration // time limit for one exchange with a daemon; default 30 s
-	Log           *slog.Logger  // if nil, nothing is logged
+	Keys          *keytable.Table // the node's keys; if nil, client.keys is read when needed
+	Dir           string          // path of the Home directory, needed to connect to sockets
+	Reader        *API            // the read-only functions; must use the same Home
+	Groups        Memberships     // if nil, functions that need it fail with error 2005
+	States        States          // if nil, Reader's database is queried
+	Owner         groups.Owner    // owner of new files and directories
+	SendTimeout   time.Duration   // time limit for sending a request's messages to agents; default 5 s
+	SocketTimeout time.Duration   // time limit for one exchange with a daemon; default 30 s
+	Log           *slog.Logger    // if nil, nothing is logged
 }
 
 // Changes implements the API functions that modify groups and agents or send commands
 // to agents (docs/internals/agent-functions.md).
 type Changes struct {
 	cfg       ChangeConfig
-	keys      keyFile
+	keys      func() *keytable.Table
 	groupLock chan struct{} // serialises changes to groups; see lockGroups
 }
 
@@ -76,7 +79,13 @@ func NewChanges(cfg ChangeConfig) *Changes {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Changes{cfg: cfg, groupLock: make(chan struct{}, 1)}
+	keys := sync.OnceValue(func() *keytable.Table {
+		if cfg.Keys != nil {
+			return cfg.Keys
+		}
+		return keytable.Open(keytable.File{Home: cfg.Home})
+	})
+	return &Changes{cfg: cfg, keys: keys, groupLock: make(chan struct{}, 1)}
 }
 
 // Functions returns the functions to register with the distributed API.

@@ -16,7 +16,7 @@ type Selection struct {
 	Named bool     // the user named the agents, and didn't ask for all of them
 
 	scope *scope
-	keyed map[agent.ID]struct{}
+	keyed keyed
 }
 
 // Select applies the user's permissions to the named agents, or to all agents if named
@@ -26,7 +26,7 @@ func (x *Changes) Select(ctx context.Context, c *dapi.Call, action string, named
 	if err != nil {
 		return nil, err
 	}
-	keyed, err := x.keys.enrolled(x.cfg.Home)
+	keyed, err := x.keyed()
 	if err != nil {
 		return nil, err
 	}

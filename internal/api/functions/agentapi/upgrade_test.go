@@ -155,7 +155,7 @@ func FuzzCommandText(f *testing.F) {
 }
 
 func FuzzLookupID(f *testing.F) {
-	have := map[agent.ID]struct{}{0: {}, 1: {}, 1000: {}}
+	have := func(id agent.ID) bool { return id <= 1 || id == 1000 }
 	f.Add("001")
 	f.Add("1000")
 	f.Fuzz(func(t *testing.T, text string) {

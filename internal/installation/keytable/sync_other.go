@@ -1,6 +1,6 @@
 //go:build !linux
 
-package keystore
+package keytable
 
 import "os"
 
