@@ -37,7 +37,7 @@ func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 		} else if provisional {
 			return t.enrolProvisional(a)
 		}
-		return t.insertAgent(a)
+		return t.insertAgents([]NewAgent{a})
 	})
 }
 
@@ -47,80 +47,6 @@ func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 // DateAdd that is 0 or in the future becomes the current time.
 func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
 	return s.FollowAgents(ctx, []NewAgent{a})
-}
-
-// FollowAgents is like FollowAgent for many agents, and is fastest if their ids ascend. After an
-// error, some of the agents may have been added.
-func (s *Store) FollowAgents(ctx context.Context, agents []NewAgent) error {
-	for len(agents) > 0 {
-		batch := agents[:min(len(agents), setBatch)]
-		agents = agents[len(batch):]
-		err := s.write(ctx, len(agents) == 0, func(t *tx) error { // syncing the last commit syncs the earlier ones too
-			for _, a := range batch {
-				if err := t.followAgent(a); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (t *tx) followAgent(a NewAgent) error {
-	if _, exists := t.get(a.ID); exists {
-		return nil
-	}
-	if a.DateAdd <= 0 || a.DateAdd > t.time {
-		a.DateAdd = t.time
-	}
-	if err := t.insertAgent(a); err != nil || !t.s.master.Load() || !t.s.hasProvisional {
-		return err
-	}
-	return asQueryError(t.execInts("INSERT OR REPLACE INTO t_foreseen (id, since) VALUES (?1, ?2)", int64(a.ID), t.time))
-}
-
-// insertAgent inserts an agent's row, with the groups that were waiting for it.
-func (t *tx) insertAgent(a NewAgent) error {
-	groups, err := t.storableList(t.waitingGroups(a.ID))
-	if err != nil {
-		return asQueryError(err)
-	}
-	st, err := t.c.Prepare("INSERT INTO agent (id, name, ip, register_ip, internal_key, date_add, `group`, group_hash)" +
-		" VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)")
-	if err != nil {
-		return asQueryError(err)
-	}
-	var hash *string
-	if len(groups.relations) > 0 {
-		a.Group, hash = &groups.text, &groups.hash
-	}
-	st.BindInt64(1, int64(a.ID))
-	st.BindText(2, a.Name)
-	bindText(st, 3, a.IP)
-	bindText(st, 4, a.RegisterIP)
-	bindText(st, 5, a.InternalKey)
-	st.BindInt64(6, a.DateAdd)
-	bindText(st, 7, a.Group)
-	bindText(st, 8, hash)
-	if err := step(st); err != nil {
-		return err
-	}
-	t.add(record{
-		id: a.ID, name: a.Name, hasIP: a.IP != nil, ip: orEmpty(a.IP), node: unknownNode, group: orEmpty(a.Group), grouped: hash != nil,
-		status: agent.NeverConnected, keepalive: nullTime, addedAt: a.DateAdd, key: HashKey(orEmpty(a.InternalKey)),
-	})
-	t.invalidateGroupsHash()
-	for _, r := range groups.relations {
-		if err := t.insertRelation(a.ID, r); err != nil {
-			return asQueryError(err)
-		}
-		t.setWaiting(a.ID, "")
-	}
-	return t.assignCommitted(a.ID)
 }
 
 // unknownNode is the node_name of an agent that has never connected.

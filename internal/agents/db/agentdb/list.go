@@ -181,12 +181,6 @@ func (s *Store) EachAgent(ctx context.Context, f func(id agent.ID, name string, 
 	return nil
 }
 
-// KeyOf returns an agent's name and the hash of its key, from memory.
-func (s *Store) KeyOf(id agent.ID) (name string, key KeyHash, ok bool) {
-	r, ok := s.roster.get(id)
-	return r.name, r.key, ok
-}
-
 // Each calls f with every agent, including agent 0, by ascending id. It answers from
 // memory, and leaves out the groups and the keep-alive. f must not use the store.
 func (s *Store) Each(ctx context.Context, f func(Agent)) error {

@@ -149,3 +149,25 @@ func TestCheckMemberships_FollowsTheTable(t *testing.T) {
 	}
 	checkRoster(t, s)
 }
+
+// FollowAgents inserts many rows with one statement, together with the memberships that wait for
+// them. It skips agents that exist or are repeated.
+func TestFollowAgents_StoresWaitingMemberships(t *testing.T) {
+	const last = 2*rowsAtOnce + 10
+	ctx, s := t.Context(), eligibleNode(t, "default", "web")
+	var batch membership.Batch
+	rows := []NewAgent{{ID: 5, Name: "first"}}
+	for id := agent.ID(1); id <= last; id++ {
+		batch.Entries = append(batch.Entries, membership.Entry{ID: id, Groups: []string{"web,default", "", "missing"}[id%3]})
+		rows = append(rows, NewAgent{ID: id, Name: "later", InternalKey: ptr(id.String())})
+	}
+	total, err := s.StoreMemberships(ctx, batch, nil)
+	check.Must(t, errors.Join(err, s.FollowAgents(ctx, rows)))
+	checkRoster(t, s)
+	if got := dump(t, s, "SELECT count(*) AS n, (SELECT name FROM agent WHERE id = 5) AS five FROM belongs"); got != fmt.Sprintf(`[{"n":%d,"five":"first"}]`, last/3*2) {
+		t.Errorf("memberships: %s", got)
+	}
+	if n, _ := s.Waiting(); n != (last+1)/3 || s.MembershipSums().Total() != total || s.Size() != last+1 {
+		t.Errorf("%d of %d agents wait; the total has changed: %t", n, s.Size(), s.MembershipSums().Total() != total)
+	}
+}
