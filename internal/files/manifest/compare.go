@@ -28,7 +28,7 @@ func (d Difference) Len() int { return len(d.Missing) + len(d.Extra) + len(d.Sha
 // [Item.ExtraValid] allows such files; use SpareItems to drop those. The result may
 // share memory with the manifests, so its entries must not be modified.
 func Compare(master, worker *Manifest) Difference {
-	m, w := master.entries, worker.entries
+	m, w := unshared(master, worker)
 	missing, extra, shared := selection{from: m}, selection{from: w}, selection{from: m}
 	i, j := 0, 0
 	for i < len(m) && j < len(w) {

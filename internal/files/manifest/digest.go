@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash"
+	"math/bits"
 
 	"golang.org/x/crypto/blake2b"
 )
@@ -26,6 +27,15 @@ func (d Digest) String() string { return string(d.appendHex(make([]byte, 0, 2*Di
 
 // IsZero reports whether d is the zero value, which stands for "not set".
 func (d Digest) IsZero() bool { return d == Digest{} }
+
+// add adds o to d. Both count as little-endian numbers, modulo 2^512.
+func (d *Digest) add(o Digest) {
+	var word, carry uint64
+	for i := 0; i < DigestSize; i += 8 {
+		word, carry = bits.Add64(binary.LittleEndian.Uint64(d[i:]), binary.LittleEndian.Uint64(o[i:]), carry)
+		binary.LittleEndian.PutUint64(d[i:], word)
+	}
+}
 
 // DigestOf returns the digest of content.
 func DigestOf(content []byte) Digest { return blake2b.Sum512(content) }

@@ -10,6 +10,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
@@ -45,9 +46,15 @@ type Entry struct {
 
 // Manifest lists the files of one tree, sorted by path and without duplicates. It is
 // immutable and safe for concurrent use.
+//
+// A manifest shares its unchanged chunks with the one that it was derived from (see With).
+// Compare and Fingerprint skip shared chunks, so their cost depends on the size of the change.
 type Manifest struct {
-	entries []Entry
-	sum     func() Digest
+	chunks      []*chunk
+	len         int
+	entries     func() []Entry
+	sum         func() Digest
+	fingerprint func() Digest
 }
 
 // New returns a manifest of entries. It takes ownership of the slice and sorts it by
@@ -61,57 +68,87 @@ func New(entries []Entry) (*Manifest, error) {
 			return nil, fmt.Errorf("building a manifest: %q: %w", entries[i].Path, ErrDuplicatePath)
 		}
 	}
-	m := &Manifest{entries: entries}
-	m.sum = sync.OnceValue(m.computeSum)
+	m := fromChunks(appendChunks(nil, entries))
+	m.entries = func() []Entry { return entries }
 	return m, nil
 }
 
 // Empty returns a manifest without entries.
-func Empty() *Manifest {
-	m := &Manifest{}
-	m.sum = sync.OnceValue(m.computeSum)
+func Empty() *Manifest { return fromChunks(nil) }
+
+func fromChunks(chunks []*chunk) *Manifest {
+	m := &Manifest{chunks: chunks}
+	for _, c := range chunks {
+		m.len += len(c.entries)
+	}
+	m.entries = sync.OnceValue(func() []Entry { return flatten(chunks) })
+	m.sum, m.fingerprint = sync.OnceValue(m.computeSum), sync.OnceValue(m.computeFingerprint)
 	return m
 }
 
 // Len returns the number of entries.
-func (m *Manifest) Len() int { return len(m.entries) }
+func (m *Manifest) Len() int { return m.len }
 
-// Entries returns all entries, sorted by path. The caller must not modify the slice.
-func (m *Manifest) Entries() []Entry { return m.entries }
+// Entries returns all entries, sorted by path. The caller must not modify the slice. The
+// first call may copy all entries; WithPrefix never does.
+func (m *Manifest) Entries() []Entry { return m.entries() }
+
+// WithPrefix returns the entries whose paths begin with prefix, sorted by path.
+func (m *Manifest) WithPrefix(prefix string) iter.Seq[Entry] {
+	return func(yield func(Entry) bool) {
+		for _, c := range m.chunks[m.chunkOf(prefix):] {
+			first, _ := c.index(prefix)
+			for _, e := range c.entries[first:] {
+				if !strings.HasPrefix(e.Path, prefix) || !yield(e) {
+					return
+				}
+			}
+		}
+	}
+}
 
 // Lookup returns the entry with the given path.
 func (m *Manifest) Lookup(path string) (Entry, bool) {
-	i, found := m.index(path)
-	if !found {
-		return Entry{}, false
+	if m.len > 0 {
+		c := m.chunks[m.chunkOf(path)]
+		if i, found := c.index(path); found {
+			return c.entries[i], true
+		}
 	}
-	return m.entries[i], true
+	return Entry{}, false
 }
 
 // Sum returns a digest of the whole tree. It covers each entry's path, item key and
 // digest, but not its modification time or size. Trees with equal sums need no
-// synchronisation. The sum is computed once and cached.
+// synchronisation. The first call reads all entries, so use Fingerprint unless a peer
+// requires the sum.
 func (m *Manifest) Sum() Digest { return m.sum() }
 
 func (m *Manifest) computeSum() Digest {
 	h := NewHasher()
 	buf := make([]byte, 0, 512)
-	for i := range m.entries {
-		e := &m.entries[i]
-		buf = binary.AppendUvarint(buf[:0], uint64(len(e.Path)))
-		buf = append(buf, e.Path...)
-		buf = binary.AppendUvarint(buf, uint64(len(e.ItemKey)))
-		buf = append(buf, e.ItemKey...)
-		buf = append(buf, e.Digest[:]...)
-		_, _ = h.Write(buf)
+	for e := range m.WithPrefix("") {
+		_, _ = h.Write(e.appendIdentity(buf))
 	}
 	return h.Digest()
 }
 
-func (m *Manifest) index(path string) (int, bool) {
-	return slices.BinarySearchFunc(m.entries, path, func(e Entry, p string) int {
-		return strings.Compare(e.Path, p)
-	})
+// Fingerprint identifies the same content as Sum. It adds up the hashes of the entries, so
+// after a change only the changed chunks are read.
+func (m *Manifest) Fingerprint() Digest { return m.fingerprint() }
+
+func (m *Manifest) computeFingerprint() (total Digest) {
+	for _, c := range m.chunks {
+		total.add(c.fingerprint())
+	}
+	return total
+}
+
+// appendIdentity appends the fields that Sum and Fingerprint cover.
+func (e *Entry) appendIdentity(b []byte) []byte {
+	b = append(binary.AppendUvarint(b, uint64(len(e.Path))), e.Path...)
+	b = append(binary.AppendUvarint(b, uint64(len(e.ItemKey))), e.ItemKey...)
+	return append(b, e.Digest[:]...)
 }
 
 func byPath(a, b Entry) int { return strings.Compare(a.Path, b.Path) }

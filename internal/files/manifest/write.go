@@ -16,7 +16,7 @@ const flushAt = 32 << 10
 // after each colon and comma.
 func (m *Manifest) WriteJSON(w io.Writer) error {
 	a := appender{w: w, buf: make([]byte, 0, flushAt+4096)}
-	a.object(m.entries)
+	a.object(m.Entries())
 	return a.flush()
 }
 
