@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 
@@ -58,7 +59,7 @@ func (s *Stage) Apply(ctx context.Context, d manifest.Difference) (Applied, erro
 		itemDirs: map[string]*os.Root{}, emptied: map[string]manifest.Item{},
 	}
 	defer a.close()
-	defer s.tree.markChanged() // record the change at once; Watch would notice it only later
+	defer s.tree.Invalidate(slices.Collect(maps.Keys(d.Edits()))...) // Watch would notice the changes only later
 	if err := a.run(d); err != nil {
 		return a.done, fmt.Errorf("applying a difference: %w", err)
 	}

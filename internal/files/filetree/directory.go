@@ -18,12 +18,8 @@ type directory struct {
 	// unchanged, the directory still has the same entries. The zero value forces a new
 	// listing.
 	stamp stamp
-	// absent is true if the directory didn't exist.
-	absent bool
-	files  []file
-	dirs   []*directory
-	// badNames lists entries whose names aren't valid in the cluster protocol.
-	badNames []Problem
+	files map[string]*file      // by name
+	dirs  map[string]*directory // by name
 }
 
 // file is a directory entry whose name qualifies it for synchronisation.
@@ -35,45 +31,18 @@ type file struct {
 	// settled is true if the file was old enough when it was hashed that any later
 	// write must change its timestamps (see racyWindows).
 	settled bool
-	// link is true if the entry is a symbolic link, or may be a mount.
-	link bool
 	// entry is the file's manifest entry, or nil if the file is not in the manifest.
 	entry *manifest.Entry
 }
 
-// name returns the last element of the directory's path.
-func (d *directory) name() string { return lastName(d.path) }
-
 // eachFile calls f for each file in the directory and its subdirectories.
 func (d *directory) eachFile(f func(*file)) {
-	for i := range d.files {
-		f(&d.files[i])
+	for _, file := range d.files {
+		f(file)
 	}
 	for _, sub := range d.dirs {
 		sub.eachFile(f)
 	}
-}
-
-// steady reports whether file system notifications (see Tree.Watch) would reveal every
-// change below the directory.
-func (d *directory) steady() bool {
-	if d.absent {
-		return true // the watch on the parent directory would notice if it were created
-	}
-	for i := range d.files {
-		if f := &d.files[i]; f.link || f.entry == nil || !f.settled {
-			return false
-		}
-	}
-	return d.stamp != stamp{} && !slices.ContainsFunc(d.dirs, func(sub *directory) bool { return !sub.steady() })
-}
-
-// clear empties d and reports whether it contained manifest entries.
-func (d *directory) clear() bool {
-	had := false
-	d.eachFile(func(f *file) { had = had || f.entry != nil })
-	*d = directory{path: d.path}
-	return had
 }
 
 // walker holds the state of a scan. Its field item is the synchronised directory that
@@ -88,9 +57,14 @@ type walker struct {
 	stat   unix.Stat_t
 }
 
+// openRoot opens the synchronised directory d.
+func (w *walker) openRoot(d *directory) (fd int, err error) {
+	return openat(int(w.dir.Fd()), d.path, openDirFlags&^unix.O_NOFOLLOW)
+}
+
 // walkRoot scans the synchronised directory w.item and its subdirectories.
-func (w *walker) walkRoot(d *directory) error {
-	fd, err := openat(int(w.dir.Fd()), d.path, openDirFlags&^unix.O_NOFOLLOW)
+func (w *walker) walkRoot(d *directory) {
+	fd, err := w.openRoot(d)
 	if errors.Is(err, unix.ENOENT) {
 		// ENOENT can also mean a dangling link, such as one to a disk that isn't
 		// mounted. Stat tells the two apart, so that the files count as unreadable
@@ -101,138 +75,191 @@ func (w *walker) walkRoot(d *directory) error {
 	}
 	if err != nil {
 		w.dropDirectory(d, err)
-		return nil
+		return
 	}
-	return w.walk(fd, d, 0)
+	w.walk(fd, d, 0)
 }
 
 // dropDirectory forgets the contents of a directory that can't be read, and records the
 // error as a problem unless the directory simply doesn't exist.
 func (w *walker) dropDirectory(d *directory, err error) {
-	w.dirty = d.clear() || w.dirty
-	d.absent = errors.Is(err, unix.ENOENT)
-	if !d.absent {
+	w.clear(d)
+	if !errors.Is(err, unix.ENOENT) {
 		w.out.Directories = append(w.out.Directories, Problem{Path: d.path, Err: err})
+		w.revisit[d.path] = true
 	}
 }
 
-// walk scans an open directory and its subdirectories, and closes fd. It returns an
-// error only if the context has ended.
-func (w *walker) walk(fd int, d *directory, depth int) error {
-	handle := newSharedFD(fd)
-	defer handle.release()
-	if depth > maxDepth {
-		w.dropDirectory(d, ErrTooDeep)
-		return nil
+// clear empties d, and removes its files from the manifest.
+func (w *walker) clear(d *directory) {
+	for name := range d.files {
+		w.dropFile(d, name)
 	}
-	if err := w.pool.ctx.Err(); err != nil {
-		return err
+	for name := range d.dirs {
+		w.dropSubdirectory(d, name)
 	}
-	if err := w.checkFiles(handle, d); err != nil {
+	d.stamp = stamp{}
+}
+
+func (w *walker) dropFile(d *directory, name string) {
+	if f := d.files[name]; f != nil {
+		w.forget(f)
+		delete(d.files, name)
+	}
+}
+
+func (w *walker) dropSubdirectory(d *directory, name string) {
+	if sub := d.dirs[name]; sub != nil {
+		w.clear(sub)
+		delete(d.dirs, name)
+	}
+}
+
+// walk scans an open directory and its subdirectories, and closes fd. It does nothing more once
+// the context has ended.
+func (w *walker) walk(fd int, d *directory, depth int) {
+	dir := newSharedFD(fd)
+	defer dir.release()
+	if w.pool.ctx.Err() != nil {
+		return
+	}
+	err := ErrTooDeep
+	if depth <= maxDepth {
+		err = w.checkEntries(dir, d, depth)
+	}
+	if err != nil {
 		w.dropDirectory(d, err)
-		return nil
 	}
-	w.out.Unreadable = append(w.out.Unreadable, d.badNames...)
-	for _, sub := range d.dirs {
-		subFD, err := openat(fd, sub.name(), openDirFlags)
-		if err != nil {
-			// If the subdirectory has been deleted or replaced, make the next scan list
-			// d again.
-			if isErrno(err, unix.ENOENT, unix.ENOTDIR, unix.ELOOP) {
-				d.stamp, err = stamp{}, unix.ENOENT
-			}
-			w.dropDirectory(sub, err)
-			continue
-		}
-		if err := w.walk(subFD, sub, depth+1); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
-// checkFiles checks each file of the directory. It lists the directory again if the
+// walkSubdirectory scans a subdirectory of d, which is at the given depth.
+func (w *walker) walkSubdirectory(dir *sharedFD, d *directory, name string, depth int) {
+	switch fd, err := openat(dir.fd, name, openDirFlags); {
+	case err == nil:
+		w.walk(fd, d.dirs[name], depth+1)
+	case isErrno(err, unix.ENOENT, unix.ENOTDIR, unix.ELOOP): // deleted or replaced since the listing
+		w.dropSubdirectory(d, name)
+		w.retry(d, name)
+	default:
+		w.dropDirectory(d.dirs[name], err)
+	}
+}
+
+// retry makes the next scan examine a name in d again.
+func (w *walker) retry(d *directory, name string) {
+	d.stamp, w.revisit[d.path+"/"+name] = stamp{}, true
+}
+
+// checkEntries checks the files and subdirectories of d. It lists the directory again if the
 // names may have changed.
-func (w *walker) checkFiles(dir *sharedFD, d *directory) error {
+func (w *walker) checkEntries(dir *sharedFD, d *directory, depth int) error {
 	now := time.Now()
 	if err := unix.Fstat(dir.fd, &w.stat); err != nil {
 		return err
 	}
-	d.absent = false
-	s := stampOf(&w.stat)
-	if d.stamp != s {
-		complete, err := w.list(dir, d)
-		if err != nil {
-			return err
-		}
+	if s := stampOf(&w.stat); d.stamp != s {
 		d.stamp = stamp{}
-		if complete && w.windows.settled(s, now, dir.fd) && !w.windows.coarse(s.dev, dir.fd) {
+		if w.windows.coarse(s.dev, dir.fd) {
+			w.revisit[d.path] = true // other machines' changes cause no events
+		} else if w.windows.settled(s, now, dir.fd) {
 			d.stamp = s
 		}
-		return nil
+		return w.list(dir, d, depth)
 	}
-	for i := range d.files {
-		f := &d.files[i]
-		err := fstatat(dir.fd, f.name, &w.stat, unix.AT_SYMLINK_NOFOLLOW)
-		if err != nil {
-			d.stamp = stamp{}
+	for name, f := range d.files {
+		if err := fstatat(dir.fd, name, &w.stat, unix.AT_SYMLINK_NOFOLLOW); err != nil {
+			w.retry(d, name)
 			w.unreadable(d, f, err)
-			continue
+		} else {
+			w.checkFile(dir, d, f)
 		}
-		w.checkFile(dir, d, f)
+	}
+	for name := range d.dirs {
+		w.walkSubdirectory(dir, d, name, depth)
 	}
 	return nil
 }
 
-// list reads the names in the directory and checks each file. complete is false if
-// lstat failed for an entry.
-func (w *walker) list(dir *sharedFD, d *directory) (complete bool, err error) {
+// list reads the names in the directory, drops the entries that are gone, and checks the others.
+func (w *walker) list(dir *sharedFD, d *directory, depth int) error {
 	names, err := readNames(dir.fd, w.names)
 	if err != nil {
-		return false, err
+		return err
 	}
-	old := newKnownNames(d)
-	complete = true
-	d.files, d.dirs, d.badNames = make([]file, 0, len(names)), nil, nil
+	slices.Sort(names)
+	for name := range d.files {
+		if _, found := slices.BinarySearch(names, name); !found {
+			w.dropFile(d, name)
+		}
+	}
+	for name := range d.dirs {
+		if _, found := slices.BinarySearch(names, name); !found {
+			w.dropSubdirectory(d, name)
+		}
+	}
 	for _, name := range names {
-		accepted := w.opts.Items.Accepts(w.item, name)
-		if !accepted && !w.item.Recursive {
-			continue
-		}
-		if err := fstatat(dir.fd, name, &w.stat, unix.AT_SYMLINK_NOFOLLOW); err != nil {
-			if !errors.Is(err, unix.ENOENT) {
-				complete = false
-				w.out.Unreadable = append(w.out.Unreadable, Problem{Path: printable(d.path + "/" + name), Err: err})
-			}
-			continue
-		}
-		isDir := w.stat.Mode&unix.S_IFMT == unix.S_IFDIR
-		switch {
-		case isDir && !w.item.Recursive, !isDir && !accepted:
-			continue
-		case w.stat.Mode&unix.S_IFMT == unix.S_IFLNK && manifest.IsEditorLock(name):
-			continue
-		case w.refuseName(d, name):
-			continue
-		case isDir:
-			d.dirs = append(d.dirs, old.directory(d, name))
-		case !w.nested || w.ownsFile(d, name):
-			d.files = append(d.files, old.file(name))
-			w.checkFile(dir, d, &d.files[len(d.files)-1])
-		}
+		w.checkName(dir, d, name, depth)
 	}
-	w.dirty = old.lost() || w.dirty
-	return complete, nil
+	return nil
 }
 
-// refuseName reports whether a name is invalid in the cluster protocol. If so, it
-// records the problem.
-func (w *walker) refuseName(d *directory, name string) bool {
-	err := manifest.CheckPath(d.path + "/" + name)
-	if err != nil {
-		d.badNames = append(d.badNames, Problem{Path: printable(d.path + "/" + name), Err: err})
+// checkName brings d's entry for a name up to date. The name may be that of a file, of a
+// directory, which checkName then walks, or of nothing.
+func (w *walker) checkName(dir *sharedFD, d *directory, name string, depth int) {
+	isFile, isDir := w.classify(dir, d, name)
+	if !isFile {
+		w.dropFile(d, name)
 	}
-	return err != nil
+	if !isDir {
+		w.dropSubdirectory(d, name)
+	}
+	switch {
+	case isFile:
+		if d.files[name] == nil {
+			put(&d.files, name, &file{name: name})
+		}
+		w.checkFile(dir, d, d.files[name])
+	case isDir:
+		if d.dirs[name] == nil {
+			put(&d.dirs, name, &directory{path: d.path + "/" + name})
+		}
+		w.walkSubdirectory(dir, d, name, depth)
+	}
+}
+
+// put adds a value to a map that may be nil.
+func put[V any](m *map[string]V, key string, value V) {
+	if *m == nil {
+		*m = map[string]V{}
+	}
+	(*m)[key] = value
+}
+
+// classify reports whether a name in d is a synchronised file or directory, and leaves the result
+// of lstat in w.stat. It records a problem if lstat fails, or if the name is invalid in the cluster
+// protocol.
+func (w *walker) classify(dir *sharedFD, d *directory, name string) (isFile, isDir bool) {
+	accepted := w.opts.Items.Accepts(w.item, name)
+	if !accepted && !w.item.Recursive {
+		return false, false
+	}
+	err := fstatat(dir.fd, name, &w.stat, unix.AT_SYMLINK_NOFOLLOW)
+	if err == nil {
+		kind := w.stat.Mode & unix.S_IFMT
+		isDir = kind == unix.S_IFDIR
+		if isDir && !w.item.Recursive || !isDir && !accepted || kind == unix.S_IFLNK && manifest.IsEditorLock(name) {
+			return false, false
+		}
+		err = manifest.CheckPath(d.path + "/" + name)
+	}
+	if err == nil {
+		return !isDir && (!w.nested || w.ownsFile(d, name)), isDir
+	}
+	if !errors.Is(err, unix.ENOENT) {
+		w.out.Unreadable = append(w.out.Unreadable, Problem{Path: printable(d.path + "/" + name), Err: err})
+		w.retry(d, name)
+	}
+	return false, false
 }
 
 // ownsFile reports whether a file belongs to w.item, and not to another synchronised
@@ -247,7 +274,8 @@ func (w *walker) ownsFile(d *directory, name string) bool {
 // file for hashing. w.stat must hold the result of lstat for the file.
 func (w *walker) checkFile(dir *sharedFD, d *directory, f *file) {
 	link := w.stat.Mode&unix.S_IFMT == unix.S_IFLNK
-	if f.link = link || w.mounted[f.name]; f.link {
+	if link || w.mounted[f.name] {
+		w.revisit[d.path+"/"+f.name] = true
 		if err := w.statTarget(dir, d.path+"/"+f.name); err != nil {
 			w.report(d, f, fmt.Errorf("following the link: %w", err))
 			return
@@ -270,7 +298,7 @@ func (w *walker) checkFile(dir *sharedFD, d *directory, f *file) {
 		w.setEntry(d, f, hashResult{stamp: s, settled: true, digest: digest}, w.item.Key)
 		return
 	}
-	w.pool.add(dir, job{dir: d, file: f, link: link, key: w.item.Key})
+	w.pool.add(dir, job{dir: d, file: f, name: f.name, previous: f.entry, link: link, key: w.item.Key})
 }
 
 // unreadable removes a file from the manifest and records the error, unless the file no
@@ -287,63 +315,12 @@ func (w *walker) unreadable(d *directory, f *file, err error) {
 func (w *walker) report(d *directory, f *file, err error) {
 	w.forget(f)
 	w.out.Unreadable = append(w.out.Unreadable, Problem{Path: d.path + "/" + f.name, Err: err})
+	w.revisit[d.path+"/"+f.name] = true
 }
 
 func (t *Tree) forget(f *file) {
-	t.dirty = t.dirty || f.entry != nil
+	if f.entry != nil {
+		t.edits[f.entry.Path] = nil
+	}
 	f.entry, f.stamp, f.settled = nil, stamp{}, false
-}
-
-// knownNames holds the entries that a directory had at the previous scan. While the
-// directory is listed again, each entry that is found is removed from here. The entries
-// left at the end have been deleted from the disk.
-type knownNames struct {
-	files map[string]*file
-	dirs  map[string]*directory
-}
-
-func newKnownNames(d *directory) knownNames {
-	k := knownNames{make(map[string]*file, len(d.files)), make(map[string]*directory, len(d.dirs))}
-	for i := range d.files {
-		k.files[d.files[i].name] = &d.files[i]
-	}
-	for _, sub := range d.dirs {
-		k.dirs[sub.name()] = sub
-	}
-	return k
-}
-
-// file removes the named file from k and returns it. If k doesn't have that name, it
-// returns a new file value.
-func (k knownNames) file(name string) file {
-	if f := k.files[name]; f != nil {
-		delete(k.files, name)
-		return *f
-	}
-	return file{name: name}
-}
-
-// directory removes the subdirectory with this name from k and returns it. If k has no such
-// subdirectory, it returns a new directory record.
-func (k knownNames) directory(parent *directory, name string) *directory {
-	if d := k.dirs[name]; d != nil {
-		delete(k.dirs, name)
-		return d
-	}
-	return &directory{path: parent.path + "/" + name}
-}
-
-// lost reports whether any file of the manifest has vanished since the previous listing.
-func (k knownNames) lost() bool {
-	for _, f := range k.files {
-		if f.entry != nil {
-			return true
-		}
-	}
-	for _, d := range k.dirs {
-		if d.clear() {
-			return true
-		}
-	}
-	return false
 }

@@ -44,6 +44,7 @@ func (w *watch) changedElsewhere() (changed bool) {
 	for path, was := range w.polled {
 		if now := w.stampOfTarget(path); now != was {
 			w.polled[path], changed = now, true
+			w.Invalidate(path)
 		}
 	}
 	return changed

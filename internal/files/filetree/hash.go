@@ -48,8 +48,11 @@ type hashResult struct {
 type job struct {
 	dir  *directory
 	file *file
-	link bool
-	key  string
+	// name and previous are copied from file, which the walk may change while the job runs.
+	name     string
+	previous *manifest.Entry
+	link     bool
+	key      string
 
 	result hashResult
 	reads  int
@@ -57,7 +60,7 @@ type job struct {
 	err    error
 }
 
-func (j *job) path() string { return j.dir.path + "/" + j.file.name }
+func (j *job) path() string { return j.dir.path + "/" + j.name }
 
 // hashPool hashes up to Options.Workers files at a time while the walk continues. Once
 // the method wait has returned, the field jobs holds the results.
@@ -95,7 +98,7 @@ func (t *Tree) hash(ctx context.Context, dirfd int, j *job) error {
 	if !j.link {
 		flags |= unix.O_NOFOLLOW
 	}
-	fd, err := openat(dirfd, j.file.name, flags)
+	fd, err := openat(dirfd, j.name, flags)
 	if err != nil {
 		return err
 	}
@@ -139,7 +142,7 @@ func (r *hashBuffer) read(ctx context.Context, t *Tree, fd int, j *job) (same bo
 	before := stampOf(&st)
 	r.hasher.Reset()
 	j.reads++
-	appended, known := false, j.file.prefixEntry(before.size)
+	appended, known := false, j.prefixEntry(before.size)
 	// Stop at the initial size. The next scan reads any appended bytes.
 	for left := before.size; left > 0; {
 		if err := ctx.Err(); err != nil {
@@ -182,8 +185,8 @@ func (r *hashBuffer) read(ctx context.Context, t *Tree, fd int, j *job) (same bo
 // prefixEntry returns the file's manifest entry from the previous scan if the file is
 // larger now, which suggests that it was appended to. Otherwise it returns nil. size is
 // the file's current size.
-func (f *file) prefixEntry(size int64) *manifest.Entry {
-	if e := f.entry; e != nil && e.Size > 0 && e.Size < size {
+func (j *job) prefixEntry(size int64) *manifest.Entry {
+	if e := j.previous; e != nil && e.Size > 0 && e.Size < size {
 		return e
 	}
 	return nil

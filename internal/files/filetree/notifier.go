@@ -1,7 +1,9 @@
 package filetree
 
 import (
+	"errors"
 	"sync"
+	"syscall"
 
 	"github.com/fsnotify/fsnotify"
 )
@@ -23,6 +25,9 @@ func newNotifier() (*notifier, error) {
 	n := &notifier{Watcher: watcher, failure: make(chan error, 1)}
 	n.reader.Go(func() {
 		for err := range watcher.Errors {
+			if errors.Is(err, syscall.EINVAL) {
+				continue // no event is lost: a renamed directory was deleted before fsnotify could remove its watch
+			}
 			select {
 			case n.failure <- err:
 			default:

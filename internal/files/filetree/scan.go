@@ -4,18 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"testudo/internal/files/manifest"
 )
 
 // A scan writes the digest cache to disk when saveDigests new digests have accumulated,
-// or when there are any and the last write was at least saveEvery ago.
+// or when the last write was at least saveEvery ago. It never does so for less than
+// 1/saveShare of the files, because each write costs as much as the tree is large.
 const (
 	saveEvery   = time.Minute
 	saveDigests = 1000
+	saveShare   = 100
 )
 
 // Scan is the result of scanning the synchronised directories.
@@ -33,11 +38,8 @@ type Scan struct {
 	// Hashed and HashedBytes count the files and bytes that the scan read.
 	Hashed      int
 	HashedBytes int64
-	// Steady is true if the result can be reused until Watch reports a change. It is
-	// false if Watch could miss a change, which is the case if a file is a link, is
-	// unreadable, is on a network file system, or is so new that another write might
-	// leave its timestamps unchanged.
-	Steady bool
+	// FullScans counts the tree's scans that examined every file, up to and including this one.
+	FullScans int
 }
 
 // Spare returns d without the deletions (d.Extra) of files that this scan could not
@@ -57,39 +59,88 @@ func (s *Scan) Spare(d manifest.Difference) manifest.Difference {
 // Scan lists and hashes the synchronised files. It doesn't read files that are
 // unchanged since the last scan. Concurrent scans run one after the other. Scan fails
 // if ctx ends; unreadable files and directories are reported in the result.
+//
+// While Watch runs, most scans examine only the paths that may have changed (see Follow). A
+// caller that has just written a file must therefore name it with Invalidate.
 func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	t.scanning.Lock()
 	defer t.scanning.Unlock()
 	out := &Scan{}
-	pool := newHashPool(ctx, t)
-	w := &walker{Tree: t, out: out, pool: pool, names: make([]byte, 32<<10)}
-	var err error
-	for i := range t.roots {
-		w.item, w.nested = t.roots[i].item, t.roots[i].nested
-		if err = w.walkRoot(t.roots[i].dir); err != nil {
-			break
+	w := &walker{Tree: t, out: out, pool: newHashPool(ctx, t), names: make([]byte, 32<<10)}
+	paths, all := t.changes()
+	paths = slices.AppendSeq(paths, maps.Keys(t.revisit))
+	slices.Sort(paths)
+	t.revisit = map[string]bool{}
+	if all = all || t.interrupted; all {
+		t.fullScans++
+	}
+	for _, root := range t.roots {
+		w.item, w.nested = root.item, root.nested
+		if all || slices.ContainsFunc(paths, func(path string) bool { return isWithin(root.dir.path, path) }) {
+			w.walkRoot(root.dir)
+		} else {
+			w.checkPaths(root.dir, paths)
 		}
 	}
-	pool.wait()
-	if err = ctx.Err(); err != nil {
-		return nil, fmt.Errorf("scanning the synchronised directories: %w", err)
+	w.pool.wait()
+	if t.interrupted = ctx.Err() != nil; t.interrupted {
+		return nil, fmt.Errorf("scanning the synchronised directories: %w", ctx.Err())
 	}
 	w.collectHashes()
-	if t.dirty {
-		if err := t.rebuild(); err != nil {
-			return nil, err
-		}
-	}
+	t.last, t.edits = t.last.With(t.edits), manifest.Edits{}
 	t.knownMu.Lock()
 	t.known = nil
 	t.knownMu.Unlock()
 	t.maybeSave()
-	out.Steady = len(out.Unreadable)+len(out.Directories) == 0
-	for i := range t.roots {
-		out.Steady = out.Steady && t.roots[i].dir.steady()
-	}
-	out.Manifest = t.last
+	out.Unreadable, out.Directories = sortProblems(out.Unreadable), sortProblems(out.Directories)
+	out.Manifest, out.FullScans = t.last, t.fullScans
 	return out, nil
+}
+
+// sortProblems sorts problems by path, and keeps one for each path.
+func sortProblems(problems []Problem) []Problem {
+	slices.SortStableFunc(problems, func(a, b Problem) int { return strings.Compare(a.Path, b.Path) })
+	return slices.CompactFunc(problems, func(a, b Problem) bool { return a.Path == b.Path })
+}
+
+// isWithin reports whether path is dir or lies below it.
+func isWithin(path, dir string) bool {
+	rest, ok := strings.CutPrefix(path, dir)
+	return ok && (rest == "" || rest[0] == '/')
+}
+
+// checkPaths scans those of the sorted paths that lie below a synchronised directory.
+func (w *walker) checkPaths(root *directory, paths []string) {
+	checked := ""
+	for _, path := range paths {
+		if isWithin(path, root.path) && (checked == "" || !isWithin(path, checked)) {
+			checked = w.checkPath(root, path)
+		}
+	}
+}
+
+// checkPath scans a path below a synchronised directory. If a directory on the way is new or
+// gone, it scans that directory instead. It returns the path that it has scanned.
+func (w *walker) checkPath(d *directory, path string) string {
+	fd, err := w.openRoot(d)
+	if err != nil {
+		w.walkRoot(d)
+		return d.path
+	}
+	for depth := 0; ; depth++ {
+		name, _, deeper := strings.Cut(path[len(d.path)+1:], "/")
+		if sub := d.dirs[name]; deeper && sub != nil && depth < maxDepth {
+			if next, err := openat(fd, name, openDirFlags); err == nil {
+				unix.Close(fd)
+				fd, d = next, sub
+				continue
+			}
+		}
+		dir := newSharedFD(fd)
+		w.checkName(dir, d, name, depth)
+		dir.release()
+		return d.path + "/" + name
+	}
 }
 
 // collectHashes stores the results of the hash jobs.
@@ -100,12 +151,13 @@ func (w *walker) collectHashes() {
 			w.out.HashedBytes += j.bytes
 		}
 		switch {
+		case j.dir.files[j.name] != j.file: // the scan has found since that the file is gone
 		case j.err == nil:
 			w.unsaved++
 			w.setEntry(j.dir, j.file, j.result, j.key)
 		case errors.Is(j.err, ErrChanging) && j.file.entry != nil:
 			// Keep the previous entry. The next scan reads the file again.
-			j.file.settled = false
+			j.file.settled, w.revisit[j.path()] = false, true
 			w.out.Unreadable = append(w.out.Unreadable, Problem{Path: j.path(), Err: j.err})
 		default:
 			w.unreadable(j.dir, j.file, j.err)
@@ -117,6 +169,9 @@ func (w *walker) collectHashes() {
 // only if the digest, size or mtime has changed.
 func (t *Tree) setEntry(d *directory, f *file, h hashResult, key string) {
 	f.stamp, f.settled = h.stamp, h.settled
+	if !h.settled {
+		t.revisit[d.path+"/"+f.name] = true
+	}
 	mod := h.stamp.modTime()
 	if e := f.entry; e != nil && e.Digest == h.digest && e.ModTime == mod && e.Size == h.stamp.size {
 		return
@@ -125,38 +180,14 @@ func (t *Tree) setEntry(d *directory, f *file, h hashResult, key string) {
 	if f.entry != nil {
 		path = f.entry.Path
 	}
-	f.name = lastName(path) // share the bytes of path instead of keeping a second string
 	f.entry = &manifest.Entry{Path: path, ItemKey: key, ModTime: mod, Digest: h.digest, Size: h.stamp.size}
-	t.dirty = true
+	t.edits[path] = f.entry
 }
 
-// rebuild creates a new manifest from the files' entries.
-func (t *Tree) rebuild() error {
-	var files []*file
-	for i := range t.roots {
-		t.roots[i].dir.eachFile(func(f *file) {
-			if f.entry != nil {
-				files = append(files, f)
-			}
-		})
-	}
-	slices.SortFunc(files, func(a, b *file) int { return strings.Compare(a.entry.Path, b.entry.Path) })
-	entries := make([]manifest.Entry, len(files))
-	for i, f := range files {
-		entries[i] = *f.entry
-		f.entry = &entries[i]
-	}
-	m, err := manifest.New(entries)
-	if err != nil {
-		return fmt.Errorf("scanning the synchronised directories: %w", err)
-	}
-	t.last, t.dirty = m, false
-	return nil
-}
-
-// maybeSave writes the cache file if many digests are unsaved or the last save is old.
+// maybeSave writes the cache file if enough digests are unsaved.
 func (t *Tree) maybeSave() {
-	if t.unsaved > 0 && (t.unsaved >= saveDigests || time.Since(t.saved) >= saveEvery) {
+	isMany := t.unsaved >= max(saveDigests, t.last.Len()/saveShare)
+	if isMany || t.unsaved > t.last.Len()/saveShare && time.Since(t.saved) >= saveEvery {
 		t.saveCache()
 	}
 }

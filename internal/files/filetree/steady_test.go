@@ -10,7 +10,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-func TestScan_Steady(t *testing.T) {
+func TestScan_RevisitsWhatTheWatchCouldMiss(t *testing.T) {
 	for name, c := range map[string]struct {
 		add  func(dir string) error
 		want bool
@@ -38,9 +38,8 @@ func TestScan_Steady(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer tree.Close()
-			scan, err := tree.Scan(t.Context())
-			if err != nil || scan.Steady {
-				t.Errorf("steady %v right after the files were made, %v", scan.Steady, err)
+			if _, err := tree.Scan(t.Context()); err != nil || len(tree.revisit) == 0 {
+				t.Errorf("steady right after the files were made, %v", err)
 			}
 			if steady := becomesSteady(t, tree); steady != c.want {
 				t.Errorf("steady %v, want %v", steady, c.want)
@@ -50,19 +49,18 @@ func TestScan_Steady(t *testing.T) {
 }
 
 // becomesSteady scans repeatedly until all directories and readable files are old
-// enough for their timestamps to be trusted. It returns the Steady field of the last
-// scan.
+// enough for their timestamps to be trusted. It reports whether the next scan has nothing to
+// revisit.
 func becomesSteady(t *testing.T, tree *Tree) bool {
 	t.Helper()
 	for {
-		scan, err := tree.Scan(t.Context())
-		if err != nil {
+		if _, err := tree.Scan(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		settled := true
 		var visit func(d *directory)
 		visit = func(d *directory) {
-			settled = settled && (d.absent || d.stamp != stamp{})
+			settled = settled && (len(d.files)+len(d.dirs) == 0 || d.stamp != stamp{})
 			for _, sub := range d.dirs {
 				visit(sub)
 			}
@@ -72,7 +70,7 @@ func becomesSteady(t *testing.T, tree *Tree) bool {
 			root.dir.eachFile(func(f *file) { settled = settled && (f.settled || f.entry == nil) })
 		}
 		if settled {
-			return scan.Steady
+			return len(tree.revisit) == 0
 		}
 	}
 }

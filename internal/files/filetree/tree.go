@@ -106,9 +106,14 @@ type Tree struct {
 	scanning sync.Mutex // held by Scan; guards the fields down to cacheBroken
 	roots    []itemRoot
 	last     *manifest.Manifest
-	// dirty is true if files have changed, so that the cached manifest (last) must be
-	// rebuilt.
-	dirty       bool
+	edits    manifest.Edits // changes that last doesn't have yet
+	changes  Changes
+	// revisit holds the paths that the next scan must examine even without an event, because
+	// Watch could miss their changes: links, unreadable files, directories on a network file system,
+	// and files so new that another write might leave their timestamps unchanged.
+	revisit     map[string]bool
+	interrupted bool // the last scan didn't finish
+	fullScans   int
 	unsaved     int // digests computed since the cache was written
 	saved       time.Time
 	cacheBroken bool
@@ -118,9 +123,11 @@ type Tree struct {
 	// the cache file and from Apply, and are discarded when that scan completes.
 	known map[stamp]manifest.Digest
 
-	watched    atomic.Bool   // all directories are being watched
-	warned     atomic.Bool   // a failure to watch the directories has already been logged
-	lastChange monotime.Time // time of the last known change
+	subscribers subscribers
+	followers   followers
+	watched     atomic.Bool   // all directories are being watched
+	warned      atomic.Bool   // a failure to watch the directories has already been logged
+	lastChange  monotime.Time // time of the last known change
 
 	applying atomic.Int32 // number of Apply calls that are replacing files
 }
@@ -156,7 +163,8 @@ func Open(home string, o Options) (*Tree, error) {
 	if o.Workers <= 0 {
 		o.Workers = runtime.GOMAXPROCS(0)
 	}
-	t := &Tree{home: home, opts: o, log: o.Log, root: root, dir: dir, last: manifest.Empty()}
+	t := &Tree{home: home, opts: o, log: o.Log, root: root, dir: dir, last: manifest.Empty(), edits: manifest.Edits{}}
+	t.changes = t.Follow()
 	if t.log == nil {
 		t.log = slog.New(slog.DiscardHandler)
 	}

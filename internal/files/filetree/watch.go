@@ -2,11 +2,10 @@ package filetree
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
+	"sync"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
@@ -26,17 +25,58 @@ const retryLinks = time.Second
 // changed. It merges bursts of changes and may notify needlessly. It may also miss
 // changes, so callers must scan periodically. If watching is impossible, Watch logs a
 // warning, notifies once and waits. It returns when ctx ends.
+//
+// Concurrent calls share one set of the kernel's watches.
 func (t *Tree) Watch(ctx context.Context, changed chan<- struct{}) error {
+	s := &t.subscribers
+	s.changing.Lock()
+	s.channels.Store(&changed, nil)
+	if s.count++; s.count == 1 {
+		running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		done := make(chan error, 1)
+		go func() { done <- t.runWatch(running) }()
+		s.stop = func() error { cancel(); return <-done }
+	} else {
+		wakeup.Notify(changed)
+	}
+	s.changing.Unlock()
+
+	<-ctx.Done()
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	s.channels.Delete(&changed)
+	if s.count--; s.count == 0 {
+		return s.stop()
+	}
+	return nil
+}
+
+// subscribers are the running calls of Watch. The first starts the watch, and the last stops it.
+type subscribers struct {
+	channels sync.Map // the keys are of type *chan<- struct{}
+
+	changing sync.Mutex // guards count and stop
+	count    int
+	stop     func() error
+}
+
+func (s *subscribers) wake() {
+	for changed := range s.channels.Range {
+		wakeup.Notify(*changed.(*chan<- struct{}))
+	}
+}
+
+// runWatch watches the directories until ctx ends. It returns at once if that is impossible.
+func (t *Tree) runWatch(ctx context.Context) error {
 	w, err := t.newWatch()
 	if err != nil {
 		t.warnOnce("The synchronised directories are not watched; the periodic scan finds their changes.", "error", err)
-		wakeup.Notify(changed)
-		<-ctx.Done()
+		t.subscribers.wake()
 		return nil
 	}
 	w.addRoots()
-	wakeup.Notify(changed) // a file may have changed since the caller's last scan
-	w.run(ctx, changed)
+	t.subscribers.wake() // a file may have changed since the caller's last scan
+	w.run(ctx)
 	t.watched.Store(false)
 	return w.notify.Close()
 }
@@ -59,7 +99,7 @@ func (t *Tree) Quiet(since time.Time) bool {
 // markChanged records the current time as that of the last change.
 func (t *Tree) markChanged() { t.lastChange.Store(time.Now()) }
 
-// watch holds the state of one call of Watch. Only one goroutine uses it.
+// watch holds the state of the running watch. Only one goroutine uses it.
 type watch struct {
 	*Tree
 	notify *notifier
@@ -67,7 +107,8 @@ type watch struct {
 	dirs     map[string]struct{} // directories that are watched
 	dangling []string            // links to synchronised directories whose targets are missing
 	polled   map[string]stamp    // linked and mounted files, whose changes cause no events
-	moved    bool                // a watched directory was renamed or replaced
+	moved    bool                // events were lost, or a synchronised directory itself was renamed or replaced
+	aliased  bool                // a directory is watched under two paths, and its events name only one
 
 	failed         map[string]struct{} // directories that can't be watched, at most maxFailed
 	failedOverflow bool                // more than maxFailed directories have failed
@@ -81,14 +122,16 @@ func (t *Tree) newWatch() (*watch, error) {
 	return &watch{Tree: t, notify: notify, dirs: map[string]struct{}{}, failed: map[string]struct{}{}, polled: map[string]stamp{}}, nil
 }
 
-func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
+func (w *watch) run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	<-timer.C
 	retry := time.NewTicker(retryLinks)
 	defer retry.Stop()
 	waiting := false
 	start := func() {
-		w.markChanged()
+		if w.markChanged(); w.moved || w.aliased {
+			w.InvalidateAll()
+		}
 		if !waiting {
 			waiting = true
 			timer.Reset(debounce)
@@ -104,12 +147,8 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 				start()
 			}
 		case err := <-w.notify.failure:
-			// An error means that events were lost, so we may have missed new
-			// directories. Don't log EINVAL: it only means that a renamed directory was
-			// deleted before fsnotify could remove its watch.
-			if !errors.Is(err, syscall.EINVAL) {
-				w.log.Warn("File system events were lost; renewing all watches.", "error", err)
-			}
+			// An error means that events were lost, so we may have missed new directories.
+			w.log.Warn("File system events were lost; renewing all watches.", "error", err)
 			w.moved = true
 			start()
 		case <-retry.C:
@@ -124,32 +163,37 @@ func (w *watch) run(ctx context.Context, changed chan<- struct{}) {
 			if w.moved {
 				w.renew()
 			}
-			wakeup.Notify(changed)
+			w.subscribers.wake()
 		}
 	}
 }
 
-// relevant reports whether an event may concern a synchronised file. It also starts
-// watching new directories.
+// relevant reports whether an event may concern a synchronised file. It also passes the path to
+// the followers, and starts watching new directories.
 func (w *watch) relevant(event fsnotify.Event) bool {
 	rel, err := filepath.Rel(w.home, event.Name)
 	if err != nil {
 		return true
 	}
+	_, err = w.opts.Items.Match(rel)
+	isFile := err == nil
+	if isFile || w.inside(rel) || w.leadsToRoot(rel) {
+		defer w.notePath(rel) // only once a new directory is watched, or a scan could miss a file in it
+	}
 	if event.Op == fsnotify.Chmod {
-		// A change of attributes may make the file readable or unreadable. Record the
-		// change for Quiet, but don't notify: the next periodic scan will find it.
-		if _, err := w.opts.Items.Match(rel); err == nil || w.inside(rel) {
-			w.markChanged()
-		}
+		// A change of attributes may make the file readable or unreadable. Don't notify: the next
+		// periodic scan will find it.
 		return w.readableNow(rel)
 	}
 	if event.Has(fsnotify.Remove) || event.Has(fsnotify.Rename) {
 		delete(w.polled, rel)
 		w.clearFailure(rel) // a removed directory needs no watch
 		_, watched := w.dirs[rel]
-		delete(w.dirs, rel)
-		w.moved = w.moved || watched && (event.Has(fsnotify.Rename) || w.leadsToRoot(rel))
+		if w.moved = w.moved || watched && w.leadsToRoot(rel); watched && !w.moved && event.Has(fsnotify.Rename) {
+			w.renewBelow(rel)
+		} else {
+			delete(w.dirs, rel)
+		}
 	}
 	if event.Has(fsnotify.Create) {
 		if w.leadsToRoot(rel) {
@@ -162,11 +206,10 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 			w.pollIfElsewhere(rel, info.Mode().Type())
 		}
 	}
-	_, err = w.opts.Items.Match(rel)
 	// We can't tell whether a removed name was a file or a directory, so it is relevant
 	// even if it isn't the name of a synchronised file.
 	gone := !event.Has(fsnotify.Create) && !event.Has(fsnotify.Write)
-	return w.moved || err == nil || gone && w.inside(rel) && !w.opts.Items.Excluded(lastName(rel))
+	return w.moved || isFile || gone && w.inside(rel) && !w.opts.Items.Excluded(lastName(rel))
 }
 
 // inside reports whether a path is a synchronised directory, or lies below one that is
@@ -185,8 +228,7 @@ func (w *watch) inside(rel string) bool {
 // or an ancestor of one.
 func (w *watch) leadsToRoot(rel string) bool {
 	for i := range w.opts.Items.List {
-		below, found := strings.CutPrefix(w.opts.Items.List[i].Dir(), rel)
-		if found && (below == "" || below[0] == '/') {
+		if isWithin(w.opts.Items.List[i].Dir(), rel) {
 			return true
 		}
 	}

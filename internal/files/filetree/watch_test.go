@@ -257,7 +257,8 @@ func TestWatch_NotifiesAfterLostEvents(t *testing.T) {
 	changed := make(chan struct{}, 1)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
-	go func() { w.run(ctx, changed); close(ended) }()
+	w.subscribers.channels.Store(new(chan<- struct{}(changed)), nil)
+	go func() { w.run(ctx); close(ended) }()
 	w.notify.Errors <- os.ErrDeadlineExceeded
 	<-changed
 	h.write("etc/rules/a", "1") // the watcher re-adds its directories after an error, so it sees this

@@ -3,6 +3,7 @@ package filetree
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,8 +12,7 @@ import (
 	"testudo/internal/files/manifest"
 )
 
-// renew replaces all watches. This is needed after a directory has moved: the watches
-// on it and its subdirectories move with it, but keep reporting the old paths.
+// renew replaces all watches.
 func (w *watch) renew() {
 	w.moved = false
 	fresh, err := w.newWatch()
@@ -23,6 +23,26 @@ func (w *watch) renew() {
 	w.notify.Close()
 	w.notify, w.dirs = fresh.notify, fresh.dirs
 	w.addRoots()
+}
+
+// renewBelow replaces the watches at and below a path whose directory has moved. They have moved
+// with it, but would keep reporting the old paths.
+func (w *watch) renewBelow(rel string) {
+	for dir := range w.dirs {
+		if isWithin(dir, rel) {
+			_ = w.notify.Remove(filepath.Join(w.home, dir)) // fails only if the watch is gone already
+			delete(w.dirs, dir)
+		}
+	}
+	maps.DeleteFunc(w.polled, func(path string, _ stamp) bool { return isWithin(path, rel) })
+	for dir := range w.failed {
+		if isWithin(dir, rel) {
+			w.clearFailure(dir)
+		}
+	}
+	if info, err := os.Lstat(filepath.Join(w.home, rel)); err == nil && info.IsDir() {
+		w.addBelow(rel)
+	}
 }
 
 // linkMended reports whether the target of a dangling link has appeared. This must be
@@ -52,6 +72,7 @@ func (w *watch) addRoots() {
 			}
 		}
 	}
+	w.aliased = len(w.notify.WatchList()) < len(w.dirs)
 	if w.complete() {
 		w.markComplete(failed)
 	} else {
@@ -80,7 +101,7 @@ func (w *watch) addPath(rel string) bool {
 // markComplete records that all directories are watched. It also marks the tree as
 // changed, because events may have been missed before.
 func (w *watch) markComplete(again bool) {
-	w.markChanged()
+	w.InvalidateAll()
 	w.watched.Store(true)
 	if again && w.warned.Swap(false) {
 		w.log.Info("All synchronised directories are watched again.")
@@ -120,6 +141,7 @@ func (w *watch) add(rel string) bool {
 	w.clearFailure(rel)
 	if err == nil {
 		w.dirs[rel] = struct{}{}
+		w.followers.directories.Store(int64(len(w.dirs)))
 	}
 	return err == nil
 }
