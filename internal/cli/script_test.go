@@ -300,7 +300,7 @@ func createFileStates(ts *testscript.TestScript, _ bool, args []string) {
 			n.Role, n.Address, n.InStepSince, n.Lag = "worker", "127.0.0.1", time.Time{}, 1500*time.Millisecond
 		}
 		store.SetNode(n)
-		store.Set(name, slices.Values(rows[name]))
+		store.Set(name, nil, slices.Values(rows[name]))
 	}
 	if slices.Contains(args, "held") {
 		ts.Check(store.SetHeld(ctx, &filestate.Held{Since: noon, Detail: "7 of 9 synchronised files are gone"}))

@@ -35,7 +35,7 @@ func TestScan_FileThatIsAppendedToWhileRead(t *testing.T) {
 			if e, _ := s.Manifest.Lookup("etc/client.keys"); e.Digest != manifest.DigestOf([]byte(began)) || int(e.Size) != len(began) {
 				t.Errorf("%d bytes, want the initial %d", e.Size, len(began))
 			}
-			if s.Steady {
+			if len(tree.revisit) == 0 {
 				t.Error("the scan is steady although the file is growing")
 			}
 			s = scan(t, tree)

@@ -27,8 +27,9 @@ import (
 type Source interface {
 	// Subscribe signals wake after each accepted change, until cancel is called.
 	Subscribe(wake chan<- struct{}) (cancel func())
-	// Rescan returns when the master has accepted or held back all changes on its disk.
-	Rescan(ctx context.Context)
+	// Rescan returns when the master has accepted or held back all changes on its disk. If
+	// paths are given, changes of other files may be missed.
+	Rescan(ctx context.Context, paths ...string)
 	// Snapshot returns the accepted files, or nil if they aren't known yet.
 	Snapshot() *Snapshot
 	// Check returns an error if the master wouldn't accept the edits.
@@ -153,9 +154,9 @@ func (h *History) locked(ctx context.Context, f func() error) (err error) {
 }
 
 // rescan calls Rescan of each source.
-func (h *History) rescan(ctx context.Context) {
+func (h *History) rescan(ctx context.Context, paths ...string) {
 	for _, source := range h.cfg.Sources {
-		source.Rescan(ctx)
+		source.Rescan(ctx, paths...)
 	}
 }
 
@@ -181,7 +182,7 @@ func (h *History) finishWrite(ctx context.Context, w *write, paths []string) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordTime)
 	defer cancel()
-	h.rescan(ctx)
+	h.rescan(ctx, paths...)
 	if h.locked(ctx, func() error { return h.record(ctx) }) == nil && ctx.Err() == nil {
 		h.authors.forget(w)
 	} else {

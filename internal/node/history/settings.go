@@ -52,6 +52,9 @@ func (s *Settings) Snapshot() *Snapshot {
 	return s.snapshot
 }
 
+// Rescan implements Source. It always reads all settings, which are few files.
+func (s *Settings) Rescan(ctx context.Context, _ ...string) { s.Master.Rescan(ctx) }
+
 // Check implements Source.
 func (s *Settings) Check(ctx context.Context, edits Edits) error {
 	return s.Restore(ctx, settings.Set(edits), true)

@@ -238,15 +238,20 @@ type States struct {
 }
 
 // Set implements integrity.States.
-func (s *States) Set(node string, rows iter.Seq[filestate.Row]) {
+func (s *States) Set(node string, files *manifest.Manifest, others iter.Seq[filestate.Row]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.files == nil {
 		s.files = make(map[string]map[string]filestate.Row)
 	}
 	byFile := make(map[string]filestate.Row)
-	for r := range rows {
-		byFile[r.File] = r
+	for _, e := range files.Entries() {
+		byFile[e.Path] = filestate.Row{File: e.Path, State: filestate.Synchronized, Digest: e.Digest}
+	}
+	if others != nil {
+		for r := range others {
+			byFile[r.File] = r
+		}
 	}
 	s.files[node] = byFile
 }

@@ -204,8 +204,8 @@ func TestFiles(t *testing.T) {
 	for i := range maxFiles + 1 {
 		rows = append(rows, filestate.Row{File: fmt.Sprintf("etc/shared/big/%04d", i), State: filestate.Synchronized})
 	}
-	states.Set("m", slices.Values(rows))
-	states.Set("w1", slices.Values([]filestate.Row{
+	states.Set("m", nil, slices.Values(rows))
+	states.Set("w1", nil, slices.Values([]filestate.Row{
 		{File: "etc/rules/bad.xml", State: filestate.Failed, Reason: "held back: wrong"},
 		{File: "etc/rules/late.xml", State: filestate.Failed, Reason: "disk full"},
 		{File: rows[len(rows)-1].File, State: filestate.Pending},

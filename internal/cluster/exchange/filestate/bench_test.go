@@ -48,7 +48,7 @@ func BenchmarkSet_Same(b *testing.B) {
 	s, rows := benchStore(b), tree(benchFiles, Synchronized, "a")
 	b.ReportAllocs()
 	for b.Loop() {
-		s.Set("w1", rows)
+		s.Set("w1", nil, rows)
 		if err := s.Flush(b.Context()); err != nil {
 			b.Fatal(err)
 		}
@@ -61,7 +61,7 @@ func BenchmarkSet_AllChange(b *testing.B) {
 	states := []iter.Seq[Row]{tree(benchFiles, Pending, "a"), tree(benchFiles, Synchronized, "a")}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		s.Set("w1", states[i%2])
+		s.Set("w1", nil, states[i%2])
 		if err := s.Flush(b.Context()); err != nil {
 			b.Fatal(err)
 		}
@@ -73,7 +73,7 @@ func BenchmarkSet_First(b *testing.B) {
 	s, rows := benchStore(b), tree(benchFiles, Pending, "a")
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		s.Set(fmt.Sprintf("w%d", i), rows)
+		s.Set(fmt.Sprintf("w%d", i), nil, rows)
 		if err := s.Flush(b.Context()); err != nil {
 			b.Fatal(err)
 		}
@@ -85,7 +85,7 @@ func BenchmarkSet_First(b *testing.B) {
 func BenchmarkSet_OneOf500000(b *testing.B) {
 	s := benchStore(b)
 	for i := range 50 {
-		s.Set(fmt.Sprintf("w%d", i), tree(benchFiles, Synchronized, "a"))
+		s.Set(fmt.Sprintf("w%d", i), nil, tree(benchFiles, Synchronized, "a"))
 	}
 	if err := s.Flush(b.Context()); err != nil {
 		b.Fatal(err)
@@ -94,7 +94,7 @@ func BenchmarkSet_OneOf500000(b *testing.B) {
 	b.Run("write", func(b *testing.B) {
 		b.ReportAllocs()
 		for i := 0; b.Loop(); i++ {
-			s.Set("w7", trees[i%2])
+			s.Set("w7", nil, trees[i%2])
 			if err := s.Flush(b.Context()); err != nil {
 				b.Fatal(err)
 			}
@@ -134,9 +134,9 @@ func BenchmarkCluster(b *testing.B) {
 	s, rows := benchStore(b), slices.Collect(tree(benchFiles, Synchronized, "a"))
 	s.SetNode(NodeState{Node: "master", Role: "master", Connected: true})
 	setAll := func(b *testing.B, rows []Row, workers int) {
-		s.Set("master", slices.Values(rows))
+		s.Set("master", nil, slices.Values(rows))
 		for i := range workers {
-			s.Set(fmt.Sprintf("w%d", i), slices.Values(rows))
+			s.Set(fmt.Sprintf("w%d", i), nil, slices.Values(rows))
 		}
 		if err := s.Flush(b.Context()); err != nil {
 			b.Fatal(err)
@@ -172,7 +172,7 @@ func BenchmarkCluster(b *testing.B) {
 	})
 	b.Run("join", func(b *testing.B) {
 		for i := 0; b.Loop(); i++ {
-			s.Set(fmt.Sprint("new", i), slices.Values(rows))
+			s.Set(fmt.Sprint("new", i), nil, slices.Values(rows))
 			if err := s.Flush(b.Context()); err != nil {
 				b.Fatal(err)
 			}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/files/manifest"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -40,8 +41,8 @@ func TestSet_LargeSnapshotIsDelayed(t *testing.T) {
 	s := openDelaying(t, path, time.Hour)
 	afterAttempt(s, func() {
 		s.mu.Lock() // queue both updates under one lock, so one write attempt sees both
-		s.waiting["w1"] = &update{rows: snapshotOf(fourRows(Pending)...), since: time.Now(), node: &NodeState{Node: "w1", Connected: true}}
-		s.waiting["w2"] = &update{rows: snapshotOf(fourRows(Pending)[:2]...), since: time.Now()}
+		s.waiting["w1"] = &update{rows: &snapshot{manifest.Empty(), snapshotOf(fourRows(Pending)...)}, since: time.Now(), node: &NodeState{Node: "w1", Connected: true}}
+		s.waiting["w2"] = &update{rows: &snapshot{manifest.Empty(), snapshotOf(fourRows(Pending)[:2]...)}, since: time.Now()}
 		s.submitted += 2
 		s.mu.Unlock()
 		wakeup.Notify(s.kick)
@@ -55,7 +56,7 @@ func TestSet_LargeSnapshotIsDelayed(t *testing.T) {
 	if n := s.Waiting(); n != 1 {
 		t.Errorf("%d nodes wait, want 1", n)
 	}
-	s.Set("w1", snapshotOf(fourRows(Synchronized)...))
+	s.Set("w1", nil, snapshotOf(fourRows(Synchronized)...))
 	mustFlush(t, s) // Flush also writes delayed snapshots
 	for _, r := range mustQuery(t, path, Filter{Node: "w1"}) {
 		if r.State != Synchronized {
@@ -70,7 +71,7 @@ func TestSet_LargeSnapshotIsDelayed(t *testing.T) {
 func TestSet_DelayedSnapshotIsWrittenInTime(t *testing.T) {
 	path := newPath(t)
 	s := openDelaying(t, path, 300*time.Millisecond)
-	s.Set("w1", snapshotOf(fourRows(Pending)...))
+	s.Set("w1", nil, snapshotOf(fourRows(Pending)...))
 	for {
 		s.mu.Lock()
 		turn := s.turn.Next()
@@ -86,8 +87,8 @@ func TestSet_DelayedSnapshotIsWrittenInTime(t *testing.T) {
 func TestSet_SmallAfterDelayed(t *testing.T) {
 	path := newPath(t)
 	s := openDelaying(t, path, time.Hour)
-	afterAttempt(s, func() { s.Set("w1", snapshotOf(fourRows(Pending)...)) })
-	afterAttempt(s, func() { s.Set("w1", snapshotOf(fourRows(Synchronized)[:1]...)) })
+	afterAttempt(s, func() { s.Set("w1", nil, snapshotOf(fourRows(Pending)...)) })
+	afterAttempt(s, func() { s.Set("w1", nil, snapshotOf(fourRows(Synchronized)[:1]...)) })
 	if n := len(mustQuery(t, path, Filter{Node: "w1"})); n != 1 {
 		t.Errorf("%d rows, want 1", n)
 	}
@@ -96,7 +97,7 @@ func TestSet_SmallAfterDelayed(t *testing.T) {
 func TestClose_WritesDelayedSnapshots(t *testing.T) {
 	path := newPath(t)
 	s := openDelaying(t, path, time.Hour)
-	afterAttempt(s, func() { s.Set("w1", snapshotOf(fourRows(Pending)...)) })
+	afterAttempt(s, func() { s.Set("w1", nil, snapshotOf(fourRows(Pending)...)) })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -53,6 +53,16 @@ func expand(c *sqlitedb.Conn, source, node string) error {
 	return sqlitedb.Exec(c, `DELETE FROM inherited WHERE ?1 IN (source, node)`, node)
 }
 
+// inheritAll makes a worker inherit all rows of the master since the given time. It does nothing and
+// returns false if the worker has rows already, or if workers inherit from another node.
+func inheritAll(c *sqlitedb.Conn, master, node string, since int64) (done bool, err error) {
+	found, err := hasRows(c, `SELECT 1 FROM file_state WHERE node = ?2 UNION ALL SELECT 1 FROM inherited WHERE node = ?2 OR source <> ?1`, master, node)
+	if found || err != nil {
+		return false, err
+	}
+	return true, sqlitedb.Exec(c, `INSERT INTO inherited SELECT DISTINCT ?2, since, ?1, ?3 FROM file_state WHERE node = ?1`, master, node, since)
+}
+
 // detach must be called before a node's row is changed. It gives workers their own
 // copies of inherited rows where necessary. Otherwise a change to the master's row
 // would also change the workers' rows, and a row deleted from a worker would be

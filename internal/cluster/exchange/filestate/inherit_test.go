@@ -37,7 +37,7 @@ func TestSet_StoresOnlyExceptionsOfWorkers(t *testing.T) {
 	step := func(name string, wantStored, wantBatches int, nodes ...string) {
 		t.Helper()
 		for _, node := range nodes {
-			s.Set(node, slices.Values(slices.Clone(rows)))
+			s.Set(node, nil, slices.Values(slices.Clone(rows)))
 		}
 		mustFlush(t, s)
 		stored, batches := storedRows(t, s, "file_state", "w"), storedRows(t, s, "inherited", "w")
@@ -86,7 +86,7 @@ func TestSet_InheritanceMatchesModel(t *testing.T) {
 			default:
 				mutateFiles(rt, files)
 				model[node] = nextRows(model[node], files, node, at(rapid.IntRange(0, 5).Draw(rt, "time")))
-				s.Set(node, slices.Values(model[node]))
+				s.Set(node, nil, slices.Values(model[node]))
 			}
 			mustFlush(t, s)
 			state := rapid.SampledFrom([]State{"", Synchronized, Failed}).Draw(rt, "filter")
@@ -173,7 +173,7 @@ func TestOpen_MigratesVersion1(t *testing.T) {
 	s := mustOpen(t, path)
 	s.SetNode(NodeState{Node: "m", Role: "master", Connected: true})
 	for _, node := range []string{"m", "w"} {
-		s.Set(node, snapshotOf(Row{File: "a", State: Synchronized}))
+		s.Set(node, nil, snapshotOf(Row{File: "a", State: Synchronized}))
 	}
 	mustFlush(t, s)
 	if diff := cmp.Diff(want, mustQuery(t, path, Filter{})); diff != "" {

@@ -27,10 +27,10 @@ func TestNodeLimit(t *testing.T) {
 		s := mustOpen(t, path, WithNodeLimit(3))
 		for i, connected := range []bool{true, false, false} {
 			s.SetNode(NodeState{Node: fmt.Sprint("w", i), Connected: connected})
-			s.Set(fmt.Sprint("w", i), rows)
+			s.Set(fmt.Sprint("w", i), nil, rows)
 			mustFlush(t, s)
 		}
-		s.Set("new", rows)
+		s.Set("new", nil, rows)
 		mustFlush(t, s)
 		if diff := cmp.Diff([]string{"new", "w0", "w2"}, names(t, path)); diff != "" {
 			t.Error(diff)
@@ -47,7 +47,7 @@ func TestNodeLimit(t *testing.T) {
 			s.SetNode(NodeState{Node: node, Connected: true})
 		}
 		mustFlush(t, s)
-		s.Set("new", rows)
+		s.Set("new", nil, rows)
 		mustFlush(t, s)
 		if diff := cmp.Diff([]string{"w0", "w1"}, names(t, path)); diff != "" {
 			t.Error(diff)
@@ -65,7 +65,7 @@ func TestNodeLimit(t *testing.T) {
 		s := mustOpenLogged(t, path, log, WithNodeLimit(2))
 		entered, proceed := make(chan struct{}), make(chan struct{})
 		var once sync.Once
-		s.Set("busy", func(func(Row) bool) {
+		s.Set("busy", nil, func(func(Row) bool) {
 			once.Do(func() {
 				close(entered)
 				<-proceed
@@ -73,7 +73,7 @@ func TestNodeLimit(t *testing.T) {
 		})
 		<-entered
 		for i := range 100 {
-			s.Set(fmt.Sprint("w", i), rows)
+			s.Set(fmt.Sprint("w", i), nil, rows)
 		}
 		if n := s.Waiting(); n != 2 {
 			t.Errorf("%d nodes wait, want 2", n)
@@ -101,7 +101,7 @@ func TestStore_ConcurrentUse(t *testing.T) {
 	}
 	for w := range 4 {
 		node := fmt.Sprint("w", w)
-		work(func(i int) error { s.Set(node, tree(10*i, Pending, "a")); return nil })
+		work(func(i int) error { s.Set(node, nil, tree(10*i, Pending, "a")); return nil })
 		work(func(i int) error { s.SetNode(NodeState{Node: node, Files: i, Connected: true}); return nil })
 	}
 	work(func(int) error { return s.Flush(t.Context()) })
@@ -118,7 +118,7 @@ func TestStore_ConcurrentUse(t *testing.T) {
 
 // An update submitted during a failed write takes precedence over the failed one.
 func TestPutBack_NewerWins(t *testing.T) {
-	old, newer := snapshotOf(Row{File: "old"}), snapshotOf(Row{File: "newer"})
+	old, newer := &snapshot{others: snapshotOf(Row{File: "old"})}, &snapshot{others: snapshotOf(Row{File: "newer"})}
 	oldNode, newerNode := &NodeState{Files: 1}, &NodeState{Files: 2}
 	tests := []struct {
 		name  string
@@ -146,7 +146,7 @@ func TestPutBack_NewerWins(t *testing.T) {
 				got = append(got, "forget")
 			}
 			if o.rows != nil {
-				for r := range o.rows {
+				for r := range o.rows.others {
 					got = append(got, r.File)
 				}
 			}

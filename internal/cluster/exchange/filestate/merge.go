@@ -3,7 +3,6 @@ package filestate
 import (
 	"context"
 	"errors"
-	"iter"
 	"time"
 
 	"testudo/internal/files/manifest"
@@ -28,16 +27,21 @@ var errDeferred = errors.New("snapshot is deferred")
 // The parameter "young" is true if the snapshot was submitted only recently, so a newer
 // one may soon replace it. If a young snapshot is large and has changes, mergeSnapshot
 // writes nothing and returns errDeferred.
-func (s *Store) mergeSnapshot(ctx context.Context, node string, rows iter.Seq[Row], young bool) error {
+func (s *Store) mergeSnapshot(ctx context.Context, node string, snapshot *snapshot, young bool) error {
 	k := s.nodes[node]
 	if k == nil {
 		return nil // the node wasn't added, because the node limit was reached
+	}
+	next, rows := snapshot.index(s.pageRows), snapshot.rows
+	if done, err := s.mergeChanges(ctx, k, next, young); done || err != nil {
+		return err
 	}
 	sum, err := summarise(s.seed, rows)
 	if err != nil {
 		return err
 	}
 	if k.merged && k.snapshot.fingerprint == sum.fingerprint {
+		k.indexed = next
 		return nil
 	}
 	if young && sum.rows >= s.pageRows {
@@ -54,7 +58,7 @@ func (s *Store) mergeSnapshot(ctx context.Context, node string, rows iter.Seq[Ro
 	if err := m.finish(ctx, sum.counts, s.nodes.inheritFrom(node, sum)); err != nil {
 		return err
 	}
-	k.snapshot, k.merged = sum, true
+	k.snapshot, k.indexed, k.merged = sum, next, true
 	return nil
 }
 
@@ -94,13 +98,7 @@ func (m *merge) mergeRow(ctx context.Context, r Row) error {
 		}
 		break
 	}
-	since := m.now
-	if !r.Since.IsZero() {
-		since = r.Since.UnixMilli()
-	}
-	return m.addChange(ctx, change{
-		file: r.File, state: r.State, digest: r.Digest, reason: cleanReason(r.Reason), since: since,
-	})
+	return m.addChange(ctx, r.changeAt(m.now))
 }
 
 // finish deletes the stored rows that sort after the snapshot's last row, and writes
@@ -121,16 +119,22 @@ func (m *merge) finish(ctx context.Context, counts map[State]int, master string)
 		}
 	}
 	return m.db.Write(ctx, func(c *sqlitedb.Conn) error {
-		if err := writeChanges(c, m.node, m.changes); err != nil {
+		return writeLast(c, m.node, m.changes, counts, master)
+	})
+}
+
+// writeLast writes the last changes of a snapshot and its counts. It also compacts the node's rows,
+// unless master is empty.
+func writeLast(c *sqlitedb.Conn, node string, changes []change, counts map[State]int, master string) error {
+	if err := writeChanges(c, node, changes); err != nil {
+		return err
+	}
+	if master != "" {
+		if err := compact(c, master, node); err != nil {
 			return err
 		}
-		if master != "" {
-			if err := compact(c, master, m.node); err != nil {
-				return err
-			}
-		}
-		return writeCounts(c, m.node, counts)
-	})
+	}
+	return writeCounts(c, node, counts)
 }
 
 func (m *merge) addChange(ctx context.Context, ch change) error {

@@ -11,10 +11,12 @@ import (
 type nodeTable map[string]*nodeRecord
 
 type nodeRecord struct {
-	state    NodeState // the state as stored in the database
-	touched  time.Time // when the node was last written to the database
-	snapshot summary   // counts and hashes of the node's last stored file list; valid only if merged is set
-	merged   bool      // the node's rows in the database match the snapshot field
+	state    NodeState        // the state as stored in the database
+	touched  time.Time        // when the node was last written to the database
+	snapshot summary          // counts and hashes of the node's last stored file list; valid only if merged is set
+	merged   bool             // the node's rows in the database match the snapshot field
+	indexed  *indexedSnapshot // that file list itself; valid only if merged is set, and nil if it has many other rows
+	updates  int              // number of times that mergeChanges has written the node's rows
 }
 
 // readNodeTable loads the nodes that an earlier process stored, and marks them all as

@@ -58,7 +58,7 @@ func (s *Store) planNode(steps []nodeChange, r nodeTable, name string, o *update
 		next.state = o.node.stored()
 	}
 	if old != nil {
-		next.snapshot, next.merged = old.snapshot, old.merged
+		next.snapshot, next.indexed, next.merged, next.updates = old.snapshot, old.indexed, old.merged, old.updates
 	} else if len(r) >= s.limit {
 		gone, ok := r.oldestAbsent()
 		if !ok {

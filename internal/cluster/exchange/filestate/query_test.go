@@ -24,7 +24,7 @@ func TestQuery_Filters(t *testing.T) {
 		{File: "etc/rules_of_mine", State: Pending},
 	}
 	for _, node := range []string{"w1", "w2"} {
-		s.Set(node, snapshotOf(files...))
+		s.Set(node, nil, snapshotOf(files...))
 	}
 	mustFlush(t, s)
 	tests := []struct {
@@ -59,7 +59,7 @@ func TestWalk_GoesThroughAllPages(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	for i := range 3 {
-		s.Set(fmt.Sprint("w", i), tree(each, Synchronized, "a"))
+		s.Set(fmt.Sprint("w", i), nil, tree(each, Synchronized, "a"))
 	}
 	mustFlush(t, s)
 	tests := []struct {
@@ -128,7 +128,7 @@ func TestSetNode(t *testing.T) {
 	minimal := NodeState{Node: "w2"}
 	s.SetNode(full)
 	s.SetNode(minimal)
-	s.Set("w3", nil) // w3 must be listed although SetNode is never called for it
+	s.Set("w3", nil, nil) // w3 must be listed although SetNode is never called for it
 	check := func(t *testing.T, want ...NodeState) {
 		t.Helper()
 		mustFlush(t, s)
@@ -144,7 +144,7 @@ func TestSetNode(t *testing.T) {
 	check(t, full, minimal, NodeState{Node: "w3"})
 
 	// Setting a node's files doesn't change the NodeState stored by SetNode.
-	s.Set("w1", snapshotOf(Row{File: "f", State: Pending}))
+	s.Set("w1", nil, snapshotOf(Row{File: "f", State: Pending}))
 	check(t, full, minimal, NodeState{Node: "w3"})
 }
 

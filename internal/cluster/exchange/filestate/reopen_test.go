@@ -32,7 +32,7 @@ func TestOpen_ReplacesAnUnusableFile(t *testing.T) {
 		"text": func(t *testing.T, path string) { mustWrite(t, path, strings.Repeat("no database\n", 1000)) },
 		"cut in the middle": func(t *testing.T, path string) {
 			s := mustOpen(t, path)
-			s.Set("w1", tree(1000, Pending, "a"))
+			s.Set("w1", nil, tree(1000, Pending, "a"))
 			mustClose(t, s)
 			if err := os.Truncate(path, 8*4096); err != nil {
 				t.Fatal(err)
@@ -52,7 +52,7 @@ func TestOpen_ReplacesAnUnusableFile(t *testing.T) {
 			spoil(t, path)
 			log, buf := logged()
 			s := mustOpenLogged(t, path, log)
-			s.Set("w1", tree(10, Pending, "a"))
+			s.Set("w1", nil, tree(10, Pending, "a"))
 			mustFlush(t, s)
 			if n := len(mustQuery(t, path, Filter{})); n != 10 {
 				t.Errorf("%d rows, want 10", n)
@@ -110,7 +110,7 @@ func TestStore_ReplacesAFileDamagedWhileItRuns(t *testing.T) {
 	path := newPath(t)
 	log, buf := logged()
 	s := mustOpenLogged(t, path, log)
-	s.Set("w1", tree(3000, Pending, "a"))
+	s.Set("w1", nil, tree(3000, Pending, "a"))
 	mustFlush(t, s)
 	// Close the database first, so that the write-ahead log is merged into the file that
 	// the test damages.
@@ -122,7 +122,7 @@ func TestStore_ReplacesAFileDamagedWhileItRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustWrite(t, path, strings.Repeat("\x55", int(info.Size())))
-	s.Set("w1", tree(3000, Synchronized, "a"))
+	s.Set("w1", nil, tree(3000, Synchronized, "a"))
 	s.SetNode(NodeState{Node: "w1", Role: "worker"})
 	mustFlush(t, s)
 	if n := len(mustQuery(t, path, Filter{State: Synchronized})); n != 3000 {
@@ -149,7 +149,7 @@ func TestStore_RetriesFailedWrites(t *testing.T) {
 	if err := os.RemoveAll(filepath.Dir(path)); err != nil {
 		t.Fatal(err)
 	}
-	s.Set("w1", tree(10, Pending, "a"))
+	s.Set("w1", nil, tree(10, Pending, "a"))
 	s.SetNode(NodeState{Node: "w1", Role: "worker"})
 	for range 3 {
 		if err := s.Flush(t.Context()); err == nil {
@@ -159,7 +159,7 @@ func TestStore_RetriesFailedWrites(t *testing.T) {
 	if s.Waiting() != 1 {
 		t.Error("the unwritten update was dropped")
 	}
-	s.Set("w1", tree(20, Pending, "a")) // replaces the 10 rows that couldn't be written
+	s.Set("w1", nil, tree(20, Pending, "a")) // replaces the 10 rows that couldn't be written
 	mkdir()
 	mustFlush(t, s)
 	if n := len(mustQuery(t, path, Filter{})); n != 20 {
@@ -191,7 +191,7 @@ func writeUntilKilled(path string) {
 	ctx := context.Background()
 	s, err := Open(ctx, path, nil)
 	for i := 0; err == nil; i++ {
-		s.Set("w1", tree(2200+i%7*100, States()[i%4], fmt.Sprint(i)))
+		s.Set("w1", nil, tree(2200+i%7*100, States()[i%4], fmt.Sprint(i)))
 		s.SetNode(NodeState{Node: "w1", Files: i, Connected: true})
 		err = s.Flush(ctx)
 		fmt.Println("written", i)
@@ -232,7 +232,7 @@ func TestStore_SurvivesKill(t *testing.T) {
 	if err := s.database().QuickCheck(t.Context()); err != nil {
 		t.Error(err)
 	}
-	s.Set("w1", tree(100, Synchronized, "end"))
+	s.Set("w1", nil, tree(100, Synchronized, "end"))
 	mustFlush(t, s)
 	if n := len(mustQuery(t, path, Filter{State: Synchronized})); n != 100 {
 		t.Errorf("%d rows, want 100", n)
@@ -249,7 +249,7 @@ func TestStore_FileVanishes(t *testing.T) {
 	} {
 		path := newPath(t)
 		s := mustOpenLogged(t, path, nil)
-		s.Set("w1", tree(30, Pending, "a"))
+		s.Set("w1", nil, tree(30, Pending, "a"))
 		mustFlush(t, s)
 		if err := accident(path); err != nil {
 			t.Fatal(err)
@@ -257,7 +257,7 @@ func TestStore_FileVanishes(t *testing.T) {
 		if err := s.SetHeld(t.Context(), nil); err != nil {
 			t.Fatal(err)
 		}
-		s.Set("w1", tree(30, Pending, "a"))
+		s.Set("w1", nil, tree(30, Pending, "a"))
 		mustFlush(t, s)
 		if n := len(mustQuery(t, path, Filter{})); n != 30 {
 			t.Errorf("%s: %d rows, want 30", name, n)

@@ -1,7 +1,6 @@
 package filestate
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -79,8 +78,6 @@ type summary struct {
 // summarise validates a snapshot and returns its summary.
 func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 	sum := summary{counts: make(map[State]int, 4)}
-	var h maphash.Hash
-	h.SetSeed(seed)
 	previous := ""
 	for r := range rows {
 		if r.File <= previous {
@@ -90,22 +87,36 @@ func summarise(seed maphash.Seed, rows iter.Seq[Row]) (summary, error) {
 			return summary{}, fmt.Errorf("%w: %q has state %q", ErrSnapshot, r.File, r.State)
 		}
 		previous = r.File
-		sum.counts[r.State]++
-		sum.rows++
-		if r.State != ToBeDeleted {
-			sum.names += maphash.String(seed, r.File)
-		}
-		// head holds two lengths, which keep the hashed fields apart, and the state's first
-		// letter.
-		var head [9]byte
-		binary.BigEndian.PutUint32(head[0:], uint32(len(r.File)))
-		binary.BigEndian.PutUint32(head[4:], uint32(len(r.Reason)))
-		head[8] = r.State[0]
-		h.Write(head[:])
-		h.WriteString(r.File)
-		h.Write(r.Digest[:])
-		h.WriteString(r.Reason)
+		sum.add(seed, r, 1)
 	}
-	sum.fingerprint = h.Sum64()
 	return sum, nil
+}
+
+// add counts a row n times; -1 takes it out again. It ignores the zero Row.
+func (sum *summary) add(seed maphash.Seed, r Row, n int) {
+	if r.State == "" {
+		return
+	}
+	sum.rows += n
+	if sum.counts[r.State] += n; sum.counts[r.State] == 0 {
+		delete(sum.counts, r.State)
+	}
+	if r.State != ToBeDeleted {
+		sum.names += uint64(n) * maphash.String(seed, r.File)
+	}
+	sum.fingerprint += uint64(n) * maphash.Comparable(seed, r.change(0))
+}
+
+// change returns the change that stores r with the given time. A Row without a State deletes its
+// file.
+func (r Row) change(since int64) change {
+	return change{file: r.File, state: r.State, digest: r.Digest, reason: cleanReason(r.Reason), since: since}
+}
+
+// changeAt is like change, with the row's own time if it has one.
+func (r Row) changeAt(now int64) change {
+	if !r.Since.IsZero() {
+		return r.change(r.Since.UnixMilli())
+	}
+	return r.change(now)
 }

@@ -1,6 +1,7 @@
 package filestate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/files/manifest"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -85,7 +87,7 @@ type Store struct {
 type update struct {
 	forget bool
 	node   *NodeState
-	rows   iter.Seq[Row]
+	rows   *snapshot
 	since  time.Time // when the oldest unwritten snapshot was submitted
 	held   bool      // the snapshot is large and is being delayed
 }
@@ -161,17 +163,19 @@ func (s *Store) Run(ctx context.Context) error {
 	return s.Close()
 }
 
-// Set submits a snapshot of all files of a node, strictly ascending by File. nil means
-// no files. Row.Node is ignored. A new or changed row with a zero Since gets the time
-// of writing; an unchanged row keeps its time.
+// Set submits a snapshot of all files of a node. The entries of files are Synchronized, unless
+// others has a row for their path. others must be strictly ascending by File. Either may be nil.
+// Row.Node is ignored. A new or changed row with a zero Since gets the time of writing; an
+// unchanged row keeps its time.
 //
-// The writer iterates over rows later and possibly more than once, so the rows must not
-// change. A newer snapshot replaces an unwritten one. Repeating the same snapshot is
-// cheap and doesn't touch the database. A large, changed snapshot is delayed by up to
-// two seconds.
-func (s *Store) Set(node string, rows iter.Seq[Row]) {
-	if rows == nil {
-		rows = func(func(Row) bool) {}
+// The writer iterates over others later and possibly more than once, so the rows must not
+// change. A newer snapshot replaces an unwritten one. The cost depends on the difference from
+// the node's previous snapshot, as long as others has few rows. A large, changed snapshot is
+// delayed by up to two seconds.
+func (s *Store) Set(node string, files *manifest.Manifest, others iter.Seq[Row]) {
+	rows := &snapshot{files: cmp.Or(files, manifest.Empty()), others: others}
+	if others == nil {
+		rows.others = func(func(Row) bool) {}
 	}
 	s.submit(node, func(o *update) {
 		if o.rows == nil {

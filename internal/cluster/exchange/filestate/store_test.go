@@ -98,7 +98,7 @@ func TestSet_RoundTrip(t *testing.T) {
 		{File: "etc/rules/new.xml", State: Pending, Since: at(2)},
 		{File: "etc/shared/old", State: ToBeDeleted, Digest: digest("o"), Since: at(3)},
 	}
-	s.Set("w1", snapshotOf(want...))
+	s.Set("w1", nil, snapshotOf(want...))
 	mustFlush(t, s)
 	for i := range want {
 		want[i].Node = "w1"
@@ -138,7 +138,7 @@ func TestSet_SinceIsWhenTheStateBegan(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/restart=%t", tt.name, restart), func(t *testing.T) {
 				path := newPath(t)
 				s := mustOpen(t, path)
-				s.Set("w1", snapshotOf(first))
+				s.Set("w1", nil, snapshotOf(first))
 				mustFlush(t, s)
 				if restart {
 					mustClose(t, s)
@@ -147,7 +147,7 @@ func TestSet_SinceIsWhenTheStateBegan(t *testing.T) {
 				second := first
 				second.Since = at(5)
 				tt.change(&second)
-				s.Set("w1", snapshotOf(second))
+				s.Set("w1", nil, snapshotOf(second))
 				mustFlush(t, s)
 				if rows := mustQuery(t, path, Filter{}); !rows[0].Since.Equal(tt.want) {
 					t.Errorf("since %v, want %v", rows[0].Since, tt.want)
@@ -161,7 +161,7 @@ func TestSet_ZeroSinceIsNow(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	before := time.Now().Truncate(time.Millisecond)
-	s.Set("w1", snapshotOf(Row{File: "f", State: Pending}))
+	s.Set("w1", nil, snapshotOf(Row{File: "f", State: Pending}))
 	mustFlush(t, s)
 	if since := mustQuery(t, path, Filter{})[0].Since; since.Before(before) || since.After(time.Now()) {
 		t.Error(since)
@@ -187,7 +187,7 @@ func TestSet_MergeProperty(t *testing.T) {
 			rows := rapid.SliceOfNDistinct(row, 0, 20, func(r Row) string { return r.File }).Draw(rt, node)
 			slices.SortFunc(rows, func(a, b Row) int { return strings.Compare(a.File, b.File) })
 			keep := mustQuery(t, path, Filter{Node: other})
-			s.Set(node, snapshotOf(rows...))
+			s.Set(node, nil, snapshotOf(rows...))
 			mustFlush(t, s)
 			for i := range rows {
 				rows[i].Node = node
@@ -209,7 +209,7 @@ func TestSet_UnchangedSnapshotWritesNothing(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
 	rows := tree(5000, Synchronized, "a")
-	s.Set("w1", rows)
+	s.Set("w1", nil, rows)
 	mustFlush(t, s)
 	size := func() int64 {
 		info, err := os.Stat(path + "-wal")
@@ -220,7 +220,7 @@ func TestSet_UnchangedSnapshotWritesNothing(t *testing.T) {
 	}
 	before := size()
 	for range 3 {
-		s.Set("w1", rows)
+		s.Set("w1", nil, rows)
 		s.SetNode(NodeState{Node: "w1"})
 		mustFlush(t, s)
 	}
@@ -234,7 +234,7 @@ func TestSet_NewestSnapshotWins(t *testing.T) {
 	s := mustOpen(t, path)
 	entered, proceed := make(chan struct{}), make(chan struct{})
 	var once sync.Once
-	s.Set("w0", func(func(Row) bool) {
+	s.Set("w0", nil, func(func(Row) bool) {
 		once.Do(func() {
 			close(entered)
 			<-proceed
@@ -243,7 +243,7 @@ func TestSet_NewestSnapshotWins(t *testing.T) {
 	<-entered // the writer is now blocked
 	walked := 0
 	for i := range 1000 {
-		s.Set("w1", func(yield func(Row) bool) {
+		s.Set("w1", nil, func(yield func(Row) bool) {
 			walked++
 			yield(Row{File: fmt.Sprintf("file %d", i), State: Pending})
 		})
@@ -257,7 +257,7 @@ func TestSet_NewestSnapshotWins(t *testing.T) {
 	if len(rows) != 1 || rows[0].File != "file 999" {
 		t.Error(rows)
 	}
-	if walked > 2 {
+	if walked > 3 { // the writer reads the newest snapshot up to three times
 		t.Errorf("%d snapshots were read", walked)
 	}
 }
@@ -276,10 +276,10 @@ func TestSet_InvalidSnapshotIsRefused(t *testing.T) {
 			path := newPath(t)
 			log, buf := logged()
 			s := mustOpenLogged(t, path, log)
-			s.Set("w1", snapshotOf(good))
+			s.Set("w1", nil, snapshotOf(good))
 			mustFlush(t, s)
-			s.Set("w1", snapshotOf(rows...))
-			s.Set("w2", snapshotOf(good))
+			s.Set("w1", nil, snapshotOf(rows...))
+			s.Set("w2", nil, snapshotOf(good))
 			if err := s.Flush(t.Context()); !errors.Is(err, ErrSnapshot) {
 				t.Errorf("error is %v", err)
 			}
@@ -291,7 +291,7 @@ func TestSet_InvalidSnapshotIsRefused(t *testing.T) {
 			if s.Waiting() != 0 {
 				t.Error("the invalid snapshot is retried")
 			}
-			s.Set("w1", nil)
+			s.Set("w1", nil, nil)
 			mustFlush(t, s)
 			if n := len(mustQuery(t, path, Filter{Node: "w1"})); n != 0 {
 				t.Errorf("%d rows, want none", n)
@@ -309,7 +309,7 @@ func TestSet_LongReasonIsCut(t *testing.T) {
 	long := Row{File: "f", State: Failed, Reason: "x" + strings.Repeat("ü", 4000) + "\xff", Since: at(0)}
 	for i := range 2 { // the second Set repeats the long reason, which must not count as a change
 		long.Since = at(i)
-		s.Set("w1", snapshotOf(long, Row{File: fmt.Sprint("g", i), State: Pending}))
+		s.Set("w1", nil, snapshotOf(long, Row{File: fmt.Sprint("g", i), State: Pending}))
 		mustFlush(t, s)
 	}
 	got := mustQuery(t, path, Filter{FilePrefix: "f"})[0]
@@ -326,13 +326,13 @@ func TestForget(t *testing.T) {
 	s := mustOpen(t, path)
 	rows := snapshotOf(Row{File: "f", State: Pending})
 	for _, node := range []string{"w1", "w2", "w3"} {
-		s.Set(node, rows)
+		s.Set(node, nil, rows)
 		s.SetNode(NodeState{Node: node, Role: "worker"})
 	}
 	mustFlush(t, s)
 	s.Forget("w1")
 	s.Forget("w2")
-	s.Set("w2", rows) // adds w2 again
+	s.Set("w2", nil, rows) // adds w2 again
 	mustFlush(t, s)
 	var got []string
 	nodes, err := Nodes(t.Context(), path)
@@ -355,7 +355,7 @@ func TestFlush_EndsWithItsContextAndWithTheStore(t *testing.T) {
 	s := mustOpen(t, newPath(t))
 	proceed := make(chan struct{})
 	var once sync.Once
-	s.Set("busy", func(func(Row) bool) { once.Do(func() { <-proceed }) })
+	s.Set("busy", nil, func(func(Row) bool) { once.Do(func() { <-proceed }) })
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := s.Flush(ctx); !errors.Is(err, context.Canceled) {
@@ -363,7 +363,7 @@ func TestFlush_EndsWithItsContextAndWithTheStore(t *testing.T) {
 	}
 	close(proceed)
 	mustClose(t, s)
-	s.Set("late", nil)
+	s.Set("late", nil, nil)
 	if err := s.Flush(t.Context()); !errors.Is(err, ErrClosed) {
 		t.Error(err)
 	}
@@ -375,7 +375,7 @@ func TestFlush_EndsWithItsContextAndWithTheStore(t *testing.T) {
 func TestRun_ClosesWhenItsContextEnds(t *testing.T) {
 	path := newPath(t)
 	s := mustOpen(t, path)
-	s.Set("w1", snapshotOf(Row{File: "f", State: Pending}))
+	s.Set("w1", nil, snapshotOf(Row{File: "f", State: Pending}))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := s.Run(ctx); err != nil {

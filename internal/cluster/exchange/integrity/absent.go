@@ -34,11 +34,14 @@ func (a *absentWorkers) left(n filestate.NodeState, m *manifest.Manifest) {
 	a.manifests[n.Node], a.nodes[n.Node] = m, n
 }
 
-func (a *absentWorkers) returned(name string) {
+// returned forgets a worker. It returns the worker's last manifest, or nil if that is unknown.
+func (a *absentWorkers) returned(name string) *manifest.Manifest {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	m := a.manifests[name]
 	delete(a.manifests, name)
 	delete(a.nodes, name)
+	return m
 }
 
 // Forget stops updating the file states of an absent worker.
@@ -53,7 +56,7 @@ func (a *absentWorkers) refresh(g *generation) {
 		d := g.spare(manifest.Compare(g.manifest, m))
 		n := a.nodes[name]
 		n.Files = g.manifest.Len() - len(d.Missing) - len(d.Shared)
-		a.states.Set(name, snapshotOf(name, g, d, nil))
+		a.states.Set(name, g.manifest, otherRows(g, d, nil))
 		a.states.SetNode(n)
 	}
 }

@@ -28,6 +28,7 @@ func (m *Master) Adopt(ctx context.Context) error {
 	if c == nil {
 		return nil
 	}
+	m.local.tree.InvalidateAll()
 	scan, err := m.local.tree.Scan(ctx)
 	switch {
 	case err != nil:
@@ -80,6 +81,7 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 			return err
 		}
 	}
+	files.manifest = files.manifest.Rebase(scan.Manifest)
 	d := manifest.Compare(files.manifest, scan.Manifest)
 	d.Extra = withoutPath(d.Extra, layout.Keys)
 	d.Missing = scan.Spare(manifest.Difference{Extra: d.Missing}).Extra
@@ -99,7 +101,7 @@ func (c *committer) restore(ctx context.Context, scan *filetree.Scan) error {
 // committing this node's versions (listed in own) instead. Contents can be missing only
 // after a forced promotion or a restore, and the term couldn't begin without them.
 func (c *committer) replaceLost(ctx context.Context, files *committedFiles, own *manifest.Manifest) (*committedFiles, error) {
-	lost, replacements := edits{}, edits{}
+	lost, replacements := manifest.Edits{}, manifest.Edits{}
 	var older []string
 	for _, e := range files.manifest.Entries() {
 		content, err := files.open(ctx, e)
@@ -123,8 +125,8 @@ func (c *committer) replaceLost(ctx context.Context, files *committedFiles, own 
 	}
 	base := *files
 	// Clear the lost files' digests, so that propose treats each as changed.
-	base.manifest = lost.apply(files.manifest)
-	p, err := c.local.propose(ctx, &base, &generation{manifest: replacements.apply(files.manifest)})
+	base.manifest = files.manifest.With(lost)
+	p, err := c.local.propose(ctx, &base, &generation{manifest: files.manifest.With(replacements)})
 	if err == nil {
 		err = c.lease.Commit(ctx, p.changes...)
 	}

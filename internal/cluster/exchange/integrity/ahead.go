@@ -47,17 +47,8 @@ func (a *aheadTracker) forComparison(own *manifest.Manifest) *manifest.Manifest 
 	}
 	a.appended.Store(true)
 	if a.source != own || a.digest != *given {
-		entries := slices.Clone(own.Entries())
-		for i := range entries {
-			if entries[i].Path == a.Path {
-				entries[i].Digest = *given
-			}
-		}
-		m, err := manifest.New(entries)
-		if err != nil {
-			return own
-		}
-		a.source, a.digest, a.result = own, *given, m
+		entry.Digest = *given
+		a.source, a.digest, a.result = own, *given, own.With(manifest.Edits{a.Path: &entry})
 	}
 	return a.result
 }

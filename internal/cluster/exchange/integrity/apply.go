@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/filetree"
@@ -235,9 +234,7 @@ func (c *workerSession) recordFiles(diff manifest.Difference, problems []filetre
 	if own == nil {
 		own = manifest.Empty()
 	}
-	node := c.w.cfg.Node
+	files, others := statesAfter(own, diff, problems)
 	c.w.recorded.Store(nil)
-	c.w.cfg.States.Set(node, func(yield func(filestate.Row) bool) {
-		slices.Values(rowsAfter(node, own, diff, problems))(yield)
-	})
+	c.w.cfg.States.Set(c.w.cfg.Node, files, others)
 }

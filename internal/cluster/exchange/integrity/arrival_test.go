@@ -17,7 +17,7 @@ import (
 // nodeStates is a fake States that keeps the last state each node had while connected.
 type nodeStates map[string]filestate.NodeState
 
-func (nodeStates) Set(string, iter.Seq[filestate.Row]) {}
+func (nodeStates) Set(string, *manifest.Manifest, iter.Seq[filestate.Row]) {}
 
 func (nodeStates) Epoch() uint64 { return 0 }
 

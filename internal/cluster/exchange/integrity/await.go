@@ -29,6 +29,7 @@ const awaitInterval = 10 * time.Millisecond
 // waits until it is gone from the workers too. It returns the workers that are connected at
 // the end, sorted by name.
 func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
+	m.local.tree.Invalidate(paths...)
 	last := m.local.rescan(ctx)
 	g, err := last.offered, m.local.checkOffered(last, paths)
 	tick := time.NewTicker(awaitInterval)
@@ -145,10 +146,19 @@ func (l *localTree) checkCovered(g *generation, path string) error {
 		_ = file.Close() // opened only to check the path
 	}
 	refusal, refused := errors.AsType[*manifest.PathError](err)
-	if !refused || slices.ContainsFunc(g.manifest.Entries(), func(e manifest.Entry) bool { return isBelow(e.Path, []string{path}) }) {
+	if !refused || hasFiles(g.manifest, path) {
 		return nil // path is readable, or is a directory with synchronised files
 	}
 	return errors.New(path + " is excluded from synchronisation: " + refusal.Reason)
+}
+
+// hasFiles reports whether m has a file at or below path.
+func hasFiles(m *manifest.Manifest, path string) bool {
+	for range m.WithPrefix(path + "/") {
+		return true
+	}
+	_, found := m.Lookup(path)
+	return found
 }
 
 // firstBelow returns the first file in d that is at or below one of the given paths, or ""

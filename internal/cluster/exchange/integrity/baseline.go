@@ -1,9 +1,6 @@
 package integrity
 
 import (
-	"bytes"
-	"errors"
-	"io/fs"
 	"log/slog"
 	"path"
 	"slices"
@@ -11,12 +8,10 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
 
-// baselineFile stores a baseline, in the format of files_metadata.json.
+// baselineFile stores a baseline; see manifestFile.
 const baselineFile = "queue/db/testudo-committed.json"
 
 // baseline records, for each file of a master-eligible node, the last committed version
@@ -24,14 +19,15 @@ const baselineFile = "queue/db/testudo-committed.json"
 // merely out of date; any other difference is a local edit. The baseline survives restarts
 // and changes of role.
 type baseline struct {
-	home    confine.Dir
+	file    manifestFile
 	log     *slog.Logger
 	unsaved logging.Recurring
 
-	mu     sync.Mutex
-	loaded bool
-	files  *manifest.Manifest // only editable files; nil if there is no baseline
-	source *manifest.Manifest // the last argument of set
+	mu       sync.Mutex
+	loaded   bool
+	files    *manifest.Manifest // only editable files; nil if there is no baseline
+	source   *manifest.Manifest // the last argument of set
+	editable manifest.Subset
 }
 
 // isEditable reports whether a file is edited by people, not written by the node.
@@ -44,10 +40,7 @@ func (b *baseline) get() *manifest.Manifest {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.loaded {
-		if f, err := b.home.Open(baselineFile); err == nil {
-			b.files, _ = manifest.Read(f, manifest.Limits{})
-			_ = f.Close() // the file was only read
-		}
+		b.files, _ = b.file.load()
 		b.loaded = true
 	}
 	return b.files
@@ -61,29 +54,30 @@ func (b *baseline) set(m *manifest.Manifest) {
 	if b.loaded && m == b.source && (m != nil || b.files == nil) {
 		return
 	}
-	old := b.files
 	b.loaded, b.source, b.files = true, m, nil
-	var err error
-	if m == nil {
-		err = b.home.Remove(baselineFile)
-	} else {
-		entries := slices.DeleteFunc(slices.Clone(m.Entries()), func(e manifest.Entry) bool { return !isEditable(e.Path) })
-		b.files, _ = manifest.New(entries) // the paths are unique
-		if old == nil || !manifest.Compare(old, b.files).Empty() {
-			err = b.saveLocked()
-		}
+	if m != nil {
+		b.files = b.editable.Of(m, isEditable)
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		b.unsaved.Fail(b.log, slog.LevelWarn, "Can't save the list of committed files; this node may report outdated files as edited.", slog.Any("error", err))
+	b.saveLocked()
+}
+
+// update applies changes of editable files to the baseline, if there is one.
+func (b *baseline) update(changes manifest.Edits) {
+	if b.get() == nil || len(changes) == 0 {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.files != nil {
+		b.files, b.source = b.files.With(changes), nil
+		b.saveLocked()
 	}
 }
 
-func (b *baseline) saveLocked() error {
-	var buf bytes.Buffer
-	if err := b.files.WriteJSON(&buf); err != nil {
-		return err
+func (b *baseline) saveLocked() {
+	if err := b.file.save(b.files); err != nil {
+		b.unsaved.Fail(b.log, slog.LevelWarn, "Can't save the list of committed files; this node may report outdated files as edited.", slog.Any("error", err))
 	}
-	return atomicfile.Write(b.home, baselineFile, buf.Bytes(), atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
 }
 
 // localEdits are the changes made on this node that an update is about to undo.

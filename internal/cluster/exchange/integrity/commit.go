@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -29,7 +30,8 @@ const (
 	maxCommitScans = 10
 )
 
-// Commit scans the master's files at once, and returns when the ledger has them. It also
+// Commit scans paths and the master's other changed files at once, and returns when the ledger has
+// them. It also
 // proves that this node was still the master when the call began. Without a ledger it does
 // nothing.
 //
@@ -44,6 +46,7 @@ func (m *Master) Commit(ctx context.Context, paths ...string) error {
 		return err
 	}
 	for scans := 1; ; scans++ {
+		m.local.tree.Invalidate(paths...)
 		last := m.local.rescan(ctx)
 		if last.err == nil && last.offered.isUnsettled(paths) && scans < maxCommitScans {
 			continue
@@ -99,7 +102,7 @@ type committer struct {
 func newCommitter(l *localTree) *committer {
 	return &committer{
 		local: l, lease: l.cfg.Ledger, work: make(chan struct{}, 1), asked: make(chan struct{}, 1),
-		received: baseline{home: l.cfg.Home, log: l.log},
+		received: baseline{file: manifestFile{home: l.cfg.Home, name: baselineFile}, log: l.log},
 	}
 }
 
@@ -137,7 +140,7 @@ func (c *committer) confirmKeys(ctx context.Context, g *generation) {
 	if ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
 		c.keysFailed.Fail(l.log, slog.LevelError, "Can't replicate client.keys; workers keep their version.", slog.Any("error", err))
 	}
-	g.manifest = edits{layout.Keys: nil}.apply(g.manifest)
+	g.manifest = g.manifest.With(manifest.Edits{layout.Keys: nil})
 	g.withheld[layout.Keys], g.standIns[layout.Keys] = "not replicated: "+err.Error(), nil
 }
 
@@ -150,7 +153,7 @@ func (c *committer) publishLocked() (published *generation, behind bool) {
 	if behind || len(g.withheld) > 0 {
 		g.manifest = c.files.manifest
 		if keys, ok := c.passed.manifest.Lookup(layout.Keys); ok {
-			g.manifest = edits{layout.Keys: &keys}.apply(g.manifest)
+			g.manifest = g.manifest.With(manifest.Edits{layout.Keys: &keys})
 		}
 		g.withheld, g.standIns = maps.Clone(g.withheld), maps.Clone(g.standIns)
 		maps.Copy(g.withheld, c.unsettled)
@@ -214,6 +217,7 @@ func (c *committer) commitLatest(ctx context.Context) (askers []chan<- scanned, 
 		if err != nil {
 			return askers, scanned{scan: scan, err: err}
 		}
+		c.local.tree.Invalidate(slices.Collect(maps.Keys(p.unsettled))...)
 		if !c.isPartial(p) || time.Now().After(deadline) || !c.awaitScan(ctx) {
 			published, err := c.commit(ctx, g, p)
 			return askers, scanned{scan: scan, offered: published, err: err}
@@ -261,6 +265,7 @@ func (c *committer) commit(ctx context.Context, g *generation, p *proposal) (*ge
 			return nil, err
 		}
 		files = files.after(p)
+		files.manifest = files.manifest.Rebase(g.manifest)
 	}
 	c.mu.Lock()
 	c.files, c.unsettled = files, p.unsettled
@@ -271,7 +276,7 @@ func (c *committer) commit(ctx context.Context, g *generation, p *proposal) (*ge
 	outcome := generation{number: published.number, manifest: files.manifest, withheld: maps.Clone(g.withheld)}
 	maps.Copy(outcome.withheld, p.unsettled)
 	if keys, ok := g.manifest.Lookup(layout.Keys); ok {
-		outcome.manifest = edits{layout.Keys: &keys}.apply(files.manifest)
+		outcome.manifest = files.manifest.With(manifest.Edits{layout.Keys: &keys})
 	}
 	return &outcome, nil
 }

@@ -6,7 +6,9 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -156,17 +158,33 @@ func (c *copies) save(r released, content []byte) {
 	delete(c.inherited, r.Path)
 }
 
-// prune deletes the copies that aren't needed. It forgets all copies if the directory
-// has been deleted.
-func (c *copies) prune(needed func(file string) bool) {
+// paths returns the files that have a copy.
+func (c *copies) paths() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	_, err := c.home.Stat(layout.ReleasedDir)
-	for file := range c.files {
-		if err != nil && !c.inherited[file] || !needed(file) {
+	return slices.Collect(maps.Keys(c.files))
+}
+
+// prune deletes the copies of those files that aren't needed.
+func (c *copies) prune(files []string, needed func(file string) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, file := range files {
+		if _, saved := c.files[file]; saved && !needed(file) {
 			c.removeLocked(file)
 		}
 	}
+}
+
+// forgetIfDeleted forgets all copies if their directory has been deleted, and reports whether it did.
+func (c *copies) forgetIfDeleted() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, err := c.home.Stat(layout.ReleasedDir); err == nil || len(c.files) == len(c.inherited) {
+		return false
+	}
+	maps.DeleteFunc(c.files, func(file string, _ released) bool { return !c.inherited[file] })
+	return true
 }
 
 // removeLocked deletes a copy and the directories that become empty.
@@ -183,5 +201,5 @@ func (c *copies) removeLocked(file string) {
 // it runs as a worker, because that data would be out of date if the node became the
 // master again.
 func ForgetReleased(home confine.Dir) error {
-	return errors.Join(home.RemoveAll(layout.ReleasedDir), home.RemoveAll(acceptedFile), home.RemoveAll(keysLostFile))
+	return errors.Join(home.RemoveAll(layout.ReleasedDir), home.RemoveAll(acceptedFile), home.RemoveAll(acceptedFile+changesSuffix), home.RemoveAll(keysLostFile))
 }

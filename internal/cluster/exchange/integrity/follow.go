@@ -17,11 +17,6 @@ const settleDelay = 50 * time.Millisecond
 // agents enrol.
 const maxSettleDelay = 2 * time.Second
 
-// maxScanAge is how long a scan stays valid if the file watcher covers all its files
-// and reports no change. It limits the delay for changes that cause no event, such as
-// writes to a memory-mapped file or a mount over a directory.
-const maxScanAge = time.Minute
-
 // lastScan is the most recent scan of a tree.
 type lastScan struct {
 	scan *filetree.Scan
@@ -29,16 +24,9 @@ type lastScan struct {
 }
 
 // isCurrent reports whether the scan can be reused. The file watcher must have seen no
-// change since, and the scan must be younger than age. If the watcher covers all its
-// files (Scan.Steady), the scan may be up to maxScanAge old.
+// change since, and the scan must be younger than age.
 func (l lastScan) isCurrent(tree Tree, age time.Duration) bool {
-	if l.scan == nil {
-		return false
-	}
-	if l.scan.Steady {
-		age = max(age, maxScanAge)
-	}
-	return time.Since(l.at) < age && tree.Quiet(l.at)
+	return l.scan != nil && time.Since(l.at) < age && tree.Quiet(l.at)
 }
 
 // scanThrottle delays scans after large changes. Without it, a large client.keys would

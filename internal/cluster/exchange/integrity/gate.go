@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"slices"
 	"time"
 
 	"testudo/internal/files/filetree"
@@ -22,6 +23,9 @@ type gate struct {
 	guard  shrinkGuard
 	copies copies
 	report holdReport
+
+	inspected *filetree.Scan // the scan of the last pass; nil if the next pass must inspect all files
+	undecided []string       // the files that the next pass must inspect even if they haven't changed
 }
 
 func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
@@ -36,32 +40,9 @@ func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 	// The saved manifest has no file sizes, so take the size of client.keys from its saved
 	// copy.
 	if keys, ok := g.copies.lookup(layout.Keys); ok {
-		g.guard.accepted = edits{layout.Keys: &keys.Entry}.apply(g.guard.accepted)
+		g.guard.accepted = g.guard.accepted.With(manifest.Edits{layout.Keys: &keys.Entry})
 	}
 	return g
-}
-
-// edits are changes to a manifest, by path. A nil value deletes the path from the
-// manifest.
-type edits map[string]*manifest.Entry
-
-func (ed edits) apply(m *manifest.Manifest) *manifest.Manifest {
-	if len(ed) == 0 {
-		return m
-	}
-	entries := make([]manifest.Entry, 0, m.Len()+len(ed))
-	for _, e := range m.Entries() {
-		if _, edited := ed[e.Path]; !edited {
-			entries = append(entries, e)
-		}
-	}
-	for _, e := range ed {
-		if e != nil {
-			entries = append(entries, *e)
-		}
-	}
-	edited, _ := manifest.New(entries) // the paths are unique
-	return edited
 }
 
 // inspection is the Checker's result for one scan.
@@ -73,8 +54,27 @@ type inspection struct {
 	unsettled []string            // files that have changed since the scan
 }
 
-// inspect runs the Checker on the files that differ from their last good copies.
-func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspection {
+// toInspect returns the sorted paths whose copies may be outdated or unneeded. After a full scan
+// those are all paths.
+func (g *gate) toInspect(scan *filetree.Scan) []string {
+	paths, prefixes := slices.Clone(g.undecided), []string{""}
+	if last := g.inspected; last != nil && last.FullScans == scan.FullScans {
+		paths = slices.AppendSeq(paths, maps.Keys(manifest.Compare(scan.Manifest, last.Manifest).Edits()))
+		prefixes = []string{layout.RulesDir + "/", layout.DecodersDir + "/", layout.ListsDir + "/"} // ossec.conf decides which of these are selected
+	} else {
+		paths = append(paths, g.copies.paths()...)
+	}
+	for _, prefix := range prefixes {
+		for e := range scan.Manifest.WithPrefix(prefix) {
+			paths = append(paths, e.Path)
+		}
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+// inspect runs the Checker on those of the paths that differ from their last good copies.
+func (g *gate) inspect(ctx context.Context, files *manifest.Manifest, paths []string) *inspection {
 	in := &inspection{selected: func(string) bool { return false }, versions: map[string]released{}, broken: map[string]string{}}
 	if g.cfg.Checker == nil {
 		return in
@@ -82,8 +82,9 @@ func (g *gate) inspect(ctx context.Context, files *manifest.Manifest) *inspectio
 	in.selected = g.cfg.Checker.Select()
 	var originals [][]byte
 	refillBy := time.Now().Add(refillTime)
-	for _, e := range files.Entries() {
-		if !in.selected(e.Path) || e.Size > maxChecked {
+	for _, path := range paths {
+		e, there := files.Lookup(path)
+		if !there || !in.selected(e.Path) || e.Size > maxChecked {
 			continue
 		}
 		if last, ok := g.copies.lookup(e.Path); ok && last.source == e.Digest {
@@ -137,7 +138,7 @@ func (g *gate) staysEmpty(ctx context.Context, path string, deadline time.Time) 
 // changing appears in its last accepted version. The result "kept" maps the path of
 // each such file to the reason.
 func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.Manifest, kept map[string]string) {
-	kept, changed := map[string]string{}, edits{}
+	kept, changed := map[string]string{}, manifest.Edits{}
 	for path, v := range in.versions {
 		if v.Digest != v.source {
 			changed[path] = &v.Entry
@@ -165,7 +166,7 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 			changed[path] = &old
 		}
 	}
-	return changed.apply(scan.Manifest), kept
+	return scan.Manifest.With(changed), kept
 }
 
 // awaitsKeys reports whether client.keys is empty or missing although the ledger has keys.
@@ -179,10 +180,12 @@ func (g *gate) awaitsKeys(files *manifest.Manifest, in *inspection) bool {
 // pass decides which files of a scan the workers get, and returns them as a new
 // generation. It returns nil if ctx has ended.
 func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
-	in := g.inspect(ctx, scan.Manifest)
+	paths := g.toInspect(scan)
+	in := g.inspect(ctx, scan.Manifest, paths)
 	if ctx.Err() != nil {
 		return nil
 	}
+	g.tree.Invalidate(in.unsettled...)
 	g.guard.forgetRemoved(scan.Manifest)
 	state, held := g.candidate(scan, in)
 	var lost losses
@@ -209,7 +212,11 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 		}
 	}
 	g.guard.keysLost = g.guard.keysLost && held[layout.Keys] != ""
-	g.copies.prune(func(path string) bool {
+	g.inspected, g.undecided = scan, slices.AppendSeq(slices.Collect(maps.Keys(held)), maps.Keys(in.versions))
+	if g.copies.forgetIfDeleted() {
+		g.inspected = nil
+	}
+	g.copies.prune(paths, func(path string) bool {
 		e, there := scan.Manifest.Lookup(path)
 		return held[path] != "" || there && in.selected(path) && e.Size <= maxChecked
 	})
@@ -228,7 +235,7 @@ func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
 // back, or the Checker converted its content, workers get the saved copy instead of the
 // file on disk. A held-back file without a saved copy is left out.
 func (g *gate) publish(scan *filetree.Scan, in *inspection, held map[string]string) *generation {
-	standIns := edits{}
+	standIns := manifest.Edits{}
 	for path, v := range in.versions {
 		if last, ok := g.copies.lookup(path); ok && v.Digest != v.source {
 			standIns[path] = &last.Entry
@@ -241,5 +248,5 @@ func (g *gate) publish(scan *filetree.Scan, in *inspection, held map[string]stri
 		}
 	}
 	maps.Copy(held, reasons(scan))
-	return &generation{manifest: standIns.apply(scan.Manifest), withheld: held, standIns: standIns}
+	return &generation{manifest: scan.Manifest.With(standIns), withheld: held, standIns: standIns}
 }

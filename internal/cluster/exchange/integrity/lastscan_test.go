@@ -19,24 +19,21 @@ func (h changedAt) Quiet(since time.Time) bool { return h.at.Before(since) }
 
 func TestLastScan_CurrentWhileTheWatchIsQuiet(t *testing.T) {
 	for name, c := range map[string]struct {
-		steady  bool
 		changed bool
 		age     time.Duration // maximum age passed to isCurrent
 		after   time.Duration
 		want    bool
 	}{
-		"younger than age":          {age: 8 * time.Second, after: 7 * time.Second, want: true},
-		"later":                     {age: 8 * time.Second, after: 9 * time.Second},
-		"older than age but steady": {steady: true, after: 59 * time.Second, want: true},
-		"after a minute":            {steady: true, after: time.Minute},
-		"after a change":            {steady: true, changed: true, age: 8 * time.Second, after: 5 * time.Second},
-		"age zero and not steady":   {after: time.Millisecond},
+		"younger than age": {age: 8 * time.Second, after: 7 * time.Second, want: true},
+		"later":            {age: 8 * time.Second, after: 9 * time.Second},
+		"after a change":   {changed: true, age: 8 * time.Second, after: 5 * time.Second},
+		"age zero":         {after: time.Millisecond},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				tree := changedAt{at: time.Now()}
 				time.Sleep(time.Second)
-				last := lastScan{&filetree.Scan{Steady: c.steady}, time.Now()}
+				last := lastScan{&filetree.Scan{}, time.Now()}
 				time.Sleep(c.after)
 				if c.changed {
 					tree.at = time.Now()

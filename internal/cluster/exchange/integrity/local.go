@@ -30,7 +30,7 @@ type generation struct {
 	withheld map[string]string // reason for each path that is unreadable or held back; workers keep their copies
 	// standIns has the manifest entries of the saved copies that replace held-back or
 	// converted files. A nil entry omits the file.
-	standIns edits
+	standIns manifest.Edits
 	at       time.Time // when the master noticed that its files had changed
 
 	committed *committedFiles // the contents of all files but client.keys; nil without a ledger
@@ -61,7 +61,6 @@ type localTree struct {
 	obstacles  obstacles
 	unreadable logging.Recurring
 	failed     logging.Recurring
-	last       lastScan // the last scan, if reusable (no file held back or unreadable); only run uses it
 	throttle   scanThrottle
 	scanNow    chan chan<- scanned // requests for a scan that must not be skipped or delayed
 	stopped    chan struct{}       // closed when run has returned
@@ -98,7 +97,7 @@ func (l *localTree) loop(ctx context.Context, wake <-chan struct{}) error {
 		askers = nil
 		select {
 		case asker := <-l.scanNow:
-			askers, announced, l.last = l.moreAskers(asker), slog.LevelDebug, lastScan{}
+			askers, announced = l.moreAskers(asker), slog.LevelDebug
 		case <-period.C:
 			announced = slog.LevelInfo
 		case <-presented:
@@ -152,13 +151,6 @@ func (l *localTree) answer(ctx context.Context, askers []chan<- scanned, scan *f
 func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree.Scan {
 	l.log.Log(ctx, level, "Starting.")
 	began := time.Now()
-	finished := func(scan *filetree.Scan) {
-		l.log.Log(ctx, level, fmt.Sprintf("Finished in %.3fs. Calculated metadata of %d files.", time.Since(began).Seconds(), scan.Manifest.Len()))
-	}
-	if l.last.isCurrent(l.tree, 0) {
-		finished(l.last.scan)
-		return l.last.scan
-	}
 	scan, err := l.tree.Scan(ctx)
 	if ctx.Err() != nil {
 		return nil
@@ -173,7 +165,6 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree
 	l.obstacles.note(nil, l.scanObstacle(scan))
 	l.cfg.Metrics.Add(hashedBytesTotal, scan.HashedBytes)
 	l.throttle.after(scan.HashedBytes)
-	l.last = lastScan{}
 	next := l.gate.pass(ctx, scan)
 	if next == nil {
 		return nil
@@ -184,10 +175,7 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree
 	} else {
 		l.accept(next)
 	}
-	if len(next.withheld) == 0 {
-		l.last = lastScan{scan, began}
-	}
-	finished(scan)
+	l.log.Log(ctx, level, fmt.Sprintf("Finished in %.3fs. Calculated metadata of %d files.", time.Since(began).Seconds(), scan.Manifest.Len()))
 	return scan
 }
 
@@ -215,13 +203,13 @@ func (l *localTree) accept(next *generation) *generation {
 	defer l.mu.Unlock()
 	next.number = 1
 	if old := l.current; old != nil {
-		if old.manifest.Sum() == next.manifest.Sum() && maps.Equal(next.withheld, old.withheld) && len(next.standIns) == len(old.standIns) {
+		if old.manifest.Fingerprint() == next.manifest.Fingerprint() && maps.Equal(next.withheld, old.withheld) && len(next.standIns) == len(old.standIns) {
 			return old
 		}
 		next.number = old.number + 1
 	}
 	l.current = next
-	l.cfg.States.Set(l.cfg.Node, ownRows(l.cfg.Node, next))
+	l.cfg.States.Set(l.cfg.Node, next.manifest, otherRows(next, manifest.Difference{}, nil))
 	l.recordLocked()
 	l.cfg.Metrics.Set(manifestFiles, float64(next.manifest.Len()))
 	l.absent.refresh(next)
@@ -240,7 +228,7 @@ func (l *localTree) recordLocked() {
 	}
 	l.cfg.States.SetNode(filestate.NodeState{
 		Node: l.cfg.Node, Role: "master", Version: l.cfg.Release.Get().String(), Connected: true, ConnectedSince: l.started,
-		LastCheck: g.at, LastSync: g.at, InStepSince: g.at, Files: g.manifest.Len(), ManifestSum: g.manifest.Sum(),
+		LastCheck: g.at, LastSync: g.at, InStepSince: g.at, Files: g.manifest.Len(), ManifestSum: g.manifest.Fingerprint(),
 	})
 }
 

@@ -74,18 +74,19 @@ func IsUserFile(file string) bool {
 
 // tallies counts the deleted and emptied files of each synchronised directory and of
 // each group. A file that was renamed within its synchronised directory doesn't count
-// as deleted.
-func tallies(before, now *manifest.Manifest) map[string]tally {
+// as deleted. Directories without losses are left out, and the count of a directory's files stops
+// once its losses are no more than ratio.
+func tallies(before, now *manifest.Manifest, ratio float64) map[string]tally {
 	type content struct {
 		dir    string
 		digest manifest.Digest
 	}
-	added := map[content]int{}
-	for _, e := range manifest.Compare(before, now).Extra {
+	added, diff := map[content]int{}, manifest.Compare(before, now)
+	for _, e := range diff.Extra {
 		added[content{e.ItemKey, e.Digest}]++
 	}
 	byDir := map[string]tally{}
-	for _, old := range before.Entries() {
+	for _, old := range slices.Concat(diff.Missing, diff.Shared) {
 		if !IsUserFile(old.Path) {
 			continue
 		}
@@ -99,10 +100,21 @@ func tallies(before, now *manifest.Manifest) map[string]tally {
 			emptied = 1
 		}
 		for _, dir := range []string{old.ItemKey, groupOf(old.Path)} {
-			if t := byDir[dir]; dir != "" {
-				byDir[dir] = tally{t.files + 1, t.gone + gone, t.emptied + emptied}
+			if t := byDir[dir]; dir != "" && gone+emptied > 0 {
+				byDir[dir] = tally{0, t.gone + gone, t.emptied + emptied}
 			}
 		}
+	}
+	for dir, t := range byDir {
+		for e := range before.WithPrefix(dir) {
+			if !IsUserFile(e.Path) || e.ItemKey != dir && groupOf(e.Path) != dir {
+				continue
+			}
+			if t.files++; float64(t.gone+t.emptied) <= ratio*float64(t.files) {
+				break
+			}
+		}
+		byDir[dir] = t
 	}
 	return byDir
 }
@@ -114,7 +126,7 @@ func tallies(before, now *manifest.Manifest) map[string]tally {
 //   - many groups are deleted at once;
 //   - the group held most of all synchronised files.
 func findLosses(before, now *manifest.Manifest, ratio float64, exists func(dir string) bool) losses {
-	byDir, found := tallies(before, now), losses{}
+	byDir, found := tallies(before, now, ratio), losses{}
 	shared, groups := byDir[sharedDir], 0
 	for dir, t := range byDir {
 		if groupOf(dir) != "" && t.gone+t.emptied > 0 {
@@ -149,8 +161,8 @@ func isFirstMerge(before, now *manifest.Manifest, group string) bool {
 // before, as after deploying files under new names.
 func isReplacement(before, now *manifest.Manifest, dir string) bool {
 	filled := func(m *manifest.Manifest) (n int) {
-		for _, e := range m.Entries() {
-			if strings.HasPrefix(e.Path, dir) && IsUserFile(e.Path) && e.Digest != emptyDigest {
+		for e := range m.WithPrefix(dir) {
+			if IsUserFile(e.Path) && e.Digest != emptyDigest {
 				n++
 			}
 		}

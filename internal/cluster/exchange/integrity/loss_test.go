@@ -12,7 +12,7 @@ import (
 // filesIn returns a manifest of the names below dir, plus three unrelated files. A
 // file's content is its name, unless given as NAME=CONTENT.
 func filesIn(dir, names string) *manifest.Manifest {
-	files := edits{}
+	files := manifest.Edits{}
 	for word := range strings.FieldsSeq(names) {
 		name, content, given := strings.Cut(word, "=")
 		if !given {
@@ -23,7 +23,7 @@ func filesIn(dir, names string) *manifest.Manifest {
 	for _, name := range []string{"x/1", "x/2", "x/3"} {
 		files[name] = &manifest.Entry{Path: name, ItemKey: "x/"}
 	}
-	return files.apply(manifest.Empty())
+	return manifest.Empty().With(files)
 }
 
 func TestFindLosses(t *testing.T) {

@@ -124,12 +124,13 @@ type masterSession struct {
 	m        *Master
 	s        *session.Session
 	limit    sizeLimit
-	arrival  sync.Once         // calls c.arrived at the start of run or of the first check, whichever comes first
-	changed  chan struct{}     // signalled when the master's files change
-	failing  logging.Recurring // logs failed integrity checks without repeating itself
-	unsent   logging.Recurring // logs packages that couldn't be sent, without repeating itself
-	leftOut  logging.Recurring // files that are too large or unreadable
-	unsteady atomic.Int32      // number of consecutive packages from which files had to be left out
+	arrival  sync.Once                  // calls c.arrived at the start of run or of the first check, whichever comes first
+	changed  chan struct{}              // signalled when the master's files change
+	syncs    chan func(context.Context) // the sync that a fingerprint has started, which run carries out
+	failing  logging.Recurring          // logs failed integrity checks without repeating itself
+	unsent   logging.Recurring          // logs packages that couldn't be sent, without repeating itself
+	leftOut  logging.Recurring          // files that are too large or unreadable
+	unsteady atomic.Int32               // number of consecutive packages from which files had to be left out
 
 	historyTold sync.Once
 
@@ -143,7 +144,11 @@ type masterSession struct {
 	node       filestate.NodeState
 	recorded   snapshotID        // identifies the file states last passed to States.Set; zero if out of sync
 	failed     map[string]string // files that the worker refused or couldn't apply: the reason, by path
-	pending    *pendingSync      // how the worker's files differ from the master's; nil while in step
+	// theirs is the worker's manifest at its last check, and sent are the changes that it got since.
+	// theirs is nil if it is unknown, or if the worker sends no fingerprints.
+	theirs  *manifest.Manifest
+	sent    manifest.Difference
+	pending *pendingSync // how the worker's files differ from the master's; nil while in step
 }
 
 // snapshotID identifies a set of file states that was passed to States.Set, so that the
@@ -153,11 +158,12 @@ type snapshotID struct{ generation, epoch uint64 }
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &masterSession{m: m, s: s, changed: make(chan struct{}, 1)}
+	c := &masterSession{m: m, s: s, changed: make(chan struct{}, 1), syncs: make(chan func(context.Context), 1)}
 	c.limit = sizeLimit{current: m.cfg.MaxZip, min: m.cfg.MinZip, max: m.cfg.MaxZip, tolerance: m.cfg.Tolerance, timeout: m.cfg.ReceiveTimeout}
 	mux.Handle(cmdPermission, c.permission)
 	mux.HandleDelivery(cmdCheck, c.check)
 	mux.Handle(cmdDigest, c.digest)
+	mux.Handle(cmdFingerprint, c.fingerprint)
 	mux.Handle(cmdFailed, c.report)
 	return c.run
 }
@@ -179,6 +185,8 @@ func (c *masterSession) run(ctx context.Context) {
 					c.s.Log().Debug("change not announced", "error", err)
 				}
 			}
+		case send := <-c.syncs:
+			send(ctx)
 		case <-ctx.Done():
 			return
 		}
@@ -247,28 +255,35 @@ func (c *masterSession) check(ctx context.Context, d *session.Delivery) {
 		log.Debug("The master hasn't scanned its files yet.")
 		return
 	}
-	diff, files, err := c.compare(ctx, upload, g)
+	theirs, err := c.readManifest(ctx, upload)
 	if err != nil {
 		c.checkFailed(ctx, log, fmt.Errorf("compare metadata: %w", err))
 		return
 	}
-	c.checked(began)
-	c.failing.Recovered(log, "Checks of this worker work again.")
-	verdict := "Sync not required."
-	if !diff.Empty() {
-		verdict = "Sync required."
-	}
-	log.Info(fmt.Sprintf("Finished in %.3fs. Received metadata of %d files. %s", time.Since(began).Seconds(), files, verdict))
-	if !diff.Empty() {
-		recordRound(c.m.cfg.Metrics, "required", time.Since(began))
-		c.sync(ctx, g, diff)
+	if diff := c.compare(log, g, theirs, began); !diff.Empty() {
+		c.sync(ctx, g, theirs, diff)
 		return
 	}
-	c.inStep(g)
-	recordRound(c.m.cfg.Metrics, "in_step", time.Since(began))
 	if _, err := c.s.Request(ctx, cmdInStep, nil); err != nil && ctx.Err() == nil {
 		log.Error("Error in synchronization process: " + logging.Quote(err.Error()))
 	}
+}
+
+// compare returns how a worker's files differ from the master's files in g. It logs and records
+// the outcome of the check.
+func (c *masterSession) compare(log *slog.Logger, g *generation, theirs *manifest.Manifest, began time.Time) manifest.Difference {
+	diff := g.spare(manifest.Compare(g.manifest, theirs).SpareItems(c.m.cfg.Items))
+	c.remember(theirs, manifest.Difference{})
+	c.checked(began)
+	c.failing.Recovered(log, "Checks of this worker work again.")
+	verdict, outcome := "Sync required.", "required"
+	if diff.Empty() {
+		verdict, outcome = "Sync not required.", "in_step"
+		c.inStep(g)
+	}
+	log.Info(fmt.Sprintf("Finished in %.3fs. Received metadata of %d files. %s", time.Since(began).Seconds(), theirs.Len(), verdict))
+	recordRound(c.m.cfg.Metrics, outcome, time.Since(began))
+	return diff
 }
 
 func (c *masterSession) checkFailed(ctx context.Context, log *slog.Logger, err error) {
@@ -285,20 +300,18 @@ func (c *masterSession) checkFailed(ctx context.Context, log *slog.Logger, err e
 	c.failing.Fail(log, slog.LevelError, "Error in synchronization process: "+logging.Quote(err.Error()))
 }
 
-// compare reads a worker's file list and compares it with the master's files in g. It
-// returns the difference and the number of files that the worker has.
-func (c *masterSession) compare(ctx context.Context, u *session.Upload, g *generation) (manifest.Difference, int, error) {
+// readManifest reads and validates a worker's file list.
+func (c *masterSession) readManifest(ctx context.Context, u *session.Upload) (*manifest.Manifest, error) {
 	theirs, err := readMetadata(ctx, u, c.m.cfg.Limits)
 	if err != nil {
-		return manifest.Difference{}, 0, err
+		return nil, err
 	}
 	for _, e := range theirs.Entries() {
 		if err := c.m.cfg.Items.Check(e); err != nil && !isOddlyNamed(c.m.cfg.Items, e) {
-			return manifest.Difference{}, 0, err
+			return nil, err
 		}
 	}
-	diff := manifest.Compare(g.manifest, theirs).SpareItems(c.m.cfg.Items)
-	return g.spare(diff), theirs.Len(), nil
+	return theirs, nil
 }
 
 // isOddlyNamed reports whether an entry is inside a synchronised directory and invalid
@@ -311,52 +324,8 @@ func isOddlyNamed(items manifest.Items, e manifest.Entry) bool {
 		manifest.CheckPath(e.Path) != nil
 }
 
-// digest compares a Testudo worker's manifest digest with the master's. The reply is
-// "in step", "differs" or "busy".
-func (c *masterSession) digest(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
-	c.arrival.Do(c.arrived)
-	sum, err := manifest.ParseDigest(string(payload))
-	if err != nil {
-		return session.Reply{}, fmt.Errorf("digest: %w", err)
-	}
-	// Send the history (the ledger's ID) first. A worker that is found in step before it
-	// has received the history would delete its saved one.
-	c.tellHistory(ctx)
-	began := time.Now()
-	g := c.m.local.latest()
-	c.mu.Lock()
-	free := c.freeLocked()
-	c.mu.Unlock()
-	switch {
-	case g == nil || !free:
-		return session.OK(answerBusy), nil
-	case g.manifest.Sum() != sum:
-		// If the master is holding back some files, the worker keeps its own versions
-		// of them, so its digest can differ although nothing needs to be sent. In that
-		// case, don't mark the worker as out of sync if its last check found it in sync
-		// with g.
-		if len(g.withheld) == 0 || !c.wasInStep(g) {
-			c.differs(g)
-		}
-		return session.OK(answerDiffers), nil
-	}
-	c.checked(began)
-	log := c.s.Log().With(logging.Task(taskCheck))
-	log.Info("Starting.")
-	log.Info(fmt.Sprintf("Finished in %.3fs. Received metadata of %d files. Sync not required.", 0.0, g.manifest.Len()))
-	recordRound(c.m.cfg.Metrics, "in_step", 0)
-	c.inStep(g)
-	return session.OK(answerInStep), nil
-}
-
-const (
-	answerInStep  = "in step"
-	answerDiffers = "differs"
-	answerBusy    = "busy"
-)
-
 // sync sends a worker its missing and changed files and the list of files to delete.
-func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.Difference) {
+func (c *masterSession) sync(ctx context.Context, g *generation, theirs *manifest.Manifest, diff manifest.Difference) {
 	log := c.s.Log().With(logging.Task(taskSync))
 	log.Info("Starting.")
 	began := time.Now()
@@ -380,6 +349,7 @@ func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.D
 	}
 	if len(p.leftOut) > known {
 		c.recordLeftOut(p.leftOut)
+		c.m.local.tree.Invalidate(slices.Collect(maps.Keys(p.leftOut))...) // in case the watch has missed their change
 	}
 	if err == nil || len(p.leftOut) > 0 {
 		c.warn(log, p)
@@ -392,6 +362,7 @@ func (c *masterSession) sync(ctx context.Context, g *generation, diff manifest.D
 		c.refused(err, p)
 		c.syncFailed(ctx, log, err)
 	} else {
+		c.remember(theirs, p.sent())
 		c.synced(began)
 	}
 	log.Info(fmt.Sprintf("Finished in %.3fs.", time.Since(began).Seconds()))

@@ -11,7 +11,6 @@ import (
 
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/filetree"
-	"testudo/internal/files/manifest"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -82,7 +81,7 @@ func (l *localTree) scanObstacle(scan *filetree.Scan) obstacle {
 	g := l.latest()
 	for _, dir := range scan.Directories {
 		_, isItem := l.cfg.Items.Lookup(dir.Path + "/")
-		if isItem || g != nil && slices.ContainsFunc(g.manifest.Entries(), func(e manifest.Entry) bool { return isBelow(e.Path, []string{dir.Path}) }) {
+		if isItem || g != nil && hasFiles(g.manifest, dir.Path) {
 			return obstacle{err: fmt.Errorf("read %s: %w", dir.Path, dir.Err)}
 		}
 	}

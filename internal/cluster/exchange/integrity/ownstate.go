@@ -47,7 +47,7 @@ func (c *workerSession) connected() (left func()) {
 func (l *ownState) inStep(own *manifest.Manifest) {
 	now := time.Now()
 	l.update(func(n *filestate.NodeState) {
-		n.LastCheck, n.Files, n.ManifestSum = now, own.Len(), own.Sum()
+		n.LastCheck, n.Files, n.ManifestSum = now, own.Len(), own.Fingerprint()
 		if n.Connected && n.InStepSince.IsZero() {
 			n.InStepSince = now
 		}

@@ -66,11 +66,15 @@ func decodeRecord(r *ledger.Record) (e manifest.Entry, content []byte, err error
 	return e, content, nil
 }
 
+// maxRecent is the largest size of committedFiles.recent.
+const maxRecent = 128
+
 // committedFiles is an immutable snapshot of the ledger's files, so a package for a worker
 // stays consistent while later generations are committed.
 type committedFiles struct {
 	manifest *manifest.Manifest
 	inline   map[string][]byte // file contents stored inline in the records, by path
+	recent   map[string][]byte // later changes of inline, so that a commit needn't copy it; nil for no content
 	contents ledger.Contents
 }
 
@@ -106,7 +110,11 @@ func readCommitted(lease ledger.Lease, items manifest.Items) (*committedFiles, e
 
 // open returns a reader for the content of the committed file e.
 func (f *committedFiles) open(ctx context.Context, e manifest.Entry) (io.ReadCloser, error) {
-	if content, ok := f.inline[e.Path]; ok {
+	content, changed := f.recent[e.Path]
+	if !changed {
+		content = f.inline[e.Path]
+	}
+	if content != nil {
 		return io.NopCloser(bytes.NewReader(content)), nil
 	}
 	return f.contents.Open(ctx, e.Digest)
@@ -114,12 +122,18 @@ func (f *committedFiles) open(ctx context.Context, e manifest.Entry) (io.ReadClo
 
 // after returns the set of files that results from committing p.
 func (f *committedFiles) after(p *proposal) *committedFiles {
-	next := &committedFiles{manifest: p.edits.apply(f.manifest), inline: maps.Clone(f.inline), contents: f.contents}
+	next := &committedFiles{manifest: f.manifest.With(p.edits), inline: f.inline, recent: map[string][]byte{}, contents: f.contents}
+	maps.Copy(next.recent, f.recent)
 	for _, c := range p.changes {
-		delete(next.inline, c.Key)
-		if !c.Delete && c.Content.IsZero() {
-			next.inline[c.Key] = c.Value[1+recordHeader:]
+		if next.recent[c.Key] = nil; !c.Delete && c.Content.IsZero() {
+			next.recent[c.Key] = c.Value[1+recordHeader:]
 		}
+	}
+	if len(next.recent) > maxRecent {
+		next.inline = maps.Clone(f.inline)
+		maps.Copy(next.inline, next.recent)
+		maps.DeleteFunc(next.inline, func(_ string, content []byte) bool { return content == nil })
+		next.recent = nil
 	}
 	return next
 }
@@ -135,7 +149,7 @@ func (f *committedFiles) changesTo(g *generation) manifest.Difference {
 // proposal is one commit that is being prepared.
 type proposal struct {
 	changes   []ledger.Change
-	edits     edits             // the same changes, as edits to a manifest
+	edits     manifest.Edits    // the same changes, as edits to a manifest
 	unsettled map[string]string // files left out because they have changed since the scan: path to reason
 	inline    int64             // total bytes of file content embedded in the changes
 }
@@ -147,7 +161,7 @@ var errUnsettled = errors.New(reasonChanged)
 // changed files, and puts the large ones into the ledger's content store.
 func (l *localTree) propose(ctx context.Context, base *committedFiles, g *generation) (*proposal, error) {
 	d := base.changesTo(g)
-	p := &proposal{edits: edits{}, unsettled: map[string]string{}}
+	p := &proposal{edits: manifest.Edits{}, unsettled: map[string]string{}}
 	for _, e := range d.Extra {
 		p.changes, p.edits[e.Path] = append(p.changes, ledger.Delete(ledger.Files, e.Path)), nil
 	}

@@ -49,6 +49,7 @@ func TestMaster_WorkerThatCannotBeCheckedIsBehind(t *testing.T) {
 		master.Remove("queue/cluster/1")
 		master.Write("queue/cluster/1", "in the way")
 		master.Write("etc/rules/a.xml", "b")
+		c.Node("1").Write("etc/rules/a.xml", "c") // the master can't know this without an upload
 		time.Sleep(inStep)
 		if st, _ := master.Master.Status("1"); !st.Problem.Exists() || !st.InStepSince.IsZero() {
 			t.Errorf("status: %+v", st)

@@ -44,7 +44,7 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 	}
 	first := c.mayHaveLostData()
 	d := w.assess(own, stage, diff, first)
-	if d.files.Len() == 0 || !first && !d.most || d.files.Sum() == w.rescued {
+	if d.files.Len() == 0 || !first && !d.most || d.files.Fingerprint() == w.rescued {
 		return nil
 	}
 	// Decide whether to alert the operator to a large loss. A worker without keys is new,
@@ -64,7 +64,7 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 		log.Warn("Can't save the files that the master deletes or replaces; continuing without a copy.", "error", err)
 		return nil
 	}
-	w.rescued = d.files.Sum()
+	w.rescued = d.files.Fingerprint()
 	text := fmt.Sprintf("The master removes data from this node (agent keys: %d, files deleted: %d, replaced: %d). The old versions are saved in %s",
 		d.keys, d.deleted, d.files.Len()-d.deleted, name)
 	if tooLarge > 0 {
@@ -108,12 +108,9 @@ func (w *Worker) forgetLoss() {
 // assess therefore compares them only for the first package of a connection, or if
 // client.keys shrinks by more than half.
 func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff manifest.Difference, first bool) (d damage) {
-	doomed, changes, shrinks := edits{}, edits{}, false
+	doomed, shrinks := manifest.Edits{}, false
 	for i, e := range slices.Concat(diff.Extra, diff.Shared, diff.Missing) {
 		deleted := i < len(diff.Extra)
-		if changes[e.Path] = &e; deleted {
-			changes[e.Path] = nil
-		}
 		switch old, had := own.Lookup(e.Path); {
 		case !had:
 		case e.Path == layout.Keys && (first || stage.Size(layout.Keys) < old.Size/2):
@@ -128,8 +125,8 @@ func (w *Worker) assess(own *manifest.Manifest, stage *filetree.Stage, diff mani
 			}
 		}
 	}
-	d.files = doomed.apply(manifest.Empty())
-	d.most = d.most || shrinks && len(findLosses(own, changes.apply(own), 0.5, func(string) bool { return false })) > 0
+	d.files = manifest.Empty().With(doomed)
+	d.most = d.most || shrinks && len(findLosses(own, own.With(diff.Edits()), 0.5, func(string) bool { return false })) > 0
 	return d
 }
 

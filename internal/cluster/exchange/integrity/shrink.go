@@ -1,7 +1,6 @@
 package integrity
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -13,7 +12,6 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
-	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
@@ -42,28 +40,21 @@ type shrinkGuard struct {
 	log         *slog.Logger
 
 	accepted *manifest.Manifest
-	lost     losses // losses found by the previous scan; nil before the first scan
-	keysLost bool   // client.keys lost all its keys, and isn't sent to the workers
-	saved    manifest.Digest
+	lost     losses       // losses found by the previous scan; nil before the first scan
+	keysLost bool         // client.keys lost all its keys, and isn't sent to the workers
+	file     manifestFile // stores accepted
 	unsaved  logging.Recurring
 }
 
 // load reads the last accepted manifest from disk. A missing file is no error.
 func (g *shrinkGuard) load() error {
-	g.accepted = manifest.Empty()
-	f, err := g.home.Open(acceptedFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
+	g.accepted, g.file = manifest.Empty(), manifestFile{home: g.home, name: acceptedFile}
+	m, err := g.file.load()
+	if err == nil {
+		g.accepted, g.keysLost = m, g.exists(keysLostFile)
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	defer f.Close()
-	m, err := manifest.Read(f, manifest.Limits{})
-	if err != nil {
-		return &fs.PathError{Op: "read", Path: acceptedFile, Err: err}
-	}
-	g.accepted, g.saved, g.keysLost = m, m.Sum(), g.exists(keysLostFile)
 	return nil
 }
 
@@ -81,22 +72,16 @@ func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
 	if len(notes) == 0 {
 		return
 	}
-	done := make(map[string]bool, len(notes))
+	done, removed := map[string]bool{}, manifest.Edits{}
 	for _, note := range notes {
-		done[note.Path] = false
-	}
-	removed := edits{}
-	for _, old := range g.accepted.Entries() {
-		if e, there := now.Lookup(old.Path); there && e.Digest != emptyDigest {
-			continue
-		}
-		for _, name := range []string{old.Path, path.Clean(groupOf(old.Path))} {
-			if _, announced := done[name]; announced {
-				removed[old.Path], done[name] = nil, true
+		for old := range g.accepted.WithPrefix(note.Path) {
+			e, there := now.Lookup(old.Path)
+			if (!there || e.Digest == emptyDigest) && (note.Path == old.Path || note.Path+"/" == groupOf(old.Path)) {
+				removed[old.Path], done[note.Path] = nil, true
 			}
 		}
 	}
-	g.accepted = removed.apply(g.accepted)
+	g.accepted = g.accepted.With(removed)
 	for _, note := range notes {
 		if done[note.Path] || time.Since(note.Time).Abs() > noteAge {
 			_ = note.Discard(g.home) // on failure, the next scan tries again
@@ -155,7 +140,7 @@ func hasKeys(m *manifest.Manifest) bool {
 // that the workers keep their copies. It returns the paths of those files, each with
 // the reason.
 func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[string]string) {
-	held, undone := map[string]string{}, edits{}
+	held, undone := map[string]string{}, manifest.Edits{}
 	diff := manifest.Compare(g.accepted, now)
 	for _, old := range slices.Concat(diff.Missing, diff.Shared) {
 		e, there := now.Lookup(old.Path)
@@ -169,7 +154,7 @@ func (g *shrinkGuard) accept(now *manifest.Manifest, lost losses) (held map[stri
 			undone[e.Path] = nil
 		}
 	}
-	g.accepted = undone.apply(now)
+	g.accepted = now.With(undone)
 	return held
 }
 
@@ -183,16 +168,12 @@ func (g *shrinkGuard) save() {
 	case !g.keysLost && marked:
 		err = g.home.Remove(keysLostFile)
 	}
-	if err == nil && (g.accepted.Sum() != g.saved || !g.exists(acceptedFile)) {
-		var buf bytes.Buffer
-		if err = g.accepted.WriteJSON(&buf); err == nil {
-			err = atomicfile.Write(g.home, acceptedFile, buf.Bytes(), atomicfile.Options{Mode: 0o640, UID: -1, GID: -1})
-		}
+	if err == nil {
+		err = g.file.save(g.accepted)
 	}
 	if err != nil {
 		g.unsaved.Fail(g.log, slog.LevelError, "Can't save the accepted state of the files: "+err.Error())
 		return
 	}
 	g.unsaved.Recovered(g.log, "Saving the accepted state of the files works again.")
-	g.saved = g.accepted.Sum()
 }

@@ -1,7 +1,6 @@
 package integrity
 
 import (
-	"iter"
 	"slices"
 	"testing"
 
@@ -19,18 +18,8 @@ func TestSnapshot_ListsChangingFileOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := &generation{number: 1, manifest: m, withheld: map[string]string{"etc/rules/a": "changing", "etc/rules/aa": "denied"}}
-	for name, snapshot := range map[string]iter.Seq[filestate.Row]{
-		"own": ownRows("n", g), "a worker's": snapshotOf("n", g, manifest.Difference{}, nil),
-	} {
-		rows := slices.Collect(snapshot)
-		if len(rows) != 3 {
-			t.Errorf("%s: %d rows, want 3", name, len(rows))
-		}
-		for i := 1; i < len(rows); i++ {
-			if rows[i-1].File >= rows[i].File {
-				t.Errorf("%s: %s is followed by %s", name, rows[i-1].File, rows[i].File)
-			}
-		}
+	if rows := slices.Collect(otherRows(g, manifest.Difference{}, nil)); len(rows) != 1 || rows[0].File != "etc/rules/aa" {
+		t.Errorf("rows besides the manifest's: %v", rows)
 	}
 }
 
@@ -47,16 +36,15 @@ func TestSnapshot_OfADifference(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := &generation{number: 1, manifest: ours, withheld: map[string]string{"e": "denied"}}
-	snapshot := snapshotOf("w", g, manifest.Compare(ours, theirs), map[string]string{"h": "full", "b": "not asked for", "c": "busy"})
+	snapshot := otherRows(g, manifest.Compare(ours, theirs), map[string]string{"h": "full", "b": "not asked for", "c": "busy"})
 	want := []filestate.Row{
-		{Node: "w", File: "a", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},
-		{Node: "w", File: "b", State: filestate.Synchronized, Digest: manifest.Digest{1}},
-		{Node: "w", File: "c", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}, Reason: "busy"},
-		{Node: "w", File: "d", State: filestate.Pending, Digest: manifest.Digest{1}},
-		{Node: "w", File: "e", State: filestate.Failed, Reason: "denied"},
-		{Node: "w", File: "f", State: filestate.Pending, Digest: manifest.Digest{1}},
-		{Node: "w", File: "h", State: filestate.Failed, Digest: manifest.Digest{1}, Reason: "full"},
-		{Node: "w", File: "i", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},
+		{File: "a", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},
+		{File: "c", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}, Reason: "busy"},
+		{File: "d", State: filestate.Pending, Digest: manifest.Digest{1}},
+		{File: "e", State: filestate.Failed, Reason: "denied"},
+		{File: "f", State: filestate.Pending, Digest: manifest.Digest{1}},
+		{File: "h", State: filestate.Failed, Digest: manifest.Digest{1}, Reason: "full"},
+		{File: "i", State: filestate.ToBeDeleted, Digest: manifest.Digest{1}},
 	}
 	for range 2 { // a snapshot may be iterated repeatedly or partly
 		for range snapshot {

@@ -3,6 +3,7 @@ package integrity
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 
 	"testudo/internal/files/filetree"
@@ -40,7 +41,8 @@ func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff ma
 	if replacesKeys && len(changes) == 1 && !w.ahead.isEdited(own) {
 		return nil
 	}
-	scan, err := w.tree.Scan(ctx) // rescan: a file may have been edited since the last check
+	w.tree.Invalidate(slices.Collect(maps.Keys(diff.Edits()))...) // a file may have been edited since the last check
+	scan, err := w.tree.Scan(ctx)
 	if err != nil {
 		return err
 	}
@@ -48,7 +50,7 @@ func (c *workerSession) saveEdits(ctx context.Context, log *slog.Logger, diff ma
 	if keys, there := scan.Manifest.Lookup(layout.Keys); there && replacesKeys && w.ahead.isEdited(scan.Manifest) {
 		found.written = append(found.written, keys)
 	}
-	if sum := scan.Manifest.Sum(); len(found.written)+len(found.deleted) > 0 && sum != w.undone {
+	if sum := scan.Manifest.Fingerprint(); len(found.written)+len(found.deleted) > 0 && sum != w.undone {
 		undoer{home: w.cfg.Home, tree: w.tree, log: log}.save(found, master)
 		w.undone = sum
 	}
@@ -61,21 +63,12 @@ func (w *Worker) recordReceived(diff manifest.Difference, problems []filetree.Pr
 	if _, ok := w.standby(); !ok {
 		return
 	}
-	changes := edits{}
-	for i, e := range slices.Concat(diff.Extra, diff.Shared, diff.Missing) {
-		if !isEditable(e.Path) {
-			continue
-		}
-		if changes[e.Path] = &e; i < len(diff.Extra) {
-			changes[e.Path] = nil
-		}
-	}
+	changes := diff.Edits()
+	maps.DeleteFunc(changes, func(file string, _ *manifest.Entry) bool { return !isEditable(file) })
 	for _, p := range problems {
 		delete(changes, p.Path)
 	}
-	if received := w.received.get(); received != nil && len(changes) > 0 {
-		w.received.set(changes.apply(received))
-	}
+	w.received.update(changes)
 }
 
 // recordBaseline updates the baseline once own equals the master's files. On a plain worker

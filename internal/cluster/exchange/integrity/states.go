@@ -19,7 +19,7 @@ import (
 
 // arrived records that the worker has connected.
 func (c *masterSession) arrived() {
-	c.m.local.absent.returned(c.s.Name())
+	c.remember(c.m.local.absent.returned(c.s.Name()), manifest.Difference{})
 	w := c.s.Worker()
 	address := c.s.RemoteAddr().String()
 	if host, _, err := net.SplitHostPort(address); err == nil {
@@ -56,12 +56,12 @@ func (c *masterSession) inStep(g *generation) {
 	c.failed, c.pending, c.behind = nil, nil, time.Time{}
 	c.faults.Clear()
 	n := &c.node
-	n.Version, n.LastCheck, n.Files, n.ManifestSum = c.s.Worker().Version, now, g.manifest.Len(), g.manifest.Sum()
+	n.Version, n.LastCheck, n.Files, n.ManifestSum = c.s.Worker().Version, now, g.manifest.Len(), g.manifest.Fingerprint()
 	if shows := (snapshotID{g.number, c.m.cfg.States.Epoch()}); c.recorded != shows {
 		c.recorded = shows
 		n.InStepSince = now
 		n.Lag = now.Sub(latest(g.at, n.ConnectedSince))
-		c.m.cfg.States.Set(n.Node, snapshotOf(n.Node, g, manifest.Difference{}, nil))
+		c.m.cfg.States.Set(n.Node, g.manifest, otherRows(g, manifest.Difference{}, nil))
 	}
 	c.m.cfg.States.SetNode(*n)
 	member.RecordLag(c.m.cfg.Metrics, n.Node, true, n.Lag)
@@ -131,7 +131,7 @@ func (c *masterSession) recordPendingLocked() {
 		why = make(map[string]string, len(c.pending.leftOut))
 	}
 	maps.Copy(why, c.pending.leftOut)
-	c.m.cfg.States.Set(c.node.Node, snapshotOf(c.node.Node, c.pending.generation, c.pending.difference, why))
+	c.m.cfg.States.Set(c.node.Node, c.pending.generation.manifest, otherRows(c.pending.generation, c.pending.difference, why))
 }
 
 // recordLeftOut records the files that turned out to be unsendable, with the reasons.

@@ -29,17 +29,17 @@ func (g *growing) Scan(context.Context) (*filetree.Scan, error) {
 	return &filetree.Scan{Manifest: m, HashedBytes: g.size}, err
 }
 
-func (*growing) Quiet(time.Time) bool { return false }
-
 func (*growing) Watch(ctx context.Context, changed chan<- struct{}) error {
 	return restlessTree{every: 2 * settleDelay, span: time.Hour}.Watch(ctx, changed)
 }
 
+func (*growing) Invalidate(...string) {}
+
 type noStates struct{}
 
-func (noStates) Set(string, iter.Seq[filestate.Row]) {}
-func (noStates) SetNode(filestate.NodeState)         {}
-func (noStates) Epoch() uint64                       { return 0 }
+func (noStates) Set(string, *manifest.Manifest, iter.Seq[filestate.Row]) {}
+func (noStates) SetNode(filestate.NodeState)                             {}
+func (noStates) Epoch() uint64                                           { return 0 }
 
 // Small changes trigger a scan at once. A large file that keeps changing is scanned
 // less often, but at least once a second.

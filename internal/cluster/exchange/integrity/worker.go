@@ -84,7 +84,7 @@ type Worker struct {
 func NewWorker(cfg WorkerConfig, tree Tree) *Worker {
 	return &Worker{
 		cfg: cfg, tree: tree, wake: make(chan struct{}, 1), ahead: aheadTracker{Ahead: cfg.Ahead}, state: ownState{states: cfg.States},
-		received: baseline{home: cfg.Home, log: cfg.Log},
+		received: baseline{file: manifestFile{home: cfg.Home, name: baselineFile}, log: cfg.Log},
 	}
 }
 
@@ -114,7 +114,7 @@ type workerSession struct {
 	mu         sync.Mutex
 	history    string             // sent by an elected master
 	applying   int                // number of packages announced or being applied
-	asked      time.Time          // start of the latest check that sent metadata
+	asked      time.Time          // start of the latest check that sent metadata or a fingerprint
 	waiting    bool               // the master hasn't answered "no differences" to the latest metadata yet
 	own        *manifest.Manifest // the manifest last sent to the master
 	encoded    []byte             // cached package that contains our manifest, as sent to the master
@@ -183,12 +183,13 @@ func (c *workerSession) check(ctx context.Context) (busy bool) {
 	}
 	answer := answerDiffers
 	if err == nil && quick {
-		answer, err = c.compareDigest(ctx, own)
+		answer, err = c.compareDigest(ctx, own, began)
 	}
 	switch {
 	case ctx.Err() != nil:
 	case err == nil && answer == answerInStep:
 		c.recordInStep(log, own, began)
+	case err == nil && answer == answerSending:
 	case err == nil && answer == answerBusy:
 		log.Debug("Master didn't grant permission to start a new synchronization: busy")
 		return true
@@ -242,9 +243,16 @@ func (w *Worker) read(ctx context.Context, log *slog.Logger) (*manifest.Manifest
 }
 
 // compareDigest asks a Testudo master whether the manifests are equal, by sending only
-// a digest.
-func (c *workerSession) compareDigest(ctx context.Context, own *manifest.Manifest) (string, error) {
-	answer, err := c.s.Request(ctx, cmdDigest, []byte(own.Sum().String()))
+// a digest. A master that knows fingerprints may send a package in response.
+func (c *workerSession) compareDigest(ctx context.Context, own *manifest.Manifest, began time.Time) (string, error) {
+	command, digest := cmdDigest, own.Sum
+	if c.s.PeerHas(session.FeatureFingerprint) {
+		command, digest = cmdFingerprint, own.Fingerprint
+		c.mu.Lock()
+		c.asked, c.own, c.waiting = began, own, false // the package may arrive before the answer
+		c.mu.Unlock()
+	}
+	answer, err := c.s.Request(ctx, command, []byte(digest().String()))
 	return string(answer), err
 }
 
@@ -302,7 +310,7 @@ func (c *workerSession) recordInStep(log *slog.Logger, own *manifest.Manifest, b
 	w.ahead.inStep(own)
 	epoch := w.cfg.States.Epoch()
 	if w.recorded.Swap(own) != own || w.epoch.Swap(epoch) != epoch {
-		w.cfg.States.Set(w.cfg.Node, ownRows(w.cfg.Node, &generation{manifest: own}))
+		w.cfg.States.Set(w.cfg.Node, own, nil)
 	}
 	w.state.inStep(own)
 }

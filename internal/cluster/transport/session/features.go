@@ -4,6 +4,10 @@ package session
 // cancelled, and that short answers arrive in a single frame.
 const FeatureCalls = "calls"
 
+// FeatureFingerprint means that a worker may name its file list by a fingerprint (t_files), and gets
+// the master's changes without uploading the list.
+const FeatureFingerprint = "fingerprint"
+
 // Features that a node offers only in some roles or configurations
 // (docs/internals/extensions.md).
 const (

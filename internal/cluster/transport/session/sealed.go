@@ -36,7 +36,7 @@ func (s *sealing) init() { _, _ = rand.Read(s.seed[:]) } // never fails
 
 // capabilities returns the features that this node offers to its peer.
 func (s *Session) capabilities() Capabilities {
-	c := Capabilities{Features: []string{FeaturePush, FeatureDigest, FeatureLarge, FeatureAgents, FeatureCalls}}
+	c := Capabilities{Features: []string{FeaturePush, FeatureDigest, FeatureFingerprint, FeatureLarge, FeatureAgents, FeatureCalls}}
 	if s.mux != nil {
 		c.Features = append(c.Features, s.mux.features...)
 	}

@@ -1,0 +1,105 @@
+package integrity
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"maps"
+
+	"testudo/internal/files/manifest"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+)
+
+const (
+	changesSuffix = ".changes"
+	// changesHeader begins a file of changes. The fingerprint of the manifest that they apply to
+	// follows, then a line feed and the changes as a manifest.Difference.
+	changesHeader = "testudo changes 1 "
+	// A manifest of at least largeManifest entries is rewritten only after maxSavedChanges changes.
+	largeManifest, maxSavedChanges = 1024, 128
+)
+
+// manifestFile keeps a manifest on disk, in the format of files_metadata.json. The latest changes
+// of a large manifest are in a second file. Neither file is fsynced.
+type manifestFile struct {
+	home confine.Dir
+	name string
+
+	saved   *manifest.Manifest // the content of both files together; nil if unknown
+	base    manifest.Digest    // the fingerprint of the first file
+	changes manifest.Edits     // the content of the second file
+}
+
+// load returns the saved manifest, or nil and an error such as fs.ErrNotExist. It ignores changes
+// that are damaged or belong to another manifest.
+func (f *manifestFile) load() (*manifest.Manifest, error) {
+	file, err := f.home.Open(f.name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	m, err := manifest.Read(file, manifest.Limits{})
+	if err != nil {
+		return nil, &fs.PathError{Op: "read", Path: f.name, Err: err}
+	}
+	f.base, f.changes = m.Fingerprint(), manifest.Edits{}
+	text, _ := f.home.ReadFile(f.name + changesSuffix)
+	if text, ok := bytes.CutPrefix(text, []byte(f.header())); ok {
+		d, _ := manifest.ReadDifference(bytes.NewReader(text), manifest.Limits{})
+		f.changes = d.Edits()
+	}
+	f.saved = m.With(f.changes)
+	return f.saved, nil
+}
+
+func (f *manifestFile) header() string { return changesHeader + f.base.String() + "\n" }
+
+// save stores m, unless the files have it already. nil deletes them.
+func (f *manifestFile) save(m *manifest.Manifest) (err error) {
+	saved := f.saved
+	f.saved = nil
+	if m == nil {
+		return errors.Join(f.home.RemoveAll(f.name), f.home.RemoveAll(f.name+changesSuffix))
+	}
+	if _, missing := f.home.Stat(f.name); saved == nil || missing != nil {
+		err = f.writeAll(m)
+	} else if d := manifest.Compare(m, saved); !d.Empty() && (m.Len() < largeManifest || len(f.changes)+d.Len() > maxSavedChanges) {
+		err = f.writeAll(m)
+	} else if !d.Empty() {
+		maps.Copy(f.changes, d.Edits())
+		err = f.writeChanges()
+	}
+	if err == nil {
+		f.saved = m
+	}
+	return err
+}
+
+func (f *manifestFile) writeAll(m *manifest.Manifest) error {
+	var buf bytes.Buffer
+	_ = m.WriteJSON(&buf) // writing to memory can't fail
+	if err := f.write(f.name, &buf); err != nil {
+		return err
+	}
+	f.base, f.changes = m.Fingerprint(), manifest.Edits{}
+	return f.home.RemoveAll(f.name + changesSuffix)
+}
+
+func (f *manifestFile) writeChanges() error {
+	var d manifest.Difference
+	for path, e := range f.changes {
+		if e == nil {
+			d.Extra = append(d.Extra, manifest.Entry{Path: path})
+		} else {
+			d.Shared = append(d.Shared, *e)
+		}
+	}
+	buf := bytes.NewBufferString(f.header())
+	_ = d.WriteJSON(buf) // writing to memory can't fail
+	return f.write(f.name+changesSuffix, buf)
+}
+
+func (f *manifestFile) write(name string, content *bytes.Buffer) error {
+	return atomicfile.Write(f.home, name, content.Bytes(), atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep})
+}
