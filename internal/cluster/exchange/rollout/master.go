@@ -3,7 +3,6 @@ package rollout
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,18 +10,14 @@ import (
 	"time"
 
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/logging"
 )
 
-const (
-	// stateTime is how long the master waits for a worker's state, and for its followers to settle.
-	stateTime, settleStep = 3 * time.Second, 100 * time.Millisecond
-	// maxRelayed is how many requests of one worker the master answers at a time.
-	maxRelayed = 8
-)
+// settleTime is how long the master waits for its followers to settle.
+const settleTime, settleStep = 3 * time.Second, 100 * time.Millisecond
 
 // Settings is the master's end of the exchange of settings; see settings.Master.
 type Settings interface {
@@ -44,64 +39,30 @@ type MasterConfig struct {
 type Master struct {
 	cfg        MasterConfig
 	restarting sync.Mutex // lets one request at a time decide on a restart
-
-	mu      sync.Mutex
-	workers map[string]*session.Session
+	calls      rollcall.Master
 }
 
 // NewMaster returns a Master without workers.
 func NewMaster(cfg MasterConfig) *Master {
-	return &Master{cfg: cfg, workers: map[string]*session.Session{}}
+	return &Master{cfg: cfg}
 }
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	open := make(chan struct{}, maxRelayed)
-	mux.Offer(feature)
-	mux.HandleLate(Command, func(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
-		r, err := parseRequest(payload)
-		if s.PeerIsRestricted() && r != (Request{}) {
-			err = fault.RunOnMaster(m.cfg.Name)
+	return m.calls.Offer(protocol, s, mux, func(ctx context.Context, payload []byte) ([]byte, error) {
+		if r, _ := rollcall.Parse[Request](payload); s.PeerIsRestricted() && r != (Request{}) { // Handle reports the error
+			return nil, fault.RunOnMaster(m.cfg.Name)
 		}
-		if err != nil {
-			respond(session.Reply{}, err)
-			return
-		}
-		select {
-		case open <- struct{}{}:
-		default:
-			respond(session.Reply{}, errors.New("too many requests of this worker are open"))
-			return
-		}
-		s.GoRespond(respond, func(ctx context.Context) (session.Reply, error) {
-			report, err := m.answer(ctx, r)
-			<-open
-			return session.OK(report), err
-		})
+		return m.Handle(ctx, payload)
 	})
-	return func(ctx context.Context) {
-		m.mu.Lock()
-		m.workers[s.Name()] = s
-		m.mu.Unlock()
-		<-ctx.Done()
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		if m.workers[s.Name()] == s {
-			delete(m.workers, s.Name())
-		}
-	}
 }
 
 // Handle answers Command.
 func (m *Master) Handle(ctx context.Context, payload []byte) ([]byte, error) {
-	r, err := parseRequest(payload)
+	r, err := rollcall.Parse[Request](payload)
 	if err != nil {
 		return nil, err
 	}
-	return m.answer(ctx, r)
-}
-
-func (m *Master) answer(ctx context.Context, r Request) ([]byte, error) {
 	if r.Settle {
 		m.cfg.Settings.Rescan(ctx)
 	}
@@ -109,10 +70,8 @@ func (m *Master) answer(ctx context.Context, r Request) ([]byte, error) {
 		m.restarting.Lock()
 		defer m.restarting.Unlock()
 	}
-	m.mu.Lock()
-	workers := maps.Clone(m.workers)
-	m.mu.Unlock()
-	report, end := Report{Nodes: m.states(ctx, workers)}, time.Now().Add(stateTime)
+	workers := m.calls.Workers()
+	report, end := Report{Nodes: m.states(ctx, workers)}, time.Now().Add(settleTime)
 	isBehind := func(s State) bool { return s.Behind != "" }
 	for r.Settle && slices.ContainsFunc(report.Nodes, isBehind) && time.Now().Before(end) && lifecycle.Sleep(ctx, settleStep) {
 		report.Nodes = m.states(ctx, workers)
@@ -147,23 +106,8 @@ func (m *Master) states(ctx context.Context, workers map[string]*session.Session
 
 // ask sends a request to a worker, and returns its state.
 func ask(ctx context.Context, s *session.Session, r Request) (state State) {
-	switch {
-	case !s.PeerIsTestudo():
-		return State{Node: s.Name(), Unsupported: "it runs Wazuh"}
-	case !s.PeerHas(feature):
-		return State{Node: s.Name(), Unsupported: "it runs an older Testudo"}
-	}
-	ctx, cancel := context.WithTimeout(ctx, stateTime)
-	defer cancel()
-	request, _ := json.Marshal(r) // can't fail
-	answer, err := s.Request(ctx, cmdNode, request)
-	if err == nil && len(answer) > maxState {
-		err = errors.New("its answer is too long")
-	} else if err == nil {
-		err = json.Unmarshal(answer, &state)
-	}
-	if err != nil {
-		state = State{Unknown: logging.Quote(err.Error())}
+	if unsupported, unknown := protocol.Ask(ctx, s, r, &state); unsupported+unknown != "" {
+		state = State{Unsupported: unsupported, Unknown: unknown}
 	}
 	state.Node = s.Name()
 	return state

@@ -3,22 +3,14 @@
 // rollout outlives the restart of any node.
 package rollout
 
-import (
-	"encoding/json"
-	"fmt"
-)
+import "testudo/internal/cluster/exchange/rollcall"
 
 // Command takes a Request and returns a Report. Local programs send it to their node, and a
 // worker passes it on to the master.
 const Command = "t_restart"
 
-const (
-	feature = "restart"
-	// cmdNode takes a Request from the master, and returns the worker's State.
-	cmdNode = "t_node"
-
-	maxRequest, maxState = 1 << 10, 64 << 10
-)
+// The master sends a worker a Request, and gets its State.
+var protocol = rollcall.Protocol{Feature: "restart", Command: Command, NodeCommand: "t_node"}
 
 // Request asks for the state of all connected nodes.
 type Request struct {
@@ -59,14 +51,4 @@ type Node interface {
 	State() State
 	// Restart begins a restart. State shows Restarting from then on, until the restart fails.
 	Restart()
-}
-
-func parseRequest(payload []byte) (r Request, err error) {
-	if len(payload) > maxRequest {
-		return r, fmt.Errorf("a request of %d bytes is too long", len(payload))
-	}
-	if err := json.Unmarshal(payload, &r); err != nil {
-		return r, fmt.Errorf("read the request: %w", err)
-	}
-	return r, nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/installation/identity"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
@@ -63,7 +64,7 @@ func TestMaster_ReportsEveryNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMaster(new(fakeNode))
 		w := connect(t, m, "a", identity.Worker, &fakeNode{state: State{Node: "m", Run: "r", NeedsRestart: []string{"log.format"}}})
-		connect(t, m, "b", identity.Worker, &fakeNode{state: State{Failure: strings.Repeat("x", maxState)}})
+		connect(t, m, "b", identity.Worker, &fakeNode{state: State{Failure: strings.Repeat("x", rollcall.MaxState)}})
 		pairtest.Connect(t, "old", false, pairtest.Of(m.Offer), pairtest.Of())
 		pairtest.Connect(t, "wazuh", true, pairtest.Of(m.Offer), pairtest.Of())
 		synctest.Wait()
@@ -127,7 +128,7 @@ func TestKeepsMajority(t *testing.T) {
 func FuzzHandle(f *testing.F) {
 	f.Add([]byte(`{"restart":"m","settle":true}`))
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		if answer, err := newMaster(new(fakeNode)).Handle(t.Context(), payload); err == nil && (len(payload) > maxRequest || !json.Valid(answer)) {
+		if answer, err := newMaster(new(fakeNode)).Handle(t.Context(), payload); err == nil && (len(payload) > rollcall.MaxRequest || !json.Valid(answer)) {
 			t.Errorf("answer %q", answer)
 		}
 	})

@@ -3,10 +3,9 @@ package rollout
 import (
 	"context"
 	"encoding/json"
-	"sync/atomic"
 
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
 )
 
 // Worker is a worker's end of the exchange.
@@ -14,16 +13,15 @@ type Worker struct {
 	Node Node
 	// FollowState reports whether the node follows the master's settings, and State.Edition.
 	FollowState func() (follows bool, edition string)
-	master      atomic.Pointer[session.Session]
+	calls       rollcall.Worker
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	mux.Offer(feature)
-	mux.Handle(cmdNode, func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
-		r, err := parseRequest(payload)
+	return w.calls.Offer(protocol, s, mux, func(payload []byte) ([]byte, error) {
+		r, err := rollcall.Parse[Request](payload)
 		if err != nil {
-			return session.Reply{}, err
+			return nil, err
 		}
 		if r.Restart != "" {
 			w.Node.Restart()
@@ -33,24 +31,11 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if state.Own, state.Edition = !follows, edition; follows {
 			state.Unread = nil // a follower reads or undoes each change by itself
 		}
-		text, err := json.Marshal(state)
-		return session.OK(text), err
+		return json.Marshal(state)
 	})
-	return func(ctx context.Context) {
-		w.master.Store(s)
-		<-ctx.Done()
-		w.master.CompareAndSwap(s, nil)
-	}
 }
 
 // Handle passes Command on to the master.
 func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
-	switch s := w.master.Load(); {
-	case s == nil:
-		return nil, fault.New(fault.NotConnected, nil)
-	case !s.PeerHas(feature):
-		return nil, fault.New(fault.RemoteText, session.UnknownCommand(Command).Error())
-	default:
-		return s.Request(ctx, Command, payload)
-	}
+	return w.calls.Relay(ctx, protocol, payload)
 }
