@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"time"
 
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/why"
@@ -28,6 +29,10 @@ type ctlCmd struct {
 	Watch   ctlWatchCmd   `cmd:"" help:"Show the cluster's state and refresh it until Ctrl-C."`
 	Restart ctlRestartCmd `cmd:"" help:"Restart the nodes that need it, one at a time, master last."`
 	Forget  ctlForgetCmd  `cmd:"" help:"Revoke a node, or forget a worker that has left for good."`
+
+	Drain     ctlDrainCmd     `cmd:"" help:"Send a node's agents to other nodes, and keep them away."`
+	Undrain   ctlUndrainCmd   `cmd:"" help:"Let a drained node take agents again, and bring them back."`
+	Rebalance ctlRebalanceCmd `cmd:"" help:"Spread the agents evenly over the nodes that take agents."`
 
 	Invite      ctlInviteCmd      `cmd:"" help:"Print a token with which new nodes join."`
 	Invitations ctlInvitationsCmd `cmd:"" help:"List and revoke invitations."`
@@ -136,24 +141,26 @@ type ctlNodesCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlNodesCmd) Help() string {
-	return "With --url, the list says nothing about identities, settings and restarts, because the HTTP API doesn't report them."
+	return "With --url, the list says nothing about identities, agents, settings and restarts, because the HTTP API doesn't report them."
 }
 
 // Run lists the connected nodes.
 func (c *ctlNodesCmd) Run(e *env) error {
 	var nodes []ctl.Node
 	var states rollout.Report
+	var loads balance.Report
 	err := c.read(e, c.Names, func(r clusterReader) error {
 		connected, err := r.Nodes(e.ctx, c.Names)
 		var reports []why.Report
 		if client, local := r.(*ctl.Client); local && err == nil {
-			reports, _ = client.Why(e.ctx, "") // ignore the error: the reports are optional
+			reports, _ = client.Why(e.ctx, "")                  // ignore the error: the reports are optional
+			loads, _ = client.Balance(e.ctx, balance.Request{}) // ignore the error: the next request reports the same
 			var unknown error
 			if states, unknown = client.Restart(e.ctx, rollout.Request{}); unknown != nil && !errors.Is(unknown, ctl.ErrTooOld) {
 				fmt.Fprintf(e.err, "testudo: can't tell which nodes need a restart: %s\n", printable(unknown.Error()))
 			}
 		}
-		if nodes = ctl.WithReports(connected, reports); len(c.Names) == 0 {
+		if nodes = ctl.WithLoads(ctl.WithReports(connected, reports), loads); len(c.Names) == 0 {
 			warnOfLost(e, reports)
 		}
 		return err

@@ -17,7 +17,7 @@ type ctlRestartCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlRestartCmd) Help() string {
-	return "The command waits until each node is back and ready. An elected master hands over first, and no restart costs the majority. " +
+	return "Each node first sends its agents away. The command waits until it is back and ready, and at the end until the agents have returned. An elected master hands over first, and no restart costs the majority. " +
 		"A node that can't start with its new settings returns to its last good ones, and the command stops with exit code 1."
 }
 
@@ -35,11 +35,7 @@ func (c *ctlRestartCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	progress := e.out
-	if c.JSON {
-		progress = e.err
-	}
-	r := &ctl.Rollout{Client: client, Names: c.Names, All: c.All, Timeout: c.Timeout, Progress: func(line string) { fmt.Fprintln(progress, printable(line)) }}
+	r := &ctl.Rollout{Client: client, Names: c.Names, All: c.All, Timeout: c.Timeout, Progress: c.progress(e)}
 	warnIfAllListed(e, client, c.Names)
 	switch err = withRemedy(r.Run(e.ctx), dir); {
 	case err != nil:

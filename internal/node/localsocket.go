@@ -74,6 +74,7 @@ func (s *roleSwitch) localCommands(r *role) localsock.Commands {
 		Key:      s.query(func(c *localsock.Commands) query { return c.Key }),
 		History:  s.query(func(c *localsock.Commands) query { return c.History }),
 		Restart:  s.query(func(c *localsock.Commands) query { return c.Restart }),
+		Balance:  s.query(func(c *localsock.Commands) query { return c.Balance }),
 		Hash:     s.hash, DAPI: s.handle,
 		Known: r.commands.Known, Relayed: r.commands.Relayed, Connected: r.commands.Connected, Reload: r.commands.Reload,
 	}

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/settings"
@@ -49,6 +50,7 @@ type masterRole struct {
 	nodes     *nodeinfo.Master
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	haproxy   *haproxy.Helper      // nil unless <haproxy_helper> is enabled
+	balance   *balance.Master
 	sharedKey *sharedkey.Master
 	history   *history.History
 	member    *member.Master
@@ -298,6 +300,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 		return nil
 	})
 	r.group.Add("cluster", func(ctx context.Context) error { return m.member.Serve(ctx, m.listener) })
+	r.group.Add("balance of agents", m.balance.Run)
 	s.masterHAProxy(r)
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/api/web/guard"
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/rollout"
@@ -48,6 +49,10 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		Members: m.members, Files: m.files, Info: m.reports, Groups: m.groups, Agents: s.db.activeAgents(r),
 		Tree: integrity.NewReader(s.files.tree), Items: cfg.Items,
 	})
+	m.balance = balance.NewMaster(balance.MasterConfig{
+		Name: cfg.Cluster.NodeName, Node: s.agentPort, HasHAProxy: cfg.Cluster.HAProxy.Enabled(), Log: s.taskLog("Agents"),
+		Recalls: func() bool { return s.current().Testudo.AutoRebalance },
+	})
 	reasons := s.masterWhy(r)
 	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: reasons.All}, nil)
 	alerts := alertapi.Functions{Store: s.functions.alerts, Nodes: func() []alertapi.Node { return s.alertNodes(m) }}
@@ -67,12 +72,12 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	r.commands = localsock.Commands{
 		Nodes: m.nodes.GetNodes, Health: m.nodes.GetHealth, Hash: m.nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: m.authority.Handle,
 		Key: m.sharedKey.Handle, DAPI: requests.Handle, Forward: requests.Forward,
-		History: m.history.Handle, Restart: restarts.Handle,
+		History: m.history.Handle, Restart: restarts.Handle, Balance: m.balance.Handle,
 		Known: func(node string) bool {
 			return slices.ContainsFunc(m.members(), func(w member.Member) bool { return w.Name == node })
 		},
 	}
-	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, reasons, m.authority, restarts}, nil
+	return []member.Exchange{m.nodes, requests, s.masterDaemons(r), s.tokens, m.sharedKey, reasons, m.authority, restarts, m.balance}, nil
 }
 
 // masterHistory builds the history of the master's settings and synchronised files.
@@ -142,7 +147,8 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 	m := r.master
 	return why.NewMaster(why.MasterConfig{
 		Name: s.cfg.Cluster.NodeName, Snapshot: m.nodes.Snapshot, LeftOut: m.files.LeftOut,
-		Health: r.health, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
+		IsDrained: func(worker string) bool { return m.balance.Latest(worker).Drained },
+		Health:    r.health, Silence: s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive, Started: time.Now(),
 		Identity: s.identity, Components: s.metrics, Registry: func() why.Registry { return m.member },
 		Revoke: func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
 		Forget: func(ctx context.Context, name string) (why.Outcome, error) {

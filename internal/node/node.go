@@ -24,6 +24,7 @@ import (
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/access/password"
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -87,6 +88,7 @@ type Node struct {
 	notify    *notifications
 	monitor   *agentMonitor
 	listen    *agentListener
+	drain     *drainKeeper
 	syslog    *syslogPorts
 	http      *httpAPI
 
@@ -154,7 +156,8 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: n.analysis is built later
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
 		files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
-		isReady:      n.ready,                                                                               // Late: n.ready uses n.listen and n.analysis, which are built later
+		agentPort:    func(o balance.Order) balance.State { return n.drain.Apply(o) },                       // Late: n.drain is built later
+		isReady:      n.takesAgents,                                                                         // Late: it uses n.listen and n.analysis, which are built later
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
 		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },                      // Late: n.analysis is built later
 		showCommands: func(r *role) { n.local.follow(r) },                                                   // Late: n.local is built later
@@ -193,6 +196,8 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 	if n.add(n.listen); err != nil {
 		return err
 	}
+	n.drain = newDrain(b, n.listen, n.whyTakesNoAgents)
+	n.add(n.drain)
 	n.add(newUpgrades(b, n.db, roles))
 	n.syslog, err = newSyslog(b, events)
 	n.add(n.syslog)

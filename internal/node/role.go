@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/installation/config"
@@ -123,7 +124,8 @@ type roleParts struct {
 	functions *apiFunctions
 	sightings *sightingQueue
 
-	isReady      func() bool                                      // see Node.ready
+	isReady      func() bool                                      // see Node.takesAgents
+	agentPort    balance.NodeFunc                                 // drains this node and counts its agents
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
 	relays       func(response.Command) bool                      // see guard.Config
 	showCommands func(*role)                                      // gives the local socket the commands of a new role

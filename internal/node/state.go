@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"strings"
 
 	"testudo/internal/analysis/rules/ruleset"
@@ -35,7 +36,9 @@ func (n *Node) whyNotReady() string {
 // takesAgents is like ready, but also false while the node turns its agents away. Load
 // balancers get this answer. A drained node is still ready to be the master, and its start
 // still counts as a success.
-func (n *Node) takesAgents() bool { return n.ready() && n.listen.whyTurnsAway() == "" }
+func (n *Node) takesAgents() bool { return n.whyTakesNoAgents() == "" }
+
+func (n *Node) whyTakesNoAgents() string { return cmp.Or(n.listen.whyTurnsAway(), n.whyNotReady()) }
 
 // whyUnwell is like whyNotReady, but also objects to a worker that is cut off from its master.
 func (n *Node) whyUnwell() string {

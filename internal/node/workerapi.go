@@ -13,6 +13,7 @@ import (
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/rollout"
@@ -39,11 +40,12 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
 	restarts := &rollout.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
+	moves := &balance.Worker{Name: s.cfg.Cluster.NodeName, Node: s.agentPort}
 	masterOnly := s.nameMaster(w, identities, nodes)
 	r.commands = localsock.Commands{
 		Nodes: nodes.GetNodes, Health: nodes.GetHealth, Hash: nodes.GetHash, Why: reasons.Ask, Forget: reasons.Forget, Identity: identities.Handle,
 		Key: masterOnly, DAPI: w.requests.Handle, Relayed: true, Reload: func() error { return s.askReload(w) },
-		History: masterOnly, Restart: restarts.Handle,
+		History: masterOnly, Restart: restarts.Handle, Balance: moves.Handle,
 		Connected: func() error {
 			if w.isConnected() {
 				return nil
@@ -51,7 +53,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			return fault.New(fault.NotConnected, nil)
 		},
 	}
-	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, reasons, identities, restarts}, nil
+	return []member.Exchange{nodes, w.requests, w.daemons, s.tokens, &sharedkey.Worker{Holder: s.key}, reasons, identities, restarts, moves}, nil
 }
 
 // nameMaster returns the handler of a command that only the master answers.

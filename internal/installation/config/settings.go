@@ -14,23 +14,24 @@ import (
 // Settings holds the contents of etc/testudo.yaml: the settings that Wazuh does not
 // have.
 type Settings struct {
-	Version     string        // release.Auto, or the version that the node presents
-	Follow      string        // Auto, "true" or "false"; see Config.Follows
-	Masters     []MasterEntry // the master-eligible nodes; empty if the master is fixed
-	Metrics     MetricsSettings
-	Log         LogSettings
-	Services    ServicesSettings
-	AgentDB     AgentDBSettings
-	Local       LocalSettings
-	SendSync    SendSyncSettings
-	Enrolment   EnrolmentSettings
-	Requests    RequestSettings
-	Executor    ExecutorSettings
-	Execd       ExecdSettings
-	Integrity   IntegritySettings
-	History     HistorySettings
-	Correlation CorrelationSettings
-	Limits      Limits
+	Version       string        // release.Auto, or the version that the node presents
+	Follow        string        // Auto, "true" or "false"; see Config.Follows
+	AutoRebalance bool          // the master brings agents back to a node that has lost them
+	Masters       []MasterEntry // the master-eligible nodes; empty if the master is fixed
+	Metrics       MetricsSettings
+	Log           LogSettings
+	Services      ServicesSettings
+	AgentDB       AgentDBSettings
+	Local         LocalSettings
+	SendSync      SendSyncSettings
+	Enrolment     EnrolmentSettings
+	Requests      RequestSettings
+	Executor      ExecutorSettings
+	Execd         ExecdSettings
+	Integrity     IntegritySettings
+	History       HistorySettings
+	Correlation   CorrelationSettings
+	Limits        Limits
 
 	Notifications NotificationSettings
 	Mail          MailSettings
@@ -194,11 +195,12 @@ type Limits struct {
 
 func defaultSettings() Settings {
 	return Settings{
-		Version:  release.Auto,
-		Follow:   Auto,
-		Metrics:  MetricsSettings{Address: "127.0.0.1:9616"},
-		Log:      LogSettings{Format: "text"},
-		Services: ServicesSettings{Choice: defaultChoices(), SocketTaken: Reclaim},
+		Version:       release.Auto,
+		Follow:        Auto,
+		AutoRebalance: true,
+		Metrics:       MetricsSettings{Address: "127.0.0.1:9616"},
+		Log:           LogSettings{Format: "text"},
+		Services:      ServicesSettings{Choice: defaultChoices(), SocketTaken: Reclaim},
 		AgentDB: AgentDBSettings{
 			Connections: 256, MessageBytes: 64 << 10, MessageTime: 10 * time.Second, QueryTime: time.Minute, FileBytes: 2 * gibi,
 		},

@@ -69,6 +69,8 @@ func settingFields() []field {
 			doc: "Addresses or networks of your load balancers, such as [192.0.2.1, 10.0.0.0/24]. They may\nname the real client with the PROXY protocol, and at the API with X-Forwarded-For."},
 		{path: RefuseKeySetting, at: func(c *Config) any { return &c.Testudo.RefuseSharedKey },
 			doc: "On the master: admit only nodes that have an identity, and none with the <key> of\nossec.conf. Wazuh nodes and older Testudo nodes can't connect then."},
+		{path: "auto_rebalance", at: func(c *Config) any { return &c.Testudo.AutoRebalance },
+			doc: "On the master: after a node's restart or drain, move as many agents back to it as it\nhad, up to its share. With false, only 'testudo ctl rebalance' moves agents."},
 		{path: FollowSetting, check: checkFollow, at: func(c *Config) any { return &c.Testudo.Follow },
 			doc: "Take the settings and ruleset/ from the master: true, false, or auto for a node that has\njoined. Addresses, ports, services and anything in etc/overrides.yaml stay the node's own."},
 		{path: "metrics.address", check: checkListen, at: func(c *Config) any { return &c.Testudo.Metrics.Address },

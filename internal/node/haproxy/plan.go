@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/installation/config"
 )
 
@@ -50,31 +51,15 @@ func hasStray(nodes []Node, servers []Server) bool {
 	})
 }
 
-// planMoves returns how many connections must leave each server so that the servers that
-// accept agents are balanced by weight. It returns nil if every server is within the
-// tolerance of its share, or if no move would bring two servers closer to their shares.
+// planMoves returns how many connections must leave each server; see balance.Plan.
 func planMoves(servers []Server, tolerance float64) map[string]int {
-	servers = slices.DeleteFunc(slices.Clone(servers), func(s Server) bool { return !s.takesAgents() })
-	var total, weights int
+	var loads []balance.Load
 	for _, s := range servers {
-		total, weights = total+s.Connections, weights+s.weight
-	}
-	moves, tolerable := map[string]int{}, true
-	var above, below float64 // the most by which any server is above or below its share of connections
-	for _, s := range servers {
-		share := float64(total*s.weight) / float64(weights)
-		off := float64(s.Connections) - share
-		above, below = max(above, off), max(below, -off)
-		tolerable = tolerable && max(off, -off) <= share*tolerance
-		if surplus := s.Connections - int(share); surplus > 0 {
-			moves[s.Name] = surplus
+		if s.takesAgents() {
+			loads = append(loads, balance.Load{Node: s.Name, Agents: s.Connections, Weight: s.weight})
 		}
 	}
-	const rounding = 1e-6
-	if tolerable || above+below <= 1+rounding {
-		return nil
-	}
-	return moves
+	return balance.Plan(loads, tolerance)
 }
 
 // batch is a list of agents to reconnect.

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
+	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/rollout"
 	"testudo/internal/cluster/exchange/why"
@@ -22,6 +24,19 @@ type Node struct {
 	Unread       []string `json:"unread,omitempty"`        // changed files that the node hasn't read
 	Failure      string   `json:"failure,omitempty"`       // why it couldn't start with its new settings
 	Behind       string   `json:"behind,omitempty"`        // why it lacks the master's current settings
+
+	Agents  *int `json:"agents,omitempty"` // connected agents; nil if the node doesn't tell
+	Drained bool `json:"drained,omitempty"`
+}
+
+// WithLoads adds to each node what report knows about its agents.
+func WithLoads(nodes []Node, report balance.Report) []Node {
+	for i, n := range nodes {
+		if s, ok := report.Find(n.Name); ok && s.Unsupported+s.Unknown == "" {
+			nodes[i].Agents, nodes[i].Drained = new(s.Agents+s.Leaving), s.Drained
+		}
+	}
+	return nodes
 }
 
 // WithReports completes a list of nodes from the master's reports, which may be missing. It
@@ -48,7 +63,7 @@ func WithStates(nodes []Node, report rollout.Report) []Node {
 		if !ok || s.Run == "" {
 			continue
 		}
-		rows[i] = Node{n.Node, n.Auth, "current", s.NeedsRestart, s.Unread, s.Failure, s.Behind}
+		rows[i] = Node{n.Node, n.Auth, "current", s.NeedsRestart, s.Unread, s.Failure, s.Behind, n.Agents, n.Drained}
 		switch {
 		case s.Failure != "":
 			rows[i].Settings = "failed"
@@ -102,8 +117,21 @@ func NodesTable(nodes []Node, width int) string {
 	if slices.ContainsFunc(nodes, func(n Node) bool { return n.Auth != "" }) {
 		addColumn("auth", func(n Node) string { return string(n.Auth) })
 	}
+	if slices.ContainsFunc(nodes, func(n Node) bool { return n.Agents != nil && *n.Agents > 0 }) {
+		addColumn("agents", func(n Node) string {
+			if n.Agents == nil {
+				return ""
+			}
+			return strconv.Itoa(*n.Agents)
+		})
+	}
 	if notes.Len() > 0 {
 		addColumn("settings", func(n Node) string { return n.Settings })
+	}
+	for _, n := range nodes {
+		if n.Drained {
+			note(n, " is drained, and takes no agents until ", "'testudo ctl undrain "+n.Name+"'")
+		}
 	}
 	table := screen.Table(columns, rows, width)
 	if notes.Len() == 0 {

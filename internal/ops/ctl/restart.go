@@ -73,7 +73,10 @@ func (r *Rollout) Run(ctx context.Context) error {
 	if now, err := r.Client.Restart(ctx, rollout.Request{}); err == nil && now.Nodes[0].Node != report.Nodes[0].Node {
 		r.Progress(fmt.Sprintf("The master is now %s. Edit settings and rules there; an edit on %s would be undone.", now.Nodes[0].Node, report.Nodes[0].Node))
 	}
-	return nil
+	if len(names) == 0 {
+		return nil
+	}
+	return (&Mover{Client: r.Client, Timeout: r.Timeout, Progress: r.Progress}).AwaitReturn(ctx)
 }
 
 // arriving describes the first node that is still taking the master's settings, or returns "".

@@ -134,12 +134,15 @@ func checkPermissions(t *testing.T, v victim) {
 }
 
 func checkNodes(t *testing.T, v victim) {
-	for command, payload := range map[string]string{"get_nodes": "{}", "get_health": "null", "t_why": "", "t_restart": "{}"} {
+	for command, payload := range map[string]string{"get_nodes": "{}", "get_health": "null", "t_why": "", "t_restart": "{}", "t_balance": "{}"} {
 		answer, err := v.w.Request(t.Context(), command, []byte(payload))
 		check.Must(t, err)
 		wantIn(t, string(answer), "master-node")
 	}
-	for command, payload := range map[string]string{"t_forget": "worker1", "t_restart": `{"restart": "master-node"}`, "t_identity": `{"op": "invite", "role": "eligible"}`} {
+	for command, payload := range map[string]string{
+		"t_forget": "worker1", "t_restart": `{"restart": "master-node"}`, "t_identity": `{"op": "invite", "role": "eligible"}`,
+		"t_balance": `{"node": "master-node", "drained": true}`,
+	} {
 		if _, err := v.w.Request(t.Context(), command, []byte(payload)); !fault.Has(err, fault.NotForWorkers) {
 			t.Errorf("%s: %v", command, err)
 		}

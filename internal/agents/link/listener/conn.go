@@ -66,6 +66,7 @@ type conn struct {
 	heard        atomic.Bool                // the peer has sent something
 	throttled    atomic.Bool                // events wait in backlog because the analysis engine can't keep up
 	replaced     atomic.Bool                // the agent has a newer connection; remaining events are still delivered
+	sealed       atomic.Bool                // the agent is leaving, and gets no more messages; see sendLast
 	pendingEntry *list.Element              // element of pendingConns.list, guarded by its mutex
 	out          outbox
 	done         chan struct{} // closed once all received messages are handled
@@ -256,7 +257,7 @@ func (c *conn) handleMessage(now time.Time, wire []byte) (ok bool) {
 	if bytes.HasPrefix(wire, []byte(envelope.Ping)) {
 		c.l.count.pings.Add(1)
 		if !c.isWriting() { // don't queue pongs for a peer that isn't reading
-			_ = c.write(pongFrame)
+			_ = c.write(pongFrame, false)
 		}
 		return true
 	}

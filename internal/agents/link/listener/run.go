@@ -91,7 +91,7 @@ func New(c Config) (*Listener, error) {
 		c: c, log: c.Log, keys: newKeyTable(c), counters: counters, pending: newPendingConns(c.MaxPending, c.Descriptors.Agents()),
 		conns: map[*conn]struct{}{}, dropped: dropped.New(c.Log, c.Metrics), undecrypted: logging.Limited(c.Log),
 	}
-	l.admission.changed = make(chan struct{}, 1)
+	l.admission.changed, l.admission.bans = make(chan struct{}, 1), map[string]ban{}
 	l.life, l.kill = context.WithCancel(context.Background())
 	l.window.Store(l.newWindow())
 	if err := l.listen(); err != nil {

@@ -56,6 +56,10 @@ func (l *Listener) sendTo(a *agentState, k *link, message []byte) error {
 
 // sendOn sends a message over a TCP connection.
 func (l *Listener) sendOn(a *agentState, c *conn, message []byte) error {
+	return l.sendFrame(a, c, message, false)
+}
+
+func (l *Listener) sendFrame(a *agentState, c *conn, message []byte, isLast bool) error {
 	b := sendBuffers.Get().(*[]byte)
 	defer sendBuffers.Put(b)
 	var err error
@@ -63,7 +67,7 @@ func (l *Listener) sendOn(a *agentState, c *conn, message []byte) error {
 		return err
 	}
 	binary.LittleEndian.PutUint32(*b, uint32(len(*b)-frameHeader))
-	if err := c.write(*b); err != nil {
+	if err := c.write(*b, isLast); err != nil {
 		return fmt.Errorf("%w: %s", err, a.id)
 	}
 	return nil
@@ -96,20 +100,20 @@ type outbox struct {
 	size    int  // unwritten bytes, including those that flush is writing
 	writing bool // flush is running
 	closed  bool
-	sealed  bool // the last message is written or queued; see sendLast
 
 	current []byte // input of tryWrite, which stores the number of bytes written in n
 	n       int
 }
 
 // write writes or queues a frame without blocking. The error is ErrNotConnected or
-// ErrQueueFull.
-func (c *conn) write(frame []byte) error {
+// ErrQueueFull. With isLast, all later frames are refused.
+func (c *conn) write(frame []byte, isLast bool) error {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
-	if c.out.closed || c.out.sealed {
+	if c.out.closed || c.sealed.Load() {
 		return ErrNotConnected
 	}
+	c.sealed.Store(isLast)
 	if c.out.writing {
 		if c.out.size+len(frame) > c.l.c.SendQueue {
 			c.l.count.unsent.Add(1)

@@ -10,16 +10,20 @@ import (
 // older than Wazuh 4.3 ignore the request and are disconnected after this time.
 const leaveTime = time.Second
 
+// stopBatches limits the batches at a stop, so that asking all agents takes at most 5 s.
+const stopBatches = 50
+
 // stop dismisses all agents, and returns once their connections have ended and their events are
 // delivered. The TCP port must be closed.
 func (l *Listener) stop() {
 	l.TurnAway("it is stopping") // else an agent that uses UDP would connect again before the port closes
-	began := time.Now()
-	for _, d := range l.departures() {
-		if d.conn != nil {
-			_ = d.conn.tcp.SetReadDeadline(began.Add(l.c.StopTimeout))
-		}
-		l.dismiss(d)
+	all := l.departures()
+	l.admission.setLeaving(all)
+	for l.dismissNext(max(dismissBatch, len(all)/stopBatches+1)) {
+		time.Sleep(dismissInterval)
+	}
+	for _, c := range l.connections() {
+		_ = c.tcp.SetReadDeadline(time.Now().Add(l.c.StopTimeout))
 	}
 	if l.udp != nil {
 		_ = l.udp.conn.SetReadDeadline(time.Now().Add(leaveTime / 10)) // leave time to read the datagrams already received

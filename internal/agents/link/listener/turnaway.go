@@ -23,6 +23,8 @@ const (
 	// dismissPatience is how long a dismissed agent gets to close its connection, before the
 	// listener closes its own half. Agents older than Wazuh 4.3 leave only then.
 	dismissPatience = 3 * time.Second
+	// deadPatience is how long it gets after that, before the listener takes it for dead.
+	deadPatience = 15 * time.Second
 
 	portClosed = "agents-port-closed" // a health condition
 )
@@ -40,13 +42,27 @@ type admission struct {
 
 	mu      sync.Mutex
 	reasons []string
-	leaving []departure // connections that haven't been asked to leave yet
+	leaving []departure    // connections that haven't been asked to leave yet
+	bans    map[string]ban // by agent id
 }
 
 // departure is a TCP connection, or else the UDP link of an agent.
 type departure struct {
-	conn *conn
-	peer Peer
+	conn     *conn
+	udpAgent string
+
+	refuse bool  // see Shed
+	rank   int64 // Shed takes the highest first
+}
+
+// agentID returns "" for a connection that hasn't authenticated.
+func (d departure) agentID() string {
+	if d.conn != nil {
+		if a := d.conn.agent.Load(); a != nil {
+			return a.id
+		}
+	}
+	return d.udpAgent
 }
 
 // TurnAway makes the listener send its agents to other nodes, until TakeBack is called with the
@@ -101,16 +117,30 @@ func (a *admission) setLeaving(all []departure) {
 	a.leaving = all
 }
 
-// nextBatch removes and returns the connections to dismiss next.
-func (a *admission) nextBatch() []departure {
+func (a *admission) queued() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	n := min(len(a.leaving), dismissBatch)
-	batch := a.leaving[:n]
-	if a.leaving = a.leaving[n:]; len(a.leaving) == 0 {
-		a.leaving = nil
+	return len(a.leaving)
+}
+
+// dismissNext dismisses up to n of the waiting agents, and reports whether more are waiting.
+func (l *Listener) dismissNext(n int) bool {
+	a := &l.admission
+	a.mu.Lock()
+	waiting := a.leaving
+	a.mu.Unlock()
+	if len(waiting) == 0 {
+		return false
 	}
-	return batch
+	n = min(n, len(waiting))
+	for _, d := range waiting[:n] {
+		l.dismiss(d)
+	}
+	if waiting = waiting[n:]; len(waiting) == 0 {
+		waiting = nil // frees the array
+	}
+	a.setLeaving(waiting) // Shed hasn't changed the list, because it wasn't empty
+	return waiting != nil
 }
 
 // runAdmission accepts connections while no reason to turn agents away holds, and dismisses
@@ -136,11 +166,8 @@ func (l *Listener) runAdmission(ctx context.Context) {
 				again = time.After(time.Second)
 			}
 		}
-		for _, d := range l.admission.nextBatch() {
-			l.dismiss(d)
-			if again == nil {
-				again = time.After(dismissInterval)
-			}
+		if l.dismissNext(dismissBatch) {
+			again = time.After(dismissInterval)
 		}
 		select {
 		case <-ctx.Done():
@@ -190,7 +217,7 @@ func (l *Listener) departures() (all []departure) {
 	if l.udp != nil {
 		l.Connected(func(p Peer) bool {
 			if p.UDP {
-				all = append(all, departure{peer: p})
+				all = append(all, departure{udpAgent: p.ID})
 			}
 			return true
 		})
@@ -201,9 +228,12 @@ func (l *Listener) departures() (all []departure) {
 // dismiss asks an agent to reconnect. It lets the agent close first, because that guarantees
 // the delivery of everything that the agent has sent, even through a load balancer.
 func (l *Listener) dismiss(d departure) {
+	if d.refuse {
+		l.admission.ban(d.agentID())
+	}
 	c := d.conn
 	if c == nil {
-		if a := l.keys.byID([]byte(d.peer.ID)); a != nil {
+		if a := l.keys.byID([]byte(d.udpAgent)); a != nil {
 			l.sendLastDatagram(a, reconnectMessage)
 		}
 		return
@@ -217,10 +247,7 @@ func (l *Listener) dismiss(d departure) {
 // sendLast sends a message, and refuses all later ones. An agent's kernel resets a closed
 // connection if more data arrives, and drops the events that it hasn't sent yet.
 func (c *conn) sendLast(a *agentState, message []byte) {
-	_ = c.l.sendOn(a, c, message) // if it fails, the agent leaves at the end of dismissPatience
-	c.out.mu.Lock()
-	defer c.out.mu.Unlock()
-	c.out.sealed = true
+	_ = c.l.sendFrame(a, c, message, true) // if it fails, the agent leaves at the end of dismissPatience
 }
 
 // closeWriteWhenRead closes the listener's half of the connection. It waits while the
@@ -231,7 +258,9 @@ func (c *conn) closeWriteWhenRead() {
 		time.AfterFunc(dismissPatience, c.closeWriteWhenRead)
 		return
 	}
-	_ = c.tcp.CloseWrite()
+	if c.tcp.CloseWrite() == nil {
+		time.AfterFunc(deadPatience, c.replace)
+	}
 }
 
 // sendLastDatagram sends a message to an agent that uses UDP, which then no longer counts as
@@ -248,7 +277,7 @@ func (l *Listener) sendLastDatagram(a *agentState, message []byte) {
 func (l *Listener) sendsElsewhere(a *agentState, c *conn, text []byte) bool {
 	isStartup := bytes.HasPrefix(text, startupMark)
 	switch {
-	case c != nil && !isStartup, !l.admission.isClosed():
+	case c != nil && !isStartup, !l.admission.refuses(a.id, isStartup):
 		return false
 	case c != nil:
 		c.sendLast(a, elsewhereMessage)

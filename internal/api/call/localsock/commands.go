@@ -37,6 +37,8 @@ type Commands struct {
 	// History shows and undoes changes of the configuration, and Restart shows and restarts
 	// the nodes that need it. As with the Why handler, the answer follows in a control_res message.
 	History, Restart func(ctx context.Context, payload []byte) ([]byte, error)
+	// Balance drains nodes and spreads agents. Its answer also follows in a control_res message.
+	Balance func(ctx context.Context, payload []byte) ([]byte, error)
 	// DAPI handles a request to the distributed API. It passes the answer, in one or
 	// more pieces, to the "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
@@ -72,6 +74,7 @@ const (
 	cmdKey      = "t_key"
 	cmdHistory  = "t_history"
 	cmdRestart  = "t_restart"
+	cmdBalance  = "t_balance"
 	cmdDAPI     = "dapi"
 	cmdForward  = "dapi_fwd"
 	cmdSync     = "sendsync"

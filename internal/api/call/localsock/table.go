@@ -72,6 +72,9 @@ func (h *Commands) table() map[string]route {
 	if h.Restart != nil {
 		t[cmdRestart] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Restart) }}
 	}
+	if h.Balance != nil {
+		t[cmdBalance] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Balance) }}
+	}
 	if h.DAPI != nil {
 		t[cmdDAPI] = route{answer: h.dapi, keeps: true}
 	}

@@ -33,6 +33,7 @@ type MasterConfig struct {
 	Registry   func() Registry // returns the master's peers; called only once the node is running
 	Snapshot   func(member.Member) nodeinfo.Snapshot
 	LeftOut    func(worker string) (files []integrity.LeftOut, total int) // files that can't be sent to a worker; see integrity.Master.LeftOut
+	IsDrained  func(worker string) bool                                   // may be nil
 	Health     *status.Board
 	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
@@ -256,6 +257,9 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 	r.addTransferProblem(s.Info.Problem, "Storing the states of its agents in this master's database")
 	r.addTransferProblem(s.Groups.Problem, "Storing the groups of agents in its database")
 	m.addRefusals(&r, registry, w.Name)
+	if m.cfg.IsDrained != nil && m.cfg.IsDrained(w.Name) {
+		r.add(Finding{Severity: Warning, Text: "It is drained: it takes no agents, even after a restart.", Remedy: fmt.Sprintf("Run 'testudo ctl undrain %s' when the work on it is done.", w.Name)})
+	}
 	conditions := m.cfg.Health.All()
 	wrong := make([]string, len(conditions))
 	for i, c := range conditions {

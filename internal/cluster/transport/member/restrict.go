@@ -22,8 +22,9 @@ var workerCommands = []string{
 	"syn_a_w_m_p", "syn_a_w_m", "t_ag_brief",
 	"syn_w_g_c", "syn_w_g_e", "syn_w_g_err", "syn_wgc_e", "syn_wgc_err", "t_gr_sub",
 	"t_sightings",
-	// the state of the nodes; t_restart gives a restricted worker only its report
-	"get_nodes", "get_health", "t_why", "t_restart",
+	// the state of the nodes; t_restart gives a restricted worker only its report, and t_balance
+	// also lets it drain itself
+	"get_nodes", "get_health", "t_why", "t_restart", "t_balance",
 	// requests, whose content dapi.Guard and sendsync.Screen check, and answers to the master's requests
 	"dapi", "t_dapi", "t_dapi_end", "sendsync",
 	"dapi_res", "t_dapi_res", "dapi_err",

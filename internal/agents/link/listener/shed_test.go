@@ -1,0 +1,58 @@
+package listener
+
+import (
+	"testing"
+
+	"testudo/internal/testkit/check"
+)
+
+func (n *node) awaitCount(staying, leaving int) {
+	n.t.Helper()
+	check.Eventually(n.t, "the count of agents", func() bool {
+		s, l := n.l.Count()
+		return s == staying && l == leaving
+	})
+}
+
+func TestShed_AsksTheNewest(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	n.dial("udp", line(threeKeys, 3)).startUp()
+	n.dial("tcp", line(threeKeys, 1)).startUp()
+	newest := n.dial("tcp", line(threeKeys, 2))
+	newest.startUp()
+	n.dial("tcp", threeKeys) // a health check, which isn't an agent
+	n.awaitCount(3, 0)
+	n.l.Shed(1, false)
+	newest.expect("#!-force_reconnect")
+	n.awaitCount(2, 1)
+	newest.conn.Close()
+	n.awaitCount(2, 0)
+	n.dial("tcp", line(threeKeys, 2)).startUp()
+}
+
+// An agent that knows no other server gets in again with its sixth attempt, and is then spared.
+func TestShed_RefusesUntilTheNextServer(t *testing.T) {
+	t.Parallel()
+	for _, network := range []string{"tcp", "udp"} {
+		n := start(t, threeKeys, nil)
+		c := n.dial(network, threeKeys)
+		c.startUp()
+		n.l.Shed(1, true)
+		c.expect("#!-force_reconnect")
+		c.conn.Close()
+		n.awaitCount(0, 0)
+		other := n.dial(network, line(threeKeys, 2))
+		other.startUp()
+		for range maxRefusals {
+			c = n.dial(network, threeKeys)
+			c.send("#!-agent startup ")
+			c.expect(string(elsewhereMessage))
+			c.conn.Close()
+			n.awaitCount(1, 0)
+		}
+		n.dial(network, threeKeys).startUp()
+		n.l.Shed(1, true)
+		other.expect("#!-force_reconnect")
+	}
+}

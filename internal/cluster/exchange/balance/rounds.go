@@ -1,0 +1,166 @@
+package balance
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"testudo/internal/platform/lifecycle"
+)
+
+const (
+	// watchInterval is how often the master looks for nodes that have lost their agents.
+	watchInterval = 5 * time.Second
+	// arrivalStep is how often it counts the agents during a round.
+	arrivalStep = 250 * time.Millisecond
+	// A round waits this long for its agents. By default an agent tries a server five times, 10 s
+	// apart, before it tries the next.
+	reconnectTime, nextServerTime = 15 * time.Second, 75 * time.Second
+	// askTime is how long a node takes for each agent that it asks to leave.
+	askTime = time.Millisecond
+
+	maxRounds = 30
+	// maxDetours limits the rounds in a row that move agents without getting closer to the goal.
+	// An agent with a list of servers may have to pass other full nodes.
+	maxDetours = 4
+	// maxRecalls limits how often in an hour agents are refused for the sake of one node, which may
+	// keep failing, or lie about its agents.
+	maxRecalls = 4
+)
+
+// Run rebalances when an operator asks, and when a node that has lost its agents takes agents
+// again. It runs until ctx ends.
+func (m *Master) Run(ctx context.Context) error {
+	tick := time.NewTicker(watchInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-m.wake:
+		case <-tick.C:
+		}
+		m.runIfDue(ctx)
+	}
+}
+
+// runIfDue runs one rebalancing, if one is due.
+func (m *Master) runIfDue(ctx context.Context) {
+	nodes, settle := m.survey(ctx, nil), map[string]Order{}
+	for _, s := range nodes {
+		if s.IsOpen() && s.Had > 0 && !s.Early {
+			settle[s.Node] = Order{Settled: true}
+		}
+	}
+	isEarly := func(s State) bool { return s.IsOpen() && s.Early }
+	recalls := len(settle) > 0 && m.whyNoRecall() == "" && !slices.ContainsFunc(nodes, isEarly)
+	rounds, stop := context.WithCancel(ctx)
+	defer stop()
+	m.mu.Lock()
+	isRequested := m.requested
+	if isRequested || recalls {
+		m.requested, m.stop, m.progress = false, stop, Progress{Running: true}
+	}
+	m.mu.Unlock()
+	plan, mayRefuse := planRecall, func() bool { return m.countRecall(settle) }
+	if isRequested {
+		plan, mayRefuse = planEven, func() bool { return true }
+	} else if !recalls {
+		return
+	}
+	problem := m.rebalance(rounds, nodes, plan, mayRefuse)
+	if ctx.Err() != nil {
+		return // the next master takes over
+	}
+	if problem != "" {
+		m.cfg.Log.Warn("The agents aren't spread evenly: " + problem + ". 'testudo ctl rebalance' tries again.")
+	}
+	m.survey(ctx, settle)
+	m.setProgress(Progress{Ended: true, Problem: problem})
+}
+
+// countRecall records that agents are to be refused for the sake of the given nodes. It reports
+// whether one of them is within maxRecalls.
+func (m *Master) countRecall(nodes map[string]Order) (allowed bool) {
+	if time.Since(m.recallsSince) > time.Hour {
+		m.recalls, m.recallsSince = map[string]int{}, time.Now()
+	}
+	for name := range nodes {
+		m.recalls[name]++
+		allowed = allowed || m.recalls[name] <= maxRecalls
+	}
+	return allowed
+}
+
+// rebalance moves agents in rounds until plan is content, or else returns why it gave up. At
+// first it only asks agents to reconnect, which takes them no time and is enough behind a load
+// balancer. Once that doesn't help, their nodes also refuse them.
+func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State) map[string]int, mayRefuse func() bool) (problem string) {
+	least, detours, refuse := surplusOf(nodes), 0, false
+	for round := 1; ; round++ {
+		moves := plan(nodes)
+		switch loads, _ := loadsOf(nodes); {
+		case moves == nil:
+			return ""
+		case detours > 0 && detours >= min(len(loads)-1, maxDetours):
+			return "the agents move, but not to the emptier nodes; check that their lists of servers or the load balancer have all nodes"
+		case round > maxRounds:
+			return fmt.Sprintf("%d rounds weren't enough; let the load balancer choose the node with the fewest connections", maxRounds)
+		}
+		asked := sum(moves)
+		m.setProgress(Progress{Running: true, Round: round, Asked: asked, Refusing: refuse})
+		m.cfg.Log.Info("Asking agents to move to emptier nodes.", slog.Int("agents", asked), slog.Int("round", round), slog.Bool("refusing", refuse))
+		after := m.move(ctx, nodes, moves, refuse)
+		noise := asked / 20 // other agents come and go meanwhile
+		switch surplus := surplusOf(after); {
+		case ctx.Err() != nil:
+			return "an operator has stopped the rebalancing"
+		case surplus < least-noise:
+			least, detours = surplus, 0
+		case !refuse:
+			if refuse = mayRefuse(); !refuse {
+				return fmt.Sprintf("the same node has lost its agents more than %d times in an hour", maxRecalls)
+			}
+		case departures(nodes, after, moves) <= noise:
+			return "the agents came back to their nodes; they list no other server, or their load balancer always chooses the same node"
+		default:
+			detours++
+		}
+		nodes = after
+	}
+}
+
+// move runs one round. It returns the nodes' states once the agents have connected again.
+func (m *Master) move(ctx context.Context, before []State, moves map[string]int, refuse bool) []State {
+	orders, most := map[string]Order{}, 0
+	for name, n := range moves {
+		orders[name], most = Order{Shed: n, Refuse: refuse}, max(most, n)
+	}
+	patience := reconnectTime
+	if refuse {
+		patience = nextServerTime
+	}
+	deadline := time.Now().Add(patience + time.Duration(most)*askTime)
+	_, expected := loadsOf(before)
+	expected -= sum(moves) / 100 // some agents shut down meanwhile
+	nodes := m.survey(ctx, orders)
+	for time.Now().Before(deadline) && lifecycle.Sleep(ctx, arrivalStep) {
+		nodes = m.survey(ctx, nil)
+		if _, total := loadsOf(nodes); total >= expected && !slices.ContainsFunc(nodes, func(s State) bool { return moves[s.Node] > 0 && s.Leaving > 0 }) {
+			break
+		}
+	}
+	return nodes
+}
+
+// departures returns how many agents the nodes in moves have lost, less those that they have gained.
+func departures(before, after []State, moves map[string]int) (n int) {
+	for name := range moves {
+		old, _ := Report{Nodes: before}.Find(name)
+		now, _ := Report{Nodes: after}.Find(name)
+		n += old.Agents - now.Agents
+	}
+	return n
+}

@@ -1,0 +1,168 @@
+// Package drain carries out the orders of package balance at one node. It remembers across
+// restarts whether the node is drained, and how many agents it had.
+package drain
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"sync"
+	"time"
+
+	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/status"
+)
+
+const (
+	stateFile    = "queue/db/testudo-drain.json"
+	stateVersion = 1
+
+	condition = "drained"
+	reason    = "it is drained"
+
+	countInterval = time.Second
+	// returnTime is how long agents take to come back by themselves. They retry every 10 s, and a
+	// load balancer's health checks need less.
+	returnTime = 12 * time.Second
+	// forgetTime is how long a node waits for a master to bring its agents back.
+	forgetTime = 30 * time.Minute
+)
+
+// saved is the content of stateFile.
+type saved struct {
+	Version int  `json:"version"`
+	Drained bool `json:"drained"`
+	Agents  int  `json:"agents"` // roughly, when the node last had all its agents
+}
+
+// Port is the agents' port; see listener.Listener.
+type Port interface {
+	TurnAway(reason string)
+	TakeBack(reason string)
+	Shed(agents int, refuse bool)
+	Count() (staying, leaving int)
+}
+
+// Config configures a Keeper.
+type Config struct {
+	Name      string
+	Home      confine.Dir
+	Port      Port
+	WhyClosed func() string // returns why the node takes no agents, or ""
+	Health    *status.Board
+	Log       *slog.Logger
+}
+
+// Keeper implements balance.Node.
+type Keeper struct {
+	cfg Config
+
+	mu      sync.Mutex
+	state   saved
+	unsaved error     // why the file differs from state
+	isOwed  bool      // the node has stopped taking agents, and hasn't got them back
+	opened  time.Time // with isOwed: since when it takes agents again
+}
+
+// New returns the Keeper of a node that doesn't serve its port yet. It resumes a drain.
+func New(cfg Config) *Keeper {
+	k := &Keeper{cfg: cfg, state: saved{Version: stateVersion}, isOwed: true}
+	var old saved
+	text, err := cfg.Home.ReadFile(stateFile)
+	if err == nil {
+		err = json.Unmarshal(text, &old)
+	}
+	if err == nil && old.Version != stateVersion {
+		err = fmt.Errorf("its version is %d", old.Version)
+	}
+	if err == nil {
+		k.state = old
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		cfg.Log.Warn("Can't read "+stateFile+", so the node takes agents. If it was drained, drain it again.", "error", err)
+		k.saveLocked()
+	}
+	k.enforceLocked()
+	return k
+}
+
+func (k *Keeper) enforceLocked() {
+	if !k.state.Drained {
+		k.cfg.Port.TakeBack(reason)
+		k.cfg.Health.Clear(condition)
+		return
+	}
+	k.cfg.Port.TurnAway(reason)
+	k.cfg.Health.Raise(condition, status.Warning, "The node is drained: it takes no agents, even after a restart.",
+		fmt.Sprintf("Run 'testudo ctl undrain %s' when the work on it is done.", k.cfg.Name))
+}
+
+func (k *Keeper) saveLocked() {
+	text, _ := json.Marshal(k.state) // can't fail
+	err := atomicfile.Write(k.cfg.Home, stateFile, text, atomicfile.Options{Mode: 0o640, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	if err != nil && k.unsaved == nil {
+		k.cfg.Log.Warn("Can't save whether the node is drained, and how many agents it has; retrying every second.", "error", err)
+	}
+	k.unsaved = err
+}
+
+// Apply implements balance.Node.
+func (k *Keeper) Apply(o balance.Order) balance.State {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if o.Drained != nil && *o.Drained != k.state.Drained {
+		k.observeLocked()
+		k.state.Drained = *o.Drained
+		k.enforceLocked()
+		k.saveLocked()
+	}
+	if o.Shed > 0 {
+		k.cfg.Port.Shed(o.Shed, o.Refuse)
+	}
+	if o.Settled && !k.opened.IsZero() && time.Since(k.opened) >= returnTime { // else it has lost its agents again
+		k.isOwed = false
+	}
+	return k.observeLocked()
+}
+
+// observeLocked counts the agents, and saves the count if the node has all its agents.
+func (k *Keeper) observeLocked() balance.State {
+	s := balance.State{Drained: k.state.Drained}
+	s.Agents, s.Leaving = k.cfg.Port.Count() // first, because the count falls only after the node has closed
+	had := float64(k.state.Agents)
+	if s.Closed = k.cfg.WhyClosed(); s.Closed != "" {
+		k.isOwed, k.opened = true, time.Time{}
+	} else if k.isOwed {
+		k.opened = cmp.Or(k.opened, time.Now())
+		k.isOwed = float64(s.Agents) < had*(1-balance.Tolerance) && time.Since(k.opened) < forgetTime
+	}
+	if k.isOwed {
+		s.Had, s.Early = k.state.Agents, k.state.Agents > 0 && time.Since(k.opened) < returnTime
+	} else if off := float64(s.Agents) - had; s.Leaving == 0 && max(off, -off) > had*balance.Tolerance/2 {
+		k.state.Agents = s.Agents
+		k.saveLocked()
+	}
+	if k.unsaved != nil {
+		s.Unsaved = k.unsaved.Error()
+	}
+	return s
+}
+
+// Run keeps the saved count current until ctx ends.
+func (k *Keeper) Run(ctx context.Context) error {
+	for lifecycle.Sleep(ctx, countInterval) {
+		k.mu.Lock()
+		if k.unsaved != nil {
+			k.saveLocked()
+		}
+		k.observeLocked()
+		k.mu.Unlock()
+	}
+	return nil
+}

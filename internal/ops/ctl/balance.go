@@ -1,0 +1,225 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/platform/lifecycle"
+)
+
+// Balance returns the nodes' counts of agents, after doing what request asks for.
+func (c *Client) Balance(ctx context.Context, request balance.Request) (report balance.Report, err error) {
+	if err = c.command(ctx, balance.Command, 0, request, &report); why.IsUnknownCommand(err) {
+		err = ErrTooOld
+	}
+	return report, err
+}
+
+// Mover drains and rebalances nodes, and reports the progress.
+type Mover struct {
+	Client   *Client
+	Timeout  time.Duration // for the whole command
+	Progress func(line string)
+
+	Report balance.Report // the latest
+
+	round    int // the last round that Progress has announced
+	lastSaid time.Time
+}
+
+// Drain makes a node turn its agents away, and waits until all have left.
+func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
+	if err := m.setDrained(ctx, balance.Request{Node: name, Drained: true, Force: force}); err != nil {
+		return fmt.Errorf("can't drain %s: %w", name, err)
+	}
+	m.Progress(name + " takes no new agents, and asks its agents to leave.")
+	m.sayUncounted()
+	err := m.await(ctx, func() string {
+		switch s, connected := m.Report.Find(name); {
+		case !connected || s.Unknown != "":
+			return name + " doesn't report its agents"
+		case !s.Drained:
+			return name + " isn't drained any more"
+		case s.Agents+s.Leaving > 0:
+			return fmt.Sprintf("%s still has %s", name, agents(s.Agents+s.Leaving))
+		}
+		return ""
+	})
+	if err != nil {
+		return fmt.Errorf("%w; the drain goes on until 'testudo ctl undrain %s'", err, name)
+	}
+	m.Progress(fmt.Sprintf("%s is drained, until 'testudo ctl undrain %[1]s'. Agents now: %s.", name, m.counts()))
+	m.Progress("Agents that list several servers reach the next in about a minute. Those that know no other node wait for this one.")
+	return nil
+}
+
+// Undrain lets a node take agents again, and waits until it has got them back.
+func (m *Mover) Undrain(ctx context.Context, name string) error {
+	if err := m.setDrained(ctx, balance.Request{Node: name}); err != nil {
+		return fmt.Errorf("can't undrain %s: %w", name, err)
+	}
+	if s, _ := m.Report.Find(name); s.Closed != "" {
+		return fmt.Errorf("%s isn't drained any more, but takes no agents, because %s; see 'testudo ctl why %[1]s'", name, s.Closed)
+	}
+	m.Progress(name + " takes agents again.")
+	return m.AwaitReturn(ctx)
+}
+
+func (m *Mover) setDrained(ctx context.Context, request balance.Request) (err error) {
+	if m.Report, err = m.Client.Balance(ctx, request); err != nil {
+		return err
+	}
+	if s, _ := m.Report.Find(request.Node); s.Unsaved != "" {
+		m.Progress(fmt.Sprintf("%s can't save this yet, so a restart may undo it: %s.", s.Node, s.Unsaved))
+	}
+	return nil
+}
+
+// AwaitReturn waits while the master brings agents back to the nodes that have lost them. If they
+// don't come, it says so, but doesn't fail: the nodes work, and the cluster has its agents.
+func (m *Mover) AwaitReturn(ctx context.Context) (err error) {
+	isOwed := func(s balance.State) bool { return s.IsOpen() && s.Had > 0 }
+	if m.Report, err = m.Client.Balance(ctx, balance.Request{}); errors.Is(err, ErrTooOld) || err == nil && !slices.ContainsFunc(m.Report.Nodes, isOwed) {
+		return nil
+	}
+	if err != nil {
+		m.Progress("Can't tell whether agents are returning: " + err.Error() + ".")
+		return ctx.Err()
+	}
+	if m.Report.NoRecall != "" {
+		m.Progress("This command doesn't bring agents back, because " + m.Report.NoRecall + ".")
+		return nil
+	}
+	m.Progress("Waiting for agents to return. Ctrl-C ends only the wait.")
+	err = m.await(ctx, func() string {
+		if m.Report.Progress.Running || slices.ContainsFunc(m.Report.Nodes, isOwed) {
+			return "agents are still returning: " + m.counts()
+		}
+		return ""
+	})
+	switch problem := m.Report.Progress.Problem; {
+	case err != nil:
+		m.Progress(fmt.Sprintf("Stopped waiting (%s). The master goes on.", err))
+		return nil
+	case problem != "" && m.round > 0:
+		m.Progress("Not all agents have returned: " + problem + ".")
+	}
+	m.Progress("Agents now: " + m.counts() + ".")
+	return nil
+}
+
+// Rebalance has the master spread the agents evenly. If ctx ends or the time is up, the master
+// begins no further round.
+func (m *Mover) Rebalance(ctx context.Context) (err error) {
+	if m.Report, err = m.Client.Balance(ctx, balance.Request{Rebalance: true}); err != nil {
+		return fmt.Errorf("can't rebalance: %w", err)
+	}
+	m.Progress("Agents: " + m.counts() + ".")
+	m.sayUncounted()
+	err = m.await(ctx, func() string {
+		if m.Report.Progress.Running {
+			return "agents are still moving: " + m.counts()
+		}
+		return ""
+	})
+	if err != nil {
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		defer cancel()
+		if _, failure := m.Client.Balance(last, balance.Request{Stop: true}); failure != nil {
+			return fmt.Errorf("%w; the master may go on, because it can't be told to stop: %w", err, failure)
+		}
+		return fmt.Errorf("%w; the master begins no further round", err)
+	}
+	switch p := m.Report.Progress; {
+	case !p.Ended:
+		return errors.New("the master has changed or restarted; run the command again")
+	case p.Problem != "":
+		return fmt.Errorf("the agents aren't spread evenly (%s): %s", m.counts(), p.Problem)
+	}
+	m.Progress("The agents are spread evenly: " + m.counts() + ".")
+	return nil
+}
+
+// await asks for reports until obstacle returns "", and says now and then what it waits for. It
+// keeps trying while the local node restarts or the master changes.
+func (m *Mover) await(ctx context.Context, obstacle func() string) error {
+	m.lastSaid = time.Now()
+	var failure error // of the last request
+	for deadline := time.Now().Add(m.Timeout); ; {
+		wait := obstacle()
+		if failure != nil {
+			wait = "the cluster doesn't report its agents: " + failure.Error()
+		}
+		switch {
+		case wait == "":
+			return nil
+		case time.Now().After(deadline):
+			return fmt.Errorf("after %s, %s", m.Timeout, wait)
+		}
+		if m.sayProgress(wait); !lifecycle.Sleep(ctx, pollTime) {
+			return errors.New("interrupted")
+		}
+		var report balance.Report
+		if report, failure = m.Client.Balance(ctx, balance.Request{}); failure == nil {
+			m.Report = report
+		}
+	}
+}
+
+// sayInterval is the time between two lines about one wait.
+const sayInterval = 5 * time.Second
+
+func (m *Mover) sayProgress(wait string) {
+	switch p := m.Report.Progress; {
+	case p.Round != m.round && p.Round > 0 && p.Refusing:
+		m.Progress(fmt.Sprintf("Round %d: refusing %s until they try their next server, which takes about a minute.", p.Round, agents(p.Asked)))
+	case p.Round != m.round && p.Round > 0:
+		m.Progress(fmt.Sprintf("Round %d: asking %s to reconnect.", p.Round, agents(p.Asked)))
+	case time.Since(m.lastSaid) >= sayInterval:
+		m.Progress("Waiting, because " + wait + ".")
+	default:
+		return
+	}
+	if m.lastSaid = time.Now(); m.Report.Progress.Round > 0 {
+		m.round = m.Report.Progress.Round
+	}
+}
+
+// sayUncounted names the nodes that the counts leave out.
+func (m *Mover) sayUncounted() {
+	for _, s := range m.Report.Nodes {
+		if reason := s.Unsupported + s.Unknown; reason != "" {
+			m.Progress(fmt.Sprintf("The agents of %s are neither counted nor moved: %s.", s.Node, reason))
+		}
+	}
+}
+
+// counts returns a text such as "a 120, b 118, c 0 (it is drained)".
+func (m *Mover) counts() string {
+	var parts []string
+	for _, s := range m.Report.Nodes {
+		text := s.Node + " " + strconv.Itoa(s.Agents+s.Leaving)
+		switch {
+		case s.Unsupported+s.Unknown != "":
+			text = s.Node + " unknown"
+		case s.Closed != "":
+			text += " (" + s.Closed + ")"
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, ", ")
+}
+
+func agents(n int) string {
+	if n == 1 {
+		return "1 agent"
+	}
+	return strconv.Itoa(n) + " agents"
+}
