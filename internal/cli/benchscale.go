@@ -15,10 +15,11 @@ import (
 
 // benchScaleCmd benchmarks large clusters.
 type benchScaleCmd struct {
-	Rows    []string      `placeholder:"ROW" help:"Measure only these rows: enrol, remove, group, workers, failover, memory, summary, sync, restart, conf."`
+	Rows    []string      `placeholder:"ROW" help:"Measure only these rows: enrol, remove, group, workers, failover, memory, summary, sync, restart, conf, kill, disk, return."`
 	Agents  []int         `default:"10000,100000,1000000" help:"Numbers of agents. The row workers uses the smallest."`
 	Workers []int         `default:"10,50,200" help:"Numbers of workers in the row workers."`
 	Groups  int           `default:"10000" help:"Number of groups in the row conf."`
+	Kills   int           `default:"5" help:"Number of kills in the row kill."`
 	Elected bool          `help:"Measure the rows enrol, remove and group at an elected master too."`
 	Window  time.Duration `default:"20s" help:"Duration of a series of changes. A shorter one makes the run quicker and less exact."`
 	Program []string      `placeholder:"FILE" help:"Measure these executables, side by side, instead of this one."`
@@ -38,8 +39,8 @@ func (c *benchScaleCmd) Validate() error {
 		return errors.New("--agents must be at least 100")
 	case len(c.Workers) == 0 || slices.Min(c.Workers) < 1 || slices.Max(c.Workers) > 250:
 		return errors.New("--workers must be from 1 to 250")
-	case c.Groups < 1:
-		return errors.New("--groups must be at least 1")
+	case min(c.Groups, c.Kills) < 1:
+		return errors.New("--groups and --kills must be at least 1")
 	case c.Window < 100*time.Millisecond || c.Window > 2*time.Minute:
 		return errors.New("--window must be from 100ms to 2m")
 	}
@@ -50,8 +51,8 @@ func (c *benchScaleCmd) Validate() error {
 func (c *benchScaleCmd) Run(e *env) error {
 	s := screen.New(e.err)
 	o := bench.ScaleOptions{
-		Rows: c.Rows, Agents: c.Agents, Workers: c.Workers, Groups: c.Groups, Elected: c.Elected, Window: c.Window, Dir: c.Dir,
-		Progress: func(text string) { s.Linef("%s", text) },
+		Rows: c.Rows, Agents: c.Agents, Workers: c.Workers, Groups: c.Groups, Kills: c.Kills, Elected: c.Elected, Window: c.Window,
+		Dir: c.Dir, Progress: func(text string) { s.Linef("%s", text) },
 	}
 	if len(o.Rows) == 0 {
 		o.Rows = bench.ScaleRows()

@@ -16,7 +16,7 @@ import (
 
 // ScaleRows returns the values for ScaleOptions.Rows.
 func ScaleRows() []string {
-	return []string{"enrol", "remove", "group", "workers", "failover", "memory", "summary", "sync", "restart", "conf"}
+	return []string{"enrol", "remove", "group", "workers", "failover", "memory", "summary", "sync", "restart", "conf", "kill", "disk", "return"}
 }
 
 // ScaleOptions configures Scale.
@@ -26,6 +26,7 @@ type ScaleOptions struct {
 	Agents   []int    // sizes of the fleet; the row "workers" uses the smallest
 	Workers  []int    // numbers of workers in the row "workers"
 	Groups   int      // number of groups in the row "conf"
+	Kills    int      // number of kills in the row "kill"
 	Elected  bool     // measure single changes at an elected master too
 	// Window is the duration of a series of changes. All other waiting times are
 	// proportional to it.
@@ -46,13 +47,14 @@ type scaleBench struct {
 	dir    string
 
 	program string // the program that is being measured
-	count   int    // the number of agents, workers or groups that is being measured
+	count   int    // the size of the measurement, such as the number of agents
 	size    string // count with its unit
 }
 
-// Scale measures how the cost of a cluster grows with its agents, workers and groups. It
-// uses only the ports, sockets and files of the nodes, so it can measure other releases. A
-// failed measurement isn't returned as an error; see ScaleReport.OK.
+// Scale measures how the cost of a cluster grows with its agents, workers and groups, and
+// what a failing node loses. It uses only the ports, sockets and files of the nodes, so it can
+// measure other releases. A failed measurement isn't returned as an error; see
+// ScaleReport.OK.
 func Scale(ctx context.Context, o ScaleOptions) (report *ScaleReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	o.Agents = slices.Compact(slices.Sorted(slices.Values(o.Agents)))
@@ -74,6 +76,9 @@ func Scale(ctx context.Context, o ScaleOptions) (report *ScaleReport, err error)
 		b.run(ctx, "many workers", workers, "workers", b.manyWorkers, "workers")
 	}
 	b.run(ctx, "many groups", o.Groups, "groups", b.manyGroups, "conf")
+	b.run(ctx, "kill -9", o.Kills, "kills", b.kills, "kill")
+	b.run(ctx, "full disk", int(3*o.Window/time.Second), "s", b.fullDisk, "disk")
+	b.run(ctx, "restarted node", 3, "nodes", b.agentsReturn, "return")
 	b.report.addGrowth()
 	return &b.report, ctx.Err()
 }

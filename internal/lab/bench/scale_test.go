@@ -18,7 +18,7 @@ func runScale(t *testing.T, program string, agents []int, rows ...string) *bench
 	t.Helper()
 	dir := shortdir.New(t)
 	r, err := bench.Scale(t.Context(), bench.ScaleOptions{
-		Programs: []string{program}, Rows: rows, Agents: agents, Workers: []int{2}, Groups: 5, Window: 200 * time.Millisecond, Dir: dir,
+		Programs: []string{program}, Rows: rows, Agents: agents, Workers: []int{2}, Groups: 5, Kills: 1, Window: 200 * time.Millisecond, Dir: dir,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -64,6 +64,22 @@ func TestScale_MeasuresRealClusters(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestScale_CountsEventsAndAgents(t *testing.T) {
+	long.Only(t)
+	takeTurns(t)
+	r := runScale(t, "", nil, "kill", "disk", "return")
+	got := map[string]float64{}
+	for _, f := range r.Figures {
+		got[f.Name] = f.Value
+	}
+	_, hasShare := got["outage, ctl rebalance: the node lacks of its share"]
+	mayMount := len(r.Unmeasured) == 0
+	read, lost, unread := got["kill -9: events that the node had read"], got["kill -9: of these, lost"], got["kill -9: events lost in socket buffers"]
+	if !r.OK() || !hasShare || lost < 0 || lost > read || unread < 0 || mayMount && got["full disk: events"] == 0 {
+		t.Errorf("table:\n%s", r.Table(0))
 	}
 }
 
