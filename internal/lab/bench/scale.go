@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/installation/layout"
@@ -161,6 +162,28 @@ func (b *scaleBench) withCluster(ctx context.Context, o fleet.Options, run func(
 	// By default the first sync of all groups comes after 30 s, within a measurement.
 	o.ClusterJSON = `{"intervals": {"master": {"agent_group_start_delay": 1}}}`
 	return withFleet(ctx, o, func(ctx context.Context, f *fleet.Fleet) error {
+		for _, n := range f.Nodes() {
+			if err := dropEmptySections(filepath.Join(n.Home, layout.Settings)); err != nil {
+				return err
+			}
+		}
 		return run(ctx, &scaleCluster{scaleBench: b, Fleet: f})
 	})
+}
+
+// dropEmptySections removes the comments and the sections without values from a new
+// testudo.yaml, because an older release refuses sections that it doesn't know.
+func dropEmptySections(path string) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	kept, nextIndent := "", 0
+	for _, line := range slices.Backward(strings.Split(string(text), "\n")) {
+		content, indent := strings.TrimSpace(line), len(line)-len(strings.TrimLeft(line, " -"))
+		if content != "" && content[0] != '#' && (!strings.HasSuffix(content, ":") || nextIndent > indent) {
+			kept, nextIndent = line+"\n"+kept, indent
+		}
+	}
+	return os.WriteFile(path, []byte(kept), 0o660) //nolint:gosec // the path is in the benchmark's own home
 }
