@@ -22,6 +22,7 @@ import (
 
 // Store queries the agent database. agentdb.Store implements it.
 type Store interface {
+	DisconnectedBefore(ctx context.Context, before int64, limit int) ([]agent.ID, error)
 	Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error
 }
 

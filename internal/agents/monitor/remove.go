@@ -8,9 +8,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
-	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/sqlitedb"
 )
 
 // noteStep records a forward jump of the system clock. Such a jump makes agents appear
@@ -25,6 +23,9 @@ func (m *Monitor) noteStep(now time.Time, step time.Duration) {
 	}
 }
 
+// maxRemovals limits the agents that one call of removeOld removes.
+const maxRemovals = 1000
+
 // removeOld removes agents that have been disconnected for longer than RemoveAfter.
 func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	if !m.isEnabled() || m.c.RemoveAfter <= 0 || m.c.Remove == nil {
@@ -35,17 +36,18 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	if !m.workerAt.IsZero() && now.Sub(m.workerAt) < m.c.RemoveAfter {
 		return nil
 	}
-	old := map[agent.ID]listener.Peer{}
-	err := m.c.Store.Query(ctx, "SELECT id, name, coalesce(register_ip, 'any') FROM agent"+
-		" WHERE connection_status = 'disconnected' AND disconnection_time > 0 AND disconnection_time < ?1 AND id > 0 LIMIT 1000",
-		[]any{now.Add(-m.c.RemoveAfter - m.stepped).Unix()}, func(row *sqlitedb.Stmt) error {
-			old[agent.ID(row.ColumnInt64(0))] = listener.Peer{Name: row.ColumnText(1), Address: row.ColumnText(2)}
-			return nil
-		})
+	old, err := m.c.Store.DisconnectedBefore(ctx, now.Add(-m.c.RemoveAfter-m.stepped).Unix(), maxRemovals)
 	if err != nil {
 		return err
 	}
-	for id, p := range old {
+	for _, id := range old {
+		p, status, err := m.lookUp(ctx, id)
+		if err != nil {
+			return err
+		}
+		if status != agent.Disconnected {
+			continue // it has returned, or has been removed meanwhile
+		}
 		if err := m.c.Remove(ctx, id); err != nil {
 			return fmt.Errorf("remove agent %v: %w", id, err)
 		}

@@ -125,6 +125,17 @@ func (s *Store) ResetConnectionsAt(ctx context.Context, node, sync string) error
 	return s.updateMatching(ctx, traitConnected, here, func(t *tx, id agent.ID) error { return t.disconnect(id, sync, codeReset) })
 }
 
+// DisconnectedBefore returns at most limit agents that have been disconnected since before the
+// given time, in seconds since 1970. It answers from memory.
+func (s *Store) DisconnectedBefore(ctx context.Context, before int64, limit int) (ids []agent.ID, err error) {
+	err = s.roster.scan(ctx, agent.Manager, func(r *record) {
+		if r.status == agent.Disconnected && r.disconnectedAt > 0 && r.disconnectedAt < before && len(ids) < limit {
+			ids = append(ids, r.id)
+		}
+	})
+	return ids, err
+}
+
 // FillUnknownTimes replaces two kinds of missing time with the current time:
 // registration times, and the disconnection times of disconnected agents. Other
 // programs and older releases store 0 there, which clients take to mean 1970 or "still
