@@ -102,6 +102,9 @@ func (k *agentSet) mismatch(spoil func(w *node)) {
 		spoil(w)
 	}
 	for _, w := range k.c.workers {
+		if m := k.c.master; m.impl == ours && w.impl == ours && m.dbMode != external && w.dbMode != external {
+			continue // the master repairs the difference by sums, without being asked
+		}
 		w.waitFor(asked[w], askedForAll)
 		w.waitFor(got[w], gotAll)
 		if w.impl == ours {

@@ -28,19 +28,20 @@ type groupText struct {
 	hashed bool // see record.grouped
 }
 
-// The clone methods copy the strings, which may be slices of a large message and would keep
-// all of it in memory.
-
-func (s State) clone() State {
+// Clone copies the strings, which may be slices of a large message and would keep all of it in
+// memory.
+func (s State) Clone() State {
 	s.Status, s.Node, s.Version = agent.Status(strings.Clone(string(s.Status))), strings.Clone(s.Node), strings.Clone(s.Version)
 	return s
 }
 
-func (s System) clone() System {
+// Clone is like State.Clone.
+func (s System) Clone() System {
 	return System{strings.Clone(s.Name), strings.Clone(s.Platform), strings.Clone(s.Version)}
 }
 
-func (g groupText) clone() groupText { return groupText{strings.Clone(g.text), g.hashed} }
+// Clone is like State.Clone.
+func (g groupText) Clone() groupText { return groupText{strings.Clone(g.text), g.hashed} }
 
 // Count is the number of agents that have a value, not counting the manager.
 type Count[V any] struct {
@@ -56,7 +57,7 @@ type Count[V any] struct {
 // value's index in rows. The index of a value that no agent has any longer is reused.
 type tally[V interface {
 	comparable
-	clone() V
+	Clone() V
 }] struct {
 	rows   []Count[V]
 	index  map[V]uint32
@@ -75,7 +76,7 @@ func (t *tally[V]) add(id agent.ID, v V) uint32 {
 		if t.index == nil {
 			t.index = make(map[V]uint32)
 		}
-		t.rows[i].Value = v.clone()
+		t.rows[i].Value = v.Clone()
 		t.index[t.rows[i].Value] = i
 	}
 	row := &t.rows[i]

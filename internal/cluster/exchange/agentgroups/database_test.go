@@ -118,7 +118,7 @@ func TestDatabases_AgreeInBothDirections(t *testing.T) {
 				masterEnd := pairtest.Of(groups.Offer, info.Offer)
 				workerEnd := pairtest.Of(w.Offer, states.Offer)
 				_, _, stop := pairtest.Connect(t, "w1", plain, masterEnd, workerEnd)
-				pairtest.Quiet(5 * time.Second)
+				pairtest.Quiet(11 * time.Second) // an agent whose groups arrive during a report is reported again
 				sameGroups(t, master, worker, n)
 				page, err := master.AgentsByStatus(t.Context(), 0, "active", &agentdb.NodeFilter{Node: "w1", Limit: -1})
 				if err != nil || len(page.JSON) < 3*n {

@@ -96,6 +96,7 @@ type Summer interface {
 	// CheckMemberships makes the sums valid after another program has changed the database.
 	CheckMemberships(ctx context.Context) error
 	MembershipSums() *sums.Table
+	MarkGroupsSent(ctx context.Context) (marked bool, err error)
 }
 
 // StreamSource is a Source that numbers its changes. agentdb.Store implements it, and describes
@@ -105,7 +106,6 @@ type StreamSource interface {
 	MembershipsChanged() <-chan struct{}
 	MembershipChanges(since uint64) (b membership.Batch, number uint64, complete bool)
 	MembershipsIn(buckets *membership.Buckets, after agent.ID) membership.Batch
-	MarkGroupsSent(ctx context.Context) (marked bool, err error)
 }
 
 // StreamSink is a Sink that takes batches, and keeps the memberships that arrive before their

@@ -133,6 +133,9 @@ func TestStream_RepairsOnlyTheBucketsThatDiffer(t *testing.T) {
 		if !w.Ready() || sink.entries.Load() != 0 {
 			t.Errorf("a worker that is in step: ready %t after %d entries", w.Ready(), sink.entries.Load())
 		}
+		if page, err := sink.GroupsIntegrity(t.Context(), ""); string(page.JSON) == `["syncreq"]` || err != nil {
+			t.Errorf("the worker keeps the marks of a master: %s, %v", page.JSON, err)
+		}
 		assign(t, sink.Store, "synced", 2, "db")
 		addAgents(t, sink.Store, 600, 600, "db")
 		pairtest.Quiet(12 * time.Second)

@@ -100,7 +100,10 @@ func (w *Worker) storeWaiting(ctx context.Context, log *slog.Logger) {
 	defer review.Stop()
 	for reviewed := agent.Manager; ctx.Err() == nil; {
 		began := time.Now()
-		err := w.stream.StoreWaiting(ctx)
+		_, err := w.stream.MarkGroupsSent(ctx) // marks are left if this node has been the master
+		if err == nil {
+			err = w.stream.StoreWaiting(ctx)
+		}
 		if !lifecycle.Sleep(ctx, max(retryPause, 9*time.Since(began))) {
 			return
 		}
