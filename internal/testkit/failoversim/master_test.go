@@ -67,6 +67,7 @@ func (p *process) leadWhenElected(ctx context.Context) error {
 		return err
 	}
 	p.sim.tasks.Go(func() { _ = agents.Run(context.Background()) }) // runs until Close
+	defer p.feed.Observe(ledger.Members, agents.MembersObserver())()
 	for err == nil && ctx.Err() == nil {
 		p.lead(ctx, local{root, &lockedTree{Tree: tree}, agents}, lease)
 		lease, err = p.replica.WaitLease(ctx)
