@@ -202,6 +202,6 @@ func (agentTable) UpdateSelf(context.Context, map[string]string) error { return 
 // noStates discards the files' synchronisation states, which aren't replicated.
 type noStates struct{}
 
-func (noStates) Set(string, iter.Seq[filestate.Row]) {}
-func (noStates) SetNode(filestate.NodeState)         {}
-func (noStates) Epoch() uint64                       { return 0 }
+func (noStates) Set(string, *manifest.Manifest, iter.Seq[filestate.Row]) {}
+func (noStates) SetNode(filestate.NodeState)                             {}
+func (noStates) Epoch() uint64                                           { return 0 }
