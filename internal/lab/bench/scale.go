@@ -178,8 +178,9 @@ func dropEmptySections(path string) error {
 	if err != nil {
 		return err
 	}
+	settings := strings.Replace(string(text), "\n  tls: auto\n", "\n", 1) // the only value of "mail"; the nodes send none
 	kept, nextIndent := "", 0
-	for _, line := range slices.Backward(strings.Split(string(text), "\n")) {
+	for _, line := range slices.Backward(strings.Split(settings, "\n")) {
 		content, indent := strings.TrimSpace(line), len(line)-len(strings.TrimLeft(line, " -"))
 		if content != "" && content[0] != '#' && (!strings.HasSuffix(content, ":") || nextIndent > indent) {
 			kept, nextIndent = line+"\n"+kept, indent

@@ -93,7 +93,9 @@ const readyProbes = 20
 func (b *scaleBench) agentsReturn(ctx context.Context) error {
 	_, err := b.withAgents(ctx, fleet.Options{Workers: b.count - 1}, 0, func(ctx context.Context, c *scaleCluster) error {
 		worker := c.Workers()[0]
-		if err := c.shareAfter(ctx, worker, "ctl restart", "ctl", "restart", worker.Name); err != nil {
+		if _, err := c.Master().Run(ctx, "", "ctl", "restart", "--help"); err != nil {
+			b.report.Unmeasured = append(b.report.Unmeasured, Unmeasured{"ctl restart, " + programName(b.program), "it lacks the command", true})
+		} else if err := c.shareAfter(ctx, worker, "ctl restart", "ctl", "restart", worker.Name); err != nil {
 			return err
 		}
 		if err := errors.Join(worker.Stop(ctx), c.awaitAgents(ctx), c.start(ctx, worker)); err != nil {
