@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/exchange/sharedkey"
@@ -37,6 +38,7 @@ import (
 type masterRole struct {
 	spool     *bundle.Spool
 	files     *integrity.Master
+	keySync   *keysync.Master // nil if cluster.json leaves out client.keys
 	settings  *settings.Master
 	settle    func(context.Context, ...string) error // waits until changed files are committed to the ledger; nil without an election
 	builder   *groups.Builder                        // nil unless this node writes merged.mg
@@ -75,6 +77,9 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	}
 	s.masterHistory(r, spec.lease)
 	agents := s.masterAgents(r)
+	if r.master.keySync != nil {
+		agents = append(agents, r.master.keySync)
+	}
 	api, err := s.masterAPI(r)
 	if err != nil {
 		return err
@@ -125,6 +130,10 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 		KeysRemoved: func() bool { return m.keys != nil && m.keys.Emptied() },
 		Home:        s.home, States: s.files.states, Health: r.health, Metrics: s.metrics, Log: s.log,
 	}
+	if s.syncsKeys() {
+		m.keySync = keysync.NewMaster(s.keys)
+		c.Keys = m.keySync
+	}
 	if spec.lease != nil {
 		c.Ledger, c.Epoch = spec.lease, spec.epoch
 		c.KeysChanged = func(ctx context.Context) error { return m.keys.Refresh(ctx) }
@@ -158,6 +167,13 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 	}
 	s.removeGroupRemnants(spec.lease)
 	return nil
+}
+
+// syncsKeys reports whether client.keys is synchronised as the default cluster.json says. Only then
+// can it travel as edits.
+func (s *roleRunner) syncsKeys() bool {
+	item, err := s.cfg.Items.Match(layout.Keys)
+	return err == nil && item.Key == "etc/" && !item.Recursive
 }
 
 // mergesAlone reports whether this master is the only writer of the merged.mg files,
@@ -203,6 +219,9 @@ func (s *roleRunner) masterKeys(r *role, lease ledger.Lease) (err error) {
 	}
 	if r.master.keys, err = keystore.Open(s.home, o); err != nil {
 		return fmt.Errorf("open agents' keys: %w", err)
+	}
+	if _, tookOver := r.master.keys.TookOver(); tookOver && r.master.keySync != nil {
+		r.master.keySync.Release(s.keys.Text()) // committed keys need no further check
 	}
 	r.group.Add("agents' keys", r.master.keys.Run)
 	return nil

@@ -24,6 +24,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
@@ -51,7 +52,7 @@ var (
 // alike. A service that isn't listed here declares its metrics in its builder.
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
-	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
+	r.Declare(nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, keysync.Metrics, dapi.Metrics, auth.Metrics, localsock.Metrics, journal.Metrics, daily.Metrics, agentless.Metrics,
 		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics, registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
 		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics, dropped.Metrics)
 	r.Set(nodeInfo, 1, name, role)

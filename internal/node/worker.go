@@ -14,12 +14,14 @@ import (
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/exchange/sendsync"
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/filecheck"
@@ -30,6 +32,7 @@ import (
 // workerRole holds the parts that only a worker has. masterRole holds their counterparts.
 type workerRole struct {
 	files       *integrity.Worker
+	keySync     *keysync.Worker // nil if cluster.json leaves out client.keys
 	settings    *settings.Worker
 	keys        *keystore.Local // nil if enrolment is external
 	requests    *dapi.Worker
@@ -58,7 +61,11 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 	if err != nil {
 		return err
 	}
-	s.workerCluster(r, slices.Concat(s.workerAgents(r.worker), []member.Exchange{r.worker.files, r.worker.settings, s.election.controller.Follower()}, api, s.sightings.workerEnd()))
+	agents := s.workerAgents(r.worker)
+	if r.worker.keySync != nil {
+		agents = append(agents, r.worker.keySync)
+	}
+	s.workerCluster(r, slices.Concat(agents, []member.Exchange{r.worker.files, r.worker.settings, s.election.controller.Follower()}, api, s.sightings.workerEnd()))
 	s.workerKeys(r)
 	return nil
 }
@@ -94,6 +101,15 @@ func (s *roleRunner) workerFiles(r *role) {
 	}
 	if s.cfg.CanEnrol() {
 		c.Ahead = integrity.Ahead{Path: layout.Keys, Is: func() bool { return w.keys.Ahead() }}
+	}
+	if s.syncsKeys() {
+		w.keySync = keysync.NewWorker(keysync.WorkerConfig{
+			Table: s.keys, Wait: com.TimeoutRequest / 2, Health: r.health, Metrics: s.metrics,
+			Rescue: func(ctx context.Context, s *session.Session, r keysync.Repair) error {
+				return w.files.RescueKeys(ctx, s, r)
+			},
+		})
+		c.Keys = w.keySync
 	}
 	w.files = integrity.NewWorker(c, s.files.tree)
 	r.hasFiles = w.files.Ready
@@ -157,7 +173,7 @@ func (s *roleRunner) workerKeys(r *role) {
 		r.group.Add("edited keys", keystore.KeepEdits(s.home, keystore.Options{Table: s.keys, UID: s.uid, GID: s.gid, Log: s.taskLog("Enrolment")}, r.hasFiles))
 	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
-		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.keys.Learn,
+		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.learnKey,
 		MasterHolds:   func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
 		MasterOrders:  func() bool { return w.daemons.PeerHas(session.FeatureOrder) },
 		Confirmations: s.confirmations, Settings: s.authSettings, Log: s.log, Metrics: s.metrics,
@@ -165,6 +181,15 @@ func (s *roleRunner) workerKeys(r *role) {
 	r.registrar = forwarder
 	r.group.Add("new keys", w.keys.Run)
 	r.group.Add("enrolment", forwarder.Run)
+}
+
+// learnKey returns when client.keys has a key that the master has just issued, so that the agent can
+// connect here at once.
+func (w *workerRole) learnKey(e keystore.Entry) error {
+	if id, err := agent.ParseID(e.ID); err == nil && w.keySync != nil && w.keySync.Await(id, e.Secret) {
+		return nil
+	}
+	return w.keys.Learn(e)
 }
 
 // workerAgents returns the worker's ends of agent-info and agent-groups.

@@ -70,6 +70,23 @@ func (t *Tree) Invalidate(paths ...string) {
 	}
 }
 
+// Skip makes scans and the watch treat a file as if it weren't synchronised, or ends that. Only one
+// file can be skipped, and its item must not be recursive.
+func (t *Tree) Skip(path string, skip bool) {
+	if skip == t.isSkipped(path) {
+		return
+	}
+	if t.skipped.Store(nil); skip {
+		t.skipped.Store(&path)
+	}
+	t.notePath(path)
+}
+
+func (t *Tree) isSkipped(path string) bool {
+	skipped := t.skipped.Load()
+	return skipped != nil && *skipped == path
+}
+
 func (t *Tree) notePath(path string) {
 	t.followers.each(func(f *follower) {
 		if len(f.paths) >= maxChanges {

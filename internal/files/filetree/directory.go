@@ -240,7 +240,7 @@ func put[V any](m *map[string]V, key string, value V) {
 // protocol.
 func (w *walker) classify(dir *sharedFD, d *directory, name string) (isFile, isDir bool) {
 	accepted := w.opts.Items.Accepts(w.item, name)
-	if !accepted && !w.item.Recursive {
+	if !w.item.Recursive && (!accepted || w.isSkipped(d.path+"/"+name)) {
 		return false, false
 	}
 	err := fstatat(dir.fd, name, &w.stat, unix.AT_SYMLINK_NOFOLLOW)

@@ -42,7 +42,7 @@ func (w *watch) pollIfElsewhere(path string, kind fs.FileMode) {
 // changedElsewhere reports whether a linked or mounted file has changed since the last call.
 func (w *watch) changedElsewhere() (changed bool) {
 	for path, was := range w.polled {
-		if now := w.stampOfTarget(path); now != was {
+		if now := w.stampOfTarget(path); now != was && !w.isSkipped(path) {
 			w.polled[path], changed = now, true
 			w.Invalidate(path)
 		}

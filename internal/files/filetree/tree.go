@@ -129,7 +129,8 @@ type Tree struct {
 	warned      atomic.Bool   // a failure to watch the directories has already been logged
 	lastChange  monotime.Time // time of the last known change
 
-	applying atomic.Int32 // number of Apply calls that are replacing files
+	skipped  atomic.Pointer[string] // see Skip
+	applying atomic.Int32           // number of Apply calls that are replacing files
 }
 
 // IsApplying reports whether Apply is replacing files, so that some may be new and

@@ -175,6 +175,9 @@ func (w *watch) relevant(event fsnotify.Event) bool {
 	if err != nil {
 		return true
 	}
+	if w.isSkipped(rel) && !event.Has(fsnotify.Create) { // a new file may be a link, which must be polled
+		return false
+	}
 	_, err = w.opts.Items.Match(rel)
 	isFile := err == nil
 	if isFile || w.inside(rel) || w.leadsToRoot(rel) {

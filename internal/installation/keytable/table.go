@@ -28,6 +28,8 @@ type State struct {
 	Text    *Text
 	Missing bool
 	Err     error // why the file can't be read; it may wrap agent.ErrKeysUnreadable
+	// Stale is set by Refresh if the file has a change that its owner hasn't read yet.
+	Stale bool
 	// Version starts at 1, and is incremented with each change of the keys or of the other fields.
 	Version uint64
 }
@@ -89,7 +91,7 @@ func (t *Table) Refresh() State {
 		state, _ := t.State()
 		file := t.file
 		modified, err := file.Modified()
-		if !waiting || err == nil && !modified && file.Missing == state.Missing {
+		if state.Stale = err != nil || modified || file.Missing != state.Missing; !state.Stale || !waiting {
 			return state
 		}
 		if timeout == nil {

@@ -37,7 +37,7 @@ type fakeSource struct {
 }
 
 func (*fakeSource) Subscribe(chan<- struct{}) func()     { return func() {} }
-func (*fakeSource) Rescan(context.Context, ...string)               {}
+func (*fakeSource) Rescan(context.Context, ...string)    {}
 func (s *fakeSource) Check(context.Context, Edits) error { return s.refuse }
 
 func (s *fakeSource) Install(_ context.Context, edits Edits) error {

@@ -35,6 +35,9 @@ func hash[T string | []byte](n int, content T) uint64 {
 	return d.Sum64()
 }
 
+// Hash returns a hash of data that is equal on all nodes.
+func Hash(data []byte) uint64 { return xxhash.Sum64(data) }
+
 func (t *Table) add(n int, h uint64) {
 	t.buckets[uint(n)%Buckets] += h
 	t.total += h

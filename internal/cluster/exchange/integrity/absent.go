@@ -5,6 +5,7 @@ import (
 
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 )
 
 // maxAbsent limits the number of disconnected workers that are remembered.
@@ -52,11 +53,31 @@ func (m *Master) Forget(worker string) { m.local.absent.returned(worker) }
 func (a *absentWorkers) refresh(g *generation) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for name, m := range a.manifests {
-		d := g.spare(manifest.Compare(g.manifest, m))
-		n := a.nodes[name]
-		n.Files = g.manifest.Len() - len(d.Missing) - len(d.Shared)
-		a.states.Set(name, g.manifest, otherRows(g, d, nil))
-		a.states.SetNode(n)
+	for name := range a.manifests {
+		a.recordLocked(name, g)
 	}
+}
+
+// keysChanged marks client.keys as pending on the disconnected workers that had package keysync.
+func (a *absentWorkers) keysChanged(g *generation) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for name, m := range a.manifests {
+		if e, _ := m.Lookup(layout.Keys); e == keysPlaceholder && g != nil {
+			a.manifests[name] = m.With(manifest.Edits{layout.Keys: nil})
+			a.recordLocked(name, g)
+		}
+	}
+}
+
+func (a *absentWorkers) recordLocked(name string, g *generation) {
+	m := a.manifests[name]
+	if e, _ := m.Lookup(layout.Keys); e == keysPlaceholder {
+		g = g.streamed
+	}
+	d := g.spare(manifest.Compare(g.manifest, m))
+	n := a.nodes[name]
+	n.Files = g.manifest.Len() - len(d.Missing) - len(d.Shared)
+	a.states.Set(name, g.manifest, otherRows(g, d, nil))
+	a.states.SetNode(n)
 }

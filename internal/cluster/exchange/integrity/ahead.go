@@ -67,7 +67,7 @@ func (a *aheadTracker) inStep(m *manifest.Manifest) {
 	if a.Is == nil {
 		return
 	}
-	if entry, found := m.Lookup(a.Path); found {
+	if entry, found := m.Lookup(a.Path); found && entry != keysPlaceholder {
 		a.masterDigest.Store(&entry.Digest)
 	} else {
 		a.masterDigest.Store(nil)

@@ -10,8 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 )
 
@@ -20,6 +22,8 @@ type Arrival struct {
 	Worker  string
 	Pending string // why the worker doesn't have the change yet; empty if it has
 }
+
+const unconfirmed = "the worker hasn't confirmed the change yet"
 
 // awaitInterval is how often Await looks at the workers.
 const awaitInterval = 10 * time.Millisecond
@@ -32,6 +36,10 @@ func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
 	m.local.tree.Invalidate(paths...)
 	last := m.local.rescan(ctx)
 	g, err := last.offered, m.local.checkOffered(last, paths)
+	hasKeys := func(*session.Session) bool { return true }
+	if k := m.local.keys; k != nil && isBelow(layout.Keys, paths) {
+		hasKeys = k.sync.Reached()
+	}
 	tick := time.NewTicker(awaitInterval)
 	defer tick.Stop()
 	for {
@@ -45,6 +53,9 @@ func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
 				a.Pending = err.Error()
 			} else if a.Pending = workers[name].lacks(g, paths); a.Pending != "" {
 				waiting = true
+			}
+			if c := workers[name]; a.Pending == "" && c.syncsKeys() && !hasKeys(c.s) {
+				a.Pending, waiting = unconfirmed, true
 			}
 			list = append(list, a)
 		}
@@ -64,7 +75,6 @@ func (m *Master) Await(ctx context.Context, paths []string) []Arrival {
 func (c *masterSession) lacks(g *generation, paths []string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	const unconfirmed = "the worker hasn't confirmed the change yet"
 	compared := c.reached
 	if p := c.pending; p != nil {
 		if file := firstBelow(p.difference, paths); file != "" {

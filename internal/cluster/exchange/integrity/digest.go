@@ -69,7 +69,7 @@ func (c *masterSession) checkByDigest(ctx context.Context, payload []byte, recog
 	// has received the history would delete its saved one.
 	c.tellHistory(ctx)
 	began := time.Now()
-	g := c.m.local.latest()
+	g := c.latest()
 	c.mu.Lock()
 	free := c.freeLocked()
 	c.mu.Unlock()

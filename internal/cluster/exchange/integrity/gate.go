@@ -24,6 +24,7 @@ type gate struct {
 	copies copies
 	report holdReport
 
+	skipsKeys bool           // the scans leave out client.keys; see keysPlaceholder
 	inspected *filetree.Scan // the scan of the last pass; nil if the next pass must inspect all files
 	undecided []string       // the files that the next pass must inspect even if they haven't changed
 }
@@ -174,13 +175,19 @@ func (g *gate) candidate(scan *filetree.Scan, in *inspection) (state *manifest.M
 // to the workers.
 func (g *gate) awaitsKeys(files *manifest.Manifest, in *inspection) bool {
 	isEmpty := !hasKeys(files) || in.versions[layout.Keys].Digest == emptyDigest
-	return isEmpty && g.cfg.HasKeys != nil && g.cfg.HasKeys()
+	return isEmpty && !g.skipsKeys && g.cfg.HasKeys != nil && g.cfg.HasKeys()
 }
 
 // pass decides which files of a scan the workers get, and returns them as a new
 // generation. It returns nil if ctx has ended.
 func (g *gate) pass(ctx context.Context, scan *filetree.Scan) *generation {
+	if keys, ok := g.guard.accepted.Lookup(layout.Keys); ok && g.skipsKeys {
+		scan = withKeys(scan, &keys) // so that nothing seems to have changed
+	}
 	paths := g.toInspect(scan)
+	if paths = slices.DeleteFunc(paths, func(path string) bool { return path == layout.Keys }); !g.skipsKeys {
+		paths = append(paths, layout.Keys)
+	}
 	in := g.inspect(ctx, scan.Manifest, paths)
 	if ctx.Err() != nil {
 		return nil
@@ -248,5 +255,8 @@ func (g *gate) publish(scan *filetree.Scan, in *inspection, held map[string]stri
 		}
 	}
 	maps.Copy(held, reasons(scan))
+	if g.skipsKeys {
+		scan = withKeys(scan, &keysPlaceholder)
+	}
 	return &generation{manifest: scan.Manifest.With(standIns), withheld: held, standIns: standIns}
 }

@@ -2,6 +2,7 @@ package integrity
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,13 @@ type generation struct {
 	standIns manifest.Edits
 	at       time.Time // when the master noticed that its files had changed
 
+	streamed  *generation     // the same for workers with package keysync; nil if the master lacks that
 	committed *committedFiles // the contents of all files but client.keys; nil without a ledger
+}
+
+// fingerprint identifies g's files, equally for all kinds of workers.
+func (g *generation) fingerprint() manifest.Digest {
+	return cmp.Or(g.streamed, g).manifest.Fingerprint()
 }
 
 func (g *generation) spare(d manifest.Difference) manifest.Difference {
@@ -54,7 +61,8 @@ type localTree struct {
 	tree      Tree
 	gate      *gate
 	log       *slog.Logger
-	committer *committer // nil without a ledger
+	committer *committer  // nil without a ledger
+	keys      *masterKeys // nil without MasterConfig.Keys
 
 	started    time.Time
 	absent     absentWorkers
@@ -82,6 +90,12 @@ func (l *localTree) run(ctx context.Context) error {
 	}
 	if l.cfg.Watch {
 		g.Go(func() error { return follow(ctx, l.tree, &l.throttle, wake) })
+	}
+	if k := l.keys; k != nil {
+		g.Go(func() error { return k.watch(ctx, wake) })
+		if l.committer == nil {
+			defer k.renewCopy()
+		}
 	}
 	g.Go(func() error { return l.loop(ctx, wake) })
 	return g.Wait()
@@ -151,6 +165,9 @@ func (l *localTree) answer(ctx context.Context, askers []chan<- scanned, scan *f
 func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree.Scan {
 	l.log.Log(ctx, level, "Starting.")
 	began := time.Now()
+	if l.keys != nil {
+		l.keys.beforeScan()
+	}
 	scan, err := l.tree.Scan(ctx)
 	if ctx.Err() != nil {
 		return nil
@@ -169,11 +186,16 @@ func (l *localTree) recalculate(ctx context.Context, level slog.Level) *filetree
 	if next == nil {
 		return nil
 	}
-	next.at = began
+	if next.at = began; l.gate.skipsKeys {
+		scan = withKeys(scan, &keysPlaceholder)
+	}
 	if l.committer != nil {
 		l.committer.offer(ctx, scan, next)
 	} else {
 		l.accept(next)
+	}
+	if l.keys != nil {
+		l.keys.afterScan(next)
 	}
 	l.log.Log(ctx, level, fmt.Sprintf("Finished in %.3fs. Calculated metadata of %d files.", time.Since(began).Seconds(), scan.Manifest.Len()))
 	return scan
@@ -208,7 +230,9 @@ func (l *localTree) accept(next *generation) *generation {
 		}
 		next.number = old.number + 1
 	}
-	l.current = next
+	if l.current = next; l.keys != nil {
+		next.streamed = next.withoutKeys()
+	}
 	l.cfg.States.Set(l.cfg.Node, next.manifest, otherRows(next, manifest.Difference{}, nil))
 	l.recordLocked()
 	l.cfg.Metrics.Set(manifestFiles, float64(next.manifest.Len()))
@@ -228,7 +252,7 @@ func (l *localTree) recordLocked() {
 	}
 	l.cfg.States.SetNode(filestate.NodeState{
 		Node: l.cfg.Node, Role: "master", Version: l.cfg.Release.Get().String(), Connected: true, ConnectedSince: l.started,
-		LastCheck: g.at, LastSync: g.at, InStepSince: g.at, Files: g.manifest.Len(), ManifestSum: g.manifest.Fingerprint(),
+		LastCheck: g.at, LastSync: g.at, InStepSince: g.at, Files: g.manifest.Len(), ManifestSum: g.fingerprint(),
 	})
 }
 

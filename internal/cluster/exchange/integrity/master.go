@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
@@ -47,6 +48,10 @@ type MasterConfig struct {
 	Members     func(hash string) []string                           // returns the groups that a multigroup combines (nil if unknown); may be nil
 
 	Checker Checker // finds broken files to hold back; may be nil
+
+	// Keys, if not nil, sends client.keys to the workers that have package keysync. The Master
+	// releases each version that another program has written, unless it holds that back.
+	Keys *keysync.Master
 
 	// Ledger, if not nil, receives each generation before the workers do. With a Ledger,
 	// call Master.Adopt before Master.Run.
@@ -95,6 +100,10 @@ func NewMaster(cfg MasterConfig, tree Tree, spool *bundle.Spool) *Master {
 		l.committer = newCommitter(l)
 	}
 	l.gate = newGate(&l.cfg, tree, log)
+	if cfg.Keys != nil {
+		l.keys = &masterKeys{local: l, table: cfg.Keys.Table(), sync: cfg.Keys}
+		l.keys.skip(true)
+	}
 	return &Master{cfg: cfg, local: l, pack: packer{tree: releasedTree{tree, l}, spool: spool}, workers: make(map[string]*masterSession)}
 }
 
@@ -134,6 +143,9 @@ type masterSession struct {
 
 	historyTold sync.Once
 
+	needsWholeKeys atomic.Bool   // the worker doesn't have package keysync
+	hasWholeKeys   chan struct{} // closed when a scan has read client.keys for this worker
+
 	mu         sync.Mutex
 	status     Status
 	faults     status.Tracker     // failures since the worker was last in step
@@ -158,7 +170,7 @@ type snapshotID struct{ generation, epoch uint64 }
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	c := &masterSession{m: m, s: s, changed: make(chan struct{}, 1), syncs: make(chan func(context.Context), 1)}
+	c := &masterSession{m: m, s: s, changed: make(chan struct{}, 1), syncs: make(chan func(context.Context), 1), hasWholeKeys: make(chan struct{})}
 	c.limit = sizeLimit{current: m.cfg.MaxZip, min: m.cfg.MinZip, max: m.cfg.MaxZip, tolerance: m.cfg.Tolerance, timeout: m.cfg.ReceiveTimeout}
 	mux.Handle(cmdPermission, c.permission)
 	mux.HandleDelivery(cmdCheck, c.check)
@@ -250,7 +262,7 @@ func (c *masterSession) check(ctx context.Context, d *session.Delivery) {
 	}
 	defer upload.Close()
 	c.tellHistory(ctx)
-	g := c.m.local.latest()
+	g := c.awaitLatest(ctx)
 	if g == nil {
 		log.Debug("The master hasn't scanned its files yet.")
 		return
@@ -293,7 +305,7 @@ func (c *masterSession) checkFailed(ctx context.Context, log *slog.Logger, err e
 	}
 	recordRound(c.m.cfg.Metrics, "failed", 0)
 	c.m.local.obstacles.note(c, uploadObstacle(c.s.UploadFailure()))
-	if g := c.m.local.latest(); g != nil && !c.wasInStep(g) {
+	if g := c.latest(); g != nil && !c.wasInStep(g) {
 		c.differs(g)
 	}
 	c.faults.Record(err)

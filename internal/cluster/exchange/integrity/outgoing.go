@@ -105,6 +105,8 @@ func (p *packer) pack(ctx context.Context, d manifest.Difference, room packageRo
 // or "".
 func (p *outgoing) exclusion(e *manifest.Entry) string {
 	switch {
+	case *e == keysPlaceholder:
+		return reasonKeysBehind
 	case e.Size > p.room.packed && !p.room.large:
 		return fmt.Sprintf(reasonTooLarge, e.Size, p.room.packed)
 	case p.inflatedSize(e) > p.room.inflated:

@@ -43,14 +43,23 @@ func (c *workerSession) rescue(ctx context.Context, log *slog.Logger, stage *fil
 		return nil
 	}
 	first := c.mayHaveLostData()
-	d := w.assess(own, stage, diff, first)
+	hadKeys := hasKeys(own)
+	if c.syncsKeys() {
+		hadKeys = w.cfg.Keys.HadKeys()
+	}
+	return c.archive(ctx, log, w.assess(own, stage, diff, first), first, hadKeys)
+}
+
+// archive does the work of rescue, for the damage d.
+func (c *workerSession) archive(ctx context.Context, log *slog.Logger, d damage, first, hadKeys bool) error {
+	w := c.w
 	if d.files.Len() == 0 || !first && !d.most || d.files.Fingerprint() == w.rescued {
 		return nil
 	}
 	// Decide whether to alert the operator to a large loss. A worker without keys is new,
 	// so it raises no alert. Later packages from a Testudo master raise no alert either,
 	// because they contain only intended deletions.
-	alarming := d.most && d.keys+d.deleted > 1 && hasKeys(own) && (first || !c.s.PeerIsTestudo())
+	alarming := d.most && d.keys+d.deleted > 1 && hadKeys && (first || !c.s.PeerIsTestudo())
 	series := seriesReplaced
 	if alarming {
 		series = seriesLost
@@ -89,7 +98,9 @@ func (w *Worker) reportLoss(ctx context.Context, log *slog.Logger, archive, text
 		}
 	}
 	log.Warn(text + ". " + remedyLost)
-	w.lossArchive.Store(&archive)
+	if earlier := w.lossArchive.Swap(&archive); earlier != nil {
+		text += ". Earlier losses are saved in " + *earlier
+	}
 	w.cfg.Health.Raise(condLost, status.Warning, text+".", remedyLost)
 }
 

@@ -56,7 +56,7 @@ func (c *masterSession) inStep(g *generation) {
 	c.failed, c.pending, c.behind = nil, nil, time.Time{}
 	c.faults.Clear()
 	n := &c.node
-	n.Version, n.LastCheck, n.Files, n.ManifestSum = c.s.Worker().Version, now, g.manifest.Len(), g.manifest.Fingerprint()
+	n.Version, n.LastCheck, n.Files, n.ManifestSum = c.s.Worker().Version, now, g.manifest.Len(), g.fingerprint()
 	if shows := (snapshotID{g.number, c.m.cfg.States.Epoch()}); c.recorded != shows {
 		c.recorded = shows
 		n.InStepSince = now

@@ -12,9 +12,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -33,6 +35,7 @@ type WorkerConfig struct {
 	Package        bundle.Limits   // limits on a package of files from the master
 	Limits         manifest.Limits // limits on the file list in a package from the master
 
+	Keys    *keysync.Worker // gets client.keys from a master that has package keysync; may be nil
 	Ahead   Ahead
 	Checker Checker // finds broken files that a 4.7.5 master has sent; may be nil
 	// Standby reports whether this node is master-eligible at the moment, and the name of
@@ -57,7 +60,8 @@ type Worker struct {
 	tree Tree
 	wake chan struct{}
 
-	apply      sync.Mutex // held while a package is applied
+	session    atomic.Pointer[workerSession] // the latest one
+	apply      sync.Mutex                    // held while a package is applied
 	throttle   scanThrottle
 	lastScan   lastScan // used only by workerSession.run
 	review     review   // which of our files the Checker found broken; used only by workerSession.run
@@ -107,9 +111,10 @@ type workerSession struct {
 	w *Worker
 	s *session.Session
 
-	mismatched    map[string]bool // files of the last package that didn't match their digests; guarded by w.apply
-	wipePostponed bool            // a package that would delete all files has been ignored once; guarded by w.apply
-	caughtUp      atomic.Bool     // on this connection, the files have matched the master's or a package was applied
+	mismatched    map[string]bool  // files of the last package that didn't match their digests; guarded by w.apply
+	wipePostponed bool             // a package that would delete all files has been ignored once; guarded by w.apply
+	placeholder   placeholderCache // used only by run
+	caughtUp      atomic.Bool      // on this connection, the files have matched the master's or a package was applied
 
 	mu         sync.Mutex
 	history    string             // sent by an elected master
@@ -124,6 +129,7 @@ type workerSession struct {
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	c := &workerSession{w: w, s: s}
+	w.session.Store(c)
 	mux.Handle(cmdInStep, c.inStep)
 	mux.HandleDelivery(cmdSync, c.receive)
 	mux.Handle(cmdChanged, c.changed)
@@ -134,6 +140,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 // the master or on this worker.
 func (c *workerSession) run(ctx context.Context) {
 	defer c.connected()()
+	c.w.tree.Skip(layout.Keys, c.syncsKeys())
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -178,7 +185,9 @@ func (c *workerSession) check(ctx context.Context) (busy bool) {
 	log.Info("Starting.")
 	began := time.Now()
 	own, err := c.w.read(ctx, log)
-	if err == nil {
+	if err == nil && c.syncsKeys() {
+		own = c.withPlaceholder(ctx, own)
+	} else if err == nil {
 		own = c.w.ahead.forComparison(own)
 	}
 	answer := answerDiffers

@@ -16,6 +16,7 @@ var workerCommands = []string{
 	"new_str", "str_upd", "t_str_upd", "err_str", "new_file", "file_upd", "t_file_upd", "file_end", "t_file_end",
 	// files
 	"syn_i_w_m_p", "syn_i_w_m", "syn_i_w_m_e", "syn_i_w_m_r", "t_in_step", "t_files", "t_failed",
+	"t_keys", "t_keys_list", "t_keys_get",
 	// settings, and the worker's own identity
 	"t_settings", "t_set_get", "t_id_self",
 	// agents' states, groups and events

@@ -1,0 +1,220 @@
+package keysync
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	condBehind = "keys-not-applied"
+
+	// batchTime is the pause after a change, so that a burst of enrolments arrives in batches.
+	batchTime = 50 * time.Millisecond
+	// retryTime is the pause after a failure.
+	retryTime = time.Second
+	// awaitTime is how long Await waits for a key.
+	awaitTime = 2 * time.Second
+)
+
+// WorkerConfig configures a Worker.
+type WorkerConfig struct {
+	Table *keytable.Table
+	// Wait is how long the master may keep a request unanswered while nothing changes. It must be
+	// shorter than the session's timeout for requests.
+	Wait time.Duration
+	// Rescue is called before a repair replaces client.keys. If it fails, the file stays. It may be nil.
+	Rescue func(context.Context, *session.Session, Repair) error
+
+	Health  *status.Board
+	Metrics *status.Registry
+}
+
+// Worker is the worker's end of the exchange.
+type Worker struct {
+	cfg     WorkerConfig
+	hurry   chan struct{} // somebody waits for a key
+	current atomic.Pointer[workerSession]
+	live    atomic.Bool // edits are arriving
+
+	// Only the running session uses these fields.
+	fetched map[chunk][]byte // what an unfinished repair has got so far
+	failing logging.Recurring
+}
+
+// NewWorker returns a Worker.
+func NewWorker(cfg WorkerConfig) *Worker { return &Worker{cfg: cfg, hurry: make(chan struct{}, 1)} }
+
+// InStep reports whether the worker has the keys that its master wants it to have. On a new
+// connection, it waits for the first attempt to get them. The master must have the Feature.
+func (w *Worker) InStep(ctx context.Context) bool {
+	c := w.current.Load()
+	select {
+	case <-c.tried:
+		return !c.failed.Load()
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// HadKeys reports whether the worker had any keys when it connected.
+func (w *Worker) HadKeys() bool { return w.current.Load().hadKeys }
+
+// Await waits until a key that the master has just issued is in client.keys. It returns false if the
+// key doesn't arrive in time, or can't arrive through this exchange.
+func (w *Worker) Await(id agent.ID, secret agent.Secret) bool {
+	timeout := time.NewTimer(awaitTime)
+	defer timeout.Stop()
+	for w.live.Load() {
+		state, changed := w.cfg.Table.State()
+		if key, ok := state.Text.Key(id); ok && key.Secret.Equal(secret) {
+			return true
+		}
+		wakeup.Notify(w.hurry)
+		select {
+		case <-changed:
+		case <-timeout.C:
+			return false
+		}
+	}
+	return false
+}
+
+// Offer implements member.Exchange.
+func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	mux.Offer(Feature)
+	c := &workerSession{Worker: w, s: s, tried: make(chan struct{}), hadKeys: w.cfg.Table.Text().Summary().Live > 0}
+	c.endWait = sync.OnceFunc(func() { close(c.tried) })
+	w.current.Store(c)
+	return c.run
+}
+
+// workerSession is the worker's state for one connection to a master.
+type workerSession struct {
+	*Worker
+	s   *session.Session
+	log *slog.Logger
+
+	hadKeys bool
+	tried   chan struct{} // closed by endWait after the first success or failure
+	endWait func()
+	failed  atomic.Bool // the latest attempt has failed
+
+	masters uint64 // the master's checksum that the file last had; 0 before that
+}
+
+func (c *workerSession) run(ctx context.Context) {
+	if !c.s.PeerHas(Feature) {
+		return
+	}
+	c.log = c.s.Log().With(logging.Task("Agents' keys"))
+	defer c.live.Store(false)
+	for ctx.Err() == nil {
+		changed, err := c.follow(ctx)
+		switch {
+		case ctx.Err() != nil:
+		case err != nil:
+			c.failed.Store(true)
+			c.endWait()
+			c.live.Store(false)
+			text := "Can't get the master's keys, so new agents are refused here: " + logging.Quote(err.Error())
+			c.failing.Fail(c.log, slog.LevelError, text+"; retrying.")
+			c.cfg.Health.Raise(condBehind, status.Warning, text, "Check this node's disk and its "+layout.Keys+", and 'testudo ctl why' on the master.")
+			lifecycle.Sleep(ctx, retryTime)
+		case changed:
+			select {
+			case <-time.After(batchTime):
+			case <-c.hurry:
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+var errHeld = errors.New("the master holds back its client.keys, and has no earlier version")
+
+// follow asks the master once, and acts on its verdict. It reports whether the keys have changed.
+func (c *workerSession) follow(ctx context.Context) (changed bool, err error) {
+	_, edited := c.cfg.Table.State()
+	checksum := c.cfg.Table.Checksum()
+	reply, err := c.ask(ctx, checksum, edited)
+	if reply == nil || err != nil {
+		return err == nil, err
+	}
+	r := &reader{rest: reply}
+	switch verdict := r.size(verdictHeld); {
+	case r.err != nil:
+		return false, r.err
+	case verdict == verdictNotYet:
+		return false, nil
+	case verdict == verdictHeld && c.cfg.Table.Text().Summary().Live == 0:
+		return false, errHeld
+	case verdict == verdictHeld:
+		c.settle(checksum, false)
+		return true, nil
+	case verdict == verdictUnknown:
+		c.live.Store(false)
+		return true, c.repair(ctx)
+	}
+	now, edits := r.number(), r.edits()
+	if r.err != nil {
+		return false, r.err
+	}
+	if len(edits) > 0 {
+		err = c.cfg.Table.Apply(checksum, edits)
+	}
+	switch {
+	case errors.Is(err, keytable.ErrEdit), errors.Is(err, keytable.ErrMoved):
+		return true, c.repair(ctx) // another program has changed the file
+	case err != nil:
+		return false, fmt.Errorf("apply changes: %w", err)
+	}
+	c.cfg.Metrics.Add(editsTotal, int64(len(edits)))
+	c.settle(now, true)
+	return len(edits) > 0, nil
+}
+
+// ask sends cmdFollow. It gives up and returns nil if edited is closed, so that another program's
+// change of the file is undone at once.
+func (c *workerSession) ask(ctx context.Context, checksum uint64, edited <-chan struct{}) ([]byte, error) {
+	asking, cancel := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer cancel()
+	watcher.Go(func() {
+		select {
+		case <-edited:
+			cancel()
+		case <-asking.Done():
+		}
+	})
+	settled := checksum != 0 && c.masters == checksum && !c.failed.Load()
+	reply, err := c.s.Request(asking, cmdFollow, message(nil).number(checksum).number(uint64(c.cfg.Wait.Milliseconds())).flag(settled))
+	if err != nil && asking.Err() != nil {
+		return nil, nil
+	}
+	return append([]byte{}, reply...), err
+}
+
+// settle records that the file, which has the checksum, is as the master wants it.
+func (c *workerSession) settle(checksum uint64, live bool) {
+	c.masters, c.fetched = checksum, nil
+	c.failed.Store(false)
+	c.endWait()
+	c.live.Store(live)
+	c.failing.Recovered(c.log, "The master's keys arrive again.")
+	c.cfg.Health.Clear(condBehind)
+}
