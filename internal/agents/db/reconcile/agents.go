@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
@@ -120,16 +122,36 @@ func wrap(what string, err error) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
+// insertBatch is the number of rows that one call inserts.
+const insertBatch = 4096
+
 // insert adds the missing rows. recent is as for enrolmentTimes.
-func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, recent bool) ([]agent.ID, error) {
+func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, recent bool) (added []agent.ID, err error) {
 	if len(diff.missing) == 0 {
 		return nil, nil
 	}
 	times := r.enrolmentTimes(diff.text, diff.missing, recent)
-	return diff.eachKey(ctx, diff.missing, func(key agent.Key) error {
-		at, _ := slices.BinarySearch(diff.missing, key.ID)
-		return r.cfg.Agents.AddAgent(ctx, key, times[at])
-	})
+	add := func(ids ...agent.ID) error {
+		rows := make([]agentdb.NewAgent, 0, len(ids))
+		for _, id := range ids {
+			if key, ok := diff.text.Key(id); ok { // the agent may have been removed since the comparison
+				at, _ := slices.BinarySearch(diff.missing, id)
+				rows = append(rows, agentdb.NewAgent{ID: id, Name: key.Name, DateAdd: times[at], RegisterIP: &key.Address, InternalKey: new(key.Secret.Reveal())})
+			}
+		}
+		return r.cfg.Agents.FollowAgents(ctx, rows)
+	}
+	for batch := range slices.Chunk(diff.missing, insertBatch) {
+		if add(batch...) != nil { // one bad row must not keep out the others
+			var batchErr error
+			batch, batchErr = each(ctx, batch, func(id agent.ID) error { return add(id) })
+			if err = cmp.Or(err, batchErr); len(batch) == 0 {
+				break
+			}
+		}
+		added = append(added, batch...)
+	}
+	return added, err
 }
 
 // eachKey is like each, but passes the agents' keys. It skips agents that have lost their key since

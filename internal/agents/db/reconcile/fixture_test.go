@@ -38,8 +38,6 @@ type fakeDatabase struct {
 	fullReads int // calls of EachAgent
 	down      bool
 	refuse    map[agent.ID]bool
-	busiest   int
-	busy      int
 }
 
 func newFakeDatabase() *fakeDatabase {
@@ -81,17 +79,15 @@ func (s *fakeDatabase) Size() int {
 	return len(s.names)
 }
 
-func (s *fakeDatabase) AddAgent(_ context.Context, key agent.Key, added int64) error {
-	s.mu.Lock()
-	s.busy++
-	s.busiest = max(s.busiest, s.busy)
-	s.mu.Unlock()
+func (s *fakeDatabase) FollowAgents(_ context.Context, agents []agentdb.NewAgent) error {
 	return s.do(func() error {
-		s.busy--
-		if _, exists := s.names[key.ID]; exists || s.refuse[key.ID] {
-			return fmt.Errorf("constraint of %v", key.ID)
+		for _, a := range agents {
+			if s.refuse[a.ID] {
+				return fmt.Errorf("constraint of %v", a.ID)
+			}
+			s.names[a.ID], s.added[a.ID] = a.Name, a.DateAdd
+			s.keys[a.ID] = agent.Key{ID: a.ID, Text: a.ID.String(), Name: a.Name, Address: *a.RegisterIP, Secret: agent.NewSecret(*a.InternalKey)}
 		}
-		s.names[key.ID], s.keys[key.ID], s.added[key.ID] = key.Name, key, added
 		return nil
 	})
 }

@@ -24,11 +24,9 @@ type Agents interface {
 	// Registration returns an agent's name and key, and Size the number of rows. Both answer from memory.
 	Registration(id agent.ID) (name string, key agentdb.KeyHash, ok bool)
 	Size() int
-	// AddAgent inserts the row of a new agent without groups. added is the enrolment
-	// time in Unix seconds, or 0 if unknown. AddAgent is called concurrently. The
-	// enrolment service may insert the same agent a moment later, and that must still
-	// succeed.
-	AddAgent(ctx context.Context, key agent.Key, added int64) error
+	// FollowAgents inserts the rows of new agents without groups. The enrolment service may
+	// insert the same agent a moment later, and that must still succeed.
+	FollowAgents(ctx context.Context, agents []agentdb.NewAgent) error
 	RenameAgent(ctx context.Context, id agent.ID, name string) error
 	// SetKey stores the key and the address of an existing agent.
 	SetKey(ctx context.Context, key agent.Key) error

@@ -17,11 +17,6 @@ import (
 // database adapts an agentdb.Store to the interfaces of a Reconciler.
 type database struct{ *agentdb.Store }
 
-func (d database) AddAgent(ctx context.Context, k agent.Key, added int64) error {
-	secret := k.Secret.Reveal()
-	return d.InsertAgent(ctx, agentdb.NewAgent{ID: k.ID, Name: k.Name, DateAdd: added, RegisterIP: &k.Address, InternalKey: &secret})
-}
-
 func (d database) GroupNames(ctx context.Context) (names []string, err error) {
 	page, err := d.Groups(ctx)
 	if err != nil {

@@ -48,14 +48,6 @@ func (r InfoSink) SetSyncInfo(ctx context.Context, list []byte) error {
 // census.
 type Table struct{ *agentdb.Store }
 
-// AddAgent implements reconcile.Agents.
-func (r Table) AddAgent(ctx context.Context, key agent.Key, added int64) error {
-	secret := key.Secret.Reveal()
-	return r.FollowAgent(ctx, agentdb.NewAgent{
-		ID: key.ID, Name: key.Name, DateAdd: added, RegisterIP: &key.Address, InternalKey: &secret,
-	})
-}
-
 // InsertGroup implements reconcile.Groups. An existing group is no error, because the
 // program that created the directory may have inserted it too.
 func (r Table) InsertGroup(ctx context.Context, name string) error {
