@@ -186,5 +186,5 @@ func dropEmptySections(path string) error {
 			kept, nextIndent = line+"\n"+kept, indent
 		}
 	}
-	return os.WriteFile(path, []byte(kept), 0o660) //nolint:gosec // the path is in the benchmark's own home
+	return os.WriteFile(path, []byte(kept), 0o660)
 }
