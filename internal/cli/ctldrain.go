@@ -21,10 +21,7 @@ func (f *moveFlags) move(e *env, run func(*ctl.Mover) error) error {
 		return err
 	}
 	m := &ctl.Mover{Client: client, Timeout: f.Timeout, Progress: f.progress(e)}
-	if err = withRemedy(run(m), dir); err != nil && e.signal() != 0 {
-		fmt.Fprintln(e.err, "testudo: "+printable(err.Error())) // it says what goes on
-		err = e.ctx.Err()
-	} else if err != nil {
+	if err = withRemedy(run(m), dir); err != nil {
 		err = errors.New(printable(err.Error()))
 	}
 	if f.JSON && m.Report.Nodes != nil {

@@ -170,6 +170,8 @@ func (r statusReport) summary() string {
 		return running + ", but doesn't answer. Unless it is starting or stopping, see 'testudo doctor'."
 	case r.Ready == nil:
 		return running + ". Its version doesn't report readiness; see 'testudo ctl why'."
+	case r.TurnsAway != "":
+		return running + ", but takes no agents, because " + r.TurnsAway + "."
 	case !r.ready():
 		return running + ", but is not ready; see 'testudo ctl why'."
 	}

@@ -156,6 +156,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.sightings = newSightingQueue(b, func() *analyser.Service { return n.analysis.analyser }) // Late: n.analysis is built later
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
 		files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
+		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },                                      // Late: n.listen is built later
 		agentPort:    func(o balance.Order) balance.State { return n.drain.Apply(o) },                       // Late: n.drain is built later
 		isReady:      n.takesAgents,                                                                         // Late: it uses n.listen and n.analysis, which are built later
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later

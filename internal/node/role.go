@@ -125,6 +125,7 @@ type roleParts struct {
 	sightings *sightingQueue
 
 	isReady      func() bool                                      // see Node.takesAgents
+	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway
 	agentPort    balance.NodeFunc                                 // drains this node and counts its agents
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
 	relays       func(response.Command) bool                      // see guard.Config
@@ -246,7 +247,7 @@ func (s *roleRunner) showRole() {
 	s.show(snapshotOf("", func() report.Identity {
 		return report.Identity{
 			Node: s.cfg.Cluster.NodeName, Role: string(latest().name), Version: s.releases.presented.Get().String(),
-			Ready: s.isReady(), Auth: why.AuthOf(s.identity.Has()),
+			Ready: s.isReady(), Auth: why.AuthOf(s.identity.Has()), TurnsAway: s.whyTurnsAway(),
 		}
 	}))
 	s.show(snapshotOf("", func() why.VersionSnapshot {

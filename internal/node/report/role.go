@@ -15,6 +15,8 @@ type Identity struct {
 	Version string   `json:"version"`
 	Ready   bool     `json:"ready"`
 	Auth    why.Auth `json:"auth"`
+
+	TurnsAway string `json:"turns_away,omitempty"` // why the node has closed its port for agents
 }
 
 // Master holds the keys of /status that only a master has.

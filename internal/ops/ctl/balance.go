@@ -32,6 +32,7 @@ type Mover struct {
 
 	round    int // the last round that Progress has announced
 	lastSaid time.Time
+	lastWait string
 }
 
 // Drain makes a node turn its agents away, and waits until all have left.
@@ -55,7 +56,7 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 	if err != nil {
 		return fmt.Errorf("%w; the drain goes on until 'testudo ctl undrain %s'", err, name)
 	}
-	m.Progress(fmt.Sprintf("%s is drained, until 'testudo ctl undrain %[1]s'. Agents now: %s.", name, m.counts()))
+	m.Progress(fmt.Sprintf("%s is drained, until 'testudo ctl undrain %[1]s'. Agents so far: %s.", name, m.counts()))
 	m.Progress("Agents that list several servers reach the next in about a minute. Those that know no other node wait for this one.")
 	return nil
 }
@@ -173,8 +174,8 @@ func (m *Mover) await(ctx context.Context, obstacle func() string) error {
 	}
 }
 
-// sayInterval is the time between two lines about one wait.
-const sayInterval = 5 * time.Second
+// sayInterval is the time between two lines about one wait, and repeatInterval between equal ones.
+const sayInterval, repeatInterval = 2 * time.Second, 30 * time.Second
 
 func (m *Mover) sayProgress(wait string) {
 	switch p := m.Report.Progress; {
@@ -182,7 +183,8 @@ func (m *Mover) sayProgress(wait string) {
 		m.Progress(fmt.Sprintf("Round %d: refusing %s until they try their next server, which takes about a minute.", p.Round, agents(p.Asked)))
 	case p.Round != m.round && p.Round > 0:
 		m.Progress(fmt.Sprintf("Round %d: asking %s to reconnect.", p.Round, agents(p.Asked)))
-	case time.Since(m.lastSaid) >= sayInterval:
+	case time.Since(m.lastSaid) >= sayInterval && wait != m.lastWait, time.Since(m.lastSaid) >= repeatInterval:
+		m.lastWait = wait
 		m.Progress("Waiting, because " + wait + ".")
 	default:
 		return

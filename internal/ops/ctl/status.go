@@ -15,7 +15,8 @@ import (
 type Status struct {
 	Node       string             `json:"node"`
 	Role       string             `json:"role"`
-	Ready      *bool              `json:"ready"` // nil if the node's version doesn't report it
+	Ready      *bool              `json:"ready"`                // nil if the node's version doesn't report it
+	TurnsAway  string             `json:"turns_away,omitempty"` // why the node has closed its port for agents
 	Conditions []status.Condition `json:"conditions"`
 }
 

@@ -22,9 +22,24 @@ func (x *exam) agents(ctx context.Context) {
 	case secure == nil:
 		x.fine("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
 	case secure.TCP:
+		if reason := x.whyTurnsAway(ctx); reason != "" {
+			x.warn("See 'testudo ctl why'.", "The node has closed its agents' port, because %s.", reason)
+			return
+		}
 		x.port(ctx, "agents'", secure.Address(), Error,
 			"Stop the other program, set another <port> in the section <remote>, or leave agents to it: services.listener: external in etc/testudo.yaml.")
 	}
+}
+
+// whyTurnsAway returns why the running node sends its agents to other nodes, or "".
+func (x *exam) whyTurnsAway(ctx context.Context) string {
+	if !x.Running || x.stuck {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, x.timeout)
+	defer cancel()
+	s, _ := x.client.Status(ctx) // the "node" check reports a node that doesn't answer
+	return s.TurnsAway
 }
 
 // analysis checks the ruleset and the analysis service's socket.

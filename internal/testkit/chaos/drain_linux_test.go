@@ -104,6 +104,9 @@ func TestDrain_AgentsWithSeveralServers(t *testing.T) {
 			t.Errorf("the drain isn't shown:\n%s", text)
 		}
 	}
+	if text, _ := a.Run(t.Context(), "", "doctor"); !strings.Contains(text, "closed its agents' port, because it is drained") {
+		t.Errorf("doctor:\n%s", text)
+	}
 	for _, n := range []*fleet.Node{master, a} {
 		runCtl(t, b, "undrain", n.Name, "--timeout", "1ms")
 	}

@@ -201,6 +201,20 @@ func TestRebalance_Stop(t *testing.T) {
 	})
 }
 
+// The agents of a drained node arrive at a full node in the middle of a round.
+func TestRebalance_WhileOtherAgentsArrive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newModel(t, []int{200, 0}, nil)
+		m.route = listOf(2)
+		ask(t, m.master.Handle, `{"rebalance":true}`)
+		time.Sleep(50 * time.Second)
+		m.change(func() { m.nodes[0].Agents += 200 })
+		if agents, p := m.outcome(); !slices.Equal(agents, []int{200, 200}) || p.Problem != "" {
+			t.Errorf("agents %v; %+v", agents, p)
+		}
+	})
+}
+
 func TestRecall(t *testing.T) {
 	for _, c := range []struct {
 		name      string

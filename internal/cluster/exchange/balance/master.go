@@ -43,13 +43,13 @@ type Master struct {
 	mu        sync.Mutex
 	latest    []State // of the latest survey
 	progress  Progress
-	requested bool               // an operator's rebalancing waits for Run
-	stop      context.CancelFunc // ends the current rebalancing
+	requested bool // an operator's rebalancing waits for Run
+	stopped   bool // the current rebalancing must begin no further round
 }
 
 // NewMaster returns a Master without workers.
 func NewMaster(cfg MasterConfig) *Master {
-	return &Master{cfg: cfg, wake: make(chan struct{}, 1), stop: func() {}}
+	return &Master{cfg: cfg, wake: make(chan struct{}, 1)}
 }
 
 // Offer implements member.Exchange. A restricted worker may drain and undrain only itself.
@@ -161,13 +161,11 @@ func (m *Master) Latest(name string) State {
 }
 
 // request asks Run for a rebalancing, which follows the current one. If wanted is false, it
-// cancels both.
+// ends both after the current round.
 func (m *Master) request(wanted bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.requested = wanted; !wanted {
-		m.stop()
-	}
+	m.requested, m.stopped = wanted, m.stopped || !wanted
 	wakeup.Notify(m.wake)
 }
 
@@ -178,6 +176,12 @@ func (m *Master) currentProgress() Progress {
 		return Progress{Running: true}
 	}
 	return m.progress
+}
+
+func (m *Master) isStopped() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.stopped
 }
 
 func (m *Master) setProgress(p Progress) {

@@ -36,27 +36,31 @@ func Plan(loads []Load, tolerance float64) map[string]int {
 // Tolerance is the fraction of its share by which a node may be off after a rebalancing.
 const Tolerance = 0.1
 
-// loadsOf returns the loads of the nodes that take agents, and their sum.
-func loadsOf(nodes []State) (loads []Load, total int) {
+// loadsOf returns the loads of the nodes that take agents.
+func loadsOf(nodes []State) (loads []Load) {
 	for _, s := range nodes {
 		if s.IsOpen() {
-			loads, total = append(loads, Load{s.Node, s.Agents, 1}), total+s.Agents
+			loads = append(loads, Load{s.Node, s.Agents, 1})
 		}
 	}
-	return loads, total
+	return loads
+}
+
+// totalOf returns the number of agents at the nodes that take agents.
+func totalOf(nodes []State) (total int) {
+	for _, l := range loadsOf(nodes) {
+		total += l.Agents
+	}
+	return total
 }
 
 // planEven returns the moves that give all nodes equal shares.
-func planEven(nodes []State) map[string]int {
-	loads, _ := loadsOf(nodes)
-	return Plan(loads, Tolerance)
-}
+func planEven(nodes []State) map[string]int { return Plan(loadsOf(nodes), Tolerance) }
 
 // planRecall is like planEven, but moves only as many agents as the nodes have lost. So it leaves
 // a cluster alone that is uneven on purpose.
 func planRecall(nodes []State) map[string]int {
-	loads, total := loadsOf(nodes)
-	missing := 0
+	loads, total, missing := loadsOf(nodes), totalOf(nodes), 0
 	for _, s := range nodes {
 		if !s.IsOpen() {
 			continue
@@ -78,10 +82,7 @@ func planRecall(nodes []State) map[string]int {
 }
 
 // surplusOf returns how many agents the nodes have beyond equal shares.
-func surplusOf(nodes []State) int {
-	loads, _ := loadsOf(nodes)
-	return sum(Plan(loads, 0))
-}
+func surplusOf(nodes []State) int { return sum(Plan(loadsOf(nodes), 0)) }
 
 func sum(moves map[string]int) (total int) {
 	for _, n := range moves {

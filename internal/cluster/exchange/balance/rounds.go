@@ -25,6 +25,9 @@ const (
 	// maxDetours limits the rounds in a row that move agents without getting closer to the goal.
 	// An agent with a list of servers may have to pass other full nodes.
 	maxDetours = 4
+	// maxExcuses limits the rounds that aren't judged because many other agents arrived meanwhile,
+	// such as those of a node that has just been drained.
+	maxExcuses = 2
 	// maxRecalls limits how often in an hour agents are refused for the sake of one node, which may
 	// keep failing, or lie about its agents.
 	maxRecalls = 4
@@ -56,12 +59,10 @@ func (m *Master) runIfDue(ctx context.Context) {
 	}
 	isEarly := func(s State) bool { return s.IsOpen() && s.Early }
 	recalls := len(settle) > 0 && m.whyNoRecall() == "" && !slices.ContainsFunc(nodes, isEarly)
-	rounds, stop := context.WithCancel(ctx)
-	defer stop()
 	m.mu.Lock()
 	isRequested := m.requested
 	if isRequested || recalls {
-		m.requested, m.stop, m.progress = false, stop, Progress{Running: true}
+		m.requested, m.stopped, m.progress = false, false, Progress{Running: true}
 	}
 	m.mu.Unlock()
 	plan, mayRefuse := planRecall, func() bool { return m.countRecall(settle) }
@@ -70,7 +71,7 @@ func (m *Master) runIfDue(ctx context.Context) {
 	} else if !recalls {
 		return
 	}
-	problem := m.rebalance(rounds, nodes, plan, mayRefuse)
+	problem := m.rebalance(ctx, nodes, plan, mayRefuse)
 	if ctx.Err() != nil {
 		return // the next master takes over
 	}
@@ -98,13 +99,15 @@ func (m *Master) countRecall(nodes map[string]Order) (allowed bool) {
 // first it only asks agents to reconnect, which takes them no time and is enough behind a load
 // balancer. Once that doesn't help, their nodes also refuse them.
 func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State) map[string]int, mayRefuse func() bool) (problem string) {
-	least, detours, refuse := surplusOf(nodes), 0, false
+	least, detours, excuses, refuse := surplusOf(nodes), 0, 0, false
 	for round := 1; ; round++ {
 		moves := plan(nodes)
-		switch loads, _ := loadsOf(nodes); {
+		switch {
 		case moves == nil:
 			return ""
-		case detours > 0 && detours >= min(len(loads)-1, maxDetours):
+		case m.isStopped():
+			return "an operator has stopped the rebalancing"
+		case detours > 0 && detours >= min(len(loadsOf(nodes))-1, maxDetours):
 			return "the agents move, but not to the emptier nodes; check that their lists of servers or the load balancer have all nodes"
 		case round > maxRounds:
 			return fmt.Sprintf("%d rounds weren't enough; let the load balancer choose the node with the fewest connections", maxRounds)
@@ -113,12 +116,15 @@ func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State
 		m.setProgress(Progress{Running: true, Round: round, Asked: asked, Refusing: refuse})
 		m.cfg.Log.Info("Asking agents to move to emptier nodes.", slog.Int("agents", asked), slog.Int("round", round), slog.Bool("refusing", refuse))
 		after := m.move(ctx, nodes, moves, refuse)
+		if ctx.Err() != nil {
+			return "" // nobody reads it: the role has ended
+		}
 		noise := asked / 20 // other agents come and go meanwhile
 		switch surplus := surplusOf(after); {
-		case ctx.Err() != nil:
-			return "an operator has stopped the rebalancing"
 		case surplus < least-noise:
 			least, detours = surplus, 0
+		case excuses < maxExcuses && totalOf(after) > totalOf(nodes)+asked/4:
+			least, excuses = surplus, excuses+1
 		case !refuse:
 			if refuse = mayRefuse(); !refuse {
 				return fmt.Sprintf("the same node has lost its agents more than %d times in an hour", maxRecalls)
@@ -143,12 +149,11 @@ func (m *Master) move(ctx context.Context, before []State, moves map[string]int,
 		patience = nextServerTime
 	}
 	deadline := time.Now().Add(patience + time.Duration(most)*askTime)
-	_, expected := loadsOf(before)
-	expected -= sum(moves) / 100 // some agents shut down meanwhile
+	expected := totalOf(before) - sum(moves)/100 // some agents shut down meanwhile
 	nodes := m.survey(ctx, orders)
 	for time.Now().Before(deadline) && lifecycle.Sleep(ctx, arrivalStep) {
 		nodes = m.survey(ctx, nil)
-		if _, total := loadsOf(nodes); total >= expected && !slices.ContainsFunc(nodes, func(s State) bool { return moves[s.Node] > 0 && s.Leaving > 0 }) {
+		if totalOf(nodes) >= expected && !slices.ContainsFunc(nodes, func(s State) bool { return moves[s.Node] > 0 && s.Leaving > 0 }) {
 			break
 		}
 	}

@@ -1,0 +1,65 @@
+package ctl
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/cluster/exchange/balance"
+)
+
+// moverOf returns a Mover whose node always gives the same report, and calls asked for each request.
+func moverOf(t *testing.T, report balance.Report, asked func(request string)) (*Mover, *strings.Builder) {
+	home := serveHome(t, localsock.Commands{Balance: func(_ context.Context, payload []byte) ([]byte, error) {
+		asked(string(payload))
+		return json.Marshal(report)
+	}})
+	said := new(strings.Builder)
+	return &Mover{Client: New(home), Progress: func(line string) { said.WriteString(line + "\n") }}, said
+}
+
+func TestMover_SaysWhatIsNotDone(t *testing.T) {
+	drain := func(m *Mover) error { return m.Drain(t.Context(), "a", false) }
+	undrain := func(m *Mover) error { return m.Undrain(t.Context(), "a") }
+	rebalance := func(m *Mover) error { return m.Rebalance(t.Context()) }
+	of := func(a balance.State) []balance.State {
+		a.Node = "a"
+		return []balance.State{a, {Node: "w", Unsupported: "it runs Wazuh"}}
+	}
+	for _, c := range []struct {
+		run         func(*Mover) error
+		report      balance.Report
+		said, fails string
+	}{
+		{drain, balance.Report{Nodes: of(balance.State{Drained: true, Leaving: 1})}, "w are neither counted nor moved: it runs Wazuh", "a still has 1 agent; the drain goes on"},
+		{drain, balance.Report{Nodes: of(balance.State{Drained: true, Unsaved: "disk full"})}, "a restart may undo it: disk full", ""},
+		{undrain, balance.Report{Nodes: of(balance.State{Closed: "it can't write alerts"})}, "", "takes no agents, because it can't write alerts"},
+		{undrain, balance.Report{Nodes: of(balance.State{Had: 9}), NoRecall: "auto_rebalance is off"}, "because auto_rebalance is off", ""},
+		{undrain, balance.Report{Nodes: of(balance.State{Had: 9})}, "The master goes on", ""},
+		{rebalance, balance.Report{Nodes: of(balance.State{}), Progress: balance.Progress{Ended: true, Problem: "they came back"}}, "", "(a 0, w unknown): they came back"},
+		{rebalance, balance.Report{Nodes: of(balance.State{})}, "", "the master has changed"},
+	} {
+		m, said := moverOf(t, c.report, func(string) {})
+		if err := c.run(m); (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) || !strings.Contains(said.String(), c.said) {
+			t.Errorf("%+v: error %v, after:\n%s", c.report, err, said)
+		}
+	}
+}
+
+func TestMover_InterruptStopsTheRebalancing(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	var stopped atomic.Bool
+	m, _ := moverOf(t, balance.Report{Progress: balance.Progress{Running: true}}, func(request string) {
+		if stopped.Store(request == `{"stop":true}`); request == "{}" {
+			interrupt()
+		}
+	})
+	m.Timeout = time.Hour
+	if err := m.Rebalance(ctx); err == nil || !strings.Contains(err.Error(), "interrupted; the master begins no further round") || !stopped.Load() {
+		t.Errorf("error %v; told to stop: %t", err, stopped.Load())
+	}
+}
