@@ -205,7 +205,7 @@ func (m *Mover) sayUncounted() {
 
 // counts returns a text such as "a 120, b 118, c 0 (it is drained)".
 func (m *Mover) counts() string {
-	var parts []string
+	parts := make([]string, 0, len(m.Report.Nodes))
 	for _, s := range m.Report.Nodes {
 		text := s.Node + " " + strconv.Itoa(s.Agents+s.Leaving)
 		switch {

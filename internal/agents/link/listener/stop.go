@@ -42,7 +42,7 @@ func (l *Listener) stop() {
 	}
 	l.pending.closeIdle(time.Now())
 	for _, c := range l.connections() {
-		_ = c.tcp.CloseWrite()
+		c.closeWriteWhenRead()
 	}
 	patience.Reset(l.c.StopTimeout)
 	select {

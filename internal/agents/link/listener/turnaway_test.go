@@ -4,10 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"testing"
+	"time"
 
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 func (n *node) acceptsTCP() bool {
@@ -50,6 +53,40 @@ func TestTurnAway_OldAgentSeesTheEnd(t *testing.T) {
 	c.expectClosed()
 	c.send("1:a:late")
 	next(t, n.events)
+	if long.Enabled() { // the agent never closes, like one whose machine has vanished
+		check.Within(t, 2*deadPatience, func() string {
+			if _, leaving := n.l.Count(); leaving > 0 {
+				return "the dead connection holds up the drain"
+			}
+			return ""
+		})
+	}
+}
+
+func TestTurnAway_InBatches(t *testing.T) {
+	t.Parallel()
+	var keys strings.Builder
+	for id := 1; id <= dismissBatch+1; id++ {
+		fmt.Fprintf(&keys, "%03d agent-%[1]d any %s\n", id, secret)
+	}
+	n := start(t, keys.String(), nil)
+	var agents []*client
+	for key := range strings.Lines(keys.String()) {
+		agents = append(agents, n.dial("tcp", key))
+		agents[len(agents)-1].startUp()
+	}
+	began := time.Now()
+	n.l.TurnAway("it is drained")
+	for _, c := range agents {
+		c.expect("#!-force_reconnect")
+	}
+	if took := time.Since(began); took < dismissInterval {
+		t.Errorf("all agents were asked within %s", took)
+	}
+	for _, c := range agents {
+		c.conn.Close()
+	}
+	n.awaitCount(0, 0)
 }
 
 func TestTurnAway_UntilTheLastReasonEnds(t *testing.T) {

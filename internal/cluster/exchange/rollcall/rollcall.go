@@ -19,10 +19,12 @@ import (
 )
 
 const (
-	// MaxRequest and MaxState limit the bytes of a request and of a worker's state.
-	MaxRequest, MaxState = 1 << 10, 64 << 10
-	// StateTime is how long the master waits for a worker's state.
-	StateTime = 3 * time.Second
+	// MaxRequest limits the bytes of a request.
+	MaxRequest = 1 << 10
+	// MaxState limits the bytes of a worker's state.
+	MaxState = 64 << 10
+	// stateTime is how long the master waits for a worker's state.
+	stateTime = 3 * time.Second
 	// maxRelayed is how many requests of one worker the master answers at a time.
 	maxRelayed = 8
 )
@@ -51,7 +53,7 @@ func (p Protocol) Ask(ctx context.Context, s *session.Session, request, state an
 	if unsupported = p.whyUnsupported(s); unsupported != "" {
 		return unsupported, ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, StateTime)
+	ctx, cancel := context.WithTimeout(ctx, stateTime)
 	defer cancel()
 	text, _ := json.Marshal(request) // can't fail
 	answer, err := s.Request(ctx, p.NodeCommand, text)
