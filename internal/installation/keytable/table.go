@@ -173,13 +173,13 @@ func (t *Table) Publish(text *Text, file File, err error) {
 	t.published.Notify()
 }
 
-// Release ends the ownership. equal tells whether the file, as last published, holds the published keys.
-func (t *Table) Release(equal bool) {
+// Release ends the ownership. The next check compares the file's bytes with the keys, because the
+// owner may have failed to write its last change.
+func (t *Table) Release() {
 	t.access.Lock()
 	defer t.access.Unlock()
-	if t.owner = nil; !equal {
-		t.file.Forget()
-	}
+	t.owner = nil
+	t.file.Forget()
 	t.published.Notify()
 }
 

@@ -128,7 +128,7 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 	state, file := s.o.Table.Acquire(s.recheck)
 	s.file, s.file.UID, s.file.GID, s.file.NoSync = file, o.UID, o.GID, o.NoSync || o.Ledger != nil
 	if err := s.open(state, alone); err != nil {
-		s.o.Table.Release(false)
+		s.o.Table.Release()
 		s.presence.f.Close()
 		return nil, err
 	}
@@ -148,7 +148,7 @@ func (s *Store) Close() error {
 	s.closeOnce.Do(func() {
 		s.ops.Close()
 		s.closeErr = errors.Join(s.syncReplicated(), s.unmark(), s.presence.f.Close())
-		s.o.Table.Release(s.rejected == nil)
+		s.o.Table.Release()
 	})
 	return s.closeErr
 }
