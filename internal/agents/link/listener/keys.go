@@ -149,9 +149,12 @@ func (t *keyTable) follow() <-chan struct{} {
 			text = "Can't read the agent keys; this node refuses all agents until " + layout.Keys + " is repaired"
 		}
 		t.failing.Fail(t.log, slog.LevelError, text, slog.Any("err", state.Err))
-		return changed
+		if t.reloads.Load() == 0 {
+			return changed
+		} // otherwise go on: an agent may have been removed just before the file broke
+	} else {
+		t.failing.Recovered(t.log, "Agent keys can be read again")
 	}
-	t.failing.Recovered(t.log, "Agent keys can be read again")
 	ids, all, cursor := state.Text.ChangedSince(t.cursor)
 	if t.cursor = cursor; all {
 		t.reload(state.Text)
