@@ -192,6 +192,27 @@ func TestExchange_AnotherProgramsVersionWaitsForItsRelease(t *testing.T) {
 	})
 }
 
+func TestExchange_WaitsQuietlyWhileTheMasterHasNoVersion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, keyLines(1, 3), strings.ReplaceAll(keyLines(1, 2), "\n", "\r\n"))
+		p.m = NewMaster(p.master.Table)
+		p.m.Hold()
+		p.connect()
+		pairtest.Quiet(time.Second)
+		p.m.mu.Lock()
+		clear(p.m.workers) // each request fills it again
+		p.m.mu.Unlock()
+		pairtest.Quiet(time.Second)
+		p.m.mu.Lock()
+		if len(p.m.workers) > 0 {
+			t.Error("the worker polls instead of waiting")
+		}
+		p.m.mu.Unlock()
+		p.m.Release(p.master.Text())
+		p.wantEqual(Repair{Keys: 2, First: true})
+	})
+}
+
 func TestExchange_KeepsTheFileWhileItCannotBeSaved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, "", keyLines(1, 10))

@@ -113,7 +113,8 @@ type workerSession struct {
 	endWait func()
 	failed  atomic.Bool // the latest attempt has failed
 
-	masters uint64 // the master's checksum that the file last had; 0 before that
+	masters    uint64 // the master's checksum that the file last had; 0 before that
+	hasSettled bool   // settle has run; masters may still be 0 if the master holds back its file
 }
 
 func (c *workerSession) run(ctx context.Context) {
@@ -201,7 +202,7 @@ func (c *workerSession) ask(ctx context.Context, checksum uint64, edited <-chan 
 		case <-asking.Done():
 		}
 	})
-	settled := checksum != 0 && c.masters == checksum && !c.failed.Load()
+	settled := c.hasSettled && c.masters == checksum && !c.failed.Load()
 	reply, err := c.s.Request(asking, cmdFollow, message(nil).number(checksum).number(uint64(c.cfg.Wait.Milliseconds())).flag(settled))
 	if err != nil && asking.Err() != nil {
 		return nil, nil
@@ -211,7 +212,7 @@ func (c *workerSession) ask(ctx context.Context, checksum uint64, edited <-chan 
 
 // settle records that the file, which has the checksum, is as the master wants it.
 func (c *workerSession) settle(checksum uint64, live bool) {
-	c.masters, c.fetched = checksum, nil
+	c.masters, c.hasSettled, c.fetched = checksum, true, nil
 	c.failed.Store(false)
 	c.endWait()
 	c.live.Store(live)
