@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
@@ -26,6 +27,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
@@ -50,6 +52,7 @@ type Cluster struct {
 	Package bundle.Limits     // limits on the file archives that workers accept; set before StartWorker
 	Checker integrity.Checker // validates synchronised files on all nodes; nil disables validation
 	Rescue  bool              // workers keep a backup of files before deleting them
+	KeySync bool              // nodes that start from now on have package keysync
 	// ChangeMaster, unless it is nil, modifies the configuration of each master.
 	ChangeMaster func(*integrity.MasterConfig)
 
@@ -82,6 +85,7 @@ type Node struct {
 	Home    string
 	Master  *integrity.Master // set on the master
 	Worker  *integrity.Worker // set on a worker
+	Keys    *keytable.Table   // set with Cluster.KeySync
 	Tree    *filetree.Tree
 	Store   *States
 	Health  *status.Board
@@ -140,6 +144,11 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 		Checker: c.Checker, HoldShrink: true, ShrinkRatio: 0.5, Decision: n.Store.takeDecision, Held: n.Store.SetHeld,
 		Ledger: lease, Home: root, States: n.Store, Health: n.Health, Log: n.logger(),
 	}
+	var exchanges []member.Exchange
+	if c.KeySync {
+		cfg.Keys = keysync.NewMaster(n.openKeys(ctx, root))
+		exchanges = append(exchanges, cfg.Keys)
+	}
 	if c.ChangeMaster != nil {
 		c.ChangeMaster(&cfg)
 	}
@@ -152,7 +161,7 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 		Limits:     member.AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 50},
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: 5 * time.Second, Log: n.logger(),
-	}, n.Master)
+	}, append(exchanges, n.Master)...)
 	listener, err := c.Network.Listen("10.0.0.1:1516")
 	if err != nil {
 		c.T.Fatal(err)
@@ -182,9 +191,20 @@ func (c *Cluster) StartWorker(name string) *Node {
 	if c.Rescue {
 		archives = root
 	}
+	var keys *keysync.Worker
+	var exchanges []member.Exchange
+	if c.KeySync {
+		keys = keysync.NewWorker(keysync.WorkerConfig{
+			Table: n.openKeys(ctx, root), Wait: com.TimeoutRequest / 2, Health: n.Health,
+			Rescue: func(ctx context.Context, s *session.Session, r keysync.Repair) error {
+				return n.Worker.RescueKeys(ctx, s, r)
+			},
+		})
+		exchanges = append(exchanges, keys)
+	}
 	n.Worker = integrity.NewWorker(integrity.WorkerConfig{
 		Node: name, Interval: own.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
-		Package: c.Package, Checker: c.Checker, Home: archives,
+		Package: c.Package, Checker: c.Checker, Home: archives, Keys: keys,
 		Standby: func() (string, bool) { return c.masterName(), n.Standby.Load() },
 		Ahead:   n.Ahead,
 		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
@@ -199,7 +219,7 @@ func (c *Cluster) StartWorker(name string) *Node {
 		Plain: c.Plain,
 		Dial:  func(ctx context.Context, address string) (net.Conn, error) { return dial(ctx, "tcp", address) },
 		Log:   n.logger(),
-	}, n.Worker)
+	}, append(exchanges, n.Worker)...)
 	n.run(ctx, n.Worker.Run)
 	n.run(ctx, worker.Run)
 	return n
@@ -225,6 +245,12 @@ func (n *Node) begin() (confine.Dir, *filetree.Tree, context.Context) {
 	n.cancel, n.Tree = cancel, tree
 	n.close = []func(){func() { _ = root.Close() }, func() { _ = tree.Close() }}
 	return root, tree, ctx
+}
+
+func (n *Node) openKeys(ctx context.Context, root confine.Dir) *keytable.Table {
+	n.Keys = keytable.Open(keytable.File{Home: root, NoSync: true})
+	n.run(ctx, n.Keys.Run)
+	return n.Keys
 }
 
 func (n *Node) run(ctx context.Context, task func(context.Context) error) {
