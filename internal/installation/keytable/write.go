@@ -59,7 +59,7 @@ func (f *File) Write(e Edit) error {
 	for _, s := range e.Wipe {
 		if _, err := file.WriteAt(wiped(s.Len), int64(s.At)); err != nil {
 			f.Forget() // the edit has taken effect, and the next check finds the old text as a comment
-			return nil //nolint:nilerr // see above
+			return nil
 		}
 	}
 	return f.remember(size + int64(n))

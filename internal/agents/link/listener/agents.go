@@ -77,12 +77,6 @@ func (r *registration) allowsAddress(a netip.Addr) bool {
 	return r.address == anyAddress || r.network.Contains(a.WithZone(""))
 }
 
-// hasSingleAddress reports whether the agent is registered with exactly one address,
-// which is then enough to identify it.
-func (r *registration) hasSingleAddress() bool {
-	return r.address != anyAddress && !strings.Contains(r.address, "/")
-}
-
 // link is the return path to an agent: a TCP connection or a UDP address.
 type link struct {
 	conn         *conn // nil for UDP

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
@@ -160,7 +161,7 @@ func TestExchange_RepairFetchesOnlyWhatDiffers(t *testing.T) {
 		p.connect()
 		p.wantEqual(Repair{Keys: 20_000, Lost: 1, First: true})
 		page := httptest.NewRecorder()
-		registry.Handler().ServeHTTP(page, httptest.NewRequest("GET", "/metrics", nil))
+		registry.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		_, value, _ := strings.Cut(page.Body.String(), "\ntestudo_key_repair_bytes_total ")
 		var fetched float64
 		if _, err := fmt.Sscan(value, &fetched); err != nil || fetched == 0 || fetched > float64(len(all)/20) {
