@@ -185,7 +185,7 @@ func (n *node) damage() func() {
 }
 
 // injectFaults starts and ends overlapping faults of the given kinds for a while. Half of
-// the faults target the master. All faults have ended when it returns.
+// the faults target the master, and some the plain worker. All faults have ended when it returns.
 func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
 	type ending struct {
 		at   time.Time
@@ -209,6 +209,9 @@ func (s *sim) injectFaults(kinds []failure, duration time.Duration) {
 		kind, n := oneOf(s.rand, kinds...), oneOf(s.rand, s.nodes...)
 		if m := s.leader(); s.rand.IntN(2) == 0 && m != nil {
 			n = m.node
+		}
+		if s.rand.IntN(4) == 0 && !s.worker.down {
+			kind, n = oneOf(s.rand, workerFailures...), s.worker
 		}
 		length := between(s.rand, 0, oneOf[time.Duration](s.rand, 1, 2, 4)*s.faultInterval)
 		if kind.exclusive {

@@ -23,8 +23,8 @@ import (
 const finalClient = 0
 
 // finish waits for the cluster to recover, and makes each node the master in turn. At each
-// master it reads all keys and records the reads in the history. Finally it checks that all
-// homes and ledgers are equal.
+// master it reads all keys and records the reads in the history. The other nodes must get
+// that master's agents through the stream. Finally it checks that all homes and ledgers are equal.
 func (s *sim) finish() {
 	start := time.Now()
 	if !s.awaitCluster() {
@@ -32,7 +32,11 @@ func (s *sim) finish() {
 	}
 	s.recovery = time.Since(start)
 	s.calm.Store(true)
+	if !s.awaitWorkers(true) {
+		return
+	}
 	c := s.newClient(finalClient)
+	var snapshots int32
 	var first map[string]string
 	for _, n := range s.nodes {
 		if n.witness {
@@ -45,11 +49,13 @@ func (s *sim) finish() {
 			}
 			return content != nil
 		})
-		if !visited {
+		if !visited || !s.awaitWorkers(false) {
 			return
 		}
-		if first == nil {
-			first = content
+		if now := s.worker.process.Load().snapshots.Load(); first == nil {
+			first, snapshots = content, now
+		} else if now != snapshots {
+			s.fail("the hand-over to %s, which was in step, has made the worker replace its keys", n.name)
 		} else if diff := cmp.Diff(first, content); diff != "" {
 			s.fail("the homes of %s and %s differ:\n%s", s.nodes[0].name, n.name, diff)
 		}

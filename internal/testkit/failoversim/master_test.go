@@ -5,32 +5,44 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"net"
 	"path/filepath"
 	"sync"
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/reconcile"
+	"testudo/internal/agents/db/storeadapter"
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/keysync"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/files/bundle"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
-	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/wakeup"
 )
 
 const databaseFile = "queue/db/global.db"
 
-// local holds the resources that a process keeps open from one term as master to the next.
+// local holds the resources that a process keeps open from one role to the next.
 type local struct {
 	root   confine.Dir
 	tree   *lockedTree
+	table  *keytable.Table
 	agents *agentdb.Store
+	// rows runs only on a worker. Virtual time would stop if a takeover waited for its mutex.
+	rows         *reconcile.Reconciler
+	filesChanged chan struct{}
 }
 
 // lockedTree is a Tree whose scans take a mutex. A client holds the mutex to change several
@@ -46,18 +58,15 @@ func (t *lockedTree) Scan(ctx context.Context) (*filetree.Scan, error) {
 	return t.Tree.Scan(ctx)
 }
 
-// leadWhenElected acts as the master each time the process is elected, until ctx ends.
-func (p *process) leadWhenElected(ctx context.Context) error {
-	lease, err := p.replica.WaitLease(ctx)
-	if err != nil {
-		return nil // never elected, so the databases below needn't be opened
-	}
+// playRoles follows the master, and acts as the master each time the process is elected, until
+// ctx ends.
+func (p *process) playRoles(ctx context.Context) error {
 	root, err := confine.Open(p.home)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	tree, err := filetree.Open(p.home, filetree.Options{Items: manifest.DefaultItems(), Workers: 1, Log: p.log})
+	tree, err := filetree.Open(p.home, filetree.Options{Items: manifest.DefaultItems(), Workers: 1, UID: -1, GID: -1, Log: p.log})
 	if err != nil {
 		return err
 	}
@@ -68,19 +77,58 @@ func (p *process) leadWhenElected(ctx context.Context) error {
 	}
 	p.sim.tasks.Go(func() { _ = agents.Run(context.Background()) }) // runs until Close
 	defer p.feed.Observe(ledger.Members, agents.MembersObserver())()
-	for err == nil && ctx.Err() == nil {
-		p.lead(ctx, local{root, &lockedTree{Tree: tree}, agents}, lease)
-		lease, err = p.replica.WaitLease(ctx)
+	l := &local{
+		root: root, tree: &lockedTree{Tree: tree}, table: keytable.Open(keytable.File{Home: root, NoSync: true}),
+		agents: agents, filesChanged: make(chan struct{}, 1),
+	}
+	table := agentTable{storeadapter.Table{Store: agents}}
+	l.rows = reconcile.New(reconcile.Config{
+		Home: root, Keys: l.table, NodeName: p.name, Agents: table, Groups: table, Self: table, Watch: l.watch, Log: p.log,
+	})
+	p.opened.Store(l)
+	for ctx.Err() == nil {
+		if lease := p.followUntilElected(ctx, l); lease != nil {
+			p.lead(ctx, l, lease)
+		}
 	}
 	return agents.Close()
+}
+
+// watch implements reconcile.Config.Watch without inotify, which doesn't work in virtual time.
+func (l *local) watch(ctx context.Context, changed chan<- struct{}) error {
+	for {
+		select {
+		case <-l.filesChanged:
+			wakeup.Notify(changed)
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// followUntilElected returns the process's next lease, or nil if ctx has ended.
+func (p *process) followUntilElected(ctx context.Context, l *local) *replica.Lease {
+	var following sync.WaitGroup
+	defer following.Wait()
+	until, stop := context.WithCancel(ctx)
+	defer stop()
+	following.Go(func() { p.follow(until, l) })
+	if p.replica != nil {
+		if lease, err := p.replica.WaitLease(ctx); err == nil {
+			return lease
+		}
+	}
+	<-ctx.Done()
+	return nil
 }
 
 // master holds the stores of one term.
 type master struct {
 	*process
-	local
+	*local
 	lease *watchedLease
 	files *integrity.Master
+	spool *bundle.Spool
 	keys  *keystore.Store
 	users *userdb.Store
 	fresh bool // the term began after all faults and client requests had ended
@@ -92,7 +140,7 @@ type master struct {
 
 // lead acts as the master for one term. To imitate a slow process, the stores keep
 // accepting requests for a while after the term has ended.
-func (p *process) lead(ctx context.Context, l local, lease *replica.Lease) {
+func (p *process) lead(ctx context.Context, l *local, lease *replica.Lease) {
 	ctx, cancel := context.WithCancel(ctx)
 	m := &master{process: p, local: l, lease: p.watch(lease), fresh: p.sim.isCalm()}
 	defer m.close(cancel)
@@ -123,21 +171,32 @@ func (p *process) lead(ctx context.Context, l local, lease *replica.Lease) {
 // takeOver sets up the new master's stores from the ledger, in the same order as package
 // node does.
 func (m *master) takeOver(ctx context.Context) (err error) {
+	if m.spool, err = bundle.OpenSpool(m.root, layout.SpoolDir, 1<<20, 1); err != nil {
+		return err
+	}
+	com, keySync := intervals.Communication, keysync.NewMaster(m.table)
 	m.files = integrity.NewMaster(integrity.MasterConfig{
-		Node: m.name, Items: manifest.DefaultItems(), Recalculate: 8 * time.Second,
+		Node: m.name, Items: manifest.DefaultItems(), Recalculate: 8 * time.Second, Keys: keySync,
+		MaxLocked: intervals.Master.MaxLockedIntegrityTime, ReceiveTimeout: com.TimeoutReceivingFile, Limits: manifestLimit,
+		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
 		Ledger: m.lease, KeysChanged: func(ctx context.Context) error { return m.keys.Refresh(ctx) },
-		Home: m.root, States: noStates{}, Log: m.log,
-	}, m.tree, nil)
+		HasKeys: func() bool { return m.keys != nil && m.keys.Len() > 0 && !m.keys.Emptied() },
+		Home:    m.root, States: noStates{}, Log: m.log,
+	}, m.tree, m.spool)
 	if err := m.files.Adopt(ctx); err != nil {
 		return err
 	}
-	m.keys, err = keystore.Open(m.root, keystore.Options{Purge: m.sim.purge, NoSync: true, Ledger: m.lease, Committed: m.committed, Log: m.log})
-	if err != nil {
+	o := keystore.Options{Table: m.table, Purge: m.sim.purge, NoSync: true, Ledger: m.lease, Committed: m.committed, Log: m.log}
+	if m.sim.wipes {
+		o.SmallFile = 1
+	}
+	if m.keys, err = keystore.Open(m.root, o); err != nil {
 		return err
 	}
-	table := agentTable{m.agents}
-	rows := reconcile.New(reconcile.Config{Home: m.root, NodeName: m.name, Agents: table, Groups: table, Self: table, Log: m.log})
-	if err := rows.Sync(ctx); err != nil {
+	if _, tookOver := m.keys.TookOver(); tookOver {
+		keySync.Release(m.table.Text())
+	}
+	if err := m.rows.Sync(ctx); err != nil {
 		return fmt.Errorf("update the agent database: %w", err)
 	}
 	if err := m.agents.Lead(ctx, m.lease); err != nil {
@@ -147,9 +206,17 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	if err := m.users.Adopt(ctx); err != nil {
 		return err
 	}
-	for _, run := range []func(context.Context) error{m.files.Run, m.keys.Run} {
+	groups := agentgroups.NewMaster(agentgroups.MasterConfig{TookOver: true, Log: m.log}, storeadapter.GroupSource{Store: m.agents})
+	workers := member.NewMaster(member.MasterConfig{
+		NodeName: m.name, Cluster: "wazuh", Session: m.sessionConfig(m.local), ProbeTimeout: time.Second, Log: m.log,
+		Limits:     member.AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 50},
+		CheckEvery: intervals.Master.CheckWorkerLastKeepAlive, MaxSilence: intervals.Master.MaxAllowedTimeWithoutKeepAlive,
+	}, m.files, keySync, groups)
+	listener := m.port.Listen(protocolCluster)
+	serve := func(ctx context.Context) error { return workers.Serve(ctx, listener) }
+	for _, run := range []func(context.Context) error{m.files.Run, m.keys.Run, groups.Run, serve} {
 		m.tasks.Go(func() {
-			if err := run(ctx); ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
+			if err := run(ctx); ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) && !errors.Is(err, net.ErrClosed) { // a kill closes the port first
 				m.fail("a store ended early", err)
 			}
 		})
@@ -176,6 +243,9 @@ func (m *master) close(cancel context.CancelFunc) {
 	cancel()
 	m.tasks.Wait()
 	m.agents.Follow()
+	if m.spool != nil {
+		_ = m.spool.Close()
+	}
 	if m.users != nil {
 		m.users.Close()
 	}
@@ -189,12 +259,7 @@ func firstPassword(_ context.Context, user string) (password, hash string, err e
 }
 
 // agentTable adapts the agent database to package reconcile.
-type agentTable struct{ *agentdb.Store }
-
-func (t agentTable) AddAgent(ctx context.Context, key agent.Key, added int64) error {
-	secret := key.Secret.Reveal()
-	return t.FollowAgent(ctx, agentdb.NewAgent{ID: key.ID, Name: key.Name, DateAdd: added, RegisterIP: &key.Address, InternalKey: &secret})
-}
+type agentTable struct{ storeadapter.Table }
 
 // UpdateSelf does nothing, because the node's own row isn't replicated.
 func (agentTable) UpdateSelf(context.Context, map[string]string) error { return nil }

@@ -135,7 +135,7 @@ func (n *network) join(a, b net.Conn, from, to string) {
 	n.pumps.Go(func() { pump(a, b, n.link(to, from)) })
 }
 
-var ports = map[string]string{replica.ProtocolRaft: ":1", replica.ProtocolControl: ":2", replica.ProtocolContents: ":3"}
+var ports = map[string]string{replica.ProtocolRaft: ":1", replica.ProtocolControl: ":2", replica.ProtocolContents: ":3", protocolCluster: ":4"}
 
 func addressOf(name string) string { return name + ":1516" }
 

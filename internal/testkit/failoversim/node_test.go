@@ -27,6 +27,7 @@ type node struct {
 	host    string // the machine's name in the network; only a clone's differs from name
 	address string // the address that the node announces
 	witness bool
+	plain   bool // a worker that takes no part in the election
 	home    string
 
 	diskHung gate
@@ -48,6 +49,10 @@ type process struct {
 	committed *keystore.Committed
 	master    atomic.Pointer[master] // nil unless the process accepts requests as a master
 
+	opened    atomic.Pointer[local]
+	dialled   atomic.Pointer[master] // the master that the process has last tried to reach
+	snapshots atomic.Int32           // how often a master's keys have replaced the process's
+
 	stop   context.CancelFunc
 	exited chan struct{}
 	// alive is cancelled when the process is killed. Its goroutines then finish, but can no
@@ -65,11 +70,10 @@ func (n *node) start() {
 	p.log = s.trace.logger(p.alive, n.host)
 	var err error
 	p.committed = keystore.Observe(&p.feed)
-	p.replica, err = replica.Open(replica.Config{
-		Dir: filepath.Join(n.home, home.MastersDir), Cluster: "wazuh", Name: n.name, Address: n.address,
-		Witness: n.witness, Seeds: s.addresses(), MayFound: n == s.nodes[0],
-		Net: p.port, NoSync: true, Disk: p.disk, CompactBytes: s.compactBytes, Log: p.log, Feed: &p.feed,
-	})
+	p.feed.Observe(ledger.Keys, &s.stream)
+	if !n.plain {
+		err = p.openReplica()
+	}
 	if err != nil {
 		s.fail("%s doesn't start: %v", n.name, err)
 		p.port.close()
@@ -82,11 +86,24 @@ func (n *node) start() {
 	s.tasks.Go(func() { p.run(ctx) })
 }
 
-// run runs the replica. While the replica holds the lease, run also runs the stores. The
-// replica stops last.
+func (p *process) openReplica() (err error) {
+	n, s := p.node, p.sim
+	p.replica, err = replica.Open(replica.Config{
+		Dir: filepath.Join(n.home, home.MastersDir), Cluster: "wazuh", Name: n.name, Address: n.address,
+		Witness: n.witness, Seeds: s.addresses(), MayFound: n == s.nodes[0],
+		Net: p.port, NoSync: true, Disk: p.disk, CompactBytes: s.compactBytes, Log: p.log, Feed: &p.feed,
+	})
+	return err
+}
+
+// run runs the replica and the roles. The replica stops last.
 func (p *process) run(ctx context.Context) {
 	defer close(p.exited)
 	defer p.port.close()
+	if p.plain {
+		p.fail("open the home", p.playRoles(ctx))
+		return
+	}
 	electing, stopElecting := context.WithCancel(p.alive)
 	var election sync.WaitGroup
 	election.Go(func() {
@@ -99,7 +116,7 @@ func (p *process) run(ctx context.Context) {
 			p.fail("witness", errors.New("it got a lease"))
 		}
 	} else {
-		p.fail("open the home", p.leadWhenElected(ctx))
+		p.fail("open the home", p.playRoles(ctx))
 	}
 	stopElecting()
 	election.Wait()

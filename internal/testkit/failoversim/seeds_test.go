@@ -38,7 +38,7 @@ func randomSettings(r *rand.Rand) settings {
 	return settings{
 		size: size, witness: r.IntN(3) == 0 && size > 2, purge: r.IntN(2) == 0, compactBytes: oneOf[int64](r, 0, 4<<10),
 		networkLatency: oneOf(r, 0, ms/4, 2*ms, 10*ms), diskLatency: oneOf(r, 0, ms, 10*ms),
-		linger: oneOf(r, 0, 1000*ms, 3000*ms), thinkTime: interval / 5, faultInterval: interval,
+		linger: oneOf(r, 0, 1000*ms, 3000*ms), thinkTime: interval / 5, faultInterval: interval, wipes: r.IntN(4) > 0,
 	}
 }
 
@@ -54,17 +54,24 @@ func randomRun(s *sim) {
 		// destroy the state of a majority.
 		kinds = slices.DeleteFunc(kinds, func(f failure) bool { return f.name == removal })
 	}
+	comeBack := all()
 	s.withClients(4, func() {
-		if s.rand.IntN(5) == 0 || s.awaitCluster() {
-			s.injectFaults(kinds, 12*s.faultInterval)
+		if s.rand.IntN(5) > 0 && !s.awaitCluster() {
+			return
 		}
+		if s.rand.IntN(5) == 0 {
+			s.work()
+			comeBack = s.leaveForADay()
+		}
+		s.injectFaults(kinds, 12*s.faultInterval)
 	})
+	comeBack()
 	s.finish()
 }
 
 func TestSeeds(t *testing.T) {
 	first, last := seeds(t)
-	answers, faults, terms := map[string]int{}, map[string]int{}, 0
+	answers, faults, situations, terms := map[string]int{}, map[string]int{}, map[string]int{}, 0
 	var slowest time.Duration
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -72,11 +79,17 @@ func TestSeeds(t *testing.T) {
 			s.report(t)
 			addCounts(answers, s.history.answers)
 			addCounts(faults, s.faults)
+			addCounts(situations, s.stream.situations)
 			slowest = max(slowest, s.recovery)
 			terms += len(s.terms.masters)
 		})
 	}
-	t.Logf("%d terms; slowest recovery %v; answers to changes: %v; faults: %v", terms, slowest, answers, faults)
+	t.Logf("%d terms; slowest recovery %v; answers to changes: %v; faults: %v; at workers: %v", terms, slowest, answers, faults, situations)
+	for _, situation := range []string{sawGap, sawSnapshot, sawCompaction, sawDay} {
+		if last-first >= 49 && situations[situation] == 0 {
+			t.Errorf("no seed has brought a worker into the situation %q", situation)
+		}
+	}
 }
 
 func addCounts(sum, counts map[string]int) {

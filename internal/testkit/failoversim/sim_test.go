@@ -27,6 +27,7 @@ type settings struct {
 	size           int
 	witness        bool  // the last node is a witness
 	purge          bool  // removed agents leave no line in client.keys
+	wipes          bool  // client.keys is compacted only when a quarter is dead, like a large one
 	compactBytes   int64 // see replica.Config
 	networkLatency time.Duration
 	diskLatency    time.Duration
@@ -47,6 +48,7 @@ type sim struct {
 	rand    *rand.Rand // used only by the test's main goroutine
 	dir     string
 	nodes   []*node              // the first node founds the cluster
+	worker  *node                // a plain worker
 	clone   atomic.Pointer[node] // nil unless a clone is running
 	network *network
 	tasks   sync.WaitGroup
@@ -58,6 +60,7 @@ type sim struct {
 	history  history
 	terms    terms
 	register register
+	stream   stream
 	faults   map[string]int // counts by kind
 	recovery time.Duration  // time that the cluster took to recover fully after the last fault
 
@@ -65,8 +68,8 @@ type sim struct {
 	problems []string
 }
 
-// hangLimit is the real time after which a run counts as hung. A normal run takes less than
-// a second.
+// hangLimit is the real time after which a run counts as hung. A normal run takes about
+// two seconds.
 const hangLimit = 2 * time.Minute
 
 // simulate starts a cluster in a bubble, calls script, and stops the cluster.
@@ -76,6 +79,7 @@ func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
 		settings: set, seed: seed, rand: rand.New(rand.NewPCG(seed, 1<<32)), dir: fastDir(t), faults: map[string]int{},
 		history:  history{operations: map[key][]porcupine.Operation{}, unknown: map[key]int{}, answers: map[string]int{}},
 		terms:    terms{masters: map[uint64]string{}},
+		stream:   stream{situations: map[string]int{}, committed: map[string]bool{}},
 		register: register{byID: map[string]keystore.Entry{}, byName: map[string]keystore.Entry{}},
 	}
 	// Run the watchdog on real time, outside the bubble. Virtual time stops while a
@@ -90,14 +94,16 @@ func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
 		s.t, s.trace.start = t, time.Now()
 		s.trace.printf("sim", "seed %d: %+v", seed, set)
 		names := []string{"a", "b", "c", "d", "e"}[:set.size]
-		s.network = newNetwork(append(slices.Clone(names), cloneHost), set.networkLatency)
+		s.network = newNetwork(append(slices.Clone(names), cloneHost, "w"), set.networkLatency)
 		for i, name := range names {
 			n := &node{sim: s, name: name, host: name, address: addressOf(name), witness: set.witness && i == set.size-1, home: s.newHome(name)}
 			s.nodes = append(s.nodes, n)
 			s.fillHome(n.home, i == 0)
 		}
+		s.worker = &node{sim: s, name: "w", host: "w", plain: true, home: s.newHome("w")}
+		s.fillHome(s.worker.home, false)
 		defer s.stop()
-		for _, n := range s.nodes {
+		for _, n := range s.machines() {
 			n.start()
 		}
 		script(s)
@@ -178,12 +184,13 @@ func (s *sim) addresses() []string {
 	return list
 }
 
-// machines returns the nodes, and the clone if there is one.
+// machines returns the nodes, the plain worker, and the clone if there is one.
 func (s *sim) machines() []*node {
+	list := append(slices.Clone(s.nodes), s.worker)
 	if clone := s.clone.Load(); clone != nil {
-		return append(slices.Clone(s.nodes), clone)
+		return append(list, clone)
 	}
-	return s.nodes
+	return list
 }
 
 // masters returns all masters that still accept requests, including deposed ones.

@@ -1,0 +1,236 @@
+package failoversim
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/testkit/check"
+)
+
+// This file checks the stream of keys and memberships from the master to the other nodes.
+
+// The situations in which the stream must lead a worker to the master's state.
+const (
+	sawGap        = "gap"        // a worker connected, and the master's journal had the edits that it had missed
+	sawSnapshot   = "snapshot"   // a worker replaced its keys with the master's
+	sawCompaction = "compaction" // a worker compacted its keys because the master had
+	sawDay        = "day"        // the plain worker returned after a day, with outdated keys
+)
+
+// stream records what the workers have been through.
+type stream struct {
+	mu         sync.Mutex
+	situations map[string]int
+	committed  map[string]bool // the lines of client.keys that a ledger has ever had
+}
+
+func (s *stream) count(situation string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.situations[situation]++
+}
+
+// Reset implements ledger.Observer.
+func (s *stream) Reset() {}
+
+// Changed implements ledger.Observer.
+func (s *stream) Changed(_, after *ledger.Record) {
+	if after == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l, ok := agentrecord.ParseLine(*after); ok {
+		s.committed[l.Text.Reveal()] = true
+	}
+}
+
+func (s *stream) isCommitted(line string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.committed[line]
+}
+
+// Offer implements member.Exchange, to see how far behind the worker is when it connects.
+func (w *worker) Offer(*session.Session, *session.Mux) func(context.Context) {
+	if edits, _, _ := w.dialled.Load().table.Text().EditsSince(w.table.Text().Summary().Checksum); len(edits) > 0 {
+		w.sim.stream.count(sawGap)
+	}
+	return nil
+}
+
+// watchKeys counts snapshots and compactions until ctx ends. It also checks that a master never
+// gives the worker a key that isn't committed.
+func (w *worker) watchKeys(ctx context.Context) error {
+	last, changed := w.table.State()
+	for size := last.Text.Summary().Size; ; {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil
+		}
+		var state keytable.State
+		if state, changed = w.table.State(); state.Text != last.Text {
+			w.snapshots.Add(1)
+			w.sim.stream.count(sawSnapshot)
+		} else if state.Text.Summary().Size < size {
+			w.sim.stream.count(sawCompaction)
+		}
+		last, size = state, state.Text.Summary().Size
+		for l := range state.Text.Lines() {
+			if l.Kind == keytable.Live && !w.sim.stream.isCommitted(l.Text) {
+				w.fail("follow the keys", fmt.Errorf("no ledger has had the line %q", l.Text))
+			}
+		}
+	}
+}
+
+// agentsOf returns a process's client.keys, and the name and groups of each agent in its database.
+func agentsOf(p *process) (content map[string]string, err error) {
+	l, ctx := p.opened.Load(), context.Background()
+	if l == nil {
+		return nil, fmt.Errorf("%s hasn't opened its home", p.name)
+	}
+	text, err := l.root.ReadFile(layout.Keys)
+	if err != nil {
+		return nil, err
+	}
+	content = map[string]string{layout.Keys: string(text), "table of keys": string(l.table.Text().Bytes())}
+	names := map[agent.ID]string{}
+	if err := l.agents.EachAgent(ctx, func(id agent.ID, name string, _ agentdb.KeyHash) { names[id] = name }); err != nil {
+		return nil, err
+	}
+	delete(names, agent.Manager)
+	groups, err := l.agents.GroupsOf(ctx, slices.Collect(maps.Keys(names)))
+	for id, name := range names {
+		content[id.String()] = name + " in " + strings.Join(groups[id], ",")
+	}
+	return content, err
+}
+
+// awaitWorkers waits until the stream alone has made the keys and memberships of all other nodes
+// equal to the master's. With onlyKeys it ignores the databases.
+func (s *sim) awaitWorkers(onlyKeys bool) bool {
+	var difference string
+	equal := s.await("all workers have the master's agents", func() bool {
+		m := s.leader()
+		if difference = "there is no master"; m == nil {
+			return false
+		}
+		want, err := agentsOf(m.process)
+		for _, n := range append(s.except(m.node), s.worker) {
+			if n.witness {
+				continue
+			}
+			got, gotErr := agentsOf(n.process.Load())
+			if err != nil || gotErr != nil || got[layout.Keys] != want[layout.Keys] || !onlyKeys && !maps.Equal(got, want) {
+				difference = fmt.Sprintf("%s differs from %s (%v, %v):\n%s", n.name, m.name, gotErr, err, cmp.Diff(want, got))
+				return false
+			}
+		}
+		return true
+	})
+	if !equal {
+		s.fail("%s", difference)
+	}
+	return equal
+}
+
+// workerFailures are the faults of the plain worker.
+var workerFailures = []failure{
+	{name: "isolate the worker", begin: func(n *node) func() { return n.cut(n.sim.nodes, true, true) }},
+	{name: "mute the worker", begin: func(n *node) func() { return n.cut(n.sim.nodes, true, false) }},
+	{name: "kill the worker", begin: func(n *node) func() { n.kill(); return n.restart }},
+	{name: "cut the worker's power", begin: (*node).cutPower},
+	{name: "delete the worker's database", begin: func(n *node) func() {
+		n.kill()
+		files, err := filepath.Glob(filepath.Join(n.home, databaseFile+"*"))
+		check.Must(n.sim.t, err)
+		for _, name := range files {
+			check.Must(n.sim.t, os.Remove(name))
+		}
+		return n.restart
+	}},
+}
+
+// leaveForADay stops the plain worker, and returns the function that brings it back a day later.
+// No client may run during that call. The cluster rests too, because a day of heartbeats would
+// take minutes.
+func (s *sim) leaveForADay() (comeBack func()) {
+	s.worker.kill()
+	return func() {
+		restart := s.nodes[0].killAll()
+		time.Sleep(24 * time.Hour)
+		restart()
+		s.withClients(2, func() {
+			if s.awaitCluster() {
+				s.work()
+			}
+		})
+		own, _ := os.ReadFile(filepath.Join(s.worker.home, layout.Keys)) // a missing file is outdated too
+		if m := s.leader(); m != nil && !slices.Equal(own, m.table.Text().Bytes()) {
+			s.stream.count(sawDay)
+		}
+		s.worker.restart()
+	}
+}
+
+// Few seeds may miss a situation, so this test brings about each of them.
+func TestStream_LeadsAWorkerThroughEachSituation(t *testing.T) {
+	simulate(t, 1, settings{size: 3, purge: true, wipes: true, thinkTime: 300 * time.Millisecond}, func(s *sim) {
+		if !s.awaitCluster() || !s.awaitWorkers(false) {
+			return
+		}
+		m, c := s.leader(), s.newClient(9)
+		s.calm.Store(true) // no request gets a short timeout
+		step := func(situation string, do func()) {
+			s.stream.mu.Lock()
+			clear(s.stream.situations)
+			s.stream.mu.Unlock()
+			do()
+			s.awaitWorkers(false)
+			s.stream.mu.Lock()
+			defer s.stream.mu.Unlock()
+			if got := s.stream.situations; got[situation] == 0 || got[sawSnapshot] > 0 && (situation == sawGap || situation == sawCompaction) {
+				s.fail("the step %q has caused %v", situation, got)
+			}
+		}
+		step(sawGap, func() {
+			s.worker.kill()
+			c.enrol(m, key{agents, 1})
+			c.setGroups(m, operation{key: key{members, 1}, verb: agentdb.GroupsOverride, arg: "web"})
+			s.worker.restart()
+		})
+		step(sawCompaction, func() {
+			for range fixedAgents / 2 {
+				old, _ := s.register.last(key{agents, 1}.String())
+				c.enrol(m, key{agents, 1}, old)
+				time.Sleep(100 * time.Millisecond)
+			}
+		})
+		step(sawSnapshot, func() { s.worker.cutPower()() })
+		step(sawDay, func() {
+			comeBack := s.leaveForADay()
+			c.enrol(m, key{agents, 2})
+			comeBack()
+		})
+		s.finish()
+	}).report(t)
+}
