@@ -75,8 +75,10 @@ type database struct {
 	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless indexer.inventory is on
 	tasks      wdb.EmbeddedTasks
 	reconciler *reconcile.Reconciler
-	watcher    *filetree.Tree // watches etc/shared
-	backup     func(context.Context) (path string, err error)
+	watcher    *filetree.Tree // watches etc/shared and var/multigroups
+	// groupChanges serves the builders of all of this node's terms as the master.
+	groupChanges filetree.Changes
+	backup       func(context.Context) (path string, err error)
 }
 
 // requester executes requests in the protocol of wazuh-db's socket.
@@ -190,7 +192,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 	}
 	db.onClose(db.inventory.Close)
 	followed := filetree.Options{Items: manifest.DefaultItems(), Log: b.taskLog("Database")}
-	followed.Items.List = slices.DeleteFunc(followed.Items.List, func(i manifest.Item) bool { return i.Key != layout.SharedDir+"/" })
+	followed.Items.List = slices.DeleteFunc(followed.Items.List, func(i manifest.Item) bool { return i.Dir() != layout.SharedDir && i.Dir() != layout.MultigroupsDir })
 	if cfg.Testudo.Integrity.Watch {
 		followed.Log = nil // avoid duplicates: the synchronised tree also warns about unwatchable directories
 	}
@@ -198,6 +200,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		return fmt.Errorf("open files of agents and groups: %w", err)
 	}
 	db.onClose(db.watcher.Close)
+	db.groupChanges = db.watcher.Follow()
 	return nil
 }
 
@@ -234,7 +237,7 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 	table := storeadapter.Table{Store: db.store}
 	db.reconciler = reconcile.New(reconcile.Config{
 		Home: b.home, Keys: b.keys, IsMaster: b.isMaster.Load, NodeName: b.cfg.Cluster.NodeName, Release: b.releases.presented,
-		Agents: table, Groups: table, Self: table, Watch: db.watcher.Watch, Replaced: db.store.Replaced(),
+		Agents: table, Groups: table, Self: table, Watch: db.watcher.Watch, Changes: db.watcher.Follow(), Replaced: db.store.Replaced(),
 		Databases: db.inventory, KeysArrived: roles.keysArrived,
 		Removed:  func(ctx context.Context, id agent.ID) error { return rows.RemoveInventory(ctx, db.inventory, id) },
 		Expected: func() map[agent.ID]bool { return roles.expectedAgents(b.isWorker()) },

@@ -56,6 +56,9 @@ func newFiles(ctx context.Context, b *base) (s *files, err error) {
 			b.log.Warn("Can't save the digest cache; the next start will hash every file", "error", err)
 		}
 	}))
+	if b.cfg.Testudo.Integrity.Watch { // the roles share this watch, so that a new role needn't add all directories again
+		s.run("file watch", func(ctx context.Context) error { return s.tree.Watch(ctx, nil) })
+	}
 	if _, err = s.tree.CleanTemporary(ctx); err != nil {
 		return s, fmt.Errorf("clean file tree: %w", err)
 	}

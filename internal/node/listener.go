@@ -72,7 +72,11 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 		MaxOpen: options.Requests, WaitTime: options.RequestTime, ResponseTime: options.ResponseTime,
 		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &s.counts, Log: b.taskLog("Agents"), Metrics: b.metrics,
 	})
-	s.files = push.New(push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")})
+	pushing := push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")}
+	if db.watcher != nil {
+		pushing.Changes = db.watcher.Follow()
+	}
+	s.files = push.New(pushing)
 	host, err := os.Hostname()
 	if err != nil {
 		return fmt.Errorf("name of this machine: %w", err)

@@ -124,7 +124,7 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 	c := integrity.MasterConfig{
 		Node: cfg.Cluster.NodeName, Release: s.releases.presented, Items: cfg.Items,
 		Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime, ReceiveTimeout: com.TimeoutReceivingFile,
-		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
+		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance,
 		Limits: s.manifestLimits(), Watch: set.Integrity.Watch,
 		HoldShrink: set.Integrity.HoldShrink, ShrinkRatio: set.Integrity.ShrinkRatio, Decision: s.files.states.TakeShrinkDecision, Held: s.files.states.SetHeld,
 		KeysRemoved: func() bool { return m.keys != nil && m.keys.Emptied() },
@@ -145,7 +145,7 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 	if s.db.store != nil && cfg.Shared.Merge {
 		merge := groups.Config{
 			Home: s.home, Source: storeadapter.Table{Store: s.db.store}, Reload: cfg.Shared.Reload,
-			Watch: s.db.watcher.Watch, Quiet: s.db.watcher.Quiet,
+			Watch: s.db.watcher.Watch, Changes: s.db.groupChanges, SourceVersion: s.db.store.MultigroupsVersion,
 			CheckConf: s.agentConfCheck(), Released: func(path string) ([]byte, bool) { return m.files.Released(path) },
 			Owner: groups.Owner{UID: s.uid, GID: s.gid}, Log: s.taskLog("Shared files"), Metrics: s.metrics, Health: r.health,
 		}

@@ -7,10 +7,12 @@ import (
 	"hash/maphash"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/files/filetree"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -19,8 +21,9 @@ import (
 
 const (
 	// debounce is the delay between a change notification and the scan, because one
-	// edit usually causes several notifications.
-	debounce = 100 * time.Millisecond
+	// edit usually causes several notifications. It is short enough that workers get an edit and
+	// its merged.mg in one package.
+	debounce = 20 * time.Millisecond
 	// keepUnneeded is how long the directory of a multigroup (a combination of groups)
 	// is kept after its last agent has left.
 	keepUnneeded = time.Minute
@@ -44,14 +47,16 @@ type Config struct {
 	// Watch must send a value on the channel whenever the group directories may have
 	// changed, until ctx ends. If it is nil, only the periodic scans find changes.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
-	// Quiet reports whether Watch has seen no change since the given time. While it
-	// returns true, scans don't reread the group directories, except once a minute. It
-	// may be nil.
-	Quiet   func(since time.Time) bool
-	Owner   Owner
-	Log     *slog.Logger
-	Metrics *status.Registry
-	Health  *status.Board
+	// Changes names the paths in etc/shared and var/multigroups that Watch has seen change. A scan
+	// then reads only those groups. If it is nil, each scan reads all groups.
+	Changes filetree.Changes
+	// SourceVersion must return another number whenever Source's combinations change. If it is nil,
+	// each scan asks Source.
+	SourceVersion func() uint64
+	Owner         Owner
+	Log           *slog.Logger
+	Metrics       *status.Registry
+	Health        *status.Board
 
 	// CheckConf returns an error if agents would reject an agent.conf. If it is nil,
 	// every agent.conf is merged unchecked.
@@ -78,14 +83,16 @@ type Builder struct {
 
 	members atomic.Pointer[map[string][]string] // the groups of each multigroup, keyed by its hash
 
-	mu       sync.Mutex // held during a scan
-	trees    map[string]*tree
+	mu       sync.Mutex           // held during a scan
+	trees    map[string]*tree     // by group; nil for a group that can't be read
 	outputs  map[string]*output   // state of each merged.mg, keyed by its path relative to cfg.Home
 	ar       *file                // etc/shared/ar.conf
 	unneeded map[string]time.Time // when each unused multigroup (by hash) was first found unused
 	unstable map[string]int       // per group or multigroup: scans in a row during which its files changed
 
-	lastCleanScan time.Time // start of the last full scan; zero if that scan left work undone
+	finished      bool            // the last scan has examined everything that it had to
+	unfinished    map[string]bool // the groups and multigroups (by hash) that the next scan must examine again
+	sourceVersion uint64          // Config.SourceVersion when members was read
 
 	downloaded map[string]bool // groups whose merged.mg Wazuh downloads from a URL in files.yml
 
@@ -187,8 +194,8 @@ type Result struct {
 	postponed bool // some work was postponed to the next scan
 }
 
-// Scan examines all groups and multigroups once and rewrites each outdated merged.mg. A
-// failure in one group doesn't stop the others; the error joins the failures.
+// Scan examines the groups and multigroups that may have changed, and rewrites each outdated
+// merged.mg. A failure in one group doesn't stop the others; the error joins the failures.
 func (b *Builder) Scan(ctx context.Context) (Result, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -199,11 +206,14 @@ func (b *Builder) Scan(ctx context.Context) (Result, error) {
 	defer shared.Close()
 	s := scan{Builder: b, shared: shared, now: time.Now(), unstable: map[string]int{}}
 	defer func() { b.unstable = s.unstable }()
+	s.takeChanges()
 	if err := s.groups(ctx); err != nil {
 		return s.result, err
 	}
 	if err := s.multigroups(ctx); err != nil {
 		s.fail("multigroups", err)
+	} else {
+		b.finished = true
 	}
 	return s.result, errors.Join(s.errs...)
 }
@@ -216,6 +226,25 @@ type scan struct {
 	result   Result
 	unstable map[string]int // this scan's counts, which become the new Builder.unstable
 	errs     []error
+
+	all     bool            // examine all groups and multigroups
+	changed map[string]bool // otherwise the names in etc/shared to examine
+	hashes  map[string]bool // and the names in var/multigroups
+}
+
+// takeChanges decides what the scan examines.
+func (s *scan) takeChanges() {
+	paths, all := []string(nil), true
+	if s.cfg.Changes != nil {
+		paths, all = s.cfg.Changes()
+	}
+	var allGroups, allHashes bool
+	s.changed, allGroups = filetree.Children(paths, layout.SharedDir)
+	s.hashes, allHashes = filetree.Children(paths, layout.MultigroupsDir)
+	s.all = all || allGroups || allHashes || !s.finished || s.changed[downloadsFile]
+	maps.Copy(s.changed, s.unfinished)
+	maps.Copy(s.hashes, s.unfinished)
+	s.finished, s.unfinished = false, map[string]bool{}
 }
 
 const (

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/installation/layout"
+	"testudo/internal/installation/agent"
 	"testudo/internal/platform/openfile"
 )
 
@@ -321,31 +323,50 @@ func TestBuilder_FilesThatChangeMeanwhile(t *testing.T) {
 	}
 }
 
-// While the watcher reports no changes, scans skip the groups' files for up to a
-// minute, but still check the multigroups.
-func TestBuilder_TrustsAQuietWatch(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newFixture(t)
-		quiet := true
-		w.cfg.Quiet = func(time.Time) bool { return quiet }
-		w.put(layout.SharedDir+"/web/a", "1")
-		scanOnce := func(want Result) {
-			t.Helper()
-			got, err := w.Scan(t.Context())
-			if err != nil || got != want {
-				t.Errorf("%+v, %v; want %+v", got, err, want)
-			}
+// A scan reads only the groups and multigroups that the watcher names, or that have work left.
+func TestBuilder_FollowsNamedChanges(t *testing.T) {
+	w := newFixture(t)
+	w.settled = 0
+	var changed []string
+	version := uint64(0)
+	w.cfg.Changes = func() ([]string, bool) { return changed, slices.Contains(changed, "all") }
+	w.cfg.SourceVersion = func() uint64 { return version }
+	step := func(name string, want Result, paths ...string) {
+		t.Helper()
+		changed = paths
+		if got := w.scan(); got != want {
+			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
-		scanOnce(Result{Groups: 2, Written: 2})
-		w.put(layout.SharedDir+"/web/b", "2")
-		scanOnce(Result{Groups: 2})
-		w.source.texts = []string{"default,web"}
-		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 1})
-		quiet = false
-		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 2})
-		quiet = true
-		w.put(layout.SharedDir+"/web/c", "3")
-		time.Sleep(maxQuietSkip)
-		scanOnce(Result{Groups: 2, Multigroups: 1, Written: 2})
-	})
+	}
+	w.put("etc/shared/web/a", "1")
+	w.put("etc/shared/db/a", "1")
+	step("first scan", Result{Groups: 3, Written: 3})
+	w.put("etc/shared/db/b", "2")
+	step("unseen change", Result{Groups: 3})
+	w.source.set("default,web")
+	version++
+	step("new combination", Result{Groups: 3, Multigroups: 1, Written: 1})
+	asked := w.source.count()
+	w.put("etc/shared/web/b", "2")
+	step("changed member", Result{Groups: 3, Multigroups: 1, Written: 2}, "etc/shared/web/b")
+	multigroup := agent.MultigroupDir("default,web")
+	w.put(multigroup+"/merged.mg", "damaged")
+	step("damaged multigroup", Result{Groups: 3, Multigroups: 1, Written: 1}, multigroup+"/merged.mg")
+	w.put("etc/shared/new/a", "1")
+	step("new group", Result{Groups: 4, Multigroups: 1, Written: 1}, "etc/shared/new")
+	if err := Remove(w.root, "new"); err != nil {
+		t.Fatal(err)
+	}
+	step("removed group", Result{Groups: 3, Multigroups: 1}, "etc/shared/new")
+	if w.source.count() != asked {
+		t.Error("the unchanged combinations were read again")
+	}
+	step("full scan", Result{Groups: 3, Multigroups: 1, Written: 1}, "all")
+	w.put("etc/shared/ar.conf", "command")
+	step("changed ar.conf", Result{Groups: 3, Multigroups: 1, Written: 4})
+	w.source.set()
+	version++
+	step("unused combination", Result{Groups: 3})
+	w.unneeded[path.Base(multigroup)] = time.Now().Add(-keepUnneeded)
+	step("a minute later", Result{Groups: 3, Removed: 1})
 }

@@ -142,6 +142,16 @@ func List(home confine.Dir) ([]string, error) {
 	return names, nil
 }
 
+// Exists reports whether List would return name. An unreadable entry counts as a group, so that an
+// error never looks like a removal.
+func Exists(home confine.Dir, name string) bool {
+	if !agent.IsGroupDirectory(name) {
+		return false
+	}
+	info, err := home.Lstat(path.Join(layout.SharedDir, name))
+	return err == nil && info.IsDir() || err != nil && !errors.Is(err, fs.ErrNotExist)
+}
+
 func listShared(shared confine.Dir) (names []string, err error) {
 	entries, err := readDir(shared, ".")
 	if err != nil {

@@ -4,8 +4,8 @@
 //
 // Create, Remove and List manage the directories. A Builder runs on the master and
 // writes a merged.mg for every group and for every multigroup, which is a combination
-// of groups that an agent belongs to. It scans the directories periodically; change
-// notifications only make it scan sooner. Workers get these files from the master.
+// of groups that an agent belongs to. It rereads the directories that a file watcher
+// names, and all of them every few minutes. Workers get these files from the master.
 //
 // All file access goes through an os.Root, so symbolic links can't lead out of
 // etc/shared, and nothing is removed through a link.

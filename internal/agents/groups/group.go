@@ -5,54 +5,63 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path"
 	"slices"
-	"time"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
 
-// groups rereads the group directories into s.trees and updates each group's merged.mg.
+// groups rereads the changed group directories into s.trees and updates their merged.mg.
 func (s *scan) groups(ctx context.Context) error {
-	if s.canSkipGroups() {
-		s.result.Groups = len(s.trees)
-		return nil
-	}
-	names, err := listShared(s.shared)
-	if err != nil {
-		return fmt.Errorf("scan groups: %w", err)
-	}
+	ar := s.arKey()
 	if err := s.readAr(); err != nil {
 		return fmt.Errorf("stat %s/%s: %w", layout.SharedDir, arConf, err)
 	}
-	s.readDownloads()
-	trees, held := make(map[string]*tree, len(names)), false
-	for _, name := range names {
+	exists := func(name string) bool { return Exists(s.cfg.Home, name) }
+	if s.all = s.all || s.arKey() != ar; s.all {
+		names, err := listShared(s.shared)
+		if err != nil {
+			return fmt.Errorf("scan groups: %w", err)
+		}
+		exists = func(name string) bool { _, found := slices.BinarySearch(names, name); return found }
+		for _, name := range slices.AppendSeq(slices.Clone(names), maps.Keys(s.trees)) {
+			s.changed[name] = true
+		}
+		s.readDownloads()
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.changed)) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		t, err := s.readGroup(name)
-		if err == nil {
-			trees[name], held = t, held || t.held
-			err = s.mergeGroup(name, t)
+		if exists(name) {
+			s.trees[name] = s.group(name)
+		} else {
+			delete(s.trees, name)
 		}
-		if err != nil {
-			s.fail("group "+name, err)
-		}
-	}
-	for name := range s.trees {
-		if trees[name] == nil {
+		if s.trees[name] == nil {
 			delete(s.outputs, layout.SharedDir+"/"+name+"/"+mergedName)
 		}
 	}
-	s.trees, s.result.Groups = trees, len(names)
-	s.lastCleanScan = time.Time{}
-	if len(s.errs) == 0 && !s.result.postponed && !held {
-		s.lastCleanScan = s.now
-	}
+	s.result.Groups = len(s.trees)
 	return nil
+}
+
+// group updates the merged.mg of one group. It returns the group's files, or nil if they can't be read.
+func (s *scan) group(name string) *tree {
+	t, err := s.readGroup(name)
+	if err == nil {
+		err = s.mergeGroup(name, t)
+	}
+	if err != nil {
+		s.fail("group "+name, err)
+	}
+	if err != nil || t.held || s.now.Before(t.writeAfter) || slices.ContainsFunc(t.files, func(f file) bool { return !f.settled }) {
+		s.unfinished[name] = true
+	}
+	return t
 }
 
 // readGroup returns the files that make up a group's merged.mg.
@@ -91,16 +100,6 @@ func (s *scan) mergeGroup(name string, t *tree) error {
 		func() *plan { return groupPlan(name, t, s.ar) })
 	t.merged = err == nil
 	return err
-}
-
-// maxQuietSkip is the maximum time between two full scans of the group directories while
-// the file watcher reports no changes.
-const maxQuietSkip = time.Minute
-
-// canSkipGroups reports whether the groups' files are known to be unchanged since the
-// last full scan.
-func (s *scan) canSkipGroups() bool {
-	return s.cfg.Quiet != nil && !s.lastCleanScan.IsZero() && s.now.Sub(s.lastCleanScan) < maxQuietSkip && s.cfg.Quiet(s.lastCleanScan)
 }
 
 // readAr stats etc/shared/ar.conf, which every merged.mg includes. Anything but a

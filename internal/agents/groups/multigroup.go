@@ -1,14 +1,15 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"strings"
-	"time"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
@@ -77,35 +78,64 @@ func parseCombination(text string) (m multigroup, ok bool) {
 	return multigroup{agent.GroupHash(text), names}, true
 }
 
-// multigroups updates the directory and merged.mg of each multigroup, and removes the
-// unused ones.
+// multigroups updates the directory and merged.mg of each multigroup that is new, was touched or
+// has a changed group. It also removes the unused ones.
 func (s *scan) multigroups(ctx context.Context) error {
 	if err := s.makeMultiDir(); err != nil {
 		return err
+	}
+	needed, err := s.neededMultigroups(ctx)
+	if err != nil {
+		return err
+	}
+	for hash, names := range needed {
+		if !s.all && !s.hashes[hash] && !slices.ContainsFunc(names, func(group string) bool { return s.changed[group] }) {
+			continue
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		delete(s.unneeded, hash)
+		if err := s.multigroup(multigroup{hash, names}); err != nil {
+			s.unfinished[hash] = true
+			s.fail("multigroup "+hash, err)
+		}
+	}
+	s.result.Multigroups = len(needed)
+	return s.removeUnneeded(needed)
+}
+
+// neededMultigroups returns the groups of each multigroup that is in use, by hash. It adds the
+// multigroups that have come or gone to s.hashes.
+func (s *scan) neededMultigroups(ctx context.Context) (map[string][]string, error) {
+	before, version := *cmp.Or(s.members.Load(), new(map[string][]string)), s.sourceVersion
+	if s.cfg.SourceVersion != nil {
+		if version = s.cfg.SourceVersion(); version == s.sourceVersion && !s.all {
+			return before, nil
+		}
 	}
 	wanted, err := s.combinations(ctx)
 	if err != nil {
 		if ctx.Err() == nil {
 			s.sourceFailures.Fail(s.log, slog.LevelWarn, "Can't read the multigroups from the agent database; their files aren't updated.", slog.Any("error", err))
 		}
-		return err
+		return nil, err
 	}
 	s.sourceFailures.Recovered(s.log, "Multigroups are being updated again.")
 	needed := make(map[string][]string, len(wanted))
 	for _, m := range wanted {
 		needed[m.hash] = m.names
 	}
-	s.members.Store(&needed)
-	for _, m := range wanted {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if err := s.multigroup(m); err != nil {
-			s.fail("multigroup "+m.hash, err)
+	for _, hashes := range []map[string][]string{before, needed} {
+		for hash := range hashes {
+			if !slices.Equal(before[hash], needed[hash]) {
+				s.hashes[hash] = true
+			}
 		}
 	}
-	s.result.Multigroups = len(needed)
-	return s.removeUnneeded(needed)
+	s.members.Store(&needed)
+	s.sourceVersion = version
+	return needed, nil
 }
 
 // Members returns the groups of the multigroup whose directory is named hash, or nil if
@@ -164,36 +194,33 @@ func (s *scan) multigroup(m multigroup) error {
 // duration keepUnneeded. It only touches directories that are named like a multigroup
 // hash.
 func (s *scan) removeUnneeded(needed map[string][]string) error {
-	root, err := s.cfg.Home.OpenRoot(layout.MultigroupsDir)
-	if err != nil {
-		return err
+	if s.all {
+		entries, err := readDir(s.cfg.Home, layout.MultigroupsDir)
+		if err != nil {
+			return err
+		}
+		for _, e := range entries {
+			s.hashes[e.Name()] = true
+		}
 	}
-	defer root.Close()
-	entries, err := readDir(root, ".")
-	if err != nil {
-		return err
-	}
-	unneeded := s.unneeded
-	s.unneeded = map[string]time.Time{}
-	for _, e := range entries {
-		hash := e.Name()
-		if needed[hash] != nil || !e.IsDir() || !isHash(hash) {
+	for hash := range s.hashes {
+		if needed[hash] != nil || !isHash(hash) {
 			continue
 		}
-		since, known := unneeded[hash]
-		if !known {
-			since = s.now
+		dir, since := layout.MultigroupsDir+"/"+hash, cmp.Or(s.unneeded[hash], s.now)
+		delete(s.unneeded, hash)
+		delete(s.outputs, dir+"/"+mergedName)
+		if info, err := s.cfg.Home.Lstat(dir); err != nil || !info.IsDir() {
+			continue
 		}
 		if s.now.Sub(since) < keepUnneeded {
-			s.unneeded[hash] = since
-			continue
-		}
-		delete(s.outputs, layout.MultigroupsDir+"/"+hash+"/"+mergedName)
-		if err := root.RemoveAll(hash); err != nil {
+			s.unneeded[hash], s.unfinished[hash] = since, true
+		} else if err := s.cfg.Home.RemoveAll(dir); err != nil {
+			s.unfinished[hash] = true
 			s.fail("multigroup "+hash, err)
-			continue
+		} else {
+			s.result.Removed++
 		}
-		s.result.Removed++
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 )
 
 // writeBuffer is the size of a Writer's buffer, which combines small members into one
@@ -21,7 +22,8 @@ var ErrWriterClosed = errors.New("package is closed")
 type Writer struct {
 	w      *bufio.Writer
 	level  int
-	packer *packer // created on first use
+	packer *packer    // created on first use
+	pool   *sync.Pool // lends the packer; may be nil
 	paths  map[string]struct{}
 	err    error
 }
@@ -30,6 +32,14 @@ type Writer struct {
 // to 9.
 func NewWriter(w io.Writer, level int) *Writer {
 	return &Writer{w: bufio.NewWriterSize(w, writeBuffer), level: level, paths: make(map[string]struct{})}
+}
+
+// NewWriter returns a Writer with the spool's level that borrows its compressor from the spool.
+// Allocating a compressor costs more than the rest of a small bundle.
+func (s *Spool) NewWriter(w io.Writer) *Writer {
+	bw := NewWriter(w, 0)
+	bw.pool = &s.packers
+	return bw
 }
 
 // Add compresses content and writes it as a member.
@@ -93,7 +103,11 @@ func (w *Writer) add(path string, content func() error) error {
 
 // pack compresses the bytes that fill writes.
 func (w *Writer) pack(fill func(*packer) error) error {
-	if w.packer == nil {
+	if w.pool != nil {
+		borrowed := w.pool.Get().(*packState)
+		defer w.pool.Put(borrowed)
+		w.packer = borrowed.packer
+	} else if w.packer == nil {
 		w.packer = newPacker(w.level)
 	}
 	w.packer.start(w.w, nil)

@@ -3,6 +3,7 @@ package filetree
 import (
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,20 @@ const (
 // instead: at the first call, while some directory isn't watched, after lost events, and every
 // few minutes.
 type Changes func() (paths []string, all bool)
+
+// Children returns the names in dir at or below which one of the changed paths lies. all is true
+// if dir itself has changed.
+func Children(paths []string, dir string) (names map[string]bool, all bool) {
+	names = map[string]bool{}
+	for _, path := range paths {
+		if below, ok := strings.CutPrefix(path, dir+"/"); ok {
+			name, _, _ := strings.Cut(below, "/")
+			names[name] = true
+		}
+		all = all || isWithin(dir, path)
+	}
+	return names, all
+}
 
 // followers collects the changes for each result of Follow.
 type followers struct {

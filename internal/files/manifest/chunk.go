@@ -7,7 +7,7 @@ import (
 )
 
 // maxChunk is the largest number of entries in a chunk, and so bounds what one edit copies.
-const maxChunk = 128
+const maxChunk = 32
 
 // chunk is an immutable, sorted and non-empty run of a manifest's entries.
 type chunk struct {

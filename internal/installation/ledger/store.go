@@ -1,7 +1,9 @@
 package ledger
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,21 +20,42 @@ const storeVersion = 1
 
 // Store is a small table of the master, fixed or elected. A fixed master keeps it in a file.
 // An elected master commits each change to the ledger first, and keeps the file as a copy, so
-// that a cluster can begin and end its election. Each change rewrites the whole file. Store is
-// safe for concurrent use.
+// that a cluster can begin and end its election. Each change rewrites the whole file; but see
+// SaveChangesSeparately. Store is safe for concurrent use.
 type Store struct {
 	home  confine.Dir
 	table Table
 	lease Lease // nil on a fixed master
 
-	writing sync.Mutex
+	writing  sync.Mutex        // guards the next three fields
+	separate bool              // set by SaveChangesSeparately
+	base     []byte            // the SHA-256 of the file; nil if it is small, or its content is unknown
+	changes  map[string][]byte // the content of the file of changes
+
 	mu      sync.Mutex
-	records map[string][]byte // replaced, never modified
+	records map[string][]byte
 }
 
 type storeFile struct {
 	Version int               `json:"version"`
 	Records map[string][]byte `json:"records"`
+	// Base is set in a file of changes, whose records may be null. It is the SHA-256 of the file
+	// that they apply to.
+	Base []byte `json:"base,omitempty"`
+}
+
+const (
+	changesSuffix = ".changes"
+	// maxChangesBytes bounds the keys and values in a file of changes. A smaller table has none.
+	maxChangesBytes = 64 << 10
+)
+
+// SaveChangesSeparately makes a large table keep its latest changes in a second file, so that most
+// commits don't rewrite it. Don't use it for a table whose file operators copy.
+func (s *Store) SaveChangesSeparately() {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	s.separate = true
 }
 
 // StorePath returns the file of a Store, relative to the home.
@@ -61,43 +84,101 @@ func OpenStore(ctx context.Context, home confine.Dir, table Table, lease Lease) 
 }
 
 func (s *Store) read() error {
-	text, err := s.home.ReadFile(StorePath(s.table))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	var file storeFile
-	if err := json.Unmarshal(text, &file); err != nil {
-		return fmt.Errorf("%s is damaged; restore it from a backup: %w", StorePath(s.table), err)
-	}
-	if file.Version != storeVersion {
-		return fmt.Errorf("%s has format %d; upgrade this node", StorePath(s.table), file.Version)
-	}
-	maps.Copy(s.records, file.Records)
-	return nil
-}
-
-// write replaces the file. An empty table has no file.
-func (s *Store) write(records map[string][]byte) error {
-	if len(records) == 0 {
-		if _, err := s.home.Lstat(StorePath(s.table)); errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		return s.home.Remove(StorePath(s.table))
-	}
-	text, err := json.Marshal(storeFile{storeVersion, records})
+	file, text, err := s.readFile(StorePath(s.table))
 	if err != nil {
 		return err
 	}
-	return atomicfile.Write(s.home, StorePath(s.table), text, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+	s.setBase(text)
+	changes, _, err := s.readFile(StorePath(s.table) + changesSuffix)
+	if s.base != nil && bytes.Equal(changes.Base, s.base) { // otherwise the file has been rewritten since
+		maps.Copy(s.changes, changes.Records)
+	}
+	apply(s.records, file.Records)
+	apply(s.records, s.changes)
+	return err
 }
 
-// All returns the committed records. The caller must not modify the map or its values.
+// readFile treats a missing file as empty.
+func (s *Store) readFile(name string) (file storeFile, text []byte, err error) {
+	if text, err = s.home.ReadFile(name); errors.Is(err, fs.ErrNotExist) {
+		return file, nil, nil
+	} else if err != nil {
+		return file, nil, err
+	}
+	if err := json.Unmarshal(text, &file); err != nil {
+		return file, nil, fmt.Errorf("%s is damaged; restore it from a backup: %w", name, err)
+	}
+	if file.Version != storeVersion {
+		return file, nil, fmt.Errorf("%s has format %d; upgrade this node", name, file.Version)
+	}
+	return file, text, nil
+}
+
+func (s *Store) setBase(text []byte) {
+	if s.base, s.changes = nil, map[string][]byte{}; len(text) > maxChangesBytes {
+		sum := sha256.Sum256(text)
+		s.base = sum[:]
+	}
+}
+
+// apply changes records; a nil value deletes its key.
+func apply(records, changes map[string][]byte) {
+	for key, value := range changes {
+		if records[key] = value; value == nil {
+			delete(records, key)
+		}
+	}
+}
+
+// write replaces the file. An empty table has no file.
+func (s *Store) write(records map[string][]byte) (err error) {
+	name, text := StorePath(s.table), []byte(nil)
+	s.base = nil
+	if len(records) > 0 {
+		text, err = s.writeFile(name, storeFile{Version: storeVersion, Records: records})
+	} else if _, missing := s.home.Lstat(name); !errors.Is(missing, fs.ErrNotExist) {
+		err = s.home.Remove(name)
+	}
+	if err != nil {
+		return err
+	}
+	_ = s.home.Remove(name + changesSuffix) // if it stays, its base no longer matches
+	s.setBase(text)
+	return nil
+}
+
+func (s *Store) writeFile(name string, file storeFile) (text []byte, err error) {
+	if text, err = json.Marshal(file); err != nil {
+		return nil, err
+	}
+	return text, atomicfile.Write(s.home, name, text, atomicfile.Options{Mode: 0o600, UID: atomicfile.Keep, GID: atomicfile.Keep, Sync: true})
+}
+
+// save writes changes that s.records doesn't have yet.
+func (s *Store) save(records map[string][]byte) error {
+	changes, size := map[string][]byte{}, 0
+	maps.Copy(changes, s.changes)
+	maps.Copy(changes, records)
+	for key, value := range changes {
+		size += len(key) + len(value)
+	}
+	if _, missing := s.home.Lstat(StorePath(s.table)); !s.separate || s.base == nil || size > maxChangesBytes || missing != nil {
+		next := s.All()
+		apply(next, records)
+		return s.write(next)
+	}
+	_, err := s.writeFile(StorePath(s.table)+changesSuffix, storeFile{storeVersion, changes, s.base})
+	if err == nil {
+		s.changes = changes
+	}
+	return err
+}
+
+// All returns a copy of the committed records. The caller must not modify the values.
 func (s *Store) All() map[string][]byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.records
+	return maps.Clone(s.records)
 }
 
 // Commit stores all records or none; a nil value deletes its key. Every error except
@@ -106,13 +187,11 @@ func (s *Store) All() map[string][]byte {
 func (s *Store) Commit(ctx context.Context, records map[string][]byte) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	next, changes := maps.Clone(s.All()), make([]Change, 0, len(records))
+	changes := make([]Change, 0, len(records))
 	for key, value := range records {
 		if value == nil {
-			delete(next, key)
 			changes = append(changes, Delete(s.table, key))
 		} else {
-			next[key] = value
 			changes = append(changes, Put(s.table, key, value))
 		}
 	}
@@ -121,7 +200,7 @@ func (s *Store) Commit(ctx context.Context, records map[string][]byte) error {
 			return err
 		}
 	}
-	if err := s.write(next); err != nil {
+	if err := s.save(records); err != nil {
 		if s.lease == nil {
 			return err
 		}
@@ -129,6 +208,6 @@ func (s *Store) Commit(ctx context.Context, records map[string][]byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.records = next
+	apply(s.records, records)
 	return nil
 }

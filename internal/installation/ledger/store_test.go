@@ -1,7 +1,9 @@
 package ledger_test
 
 import (
+	"bytes"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,6 +45,37 @@ func TestStore_SurvivesTheBeginningAndEndOfAnElection(t *testing.T) {
 	}
 	if info, err := a.Stat(ledger.StorePath(table)); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the file: %v, %v", info, err)
+	}
+}
+
+func TestStore_SavesChangesOfALargeTableSeparately(t *testing.T) {
+	home := newHome(t)
+	s := open(t, home, nil)
+	s.SaveChangesSeparately()
+	commit := func(records map[string][]byte) {
+		t.Helper()
+		if err := s.Commit(t.Context(), records); err != nil {
+			t.Fatal(err)
+		}
+		if !maps.EqualFunc(open(t, home, nil).All(), s.All(), bytes.Equal) {
+			t.Fatal("the files differ from the table")
+		}
+	}
+	commit(map[string][]byte{"large": make([]byte, 100_000), "a": {1}, "b": {1}})
+	name := ledger.StorePath(table)
+	before, _ := home.ReadFile(name)
+	commit(map[string][]byte{"a": nil, "b": {2}})
+	commit(map[string][]byte{"c": {3}})
+	if after, _ := home.ReadFile(name); !bytes.Equal(before, after) {
+		t.Error("small changes have rewritten the table")
+	}
+	stale, _ := home.ReadFile(name + ".changes")
+	commit(map[string][]byte{"large": make([]byte, 100_001), "b": {4}})
+	if err := home.WriteFile(name+".changes", stale, 0o600); err != nil { // as after a crash
+		t.Fatal(err)
+	}
+	if b := open(t, home, nil).All()["b"]; b[0] != 4 {
+		t.Errorf("outdated changes were applied: %v", b)
 	}
 }
 

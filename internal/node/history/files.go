@@ -27,6 +27,8 @@ type Files struct {
 	Home     confine.Dir
 	Config   *config.Config
 	UID, GID int // the owner of restored files
+
+	recorded manifest.Subset
 }
 
 // isRecorded reports whether the history covers a synchronised file. It leaves out keys, generated
@@ -36,13 +38,13 @@ func isRecorded(file string) bool {
 }
 
 // Snapshot implements Source.
-func (f Files) Snapshot() *Snapshot {
+func (f *Files) Snapshot() *Snapshot {
 	accepted, ok := f.Accepted()
 	if !ok {
 		return nil
 	}
 	s := &Snapshot{Held: map[string]string{}, Open: accepted.Open, Edited: f.Home.ReadFile, Unknown: slices.Collect(maps.Keys(accepted.Withheld))}
-	s.Files = slices.DeleteFunc(slices.Clone(accepted.Files.Entries()), func(e manifest.Entry) bool { return !isRecorded(e.Path) })
+	s.Files = f.recorded.Of(accepted.Files, isRecorded)
 	for path, reason := range accepted.Withheld {
 		if reason, held := strings.CutPrefix(reason, integrity.HeldBack); held && isRecorded(path) {
 			s.Held[path] = reason
@@ -52,7 +54,7 @@ func (f Files) Snapshot() *Snapshot {
 }
 
 // Check implements Source.
-func (f Files) Check(_ context.Context, edits Edits) error {
+func (f *Files) Check(_ context.Context, edits Edits) error {
 	if !f.Config.Testudo.Integrity.HoldBroken {
 		return nil
 	}
@@ -60,7 +62,7 @@ func (f Files) Check(_ context.Context, edits Edits) error {
 }
 
 // Install implements Source.
-func (f Files) Install(_ context.Context, edits Edits) error {
+func (f *Files) Install(_ context.Context, edits Edits) error {
 	_, removed := groupChanges(f.Snapshot(), edits)
 	for _, name := range slices.Sorted(maps.Keys(edits)) {
 		if !slices.Contains(removed, groupOf(name)) {
@@ -77,7 +79,7 @@ func (f Files) Install(_ context.Context, edits Edits) error {
 	return nil
 }
 
-func (f Files) write(name string, content []byte) error {
+func (f *Files) write(name string, content []byte) error {
 	item, err := f.Config.Items.Match(name)
 	if err != nil {
 		return err
@@ -101,7 +103,7 @@ func (f Files) write(name string, content []byte) error {
 }
 
 // makeDir creates the missing directories of dir as the synchronisation does on a worker.
-func (f Files) makeDir(dir string) error {
+func (f *Files) makeDir(dir string) error {
 	if _, err := f.Home.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == "." {
 		return err
 	}
@@ -124,7 +126,7 @@ func groupChanges(now *Snapshot, edits Edits) (restored, removed []string) {
 		return nil, nil
 	}
 	before, after := map[string]bool{}, map[string]bool{}
-	for _, e := range now.Files {
+	for _, e := range now.Files.Entries() {
 		_, edited := edits[e.Path]
 		group := groupOf(e.Path)
 		before[group], after[group] = true, after[group] || !edited

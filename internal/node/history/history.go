@@ -40,7 +40,7 @@ type Source interface {
 
 // Snapshot is the state of a Source at one moment.
 type Snapshot struct {
-	Files   []manifest.Entry
+	Files   *manifest.Manifest
 	Unknown []string          // files and directories that may exist although Files lacks them
 	Held    map[string]string // the files whose edit isn't accepted, with the reason
 	Open    func(ctx context.Context, file manifest.Entry) (io.ReadCloser, error)

@@ -65,9 +65,7 @@ func (s *fakeSource) Snapshot() *Snapshot {
 	snapshot.Open = func(_ context.Context, e manifest.Entry) (io.ReadCloser, error) {
 		return io.NopCloser(bytes.NewReader(files[e.Path])), nil
 	}
-	for name, content := range files {
-		snapshot.Files = append(snapshot.Files, manifest.Entry{Path: name, Digest: manifest.DigestOf(content), Size: int64(len(content))})
-	}
+	snapshot.Files = manifestOf(files)
 	return snapshot
 }
 
@@ -330,10 +328,9 @@ func FuzzUnified(f *testing.F) {
 }
 
 func TestGroupChanges(t *testing.T) {
-	now := new(Snapshot)
-	for _, name := range []string{"default/agent.conf", "new/agent.conf", "web/agent.conf", "web/extra"} {
-		now.Files = append(now.Files, manifest.Entry{Path: "etc/shared/" + name})
-	}
+	now := &Snapshot{Files: manifestOf(Edits{
+		"etc/shared/default/agent.conf": nil, "etc/shared/new/agent.conf": nil, "etc/shared/web/agent.conf": nil, "etc/shared/web/extra": nil,
+	})}
 	restored, removed := groupChanges(now, Edits{
 		"etc/shared/default/agent.conf": nil, "etc/shared/new/agent.conf": nil, "etc/shared/web/extra": nil, "etc/shared/old/agent.conf": {},
 	})

@@ -33,20 +33,27 @@ func (h *History) snapshots() map[string]*Snapshot {
 // compare returns how the accepted files differ from the recorded ones. After a start, it also
 // returns the unchanged files whose copies are missing.
 func (h *History) compare(snapshots map[string]*Snapshot) (changes []change) {
-	s, present := h.store, 0
+	s := h.store
 	for name, snapshot := range snapshots {
-		for _, e := range snapshot.Files {
+		d := manifest.Compare(snapshot.Files, cmp.Or(s.files[name], manifest.Empty()))
+		entries := slices.Concat(d.Missing, d.Shared)
+		if !h.scanned[name] {
+			entries = snapshot.Files.Entries()
+		}
+		for _, e := range entries {
 			c := change{file: file{name, e.Path}, New: version{Digest: digest(e.Digest), Size: e.Size}}
-			if c.Old = s.current[c.file]; c.Old.exists() {
-				present++
-			}
-			if c.Old.Digest != c.New.Digest || !h.scanned[name] && !s.stored[c.Old.Digest] {
+			if c.Old = s.current[c.file]; c.Old.Digest != c.New.Digest || !s.stored[c.Old.Digest] {
 				changes = append(changes, c)
 			}
 		}
-	}
-	if present < len(s.current) {
-		changes = append(changes, s.deleted(snapshots)...)
+		for _, e := range d.Extra {
+			if f := (file{name, e.Path}); !isBelow(f.Path, snapshot.Unknown) {
+				changes = append(changes, change{file: f, Old: s.current[f]})
+			}
+		}
+		if s.files[name] != nil {
+			s.files[name] = s.files[name].Rebase(snapshot.Files)
+		}
 	}
 	slices.SortFunc(changes, byPath)
 	return changes
@@ -54,22 +61,6 @@ func (h *History) compare(snapshots map[string]*Snapshot) (changes []change) {
 
 func byPath(a, b change) int {
 	return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Source, b.Source))
-}
-
-// deleted returns a change for each recorded file that its source no longer has.
-func (s *store) deleted(snapshots map[string]*Snapshot) (changes []change) {
-	present := make(map[file]bool, len(s.current))
-	for name, snapshot := range snapshots {
-		for _, e := range snapshot.Files {
-			present[file{name, e.Path}] = true
-		}
-	}
-	for f, v := range s.current {
-		if snapshot := snapshots[f.Source]; !present[f] && snapshot != nil && !isBelow(f.Path, snapshot.Unknown) {
-			changes = append(changes, change{file: f, Old: v})
-		}
-	}
-	return changes
 }
 
 // record brings the history up to date with the accepted files. The caller holds the lock.
@@ -118,12 +109,7 @@ func (h *History) record(ctx context.Context) error {
 func (h *History) storeVersions(ctx context.Context, snapshots map[string]*Snapshot, changes []change) (kept []change, _ error) {
 	s := h.store
 	_, limit := h.cfg.Limits()
-	room := limit / currentShare
-	for _, v := range s.current {
-		if s.stored[v.Digest] {
-			room -= v.Size
-		}
-	}
+	room := limit/currentShare - s.currentBytes
 	for _, c := range changes {
 		if s.stored[c.Old.Digest] {
 			room += c.Old.Size

@@ -40,9 +40,7 @@ func (s *Settings) Snapshot() *Snapshot {
 			return r.Edited[path], nil
 		},
 	}
-	for path, content := range r.Accepted {
-		s.snapshot.Files = append(s.snapshot.Files, manifest.Entry{Path: path, Digest: manifest.DigestOf(content), Size: int64(len(content))})
-	}
+	s.snapshot.Files = manifestOf(r.Accepted)
 	for path := range r.Edited {
 		s.snapshot.Held[path] = r.Held.Error()
 	}
@@ -50,6 +48,14 @@ func (s *Settings) Snapshot() *Snapshot {
 		s.snapshot.Held[r.Unread] = r.Held.Error()
 	}
 	return s.snapshot
+}
+
+func manifestOf(contents map[string][]byte) *manifest.Manifest {
+	files := manifest.Edits{}
+	for path, content := range contents {
+		files[path] = &manifest.Entry{Path: path, Digest: manifest.DigestOf(content), Size: int64(len(content))}
+	}
+	return manifest.Empty().With(files)
 }
 
 // Rescan implements Source. It always reads all settings, which are few files.

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -90,22 +91,60 @@ type store struct {
 
 	entries     []entry // the oldest first, numbered without gaps
 	current     map[file]version
+	files       map[string]*manifest.Manifest // the digests in current, by source
 	sources     map[string]bool
 	stored      map[digest]bool // whether the history has a content
 	uncommitted []digest        // put into the ledger's content store, but not yet committed
+
+	// account keeps these fields up to date with current and stored.
+	uses         map[digest]use  // the contents of the current files
+	outdated     map[digest]bool // the stored contents that no current file has
+	currentBytes int64           // the size of the current files whose contents are stored
+	uniqueBytes  int64           // the same, counting equal files once
+}
+
+// use counts the current files that have one content.
+type use struct{ files, size int64 }
+
+// account adds files to the number of current files that have the content of v, and records
+// whether that content is stored.
+func (s *store) account(v version, files int64, stored bool) {
+	d, u := v.Digest, s.uses[v.Digest]
+	tally := func(sign int64) {
+		if s.stored[d] {
+			s.currentBytes += sign * u.files * u.size
+			s.uniqueBytes += sign * min(u.files, 1) * u.size
+		}
+	}
+	tally(-1)
+	u = use{u.files + files, max(u.size, v.Size)}
+	setOrDelete(s.uses, d, u, u.files > 0)
+	setOrDelete(s.stored, d, true, stored)
+	setOrDelete(s.outdated, d, true, stored && u.files == 0)
+	tally(1)
+}
+
+func (s *store) setStored(d digest, stored bool) { s.account(version{Digest: d}, 0, stored) }
+
+func setOrDelete[V any](m map[digest]V, d digest, value V, set bool) {
+	if delete(m, d); set {
+		m[d] = value
+	}
 }
 
 func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *store, err error) {
 	s := &store{home: home, lease: lease, current: map[file]version{}, sources: map[string]bool{}, stored: map[digest]bool{}}
+	s.files, s.uses, s.outdated = map[string]*manifest.Manifest{}, map[digest]use{}, map[digest]bool{}
 	if s.index, err = ledger.OpenStore(ctx, home, indexTable, lease); err != nil {
 		return nil, err
 	}
+	s.index.SaveChangesSeparately()
 	if err := s.apply(s.index.All()); err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w", ledger.StorePath(indexTable), err)
 	}
 	if lease != nil {
 		for r := range lease.All(contentTable) {
-			s.stored[digest(r.Content)] = true
+			s.setStored(digest(r.Content), true)
 		}
 	}
 	local, _ := fs.ReadDir(home.FS(), layout.HistoryDir) // versions that can't be listed count as gone
@@ -114,7 +153,7 @@ func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *st
 		if err != nil {
 			_ = home.Remove(path.Join(layout.HistoryDir, f.Name())) // left by a crash
 		} else if lease == nil {
-			s.stored[digest(d)] = true
+			s.setStored(digest(d), true)
 		} else if content, err := home.ReadFile(localPath(digest(d))); err == nil && manifest.DigestOf(content) == d {
 			if err := s.put(digest(d), content); err != nil {
 				return nil, err
@@ -134,6 +173,7 @@ func localPath(d digest) string { return path.Join(layout.HistoryDir, d.String()
 
 // apply updates the fields of s from committed records. It skips keys that it doesn't know.
 func (s *store) apply(records map[string][]byte) error {
+	edits := map[string]manifest.Edits{}
 	for key, value := range records {
 		var err error
 		switch kind, name, _ := strings.Cut(key, "/"); kind + "/" {
@@ -143,10 +183,13 @@ func (s *store) apply(records map[string][]byte) error {
 			var f file
 			var v version
 			f.Source, f.Path, _ = strings.Cut(name, "/")
-			if delete(s.current, f); value != nil {
+			if value != nil {
 				err = json.Unmarshal(value, &v)
-				s.current[f] = v
 			}
+			if edits[f.Source] == nil {
+				edits[f.Source] = manifest.Edits{}
+			}
+			edits[f.Source][f.Path] = s.setCurrent(f, v)
 		case entryKey:
 			e := entry{size: int64(len(value))}
 			if value == nil {
@@ -160,8 +203,25 @@ func (s *store) apply(records map[string][]byte) error {
 			return fmt.Errorf("record %q: %w", key, err)
 		}
 	}
+	for source, edits := range edits {
+		s.files[source] = cmp.Or(s.files[source], manifest.Empty()).With(edits)
+	}
 	slices.SortFunc(s.entries, func(a, b entry) int { return a.Number - b.Number })
 	return nil
+}
+
+// setCurrent changes the current version of a file. It returns the file's entry for s.files, or nil
+// if v is the zero version.
+func (s *store) setCurrent(f file, v version) *manifest.Entry {
+	if old, had := s.current[f]; had {
+		s.account(old, -1, s.stored[old.Digest])
+	}
+	if delete(s.current, f); !v.exists() {
+		return nil
+	}
+	s.current[f] = v
+	s.account(v, 1, s.stored[v.Digest])
+	return &manifest.Entry{Path: f.Path, Digest: manifest.Digest(v.Digest)}
 }
 
 // latest returns the number of the newest entry, or 0.
@@ -185,7 +245,7 @@ func (s *store) put(d digest, content []byte) (err error) {
 		if err = s.home.MkdirAll(layout.HistoryDir, 0o700); err == nil {
 			err = atomicfile.Write(s.home, localPath(d), content, o)
 		}
-		s.stored[d] = err == nil
+		s.setStored(d, err == nil)
 	}
 	return err
 }
@@ -250,31 +310,25 @@ func (s *store) setReferences(ctx context.Context, digests []digest, keep bool) 
 			return err
 		}
 		for _, d := range batch {
-			s.stored[d] = keep
+			s.setStored(d, keep)
 		}
 	}
 	return nil
 }
 
-// The entries' records may take 1/indexShare of the byte limit. The share is small, because each
-// change rewrites all records.
+// The entries' records may take 1/indexShare of the byte limit. The share is small, because they
+// are all in memory, and rewritten together.
 const indexShare = 16
 
 // prune deletes the oldest entries beyond the limits, except the latest entry. It then deletes the
 // unreferenced contents.
 func (s *store) prune(ctx context.Context, maxEntries int, maxBytes int64) error {
-	needed := make(map[digest]bool, len(s.stored))
-	var total, index int64
-	for _, v := range s.current {
-		if s.stored[v.Digest] && !needed[v.Digest] {
-			needed[v.Digest], total = true, total+v.Size
-		}
-	}
+	needed, total, index := map[digest]bool{}, s.uniqueBytes, int64(0)
 	old := map[string][]byte{}
 	for i, e := range slices.Backward(s.entries) {
 		age, more := len(s.entries)-1-i, map[digest]int64{}
 		for _, c := range e.Changes { // c.New is current, or the old version of a later entry
-			if s.stored[c.Old.Digest] && !needed[c.Old.Digest] {
+			if s.outdated[c.Old.Digest] && !needed[c.Old.Digest] {
 				more[c.Old.Digest] = c.Old.Size
 			}
 		}
@@ -292,8 +346,7 @@ func (s *store) prune(ctx context.Context, maxEntries int, maxBytes int64) error
 	if err := s.commit(ctx, old); err != nil {
 		return err
 	}
-	maps.DeleteFunc(s.stored, func(_ digest, stored bool) bool { return !stored })
-	unused := slices.DeleteFunc(slices.Collect(maps.Keys(s.stored)), func(d digest) bool { return needed[d] })
+	unused := slices.DeleteFunc(slices.Collect(maps.Keys(s.outdated)), func(d digest) bool { return needed[d] })
 	if s.lease != nil {
 		return s.setReferences(ctx, unused, false)
 	}
@@ -301,7 +354,7 @@ func (s *store) prune(ctx context.Context, maxEntries int, maxBytes int64) error
 		if err := s.home.Remove(localPath(d)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		s.stored[d] = false
+		s.setStored(d, false)
 	}
 	return nil
 }

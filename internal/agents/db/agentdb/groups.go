@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"slices"
 	"strings"
 
@@ -116,6 +117,20 @@ func (s *Store) DistinctGroups(ctx context.Context, afterHash string) (Page, err
 func (s *Store) Multigroups(ctx context.Context, afterHash string) (Page, error) {
 	return s.groupLists(afterHash, ","), context.Cause(ctx)
 }
+
+// MultigroupsVersion returns a checksum of the lists that Multigroups returns.
+func (s *Store) MultigroupsVersion() (sum uint64) {
+	s.roster.mu.RLock()
+	defer s.roster.mu.RUnlock()
+	for text := range s.roster.groupLists() {
+		if strings.Contains(text, ",") {
+			sum += maphash.String(multigroupsSeed, text)
+		}
+	}
+	return sum
+}
+
+var multigroupsSeed = maphash.MakeSeed()
 
 func (s *Store) groupLists(afterHash, containing string) Page {
 	type list struct{ text, hash string }

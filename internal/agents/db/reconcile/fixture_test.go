@@ -121,6 +121,14 @@ func (s *fakeDatabase) GroupNames(context.Context) (names []string, err error) {
 	return names, err
 }
 
+func (s *fakeDatabase) HasGroup(_ context.Context, name string) (found bool, err error) {
+	err = s.do(func() error {
+		found = slices.Contains(s.groups, name)
+		return nil
+	})
+	return found, err
+}
+
 func (s *fakeDatabase) InsertGroup(_ context.Context, name string) error {
 	return s.do(func() error {
 		s.groups = append(s.groups, name)

@@ -2,41 +2,83 @@ package reconcile
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"testudo/internal/agents/groups"
+	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 )
 
 const (
 	defaultGroup = agent.DefaultGroup
 )
 
-// stability tracks how long a list of names has been unchanged.
+// stability tracks how long a set of names has been unchanged.
 type stability struct {
-	digest [sha256.Size]byte
-	since  time.Time
+	names map[string]bool
+	since time.Time
 }
 
-// observe records the current list and returns how long it has been unchanged.
+// observe records the current names and returns how long they have been unchanged.
 func (s *stability) observe(names []string, now time.Time) time.Duration {
-	if digest := digestOf(names); s.since.IsZero() || s.digest != digest {
-		s.digest, s.since = digest, now
+	if s.since.IsZero() || !s.equals(names) {
+		s.names, s.since = make(map[string]bool, len(names)), now
+		for _, name := range names {
+			s.names[name] = true
+		}
 	}
 	return now.Sub(s.since)
 }
 
-func digestOf(names []string) [sha256.Size]byte { return sha256.Sum256(fmt.Append(nil, names)) }
+func (s *stability) equals(names []string) bool {
+	return len(names) == len(s.names) && !slices.ContainsFunc(names, func(name string) bool { return !s.names[name] })
+}
 
 // directoriesChanged reports whether the group directories have changed since the last
 // comparison.
 func (r *Reconciler) directoriesChanged() bool {
 	names, err := groups.List(r.cfg.Home)
-	return err != nil || r.groupDirs.digest != digestOf(names)
+	return err != nil || !r.groupDirs.equals(names)
+}
+
+// followGroups updates the rows of the few groups whose directories Config.Changes names. It returns
+// false if that isn't enough to tell that the rows match the directories.
+func (r *Reconciler) followGroups(ctx context.Context, result *Result) bool {
+	if r.cfg.Changes == nil {
+		return false
+	}
+	paths, all := r.cfg.Changes()
+	names, allNames := filetree.Children(paths, layout.SharedDir)
+	known := r.groupDirs.names
+	maps.DeleteFunc(names, func(name string, _ bool) bool { return groups.Exists(r.cfg.Home, name) == known[name] })
+	if all || allNames || !r.groupsDone || r.groupsHeld || len(names) > manyGroups || names[defaultGroup] || !known[defaultGroup] {
+		return false
+	}
+	for name := range names {
+		update, count := r.cfg.Groups.InsertGroup, &result.GroupsAdded
+		if known[name] {
+			update, count = r.cfg.Groups.DeleteGroup, &result.GroupsRemoved
+		}
+		hasRow, err := r.cfg.Groups.HasGroup(ctx, name)
+		if err == nil && hasRow == known[name] { // otherwise the API has already changed the row
+			if err = update(ctx, name); err == nil {
+				*count++
+			}
+		}
+		if err != nil {
+			return false // the full comparison tries again, and reports the error
+		}
+		if known[name] = !known[name]; !known[name] {
+			delete(known, name)
+		}
+		r.groupDirs.since = time.Now()
+	}
+	return true
 }
 
 // reconcileGroups compares the directories of etc/shared with the group table.
@@ -51,7 +93,7 @@ func (r *Reconciler) reconcileGroups(ctx context.Context, result *Result) error 
 	}
 	missing, extra := difference(directories, rows), difference(rows, directories)
 	extra = slices.DeleteFunc(extra, func(name string) bool { return name == defaultGroup })
-	if r.holdGroups(directories, extra, len(rows)) {
+	if r.groupsHeld = r.holdGroups(directories, extra, len(rows)); r.groupsHeld {
 		extra = nil
 	}
 	var errs []error

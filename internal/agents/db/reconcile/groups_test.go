@@ -53,6 +53,34 @@ func TestGroups_FollowDirectories(t *testing.T) {
 	}
 }
 
+func TestGroups_FollowNamedChanges(t *testing.T) {
+	w := newFixture(t, true)
+	w.mkdir("old")
+	w.round()
+	step := func(want Result, groups string, paths ...string) {
+		t.Helper()
+		w.cfg.Changes = func() ([]string, bool) { return paths, false }
+		w.groupsHinted.Store(true)
+		if got, err := w.Reconciler.round(t.Context(), true); err != nil || got != want || w.groups() != groups {
+			t.Errorf("%v: got %+v, %v, groups %s", paths, got, err, w.groups())
+		}
+	}
+	w.mkdir("web", "unseen", "api", ".hidden")
+	w.db.groups = append(w.db.groups, "api")
+	step(Result{GroupsAdded: 1}, "[api default old web]", "etc/shared/web/agent.conf", "etc/shared/api", "etc/shared/.hidden")
+	step(Result{GroupsAdded: 1}, "[api default old unseen web]", "etc/shared")
+	for _, name := range []string{"old", "default", "web"} {
+		if err := os.RemoveAll(filepath.Join(w.dir, "etc/shared", name)); err != nil {
+			t.Fatal(err)
+		}
+		want := Result{}
+		if name == "old" { // nothing is removed once the default group is missing
+			want.GroupsRemoved = 1
+		}
+		step(want, "[api default unseen web]", "etc/shared/"+name)
+	}
+}
+
 func TestGroups_NotRemovedWithoutTheDefault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFixture(t, false)

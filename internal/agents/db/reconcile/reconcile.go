@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/release"
@@ -36,6 +37,7 @@ type Agents interface {
 // Groups gives access to the group table.
 type Groups interface {
 	GroupNames(ctx context.Context) ([]string, error)
+	HasGroup(ctx context.Context, name string) (bool, error)
 	InsertGroup(ctx context.Context, name string) error
 	DeleteGroup(ctx context.Context, name string) error
 }
@@ -82,6 +84,8 @@ type Config struct {
 	// Watch must send a value on the channel whenever a group may have changed, until
 	// ctx ends. If it is nil, only the periodic comparisons find changes.
 	Watch func(ctx context.Context, changed chan<- struct{}) error
+	// Changes names the paths that Watch has seen change. It may be nil.
+	Changes filetree.Changes
 	// Replaced receives a value when the database has been replaced, which triggers a
 	// full comparison. It may be nil.
 	Replaced <-chan struct{}
@@ -118,6 +122,7 @@ type Reconciler struct {
 	extra      mismatches
 	groupDirs  stability // how long the group directories have been unchanged
 	groupsDone bool      // the last comparison of groups succeeded
+	groupsHeld bool      // it has delayed the removal of groups
 	trusted    bool      // the running comparison was started by Sync
 
 	groupsHinted atomic.Bool // Config.Watch has reported a change since the last comparison
@@ -326,7 +331,7 @@ func (r *Reconciler) round(ctx context.Context, hinted bool) (Result, error) {
 func (r *Reconciler) roundLocked(ctx context.Context, hinted bool) (Result, error) {
 	var result Result
 	err := r.updateSelf(ctx)
-	if !hinted || r.groupsHinted.Swap(false) && r.directoriesChanged() {
+	if !hinted || r.groupsHinted.Swap(false) && !r.followGroups(ctx, &result) && r.directoriesChanged() {
 		groupsErr := r.reconcileGroups(ctx, &result)
 		r.groupsDone = groupsErr == nil
 		err = errors.Join(err, groupsErr)

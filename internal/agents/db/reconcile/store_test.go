@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,6 +31,11 @@ func (d database) GroupNames(ctx context.Context) (names []string, err error) {
 		names = append(names, row.Name)
 	}
 	return names, err
+}
+
+func (d database) HasGroup(ctx context.Context, name string) (bool, error) {
+	names, err := d.GroupNames(ctx)
+	return slices.Contains(names, name), err
 }
 
 func (d database) UpdateSelf(ctx context.Context, columns map[string]string) error {

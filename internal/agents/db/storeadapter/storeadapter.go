@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
@@ -55,10 +54,16 @@ func (r Table) InsertGroup(ctx context.Context, name string) error {
 	if err == nil {
 		return nil
 	}
-	if names, listErr := r.GroupNames(ctx); listErr == nil && slices.Contains(names, name) {
+	if found, _ := r.HasGroup(ctx, name); found {
 		return nil
 	}
 	return err
+}
+
+// HasGroup implements reconcile.Groups.
+func (r Table) HasGroup(ctx context.Context, name string) (bool, error) {
+	p, err := r.FindGroup(ctx, name)
+	return err == nil && string(p.JSON) != "[]", err
 }
 
 // UpdateSelf implements reconcile.Self.

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/agents/link/traffic"
+	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
@@ -34,11 +35,12 @@ type Sender interface {
 // Config configures a Pusher. Zero values select the defaults.
 type Config struct {
 	Home         confine.Dir
-	Interval     time.Duration // how often the files are checked for changes; default 1 s
-	Parallel     int           // maximum number of pushes actively sending at a time; default 64
-	MaxOpen      int           // limit on started pushes, including those stalled by slow agents; default 1024
-	MaxQueued    int           // maximum queued pushes; default 65,536. Beyond that, a push waits for the agent's next keep-alive
-	StallTimeout time.Duration // abort a push if the agent accepts nothing for this long; default 30 s
+	Interval     time.Duration    // how often the files are checked for changes; default 1 s
+	Changes      filetree.Changes // names the changed paths, so that only those files are checked; may be nil
+	Parallel     int              // maximum number of pushes actively sending at a time; default 64
+	MaxOpen      int              // limit on started pushes, including those stalled by slow agents; default 1024
+	MaxQueued    int              // maximum queued pushes; default 65,536. Beyond that, a push waits for the agent's next keep-alive
+	StallTimeout time.Duration    // abort a push if the agent accepts nothing for this long; default 30 s
 	Counts       *traffic.Counts
 	Log          *slog.Logger
 }
@@ -83,7 +85,7 @@ func New(c Config) *Pusher {
 	}
 	p := &Pusher{c: c, log: c.Log.With(logging.Task("Shared files")), busy: make(map[string]*job)}
 	p.jobs, p.slots = make(chan *job, c.MaxQueued), make(chan struct{}, c.Parallel)
-	p.sums = sumCache{home: c.Home, log: p.log, files: make(map[string]cachedSum)}
+	p.sums = sumCache{home: c.Home, changes: c.Changes, log: p.log, files: make(map[string]cachedSum)}
 	return p
 }
 

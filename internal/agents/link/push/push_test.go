@@ -115,6 +115,29 @@ func peer(id int) listener.Peer { return listener.Peer{ID: fmt.Sprintf("%03d", i
 
 const defaultFile = "etc/shared/default/merged.mg"
 
+func TestSum_ChecksOnlyNamedFiles(t *testing.T) {
+	var changed []string
+	p, _, home := start(t, map[string]string{"etc/shared/a/merged.mg": "1", "etc/shared/b/merged.mg": "1"}, func(c *Config) {
+		c.Interval, c.Changes = time.Hour, func() ([]string, bool) { return changed, false }
+	})
+	p.Sum("a")
+	p.Sum("b")
+	step := func(content, wantB string) {
+		t.Helper()
+		write(t, home, "etc/shared/a/merged.mg", content)
+		write(t, home, "etc/shared/b/merged.mg", content)
+		p.sums.refresh()
+		a, _ := p.Sum("a")
+		if b, _ := p.Sum("b"); a != sumOf(content) || b != sumOf(wantB) {
+			t.Errorf("wrong sums after writing %q", content)
+		}
+	}
+	step("22", "22") // a new entry is checked once, because its event may have come before it
+	p.sums.refresh()
+	changed = []string{"etc/shared/a/merged.mg"}
+	step("333", "22")
+}
+
 func TestSum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, _, home := start(t, map[string]string{defaultFile: "one", "var/multigroups/5288d400/merged.mg": "two", "etc/merged.mg": "secret"})

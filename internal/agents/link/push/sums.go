@@ -8,12 +8,12 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"os"
 	"path"
 	"strings"
 	"sync"
 
+	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
@@ -23,18 +23,22 @@ import (
 
 // sumCache caches the MD5 sums of the merged.mg files that have been requested.
 type sumCache struct {
-	home confine.Dir
-	log  *slog.Logger
+	home    confine.Dir
+	changes filetree.Changes // may be nil
+	log     *slog.Logger
 
 	mu      sync.RWMutex
 	files   map[string]cachedSum // keyed by the comma-separated list of groups
+	added   bool                 // files has an entry that refresh hasn't checked yet
 	failing logging.Recurring
 }
 
 // cachedSum is the sum of a merged.mg and the file's metadata when it was hashed.
 type cachedSum struct {
-	info fs.FileInfo
-	sum  string
+	info    fs.FileInfo
+	sum     string
+	dir     string // the last element of the file's directory
+	checked bool   // refresh has seen this entry, and so can't have missed a later change
 }
 
 func (m cachedSum) matches(info fs.FileInfo) bool {
@@ -87,14 +91,14 @@ func (s *sumCache) open(text string) (file *os.File, sum string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	if sum, err = s.sum(text, file, info); err != nil {
+	if sum, err = s.sum(text, name, file, info); err != nil {
 		_ = file.Close()
 		return nil, "", err
 	}
 	return file, sum, nil
 }
 
-func (s *sumCache) sum(text string, file *os.File, info fs.FileInfo) (string, error) {
+func (s *sumCache) sum(text, name string, file *os.File, info fs.FileInfo) (string, error) {
 	s.mu.RLock()
 	known := s.files[text]
 	s.mu.RUnlock()
@@ -110,17 +114,38 @@ func (s *sumCache) sum(text string, file *os.File, info fs.FileInfo) (string, er
 	}
 	sum := hex.EncodeToString(hash.Sum(nil))
 	s.mu.Lock()
-	s.files[text] = cachedSum{info, sum}
+	s.files[text], s.added = cachedSum{info: info, sum: sum, dir: path.Base(path.Dir(name))}, true
 	s.mu.Unlock()
 	return sum, nil
 }
 
+// suspects returns the entries whose files may have changed since the last call.
+func (s *sumCache) suspects() map[string]cachedSum {
+	paths, all := []string(nil), true
+	if s.changes != nil {
+		paths, all = s.changes()
+	}
+	groups, allGroups := filetree.Children(paths, layout.SharedDir)
+	hashes, allHashes := filetree.Children(paths, layout.MultigroupsDir)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !all && len(paths) == 0 && !s.added {
+		return nil
+	}
+	found := map[string]cachedSum{}
+	for text, m := range s.files {
+		if all || allGroups || allHashes || groups[m.dir] || hashes[m.dir] || !m.checked {
+			m.checked = true
+			found[text], s.files[text] = m, m
+		}
+	}
+	s.added = false
+	return found
+}
+
 // refresh hashes changed files again and evicts the entries of missing ones.
 func (s *sumCache) refresh() {
-	s.mu.RLock()
-	known := maps.Clone(s.files)
-	s.mu.RUnlock()
-	for text, m := range known {
+	for text, m := range s.suspects() {
 		name, err := mergedPath(text)
 		if err != nil {
 			continue

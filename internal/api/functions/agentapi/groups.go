@@ -62,11 +62,7 @@ func (a *API) firstGroup(c *dapi.Call, action string, named []string) (string, e
 	if err != nil {
 		return "", err
 	}
-	known, err := a.groupList()
-	if err != nil {
-		return "", err
-	}
-	if !slices.Contains(known, v.Allowed[0]) {
+	if !groups.Exists(a.cfg.Home, v.Allowed[0]) {
 		return "", fault.New(fault.GroupAbsent, nil)
 	}
 	return v.Allowed[0], nil
@@ -127,19 +123,16 @@ func (a *API) wantedGroups(c *dapi.Call, named []string, r *result.Affected) (fu
 	if err != nil {
 		return nil, err
 	}
-	known, err := a.groupList()
-	if err != nil {
-		return nil, err
-	}
+	allowed := make(map[string]bool, len(v.Allowed))
 	for _, name := range v.Allowed {
-		if named != nil && !slices.Contains(known, name) {
+		if allowed[name] = true; named != nil && !groups.Exists(a.cfg.Home, name) {
 			r.Fail(fault.New(fault.GroupAbsent, nil), fault.TextID(name))
 		}
 	}
 	if len(v.Denied) > 0 {
 		r.Fail(rbac.Denied(groupID, v.Denied...), fault.TextIDs(v.Denied...)...)
 	}
-	return func(name string) bool { return slices.Contains(v.Allowed, name) }, nil
+	return func(name string) bool { return allowed[name] }, nil
 }
 
 // groupItems returns the groups in the database for which wanted returns true, sorted

@@ -11,9 +11,8 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// cleanEvery is how many small changes of a large master's rows share one clean-up of the table
-// "inherited", which reads all of those rows.
-const cleanEvery = 256
+// compactEvery is how many small changes of a large snapshot share one compaction of all rows.
+const compactEvery = 256
 
 // snapshot holds the arguments of Set.
 type snapshot struct {
@@ -118,11 +117,15 @@ func (s *Store) mergeChanges(ctx context.Context, k *nodeRecord, next *indexedSn
 		sum.add(s.seed, next.row(file), 1)
 		changes[i] = next.row(file).changeAt(now)
 	}
-	compactWith := s.nodes.inheritFrom(node, sum)
-	if isLarge := sum.rows >= s.pageRows; isLarge && young && node != master { // never delay the rows that workers inherit
+	isLarge := sum.rows >= s.pageRows
+	if isLarge && young && node != master { // never delay the rows that workers inherit
 		return false, errDeferred
-	} else if isLarge && node == master && (k.updates+1)%cleanEvery != 0 {
-		compactWith = ""
+	}
+	compactWith, within := s.nodes.inheritFrom(node, sum), allFiles
+	if isLarge && len(files) > 0 && (k.updates+1)%compactEvery != 0 {
+		if within = (fileRange{files[0], files[len(files)-1]}); node == master {
+			compactWith = ""
+		}
 	}
 	err = s.database().Write(ctx, func(c *sqlitedb.Conn) (err error) {
 		if done = true; base != k {
@@ -131,7 +134,7 @@ func (s *Store) mergeChanges(ctx context.Context, k *nodeRecord, next *indexedSn
 		if !done || err != nil {
 			return err
 		}
-		return writeLast(c, node, changes, sum.counts, compactWith)
+		return writeLast(c, node, changes, sum.counts, compactWith, within)
 	})
 	k.snapshot, k.indexed, k.merged, k.updates = sum, next, done && err == nil, k.updates+1
 	return done, err

@@ -36,7 +36,6 @@ type MasterConfig struct {
 	ReceiveTimeout time.Duration
 	MaxZip, MinZip int64
 	Tolerance      float64
-	Level          int
 	Limits         manifest.Limits // limits on the file list that a worker sends
 	Watch          bool
 

@@ -135,8 +135,8 @@ func (p *outgoing) release() {
 }
 
 // writeTo writes the package: first the files, then the metadata of the files written.
-func (p *outgoing) writeTo(ctx context.Context, w io.Writer, level int) error {
-	bw := bundle.NewWriter(w, level)
+func (p *outgoing) writeTo(ctx context.Context, w io.Writer) error {
+	bw := p.spool.NewWriter(w)
 	if err := p.writeFiles(ctx, bw, p.difference.Shared, &p.shared); err != nil {
 		return err
 	}

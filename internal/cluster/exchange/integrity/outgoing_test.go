@@ -57,7 +57,7 @@ func newPacker(t *testing.T) (*packer, folder) {
 func written(t *testing.T, p *outgoing) (members, announced []string) {
 	t.Helper()
 	var buf bytes.Buffer
-	if err := p.writeTo(t.Context(), &buf, 1); err != nil {
+	if err := p.writeTo(t.Context(), &buf); err != nil {
 		t.Fatal(err)
 	}
 	err := bundle.Read(t.Context(), &buf, bundle.Limits{}, func(path string, content io.Reader) error {
@@ -192,12 +192,12 @@ func TestOutgoing_Aborted(t *testing.T) {
 	}
 	defer p.release()
 	broken := errors.New("broken")
-	if err := p.writeTo(t.Context(), brokenWriter{broken}, 1); !errors.Is(err, broken) {
+	if err := p.writeTo(t.Context(), brokenWriter{broken}); !errors.Is(err, broken) {
 		t.Errorf("%v, want %v", err, broken)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := p.writeTo(ctx, io.Discard, 1); !errors.Is(err, context.Canceled) {
+	if err := p.writeTo(ctx, io.Discard); !errors.Is(err, context.Canceled) {
 		t.Errorf("%v, want %v", err, context.Canceled)
 	}
 }

@@ -207,7 +207,7 @@ func (c *masterSession) report(_ context.Context, _ *session.Session, payload []
 
 // send transfers an archive of file changes (a package) to the worker.
 func (c *masterSession) send(ctx context.Context, p *outgoing) (session.Sent, error) {
-	sent, err := c.s.SendPackage(ctx, cmdSync, func(w io.Writer) error { return p.writeTo(ctx, w, c.m.cfg.Level) })
+	sent, err := c.s.SendPackage(ctx, cmdSync, func(w io.Writer) error { return p.writeTo(ctx, w) })
 	c.m.cfg.Metrics.Add(bundleBytesTotal, sent.Bytes)
 	return sent, err
 }

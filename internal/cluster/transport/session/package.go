@@ -195,7 +195,6 @@ func (s *Session) newOutgoing(ctx context.Context) *outgoing {
 	if f.sealed = s.sealing.ready.Load(); f.sealed {
 		f.digest = newChecksum()
 	}
-	f.buf = make([]byte, 0, chunkBytes)
 	f.buf = append(append(f.buf, f.path...), ' ')
 	f.prefix = len(f.buf)
 	return f
@@ -218,9 +217,9 @@ func (f *outgoing) send(write func(io.Writer) error) error {
 func (f *outgoing) Write(p []byte) (int, error) {
 	written := len(p)
 	for len(p) > 0 {
-		n := copy(f.buf[len(f.buf):cap(f.buf)], p)
-		f.buf, p = f.buf[:len(f.buf)+n], p[n:]
-		if len(f.buf) == cap(f.buf) {
+		n := min(len(p), chunkBytes-len(f.buf))
+		f.buf, p = append(f.buf, p[:n]...), p[n:] // grow on demand, because most packages are small
+		if len(f.buf) == chunkBytes {
 			if err := f.flush(); err != nil {
 				return 0, err
 			}
