@@ -88,12 +88,14 @@ func (s *Store) read() error {
 	if err != nil {
 		return err
 	}
-	s.setBase(text)
+	apply(s.records, file.Records)
+	if s.setBase(text); s.base == nil {
+		return nil
+	}
 	changes, _, err := s.readFile(StorePath(s.table) + changesSuffix)
-	if s.base != nil && bytes.Equal(changes.Base, s.base) { // otherwise the file has been rewritten since
+	if bytes.Equal(changes.Base, s.base) { // otherwise the file has been rewritten since
 		maps.Copy(s.changes, changes.Records)
 	}
-	apply(s.records, file.Records)
 	apply(s.records, s.changes)
 	return err
 }
