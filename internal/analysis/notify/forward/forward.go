@@ -3,8 +3,8 @@
 //
 // The files in logs/alerts are the queue. Each destination reads them at its own pace
 // and saves its position, so a slow destination holds up neither the analysis nor
-// another destination, and a restart loses nothing. A crash can repeat up to a second's
-// worth of deliveries.
+// another destination, and a restart loses nothing. A crash can repeat only the delivery
+// that is under way.
 package forward
 
 import (

@@ -252,6 +252,26 @@ func TestForwarder_SavesItsPositionWhileRunning(t *testing.T) {
 	})
 }
 
+// The position is in its file before the next delivery begins, however fast they follow.
+func TestForwarder_CrashRepeatsNoFinishedDelivery(t *testing.T) {
+	forBothSources(t, func(s *testHome) {
+		s.start(Destination{})
+		var atCrash []byte
+		s.fail(func(description string) (err error) {
+			if description == "d" && atCrash == nil {
+				atCrash, err = s.home.ReadFile(s.all[0].stateFile)
+			}
+			return err
+		})
+		s.alert("a", "b", "c", "d")
+		s.expect(time.Second, "a", "b", "c", "d")
+		s.stop()
+		check.Must(s.t, s.home.WriteFile(s.all[0].stateFile, atCrash, 0o640))
+		s.start(Destination{})
+		s.expect(time.Second, "d")
+	})
+}
+
 func TestForwarder_ForgetsRemovedDestinations(t *testing.T) {
 	forBothSources(t, func(s *testHome) {
 		s.start(Destination{})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -59,7 +60,10 @@ type Forwarder struct {
 	state     state // current state; its position follows the last alert that was sent or dropped
 	saved     state // what stateFile holds
 	savedAt   time.Time
-	hasSent   bool // there was a delivery since the last save
+	hasSent   bool     // there was a delivery since the last save
+	mustNote  bool     // there was a delivery since stateFile was last written
+	noting    *os.File // stateFile, while note keeps it open
+	savedSize int      // size of stateFile, if this process has written it
 
 	sendLog, readLog, saveLog, lossLog, cutLog, repeatLog logging.Recurring
 	losses                                                status.Losses
@@ -163,6 +167,7 @@ func (f *Forwarder) stop() {
 		f.log.Warn("A destination's connection broke before the node stopped or its settings changed; it may lack the last alerts before that.")
 	}
 	f.save()
+	f.closeNoting()
 	f.in.close()
 	if f.d.Close != nil {
 		f.d.Close()
@@ -282,7 +287,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			}
 			f.reportCuts(alerts)
 			f.state.Sent++
-			f.hasSent = true
+			f.hasSent, f.mustNote = true, true
 			return true
 		}
 		if unavailable, ok := errors.AsType[*unavailableError](err); ok {

@@ -60,7 +60,7 @@ func (f *Forwarder) settle(part []*Alert, cause error) {
 	}
 	f.reportSend(len(part)-withheld, nil)
 	f.reportCuts(part[withheld:])
-	f.state.position, f.hasSent = part[len(part)-1].end, true
+	f.state.position, f.hasSent, f.mustNote = part[len(part)-1].end, true, true
 	f.state.Sent++
 	f.saveIfDue()
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path"
 	"strings"
 	"time"
@@ -17,7 +18,7 @@ import (
 )
 
 const (
-	saveAfterSend = time.Second      // interval between saves after deliveries; a crash repeats at most this much
+	saveAfterSend = time.Second      // interval between saves after deliveries; a power failure repeats at most this much
 	saveAfterRead = 30 * time.Second // interval if nothing was sent; a crash then only causes rereading
 )
 
@@ -110,6 +111,38 @@ func (f *Forwarder) saveIfDue() {
 	since := time.Since(f.savedAt)
 	if since >= saveAfterRead || f.hasSent && since >= saveAfterSend {
 		f.save()
+	} else if f.mustNote && !f.note() {
+		f.save()
+	}
+}
+
+// stateSize is the size to which a state is padded with spaces, so that note can overwrite it.
+// A disk writes this much at once, even in a power failure.
+const stateSize = 512
+
+func (f *Forwarder) encodeState() ([]byte, error) {
+	data, err := json.Marshal(f.state)
+	return append(append(data, strings.Repeat(" ", max(0, stateSize-1-len(data)))...), '\n'), err
+}
+
+// note overwrites the saved state in place, and reports whether it could. That is cheap
+// enough for every delivery, and survives a crash of the process.
+func (f *Forwarder) note() bool {
+	data, err := f.encodeState()
+	if f.mustNote = false; err != nil || len(data) != f.savedSize {
+		return false
+	}
+	if f.noting == nil {
+		f.noting, _ = f.o.Home.OpenFile(f.stateFile, os.O_WRONLY, 0) // WriteAt fails for a nil file
+	}
+	_, err = f.noting.WriteAt(data, 0)
+	return err == nil
+}
+
+func (f *Forwarder) closeNoting() {
+	if f.noting != nil {
+		_ = f.noting.Close() // save writes the same state again
+		f.noting = nil
 	}
 }
 
@@ -124,19 +157,20 @@ func (f *Forwarder) save() {
 		// their place. A failure is no reason to keep an older position.
 		_ = f.in.file.Sync()
 	}
-	data, err := json.Marshal(f.state)
+	f.closeNoting()
+	data, err := f.encodeState()
 	if err == nil {
 		err = MakeStateDir(f.o.Home, f.o.UID, f.o.GID)
 	}
 	if err == nil {
-		err = atomicfile.Write(f.o.Home, f.stateFile, append(data, '\n'), atomicfile.Options{Mode: 0o640, UID: f.o.UID, GID: f.o.GID, Sync: true})
+		err = atomicfile.Write(f.o.Home, f.stateFile, data, atomicfile.Options{Mode: 0o640, UID: f.o.UID, GID: f.o.GID, Sync: true})
 	}
 	if err != nil {
 		f.saveLog.Fail(f.log, slog.LevelError, "Can't save which alerts were sent; a restart may repeat or skip some.", slog.Any("error", err))
 		return
 	}
 	f.saveLog.Recovered(f.log, "Saving which alerts were sent works again.")
-	f.saved, f.hasSent = f.state, false
+	f.saved, f.savedSize, f.hasSent, f.mustNote = f.state, len(data), false, false
 }
 
 // MakeStateDir creates the directory layout.NotifyPositions if it is missing.
