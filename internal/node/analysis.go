@@ -40,8 +40,9 @@ type events interface {
 	Submit(ctx context.Context, message []byte) error
 }
 
-// newAnalysis builds the embedded analysis, or the client of an external one.
-func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, roles *roleSwitch) (*analysis, error) {
+// newAnalysis builds the embedded analysis, or the client of an external one. For stalled, see
+// analyser.Config.Stalled.
+func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, roles *roleSwitch, stalled func(bool)) (*analysis, error) {
 	s, cfg := &analysis{service: service{stage: stageAnalysis}}, b.cfg
 	log := b.log.With(logging.Tag("Analysis"))
 	if !b.plan.Embeds(config.AnalysisService) {
@@ -70,6 +71,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		Modules: modules.Worker, Responses: s.addResponses(b, db, sender, roles, log),
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
 		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: int64(cfg.Testudo.Correlation.MemoryBytes),
+		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled,
 	}
 	if sightings != nil {
 		c.Share, c.CountsCluster = sightings.share, true
@@ -80,6 +82,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 	if s.analyser, err = analyser.New(c); err != nil {
 		return s, fmt.Errorf("analyse events: %w", err)
 	}
+	s.onClose(s.analyser.Close)
 	s.events = s.analyser
 	s.addAppliers(b, db)
 	s.keepChanging(config.AnalysisService, s.analyser.Sockets)
@@ -143,6 +146,11 @@ func (s *analysis) addAppliers(b *base, db *database) {
 // ready reports whether the embedded analysis is running. It also returns true if the
 // analysis is external.
 func (s *analysis) ready() bool { return s.analyser == nil || s.analyser.Running() }
+
+// cannotWrite is why a node isn't ready, and sends its agents away, while its analysis is stalled.
+const cannotWrite = "it can't write alerts"
+
+func (s *analysis) isStalled() bool { return s.analyser != nil && s.analyser.IsStalled() }
 
 // analysisReloads reads the configuration and the MITRE database again whenever the analysis
 // reloads its ruleset.

@@ -55,19 +55,15 @@ func newLocalLogs(b *base, to *analysis) *service {
 		name: "local logs",
 		owns: func(c *config.Config) []any { return []any{&c.LocalFiles} },
 		prepare: func(next *config.Config) error {
-			err := checkNewlyUnusable(b.current().LocalFiles.Unusable, next.LocalFiles.Unusable)
-			if err == nil {
-				collector.HandOver()
-			}
-			return err
+			return checkNewlyUnusable(b.current().LocalFiles.Unusable, next.LocalFiles.Unusable)
 		},
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			options := localfile.Options{
 				Home: b.home, Files: &cfg.LocalFiles, Submit: to.events.Submit, Previous: collector,
 				UID: b.uid, GID: b.gid, Log: b.taskLog("Local logs"), Health: health, Metrics: b.metrics,
 			}
-			if to.analyser != nil { // an external analysis needs no Flush: events written to its socket survive a crash of this process
-				options.Flush = to.analyser.Flush
+			if to.analyser != nil {
+				options.Spool = to.analyser.Spool()
 			}
 			hasLogs := len(cfg.LocalFiles.List) > 0
 			if hasLogs {

@@ -151,6 +151,17 @@ func listenerHint(err error) string {
 // node has no such port.
 func (s *agentListener) ready() bool { return s.listener == nil || s.listener.Serving() }
 
+// turnAwayIf sends the agents to other nodes for a reason, or withdraws that reason.
+func (s *agentListener) turnAwayIf(holds bool, reason string) {
+	switch {
+	case s.listener == nil:
+	case holds:
+		s.listener.TurnAway(reason)
+	default:
+		s.listener.TakeBack(reason)
+	}
+}
+
 // whyTurnsAway returns why the node sends its agents to other nodes, or "" if it doesn't.
 func (s *agentListener) whyTurnsAway() string {
 	if s.listener == nil {

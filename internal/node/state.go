@@ -27,7 +27,9 @@ func (n *Node) whyNotReady() string {
 		return "it hasn't got the groups of all agents yet"
 	case !n.listen.ready():
 		return "it doesn't serve the agents' port"
-	case !n.analysis.ready() && n.currentPlan().ReceivesEvents():
+	case n.analysis.isStalled():
+		return cannotWrite
+	case !n.analysis.ready() && (n.currentPlan().ReceivesEvents() || n.analysis.analyser.Ruleset().Fault == nil): // a node that only serves the cluster needs no ruleset
 		return "it doesn't analyse events"
 	}
 	return ""

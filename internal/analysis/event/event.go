@@ -5,6 +5,7 @@ package event
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -47,6 +48,33 @@ type Event struct {
 	// GaveUp lists the decoders and rules whose pattern search reached its limit on this
 	// event, such as "decoder sshd" or "rule 5760". Such a search counts as no match.
 	GaveUp []string
+
+	Memo Memo // see Settle; may be nil
+}
+
+// Memo keeps the answers of [Event.Settle] across a crash.
+type Memo interface {
+	Settle(question, answer string) string
+}
+
+// Settle returns answer, or the answer that this event got to the same question before a
+// crash. Call it with a value that was read from a file or database, before the event changes
+// that value. Otherwise an event that is analysed again would find its own change, and raise
+// no alert. The question is a short constant name.
+func (e *Event) Settle(question, answer string) string {
+	if e.Memo == nil {
+		return answer
+	}
+	return e.Memo.Settle(question, answer)
+}
+
+// SettleFound is like Settle for the result of a lookup.
+func (e *Event) SettleFound(question, value string, found bool) (string, bool) {
+	answer := ""
+	if found {
+		answer = "=" + value
+	}
+	return strings.CutPrefix(e.Settle(question, answer), "=")
 }
 
 // NoteGaveUp records in e.GaveUp that a pattern of the named decoder or rule hit its search

@@ -37,13 +37,13 @@ func (s *Service) watch(ctx context.Context) error {
 		case <-ticks.C:
 		}
 		waited, byLimit := s.behind.Total(), s.limit.waited()
-		score = s.examine(score, waited-last, byLimit-limited)
+		score = s.examine(score, max(waited-last, time.Duration(s.backlogAge.Load())), byLimit-limited)
 		last, limited = waited, byLimit
 	}
 }
 
-// examine evaluates one interval. Its arguments say how long senders were blocked
-// (waited) and how long the EPS limit delayed events (limited). It returns the updated
+// examine evaluates one interval. Its arguments say how long senders were blocked, or
+// the oldest event in the spool has waited (waited), and how long the EPS limit delayed events (limited). It returns the updated
 // score: a bad check adds 1 and a good check subtracts 1. The analysisBehind condition
 // is raised when the score reaches checksToChange, and cleared at 0.
 func (s *Service) examine(score int, waited, limited time.Duration) int {
@@ -61,12 +61,12 @@ func (s *Service) examine(score int, waited, limited time.Duration) int {
 			break
 		}
 		text, remedy := "Events arrive faster than this node can analyse them", "Spread the agents over more nodes, or give this node more processors. Check logs/cluster.log for errors in writing log files and for a slow database."
-		if limited >= waited/2 {
+		if limited >= min(waited, examineTime)/2 {
 			text = fmt.Sprintf("Events arrive faster than the limit of %d a second allows", s.c.Settings.EPS.Maximum)
 			remedy = "Raise <maximum> in <limits><eps> of etc/ossec.conf, or have agents send less."
 		}
 		s.c.Health.Raise(analysisBehind, status.Warning,
-			fmt.Sprintf("%s: agents and programs had to wait %d s of the last minute. No events are lost unless their own buffers fill up.", text, int(waited.Seconds())), remedy)
+			fmt.Sprintf("%s: they had to wait %d s. No events are lost unless the spool and then the senders' own buffers fill up.", text, int(waited.Seconds())), remedy)
 	}
 	return score
 }

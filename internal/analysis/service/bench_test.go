@@ -11,7 +11,6 @@ import (
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/lab/eventmix"
-	"testudo/internal/platform/status"
 	"testudo/internal/testkit/recording"
 )
 
@@ -38,34 +37,6 @@ func benchmarkSubmit(b *testing.B, messages [][]byte) {
 	b.StopTimer()
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 	b.ReportMetric(float64(s.output.Journal().Stats().Alerts)/float64(b.N), "alerts/op")
-}
-
-// BenchmarkInbox measures the cost of Submit while the workers keep up.
-func BenchmarkInbox(b *testing.B) {
-	messages := mix(b, 1<<14)
-	in := newInbox(new(status.Stopwatch))
-	in.open(8192)
-	done := make(chan int)
-	go func() {
-		n := 0
-		for b := new(batch); in.wait(); {
-			in.take(b)
-			n += len(b.messages)
-		}
-		done <- n
-	}()
-	b.ReportAllocs()
-	before := cpuTime(b)
-	for i := range b.N {
-		if err := in.add(b.Context(), messages[i%len(messages)], time.Now()); err != nil {
-			b.Fatal(err)
-		}
-	}
-	in.close()
-	if n := <-done; n != b.N {
-		b.Errorf("took %d of %d", n, b.N)
-	}
-	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 }
 
 // BenchmarkLoadRuleset measures loading the ruleset, as at startup and after each

@@ -44,6 +44,7 @@ func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
 		return ErrNotCounting
 	}
 	c.correlator.Update()
+	defer c.output.Flush()
 	for _, record := range records {
 		if err := s.countSighting(record, skew); err != nil {
 			c.failures.Fail(s.log, slog.LevelWarn, "Cluster-wide frequency rules may miss an event from another node", slog.Any("error", err))
@@ -66,7 +67,7 @@ func (s *Service) countSighting(record []byte, skew time.Duration) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w; compare the versions of the nodes", err)
 	}
-	if v.Rule != nil {
+	if c.output.Finish(nil, c.correlator.Changes()); v.Rule != nil {
 		e.Received = time.Now()
 		c.output.WriteAlert(e, &v)
 		s.respond(context.Background(), c.output, e, &v, true)

@@ -85,10 +85,3 @@ func TestState_Recorded(t *testing.T) {
 		t.Error(err)
 	}
 }
-
-func TestUsage_BeforeTheInboxesOpen(t *testing.T) {
-	s := &Service{workers: []*worker{{inbox: newInbox(nil)}}}
-	if got := s.usage(); got != 0 {
-		t.Errorf("usage = %v, want 0", got)
-	}
-}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/engine"
 )
 
 // counts holds the event counters of a worker or of one agent.
@@ -139,7 +140,7 @@ func (s *Service) totals() counts {
 
 // agent returns the counters of an agent.
 func (s *Service) agent(id string) (agentCounts, bool) {
-	w := s.workers[workerOf(id, len(s.workers))]
+	w := s.workers[engine.WorkerOf(id, len(s.workers))]
 	w.counter.mu.Lock()
 	defer w.counter.mu.Unlock()
 	if agent := w.counter.agents[id]; agent != nil {

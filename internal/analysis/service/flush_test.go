@@ -1,14 +1,13 @@
 package service
 
 import (
-	"errors"
 	"fmt"
 	"testing"
 )
 
 func TestFlush_AlertsAreInTheFile(t *testing.T) {
 	home := newHome(t)
-	s, stop := start(t, newConfig(home))
+	s, _ := start(t, newConfig(home))
 	const each = 500
 	for round := 1; round <= 5; round++ {
 		for i := range each {
@@ -22,9 +21,5 @@ func TestFlush_AlertsAreInTheFile(t *testing.T) {
 		if got := len(readLines(t, home, "logs/alerts/alerts.json")); got != round*each {
 			t.Fatalf("%d alerts, want %d", got, round*each)
 		}
-	}
-	stop()
-	if err := s.Flush(t.Context()); !errors.Is(err, ErrStopped) {
-		t.Errorf("Flush after the end: %v", err)
 	}
 }

@@ -2,22 +2,39 @@ package service
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
 	"testudo/internal/platform/status"
-	"testudo/internal/platform/wakeup"
 )
 
-// limiter enforces the events-per-second limit (<limits><eps> in ossec.conf) with a
-// sliding window. A window of timeframe seconds has maximum*timeframe credits, and each
-// event uses one.
+// slotsPerSecond is how often a limiter's window moves.
+const slotsPerSecond = 10
+
+// limiter enforces the events-per-second limit (<limits><eps> in ossec.conf) with a sliding
+// window. A window of timeframe seconds has maximum*timeframe credits, and each event uses one.
+//
+// If a burst could use up the whole window, all senders would wait until it has passed. So
+// half of the credits are reserved, evenly over the window's slots. While workers wait, a slot
+// hands out only its even share, and divides it fairly among them.
 type limiter struct {
-	mu       sync.Mutex
-	credits  int
-	used     []int            // credits used in each second of the window, oldest second first
-	refilled wakeup.Broadcast // notified when credits are returned
-	held     status.Stopwatch // measures how long the analysis goroutines wait for credits
+	maximum int
+
+	mu      sync.Mutex
+	used    []int // credits used in each slot of the window
+	current int   // index in used
+	free    int   // credits of the window that aren't used, or reserved for another slot
+	credits int   // the part of free that the current slot may hand out
+	waiters []*waiter
+	held    status.Stopwatch // measures how long the workers wait for credits
+}
+
+// waiter is a worker that waits for credits.
+type waiter struct {
+	wanted  func() int
+	wants   int      // the result of wanted, during advance
+	granted chan int // capacity 1
 }
 
 // newLimiter returns a limiter. If maximum is 0 it returns nil; a nil limiter can be
@@ -26,37 +43,49 @@ func newLimiter(maximum, timeframe int) *limiter {
 	if maximum == 0 {
 		return nil
 	}
-	return &limiter{credits: maximum * timeframe, used: make([]int, timeframe)}
+	l := &limiter{maximum: maximum, used: make([]int, timeframe*slotsPerSecond)}
+	l.free = maximum/2*timeframe + l.reserve(0)
+	l.credits = l.free
+	return l
 }
 
-// take consumes up to n credits and returns how many it got. If none are available, it
-// calls the idle callback and waits for some. Once ctx ends it returns n, so that
-// shutdown isn't delayed.
-func (l *limiter) take(ctx context.Context, n int, idle func()) int {
+// spread returns a slot's part of an amount per second.
+func spread(amount, slot int) int {
+	slot %= slotsPerSecond
+	return amount*(slotsPerSecond-slot)/slotsPerSecond - amount*(slotsPerSecond-slot-1)/slotsPerSecond
+}
+
+func (l *limiter) reserve(slot int) int { return spread(l.maximum-l.maximum/2, slot) }
+
+// take returns credits for at least one and at most wanted() events, which must be positive.
+// If it has to wait for them, it returns 0 once ctx ends.
+func (l *limiter) take(ctx context.Context, wanted func() int) int {
 	if l == nil {
+		return min(wanted(), maxBatch)
+	}
+	l.mu.Lock()
+	if l.credits > 0 {
+		defer l.mu.Unlock()
+		return l.use(min(wanted(), maxBatch))
+	}
+	w := &waiter{wanted: wanted, granted: make(chan int, 1)}
+	l.waiters = append(l.waiters, w)
+	l.mu.Unlock()
+	l.held.Start()
+	defer l.held.Stop()
+	select {
+	case n := <-w.granted:
 		return n
+	case <-ctx.Done():
+		return 0
 	}
-	for {
-		l.mu.Lock()
-		got := min(n, l.credits)
-		l.credits -= got
-		l.used[len(l.used)-1] += got
-		more := l.refilled.Next()
-		l.mu.Unlock()
-		if got > 0 {
-			return got
-		}
-		idle()
-		l.held.Start()
-		select {
-		case <-more:
-		case <-ctx.Done():
-		}
-		l.held.Stop()
-		if ctx.Err() != nil {
-			return n
-		}
-	}
+}
+
+// use consumes up to n credits, and returns how many it got.
+func (l *limiter) use(n int) int {
+	n = min(n, l.credits)
+	l.used[l.current], l.free, l.credits = l.used[l.current]+n, l.free-n, l.credits-n
+	return n
 }
 
 // waited returns the total time during which workers waited for credits.
@@ -67,30 +96,41 @@ func (l *limiter) waited() time.Duration {
 	return l.held.Total()
 }
 
-// run advances the window every second until ctx ends.
+// run advances the window until ctx ends.
 func (l *limiter) run(ctx context.Context) error {
-	second := time.NewTicker(time.Second)
-	defer second.Stop()
+	ticks := time.NewTicker(time.Second / slotsPerSecond)
+	defer ticks.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-second.C:
+		case <-ticks.C:
 			l.advance()
 		}
 	}
 }
 
-// advance moves the window by one second. The credits used in the second that leaves
-// the window become available again.
+// advance moves the window by one slot, and hands the credits that become free to the waiters.
 func (l *limiter) advance() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	back := l.used[0]
-	copy(l.used, l.used[1:])
-	l.used[len(l.used)-1] = 0
-	if back > 0 {
-		l.credits += back
-		l.refilled.Notify()
+	l.free -= max(0, l.reserve(l.current)-l.used[l.current])
+	l.current = (l.current + 1) % len(l.used)
+	l.free += max(l.used[l.current], l.reserve(l.current))
+	l.used[l.current], l.credits = 0, l.free
+	if len(l.waiters) == 0 {
+		return
+	}
+	l.credits = min(l.free, max(spread(l.maximum, l.current), l.reserve(l.current)))
+	// If there are too few credits for all, those who have waited longest get them. Among
+	// these, the modest come first, and the others share what they leave.
+	served := l.waiters[:min(len(l.waiters), l.credits)]
+	l.waiters = l.waiters[len(served):]
+	for _, w := range served {
+		w.wants = w.wanted()
+	}
+	slices.SortFunc(served, func(a, b *waiter) int { return a.wants - b.wants })
+	for i, w := range served {
+		w.granted <- l.use(min(w.wants, l.credits/(len(served)-i)))
 	}
 }

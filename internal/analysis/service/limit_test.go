@@ -2,52 +2,82 @@ package service
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// A limit of two events a second with a three-second window allows a burst of six
-// events. Each event counts against the limit for three seconds.
+// A flood gets the whole limit and never more, and delays a quiet worker by one slot at most.
 func TestLimiter(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := newLimiter(2, 3)
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error)
-		go func() { done <- l.run(ctx) }()
-		began, flushed := time.Now(), 0
-		take := func(n int) (got int, at time.Duration) {
-			got = l.take(ctx, n, func() { flushed++ })
-			return got, time.Since(began)
-		}
-		for _, step := range []struct {
-			ask, want int
-			at        time.Duration
-		}{
-			{4, 4, 0}, {4, 2, 0}, {5, 5, 3 * time.Second}, {5, 1, 3 * time.Second}, {1, 1, 6 * time.Second},
-		} {
-			if got, at := take(step.ask); got != step.want || at != step.at {
-				t.Errorf("asked for %d: got %d after %v, want %d after %v", step.ask, got, at, step.want, step.at)
+	for _, c := range []struct{ maximum, timeframe int }{{500, 1}, {500, 10}, {43, 3}, {100_000, 2}} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLimiter(c.maximum, c.timeframe)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute-time.Millisecond)
+			defer cancel()
+			var (
+				tasks sync.WaitGroup
+				mu    sync.Mutex
+			)
+			began, slots := time.Now(), make([]int, 60*slotsPerSecond)
+			take := func(wanted int) int {
+				n := l.take(ctx, func() int { return wanted })
+				mu.Lock()
+				defer mu.Unlock()
+				slots[min(len(slots)-1, int(time.Since(began)*slotsPerSecond/time.Second))] += n
+				return n
 			}
+			tasks.Go(func() { _ = l.run(ctx) })
+			tasks.Go(func() {
+				for take(1e6) > 0 {
+				}
+			})
+			for time.Sleep(time.Millisecond); time.Since(began) < 58*time.Second; time.Sleep(770 * time.Millisecond) {
+				if asked := time.Now(); take(1) != 1 || time.Since(asked) > time.Second/slotsPerSecond {
+					t.Fatalf("%+v: the quiet worker waited %v after %v", c, time.Since(asked), asked.Sub(began))
+				}
+			}
+			tasks.Wait()
+			window, total := 0, 0
+			for i, n := range slots {
+				if window, total = window+n, total+n; i >= len(l.used) {
+					window -= slots[i-len(l.used)]
+				}
+				if window > c.maximum*c.timeframe {
+					t.Fatalf("%+v: %d events in the window up to slot %d", c, window, i)
+				}
+			}
+			if total < 54*c.maximum || slots[0] < c.maximum/2*c.timeframe {
+				t.Errorf("%+v: %d events in a minute, %d in the first burst", c, total, slots[0])
+			}
+		})
+	}
+}
+
+// With fewer credits than workers, they take turns.
+func TestLimiter_OneEventASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLimiter(1, 10)
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second-time.Millisecond)
+		defer cancel()
+		var tasks sync.WaitGroup
+		var got [3]int
+		tasks.Go(func() { _ = l.run(ctx) })
+		for i := range got {
+			tasks.Go(func() {
+				for l.take(ctx, func() int { return 5 }) > 0 {
+					got[i]++
+				}
+			})
 		}
-		if flushed == 0 {
-			t.Error("take blocked without calling idle")
-		}
-		cancel()
-		for l.take(ctx, 1, func() {}); l.credits > 0; {
-			l.take(ctx, 1, func() {})
-		}
-		if got := l.take(ctx, 100, func() {}); got != 100 {
-			t.Errorf("without credits while the service stops: got %d of 100", got)
-		}
-		if err := <-done; err != nil {
-			t.Error(err)
+		if tasks.Wait(); got[0]+got[1]+got[2] != 30 || min(got[0], got[1], got[2]) < 9 {
+			t.Errorf("got %v", got)
 		}
 	})
 }
 
 func TestLimiter_NoMaximum(t *testing.T) {
-	if got := newLimiter(0, 0).take(t.Context(), 7, nil); got != 7 {
+	if got := newLimiter(0, 0).take(t.Context(), func() int { return 7 }); got != 7 {
 		t.Errorf("got %d of 7", got)
 	}
 }

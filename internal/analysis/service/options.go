@@ -13,21 +13,20 @@ import (
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
 )
 
-// Use switches to other levels, labels and output files, between two events of each worker.
+// Use switches to other levels, labels and output files, between two batches of each worker.
 // The queues and the counts of frequency rules stay. The other settings in a must be
 // unchanged. After an error the old settings stay in use.
 func (s *Service) Use(a *config.Analysis, labels output.Labels) error {
 	s.using.Lock()
 	defer s.using.Unlock()
 	if s.isOpen {
-		for _, w := range s.workers {
-			w.writing.Lock()
-			defer w.writing.Unlock()
+		if err := s.output.Journal().Failure(); err != nil { // the workers may be waiting for the disk
+			return fmt.Errorf("alerts can't be written: %w", err)
 		}
-		s.cluster.mu.Lock()
-		defer s.cluster.mu.Unlock()
+		defer s.pause()()
 		if err := s.output.Use(s.outputOptions(a, labels)); err != nil {
 			return err
 		}
@@ -35,6 +34,21 @@ func (s *Service) Use(a *config.Analysis, labels output.Labels) error {
 	s.settings.Store(a)
 	s.c.Labels = labels
 	return nil
+}
+
+// pause waits until no event is being analysed, and keeps it so until resume is called. The
+// caller holds s.using.
+func (s *Service) pause() (resume func()) {
+	for _, w := range s.workers {
+		w.busy.Lock()
+	}
+	s.cluster.mu.Lock()
+	return func() {
+		s.cluster.mu.Unlock()
+		for _, w := range s.workers {
+			w.busy.Unlock()
+		}
+	}
 }
 
 // engineOptions returns the engine options that the live analysis and logtest sessions
@@ -62,6 +76,7 @@ func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output
 		Journal: journal.Options{
 			Dir: filepath.Join(s.c.Home, "logs"), RotateInterval: a.RotateInterval, MaxSize: int64(a.MaxOutputSize),
 			MinRotateInterval: a.Options.MinRotate, UID: s.c.UID, GID: s.c.GID, Log: s.log, Report: s.reportFolder, Metrics: s.c.Metrics, Blocked: &s.behind,
+			Commit: s.spool.Commit,
 		},
 		Statistics: statistics.Options{
 			Dir: filepath.Join(s.c.Home, "stats"), MaxDiff: a.Options.StatsMaxDiff, MinDiff: a.Options.StatsMinDiff,
@@ -76,12 +91,16 @@ func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output
 // and clears it when err is nil.
 func (s *Service) reportFolder(folder string, err error) {
 	name := "analysis-" + folder + "-not-written"
+	wakeup.Notify(s.reported)
 	if err == nil {
 		s.c.Health.Clear(name)
 		return
 	}
-	s.c.Health.Raise(name, status.Critical, fmt.Sprintf("The files in logs/%s can't be written: %v", folder, err),
-		"Free disk space, or make the directory writable for the node's account. Events wait for 30 seconds; after that, they are left out of these files.")
+	remedy := "Free disk space, or make the directory writable for the node's account. Events wait until then"
+	if folder != "alerts" {
+		remedy += " if the disk of the alerts is full. Otherwise they are left out of these files after 30 seconds"
+	}
+	s.c.Health.Raise(name, status.Critical, fmt.Sprintf("The files in logs/%s can't be written: %v", folder, err), remedy+".")
 }
 
 // serveTests serves the logtest socket until ctx ends.

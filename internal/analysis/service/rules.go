@@ -30,7 +30,6 @@ func (s *Service) use(rules *ruleset.Ruleset) {
 		if w.busy.TryLock() { // update idle workers now, so that the old ruleset can be freed
 			w.engine.Update()
 			w.busy.Unlock()
-			w.inbox.wake() // messages may have arrived while we held the lock; have the worker take them
 		}
 	}
 	s.using.Lock()

@@ -2,8 +2,9 @@
 // messages from the queue socket and from the agent listener, passes them through the
 // engine, and writes alerts and archives.
 //
-// There is one worker per processor. All messages of an agent go to the same worker, in
-// order. If the workers fall behind, senders block; no event is dropped.
+// Every message first goes into the spool. There is one worker per processor. All messages
+// of an agent go to the same worker, in order. If the spool is full, senders block; no
+// event is dropped.
 package service
 
 import (
@@ -26,6 +27,7 @@ import (
 	"testudo/internal/analysis/respond/response"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/spool"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
@@ -57,6 +59,12 @@ type Config struct {
 	// Responses sends active responses. The service passes it each new version of
 	// ossec.conf. It may be nil.
 	Responses *response.Responder
+
+	// SpoolBytes limits the disk space for waiting events.
+	SpoolBytes int64
+	// Stalled is called with true when alerts can no longer be written, and with false when
+	// they can again. It may be nil.
+	Stalled func(isStalled bool)
 
 	// MemoryBytes limits the memory that each worker uses to remember events for
 	// frequency rules.
@@ -106,7 +114,9 @@ type Service struct {
 	shortHost string
 	started   time.Time
 	storeTime time.Duration // time allowed at shutdown for storing events; stopTime, except in tests
+	drainTime time.Duration // drainTime, except in tests
 
+	spool     *spool.Spool
 	workers   []*worker
 	cluster   clusterCounter
 	limit     *limiter
@@ -114,28 +124,33 @@ type Service struct {
 	gaveUpLog logging.Recurring
 	gaveUp    atomic.Uint64 // see Statistics.GaveUp
 
-	startFailures, askFailures, stateFailures logging.Recurring
+	startFailures, askFailures, stateFailures, diskFailures logging.Recurring
 
 	using   sync.Mutex // held by Use; guards c.Labels, isOpen and the output's renderer
 	isOpen  bool       // the engine and the output exist
 	engine  *engine.Engine
+	memory  *engine.Memory
 	output  *output.Output
 	queue   *unixsock.Datagrams // receives events
 	control *unixsock.Listener  // answers commands such as "getstats" and "getconfig"
 	tests   *unixsock.Listener  // logtest socket; nil if it is disabled
 
-	listening atomic.Bool // set once the three socket fields above are initialised
-	ready     chan struct{}
-	running   atomic.Bool
-	behind    status.Stopwatch // time that senders spend waiting for workers, or workers for log file writes
+	listening  atomic.Bool // set once the three socket fields above are initialised
+	ready      chan struct{}
+	running    atomic.Bool
+	isStalled  atomic.Bool
+	backlogAge atomic.Int64     // see Statistics.Backlog
+	reported   chan struct{}    // wakes watchOutput
+	behind     status.Stopwatch // time that senders spend waiting for room in the spool, or workers for log file writes
 }
 
 // Ready returns a channel that is closed once the sockets exist.
 func (s *Service) Ready() <-chan struct{} { return s.ready }
 
-// New returns a Service. Run loads the ruleset.
+// New opens the spool, and returns a Service that takes events at once. Run loads the
+// ruleset. The caller must call Close.
 func New(c Config) (*Service, error) {
-	s := &Service{c: c, log: c.Log, started: time.Now(), storeTime: stopTime, ready: make(chan struct{})}
+	s := &Service{c: c, log: c.Log, started: time.Now(), storeTime: stopTime, drainTime: drainTime, ready: make(chan struct{}), reported: make(chan struct{}, 1)}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
@@ -152,10 +167,16 @@ func New(c Config) (*Service, error) {
 	if n == 0 {
 		n = runtime.GOMAXPROCS(0)
 	}
-	for range n {
+	s.spool, err = spool.Open(spool.Options{
+		Home: c.Home, MaxBytes: c.SpoolBytes, UID: c.UID, GID: c.GID, Blocked: &s.behind, Health: c.Health, Log: s.log,
+		Workers: n, Sender: senderOf, Worker: func(sender []byte) int { return engine.WorkerOf(sender, n) },
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i := range n {
 		s.workers = append(s.workers, &worker{
-			service: s,
-			inbox:   newInbox(&s.behind),
+			service: s, index: i, memo: s.spool.Memo(), limit: min(max(1, options.Queues.Event/n), maxBatch),
 			counter: counter{agents: make(map[string]*agentCounts)},
 		})
 	}
@@ -164,29 +185,45 @@ func New(c Config) (*Service, error) {
 	return s, nil
 }
 
-// Submit queues a copy of a message in the queue socket's format, "Q:LOCATION:TEXT". It
-// blocks while the analysis is behind, and returns an error only if ctx ends or the
-// service stops.
-func (s *Service) Submit(ctx context.Context, message []byte) error {
-	return s.workerFor(message).inbox.add(ctx, message, time.Now())
+// ErrStopped is returned by Submit once the Service is closed.
+var ErrStopped = spool.ErrClosed
+
+// Submit stores a message in the queue socket's format, "Q:LOCATION:TEXT", so that it survives
+// a crash. It blocks while the spool is full, but tries once even if ctx has ended.
+func (s *Service) Submit(ctx context.Context, message []byte) error { return s.spool.Add(ctx, message) }
+
+// Pace blocks while the sender of a message must not be read from; see [spool.Spool.Pace].
+func (s *Service) Pace(ctx context.Context, message []byte) error { return s.spool.Pace(ctx, message) }
+
+// IsOverShare reports whether a datagram must be dropped, because its sender floods and has
+// used up its share of the spool. A backlog while alerts can't be written isn't a flood.
+func (s *Service) IsOverShare(message []byte) bool {
+	return !s.IsStalled() && s.spool.IsOverShare(message)
 }
 
-func (s *Service) workerFor(message []byte) *worker {
-	if len(s.workers) == 1 {
-		return s.workers[0]
+// Spool returns the store of the waiting events.
+func (s *Service) Spool() *spool.Spool { return s.spool }
+
+// Close closes the spool. It must not be called while Run is running.
+func (s *Service) Close() error {
+	if n := s.spool.Statistics().Waiting; n > 0 {
+		s.log.Warn("Events stay in the spool; the node analyses them after its next start.", slog.Int("events", n))
 	}
-	return s.workers[workerOf(senderOf(message), len(s.workers))]
+	return s.spool.Close()
 }
 
-// stopTime is the timeout at shutdown for storing the remaining events in the database,
-// and again for writing the remaining alerts.
-const stopTime = 30 * time.Second
+const (
+	// drainTime is how long the workers go on with their backlog when the service stops.
+	drainTime = 3 * time.Second
+	// stopTime is the timeout at shutdown for the database requests of the last events.
+	stopTime = 30 * time.Second
+)
 
-// Run analyses events until ctx ends, and then finishes the queued ones. Stop the
-// callers of Submit before cancelling ctx.
+// Run analyses events until ctx ends. It then goes on for up to drainTime, and leaves the
+// remaining events in the spool. Stop the callers of Submit before cancelling ctx.
 //
 // If the ruleset is broken at the start, Run uses the last good one. If there is none,
-// it waits for a fix, and senders block meanwhile. Changes to the ruleset take effect
+// it waits for a fix, and events wait meanwhile. Changes to the ruleset take effect
 // without a restart.
 func (s *Service) Run(ctx context.Context) (err error) {
 	running, stop := context.WithCancel(ctx)
@@ -194,6 +231,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	defer others.Wait()
 	defer stop()
 	others.Go(func() { s.loader.watch(running) })
+	others.Go(func() { s.maintain(running) })
 	rules := s.loader.next(running)
 	if rules == nil {
 		return nil
@@ -208,18 +246,25 @@ func (s *Service) Run(ctx context.Context) (err error) {
 		s.isOpen, err = false, errors.Join(err, s.close())
 	}()
 
+	if n := s.spool.Statistics().Waiting; n > 0 {
+		s.log.Info("Analysing the events that wait in the spool.", slog.Int("events", n))
+	}
 	s.running.Store(true)
 	defer s.running.Store(false)
 	storing, stopStoring := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopStoring()
-	// Start the timeout for database requests as soon as the stop begins, not when
-	// serveQueue returns. serveQueue may be waiting for a worker that is blocked on the
-	// database.
-	context.AfterFunc(running, func() { time.AfterFunc(s.storeTime, stopStoring) })
+	analysing, stopAnalysing := context.WithCancel(storing)
+	defer stopAnalysing()
+	fed, stopFeeding := context.WithCancel(analysing)
+	defer stopFeeding()
+	context.AfterFunc(running, func() {
+		time.AfterFunc(s.drainTime, stopAnalysing)
+		time.AfterFunc(s.storeTime, stopStoring)
+	})
+	context.AfterFunc(analysing, s.output.Journal().Interrupt)
 	for _, w := range s.workers {
-		w.storing = storing
-		w.inbox.open(max(1, s.c.Settings.Options.Queues.Event/len(s.workers)))
-		workers.Go(func() { w.run(running) })
+		w.fed, w.analysing, w.storing = fed, analysing, storing
+		workers.Go(w.run)
 	}
 	close(s.ready)
 	tasks := s.tasks()
@@ -234,10 +279,10 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	}
 	s.log.Info(fmt.Sprintf("Total rules enabled: '%d'", rules.Rules.Nodes))
 	s.log.Info(fmt.Sprintf("Started (pid: %d).", os.Getpid()))
-	err = s.serveQueue(running)
+	err = s.serveQueue(running, analysing)
 	stop()
-	for _, w := range s.workers {
-		w.inbox.close()
+	if stopFeeding(); s.IsStalled() {
+		stopAnalysing()
 	}
 	workers.Wait()
 	others.Wait()
@@ -250,7 +295,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 
 // tasks returns the background tasks that run alongside the workers.
 func (s *Service) tasks() []func(context.Context) error {
-	tasks := []func(context.Context) error{s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.followRules}
+	tasks := []func(context.Context) error{s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.watchOutput, s.watchFloods, s.compactMemory, s.followRules}
 	if s.c.Database != nil {
 		tasks = append(tasks, s.forgetAgents)
 	}
@@ -269,14 +314,21 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	defer s.using.Unlock()
 	options := s.engineOptions()
 	options.MemoryBytes, options.Share = s.memoryBytes(), s.c.Share
+	if err := s.spool.Recover(); err != nil {
+		return err
+	}
 	if s.engine, err = engine.New(rules, options); err != nil {
 		return fmt.Errorf("start the rules: %w", err)
+	}
+	correlator, err := s.restoreMemory()
+	if err != nil {
+		return errors.Join(err, s.engine.Close())
 	}
 	if s.output, err = output.Open(s.outputOptions(s.settings.Load(), s.c.Labels), s.engine); err != nil {
 		return errors.Join(err, s.engine.Close())
 	}
 	for _, w := range s.workers {
-		w.engine, w.output = s.engine.Worker(), s.output.Worker()
+		w.output = s.output.Worker()
 		if s.c.Modules != nil {
 			w.modules = s.c.Modules()
 		}
@@ -284,8 +336,8 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	if err := s.listen(); err != nil {
 		return errors.Join(err, s.close())
 	}
-	if s.c.CountsCluster {
-		s.cluster.use(s.engine.Correlator(), s.output.Worker())
+	if correlator != nil {
+		s.cluster.use(correlator, s.output.Worker())
 	}
 	s.isOpen = true
 	return nil
@@ -339,6 +391,7 @@ func (s *Service) closeSockets() (err error) {
 }
 
 func (s *Service) close() error {
+	s.output.Journal().Interrupt()
 	s.cluster.use(nil, nil)
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
 	defer cancel()

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
@@ -51,7 +52,7 @@ func newHome(t testing.TB) string {
 func newConfig(home string) Config {
 	settings := config.Default(home).Analysis
 	settings.TextArchives, settings.JSONArchives = true, true
-	return Config{Home: home, Settings: &settings, NodeName: "node01", UID: -1, GID: -1}
+	return Config{Home: home, Settings: &settings, NodeName: "node01", SpoolBytes: 64 << 20, UID: -1, GID: -1}
 }
 
 // start runs a service. The returned function stops it and fails the test if Run
@@ -63,6 +64,7 @@ func start(t testing.TB, c Config) (s *Service, stop func()) {
 		t.Fatal(err)
 	}
 	s.loader.quiet = 0 // no need to wait for files to settle: tests replace one at a time
+	s.drainTime = time.Minute
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()
@@ -78,7 +80,7 @@ func start(t testing.TB, c Config) (s *Service, stop func()) {
 		}
 		ended = true
 		cancel()
-		if err := <-done; err != nil {
+		if err := errors.Join(<-done, s.Close()); err != nil {
 			t.Error(err)
 		}
 	}
@@ -111,7 +113,7 @@ func readLines(t testing.TB, home, name string) []string {
 func TestService_NothingIsLost(t *testing.T) {
 	home := newHome(t)
 	c := newConfig(home)
-	c.Settings.Options.Queues.Event = 128 // a small queue, so that senders have to wait
+	c.SpoolBytes = 256 << 10 // a small spool, so that senders have to wait
 	s, stop := start(t, c)
 	conn := dial(t, "unixgram", home, "queue")
 	const agents, each = 5, 2000
@@ -191,7 +193,7 @@ func TestService_FilesAtStart(t *testing.T) {
 		if !<-opened || len(c.Health.All()) != 0 {
 			t.Errorf("not opened: %+v", c.Health.All())
 		}
-		if err := errors.Join(s.close(), s.closeSockets()); err != nil {
+		if err := errors.Join(s.close(), s.closeSockets(), s.Close()); err != nil {
 			t.Error(err)
 		}
 	})

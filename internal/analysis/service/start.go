@@ -17,14 +17,14 @@ const notStarted = "analysis-not-started"
 const retryStart = 5 * time.Second
 
 // waitForFiles opens the files and sockets. If that fails, for instance on a full disk
-// or for lack of permission, it reports the error and retries; senders block meanwhile.
+// or for lack of permission, it reports the error and retries; events wait meanwhile.
 // It returns false if ctx ends first.
 func (s *Service) waitForFiles(ctx context.Context, rules *ruleset.Ruleset) bool {
 	retry := time.NewTicker(retryStart)
 	defer retry.Stop()
 	for {
 		err := s.open(rules)
-		if err == nil {
+		if s.setStalled(err != nil); err == nil {
 			s.c.Health.Clear(notStarted)
 			s.startFailures.Recovered(s.log, "The analysis has opened its files and sockets")
 			return true

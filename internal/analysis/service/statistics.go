@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/spool"
 )
 
 // Statistics holds the counters of a Service since its start, and its current load.
@@ -19,7 +20,8 @@ type Statistics struct {
 	GaveUp    uint64            // how often a decoder's or rule's pattern search gave up at its limit
 	Files     journal.Stats
 
-	Waiting int           // events queued for the analysis goroutines
+	Spool   spool.Statistics
+	Backlog time.Duration // how long the oldest waiting event has waited, in whole seconds
 	Behind  time.Duration // time during which senders were blocked because the analysis was behind
 	Limited time.Duration // time during which the EPS limit held workers back
 
@@ -44,15 +46,12 @@ func (s *Service) Statistics() Statistics {
 	st := Statistics{
 		Running: s.Running(), Received: total.received, Bytes: total.bytes, Malformed: total.refused, Analysed: total.processed,
 		Undecoded: make(map[string]uint64, len(moduleNames)), Behind: s.behind.Total(), Limited: s.limit.waited(), GaveUp: s.gaveUp.Load(),
+		Spool: s.spool.Statistics(), Backlog: time.Duration(s.backlogAge.Load()),
 	}
 	for from, name := range moduleNames {
 		for _, w := range s.workers {
 			st.Undecoded[name] += w.counter.undecodedFrom(from)
 		}
-	}
-	for _, w := range s.workers {
-		waiting, _ := w.inbox.waiting()
-		st.Waiting += waiting
 	}
 	select {
 	case <-s.ready:

@@ -151,14 +151,10 @@ func lostRecords(s *journal.Stats) uint64 {
 	return max(s.DroppedAlerts, s.DroppedArchives, s.DroppedFirewall)
 }
 
-// usage returns the fraction of the inboxes' capacity that is in use, from 0 to 1.
+// usage returns the fraction of the spool that is in use, from 0 to 1.
 func (s *Service) usage() float64 {
-	waiting, room := 0, 0
-	for _, w := range s.workers {
-		messages, limit := w.inbox.waiting()
-		waiting, room = waiting+messages, room+limit
-	}
-	return float64(waiting) / float64(max(room, 1)) // avoid dividing by 0 before the workers' queues are opened
+	st := s.spool.Statistics()
+	return min(1, float64(st.Used)/float64(max(st.Limit, 1)))
 }
 
 type agentStats struct {

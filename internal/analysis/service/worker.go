@@ -12,33 +12,39 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/spool"
 )
 
 // worker analyses the events of a fixed subset of the agents and syslog devices (see
-// workerOf), in the order in which the events arrive.
+// engine.WorkerOf). It takes turns among them, and keeps the events of each in order.
 type worker struct {
 	service *Service
-	inbox   *inbox
+	index   int
+	limit   int // events in one batch
 	counter counter
-	storing context.Context // for database requests; outlasts the context of Run by stopTime
 
-	busy    sync.Mutex // held while messages are analysed
-	writing sync.Mutex // held while output is in use; unlike busy, it is released between batches
+	// When the service stops, these contexts end in this order.
+	fed       context.Context // more events may arrive
+	analysing context.Context // the worker goes on with its backlog
+	storing   context.Context // for database requests
+
+	busy    sync.Mutex // held while a batch is analysed
 	engine  *engine.Worker
 	modules module.Decoder // nil without Config.Modules
 	output  *output.Worker
+	memo    *spool.Memo
 	event   event.Event
-	batch   batch
+	batch   spool.Batch
 }
 
-// workerOf returns the index of the worker that handles an agent or a device.
-func workerOf[Text string | []byte](agent Text, workers int) int {
-	hash := uint32(0)
-	for i := range len(agent) {
-		hash = hash*31 + uint32(agent[i])
-	}
-	return int(hash % uint32(workers))
-}
+const (
+	// maxBatch bounds the events of a batch, and so how long a new event waits for its turn.
+	maxBatch = 512
+	// gatherTime is how long a worker waits after waking up, so that more messages can
+	// arrive. Without this pause it would wake up every few messages, and the wake-ups
+	// would cost as much as the analysis.
+	gatherTime = time.Millisecond
+)
 
 // thisNode is the sender of the node's own events.
 var thisNode = []byte(event.NodeID)
@@ -62,65 +68,57 @@ func senderOf(message []byte) []byte {
 	return thisNode
 }
 
-// run analyses messages until the inbox is closed and empty. After ctx ends, it ignores
-// the limit on events per second.
-func (w *worker) run(ctx context.Context) {
-	for w.inbox.wait() {
-		w.busy.Lock()
-		w.drain(ctx)
-		w.busy.Unlock()
-	}
-}
-
-// help analyses the waiting messages on the caller's goroutine, unless the worker is
-// already busy. For a few messages that is cheaper than waking the worker.
-func (w *worker) help(ctx context.Context) {
-	if w.busy.TryLock() { // if the worker is busy, it will get to these messages itself
-		w.next(ctx) // just one batch: the worker's own goroutine is woken for later messages
-		w.flush()
-		w.busy.Unlock()
-	}
-}
-
-// drain analyses messages until the inbox is empty. The caller holds w.busy.
-func (w *worker) drain(ctx context.Context) {
-	for w.next(ctx) {
-	}
-	w.flush()
-}
-
-// next analyses one batch of waiting messages. It returns false if there are none. The
-// caller holds w.busy.
-func (w *worker) next(ctx context.Context) bool {
-	if !w.inbox.take(&w.batch) {
-		return false
-	}
-	// Copy the text: the batch's buffer is reused, but events may keep substrings of
-	// their messages.
-	text, start, messages := string(w.batch.text), 0, w.batch.messages
-	for len(messages) > 0 {
-		allowed := w.service.limit.take(ctx, len(messages), w.flush)
-		w.engine.Update()
-		w.writing.Lock()
-		for _, m := range messages[:allowed] {
-			w.analyse(w.storing, text[start:m.end], time.Unix(0, m.received))
-			start = m.end
+// run analyses events until the service stops.
+func (w *worker) run() {
+	s := w.service
+	wanted := func() int { return s.spool.Waiting(w.index) }
+	for w.analysing.Err() == nil {
+		isFed := w.fed.Err() == nil
+		if wanted() > 0 {
+			n := s.limit.take(w.fed, wanted)
+			if n == 0 {
+				return
+			}
+			for n > 0 && w.analysing.Err() == nil {
+				n -= w.analyseBatch(min(n, w.limit))
+			}
+			continue
 		}
-		w.writing.Unlock()
-		messages = messages[allowed:]
+		if !isFed {
+			return
+		}
+		select {
+		case <-s.spool.Arrived(w.index):
+			time.Sleep(gatherTime)
+		case <-w.fed.Done():
+		}
 	}
-	for _, flushed := range w.batch.flushed {
-		w.flush()
-		close(flushed)
-	}
-	return true
 }
 
-func (w *worker) flush() {
-	w.writing.Lock()
-	defer w.writing.Unlock()
+// analyseBatch takes up to limit events from the spool, and returns how many it took.
+func (w *worker) analyseBatch(limit int) int {
+	taken := w.service.spool.Take(w.index, limit, &w.batch)
+	w.busy.Lock()
+	defer w.busy.Unlock()
+	w.engine.Update()
+	w.output.Clock = time.Now()
+	for _, e := range w.batch.Events {
+		if w.analysing.Err() != nil {
+			break // the others stay in the spool
+		}
+		w.memo.Begin(e.Ticket)
+		w.analyse(w.storing, e.Message, time.Unix(0, e.Received))
+	}
 	w.output.Flush()
+	// The master would count an event twice if it were analysed again after a crash.
+	if w.engine.HasSightings() && w.service.output.Journal().Commit() {
+		w.engine.ShareSightings()
+	}
+	return taken
 }
+
+// finish adds the current event to the output's batch, unless that is done already.
+func (w *worker) finish() { w.output.Finish(w.memo.Tickets(), w.engine.Changes()) }
 
 func (w *worker) analyse(ctx context.Context, message string, received time.Time) {
 	defer func() {
@@ -130,6 +128,7 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 			w.service.noteDropped(slog.LevelError, "panic", "Analysing an event caused a panic; the event is skipped.", message,
 				slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}
+		w.finish()
 		if w.event.Cut != 0 {
 			w.service.noteCuts(&w.event, message)
 		}
@@ -140,6 +139,7 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 		w.service.refuse(err, message)
 		return
 	}
+	e.Memo = w.memo
 	o := outcome{from: componentOf(e.Kind, e.Location)}
 	var v event.Verdict
 	switch {
@@ -161,6 +161,7 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 		v = w.engine.Evaluate(e)
 		o.processed = true
 	}
+	w.finish()
 	w.output.Write(e, &v)
 	w.service.respond(ctx, w.output, e, &v, false)
 	if e.GaveUp != nil {

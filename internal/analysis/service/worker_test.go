@@ -195,14 +195,13 @@ func (hungModules) Decode(ctx context.Context, _ *event.Event) (bool, error) {
 	return false, ctx.Err()
 }
 
-// The service must stop even if the database hangs, which blocks a worker and in turn the
-// socket's reader. The messages that couldn't be stored are counted.
+// The service must stop even if the database hangs, which blocks a worker. The message
+// that couldn't be stored is counted, and the others stay in the spool.
 func TestService_StopsWhileDatabaseHangs(t *testing.T) {
 	c := newConfig(newHome(t))
 	c.Modules = func() module.Decoder { return hungModules{} }
-	c.Settings.Options.Queues.Event = 1
 	s, stop := start(t, c)
-	s.storeTime = 0
+	s.storeTime, s.drainTime = 0, 0
 	conn := dial(t, "unixgram", c.Home, "queue")
 	const messages = 5
 	for range messages {
@@ -211,8 +210,12 @@ func TestService_StopsWhileDatabaseHangs(t *testing.T) {
 		}
 	}
 	stop()
-	if got := s.Statistics().Undecoded["syscollector"]; got != messages {
-		t.Errorf("%d messages counted as not stored, want %d", got, messages)
+	failed := s.Statistics().Undecoded["syscollector"]
+	c.Modules = func() module.Decoder { return modules{} }
+	s, stop = start(t, c)
+	stop()
+	if later := s.totals().received; failed > 1 || failed+later != messages {
+		t.Errorf("of %d messages, %d counted as not stored, and %d were analysed after the restart", messages, failed, later)
 	}
 }
 

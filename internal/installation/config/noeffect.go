@@ -210,6 +210,7 @@ func (c *Config) unusedSettings() (problems []Problem) {
 		{"agentdb.", !c.Runs(AgentDBService), external(AgentDBService.Setting())},
 		{"enrolment.", !c.replaces(enrolmentDaemon), external(EnrolmentService.Setting())},
 		{"correlation.memory_bytes", !c.Runs(AnalysisService), external(AnalysisService.Setting())},
+		{"spool.bytes", !c.Runs(AnalysisService), external(AnalysisService.Setting())},
 		{"agentless.", !c.Runs(AgentlessService), external(AgentlessService.Setting())},
 		{"mail.ca_file mail.username mail.password_file", !c.Runs(MailService) && !c.Runs(MonitorService), external(MailService.Setting())},
 		{"mail.ca_file mail.username mail.password_file", c.Notifications.Mail.IsProgram() || c.Reports.Mail.IsProgram(), "<smtp_server> is a program; configure that, and remove the setting"},

@@ -31,6 +31,7 @@ type Settings struct {
 	Integrity     IntegritySettings
 	History       HistorySettings
 	Correlation   CorrelationSettings
+	Spool         SpoolSettings
 	Limits        Limits
 
 	Notifications NotificationSettings
@@ -166,6 +167,11 @@ type CorrelationSettings struct {
 	Cluster     bool     // rules in the group "cluster_frequency" count events from all nodes
 }
 
+// SpoolSettings is the "spool" section of testudo.yaml.
+type SpoolSettings struct {
+	Bytes ByteSize // disk space for the events that wait for the analysis
+}
+
 // Limits is the "limits" section of testudo.yaml. It bounds the memory, disk space and
 // time that other nodes can use up on this one.
 type Limits struct {
@@ -223,6 +229,7 @@ func defaultSettings() Settings {
 		Notifications: NotificationSettings{MaxAge: 24 * time.Hour},
 		Mail:          MailSettings{TLS: MailOpportunisticTLS},
 		Correlation:   CorrelationSettings{MemoryBytes: 128 << 20},
+		Spool:         SpoolSettings{Bytes: 1 << 30},
 		Limits: Limits{
 			HelloTimeout: 30 * time.Second, HelloBytes: 4 << 10, FrameTimeout: time.Minute,
 			Connections: 1024, ConnectionsPerAddress: 256, StrangersPerAddress: 64,

@@ -54,6 +54,7 @@ const (
 	CountersDir     = "queue/rids"                     // agents' message counters, which prevent replays
 	DiffDir         = "queue/diff"                     // earlier file contents, for computing diffs
 	FirstSeenDir    = "queue/fts"                      // the analysis's "first time seen" records
+	EventSpoolDir   = "queue/db/testudo-spool"         // events that wait for the analysis, and the counts of frequency rules
 	ClusterDir      = "queue/cluster"                  // transfers between nodes
 	SpoolDir        = "queue/cluster/.spool"           // compressed files that wait for workers
 )

@@ -42,7 +42,7 @@ func AnalysisOf(a *service.Service, unsent, sightings map[string]uint64) *Analys
 	f := &c.Files
 	return &Analysis{Service: config.Embedded, Running: c.Running, stats: c, ruleset: ruleset, unsent: unsent, sightings: sightings, Events: &Events{
 		Rules: c.Rules, Loaded: OptionalTime(ruleset.Loaded), Received: c.Received, Analysed: c.Analysed, Alerts: f.Alerts,
-		Lost: f.DroppedAlerts + f.DroppedArchives + f.DroppedFirewall, Waiting: c.Waiting,
+		Lost: f.DroppedAlerts + f.DroppedArchives + f.DroppedFirewall, Waiting: c.Spool.Waiting,
 	}}
 }
 
@@ -67,7 +67,12 @@ func (a *Analysis) Measure(m status.Samples) {
 		map[string]uint64{"alerts": f.Alerts, "archives": f.Archives, "firewall": f.Firewall})
 	m.Counters("log_records_lost_total", "Events dropped because a log file was unwritable for too long, by file (alerts, archives, firewall).", "file",
 		map[string]uint64{"alerts": f.DroppedAlerts, "archives": f.DroppedArchives, "firewall": f.DroppedFirewall})
-	m.Gauge("events_waiting", "Events waiting for the analysis.", float64(s.Waiting))
+	m.Gauge("events_waiting", "Events waiting for the analysis.", float64(s.Spool.Waiting))
+	m.Gauge("events_backlog_seconds", "How long the oldest waiting event has been in the spool.", s.Backlog.Seconds())
+	m.Counter("events_spooled_total", "Events that were stored in the spool.", float64(s.Spool.Stored))
+	m.Gauge("spool_bytes", "Bytes of the spool that are in use.", float64(s.Spool.Used))
+	m.Gauge("spool_limit_bytes", "Limit of the spool: spool.bytes, or less if the disk is short of space.", float64(s.Spool.Limit))
+	m.Counter("spool_damaged_bytes_total", "Bytes of the spool that were skipped because they are damaged.", float64(s.Spool.Damaged))
 	m.Counter("events_blocked_seconds_total", "Time in which agents and programs had to wait because the analysis was behind.", s.Behind.Seconds())
 	m.Counter("events_limited_seconds_total", "Time in which the limit of events a second (<eps>) held the analysis back.", s.Limited.Seconds())
 

@@ -3,6 +3,7 @@
 package eventqueue
 
 import (
+	"context"
 	"encoding/binary"
 	"sync"
 )
@@ -64,14 +65,62 @@ func (b *Buffer) Clear() int {
 	return count
 }
 
+// Spool is implemented by an analysis that stores events on disk. Its Submit stores an event
+// even if the context has ended, provided that it doesn't have to wait.
+type Spool interface {
+	Submit(ctx context.Context, event []byte) error
+	// Pace blocks while the sender of event must not be read from, because it has used up its
+	// share of the spool. Submit then doesn't block for the events of the next read.
+	Pace(ctx context.Context, event []byte) error
+	// IsOverShare reports whether the sender of event floods, and has used up its share.
+	IsOverShare(event []byte) bool
+}
+
+// Outcome says what Queue.Offer has done with an event.
+type Outcome int
+
+// The values of Outcome.
+const (
+	Spooled Outcome = iota
+	Queued
+	Full      // dropped, because the Queue is full
+	OverShare // dropped; see Spool.IsOverShare
+)
+
+// ended is a context that has ended.
+var ended = func() context.Context {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	return ctx
+}()
+
+// Offer passes the event of a datagram on without blocking. The event goes straight into the
+// spool, where it survives a crash, unless that is nil or full or earlier events are still
+// queued. Only one goroutine may call Offer.
+func (q *Queue) Offer(spool Spool, event []byte) Outcome {
+	q.mu.Lock()
+	isIdle := q.buffer.Len() == 0 && !q.isTaken
+	q.mu.Unlock()
+	switch {
+	case spool != nil && spool.IsOverShare(event):
+		return OverShare
+	case spool != nil && isIdle && spool.Submit(ended, event) == nil:
+		return Spooled
+	case q.Push(event):
+		return Queued
+	}
+	return Full
+}
+
 // Queue is a bounded, goroutine-safe Buffer for many producers and one consumer.
 type Queue struct {
 	events, bytes int
 
-	mu     sync.Mutex
-	filled *sync.Cond
-	buffer Buffer
-	ended  bool
+	mu      sync.Mutex
+	filled  *sync.Cond
+	buffer  Buffer
+	ended   bool
+	isTaken bool // the consumer is busy with the last result of Next
 }
 
 // NewQueue returns a queue limited to the given number of events and bytes. The bytes
@@ -99,7 +148,7 @@ func (q *Queue) Push(event []byte) bool {
 func (q *Queue) Next(dst []byte) (event []byte, ok bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for q.buffer.Len() == 0 {
+	for q.isTaken = false; q.buffer.Len() == 0; {
 		if q.ended {
 			return dst, false
 		}
@@ -107,6 +156,7 @@ func (q *Queue) Next(dst []byte) (event []byte, ok bool) {
 	}
 	dst = append(dst, q.buffer.First()...)
 	q.buffer.Pop()
+	q.isTaken = true
 	return dst, true
 }
 

@@ -59,12 +59,14 @@ type conn struct {
 	backlog      eventqueue.Buffer // events that the analysis engine hasn't accepted yet
 	previous     *conn             // the agent's previous connection, whose events must be delivered first
 	hasEvents    bool              // the last read contained events
+	origin       []byte            // the start of the agent's events, which names it; see pace
+	isLeaving    bool              // see pace
 	lastEvents   time.Time         // when events were last read; see coalesce
 	lastStallAck time.Time         // when ackIfStalled last sent an ack
 
 	agent        atomic.Pointer[agentState] // set by the first authenticated message
 	heard        atomic.Bool                // the peer has sent something
-	throttled    atomic.Bool                // events wait in backlog because the analysis engine can't keep up
+	throttled    atomic.Bool                // reading lags because the analysis engine can't keep up
 	replaced     atomic.Bool                // the agent has a newer connection; remaining events are still delivered
 	sealed       atomic.Bool                // the agent is leaving, and gets no more messages; see sendLast
 	pendingEntry *list.Element              // element of pendingConns.list, guarded by its mutex
@@ -178,6 +180,7 @@ func (c *conn) serve() {
 		if c.replaced.Load() && c.l.serving.Load() {
 			c.replace() // extend the read deadline, so that the remaining messages are read
 		}
+		c.pace()
 		data, err := c.receive(c.backlog.Size() == 0)
 		if errors.Is(err, errWouldBlock) {
 			continue
@@ -288,7 +291,9 @@ func (c *conn) mayGetKey(err error) bool {
 func (c *conn) handle(now time.Time, wire []byte) error {
 	event, err := c.decode(now, wire)
 	if event != nil {
-		c.hasEvents = true
+		if c.hasEvents = true; c.origin == nil {
+			c.origin = []byte("1:[" + c.sender.agent.id + "]")
+		}
 		c.submit(*event)
 		eventBuffers.Put(event)
 	}

@@ -58,6 +58,25 @@ func (c *conn) coalesce(size int) {
 	c.hasEvents, c.lastEvents = false, time.Now()
 }
 
+// pace waits before a read while the agent has used up its share of the spool. Its events then
+// wait in its own buffer instead of this process's memory, where a crash would lose them. It
+// doesn't wait for an agent that leaves, because the events in its socket must not be lost.
+func (c *conn) pace() {
+	if c.l.spool == nil || c.origin == nil || c.backlog.Size() > 0 {
+		return
+	}
+	for !c.isLeaving && c.l.serving.Load() {
+		ctx := c.l.window.Load().ctx
+		if err := c.l.spool.Pace(ctx, c.origin); err == nil || ctx.Err() == nil {
+			break
+		}
+		c.isLeaving = c.replaced.Load() || c.l.admission.isClosed() || c.isClosedByPeer()
+		c.throttled.Store(true)
+		c.ackIfStalled()
+	}
+	c.throttled.Store(false)
+}
+
 // submitTimeout is the longest that a connection waits for the analysis engine to
 // accept an event. After that it buffers the event and continues reading, so that later
 // control messages are still handled.
@@ -139,8 +158,9 @@ func (c *conn) drainBacklog() bool {
 			return false
 		}
 		if !c.awaitPrevious() || !c.l.submit(c.backlog.First()) {
-			c.throttled.Store(true)
-			c.ackIfStalled()
+			if c.throttled.Store(true); c.isFull() {
+				c.ackIfStalled()
+			}
 			return true
 		}
 		c.backlog.Pop()
@@ -154,12 +174,12 @@ func (c *conn) drainBacklog() bool {
 // reconnects.
 const stallAckInterval = 15 * time.Second
 
-// ackIfStalled keeps an agent connected while we have stopped reading from it because
-// the backlog is full. Its keep-alives may be stuck behind unread events, so we send an
+// ackIfStalled keeps an agent connected while we have stopped reading from it. Its
+// keep-alives may be stuck behind unread events, so we send an
 // ack without waiting for one. We also refresh the time of the agent's latest message,
 // so that it doesn't count as disconnected.
 func (c *conn) ackIfStalled() {
-	if !c.isFull() || c.sender.agent == nil || time.Since(c.lastStallAck) < stallAckInterval || c.isClosedByPeer() {
+	if c.sender.agent == nil || time.Since(c.lastStallAck) < stallAckInterval || c.isClosedByPeer() {
 		return
 	}
 	c.lastStallAck = time.Now()

@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -44,6 +45,7 @@ type node struct {
 	events   chan string
 	controls chan string
 	gate     chan struct{} // if set, Submit blocks until it can receive from gate
+	analysis Events        // if set, it gets the events instead
 }
 
 func (n *node) Control(from Peer, text []byte) {
@@ -100,7 +102,7 @@ func start(t testing.TB, keys string, configure func(*node, *Config)) *node {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- n.l.Run(ctx, n, n) }()
+	go func() { ended <- n.l.Run(ctx, n, cmp.Or[Events](n.analysis, n)) }()
 	n.stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-ended; err != nil {

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/agents/link/eventqueue"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -39,6 +40,7 @@ type Listener struct {
 	pending  *pendingConns
 	handler  Handler
 	events   Events
+	spool    eventqueue.Spool // events, or nil if the analysis has no spool
 
 	life   context.Context // cancelled at shutdown to stop waiting for the analysis engine
 	kill   context.CancelFunc
@@ -204,6 +206,7 @@ func (l *Listener) Close() {
 // once.
 func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	l.handler, l.events = h, e
+	l.spool, _ = e.(eventqueue.Spool)
 	defer l.Close()
 	l.log.Info(fmt.Sprintf("Started (pid: %d). Listening on port %d/%s (secure).", os.Getpid(), l.Addr().Port(), l.protocols()))
 	var helpers sync.WaitGroup

@@ -88,12 +88,17 @@ func (d *udpServer) handleMessage(wire []byte, from netip.AddrPort) {
 }
 
 func (d *udpServer) push(event []byte) {
-	if d.waiting.Push(event) {
+	var line string
+	switch d.waiting.Offer(d.l.spool, event) {
+	case eventqueue.Spooled, eventqueue.Queued:
 		return
+	case eventqueue.Full:
+		line = fmt.Sprintf("Message queue is full (%d). Events may be lost.", d.waiting.Len())
+	case eventqueue.OverShare:
+		line = "An agent has used up its share of the spool; its events are lost. Switch it to TCP."
 	}
 	d.l.countLost(QueueFull, 1)
-	d.l.dropped.Note(slog.LevelWarn, "queue full", senderOf(event),
-		fmt.Sprintf("Message queue is full (%d). Events may be lost.", d.waiting.Len()), slog.String("protocol", "udp"))
+	d.l.dropped.Note(slog.LevelWarn, "queue full", senderOf(event), line, slog.String("protocol", "udp"))
 }
 
 // submit passes queued events to the analysis engine until the socket is closed and the

@@ -202,7 +202,7 @@ func TestProxy_FromRefusedPeer(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(t, dial(t, p, "127.0.0.1"), "PROXY TCP4 192.0.2.1 192.0.2.9 4000 514\r\n") // write before the port accepts, so that the header arrives within peekTime
-	p.tasks.Go(p.accept)
+	p.tasks.Go(func() { p.accept(t.Context()) })
 	defer p.tasks.Wait()
 	defer p.Close()
 	lines.expect(t, "PROXY protocol header from 127.0.0.1")

@@ -77,6 +77,7 @@ type Port struct {
 	tcp    net.Listener
 	udp    *net.UDPConn
 	events Events
+	spool  eventqueue.Spool       // events, or nil if the analysis has no spool
 	access atomic.Pointer[Config] // for TLS, Allowed and Denied; see Use
 
 	life    context.Context // cancelled at shutdown to stop waiting for the analysis engine
@@ -198,6 +199,7 @@ func (p *Port) Close() {
 // delivered. Call it only once.
 func (p *Port) Run(ctx context.Context, e Events) error {
 	p.events = e
+	p.spool, _ = e.(eventqueue.Spool)
 	defer p.Close()
 	port := netip.MustParseAddrPort(p.Addr().String()).Port()
 	p.c.Log.Info(fmt.Sprintf("Started (pid: %d). Listening on port %d/%s (syslog).", os.Getpid(), port, p.Protocol()))
@@ -207,7 +209,7 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 		p.tasks.Go(p.submitWaiting)
 		stop = func() { _ = p.udp.SetReadDeadline(time.Now().Add(drainTime)) }
 	} else {
-		p.tasks.Go(p.accept)
+		p.tasks.Go(func() { p.accept(ctx) })
 		stop = p.closeConns
 	}
 	p.watchHealth(ctx)

@@ -1,6 +1,7 @@
 package syslogport
 
 import (
+	"context"
 	"errors"
 	"io"
 	"log/slog"
@@ -35,6 +36,7 @@ type connection struct {
 	tcp     *net.TCPConn
 	peer    netip.Addr // the device, or its load balancer
 	ahead   []byte     // read from tcp, but not yet returned by Read
+	pace    func()     // waits until the device may be read from; may be nil
 	drained atomic.Bool
 	device  atomic.Pointer[netip.Addr] // nil until the address behind a load balancer is known
 }
@@ -46,13 +48,16 @@ func (c *connection) Read(b []byte) (n int, err error) {
 		c.ahead = c.ahead[n:]
 		return n, nil
 	}
+	if c.pace != nil {
+		c.pace()
+	}
 	if n, err = c.tcp.Read(b); errors.Is(err, io.EOF) && c.drained.Load() {
 		err = errDrained
 	}
 	return n, err
 }
 
-func (p *Port) accept() {
+func (p *Port) accept(ctx context.Context) {
 	for {
 		accepted, err := p.tcp.Accept()
 		if errors.Is(err, net.ErrClosed) {
@@ -75,7 +80,7 @@ func (p *Port) accept() {
 		default:
 			p.tasks.Go(func() {
 				defer p.leave(conn)
-				p.serve(conn)
+				p.serve(ctx, conn)
 			})
 		}
 	}
@@ -146,7 +151,7 @@ func (p *Port) drain(conn *connection) {
 }
 
 // serve submits each message of a connection.
-func (p *Port) serve(conn *connection) {
+func (p *Port) serve(ctx context.Context, conn *connection) {
 	client, err := p.c.Proxy.Client(conn.tcp)
 	if err != nil {
 		return
@@ -177,6 +182,9 @@ func (p *Port) serve(conn *connection) {
 	p.conns.MarkBusy(conn)
 	out := appendOrigin(nil, from)
 	origin := len(out)
+	if p.spool != nil {
+		conn.pace = func() { _ = p.spool.Pace(ctx, out) } // when the port stops, the rest is read without waiting
+	}
 	newFramer(stream, func(why Loss) { p.lose(why, from) }).run(func(message []byte) {
 		out = appendEvent(out[:origin], message)
 		p.submit(out)

@@ -6,9 +6,11 @@ import (
 	"net"
 	"net/netip"
 	"os"
+
+	"testudo/internal/agents/link/eventqueue"
 )
 
-// read moves datagrams into the queue, so that the kernel doesn't drop them when the
+// read moves datagrams into the spool or the queue, so that the kernel doesn't drop them when the
 // analysis engine can't keep up.
 func (p *Port) read() {
 	defer p.waiting.End()
@@ -28,8 +30,13 @@ func (p *Port) read() {
 		if err != nil || !p.isAllowed(a) {
 			continue
 		}
-		if out = appendEvent(appendOrigin(out[:0], a), message); !p.waiting.Push(out) {
+		out = appendEvent(appendOrigin(out[:0], a), message)
+		switch p.waiting.Offer(p.spool, out) {
+		case eventqueue.Spooled:
+			p.messages.Add(1)
+		case eventqueue.Full, eventqueue.OverShare:
 			p.lose(QueueFull, a)
+		case eventqueue.Queued:
 		}
 	}
 }

@@ -1,6 +1,10 @@
 package journal
 
-import "time"
+import (
+	"time"
+
+	"testudo/internal/analysis/spool"
+)
 
 // Files is a bit set of the files that a record can be written to.
 type Files uint8
@@ -22,6 +26,10 @@ type Batch struct {
 	OldestAlert time.Time // arrival time of the first alert's event, for Options.Metrics
 	Position    int64     // set by Journal.Append: file offset of the last alert in this or an earlier batch
 	records     []record
+
+	// Finished and Changes are committed together with the records; see Options.Commit.
+	Finished []spool.Ticket
+	Changes  []byte
 }
 
 type record struct {
@@ -52,6 +60,9 @@ func (b *Batch) Cut() {
 	b.Text = b.Text[:end]
 }
 
+// IsEmpty reports whether Journal.Append would do nothing.
+func (b *Batch) IsEmpty() bool { return len(b.records)+len(b.Finished)+len(b.Changes) == 0 }
+
 // Len returns the number of bytes in the batch.
 func (b *Batch) Len() int { return len(b.Text) }
 
@@ -60,7 +71,7 @@ const maxKept = 4 << 20
 
 func (b *Batch) reset() {
 	b.Text = emptied(b.Text)
-	b.records = b.records[:0]
+	b.records, b.Finished, b.Changes = b.records[:0], b.Finished[:0], emptied(b.Changes)
 	b.OldestAlert = time.Time{}
 }
 

@@ -24,6 +24,7 @@ type folder struct {
 	progress time.Time // time of the last successful write, or when the buffer became non-empty
 	failing  *file     // the file that can't be written, or nil
 	err      error     // the error from writing the failing file
+	mayDrop  bool      // the failure doesn't concern alerts, so waiting for its end would delay them needlessly
 	dropping bool      // records have been dropped since writing began to fail
 
 	written, dropped uint64 // numbers of records written and dropped
@@ -51,6 +52,7 @@ type file struct {
 	writing []byte    // data that is being written to the file; new data goes to waiting
 	written int       // how many bytes of that buffer have reached the file
 	pending records   // summary of the records in f.writing
+	isDirty bool      // written since the last Journal.Sync
 
 	// Guarded by Journal.mu.
 	size    int64 // file size in bytes, including data that is still buffered

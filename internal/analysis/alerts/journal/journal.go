@@ -6,9 +6,9 @@
 // goroutine writes the buffered records a few milliseconds later.
 //
 // If a folder can't be written, for instance on a full disk, records are buffered in
-// memory, and Append blocks once the buffer is full. Append drops that folder's records
-// only after no write has succeeded for Options.DropAfter. Dropped records are counted
-// and reported to Options.Report.
+// memory, and Append blocks once the buffer is full. Alerts are never dropped. Records of
+// the other folders are dropped after Options.DropAfter, unless the disk of the alerts is
+// full. Dropped records are counted and reported to Options.Report.
 package journal
 
 import (
@@ -21,6 +21,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/analysis/spool"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -42,6 +43,10 @@ type Options struct {
 
 	Buffer    int           // bytes buffered per log folder (such as logs/alerts) before Append blocks; 0 means 4 MiB
 	DropAfter time.Duration // how long writes to a folder may fail before Append drops its records; 0 means 30 s
+
+	// Commit is called before data is appended to the files, with the events and changes of
+	// the same batches; see spool.Spool.Commit. It may be nil.
+	Commit func(finished []spool.Ticket, changes []byte, outputs []spool.Output) error
 
 	Log *slog.Logger // nil disables logging
 
@@ -68,11 +73,17 @@ type Journal struct {
 	folders []*folder
 	files   []*file // in the order of the Files constants; Use holds io and mu to change it
 
-	io sync.Mutex // guards the open files; lock it before mu
+	io sync.Mutex // guards the open files and staged; lock it before mu
+
+	staged commit // belongs to the data that the files' write buffers have got since the last commit
 
 	mu       sync.Mutex       // guards the buffers and position
 	position int64            // file offset of the last alert
 	room     wakeup.Broadcast // notified when a full buffer has space again
+
+	queued        commit // belongs to the files' waiting data
+	commitErr     error  // why the last commit failed, or nil
+	isInterrupted bool   // see Interrupt
 
 	wake    chan struct{} // tells the writer that there is data to write
 	hurry   chan struct{} // tells the writer that a folder's buffer has reached flushSize
@@ -165,9 +176,9 @@ func (j *Journal) Use(o Options, now time.Time) error {
 }
 
 // Append buffers the records of b for writing and empties b. It blocks only while the
-// buffer of one of their folders is full.
+// buffer of one of their folders is full, or commits fail.
 func (j *Journal) Append(b *Batch) {
-	if len(b.records) == 0 {
+	if b.IsEmpty() {
 		return
 	}
 	j.mu.Lock()
@@ -182,6 +193,7 @@ func (j *Journal) Append(b *Batch) {
 		start = r.end
 	}
 	b.Position = j.position
+	j.queued.add(commit{true, b.Finished, b.Changes})
 	much := false
 	var lossy []*folder
 	for _, f := range j.files {
@@ -210,16 +222,13 @@ func (j *Journal) reportLoss(f *folder) {
 	j.mu.Lock()
 	cause := f.err
 	j.mu.Unlock()
-	if cause == nil {
-		cause = errStuck
+	if cause == nil { // writing has just recovered
+		return
 	}
 	j.o.Log.Error("Log files have been unwritable for too long; dropping new records until writing works again.",
 		"folder", f.name, "err", cause)
 	j.o.Report(f.name, fmt.Errorf("records are lost: %w", cause))
 }
-
-// errStuck is reported when a write hangs instead of failing.
-var errStuck = errors.New("writes to the disk are hanging")
 
 // take appends a record to the buffers of its files. The parameter full names the files
 // whose buffers have no room; for those, take counts the record as dropped instead.
@@ -250,25 +259,28 @@ func (j *Journal) take(text []byte, start int, r record, full Files) {
 	}
 }
 
-// waitForRoom blocks until the given files have buffer space. It stops waiting for a
-// folder in which no write has succeeded for Options.DropAfter. It returns the files
-// whose buffers are still full.
+// waitForRoom blocks until the given files have buffer space. It stops waiting for a folder
+// that may drop records, once no write has succeeded for Options.DropAfter. It returns the
+// files whose records must be dropped.
 func (j *Journal) waitForRoom(files Files) (full Files) {
 	for {
 		full = 0
-		wait := time.Duration(0)
+		mustWait := j.commitErr != nil
 		for _, f := range j.files {
-			if files&f.kind != 0 && f.folder.full(j.o.Buffer) {
+			switch {
+			case files&f.kind == 0 || !f.folder.full(j.o.Buffer):
+			case f.folder.mayDrop && time.Since(f.folder.progress) >= j.o.DropAfter:
 				full |= f.kind
-				wait = max(wait, time.Until(f.folder.progress.Add(j.o.DropAfter)))
+			default:
+				mustWait = true
 			}
 		}
-		if wait <= 0 {
+		if !mustWait || j.isInterrupted {
 			return full
 		}
 		room := j.room.Next()
 		j.mu.Unlock()
-		j.sleep(wait, room)
+		j.sleep(retryInterval, room)
 		j.mu.Lock()
 	}
 }
@@ -307,14 +319,15 @@ func (j *Journal) Position() int64 {
 }
 
 // Close writes the buffered records and closes the files. If a file can't be written,
-// it retries until ctx ends and then returns an error with the number of bytes lost.
+// it retries until ctx ends and then returns an error with the number of bytes lost. With
+// Options.Commit nothing is lost, so it neither retries nor fails.
 // Append must not be called afterwards.
 func (j *Journal) Close(ctx context.Context) error {
 	var err error
 	j.closing.Do(func() {
 		close(j.stop)
 		j.done.Wait()
-		err = errors.Join(j.writeRest(ctx), closeFiles(j.files))
+		err = errors.Join(j.writeRest(ctx), j.Sync(), closeFiles(j.files))
 	})
 	return err
 }

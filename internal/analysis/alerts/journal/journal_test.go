@@ -3,13 +3,16 @@ package journal
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/analysis/spool"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
@@ -299,7 +302,13 @@ func TestAppend_ReadableSoon(t *testing.T) {
 // called.
 func fill(t *testing.T, j *Journal, folder string) (free func()) {
 	t.Helper()
-	full, err := os.OpenFile(need.DevFull.Require(t), os.O_WRONLY, 0)
+	return breakFolder(t, j, folder, os.O_WRONLY)
+}
+
+// breakFolder is like fill, but with os.O_RDONLY the writes fail for another reason than a full disk.
+func breakFolder(t *testing.T, j *Journal, folder string, flag int) (free func()) {
+	t.Helper()
+	full, err := os.OpenFile(need.DevFull.Require(t), flag, 0)
 	check.Must(t, err)
 	j.io.Lock()
 	defer j.io.Unlock()
@@ -321,53 +330,102 @@ func fill(t *testing.T, j *Journal, folder string) (free func()) {
 	}
 }
 
-func TestAppend_DiskFull(t *testing.T) {
+// Archives that can't be written don't hold up the alerts for ever.
+func TestAppend_DropsArchives(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		var reports []string
 		j := open(t, Options{
-			Dir: dir, Use: allFiles, Buffer: 100, DropAfter: 30 * time.Second,
+			Dir: dir, Use: AlertsLog | AlertsJSON | ArchivesJSON, Buffer: 20, DropAfter: 30 * time.Second,
 			Report: func(folder string, err error) { reports = append(reports, fmt.Sprint(folder, " ", err)) },
 		}, evening)
-		free := fill(t, j, "alerts")
+		free := breakFolder(t, j, "archives", os.O_RDONLY)
 		begin := time.Now()
 		var b Batch
-		waits := func() time.Duration {
-			begin := time.Now()
+		for range 7 { // 5 archived events fill the buffer
 			alert(&b, "0123456789")
 			j.Append(&b)
-			return time.Since(begin)
 		}
-		for range 5 { // 5 alerts of 19 to 21 bytes fill the 100-byte buffer
-			if wait := waits(); wait != 0 {
-				t.Errorf("a record waited %v though there was room", wait)
-			}
-		}
-		if wait := waits(); wait < 25*time.Second || time.Since(begin) > 31*time.Second {
-			t.Errorf("without room a record waited %v", wait)
-		}
-		if wait := waits(); wait != 0 {
-			t.Errorf("after DropAfter a record waited %v", wait)
-		}
-		if got, want := j.Stats(), (Stats{Alerts: 0, DroppedAlerts: 2}); got.Alerts != want.Alerts || got.DroppedAlerts != want.DroppedAlerts {
-			t.Errorf("%+v, want %+v", got, want)
+		if wait := time.Since(begin); wait < 30*time.Second || wait > 35*time.Second || j.Failure() != nil {
+			t.Errorf("records waited %v; failure: %v", wait, j.Failure())
 		}
 		free()
-		time.Sleep(2 * retryInterval)
-		if wait := waits(); wait != 0 {
-			t.Errorf("with room again a record waited %v", wait)
-		}
 		closeJournal(t, j)
-		if got := j.Stats(); got.Alerts != 6 || got.DroppedAlerts != 2 {
-			t.Errorf("%+v, want 6 alerts", got)
+		if got := j.Stats(); got.Alerts != 7 || got.Archives != 5 || got.DroppedArchives != 2 {
+			t.Errorf("%+v", got)
 		}
-		text, err := os.ReadFile(filepath.Join(dir, "alerts/alerts.log"))
-		if got := strings.Count(string(text), "0123456789\n\n"); err != nil || got != 6 {
-			t.Errorf("%d alerts, want 6: %v", got, err)
-		}
-		if len(reports) != 3 || !strings.Contains(reports[0], "no space left") || !strings.Contains(reports[1], "records are lost") ||
-			reports[2] != "alerts <nil>" {
+		if len(reports) != 3 || !strings.Contains(reports[1], "records are lost") || reports[2] != "archives <nil>" {
 			t.Errorf("reports: %q", reports)
+		}
+	})
+}
+
+// While the disk of the alerts is full, nothing is dropped, however long that lasts.
+func TestAppend_DiskFull(t *testing.T) {
+	for _, folder := range []string{"alerts", "archives"} {
+		dir := t.TempDir()
+		synctest.Test(t, func(t *testing.T) {
+			j := open(t, Options{Dir: dir, Use: AlertsLog | AlertsJSON | ArchivesJSON, Buffer: 20}, evening)
+			free := fill(t, j, folder)
+			time.AfterFunc(5*time.Minute, func() {
+				if err := j.Failure(); err == nil || !strings.Contains(err.Error(), "no space left") {
+					t.Errorf("%s: the failure is %v", folder, err)
+				}
+				free()
+			})
+			var b Batch
+			for range 20 {
+				alert(&b, "x")
+				j.Append(&b)
+			}
+			closeJournal(t, j)
+			if got := j.Stats(); got != (Stats{Alerts: 20, Archives: 20}) || j.Failure() != nil {
+				t.Errorf("%s: %+v, %v", folder, got, j.Failure())
+			}
+		})
+	}
+}
+
+// No byte reaches a file before it is committed, not even at a rotation.
+func TestCommit_PrecedesWrites(t *testing.T) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		var failing atomic.Bool
+		committed := map[string]string{}
+		j := open(t, Options{Dir: dir, Use: AlertsLog, Commit: func(_ []spool.Ticket, changes []byte, outputs []spool.Output) error {
+			if failing.Load() {
+				return os.ErrPermission
+			}
+			committed["changes"] += string(changes)
+			for _, o := range outputs {
+				if text, err := os.ReadFile(o.Path); err != nil || int64(len(text)) != o.Offset {
+					t.Errorf("%s has %q before the commit at %d: %v", o.Path, text, o.Offset, err)
+				}
+				committed[filepath.Base(o.Path)] += string(o.Data)
+			}
+			return nil
+		}}, evening)
+		failing.Store(true)
+		b := Batch{Changes: []byte("1")}
+		alert(&b, "one")
+		j.Append(&b)
+		synctest.Wait()
+		j.Rotate(evening.Add(time.Minute))
+		checkFiles(t, dir, map[string]string{"alerts/alerts.log": ""})
+		if j.Interrupt(); j.Commit() || j.Failure() == nil {
+			t.Error("the failure isn't reported")
+		}
+		failing.Store(false)
+		b.Changes = []byte("2")
+		alert(&b, "two")
+		j.Append(&b)
+		j.Rotate(evening.Add(time.Minute))
+		alert(&b, "three")
+		j.Append(&b)
+		closeJournal(t, j)
+		want := map[string]string{"changes": "12", "ossec-alerts-18.log": "<0>one\n\n<8>two\n\n", "ossec-alerts-19.log": "<0>three\n\n"}
+		if !maps.Equal(committed, want) {
+			t.Errorf("committed %q", committed)
 		}
 	})
 }

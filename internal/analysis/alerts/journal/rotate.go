@@ -91,8 +91,11 @@ func (j *Journal) isDue(f *file, now time.Time) (due, newDay bool) {
 // rotate writes f's buffered data and opens the next file. The caller must run the
 // functions appended to reports after releasing the locks.
 func (j *Journal) rotate(f *file, now time.Time, newDay bool, reports *[]func()) error {
-	for f.written < len(f.writing) || len(f.waiting) > 0 {
-		f.takeWaiting()
+	j.stage()
+	if err := j.commit(); err != nil {
+		return err
+	}
+	if f.written < len(f.writing) {
 		n, err := f.write()
 		*reports = append(*reports, j.account(f, n, err))
 		if err != nil {

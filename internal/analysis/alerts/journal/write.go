@@ -40,16 +40,21 @@ func (j *Journal) flush() (waiting, ok bool) {
 	j.io.Lock()
 	defer j.io.Unlock()
 	deleted := j.deleted()
-	// Swap all buffers under one lock, so that alerts.json never gets ahead of
-	// alerts.log.
 	j.mu.Lock()
 	for i, f := range j.files {
 		if deleted[i] {
 			_ = j.reopen(f) // ignore the error: Rotate tries again and reports it
 		}
-		f.takeWaiting()
 	}
+	j.stage()
 	j.mu.Unlock()
+	err := j.commit()
+	j.mu.Lock()
+	report := j.accountCommit(err)
+	j.mu.Unlock()
+	if report(); err != nil {
+		return true, false
+	}
 	ok = true
 	for _, f := range j.files {
 		if f.written == len(f.writing) {
@@ -64,6 +69,7 @@ func (j *Journal) flush() (waiting, ok bool) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	waiting = j.queued.isDue
 	for _, folder := range j.folders {
 		waiting = waiting || folder.waiting > 0
 	}
@@ -73,35 +79,19 @@ func (j *Journal) flush() (waiting, ok bool) {
 // Flush waits until all alerts appended so far are in their files. If writing fails, it
 // retries until ctx ends.
 func (j *Journal) Flush(ctx context.Context) error {
-	// Wait for two successful flushes in a row. After a failed write, the first flush only
-	// completes that write, and the second one writes the newer records.
-	for good := 0; good < 2; {
+	for {
 		j.flush()
-		j.mu.Lock()
-		err := j.folders[0].err
-		j.mu.Unlock()
-		if good++; err != nil {
-			if good = 0; !lifecycle.Sleep(ctx, retryInterval) {
-				return err
-			}
+		err := j.Failure()
+		if err == nil || !lifecycle.Sleep(ctx, retryInterval) {
+			return err
 		}
-	}
-	return nil
-}
-
-// takeWaiting swaps f's two buffers, so that the waiting data is written next. It does
-// nothing if the previous write is incomplete. The caller holds j.io and j.mu.
-func (f *file) takeWaiting() {
-	if f.written == len(f.writing) {
-		f.writing, f.waiting, f.written = f.waiting, emptied(f.writing), 0
-		f.pending, f.queued = f.queued, records{}
 	}
 }
 
 // write writes the rest of f.writing. Any unwritten part is kept for the next attempt.
 func (f *file) write() (n int, err error) {
 	n, err = f.open.Write(f.writing[f.written:])
-	f.written += n
+	f.written, f.isDirty = f.written+n, true
 	return n, err
 }
 
@@ -122,16 +112,16 @@ func (j *Journal) account(f *file, n int, err error) (report func()) {
 	}
 	switch {
 	case err != nil && folder.failing == nil:
-		folder.failing = f
+		folder.failing, folder.mayDrop = f, folder != j.folders[0] && !j.isDiskOfAlertsFull(f, err)
 		folder.err = fmt.Errorf("write %s: %w", f.link, err)
 		failure := folder.err
 		return func() {
-			j.o.Log.Error("Can't write log files; buffering records in memory. Free disk space or fix the directory's permissions.",
+			j.o.Log.Error("Can't write log files; events wait. Free disk space or fix the directory's permissions.",
 				"folder", folder.name, "err", failure)
 			j.o.Report(folder.name, failure)
 		}
 	case err == nil && (folder.failing == f || folder.failing == nil && folder.dropping):
-		folder.failing, folder.err, folder.dropping = nil, nil, false
+		folder.failing, folder.err, folder.mayDrop, folder.dropping = nil, nil, false, false
 		dropped := folder.dropped
 		return func() {
 			j.o.Log.Info("Log files can be written again.", "folder", folder.name, "dropped", dropped)
@@ -162,6 +152,9 @@ func (j *Journal) writeRest(ctx context.Context) error {
 		}
 		if ok {
 			continue
+		}
+		if j.o.Commit != nil { // the next start writes the committed records, and analyses the other events again
+			return nil
 		}
 		select {
 		case <-time.After(retryInterval):

@@ -8,6 +8,7 @@ import (
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/journal"
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/spool"
 )
 
 const (
@@ -19,6 +20,10 @@ const (
 
 // Worker writes the events of one analysis worker. It is not safe for concurrent use.
 type Worker struct {
+	// Clock, unless zero, takes the place of the events' arrival times when files are
+	// rotated. Events from a backlog would turn that clock back.
+	Clock time.Time
+
 	out   *Output
 	batch journal.Batch
 	first time.Time    // arrival of the first event since the last Flush
@@ -42,10 +47,7 @@ func (o *Output) Worker() *Worker {
 // Write blocks while the log files can't be written and the journal's buffer is full.
 func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 	o := w.out
-	if w.first.IsZero() {
-		w.first = e.Received
-	}
-	w.seen = e.Received
+	w.tick(e)
 	if v.Dropped {
 		o.statistics.CountDropped()
 		return
@@ -75,6 +77,21 @@ func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 	}
 }
 
+func (w *Worker) tick(e *event.Event) {
+	if w.seen = w.Clock; w.seen.IsZero() {
+		w.seen = e.Received
+	}
+	if w.first.IsZero() {
+		w.first = w.seen
+	}
+}
+
+// Finish adds an event's tickets and its changes of the rules' memory to the batch. Call it
+// right before the event's Write, so that all three are committed together.
+func (w *Worker) Finish(tickets []spool.Ticket, changes []byte) {
+	w.batch.Finished, w.batch.Changes = append(w.batch.Finished, tickets...), append(w.batch.Changes, changes...)
+}
+
 // WriteAlert writes and flushes an alert without counting or archiving its event. It is
 // for additional alerts about an event that a node of the cluster has already
 // processed.
@@ -86,7 +103,7 @@ func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
 	if w.out.o.Labels != nil {
 		labels = w.out.o.Labels.Labels(e.AgentID, e.Received)
 	}
-	w.first, w.seen = e.Received, e.Received
+	w.tick(e)
 	w.alert(e, v, labels, 0)
 	w.Flush()
 }
@@ -156,10 +173,9 @@ func (w *Worker) alertExcess(e *event.Event, text string, labels *alert.Labels) 
 // Flush passes the worker's batch to the journal. The records appear in the files a few
 // milliseconds later.
 func (w *Worker) Flush() {
-	if w.first.IsZero() {
-		return
-	}
 	w.out.journal.Append(&w.batch)
-	w.last.Store(w.seen.UnixNano())
-	w.first = time.Time{}
+	if !w.first.IsZero() {
+		w.last.Store(w.seen.UnixNano())
+		w.first = time.Time{}
+	}
 }

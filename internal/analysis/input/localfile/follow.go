@@ -50,6 +50,7 @@ type follower struct {
 	isStarting bool      // no round has ended yet
 	hasRun     bool      // Wazuh or an older release ran here (there are alerts but no positions), so skip old lines
 	isDirty    bool      // the positions differ from the saved ones
+	cannotSave bool      // a save has failed in this round
 	obstacles  []obstacle
 	dirs       map[string]directory // cache of directory listings; see readDir
 	reported   reporter
@@ -81,7 +82,7 @@ func (f *follower) run(ctx context.Context, s *sender) {
 
 // round reads the known files and looks for new ones. It reports whether there is more to read.
 func (f *follower) round(now time.Time) (more bool) {
-	f.now, f.obstacles, f.dirs = now, nil, map[string]directory{}
+	f.now, f.obstacles, f.cannotSave, f.dirs = now, nil, false, map[string]directory{}
 	behind := map[string]bool{}                           // paths with unread lines in an older rotated file; their newer files must wait
 	for i := 0; i < len(f.Files) && f.s.err == nil; i++ { // poll may append files
 		if t := f.Files[i]; t.section != nil && f.poll(t, behind[t.Path]) {
@@ -151,6 +152,10 @@ func (f *follower) drain(t *tail, info fs.FileInfo, mustWait bool) (more bool, e
 	if limit := t.section.MaxSize; t.isBacklog && limit > 0 && info.Size()-t.at.Offset > limit && t.at.isIn(t.file) {
 		f.c.note(t.out, overSize, slog.Int64("bytes", info.Size()-limit-t.at.Offset))
 		t.seek(info.Size() - limit)
+	}
+	if t.source == "" && f.c.o.Spool != nil && !f.cannotSave {
+		f.checkpoint() // the spool can only hold positions of files that positionsFile lists
+		f.cannotSave = f.isDirty
 	}
 	t.isBacklog, t.size, more = false, -1, true
 	for i := 0; i < readsPerRound && more && err == nil; i++ {

@@ -297,11 +297,7 @@ func TestStart_Positions(t *testing.T) {
 
 func TestCheckpoint_WaitsForTheAnalysis(t *testing.T) {
 	r := following(t, "a.log")
-	r.c.o.Flush = func(context.Context) error { return context.Canceled }
 	r.write("a.log", "two\n")
-	r.expect("1:a.log:two")
-	r.stop()
-	r.start()
 	r.c.o.Submit = func(context.Context, []byte) error { return context.Canceled }
 	r.expect()
 	r.stop()

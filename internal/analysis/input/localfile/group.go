@@ -27,7 +27,8 @@ func (s *section) groupTime() time.Duration {
 }
 
 // add sends a line as an event of its own, or appends it to the current multi-line event.
-func (t *tail) add(s *sender, line string, offset int64) {
+// The line starts at offset, and ends at the position after.
+func (t *tail) add(s *sender, line string, offset int64, after position) {
 	g := &t.group
 	switch t.section.Format {
 	case config.FormatAudit:
@@ -36,14 +37,15 @@ func (t *tail) add(s *sender, line string, offset int64) {
 			t.sendGroup(s)
 			g.id = strings.Clone(id)
 		}
-		t.join(s, " ", line, offset)
+		t.join(s, " ", line, offset, after)
 	case config.FormatLines:
-		if t.join(s, " ", line, offset); g.lines == t.section.Lines {
+		if t.join(s, " ", line, offset, after); g.lines == t.section.Lines {
 			t.sendGroup(s)
 		}
 	case config.FormatRegex:
-		t.addByPattern(s, line+"\n", offset)
+		t.addByPattern(s, line+"\n", offset, after)
 	default:
+		t.resumeAt(s, after)
 		s.send(t.section, t.out, line)
 	}
 }
@@ -52,12 +54,12 @@ var lineEnds = map[string]string{"no-replace": "\n", "none": "", "wspace": " ", 
 
 // addByPattern implements add for <multiline_regex>. The pattern is matched against the
 // line including its line end.
-func (t *tail) addByPattern(s *sender, line string, offset int64) {
+func (t *tail) addByPattern(s *sender, line string, offset int64, after position) {
 	g, options, pattern := &t.group, &t.section.Multiline, t.section.multiline
 	if options.Match == "start" && g.lines > 0 && pattern.Match(line) {
 		t.sendGroup(s)
 	}
-	t.join(s, "", line, offset)
+	t.join(s, "", line, offset, after)
 	if options.Match == "end" && pattern.Match(line) || options.Match == "all" && pattern.Match(string(g.text)) {
 		t.sendGroup(s)
 	} else {
@@ -67,7 +69,7 @@ func (t *tail) addByPattern(s *sender, line string, offset int64) {
 
 // join appends a line to the group. If the event would become too long, its earlier lines
 // are sent first.
-func (t *tail) join(s *sender, separator, line string, offset int64) {
+func (t *tail) join(s *sender, separator, line string, offset int64, after position) {
 	g := &t.group
 	if lines := g.lines; len(g.text) > 0 && len(t.out.prefix)+len(g.text)+len(separator)+len(line) > maxMessage {
 		s.c.note(t.out, splitGroup)
@@ -82,6 +84,7 @@ func (t *tail) join(s *sender, separator, line string, offset int64) {
 	}
 	g.text = append(g.text, line...)
 	g.lines++
+	t.resumeAt(s, after)
 }
 
 func (t *tail) sendGroup(s *sender) {

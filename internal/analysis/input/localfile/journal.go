@@ -28,6 +28,8 @@ type cursor struct {
 	Version int    `json:"version"`
 	Cursor  string `json:"cursor"` // cursor of the last entry read; "" before the first
 	Since   int64  `json:"since"`  // where to start without a cursor, in Unix microseconds
+
+	spooled string // cursor of the last entry up to Cursor that became an event
 }
 
 // journal reads systemd's journal through journalctl.
@@ -44,14 +46,19 @@ type journal struct {
 // nil and, unless keepUnknown is set, removes the saved cursor.
 func newJournal(c *Collector, keepUnknown bool) *journal {
 	j := &journal{c: c, sections: slices.DeleteFunc(slices.Clone(c.sections), func(s *section) bool { return s.Format != config.FormatJournal })}
+	spooled := c.spooledPositions()[journalSource]
 	if len(j.sections) == 0 {
 		if !keepUnknown {
 			_ = c.o.Home.Remove(cursorFile) // ignore the error: usually the file doesn't exist
+			j.forget(spooled)
 		}
 		return nil
 	}
 	at := new(cursor)
-	if !c.load(cursorFile, at) {
+	if spooled != "" {
+		at = &cursor{Version: formatVersion, Cursor: spooled, spooled: spooled}
+		j.save(at)
+	} else if !c.load(cursorFile, at) {
 		at = &cursor{Version: formatVersion, Since: c.started.UnixMicro()}
 		if !c.files.hasRun && slices.ContainsFunc(j.sections, func(s *section) bool { return s.ReadsPast }) {
 			at.Since = 0
@@ -63,6 +70,22 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 	return j
 }
 
+// save writes a cursor, and reports whether it could. It replaces the cursor in the spool,
+// unless that may be a later one.
+func (j *journal) save(at *cursor) bool {
+	ok := j.c.save(cursorFile, at)
+	if ok {
+		j.forget(at.spooled)
+	}
+	return ok
+}
+
+func (j *journal) forget(cursor string) {
+	if j.c.o.Spool != nil {
+		j.c.o.Spool.ForgetPosition(journalSource, cursor)
+	}
+}
+
 func (j *journal) run(ctx context.Context, s *sender) {
 	var saver sync.WaitGroup
 	reading, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -72,7 +95,7 @@ func (j *journal) run(ctx context.Context, s *sender) {
 	saver.Go(func() {
 		for goesOn := true; goesOn; {
 			goesOn = lifecycle.Sleep(reading, saveTime)
-			if at := j.at.Load(); at != saved && j.c.flush(s.ctx) && j.c.save(cursorFile, at) {
+			if at := j.at.Load(); at != saved && j.save(at) {
 				saved = at
 			}
 		}
@@ -127,9 +150,14 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 			if isFirst && from.Cursor != "" {
 				j.c.note(j.out, notFound)
 			}
-			isFirst = false
+			isFirst, s.source, s.position = false, journalSource, append(s.position[:0], at...)
+			sent := j.out.events.Load()
 			if j.send(s, entry); s.err == nil {
-				j.at.Store(&cursor{Version: formatVersion, Cursor: strings.Clone(at)})
+				next := &cursor{Version: formatVersion, Cursor: strings.Clone(at), spooled: j.at.Load().spooled}
+				if j.out.events.Load() > sent {
+					next.spooled = next.Cursor
+				}
+				j.at.Store(next)
 			}
 		}
 	}, journalProgram, args...)

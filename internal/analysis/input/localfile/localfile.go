@@ -2,8 +2,8 @@
 // and commands. It replaces wazuh-logcollector (docs/get-logs-in.md#read-this-machines-logs).
 //
 // One goroutine follows all files (follow.go), one the journal, and one runs each command.
-// A position is saved only after the analysis has finished the lines before it. So a crash
-// can repeat lines, but loses none.
+// Positions are saved once a second. In between, each event takes its position into the
+// analysis' spool, so a crash neither loses nor repeats a line.
 package localfile
 
 import (
@@ -13,7 +13,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -38,15 +37,22 @@ type Options struct {
 	Files *config.LocalFiles
 	// Submit passes a message to the analysis. It blocks while the analysis is behind.
 	Submit func(ctx context.Context, message []byte) error
-	// Flush waits until all submitted messages would survive a crash of this process. It is
-	// nil if Submit already guarantees that.
-	Flush    func(ctx context.Context) error
+	// Spool takes the place of Submit. If it is nil, a crash can repeat the last second's lines.
+	Spool    Spool
 	MaxOpen  int // files to keep open, at least 1; the others are opened when they change
 	UID, GID int // owner of the saved positions; -1 keeps the process's user
 	Log      *slog.Logger
 	Previous *Collector       // the stopped Collector that this one replaces; may be nil
 	Health   *status.Board    // may be nil
 	Metrics  *status.Registry // may be nil
+}
+
+// Spool stores events together with the positions in their logs; see spool.Spool.
+type Spool interface {
+	AddAt(ctx context.Context, message []byte, source string, position []byte) error
+	Positions() map[string]string
+	ForgetPosition(source, position string)
+	Sync() error
 }
 
 // Collector reads the logs that the <localfile> sections name.
@@ -62,8 +68,6 @@ type Collector struct {
 	mu       sync.Mutex
 	outlets  map[string]*outlet // by location
 	interval time.Time          // when the current interval of the statistics began
-
-	isReplaced atomic.Bool // see HandOver
 }
 
 // New returns a Collector. It loads the saved read positions; a log without one starts at
@@ -99,11 +103,6 @@ func New(o Options) *Collector {
 	return c
 }
 
-// HandOver announces that the Collector is about to be stopped and replaced, while the
-// analysis goes on. It then saves its positions even if the analysis is behind, so that its
-// successor repeats no line.
-func (c *Collector) HandOver() { c.isReplaced.Store(true) }
-
 // dueTime returns when c would have run the command of a section next, or the zero time.
 func (c *Collector) dueTime(of *section) time.Time {
 	for i := 0; c != nil && i < len(c.sections); i++ {
@@ -114,8 +113,8 @@ func (c *Collector) dueTime(of *section) time.Time {
 	return time.Time{}
 }
 
-// stopTime is how long a stopping collector waits for the analysis to finish the submitted
-// lines, so that their positions can be saved.
+// stopTime is how long a stopping collector waits for the analysis to take the lines that
+// it has read, so that their positions can be saved.
 const stopTime = 3 * time.Second
 
 // Run reads the logs until ctx ends. It returns an error only if the analysis stops first.

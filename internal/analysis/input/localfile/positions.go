@@ -1,13 +1,14 @@
 package localfile
 
 import (
-	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/installation/layout"
@@ -29,6 +30,8 @@ type positions struct {
 	// Hidden maps each scanned location to its unreadable paths; see noteHidden.
 	Hidden map[string][]string `json:"locations"`
 	Files  []*tail             `json:"files"` // a log's rotated files come oldest first
+	// Saves counts the versions of the file. Positions in the spool refer to one version.
+	Saves uint64 `json:"saves,omitempty"`
 }
 
 // newFollower returns a follower that resumes at the saved positions, and saves initial
@@ -39,6 +42,12 @@ func newFollower(c *Collector, keepUnknown bool) *follower {
 	if !c.load(positionsFile, &f.positions) || f.Hidden == nil {
 		_, err := c.o.Home.Lstat(layout.AlertsLog)
 		f.positions, f.hasRun = positions{Version: formatVersion, Scanned: f.now, Hidden: map[string][]string{}}, err == nil
+	}
+	spooled := c.spooledPositions()
+	for i, t := range f.Files {
+		if at, ok := parsePosition(spooled[sourceName(f.Saves, i)]); ok && t != nil {
+			t.Saved = at
+		}
 	}
 	sections := slices.DeleteFunc(slices.Clone(c.sections), func(s *section) bool { return !s.IsFile() })
 	if len(sections) > 0 {
@@ -64,18 +73,68 @@ func newFollower(c *Collector, keepUnknown bool) *follower {
 	for len(f.open) > 0 { // close the files again, because Run may never be called
 		f.close(f.open[0])
 	}
-	f.isDirty = !c.save(positionsFile, &f.positions)
+	f.checkpoint()
 	return f
 }
 
-// checkpoint waits until the analysis has processed all submitted lines, and then saves the
-// read positions.
+// checkpoint saves the read positions. They replace those in the spool.
 func (f *follower) checkpoint() {
-	f.isDirty = !f.c.flush(f.s.ctx) || !f.c.save(positionsFile, &f.positions)
+	if f.s != nil && f.s.err != nil && f.c.o.Spool != nil {
+		return // a read was cut short, and only the spool knows where
+	}
+	next := f.positions
+	next.Saves++
+	next.Files = slices.DeleteFunc(slices.Clone(f.Files), func(t *tail) bool { return t.isDone })
+	if f.isDirty = !f.c.save(positionsFile, &next); f.isDirty {
+		return
+	}
+	f.Saves = next.Saves
+	for i, t := range next.Files {
+		t.source = sourceName(f.Saves, i)
+	}
+	for source, at := range f.c.spooledPositions() {
+		if strings.HasPrefix(source, fileSource) {
+			f.c.o.Spool.ForgetPosition(source, at)
+		}
+	}
 }
 
-func (c *Collector) flush(ctx context.Context) bool {
-	return c.o.Flush == nil || c.o.Flush(ctx) == nil || c.isReplaced.Load()
+// The names of sources in the spool.
+const (
+	fileSource    = "file " // see sourceName
+	journalSource = "journald"
+)
+
+// sourceName returns the name of a tail in the spool, given its index in a version of positionsFile.
+func sourceName(version uint64, index int) string {
+	return fmt.Sprintf("%s%d/%d", fileSource, version, index)
+}
+
+func (c *Collector) spooledPositions() map[string]string {
+	if c.o.Spool == nil {
+		return nil
+	}
+	return c.o.Spool.Positions()
+}
+
+// positionSize is the size of a position in the spool: Offset (8), Sum (4), Sent (4) and
+// InLongLine (1). It is written for each event, so JSON would be too slow.
+const positionSize = 17
+
+func (p position) appendTo(b []byte) []byte {
+	b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(b, uint64(p.Offset)), p.Sum)
+	if b = binary.BigEndian.AppendUint32(b, uint32(p.Sent)); p.InLongLine {
+		return append(b, 1)
+	}
+	return append(b, 0)
+}
+
+func parsePosition(text string) (p position, ok bool) {
+	if len(text) != positionSize {
+		return p, false
+	}
+	b, order := []byte(text), binary.BigEndian
+	return position{Offset: int64(order.Uint64(b)), Sum: order.Uint32(b[8:]), Sent: int(order.Uint32(b[12:])), InLongLine: b[16] == 1}, true
 }
 
 // load reads saved positions, and reports whether there are any.
@@ -103,6 +162,9 @@ func (c *Collector) load(name string, into any) bool {
 // save writes positions, and reports whether it could.
 func (c *Collector) save(name string, value any) bool {
 	text, err := json.Marshal(value)
+	if err == nil && c.o.Spool != nil {
+		err = c.o.Spool.Sync() // a position must not outlive the events before it in a power failure
+	}
 	if err == nil {
 		err = atomicfile.Write(c.o.Home, name, text, atomicfile.Options{Mode: 0o640, UID: c.o.UID, GID: c.o.GID, Sync: true})
 	}

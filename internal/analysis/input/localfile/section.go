@@ -103,6 +103,11 @@ type sender struct {
 	ctx     context.Context // ends stopTime after Run's context
 	err     error           // set once the analysis stops accepting events; nothing is sent afterwards
 	message []byte
+
+	// source and position say where reading must go on after the next event. source is "" if
+	// the event has no position.
+	source   string
+	position []byte
 }
 
 // send submits an event unless it is blank or the section filters it out.
@@ -127,7 +132,7 @@ func (s *sender) send(from *section, o *outlet, text string) {
 		s.message = s.message[:maxMessage]
 		s.c.note(o, tooLong)
 	}
-	switch err := s.c.o.Submit(s.ctx, s.message); {
+	switch err := s.submit(); {
 	case err == nil:
 		o.events.Add(1)
 		o.bytes.Add(int64(len(text) + 1))
@@ -139,9 +144,17 @@ func (s *sender) send(from *section, o *outlet, text string) {
 	}
 }
 
+func (s *sender) submit() error {
+	if s.c.o.Spool == nil {
+		return s.c.o.Submit(s.ctx, s.message)
+	}
+	return s.c.o.Spool.AddAt(s.ctx, s.message, s.source, s.position)
+}
+
 // announce submits a status event such as "File size reduced", in wazuh-logcollector's
 // wording so that existing rules match it.
 func (s *sender) announce(what, path string) {
+	s.source = ""
 	s.send(&section{LocalFile: &config.LocalFile{}}, newOutlet("logcollector"), "ossec: "+what+": '"+path+"'.")
 }
 

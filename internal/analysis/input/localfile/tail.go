@@ -68,6 +68,7 @@ type tail struct {
 	file    *os.File // nil while it is closed
 	form    *form    // nil until it has been detected
 	at      position // start of the next line; ahead of Saved while lines wait in group
+	source  string   // its name in the spool; "" until it has been saved
 	group   group
 	partial string    // the last line, while it has no line end
 	size    int64     // file size when it was last read to its end; -1 if it must be read
@@ -170,7 +171,7 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 		return false, nil
 	}
 	more = n == before+readBytes
-	used := t.split(s, string(buffer[before:n]), more)
+	used := t.split(s, buffer[:n], before, more)
 	if s.err != nil {
 		return false, nil //nolint:nilerr // the saved position is unchanged, so the next start reads these lines again
 	}
@@ -185,10 +186,17 @@ func (t *tail) read(s *sender, buffer []byte) (more bool, err error) {
 	return more, nil
 }
 
-// split splits text into lines, hands them to the sender and returns the number of bytes
-// consumed. text starts at position t.at in the file. isFull means that the read filled the
+// resumeAt tells the sender where reading must go on if its next event is the last before a crash.
+func (t *tail) resumeAt(s *sender, p position) {
+	s.source, s.position = t.source, p.appendTo(s.position[:0])
+}
+
+// split splits data into lines, hands them to the sender and returns the number of bytes
+// consumed. data[before] is at position t.at in the file. isFull means that the read filled the
 // buffer (readBytes).
-func (t *tail) split(s *sender, text string, isFull bool) (used int) {
+func (t *tail) split(s *sender, data []byte, before int, isFull bool) (used int) {
+	text := string(data[before:])
+	t.resumeAt(s, positionAfter(data[:before], t.at.Offset))
 	for t.partial = ""; used < len(text) && s.err == nil; {
 		rest := text[used:]
 		// Skip a run of NULs. It appears when a log is truncated while a program has it
@@ -212,9 +220,12 @@ func (t *tail) split(s *sender, text string, isFull bool) (used int) {
 		if isLong {
 			end, length = len(rest), len(rest)
 		}
+		after := positionAfter(data[:before+used+length], t.at.Offset+int64(used+length))
+		after.InLongLine = isLong
 		if line := t.form.decode(rest[:end]); !t.at.InLongLine && (t.at.Sent == 0 || t.at.Sent != len(line)) {
-			t.add(s, s.withoutNUL(t.out, line), t.at.Offset+int64(used))
+			t.add(s, s.withoutNUL(t.out, line), t.at.Offset+int64(used), after)
 		}
+		t.resumeAt(s, after)
 		t.at.InLongLine, t.at.Sent = isLong, 0
 		used += length
 	}
@@ -226,6 +237,7 @@ func (t *tail) split(s *sender, text string, isFull bool) (used int) {
 func (t *tail) sendWaiting(s *sender, now time.Time) {
 	idle := now.Sub(t.active)
 	if limit := t.section.groupTime(); t.group.lines > 0 && (t.isDone || limit > 0 && idle >= limit) {
+		t.resumeAt(s, t.at)
 		t.sendGroup(s)
 	}
 	// Send a last line that has waited too long for its line end. Keep the position before
@@ -233,8 +245,11 @@ func (t *tail) sendWaiting(s *sender, now time.Time) {
 	if t.partial != "" && len(t.partial) != t.at.Sent && (t.isDone || idle >= unfinishedTime) {
 		if t.isDone || t.section.Format != config.FormatJSON || isObject(t.partial) {
 			s.c.note(t.out, unfinished, slog.Int64("offset", t.at.Offset))
-			s.send(t.section, t.out, s.withoutNUL(t.out, t.partial))
 			t.at.Sent = len(t.partial)
+			if t.resumeAt(s, t.at); t.group.lines > 0 {
+				s.source = "" // the lines of the group haven't been sent
+			}
+			s.send(t.section, t.out, s.withoutNUL(t.out, t.partial))
 		}
 	}
 	if t.group.lines == 0 && s.err == nil {

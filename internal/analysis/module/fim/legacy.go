@@ -129,8 +129,11 @@ func (d *Decoder) readLegacyAudit(rest string, r *report) bool {
 // load reads a file's row. The reply is empty or "SUM!CHANGES:DATE".
 func (d *Decoder) load(ctx context.Context, e *event.Event, path string) (record, error) {
 	text, err := d.query(ctx, d.request(e, "load ", path))
-	if err != nil || text == "" {
+	if err != nil {
 		return record{}, err
+	}
+	if text = e.Settle("file", text); text == "" {
+		return record{}, nil
 	}
 	r := record{exists: true}
 	if i := strings.LastIndexByte(text, '!'); i >= 0 {

@@ -74,7 +74,8 @@ func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err e
 	if err := d.load(); err != nil {
 		return true, err
 	}
-	if old, known := d.ports[address]; known {
+	old, known := d.ports[address]
+	if old, known = e.SettleFound("ports", old, known); known {
 		if old == ports {
 			return false, nil
 		}

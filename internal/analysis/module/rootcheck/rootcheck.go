@@ -32,7 +32,7 @@ func New(env module.Env) *Decoder {
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
 	request := "agent " + e.AgentID + " rootcheck save " + strconv.FormatInt(e.Received.Unix(), 10) + " " + e.Log
 	answer, err := d.db.Query(ctx, e.Shorten(request, maxRequest, event.CutValue))
-	e.Decoder, e.FirstSeen = &d.info, answer == "ok 2" || err != nil
+	e.Decoder, e.FirstSeen = &d.info, e.Settle("rootcheck", answer) == "ok 2" || err != nil
 	if title, ok := titleOf(e.Log); ok {
 		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: "title", Value: title})
 	}

@@ -79,9 +79,9 @@ func (d *Decoder) check(ctx context.Context, e *event.Event, message cjson.Value
 	if err != nil {
 		return err
 	}
-	if c.result != previous {
+	if previous, hadResult := e.SettleFound("check", previous, known); c.result != previous {
 		c.addFields(e)
-		if known {
+		if hadResult {
 			module.AddField(e, "sca.check.previous_result", previous)
 		}
 	}

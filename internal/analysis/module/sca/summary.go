@@ -62,7 +62,7 @@ func (d *Decoder) summary(ctx context.Context, e *event.Event, message cjson.Val
 	if err != nil {
 		return err
 	}
-	if previous != s.hash && !s.first || s.forceAlert {
+	if e.Settle("scan", previous) != s.hash && !s.first || s.forceAlert {
 		s.addFields(e)
 	}
 	if err := d.saveScan(ctx, e.AgentID, &s, known); err != nil {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"time"
 
 	"testudo/internal/analysis/event"
@@ -20,7 +21,23 @@ func (w *Worker) share() {
 	k.sighting.Event = w.event
 	k.record = k.sighting.appendTo(k.record[:0])
 	k.sighting, k.isSighted = sighting{Counts: k.sighting.Counts[:0]}, false
-	w.engine.options.Share(k.record)
+	if w.changes == nil {
+		w.engine.options.Share(k.record)
+	} else {
+		k.held = append(k.held, slices.Clone(k.record))
+	}
+}
+
+// HasSightings reports whether the worker holds events for Options.Share. A worker that is a
+// part of a [Memory] holds them until ShareSightings is called.
+func (w *Worker) HasSightings() bool { return len(w.counter.held) > 0 }
+
+// ShareSightings passes the held events to Options.Share.
+func (w *Worker) ShareSightings() {
+	for _, record := range w.counter.held {
+		w.engine.options.Share(record)
+	}
+	w.counter.held = nil
 }
 
 // Correlator counts the events of all nodes for the rules in ClusterGroup. Each node

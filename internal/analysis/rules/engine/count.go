@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"hash/maphash"
 	"strings"
 	"sync/atomic"
 
@@ -24,6 +23,7 @@ type counter struct {
 	sighting  sighting
 	isSighted bool // a cluster-wide rule counts the event, so send it to the Correlator
 	record    []byte
+	held      [][]byte // see HasSightings
 }
 
 // place returns the bucket in which a frequency rule counts the current event. It
@@ -32,17 +32,17 @@ func (w *Worker) place(c *rule.Counts) (frequency.Place, bool) {
 	seed := w.engine.memories.seed
 	p := frequency.Place{Rule: &w.rules.frequencies[c.Rule.Index].Rule, Key: 1}
 	if !c.Global {
-		p.Key = frequency.Mix(p.Key, maphash.String(seed, w.event.AgentID))
+		p.Key = frequency.Mix(p.Key, hashText(seed, w.event.AgentID))
 	}
 	if c.Regex {
-		p.Key = frequency.Mix(p.Key, maphash.String(seed, w.category()))
+		p.Key = frequency.Mix(p.Key, hashText(seed, w.category()))
 	}
 	for _, s := range c.Same {
 		text, ok := w.text(s)
 		if !ok {
 			return p, false
 		}
-		p.Key = frequency.Mix(p.Key, maphash.String(seed, text))
+		p.Key = frequency.Mix(p.Key, hashText(seed, text))
 	}
 	from := len(w.counter.values)
 	w.counter.values = w.differing(w.counter.values, c)
@@ -58,7 +58,7 @@ func (w *Worker) differing(values []uint64, c *rule.Counts) []uint64 {
 	for _, s := range c.Different {
 		value := uint64(0)
 		if text, ok := w.text(s); ok {
-			value = maphash.String(w.engine.memories.seed, text) | 1
+			value = hashText(w.engine.memories.seed, text) | 1
 		}
 		values = append(values, value)
 	}
@@ -113,6 +113,7 @@ func (w *Worker) restart(c *rule.Counts, newest *frequency.Event) {
 	w.mark = c.Rule.Level
 	if c.Earlier > 0 && newest != nil {
 		newest.Mark.Store(int32(w.mark))
+		w.changes.mark(newest.ID, w.mark)
 	}
 }
 
@@ -142,11 +143,17 @@ func (w *Worker) remember(r *rule.Rule) {
 	if len(k.own)+len(k.global) == 0 {
 		return
 	}
-	e := frequency.Event{Time: w.now, Text: strings.Clone(w.event.Full), Mark: new(atomic.Int32)}
+	e := frequency.Event{Time: w.now, Text: strings.Clone(w.event.Full), Mark: new(atomic.Int32), Sender: senderHash(w.event.AgentID)}
 	e.Mark.Store(int32(w.mark))
+	if len(k.global) > 0 {
+		w.lockGlobal() // before the id is drawn, so that ids follow the order in the shared store
+	}
+	e.ID = w.engine.memories.lastID.Add(1)
 	w.memory.Add(e, k.own)
+	w.changes.event(w.store(), e, k.own)
 	if len(k.global) > 0 {
 		w.lockGlobal().Add(e, k.global)
+		w.changes.event(sharedStore, e, k.global)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
@@ -63,25 +64,29 @@ func (l *lastLogs) close() {
 	}
 }
 
-// replace stores the log for a host and rule. It returns the previous log and whether
-// there was one.
-func (l *lastLogs) replace(host string, id int, log string) (before string, found bool, err error) {
-	if len(log) > maxLastLog {
+// replace stores an event's log for its host and a rule. It returns the previous log and
+// whether there was one.
+func (l *lastLogs) replace(e *event.Event, id int) (before string, found bool, err error) {
+	if len(e.Log) > maxLastLog {
 		return "", false, errLongLog
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	name := layout.DiffDir + "/" + directory(host) + "/" + strconv.Itoa(id)
-	if before, found, err = l.read(name); err != nil || found && before == log {
-		return before, found, err
+	name := layout.DiffDir + "/" + directory(e.Hostname) + "/" + strconv.Itoa(id)
+	stored, isStored, err := l.read(name)
+	if err != nil {
+		return "", false, err
 	}
-	if !found {
+	if before, found = e.SettleFound("diff", stored, isStored); isStored && stored == e.Log {
+		return before, found, nil
+	}
+	if !isStored {
 		if l.count >= maxLastLogs {
 			return "", false, errManyLogs
 		}
 		l.count++
 	}
-	return before, found, l.write(name, log)
+	return before, found, l.write(name, e.Log)
 }
 
 func (l *lastLogs) read(name string) (string, bool, error) {
@@ -128,7 +133,7 @@ func directory(host string) string {
 // differs stores the event's log and reports whether it differs from the previous log
 // of the same host and rule. It returns false for the first log.
 func (w *Worker) differs(r *rule.Rule) bool {
-	before, found, err := w.engine.logs.replace(w.event.Hostname, r.ID, w.event.Log)
+	before, found, err := w.engine.logs.replace(w.event, r.ID)
 	if err != nil {
 		w.engine.report("Can't compare a log with the last one of its host; check_diff may miss the change", err)
 	}

@@ -1,10 +1,13 @@
 package engine
 
 import (
-	"hash/maphash"
+	"encoding/binary"
+	"math/bits"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/analysis/rules/frequency"
@@ -26,8 +29,11 @@ const (
 // events. Each [Worker] has its own store. All workers also share one global store, which
 // serves rules with global_frequency and the events of agent 000.
 type memories struct {
-	seed  maphash.Seed // seed of all hashes kept in the event stores
-	limit int64        // size limit of each event store, in bytes
+	seed  uint64 // secret seed of all hashes kept in the event stores
+	limit int64  // size limit of each event store, in bytes
+
+	backlog atomic.Int64  // see Engine.SetBacklog; in seconds
+	lastID  atomic.Uint64 // of the latest stored event
 
 	globalMu sync.Mutex
 	global   *frequency.Memory
@@ -37,7 +43,7 @@ type memories struct {
 }
 
 func newMemories(limit int64) *memories {
-	m := &memories{seed: maphash.MakeSeed(), limit: limit}
+	m := &memories{seed: rand.Uint64(), limit: limit}
 	m.global = m.add(workerLateness)
 	return m
 }
@@ -45,9 +51,28 @@ func newMemories(limit int64) *memories {
 func (m *memories) add(lateness time.Duration) *frequency.Memory {
 	m.allMu.Lock()
 	defer m.allMu.Unlock()
-	m.all = append(m.all, frequency.New(m.limit, lateness))
-	return m.all[len(m.all)-1]
+	added := frequency.New(m.limit, lateness)
+	added.Backlog, m.all = &m.backlog, append(m.all, added)
+	return added
 }
+
+// hashText returns a hash of text that can't be predicted without the seed. Package maphash
+// won't do, because its seeds can't be saved.
+func hashText(seed uint64, text string) uint64 {
+	hash := seed ^ uint64(len(text))
+	for {
+		var word [8]byte
+		n := copy(word[:], text)
+		high, low := bits.Mul64(hash^binary.LittleEndian.Uint64(word[:]), bits.RotateLeft64(seed, 32)|1<<63|1)
+		if hash, text = high^low, text[n:]; n < len(word) {
+			return hash
+		}
+	}
+}
+
+// SetBacklog tells the engine how long ago the oldest event arrived that still waits for a
+// worker. The engine remembers events that much longer.
+func (e *Engine) SetBacklog(age time.Duration) { e.memories.backlog.Store(int64(age / time.Second)) }
 
 // MemoryUsage reports how full each store of recent events for frequency rules is. The
 // stores are always listed in the same order.
@@ -103,12 +128,12 @@ func (all frequencies) update(m *frequency.Memory) {
 // the fields it compares. After a change of ruleset, a rule keeps its remembered events
 // only if this hash is unchanged. Its frequency and timeframe may change freely.
 func (m *memories) identify(t *rule.Tree, counts *rule.Counts) uint64 {
-	hash := frequency.Mix(maphash.String(m.seed, counts.Of), uint64(counts.Rule.ID))
+	hash := frequency.Mix(hashText(m.seed, counts.Of), uint64(counts.Rule.ID))
 	for _, subjects := range [][]rule.Subject{counts.Same, counts.Different} {
 		hash = frequency.Mix(hash, uint64(len(subjects)))
 		for _, s := range subjects {
 			if s >= rule.FirstDynamic {
-				hash = frequency.Mix(hash, maphash.String(m.seed, t.Subjects[s-rule.FirstDynamic]))
+				hash = frequency.Mix(hash, hashText(m.seed, t.Subjects[s-rule.FirstDynamic]))
 				continue
 			}
 			hash = frequency.Mix(hash, uint64(s))

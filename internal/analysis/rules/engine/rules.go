@@ -30,6 +30,8 @@ type rules struct {
 type tally struct {
 	hits     atomic.Uint32 // times the rule has fired since the last ResetHits
 	ignoring atomic.Int64  // Unix time at which the "ignore" period began; 0 if it never did
+
+	ignoringLate atomic.Int64 // the same for events from a backlog that is older than that
 }
 
 // removed is a rule from an earlier ruleset that the current one lacks. Engine.Hits

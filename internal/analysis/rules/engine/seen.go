@@ -105,16 +105,17 @@ func (s *seen) close() error {
 // add stores a key and reports whether it is new. The flag ids means that the event's
 // decoder has type "ids" (intrusion detection). Such a key is first passed through
 // shorten, so that similar keys count as one.
-func (s *seen) add(key string, ids bool) (bool, error) {
+func (s *seen) add(e *event.Event, key string, ids bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.has(key) {
-		return false, nil
+	if ids && !s.has(key) {
+		key = s.shorten(key)
+	}
+	isKnown := s.has(key)
+	if _, wasKnown := e.SettleFound("fts", "", isKnown); isKnown {
+		return !wasKnown, nil
 	}
 	if ids {
-		if key = s.shorten(key); s.has(key) {
-			return false, nil
-		}
 		s.alike = append(s.alike[max(0, len(s.alike)+1-s.recent):], key)
 	}
 	var err error
@@ -178,7 +179,7 @@ func (w *Worker) firstSeen() bool {
 	if d == nil || d.FTS == nil {
 		return w.event.FirstSeen
 	}
-	isNew, err := w.engine.seen.add(w.key(d), d.Type == "ids")
+	isNew, err := w.engine.seen.add(w.event, w.key(d), d.Type == "ids")
 	if err != nil {
 		w.engine.report("Can't save a first-time-seen key; if_fts rules will fire for it again after a restart", err)
 	}

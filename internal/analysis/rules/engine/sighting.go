@@ -106,6 +106,8 @@ func (w *recordWriter) flag(set bool) bool {
 	return set
 }
 
+func (w *recordWriter) hash(h uint64) { *w = binary.LittleEndian.AppendUint64(*w, h) }
+
 func (w *recordWriter) texts(texts ...string) {
 	for _, text := range texts {
 		w.number(len(text))
@@ -128,6 +130,15 @@ func (r *recordReader) number() int {
 	}
 	r.rest = r.rest[size:]
 	return int(n)
+}
+
+func (r *recordReader) hash() (h uint64) {
+	if len(r.rest) < 8 {
+		r.rest, r.err = nil, errSighting
+		return 0
+	}
+	h, r.rest = binary.LittleEndian.Uint64(r.rest), r.rest[8:]
+	return h
 }
 
 func (r *recordReader) flag() bool { return r.number() != 0 }

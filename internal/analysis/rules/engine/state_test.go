@@ -110,14 +110,14 @@ func TestSeen_IsBounded(t *testing.T) {
 	defer s.close()
 	s.limit = 100
 	for i := range 2*s.limit + 10 {
-		if isNew, err := s.add(fmt.Sprint("key ", i), false); !isNew || err != nil {
+		if isNew, err := s.add(new(event.Event), fmt.Sprint("key ", i), false); !isNew || err != nil {
 			t.Fatalf("key %d: %t, %v", i, isNew, err)
 		}
 	}
 	if n := len(s.keys) + len(s.old); n != s.limit+10 {
 		t.Errorf("%d keys are known", n)
 	}
-	if isNew, _ := s.add(fmt.Sprint("key ", s.limit+1), false); isNew {
+	if isNew, _ := s.add(new(event.Event), fmt.Sprint("key ", s.limit+1), false); isNew {
 		t.Error("a recent key is forgotten")
 	}
 }
@@ -129,7 +129,7 @@ func TestSeen_ShortensKeysOfIntrusionDetectors(t *testing.T) {
 	}
 	got := ""
 	for i := range 6 {
-		isNew, _ := s.add(fmt.Sprint("snort alert from 10.0.0.", i), true)
+		isNew, _ := s.add(new(event.Event), fmt.Sprint("snort alert from 10.0.0.", i), true)
 		got += fmt.Sprint(isNew, " ")
 	}
 	if got != "true true true true false false " {

@@ -49,8 +49,17 @@ func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 // ignored reports whether the rule's "ignore" attribute still suppresses it after it
 // last fired. If it doesn't, the rule is about to fire, so a new ignore period begins.
 func (w *Worker) ignored(r *rule.Rule) bool {
-	began := &w.rules.tallies[r.Index].ignoring
+	t := w.rules.tallies[r.Index]
+	began := &t.ignoring
 	since := began.Load()
+	if late := since - w.now - int64(workerLateness.Seconds()); late > 0 && late <= w.engine.memories.backlog.Load() {
+		// The event has waited in a backlog since before the period began.
+		began = &t.ignoringLate
+		if since = began.Load(); since-w.now >= r.Ignore {
+			began.CompareAndSwap(since, 0)
+			since = 0
+		}
+	}
 	if since != 0 && w.now-since < r.Ignore {
 		return true
 	}
@@ -58,7 +67,11 @@ func (w *Worker) ignored(r *rule.Rule) bool {
 		began.Store(0) // like Wazuh's logtest: the next match, not this one, starts a new period
 		return false
 	}
-	return !began.CompareAndSwap(since, w.now) // if another worker has just started the period, suppress this event
+	if !began.CompareAndSwap(since, w.now) {
+		return true // another worker has just started the period
+	}
+	w.changes.ignoring(r.ID, t)
+	return false
 }
 
 // describe returns the rule's description with the event's fields substituted. If the

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"time"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
@@ -18,6 +19,7 @@ type Worker struct {
 	accumulator *decoder.Accumulator
 	memory      *frequency.Memory // recent events of the worker's agents
 	forCluster  bool              // set in a Correlator's worker, which stores the events of all agents
+	changes     *changes          // nil until Engine.Restore
 
 	// Trace, if set, receives a line for each step through the rules: "Trying rule: ID
 	// - TEXT", "*Rule ID matched", "*Trying child rules".
@@ -84,13 +86,17 @@ func (w *Worker) accumulate(e *event.Event) {
 	if e.Decoder == nil || !e.Decoder.Accumulate {
 		return
 	}
-	a := w.accumulator
+	a, store := w.accumulator, ownStore
 	if e.AgentID == event.NodeID {
 		w.engine.accumulatorMu.Lock()
 		defer w.engine.accumulatorMu.Unlock()
-		a = w.engine.accumulator
+		a, store = w.engine.accumulator, sharedStore
 	}
-	a.Complete(e)
+	a.Backlog = time.Duration(w.engine.memories.backlog.Load()) * time.Second
+	if entry := a.Complete(e); entry != nil {
+		entry.Sender = senderHash(e.AgentID)
+		w.changes.accumulated(store, entry)
+	}
 }
 
 // Evaluate applies the rules to an event that is already decoded. It scans the log for

@@ -8,7 +8,15 @@ import "slices"
 const maxAhead = 3600
 
 func (m *Memory) hasExpired(w *window, time, now int64) bool {
-	return now-time > w.timeframe+m.lateness || time-now > w.timeframe+maxAhead
+	kept := w.timeframe + m.backlog()
+	return now-time > kept+m.lateness || time-now > kept+maxAhead
+}
+
+func (m *Memory) backlog() int64 {
+	if m.Backlog == nil {
+		return 0
+	}
+	return m.Backlog.Load()
 }
 
 // sweep drops the chains whose events have all expired.

@@ -10,6 +10,7 @@
 package frequency
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,10 @@ type Event struct {
 	Time int64 // arrival time in Unix seconds
 	Text string
 
+	// ID and Sender only serve to save and restore the event. IDs grow in the order of Add.
+	ID     uint64
+	Sender uint32
+
 	// Mark makes counting start afresh after an alert. When a frequency rule fires, its
 	// level is stored here, both for the event that triggered it and for the newest
 	// earlier event that it counted. Rules of that level or lower then count only newer
@@ -47,6 +52,10 @@ type Place struct {
 // Memory stores the events that frequency rules count, up to a size limit in bytes.
 // Only its Usage method is safe for concurrent use.
 type Memory struct {
+	// Backlog, if set, is the age in seconds of the oldest event that hasn't been analysed
+	// yet. Events are kept that much longer, so that the late events can still count them.
+	Backlog *atomic.Int64
+
 	limit    int64
 	lateness int64              // seconds for which events are kept beyond their timeframe
 	windows  map[uint64]*window // each rule's chains, keyed by Rule.Identity
@@ -79,7 +88,7 @@ func (m *Memory) Add(e Event, places []Place) {
 	if len(places) == 0 {
 		return
 	}
-	if e.Time != m.swept {
+	if e.Time > m.swept || e.Time < m.swept-m.lateness-m.backlog() { // the latter if the clock was set back
 		m.sweep(e.Time)
 	}
 	r := &record{Event: e, chains: len(places)}
@@ -91,6 +100,32 @@ func (m *Memory) Add(e Event, places []Place) {
 		m.evict()
 	}
 	m.published.Store(m.bytes)
+}
+
+// All calls yield with each stored event and its places, in the order of their IDs. The
+// places' rules have only their Identity. Passing the results to Add restores the memory.
+func (m *Memory) All(yield func(Event, []Place)) {
+	type member struct {
+		*record
+		place Place
+	}
+	var members []member
+	for identity, w := range m.windows {
+		rule := &Rule{Identity: identity}
+		for _, c := range w.chains {
+			for i, e := range c.entries {
+				members = append(members, member{e.record, Place{rule, c.key, c.valuesAt(i), int(e.times)}})
+			}
+		}
+	}
+	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.ID, b.ID) })
+	var places []Place
+	for i, e := range members {
+		if places = append(places, e.place); i+1 == len(members) || members[i+1].record != e.record {
+			yield(e.Event, places)
+			places = places[:0]
+		}
+	}
 }
 
 // link appends a record to the chain that p identifies.

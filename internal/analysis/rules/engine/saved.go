@@ -1,0 +1,258 @@
+package engine
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/analysis/rules/decoder"
+	"testudo/internal/analysis/rules/frequency"
+)
+
+// This file saves and restores what the engine remembers: the events of frequency rules,
+// "ignore" periods and accumulated fields. A snapshot and a worker's changes are sequences of
+// the same records (docs/internals/spool.md).
+
+// The kinds of records.
+const (
+	seedChange = iota
+	eventChange
+	markChange
+	ignoreChange
+	accumulatedChange
+)
+
+// The stores to which a record can belong.
+const (
+	ownStore     = iota // that of the worker of the event's agent
+	sharedStore         // that of all workers
+	clusterStore        // the Correlator's
+)
+
+func (w *Worker) store() int {
+	if w.forCluster {
+		return clusterStore
+	}
+	return ownStore
+}
+
+func senderHash[Text string | []byte](agent Text) (hash uint32) {
+	for i := range len(agent) {
+		hash = hash*31 + uint32(agent[i])
+	}
+	return hash
+}
+
+// WorkerOf returns the index of the worker that must get the events of an agent or a device.
+func WorkerOf[Text string | []byte](agent Text, workers int) int {
+	return int(senderHash(agent) % uint32(workers))
+}
+
+// changes collects records. A nil *changes ignores them.
+type changes struct{ recordWriter }
+
+// begin writes the first numbers of a record, and reports whether c collects records.
+func (c *changes) begin(numbers ...int) bool {
+	if c != nil {
+		for _, n := range numbers {
+			c.number(n)
+		}
+	}
+	return c != nil
+}
+
+func (c *changes) event(store int, e frequency.Event, places []frequency.Place) {
+	if len(places) == 0 || !c.begin(eventChange, store, int(e.Sender), int(e.ID), int(e.Time), int(e.Mark.Load()), len(places)) {
+		return
+	}
+	for _, p := range places {
+		c.hash(p.Rule.Identity)
+		c.hash(p.Key)
+		c.begin(p.Times, len(p.Values))
+		for _, value := range p.Values {
+			c.hash(value)
+		}
+	}
+	c.texts(e.Text)
+}
+
+func (c *changes) mark(id uint64, level int) { c.begin(markChange, int(id), level) }
+
+func (c *changes) ignoring(rule int, t *tally) {
+	c.begin(ignoreChange, rule, int(t.ignoring.Load()), int(t.ignoringLate.Load()))
+}
+
+func (c *changes) accumulated(store int, a *decoder.Accumulated) {
+	if c.begin(accumulatedChange, store, int(a.Sender), int(a.Last.UnixNano())) {
+		c.texts(a.Key)
+		c.texts(a.Values[:]...)
+	}
+}
+
+// Changes returns the records of what the worker has remembered since the last call. They are
+// valid until the next event. It returns nil unless the worker is a part of a [Memory].
+func (w *Worker) Changes() (records []byte) {
+	if w.changes != nil {
+		records, w.changes.recordWriter = w.changes.recordWriter, w.changes.recordWriter[:0]
+	}
+	return records
+}
+
+// Changes is like [Worker.Changes].
+func (c *Correlator) Changes() []byte { return c.worker.Changes() }
+
+// Memory saves and restores what an engine and its workers remember. No worker may analyse an
+// event during a call of its methods.
+type Memory struct {
+	engine  *Engine
+	workers []*Worker // in the order of WorkerOf
+	cluster *Worker   // may be nil
+}
+
+// Memory makes the workers collect their changes, and returns their memory. The correlator may be nil.
+func (e *Engine) Memory(workers []*Worker, correlator *Correlator) *Memory {
+	m := &Memory{engine: e, workers: workers}
+	for _, w := range workers {
+		w.changes = new(changes)
+	}
+	if correlator != nil {
+		m.cluster, correlator.worker.changes = correlator.worker, new(changes)
+	}
+	return m
+}
+
+// Snapshot returns the records from which Restore rebuilds the memory.
+func (m *Memory) Snapshot() []byte {
+	c, e := new(changes), m.engine
+	c.begin(seedChange)
+	c.hash(e.memories.seed)
+	save := func(store int, events *frequency.Memory, fields *decoder.Accumulator) {
+		events.All(func(e frequency.Event, places []frequency.Place) { c.event(store, e, places) })
+		fields.All(func(a *decoder.Accumulated) { c.accumulated(store, a) })
+	}
+	for _, w := range append(slices.Clip(m.workers), m.cluster) {
+		if w != nil {
+			save(w.store(), w.memory, w.accumulator)
+		}
+	}
+	e.memories.globalMu.Lock() // Engine.Use may run
+	defer e.memories.globalMu.Unlock()
+	save(sharedStore, e.memories.global, e.accumulator)
+	rules := e.rules.Load()
+	for i, r := range rules.tree.Rules {
+		if r.Ignore > 0 {
+			c.ignoring(r.ID, rules.tallies[i])
+		}
+	}
+	return c.recordWriter
+}
+
+// Restore rebuilds the memory before the first event. load must call its argument with a
+// snapshot, and then with the later changes in order. The number of workers and the ruleset
+// may differ from those at the time of the snapshot.
+func (m *Memory) Restore(load func(apply func(records []byte) error) error) error {
+	backlog := &m.engine.memories.backlog
+	defer backlog.Store(backlog.Swap(math.MaxInt32)) // expire nothing, because the records aren't in the order of time
+	r := restorer{Memory: m, marks: map[int]*atomic.Int32{}}
+	return load(r.apply)
+}
+
+type restorer struct {
+	*Memory
+	recordReader
+	rules  map[uint64]*frequency.Rule // by Identity
+	marks  map[int]*atomic.Int32      // by the event's id
+	places []frequency.Place
+}
+
+var errChange = errors.New("unknown record")
+
+func (r *restorer) apply(records []byte) error {
+	for r.rest = records; len(r.rest) > 0; {
+		switch r.number() {
+		case seedChange:
+			r.useSeed(r.hash())
+		case eventChange:
+			r.event()
+		case markChange:
+			r.mark(r.number(), r.number())
+		case ignoreChange:
+			rules := r.engine.rules.Load()
+			if rule, since, late := rules.byID[r.number()], int64(r.number()), int64(r.number()); rule != nil {
+				t := rules.tallies[rule.Index]
+				t.ignoring.Store(max(t.ignoring.Load(), since))
+				t.ignoringLate.Store(late)
+			}
+		case accumulatedChange:
+			r.accumulated()
+		default:
+			return errChange
+		}
+	}
+	return r.err
+}
+
+func (r *restorer) useSeed(seed uint64) {
+	memories, rules := r.engine.memories, r.engine.rules.Load()
+	memories.seed, r.rules = seed, map[uint64]*frequency.Rule{}
+	rules.frequencies = memories.frequencies(rules.tree)
+	for _, f := range rules.frequencies {
+		if f != nil {
+			r.rules[f.Identity] = &f.Rule
+		}
+	}
+}
+
+// mark returns an event's mark, after setting it to level unless that is 0. One worker's mark
+// can be committed before another worker's event.
+func (r *restorer) mark(id, level int) *atomic.Int32 {
+	if r.marks[id] == nil {
+		r.marks[id] = new(atomic.Int32)
+	}
+	if level != 0 {
+		r.marks[id].Store(int32(level))
+	}
+	if last := &r.engine.memories.lastID; uint64(id) > last.Load() {
+		last.Store(uint64(id))
+	}
+	return r.marks[id]
+}
+
+func (r *restorer) event() {
+	store, e := r.number(), frequency.Event{Sender: uint32(r.number()), ID: uint64(r.number()), Time: int64(r.number())}
+	e.Mark, r.places = r.mark(int(e.ID), r.number()), r.places[:0]
+	for range r.length() {
+		p := frequency.Place{Rule: r.rules[r.hash()], Key: r.hash(), Times: r.number()}
+		for range r.length() {
+			p.Values = append(p.Values, r.hash())
+		}
+		if p.Rule != nil { // nil if the rule is gone, or counts other events now
+			r.places = append(r.places, p)
+		}
+	}
+	switch e.Text = r.text(); {
+	case r.err != nil:
+	case store == sharedStore:
+		r.engine.memories.global.Add(e, r.places)
+	case store == ownStore:
+		r.workerOf(e.Sender).memory.Add(e, r.places)
+	case r.cluster != nil:
+		r.cluster.memory.Add(e, r.places)
+	}
+}
+
+func (r *restorer) accumulated() {
+	store, a := r.number(), decoder.Accumulated{Sender: uint32(r.number()), Last: time.Unix(0, int64(r.number())), Key: r.text()}
+	for i := range a.Values {
+		a.Values[i] = r.text()
+	}
+	if store == sharedStore {
+		r.engine.accumulator.Restore(a)
+	} else {
+		r.workerOf(a.Sender).accumulator.Restore(a)
+	}
+}
+
+func (m *Memory) workerOf(sender uint32) *Worker { return m.workers[sender%uint32(len(m.workers))] }

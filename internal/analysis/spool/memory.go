@@ -1,0 +1,132 @@
+package spool
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+)
+
+// The file memory.N holds what the rules remember: memoryMagic, a frame with a snapshot, and
+// a frame for each commit that has changed the memory. A frame is a checksum (8), a length
+// (8) and the data. Each snapshot starts a file with the next N.
+const (
+	memoryPrefix = "memory."
+	memoryMagic  = "memory\x00v1"
+	// maxChanges is how many bytes a file may grow beyond twice its snapshot. On a small disk
+	// it is at most a sixteenth of the spool's limit.
+	maxChanges = 64 << 20
+)
+
+// memoryLog is the current file of the rules' memory.
+type memoryLog struct {
+	dir        string
+	generation int      // N of the file; 0 if there is none
+	file       *os.File // nil until the first snapshot
+	size       int64
+	limit      int64  // size from which a new snapshot is due
+	unwritten  []byte // committed, but not yet in the file
+}
+
+func (m *memoryLog) path() string {
+	return filepath.Join(m.dir, memoryPrefix+strconv.Itoa(m.generation))
+}
+
+// find selects the latest file, and deletes the others.
+func (m *memoryLog) find(dir string, files []fs.DirEntry) {
+	m.dir = dir
+	for _, file := range files {
+		digits, ok := strings.CutPrefix(file.Name(), memoryPrefix)
+		if n, err := strconv.Atoi(digits); ok && err == nil {
+			older := memoryLog{dir: dir, generation: min(n, m.generation)}
+			_ = os.Remove(older.path()) // the next start tries again
+			m.generation = max(n, m.generation)
+		}
+	}
+}
+
+func appendFrameHeader(b, data []byte) []byte {
+	return order.AppendUint64(order.AppendUint64(b, uint64(crc32.Checksum(data, castagnoli))), uint64(len(data)))
+}
+
+// stage prepares the frame of a commit, which flush writes. Nothing may be unwritten.
+func (m *memoryLog) stage(changes []byte) Output {
+	m.unwritten = append(appendFrameHeader(m.unwritten, changes), changes...)
+	return Output{m.path(), m.size, m.unwritten}
+}
+
+func (m *memoryLog) flush() error {
+	if len(m.unwritten) == 0 {
+		return nil
+	}
+	n, err := m.file.Write(m.unwritten)
+	m.size, m.unwritten = m.size+int64(n), m.unwritten[:copy(m.unwritten, m.unwritten[n:])]
+	if err != nil {
+		return fmt.Errorf("write %s: %w", m.path(), errors.Unwrap(err))
+	}
+	return nil
+}
+
+// LoadMemory calls apply with the last snapshot of the rules' memory, and then with the
+// changes of each later commit. It stops at a damaged frame, and logs that.
+func (s *Spool) LoadMemory(apply func([]byte) error) error {
+	path := s.commits.memory.path()
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	r := reader{}
+	rest, ok := bytes.CutPrefix(data, []byte(memoryMagic))
+	for r.rest = rest; ok && len(r.rest) > 0; {
+		sum, frame := r.number(), r.field()
+		ok = !r.isShort && sum == uint64(crc32.Checksum(frame, castagnoli)) && apply(frame) == nil
+	}
+	if !ok {
+		s.o.Log.Warn("The saved counts of frequency rules are damaged; the rules forget the events from the damaged part on.", slog.String("file", path))
+	}
+	return nil
+}
+
+// IsSnapshotDue reports whether the changes of the rules' memory should be replaced by a snapshot.
+func (s *Spool) IsSnapshotDue() bool {
+	c := &s.commits
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.memory.size >= c.memory.limit
+}
+
+// SaveMemory replaces the saved memory of the rules with a snapshot. The snapshot must
+// reflect exactly the committed events. It must be called before the first Commit that has changes.
+func (s *Spool) SaveMemory(snapshot []byte) error {
+	slack := min(maxChanges, s.Statistics().Limit/16)
+	c := &s.commits
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	old := &c.memory
+	header := appendFrameHeader([]byte(memoryMagic), snapshot)
+	next := memoryLog{dir: s.dir, generation: old.generation + 1, size: int64(len(header) + len(snapshot))}
+	next.limit, old.limit = 2*next.size+slack, old.size+slack // after a failure, don't retry at once
+	var err error
+	next.file, err = s.create(filepath.Base(next.path()), func(file *os.File) error {
+		_, headerErr := file.Write(header)
+		_, err := file.Write(snapshot)
+		return errors.Join(headerErr, err)
+	})
+	if err != nil {
+		return fmt.Errorf("save the counts of frequency rules: %w", err)
+	}
+	if old.file != nil {
+		_ = old.file.Close() // its content no longer matters
+	}
+	_ = os.Remove(old.path()) // Open deletes it otherwise
+	c.memory = next
+	return nil
+}

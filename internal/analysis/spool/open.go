@@ -1,0 +1,187 @@
+package spool
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/status"
+)
+
+const (
+	temporarySuffix = ".new"
+	// maxSegments bounds the number in a segment's name.
+	maxSegments = 1_000_000
+)
+
+// Open reads the spool of a home, and queues the events that aren't finished. It creates no
+// file. It skips and reports the damaged parts of segments. It returns an error if a file
+// can't be opened, or has the format of a later release.
+func Open(o Options) (*Spool, error) {
+	s := &Spool{
+		o: o, dir: filepath.Join(o.Home, layout.EventSpoolDir), next: 1, queues: make([]queue, o.Workers),
+		senders: map[string]*sender{}, positions: map[string]note{}, answers: map[uint64][]note{},
+		losses: status.Losses{Health: o.Health, Name: "spool-damaged"},
+	}
+	s.commits.spool = s
+	for i := range s.queues {
+		s.queues[i].arrived = make(chan struct{}, 1)
+	}
+	if err := s.load(); err != nil {
+		return nil, errors.Join(fmt.Errorf("read the spool of events: %w; repair or delete %s", err, s.dir), s.Close())
+	}
+	s.setLimit()
+	return s, nil
+}
+
+// found is a waiting event that Open has found.
+type found struct {
+	entry
+	sequence uint64
+	sender   int // index in loader.names
+}
+
+// loader collects the records of all segments.
+type loader struct {
+	events   []found
+	notes    []record // their texts are copies
+	finished []Ticket // of the last commit
+	names    []string
+	indexes  map[string]int // of names
+}
+
+func (s *Spool) load() error {
+	files, err := os.ReadDir(s.dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	committed, err := s.commits.load(files)
+	if err != nil {
+		return err
+	}
+	for sequence := range committed {
+		s.next = max(s.next, sequence+1)
+	}
+	l := loader{indexes: map[string]int{}}
+	for _, file := range files {
+		digits, isSegment := strings.CutSuffix(file.Name(), segmentSuffix)
+		number, _ := strconv.ParseUint(digits, 10, 32)
+		if g := (&segment{number: uint32(number)}); isSegment && number < maxSegments && g.name() == file.Name() {
+			if err := s.loadSegment(g, func(r *record) { l.add(s, r, committed[r.ticket.sequence]) }); err != nil {
+				return err
+			}
+		} else if strings.HasSuffix(file.Name(), temporarySuffix) {
+			_ = os.Remove(filepath.Join(s.dir, file.Name())) // a file that stays only wastes space
+		}
+	}
+	l.queue(s)
+	return nil
+}
+
+// add takes a waiting record, whose text is only valid during the call.
+func (l *loader) add(s *Spool, r *record, isCommitted bool) {
+	switch {
+	case isCommitted:
+		l.finished = append(l.finished, r.ticket)
+	case r.kind == eventRecord:
+		name := s.o.Sender(r.text)
+		index, ok := l.indexes[string(name)]
+		if !ok {
+			index, l.names = len(l.names), append(l.names, string(name))
+			l.indexes[l.names[index]] = index
+		}
+		l.events = append(l.events, found{r.entry(), r.ticket.sequence, index})
+	default:
+		r.text = slices.Clone(r.text)
+		l.notes = append(l.notes, *r)
+	}
+}
+
+// queue passes the records to the spool, in the order in which they were stored.
+func (l *loader) queue(s *Spool) {
+	slices.SortFunc(l.events, func(x, y found) int { return cmp.Compare(x.sequence, y.sequence) })
+	slices.SortFunc(l.notes, func(x, y record) int { return cmp.Compare(x.ticket.sequence, y.ticket.sequence) })
+	for _, e := range l.events {
+		name := l.names[e.sender]
+		s.enqueue(s.senders[name], []byte(name), e.entry)
+	}
+	for _, r := range l.notes {
+		_, hasEvent := slices.BinarySearchFunc(l.events, r.stamp, func(e found, sequence uint64) int { return cmp.Compare(e.sequence, sequence) })
+		switch {
+		case r.kind == positionRecord:
+			s.setPosition(r.note())
+		case hasEvent:
+			s.answers[r.stamp] = append(s.answers[r.stamp], r.note())
+		default:
+			l.finished = append(l.finished, r.ticket)
+		}
+	}
+	s.finish(l.finished...)
+}
+
+// loadSegment maps a segment's file, and calls yield with each waiting record.
+func (s *Spool) loadSegment(g *segment, yield func(*record)) error {
+	path := filepath.Join(s.dir, g.name())
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	info, err := file.Stat()
+	if err != nil || info.Size() < int64(segmentHeader) || info.Size() > 2*maxSegment {
+		s.noteDamage(g.name(), 0, "the file has an impossible size")
+		return errors.Join(err, file.Close(), os.Remove(path))
+	}
+	if g.data, err = mapFile(file, int(info.Size())); err != nil {
+		return err
+	}
+	s.segments = append(s.segments, make([]*segment, max(0, int(g.number)+1-len(s.segments)))...)
+	s.segments[g.number], s.total, g.end = g, s.total+info.Size(), len(g.data)
+	if fault := guard(func() { err = s.scan(g, yield) }); fault != nil {
+		s.noteDamage(g.name(), len(g.data), fault.Error())
+		g.isRetired = true
+	}
+	if s.used += int64(g.end - segmentHeader); g.live == 0 && err == nil {
+		s.empty(g)
+	}
+	return err
+}
+
+// scan reads a segment's header and records. After a damaged record it searches the next
+// valid one.
+func (s *Spool) scan(g *segment, yield func(*record)) error {
+	magic, field := string(g.data[:len(segmentMagic)]), order.Uint64(g.data[len(segmentMagic):])
+	if version, ok := strings.CutPrefix(magic, segmentMagic[:len(segmentMagic)-1]); ok && version > "1" && version <= "9" {
+		return fmt.Errorf("%s has format %s of a later release", g.name(), version)
+	}
+	end := int(uint32(field))
+	hasHeader := magic == segmentMagic && field == endField(end) && end >= segmentHeader
+	skipped := 0
+	if hasHeader {
+		g.end, skipped = min(end, len(g.data)), max(0, end-len(g.data))
+	}
+	for at := segmentHeader; at < g.end; {
+		r, ok := parseRecord(g.data[:g.end], at)
+		if !ok {
+			at, skipped = at+1, skipped+1
+			continue
+		}
+		at, s.next = at+r.size(), max(s.next, r.ticket.sequence+1)
+		if r.ticket.segment = g.number; !r.isFinished {
+			yield(&r)
+			g.live++
+		}
+	}
+	if g.isRetired = !hasHeader || skipped > 0; !hasHeader {
+		s.noteDamage(g.name(), segmentHeader, "the header is invalid") // the skipped bytes may be unused ones
+	} else if skipped > 0 {
+		s.noteDamage(g.name(), skipped, "records are invalid or missing")
+	}
+	return nil
+}

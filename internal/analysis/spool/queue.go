@@ -1,0 +1,167 @@
+package spool
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"testudo/internal/platform/wakeup"
+)
+
+// entry locates a waiting event. It has no pointers, because there can be millions.
+type entry struct {
+	segment, offset, size uint32
+	second                uint32 // arrival in Unix time
+}
+
+func (r *record) entry() entry {
+	return entry{r.ticket.segment, r.ticket.offset, uint32(r.size()), uint32(r.stamp / uint64(time.Second))}
+}
+
+// sender holds the waiting events of one agent or device, oldest first. It exists only while
+// it has any.
+type sender struct {
+	name    string
+	queue   *queue
+	entries []entry
+	bytes   int
+	calm    wakeup.Broadcast // notified when the sender no longer floods
+}
+
+func (from *sender) isFlooding() bool { return from != nil && from.bytes > allowance }
+
+// queue holds the senders of one worker.
+type queue struct {
+	turns   []*sender // in the order of their next turns
+	waiting int       // events
+	arrived chan struct{}
+}
+
+// enqueue adds an event to the queue of its sender. from is nil if that has no waiting events.
+func (s *Spool) enqueue(from *sender, name []byte, e entry) {
+	if from == nil {
+		from = &sender{name: string(name), queue: &s.queues[s.o.Worker(name)]}
+		s.senders[from.name], from.queue.turns = from, append(from.queue.turns, from)
+	}
+	from.entries, from.bytes = append(from.entries, e), from.bytes+int(e.size)
+	if from.queue.waiting++; from.queue.waiting == 1 {
+		wakeup.Notify(from.queue.arrived)
+	}
+}
+
+// Waiting returns the number of events that a worker has yet to take.
+func (s *Spool) Waiting(worker int) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.queues[worker].waiting
+}
+
+// Arrived returns a channel that is signalled when a worker had no waiting events and gets one.
+func (s *Spool) Arrived(worker int) <-chan struct{} { return s.queues[worker].arrived }
+
+// Event is an event that a worker has taken.
+type Event struct {
+	Ticket   Ticket
+	Received int64 // Unix nanoseconds
+	Message  string
+}
+
+// Batch holds the events that a worker has taken, in the order of their arrival.
+type Batch struct {
+	Events []Event
+	taken  []taken
+}
+
+// taken is an entry with the data of its segment.
+type taken struct {
+	entry
+	data []byte
+}
+
+// maxBatchBytes bounds a batch, and so how long a sender's new event waits for its turn.
+const maxBatchBytes = 512 << 10
+
+// Take replaces the contents of b with up to limit of a worker's events. If more are waiting,
+// each sender gets an equal share. The events stay in the spool until Commit gets their tickets.
+// It returns how many it has taken, including damaged ones that b lacks.
+func (s *Spool) Take(worker, limit int, b *Batch) int {
+	var text strings.Builder
+	text.Grow(s.pick(&s.queues[worker], limit, b))
+	b.Events = b.Events[:0]
+	for _, t := range b.taken {
+		var r record
+		ok, start := false, text.Len()
+		err := guard(func() {
+			if r, ok = parseRecord(t.data[:t.offset+t.size], int(t.offset)); ok {
+				text.Write(r.text)
+			}
+		})
+		if r.ticket.segment = t.segment; ok && err == nil {
+			b.Events = append(b.Events, Event{r.ticket, int64(r.stamp), text.String()[start:]})
+		} else {
+			s.skipDamaged(t.entry)
+		}
+	}
+	clear(b.taken)
+	slices.SortFunc(b.Events, func(x, y Event) int { return cmp.Compare(x.Ticket.sequence, y.Ticket.sequence) })
+	return len(b.taken)
+}
+
+// pick moves entries from the queue's senders to b.taken, and returns their total size.
+func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	b.taken = b.taken[:0]
+	for len(q.turns) > 0 && len(b.taken) < limit && bytes < maxBatchBytes {
+		from, share := q.turns[0], max(1, (limit-len(b.taken))/len(q.turns))
+		for ; share > 0 && len(from.entries) > 0 && bytes < maxBatchBytes; share-- {
+			e := from.entries[0]
+			b.taken, bytes = append(b.taken, taken{e, s.segments[e.segment].data}), bytes+int(e.size)
+			from.entries, from.bytes = from.entries[1:], from.bytes-int(e.size)
+		}
+		if !from.isFlooding() {
+			from.calm.Notify()
+		}
+		if q.turns[0], q.turns = nil, q.turns[1:]; len(from.entries) > 0 {
+			q.turns = append(q.turns, from)
+		} else {
+			delete(s.senders, from.name)
+		}
+	}
+	q.waiting -= len(b.taken)
+	return bytes
+}
+
+// skipDamaged gives up an event that was damaged while it waited.
+func (s *Spool) skipDamaged(e entry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	g := s.segments[e.segment]
+	s.noteDamage(g.name(), int(e.size), "the file has changed")
+	s.retire(g)
+	s.finish(Ticket{segment: e.segment, offset: e.offset})
+}
+
+// Backlog describes the waiting events of one sender.
+type Backlog struct {
+	Sender string
+	Events int
+	Oldest time.Time // arrival of the first, rounded down to a second
+}
+
+// Backlogs returns the backlogs of the flooding senders, longest first. It also returns the
+// arrival of the oldest waiting event of any sender, or now if there is none.
+func (s *Spool) Backlogs(now time.Time) (floods []Backlog, oldest time.Time) {
+	s.mu.Lock()
+	first := now.Unix()
+	for _, from := range s.senders {
+		second := int64(from.entries[0].second)
+		if first = min(first, second); from.isFlooding() {
+			floods = append(floods, Backlog{from.name, len(from.entries), time.Unix(second, 0)})
+		}
+	}
+	s.mu.Unlock()
+	slices.SortFunc(floods, func(x, y Backlog) int { return cmp.Or(y.Events-x.Events, strings.Compare(x.Sender, y.Sender)) })
+	return floods, time.Unix(first, 0)
+}

@@ -1,0 +1,228 @@
+package spool
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"testudo/internal/platform/status"
+)
+
+// This file creates, reuses and deletes segments.
+
+const (
+	// Segments start small, so that a quiet node needs little space, and grow with the spool.
+	minSegment = 128 << 10
+	maxSegment = 4 << 20
+	// maxSpare is the total size of the empty segments that are kept. They save the work of
+	// creating new ones, and take events while the disk is full.
+	maxSpare = 16 << 20
+
+	notWritten = "spool-not-written" // a health condition
+)
+
+// store appends records to one segment, and reports whether there was room. The caller holds s.mu.
+func (s *Spool) store(lane int, records []record) bool {
+	for i := range records {
+		records[i].ticket.sequence = s.next + uint64(i)
+	}
+	size := sizeOf(records)
+	g := s.headFor(lane, size)
+	if g == nil {
+		return false
+	}
+	if err := g.append(records); err != nil {
+		s.retire(g)
+		s.fail(err)
+		return false
+	}
+	s.next += uint64(len(records))
+	s.used += int64(size)
+	return true
+}
+
+// headFor returns the lane's segment if it has size bytes of room, or else switches the lane
+// to an empty segment. It returns nil if the spool is full.
+func (s *Spool) headFor(lane, size int) *segment {
+	if g := s.heads[lane]; g != nil && g.room() >= size {
+		return g
+	}
+	if at := slices.IndexFunc(s.segments, func(g *segment) bool { return s.isSpare(g) && g.room() >= size }); at >= 0 {
+		s.heads[lane] = s.segments[at]
+	} else if g := s.grow(size); g != nil {
+		s.heads[lane] = g
+	} else if other := s.heads[lanes-1-lane]; other != nil && other.room() >= size {
+		return other
+	} else {
+		return nil
+	}
+	return s.heads[lane]
+}
+
+func (s *Spool) isSpare(g *segment) bool {
+	return g != nil && g.live == 0 && !g.isRetired && !slices.Contains(s.heads[:], g)
+}
+
+// grow creates a segment for records of the given size. It returns nil if the limit or the
+// disk doesn't allow that.
+func (s *Spool) grow(records int) *segment {
+	size := max(int(min(s.total/2, s.limit/32, maxSegment)), minSegment, segmentHeader+records)
+	if s.total+int64(size) > s.limit {
+		return nil
+	}
+	number := slices.Index(s.segments, nil)
+	if number < 0 {
+		number, s.segments = len(s.segments), append(s.segments, nil)
+	}
+	g := &segment{number: uint32(number), end: segmentHeader}
+	file, err := s.create(g.name(), func(file *os.File) error { return writeEmpty(file, size) })
+	if err == nil {
+		g.data, err = mapFile(file, size)
+	}
+	if err != nil {
+		s.fail(err)
+		return nil
+	}
+	s.segments[number], s.total, s.hasNewFiles = g, s.total+int64(size), true
+	s.recovered()
+	return g
+}
+
+// fail reports that events can't be stored. The spool doesn't grow until the next Maintain.
+func (s *Spool) fail(err error) {
+	s.failure, s.limit = err, s.total
+	s.failures.Fail(s.o.Log, slog.LevelError, "Can't store more events in the spool; their senders wait.", slog.Any("err", err))
+	s.o.Health.Raise(notWritten, status.Critical, "Can't store more events in the spool: "+err.Error(),
+		"Free disk space, or make "+s.dir+" writable for the node's account. Senders wait until then.")
+}
+
+func (s *Spool) recovered() {
+	if s.failure != nil {
+		s.failure = nil
+		s.failures.Recovered(s.o.Log, "The spool takes events again.")
+		s.o.Health.Clear(notWritten)
+	}
+}
+
+// retire ends the use of a segment for new records.
+func (s *Spool) retire(g *segment) {
+	g.isRetired = true
+	if lane := slices.Index(s.heads[:], g); lane >= 0 {
+		s.heads[lane] = nil
+	}
+}
+
+// finish marks records as finished, and empties the segments that have no others. The caller
+// holds s.mu.
+func (s *Spool) finish(tickets ...Ticket) {
+	for rest := tickets; len(rest) > 0; {
+		err := guard(func() {
+			for ; len(rest) > 0; rest = rest[1:] {
+				s.segments[rest[0].segment].data[rest[0].offset] = isFinished
+			}
+		})
+		if err != nil {
+			s.retire(s.segments[rest[0].segment])
+			rest = rest[1:]
+		}
+	}
+	for _, t := range tickets {
+		g := s.segments[t.segment]
+		g.isDirty = true
+		if g.live--; g.live == 0 {
+			s.empty(g)
+		}
+	}
+}
+
+func (s *Spool) empty(g *segment) {
+	s.used -= int64(g.end - segmentHeader)
+	if g.end = segmentHeader; !g.isRetired && guard(func() { g.setEnd(segmentHeader) }) != nil {
+		s.retire(g)
+	}
+	// Don't wake all waiting senders whenever a lane has caught up: that happens at every commit.
+	if !slices.Contains(s.heads[:], g) || s.total+minSegment > s.limit {
+		s.room.Notify()
+	}
+}
+
+// Sync writes the stored events to disk, so that they survive a power failure.
+func (s *Spool) Sync() (err error) {
+	s.maintaining.Lock()
+	defer s.maintaining.Unlock()
+	var dirty []*segment
+	s.mu.Lock()
+	for _, g := range s.segments {
+		if g != nil && g.isDirty {
+			dirty, g.isDirty = append(dirty, g), false
+		}
+	}
+	hasNewFiles := s.hasNewFiles
+	s.hasNewFiles = false
+	s.mu.Unlock()
+	for _, g := range dirty {
+		err = errors.Join(err, os.NewSyscallError("msync", unix.Msync(g.data, unix.MS_SYNC)))
+	}
+	if hasNewFiles {
+		if dir, failed := os.Open(s.dir); failed == nil {
+			err = errors.Join(err, dir.Sync(), dir.Close())
+		}
+	}
+	return err
+}
+
+// Maintain deletes the segments that aren't needed, adapts the limit to the free disk space,
+// and syncs. Call it once a second.
+func (s *Spool) Maintain() {
+	for _, g := range s.trim(s.commits.reopenDeleted()) {
+		_ = g.unmap() // it can only fail for a range that isn't mapped
+	}
+	if err := s.Sync(); err != nil {
+		s.syncFailures.Fail(s.o.Log, slog.LevelError, "Can't write the spool to disk; a power failure would lose its events.", slog.Any("err", err))
+	}
+}
+
+// trim deletes the files of retired segments and of surplus empty ones, and returns these
+// segments. If isDeleted is set, somebody has deleted the directory.
+func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
+	s.maintaining.Lock()
+	defer s.maintaining.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	spare := int64(0)
+	for i, g := range s.segments {
+		if g != nil && isDeleted {
+			s.retire(g)
+		}
+		isSpare := s.isSpare(g)
+		if isSpare {
+			spare += int64(len(g.data))
+		}
+		if isSpare && spare > min(maxSpare, s.limit/4) || g != nil && g.isRetired && g.live == 0 {
+			_ = os.Remove(filepath.Join(s.dir, g.name())) // if the file stays, the next start finds no waiting record in it
+			deleted, s.segments[i], s.total = append(deleted, g), nil, s.total-int64(len(g.data))
+		}
+	}
+	s.setLimit()
+	if s.failure != nil {
+		s.grow(0)
+	}
+	s.room.Notify()
+	s.reportDamage()
+	return deleted
+}
+
+// setLimit lets the spool take at most half of the space that is left for it. A spool that
+// filled the disk could never be emptied, because no alert could be written.
+func (s *Spool) setLimit() {
+	s.limit = s.o.MaxBytes
+	var disk unix.Statfs_t
+	if (unix.Statfs(s.dir, &disk) == nil || unix.Statfs(filepath.Dir(s.dir), &disk) == nil) && disk.Blocks > 0 {
+		free := int64(disk.Bavail) * int64(disk.Bsize) //nolint:unconvert // the type of Bsize varies
+		s.limit = min(s.limit, max((free+s.total)/2, s.total, minSegment))
+	}
+}

@@ -1,0 +1,272 @@
+// Package spool keeps events on disk from the moment a node has read them until their alerts
+// are written (docs/internals/spool.md).
+//
+// Events are copied into memory-mapped segment files, so storing one costs no system call
+// and survives the end of the process. Each sender has its own queue, and workers take turns
+// among the queues. [Spool.Commit] finishes events and records their output in one atomic
+// step, so a crash neither loses nor repeats any output.
+package spool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+var (
+	// ErrClosed is returned once the Spool is closed.
+	ErrClosed = errors.New("the analysis is stopping")
+	// ErrTooLong is returned for a message of more than 1 MiB.
+	ErrTooLong = errors.New("the event is longer than 1 MiB")
+)
+
+// Options configures a Spool.
+type Options struct {
+	Home     string
+	MaxBytes int64 // limit on the total size of the segments
+	UID, GID int   // owner of new files; -1 means the process's own user or group
+
+	Workers int
+	// Sender returns the name of a message's sender, and Worker the index of the worker
+	// that analyses this sender's events.
+	Sender func(message []byte) []byte
+	Worker func(sender []byte) int
+
+	Blocked *status.Stopwatch // measures how long senders wait for room
+	Health  *status.Board     // may be nil
+	Log     *slog.Logger
+}
+
+// Spool is the store of waiting events. It is safe for concurrent use.
+type Spool struct {
+	o   Options
+	dir string
+
+	maintaining sync.Mutex // held while segments are synced or unmapped; lock it before mu
+	commits     commitLog
+
+	mu        sync.Mutex
+	isClosed  bool
+	segments  []*segment      // indexed by segment.number; nil for an unused number
+	heads     [lanes]*segment // the segments that get new records; may be nil
+	total     int64           // size of all segments
+	used      int64           // bytes from the start to the last record of each segment
+	limit     int64           // Options.MaxBytes, or less if the disk is short of space
+	failure   error           // why the last segment couldn't be created; nil after a success
+	next      uint64          // sequence number of the next record
+	stored    uint64          // events stored since Open
+	senders   map[string]*sender
+	queues    []queue           // one for each worker
+	positions map[string]note   // by source; see AddAt
+	answers   map[uint64][]note // by the event's sequence number; only Open changes it
+	room      wakeup.Broadcast
+	damaged   uint64 // bytes that were skipped because of damage
+
+	hasNewFiles bool // the directory has changed since the last sync
+
+	failures, damages, syncFailures logging.Recurring
+	losses                          status.Losses
+}
+
+// A flood goes into segments of its own. Otherwise its long backlog would keep the
+// finished events of all other senders on disk.
+const (
+	mainLane = iota
+	floodLane
+	lanes
+)
+
+// allowance is the backlog in bytes above which a sender counts as flooding.
+const allowance = 256 << 10
+
+// Add stores a message. It blocks while the spool is full. It tries at least once, even if
+// ctx has ended.
+func (s *Spool) Add(ctx context.Context, message []byte) error { return s.add(ctx, message, "", nil) }
+
+// AddAt is like Add for a message from a log that can be read again. In the same atomic
+// step it stores the position in that source at which reading continues. It also waits like
+// [Spool.Pace].
+func (s *Spool) AddAt(ctx context.Context, message []byte, source string, position []byte) error {
+	if err := s.Pace(ctx, message); err != nil {
+		return err
+	}
+	return s.add(ctx, message, source, position)
+}
+
+func (s *Spool) add(ctx context.Context, message []byte, source string, position []byte) error {
+	now, name := time.Now().UnixNano(), s.o.Sender(message)
+	records := []record{newRecord(eventRecord, uint64(now), message), {}}[:1]
+	if source != "" {
+		records = append(records, newRecord(positionRecord, 0, noteText(source, position)))
+	}
+	if sizeOf(records) > maxRecord {
+		return ErrTooLong
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.isClosed {
+		from, lane := s.senders[string(name)], mainLane
+		if from.isFlooding() {
+			lane = floodLane
+		}
+		if s.store(lane, records) {
+			s.stored++
+			s.enqueue(from, name, records[0].entry())
+			if source != "" {
+				s.setPosition(records[1].note())
+			}
+			return nil
+		}
+		if err := s.wait(ctx, nil); err != nil {
+			return err
+		}
+	}
+	return ErrClosed
+}
+
+// Pace blocks while the sender of message has used up its share of the spool. A reader of a
+// stream calls it before each read. Add then has room for everything that was read.
+//
+// Flooding senders may fill half of the spool together, and the others seven eighths.
+func (s *Spool) Pace(ctx context.Context, message []byte) error {
+	name := s.o.Sender(message)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.isClosed {
+		from := s.senders[string(name)]
+		if !s.isOverShare(from) && s.used < s.limit-s.limit/8 {
+			return nil
+		}
+		var calm <-chan struct{}
+		if from.isFlooding() {
+			calm = from.calm.Next()
+		}
+		if err := s.wait(ctx, calm); err != nil {
+			return err
+		}
+	}
+	return ErrClosed
+}
+
+// IsOverShare reports whether the sender of message floods, and floods have used up their
+// share of the spool.
+func (s *Spool) IsOverShare(message []byte) bool {
+	name := s.o.Sender(message)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.isOverShare(s.senders[string(name)])
+}
+
+func (s *Spool) isOverShare(from *sender) bool { return from.isFlooding() && s.used >= s.limit/2 }
+
+// wait releases s.mu until there may be more room, calm is closed, or ctx ends.
+func (s *Spool) wait(ctx context.Context, calm <-chan struct{}) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	room := s.room.Next()
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	s.o.Blocked.Start()
+	defer s.o.Blocked.Stop()
+	select {
+	case <-room:
+	case <-calm:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
+}
+
+// Statistics describes a Spool.
+type Statistics struct {
+	Stored      uint64 // events stored since Open
+	Waiting     int    // events that no worker has taken yet
+	Unfinished  int    // records that no commit has finished yet, except for positions
+	Used, Limit int64  // bytes
+	Damaged     uint64 // bytes skipped since Open
+}
+
+// Statistics returns the current numbers.
+func (s *Spool) Statistics() Statistics {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st := Statistics{Stored: s.stored, Used: s.used, Limit: s.limit, Damaged: s.damaged, Unfinished: -len(s.positions)}
+	for i := range s.queues {
+		st.Waiting += s.queues[i].waiting
+	}
+	for _, g := range s.segments {
+		if g != nil {
+			st.Unfinished += g.live
+		}
+	}
+	return st
+}
+
+// noteDamage counts and logs a damaged part of a file. The caller holds s.mu.
+func (s *Spool) noteDamage(name string, bytes int, cause string) {
+	s.damaged += uint64(max(bytes, 1))
+	s.damages.Fail(s.o.Log, slog.LevelError, "A part of the spool is damaged; the events in that part are lost, and all others are analysed.",
+		slog.String("file", filepath.Join(s.dir, name)), slog.Int("bytes", bytes), slog.String("cause", cause))
+	s.reportDamage()
+}
+
+func (s *Spool) reportDamage() {
+	s.losses.Update(time.Now(), s.damaged, func() (detail, remedy string) {
+		return fmt.Sprintf("%d bytes of the spool were damaged; the events in them are lost.", s.damaged),
+			"After a power failure, nothing needs to be done. Otherwise check the disk; logs/cluster.log names the files."
+	})
+}
+
+// create writes a new file in the spool's directory, and returns it open. The file gets its
+// name only once it is complete.
+func (s *Spool) create(name string, fill func(*os.File) error) (*os.File, error) {
+	if err := os.MkdirAll(s.dir, 0o750); err != nil {
+		return nil, err
+	}
+	file, err := os.CreateTemp(s.dir, "*"+temporarySuffix)
+	if err != nil {
+		return nil, err
+	}
+	if s.o.UID >= 0 || s.o.GID >= 0 {
+		err = errors.Join(os.Lchown(s.dir, s.o.UID, s.o.GID), file.Chown(s.o.UID, s.o.GID))
+	}
+	if err == nil {
+		err = errors.Join(file.Chmod(0o640), fill(file))
+	}
+	if err == nil {
+		err = os.Rename(file.Name(), filepath.Join(s.dir, name))
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close(), os.Remove(file.Name()))
+	}
+	return file, nil
+}
+
+// Close writes the spool to disk, and releases it. Waiting events stay for the next Open. No
+// worker may use the Spool afterwards.
+func (s *Spool) Close() error {
+	err := s.Sync()
+	s.maintaining.Lock()
+	defer s.maintaining.Unlock()
+	s.commits.close()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isClosed = true
+	s.room.Notify()
+	for i, g := range s.segments {
+		if g != nil {
+			err, s.segments[i] = errors.Join(err, g.unmap()), nil
+		}
+	}
+	return err
+}
