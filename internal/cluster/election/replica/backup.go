@@ -120,12 +120,13 @@ func (r *Replica) readBackup(ctx context.Context, from io.Reader) (header backup
 	if header.Version != backupVersion {
 		return header, nil, fmt.Errorf("it has version %d, which this release can't read", header.Version)
 	}
-	if _, err := archive.Next(); err != nil {
+	member, err := archive.Next()
+	if err != nil {
 		return header, nil, fmt.Errorf("the tables are missing: %w", err)
 	}
 	hasher := manifest.NewHasher()
 	t, err = readTables(io.TeeReader(archive, hasher))
-	if _, unread := io.Copy(hasher, archive); unread != nil || hasher.Digest().String() != header.Tables {
+	if _, unread := io.Copy(hasher, io.LimitReader(archive, member.Size)); unread != nil || hasher.Digest().String() != header.Tables {
 		return header, nil, errors.New("the tables are damaged")
 	} else if err != nil {
 		return header, nil, err
