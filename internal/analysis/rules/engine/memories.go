@@ -1,9 +1,9 @@
 package engine
 
 import (
+	"crypto/rand"
 	"encoding/binary"
 	"math/bits"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -43,7 +43,9 @@ type memories struct {
 }
 
 func newMemories(limit int64) *memories {
-	m := &memories{seed: rand.Uint64(), limit: limit}
+	var seed [8]byte
+	rand.Read(seed[:])
+	m := &memories{seed: binary.LittleEndian.Uint64(seed[:]), limit: limit}
 	m.global = m.add(workerLateness)
 	return m
 }
