@@ -208,7 +208,9 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 		logged = max(logged, took)
 		err = errors.Join(err, readErr)
 	}
-	s.logged.Add(logged)
+	if logged > 0 { // memberships that travel as changes leave no line in the log
+		s.logged.Add(logged)
+	}
 	return err
 }
 

@@ -69,6 +69,9 @@ func figureColumns(title string) []screen.Column {
 }
 
 func figureRow(name string, f Figure, unit string) []string {
+	if f.Samples == 0 {
+		return []string{name, "-", "-", "0"}
+	}
 	return []string{name, fmt.Sprintf("%.3f%s", f.Median, unit), fmt.Sprintf("%.3f%s", f.P99, unit), fmt.Sprint(f.Samples)}
 }
 

@@ -173,6 +173,7 @@ func TestCluster_TooLargeForPlainWorkers(t *testing.T) {
 		c.Config.Intervals.Communication.MaxZipSize = 100_000
 		c.Config.Intervals.Communication.MinZipSize = 50_000
 		master := c.StartMaster()
+		synctest.Wait() // or the first scan may see half of the file, and warn about that size too
 		master.Write("etc/lists/large", strings.Repeat("0123456789", 20_000))
 		master.Write("etc/lists/small", "small")
 		worker := c.StartWorker("1")
