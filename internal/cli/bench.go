@@ -22,7 +22,7 @@ type benchCmd struct {
 	Inventory benchInventoryCmd `cmd:"" help:"Measure many agents that synchronise their whole inventory at once."`
 	Indexer   benchIndexerCmd   `cmd:"" help:"Measure the delivery of alerts to OpenSearch."`
 	Failover  benchFailoverCmd  `cmd:"" help:"Measure outage and losses when the elected master is killed. With --cost, compare three masters with one."`
-	Scale     benchScaleCmd     `cmd:"" help:"Measure how costs grow with agents, workers and groups, and what a failing node loses."`
+	Scale     benchScaleCmd     `cmd:"" help:"Measure how costs grow with the fleet, and what a crash loses."`
 
 	BareSocket benchBareSocketCmd `cmd:"" name:"bare-socket" hidden:"" help:"Serve an inherited socket; used internally by bench dapi."`
 }

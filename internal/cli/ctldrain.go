@@ -48,7 +48,7 @@ type ctlDrainCmd struct {
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlDrainCmd) Help() string {
 	return "The node reports that it isn't ready, closes its port for agents, and asks them to reconnect. It still reads all events that they have sent. " +
-		"It stays drained until 'testudo ctl undrain', also after Ctrl-C and after a restart."
+		"It stays drained until 'testudo ctl undrain NODE', also after Ctrl-C and after a restart."
 }
 
 // Run drains the node.

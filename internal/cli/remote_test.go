@@ -41,7 +41,7 @@ func TestRemote(t *testing.T) {
 		return strings.Contains(remote("api call PUT /agents/001/group/web"), `"error": 0`)
 	})
 
-	localOnly := regexp.MustCompile(`\n *"settings": "current",`) // the API doesn't report the state of settings
+	localOnly := regexp.MustCompile(`\n *("settings": "current"|"agents": 0),`) // the API doesn't report these of a node
 	for _, line := range []string{
 		"ctl nodes", "ctl nodes worker2 --json", "ctl agents", "ctl agents --state never_connected --json",
 		"agents --cluster", "agents --cluster --group web --json", "agents --count", "groups", "groups --json",

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -130,7 +131,7 @@ func NodesTable(nodes []Node, width int) string {
 	}
 	for _, n := range nodes {
 		if n.Drained {
-			note(n, " is drained, and takes no agents until ", "'testudo ctl undrain "+n.Name+"'")
+			note(n, " is drained, and takes no agents until ", fmt.Sprintf("'testudo ctl undrain %s'", n.Name))
 		}
 	}
 	table := screen.Table(columns, rows, width)
