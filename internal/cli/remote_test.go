@@ -41,12 +41,12 @@ func TestRemote(t *testing.T) {
 		return strings.Contains(remote("api call PUT /agents/001/group/web"), `"error": 0`)
 	})
 
-	localOnly := regexp.MustCompile(`\n *("settings": "current"|"agents": 0),`) // the API doesn't report these of a node
+	localOnly := regexp.MustCompile(`\n *"settings": "current",|\n *"agents": 0,(\n *"node")`) // the API doesn't report these of a node
 	for _, line := range []string{
 		"ctl nodes", "ctl nodes worker2 --json", "ctl agents", "ctl agents --state never_connected --json",
 		"agents --cluster", "agents --cluster --group web --json", "agents --count", "groups", "groups --json",
 	} {
-		if got, want := remote(line), localOnly.ReplaceAllString(local(line), ""); got != want || strings.Contains(got, "testudo:") {
+		if got, want := remote(line), localOnly.ReplaceAllString(local(line), "$1"); got != want || strings.Contains(got, "testudo:") {
 			t.Errorf("%s: through the API\n%s\nlocally\n%s", line, got, want)
 		}
 	}
