@@ -178,7 +178,7 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	m.files = integrity.NewMaster(integrity.MasterConfig{
 		Node: m.name, Items: manifest.DefaultItems(), Recalculate: 8 * time.Second, Keys: keySync,
 		MaxLocked: intervals.Master.MaxLockedIntegrityTime, ReceiveTimeout: com.TimeoutReceivingFile, Limits: manifestLimit,
-		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance, Level: com.CompressLevel,
+		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance,
 		Ledger: m.lease, KeysChanged: func(ctx context.Context) error { return m.keys.Refresh(ctx) },
 		HasKeys: func() bool { return m.keys != nil && m.keys.Len() > 0 && !m.keys.Emptied() },
 		Home:    m.root, States: noStates{}, Log: m.log,

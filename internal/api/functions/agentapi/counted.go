@@ -49,7 +49,7 @@ func (s someAgents) Rows(ctx context.Context, st query.Statement, each func(Row)
 // isUnconditional reports whether a request has no search, sort order or query, except a query
 // that only leaves out the manager.
 func isUnconditional(req *query.Request) bool {
-	return req.Search == nil && (req.Sort == nil || len(req.Sort.Fields) == 0) && (req.Q == "" || req.Q == "id>0" || req.Q == "id!=000")
+	return req.Search == nil && (req.Sort == nil || len(req.Sort.Fields) == 0 && req.Sort.Order != "desc") && (req.Q == "" || req.Q == "id>0" || req.Q == "id!=000")
 }
 
 // plainValue matches the values of filters that SQL compares as equalFold does.
