@@ -140,8 +140,8 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 		Node: n.Name, Items: c.Config.Items, Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime,
 		ReceiveTimeout: com.TimeoutReceivingFile, MaxZip: com.MaxZipSize, MinZip: com.MinZipSize,
 		Tolerance: com.ZipLimitTolerance,
-		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
-		Checker: c.Checker, HoldShrink: true, ShrinkRatio: 0.5, Decision: n.Store.takeDecision, Held: n.Store.SetHeld,
+		Limits:    manifest.Limits{Entries: 100_000, Bytes: 16 << 20},
+		Checker:   c.Checker, HoldShrink: true, ShrinkRatio: 0.5, Decision: n.Store.takeDecision, Held: n.Store.SetHeld,
 		Ledger: lease, Home: root, States: n.Store, Health: n.Health, Log: n.logger(),
 	}
 	var exchanges []member.Exchange
