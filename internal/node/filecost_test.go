@@ -1,11 +1,15 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -67,23 +71,24 @@ func (p filePair) await(name, text string) {
 	check.Must(p, ctx.Err(), p.master.files.states.Flush(ctx), p.worker.files.states.Flush(ctx))
 }
 
-// change makes one change of each kind, and returns the cost of each.
-func (p filePair) change(round int) map[string]allocations {
-	costs, mark := map[string]allocations{}, fmt.Sprint("round-", round)
+// change makes one change of each kind, and keeps the lowest cost of each kind in least.
+func (p filePair) change(round int, least map[string]allocations) {
+	mark := fmt.Sprint("round-", round)
 	measure := func(kind string, do func(), name, text string) {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		do()
 		p.await(name, text)
 		runtime.ReadMemStats(&after)
-		costs[kind] = allocations{after.Mallocs - before.Mallocs, after.TotalAlloc - before.TotalAlloc}
+		cost := allocations{after.Mallocs - before.Mallocs, after.TotalAlloc - before.TotalAlloc}
+		old := cmp.Or(least[kind], cost)
+		least[kind] = allocations{min(old.objects, cost.objects), min(old.bytes, cost.bytes)}
 	}
 	group := "etc/shared/" + mark
 	measure("changed agent.conf", func() { p.write("etc/shared/g1/agent.conf", confWith(mark)) }, "etc/shared/g1/merged.mg", mark)
 	measure("new group", func() { p.write(group+"/agent.conf", confWith(mark)) }, group+"/merged.mg", mark)
 	measure("removed group", func() { check.Must(p, groups.Remove(p.master.home, mark)) }, group+"/merged.mg", "")
 	measure("changed list", func() { p.write("etc/lists/list", mark+":\n") }, "etc/lists/list", mark)
-	return costs
 }
 
 // A change costs a master and its worker about as much among many groups as among ten. The test
@@ -94,24 +99,25 @@ func TestFiles_CostOfAChangeIsFlat(t *testing.T) {
 		t.Skip("the race detector changes the allocations")
 	}
 	const many = 1100 // enough for the manifests, the history and the file states to count as large
-	var small map[string]allocations
+	// A collection would empty the pools of buffers, and their refill would count as a cost.
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	small, large := map[string]allocations{}, map[string]allocations{}
 	t.Run("few", func(t *testing.T) {
 		p := startFilePair(t, 10)
-		p.change(0)
-		small = p.change(1)
-	})
-	p := startFilePair(t, many)
-	var last map[string]allocations
-	for round := 0; round < 30 && len(small) > 0; round++ { // periodic work may spoil a round
-		last = p.change(round)
-		for kind, limit := range small {
-			if cost := last[kind]; cost.objects < limit.objects+many && cost.bytes < limit.bytes+200*many {
-				t.Logf("%s: %+v among 10 groups, %+v among %d", kind, limit, cost, many)
-				delete(small, kind)
-			}
+		for round := range 3 {
+			p.change(round, small)
 		}
+	})
+	// Work for each group would take at least one object, or the 120 bytes of a manifest entry.
+	isFlat := func(kind string) bool {
+		return large[kind].objects < small[kind].objects+many && large[kind].bytes < small[kind].bytes+120*many
 	}
-	for kind, limit := range small {
-		t.Errorf("%s: %+v among 10 groups, %+v among %d", kind, limit, last[kind], many)
+	p, kinds := startFilePair(t, many), slices.Sorted(maps.Keys(small))
+	for round := 0; round < 30 && len(kinds) > 0; round++ { // periodic work may spoil a round
+		p.change(round, large)
+		kinds = slices.DeleteFunc(kinds, isFlat)
+	}
+	if t.Logf("among 10 groups: %+v; among %d: %+v", small, many, large); len(kinds) > 0 {
+		t.Errorf("the cost of %q grows with the number of groups", kinds)
 	}
 }

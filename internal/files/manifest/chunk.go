@@ -58,22 +58,19 @@ func flatten(chunks []*chunk) []Entry {
 	return slices.Concat(parts...)
 }
 
-// unshared returns the entries of a and b, without those in chunks that both have.
-func unshared(a, b *Manifest) (ofA, ofB []Entry) {
-	var onlyA, onlyB []*chunk
-	x, y := a.chunks, b.chunks
-	for len(x) > 0 && len(y) > 0 {
-		switch {
-		case x[0] == y[0]:
-			x, y = x[1:], y[1:]
-		case x[0].first() <= y[0].first():
-			onlyA, x = append(onlyA, x[0]), x[1:]
-		default:
-			onlyB, y = append(onlyB, y[0]), y[1:]
+// cursor is a position in a manifest.
+type cursor struct {
+	rest   []Entry  // the remaining entries of the current chunk
+	chunks []*chunk // the chunks after it
+}
+
+// entry returns the entry at the position, or nil at the end.
+func (c *cursor) entry() *Entry {
+	if len(c.rest) == 0 {
+		if len(c.chunks) == 0 {
+			return nil
 		}
+		c.rest, c.chunks = c.chunks[0].entries, c.chunks[1:]
 	}
-	if len(onlyA)+len(x) == len(a.chunks) {
-		return a.Entries(), b.Entries() // cached, so that all new workers share one copy
-	}
-	return flatten(append(onlyA, x...)), flatten(append(onlyB, y...))
+	return &c.rest[0]
 }

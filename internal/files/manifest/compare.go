@@ -27,59 +27,29 @@ func (d Difference) Len() int { return len(d.Missing) + len(d.Extra) + len(d.Sha
 // digests. It lists every file that only the worker has as Extra, even where
 // [Item.ExtraValid] allows such files; use SpareItems to drop those. The result may
 // share memory with the manifests, so its entries must not be modified.
-func Compare(master, worker *Manifest) Difference {
-	m, w := unshared(master, worker)
-	missing, extra, shared := selection{from: m}, selection{from: w}, selection{from: m}
-	i, j := 0, 0
-	for i < len(m) && j < len(w) {
-		switch c := strings.Compare(m[i].Path, w[j].Path); {
-		case c < 0:
-			missing.add(i, i+1)
-			i++
-		case c > 0:
-			extra.add(j, j+1)
-			j++
+func Compare(master, worker *Manifest) (d Difference) {
+	if worker.len == 0 && master.len > 0 {
+		return Difference{Missing: master.Entries()} // all new workers share one copy
+	}
+	d.Missing = slices.Grow(d.Missing, max(0, master.len-worker.len))
+	m, w := cursor{chunks: master.chunks}, cursor{chunks: worker.chunks}
+	for {
+		switch a, b := m.entry(), w.entry(); {
+		case a == nil && b == nil:
+			return d
+		case a == b && len(m.rest) == len(w.rest): // a shared chunk
+			m.rest, w.rest = nil, nil
+		case b == nil || a != nil && a.Path < b.Path:
+			d.Missing, m.rest = append(d.Missing, *a), m.rest[1:]
+		case a == nil || a.Path != b.Path:
+			d.Extra, w.rest = append(d.Extra, *b), w.rest[1:]
 		default:
-			if m[i].Digest != w[j].Digest {
-				shared.add(i, i+1)
+			if a.Digest != b.Digest {
+				d.Shared = append(d.Shared, *a)
 			}
-			i, j = i+1, j+1
+			m.rest, w.rest = m.rest[1:], w.rest[1:]
 		}
 	}
-	missing.add(i, len(m))
-	extra.add(j, len(w))
-	return Difference{Missing: missing.entries(), Extra: extra.entries(), Shared: shared.entries()}
-}
-
-// selection collects a subset of a manifest's entries. If the subset is one contiguous
-// range, it isn't copied. That saves memory for new workers, which lack all files and
-// would otherwise each need a copy of the whole manifest.
-type selection struct {
-	from       []Entry
-	start, end int     // the selected range, while it is contiguous
-	list       []Entry // a copy of the selected entries, once they are no longer contiguous
-}
-
-// add selects from[i:j], which must follow the entries already selected.
-func (p *selection) add(i, j int) {
-	switch {
-	case i == j:
-	case p.list != nil:
-		p.list = append(p.list, p.from[i:j]...)
-	case p.start == p.end:
-		p.start, p.end = i, j
-	case p.end == i:
-		p.end = j
-	default:
-		p.list = append(append(p.list, p.from[p.start:p.end]...), p.from[i:j]...)
-	}
-}
-
-func (p *selection) entries() []Entry {
-	if p.list != nil || p.start == p.end {
-		return p.list
-	}
-	return p.from[p.start:p.end:p.end]
 }
 
 // Spare returns d without the Extra entries (deletions) for the given files and for

@@ -62,15 +62,21 @@ func filtered(m *Manifest, keep func(path string) bool) []Entry {
 	return slices.DeleteFunc(slices.Clone(m.Entries()), func(e Entry) bool { return !keep(e.Path) })
 }
 
-func TestCompare_ReadsOnlyChangedChunks(t *testing.T) {
+func TestWith_SharesUnchangedChunks(t *testing.T) {
 	edits := Edits{}
 	for i := range 20_000 {
 		e := &Entry{Path: fmt.Sprint(i)}
 		edits[e.Path] = e
 	}
 	before := Empty().With(edits)
-	a, b := unshared(before.With(Edits{"777": nil}), before)
-	if len(a)+1 != len(b) || len(b) > maxChunk {
-		t.Errorf("%d and %d entries are compared after one deletion", len(a), len(b))
+	after := before.With(Edits{"777": nil})
+	if copied := slices.DeleteFunc(slices.Clone(after.chunks), func(c *chunk) bool { return slices.Contains(before.chunks, c) }); len(copied) != 1 {
+		t.Errorf("one deletion has copied %d chunks", len(copied))
+	}
+	if n := testing.AllocsPerRun(10, func() { Compare(after, before) }); n > 1 {
+		t.Errorf("Compare allocates %v objects", n)
+	}
+	if d := Compare(after, before); d.Len() != 1 || d.Extra[0].Path != "777" {
+		t.Errorf("one deletion is found as %v", d)
 	}
 }
