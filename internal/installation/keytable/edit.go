@@ -95,7 +95,12 @@ func (e *entry) size() int { return 100 + len(e.Append) + 24*len(e.agents) }
 
 func (j *journal) add(e entry) {
 	j.entries, j.bytes = append(j.entries, e), j.bytes+e.size()
-	for j.bytes > maxJournal {
+	j.trim(maxJournal)
+}
+
+// trim drops the oldest edits until the journal has at most limit bytes.
+func (j *journal) trim(limit int) {
+	for j.bytes > limit {
 		j.bytes -= j.entries[0].size()
 		j.entries[0] = entry{}
 		j.entries, j.dropped = j.entries[1:], j.dropped+1

@@ -38,6 +38,9 @@ type State struct {
 // changes. Otherwise the Table reads the file itself, and takes the master's changes through Apply
 // and Replace. It is safe for concurrent use.
 type Table struct {
+	// JournalBytes, if above 0, shortens the journal of edits. Tests set it before they use the Table.
+	JournalBytes int
+
 	access    sync.Mutex // held while the file is read or written; guards this group
 	file      File
 	owner     chan<- struct{} // asks the owner to check the file; nil without one
@@ -72,6 +75,11 @@ func (t *Table) Text() *Text {
 
 // set publishes a state, if it differs from the current one. The caller holds t.access.
 func (t *Table) set(text *Text, err error) State {
+	if t.JournalBytes > 0 {
+		text.mu.Lock()
+		text.journal.trim(t.JournalBytes)
+		text.mu.Unlock()
+	}
 	checksum := text.Summary().Checksum
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -8,6 +8,9 @@
 // nodes, and an operator promotes, clones and rolls back nodes. Afterwards the history must be
 // linearisable, and all ledgers and homes must be equal.
 //
+// Two seeds in three have small limits, so that the journals of changes overflow and a repair takes
+// many pieces. In one of five, the plain worker stays away for a day.
+//
 // The tests run a few seeds. To run others:
 //
 //	TESTUDO_SEEDS=1-1000 go test -v -timeout 2h -run TestSeeds ./internal/testkit/failoversim

@@ -25,6 +25,7 @@ func (p *process) watch(lease *replica.Lease) *watchedLease {
 func (l *watchedLease) Commit(ctx context.Context, changes ...ledger.Change) error {
 	p, s := l.process, l.process.sim
 	p.paused.pass(p.alive)
+	s.stream.noteVersion(p.opened.Load().table.Text())
 	newest := s.terms.acknowledge(0)
 	err := l.Lease.Commit(ctx, changes...)
 	if s.needsNoMajority && errors.Is(err, ledger.ErrDeposed) {

@@ -81,6 +81,7 @@ func (p *process) playRoles(ctx context.Context) error {
 		root: root, tree: &lockedTree{Tree: tree}, table: keytable.Open(keytable.File{Home: root, NoSync: true}),
 		agents: agents, filesChanged: make(chan struct{}, 1),
 	}
+	l.table.JournalBytes = small(p.sim, smallJournal)
 	table := agentTable{storeadapter.Table{Store: agents}}
 	l.rows = reconcile.New(reconcile.Config{
 		Home: root, Keys: l.table, NodeName: p.name, Agents: table, Groups: table, Self: table, Watch: l.watch, Log: p.log,
@@ -175,6 +176,7 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 		return err
 	}
 	com, keySync := intervals.Communication, keysync.NewMaster(m.table)
+	keySync.ChunkSize = small(m.sim, smallChunk)
 	m.files = integrity.NewMaster(integrity.MasterConfig{
 		Node: m.name, Items: manifest.DefaultItems(), Recalculate: 8 * time.Second, Keys: keySync,
 		MaxLocked: intervals.Master.MaxLockedIntegrityTime, ReceiveTimeout: com.TimeoutReceivingFile, Limits: manifestLimit,
@@ -206,7 +208,7 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	if err := m.users.Adopt(ctx); err != nil {
 		return err
 	}
-	groups := agentgroups.NewMaster(agentgroups.MasterConfig{TookOver: true, Log: m.log}, storeadapter.GroupSource{Store: m.agents})
+	groups := agentgroups.NewMaster(agentgroups.MasterConfig{TookOver: true, Log: m.log}, groupSource{storeadapter.GroupSource{Store: m.agents}, m.sim})
 	workers := member.NewMaster(member.MasterConfig{
 		NodeName: m.name, Cluster: "wazuh", Session: m.sessionConfig(m.local), ProbeTimeout: time.Second, Log: m.log,
 		Limits:     member.AdmissionLimits{Connections: 100, PerAddress: 100, StrangersPerAddress: 50},

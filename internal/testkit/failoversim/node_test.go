@@ -67,7 +67,7 @@ func (n *node) start() {
 	s := n.sim
 	p := &process{node: n, home: n.home, port: &port{network: s.network, name: n.host}, exited: make(chan struct{})}
 	p.alive, p.die = context.WithCancel(context.Background())
-	p.log = s.trace.logger(p.alive, n.host)
+	p.log = s.trace.logger(p.alive, n.host, s.stream.noteLog)
 	var err error
 	p.committed = keystore.Observe(&p.feed)
 	p.feed.Observe(ledger.Keys, &s.stream)

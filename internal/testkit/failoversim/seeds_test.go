@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"testing"
 	"time"
@@ -14,6 +15,9 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/testkit/long"
 )
+
+// moreSeeds is how many seeds TestSeeds adds at most.
+const moreSeeds = 30
 
 // seeds returns the range of random seeds given in TESTUDO_SEEDS, or a small default range.
 func seeds(t *testing.T) (first, last uint64) {
@@ -39,6 +43,7 @@ func randomSettings(r *rand.Rand) settings {
 		size: size, witness: r.IntN(3) == 0 && size > 2, purge: r.IntN(2) == 0, compactBytes: oneOf[int64](r, 0, 4<<10),
 		networkLatency: oneOf(r, 0, ms/4, 2*ms, 10*ms), diskLatency: oneOf(r, 0, ms, 10*ms),
 		linger: oneOf(r, 0, 1000*ms, 3000*ms), thinkTime: interval / 5, faultInterval: interval, wipes: r.IntN(4) > 0,
+		smallLimits: r.IntN(3) > 0,
 	}
 }
 
@@ -59,7 +64,7 @@ func randomRun(s *sim) {
 		if s.rand.IntN(5) > 0 && !s.awaitCluster() {
 			return
 		}
-		if s.rand.IntN(5) == 0 {
+		if s.seed%5 == 1 {
 			s.work()
 			comeBack = s.leaveForADay()
 		}
@@ -69,26 +74,31 @@ func randomRun(s *sim) {
 	s.finish()
 }
 
+// TestSeeds runs the seeds. If they have missed a situation of the stream, it runs some more.
 func TestSeeds(t *testing.T) {
 	first, last := seeds(t)
-	answers, faults, situations, terms := map[string]int{}, map[string]int{}, map[string]int{}, 0
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // a run makes much garbage and keeps little
+	answers, faults, seen, terms := map[string]int{}, map[string]int{}, map[string]int{}, 0
 	var slowest time.Duration
-	for seed := first; seed <= last; seed++ {
+	missed := slices.Clone(situations)
+	if os.Getenv("TESTUDO_SEEDS") != "" && last-first < moreSeeds {
+		missed = nil // somebody is looking into particular seeds
+	}
+	for seed := first; seed <= last || len(missed) > 0 && seed <= last+moreSeeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := simulate(t, seed, randomSettings(rand.New(rand.NewPCG(seed, math.MaxUint64))), randomRun)
 			s.report(t)
 			addCounts(answers, s.history.answers)
 			addCounts(faults, s.faults)
-			addCounts(situations, s.stream.situations)
+			addCounts(seen, s.stream.situations)
 			slowest = max(slowest, s.recovery)
 			terms += len(s.terms.masters)
 		})
+		missed = slices.DeleteFunc(missed, func(situation string) bool { return seen[situation] > 0 })
 	}
-	t.Logf("%d terms; slowest recovery %v; answers to changes: %v; faults: %v; at workers: %v", terms, slowest, answers, faults, situations)
-	for _, situation := range []string{sawGap, sawSnapshot, sawCompaction, sawDay} {
-		if last-first >= 49 && situations[situation] == 0 {
-			t.Errorf("no seed has brought a worker into the situation %q", situation)
-		}
+	t.Logf("%d terms; slowest recovery %v; answers to changes: %v; faults: %v; at workers: %v", terms, slowest, answers, faults, seen)
+	if len(missed) > 0 {
+		t.Errorf("no seed has brought a worker into the situations %q", missed)
 	}
 }
 

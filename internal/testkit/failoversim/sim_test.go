@@ -28,6 +28,7 @@ type settings struct {
 	witness        bool  // the last node is a witness
 	purge          bool  // removed agents leave no line in client.keys
 	wipes          bool  // client.keys is compacted only when a quarter is dead, like a large one
+	smallLimits    bool  // the journals hold only a few changes, and a repair takes many pieces
 	compactBytes   int64 // see replica.Config
 	networkLatency time.Duration
 	diskLatency    time.Duration
@@ -69,7 +70,7 @@ type sim struct {
 }
 
 // hangLimit is the real time after which a run counts as hung. A normal run takes about
-// two seconds.
+// a second.
 const hangLimit = 2 * time.Minute
 
 // simulate starts a cluster in a bubble, calls script, and stops the cluster.
@@ -79,7 +80,7 @@ func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
 		settings: set, seed: seed, rand: rand.New(rand.NewPCG(seed, 1<<32)), dir: fastDir(t), faults: map[string]int{},
 		history:  history{operations: map[key][]porcupine.Operation{}, unknown: map[key]int{}, answers: map[string]int{}},
 		terms:    terms{masters: map[uint64]string{}},
-		stream:   stream{situations: map[string]int{}, committed: map[string]bool{}},
+		stream:   stream{situations: map[string]int{}, committed: map[string]bool{}, versions: map[version]bool{}},
 		register: register{byID: map[string]keystore.Entry{}, byName: map[string]keystore.Entry{}},
 	}
 	// Run the watchdog on real time, outside the bubble. Virtual time stops while a

@@ -1,6 +1,7 @@
 package failoversim
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"maps"
@@ -16,11 +17,14 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/agents/db/storeadapter"
+	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/membership"
 	"testudo/internal/testkit/check"
 )
 
@@ -29,16 +33,94 @@ import (
 // The situations in which the stream must lead a worker to the master's state.
 const (
 	sawGap        = "gap"        // a worker connected, and the master's journal had the edits that it had missed
+	sawOverflow   = "overflow"   // the master's journal had dropped the edits that a worker had missed
 	sawSnapshot   = "snapshot"   // a worker replaced its keys with the master's
+	sawPieces     = "pieces"     // a worker needed several requests to fetch the master's keys
 	sawCompaction = "compaction" // a worker compacted its keys because the master had
 	sawDay        = "day"        // the plain worker returned after a day, with outdated keys
+
+	sawGroupsOverflow = "overflow of groups" // the master had forgotten the changes of groups that a worker lacked
+	sawGroupsPieces   = "pieces of groups"   // a repair of groups took several pieces
 )
+
+var situations = []string{sawGap, sawOverflow, sawSnapshot, sawPieces, sawCompaction, sawDay, sawGroupsOverflow, sawGroupsPieces}
+
+// The limits of a run with settings.smallLimits.
+const (
+	smallJournal                   = 600 // bytes: about four edits of client.keys
+	smallChunk   keysync.ChunkSize = 32
+	smallBatch                     = 4 // changes of groups that the master remembers, and agents in a piece
+)
+
+// small returns limit in a run with small limits, and otherwise 0.
+func small[T ~int](s *sim, limit T) T {
+	if s.smallLimits {
+		return limit
+	}
+	return 0
+}
+
+// groupSource applies smallBatch to the master's database.
+type groupSource struct {
+	storeadapter.GroupSource
+	sim *sim
+}
+
+func (g groupSource) MembershipChanges(since uint64) (b membership.Batch, number uint64, complete bool) {
+	b, number, complete = g.Store.MembershipChanges(since)
+	if !g.sim.smallLimits || number-since <= smallBatch {
+		return b, number, complete
+	}
+	g.sim.stream.count(sawGroupsOverflow)
+	return membership.Batch{Total: b.Total}, number, false
+}
+
+func (g groupSource) MembershipsIn(buckets *membership.Buckets, after agent.ID) membership.Batch {
+	b := g.Store.MembershipsIn(buckets, after)
+	if g.sim.smallLimits && len(b.Entries) > smallBatch {
+		g.sim.stream.count(sawGroupsPieces)
+		b.Entries, b.Scope.Last = b.Entries[:smallBatch], b.Entries[smallBatch-1].ID
+	}
+	return b
+}
 
 // stream records what the workers have been through.
 type stream struct {
 	mu         sync.Mutex
 	situations map[string]int
-	committed  map[string]bool // the lines of client.keys that a ledger has ever had
+	committed  map[string]bool  // the lines of client.keys that a ledger has ever had
+	versions   map[version]bool // the versions of client.keys that a master has had
+}
+
+// version is one state of a Text.
+type version struct {
+	text     *keytable.Text
+	checksum uint64
+}
+
+func (s *stream) noteVersion(text *keytable.Text) {
+	v := version{text, text.Summary().Checksum}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.versions[v] = true
+}
+
+// noteRepair counts a repair as an overflow if the master's journal once had the worker's version.
+func (w *worker) noteRepair(r keysync.Repair) {
+	s, text := &w.sim.stream, w.dialled.Load().table.Text()
+	_, _, known := text.EditsSince(r.Checksum)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !known && s.versions[version{text, r.Checksum}] {
+		s.situations[sawOverflow]++
+	}
+}
+
+// noteLog counts the requests for keys after which another one is needed.
+func (s *stream) noteLog(line []byte) {
+	if _, left, ok := bytes.Cut(line, []byte(" chunks_left=")); ok && left[0] != '0' {
+		s.count(sawPieces)
+	}
 }
 
 func (s *stream) count(situation string) {
@@ -192,15 +274,16 @@ func (s *sim) leaveForADay() (comeBack func()) {
 	}
 }
 
-// Few seeds may miss a situation, so this test brings about each of them.
+// This test brings about each situation on purpose, and checks that a worker replaces its keys only
+// when it must.
 func TestStream_LeadsAWorkerThroughEachSituation(t *testing.T) {
-	simulate(t, 1, settings{size: 3, purge: true, wipes: true, thinkTime: 300 * time.Millisecond}, func(s *sim) {
+	simulate(t, 1, settings{size: 3, purge: true, wipes: true, smallLimits: true, thinkTime: 300 * time.Millisecond}, func(s *sim) {
 		if !s.awaitCluster() || !s.awaitWorkers(false) {
 			return
 		}
 		m, c := s.leader(), s.newClient(9)
 		s.calm.Store(true) // no request gets a short timeout
-		step := func(situation string, do func()) {
+		step := func(do func(), want ...string) {
 			s.stream.mu.Lock()
 			clear(s.stream.situations)
 			s.stream.mu.Unlock()
@@ -208,29 +291,43 @@ func TestStream_LeadsAWorkerThroughEachSituation(t *testing.T) {
 			s.awaitWorkers(false)
 			s.stream.mu.Lock()
 			defer s.stream.mu.Unlock()
-			if got := s.stream.situations; got[situation] == 0 || got[sawSnapshot] > 0 && (situation == sawGap || situation == sawCompaction) {
-				s.fail("the step %q has caused %v", situation, got)
+			got := s.stream.situations
+			if slices.ContainsFunc(want, func(situation string) bool { return got[situation] == 0 }) || got[sawSnapshot] > 0 != slices.Contains(want, sawSnapshot) {
+				s.fail("a step has caused %v instead of %q", got, want)
 			}
 		}
-		step(sawGap, func() {
-			s.worker.kill()
-			c.enrol(m, key{agents, 1})
-			c.setGroups(m, operation{key: key{members, 1}, verb: agentdb.GroupsOverride, arg: "web"})
-			s.worker.restart()
-		})
-		step(sawCompaction, func() {
-			for range fixedAgents / 2 {
+		replaceAgent := func(times int) {
+			for range times {
 				old, _ := s.register.last(key{agents, 1}.String())
 				c.enrol(m, key{agents, 1}, old)
 				time.Sleep(100 * time.Millisecond)
 			}
-		})
-		step(sawSnapshot, func() { s.worker.cutPower()() })
-		step(sawDay, func() {
+		}
+		step(func() {
+			s.worker.kill()
+			c.enrol(m, key{agents, 1})
+			c.setGroups(m, operation{key: key{members, 1}, verb: agentdb.GroupsOverride, arg: "web"})
+			s.worker.restart()
+		}, sawGap)
+		step(func() { replaceAgent(fixedAgents / 2) }, sawCompaction)
+		step(func() {
+			s.worker.kill()
+			replaceAgent(5)
+			for id := 2; id <= 2+smallBatch; id++ {
+				c.setGroups(m, operation{key: key{members, id}, verb: agentdb.GroupsOverride, arg: "db"})
+			}
+			s.worker.restart()
+		}, sawOverflow, sawSnapshot, sawGroupsOverflow, sawGroupsPieces)
+		step(func() {
+			s.worker.kill()
+			check.Must(s.t, os.Remove(filepath.Join(s.worker.home, layout.Keys)))
+			s.worker.restart()
+		}, sawSnapshot, sawPieces)
+		step(func() {
 			comeBack := s.leaveForADay()
 			c.enrol(m, key{agents, 2})
 			comeBack()
-		})
+		}, sawDay, sawSnapshot)
 		s.finish()
 	}).report(t)
 }

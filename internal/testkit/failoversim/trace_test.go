@@ -36,12 +36,13 @@ func (s *sim) saveTrace() (dir string, err error) {
 	return dir, os.WriteFile(filepath.Join(dir, "trace.txt"), s.trace.text.Bytes(), 0o600)
 }
 
-// logger returns the logger of a process. It discards all output once the context alive has
-// ended.
-func (t *trace) logger(alive context.Context, name string) *slog.Logger {
+// logger returns the logger of a process. It passes each line to note, and discards all output
+// once the context alive has ended.
+func (t *trace) logger(alive context.Context, name string, note func(line []byte)) *slog.Logger {
 	w := writerFunc(func(line []byte) {
 		if alive.Err() == nil {
 			_, line, _ = bytes.Cut(line, []byte(" level=")) // drops the time
+			note(line)
 			t.printf(name, "%s", bytes.TrimSpace(line))
 		}
 	})

@@ -46,8 +46,9 @@ func (p *process) follow(ctx context.Context, l *local) {
 	var files *integrity.Worker
 	com := intervals.Communication
 	w.keys = keysync.NewWorker(keysync.WorkerConfig{
-		Table: l.table, Wait: com.TimeoutRequest / 2,
+		Table: l.table, Wait: com.TimeoutRequest / 2, ChunkSize: small(p.sim, smallChunk),
 		Rescue: func(ctx context.Context, s *session.Session, r keysync.Repair) error {
+			w.noteRepair(r)
 			return files.RescueKeys(ctx, s, r)
 		},
 	})

@@ -277,7 +277,7 @@ func FuzzReader(f *testing.F) {
 		if got, want := text.Summary().Checksum, keytable.Of(text.Bytes()).Summary().Checksum; got != want {
 			t.Errorf("checksum %x, want %x", got, want)
 		}
-		if list, _ := (&reader{rest: payload}).chunks(); len(list) > len(payload) {
+		if list, _ := (&reader{rest: payload}).chunks(0); len(list) > len(payload) {
 			t.Errorf("%d chunks", len(list))
 		}
 	})

@@ -23,6 +23,8 @@ const maxRequests = 4
 // The node's own edits reach the workers at once. When another program has replaced the keys, the
 // workers stay at the earlier ones until Release.
 type Master struct {
+	ChunkSize ChunkSize // set only by tests, before the first worker connects
+
 	table *keytable.Table
 
 	mu       sync.Mutex
@@ -188,7 +190,7 @@ func (m *Master) listChunks(context.Context, *reader) (message, error) {
 			return
 		}
 		m.listed, m.list = checksum, message(nil).number(checksum)
-		for part := range split(data) {
+		for part := range m.ChunkSize.split(data) {
 			c := chunkOf(part)
 			m.list = m.list.number(c.hash).size(c.size)
 		}

@@ -36,13 +36,13 @@ func (c *workerSession) repair(ctx context.Context) error {
 	}
 	r := &reader{rest: reply}
 	checksum := r.number()
-	list, size := r.chunks()
+	list, size := r.chunks(c.cfg.ChunkSize)
 	if r.err != nil {
 		return r.err
 	}
 	own := c.cfg.Table.Refresh().Text
 	parts := map[chunk][]byte{}
-	for part := range split(own.Bytes()) {
+	for part := range c.cfg.ChunkSize.split(own.Bytes()) {
 		parts[chunkOf(part)] = part
 	}
 	fetched, complete, err := c.fetchMissing(ctx, list, parts)
@@ -91,7 +91,7 @@ func (c *workerSession) fetchMissing(ctx context.Context, list []chunk, parts ma
 	}
 	for len(missing) > 0 {
 		n, bytes := 0, 0
-		for ; n < min(len(missing), maxPieces) && bytes+missing[n].Len <= maxFetch; n++ {
+		for ; n < min(len(missing), c.cfg.ChunkSize.perFetch()) && bytes+missing[n].Len <= maxFetch; n++ {
 			bytes += missing[n].Len
 		}
 		reply, err := c.s.Request(ctx, cmdFetch, message(nil).spans(missing[:n]))
@@ -107,6 +107,7 @@ func (c *workerSession) fetchMissing(ctx context.Context, list []chunk, parts ma
 		if r.err != nil || len(reply) > bytes+8*n {
 			return size, false, errMalformed
 		}
+		c.log.Debug("Fetched a part of client.keys.", slog.Int("bytes", bytes), slog.Int("chunks_left", len(missing)-n))
 		c.cfg.Metrics.Add(repairBytesTotal, int64(bytes))
 		size, missing = size+bytes, missing[n:]
 	}

@@ -39,6 +39,8 @@ type WorkerConfig struct {
 	// Rescue is called before a repair replaces client.keys. If it fails, the file stays. It may be nil.
 	Rescue func(context.Context, *session.Session, Repair) error
 
+	ChunkSize ChunkSize // set only by tests
+
 	Health  *status.Board
 	Metrics *status.Registry
 }
