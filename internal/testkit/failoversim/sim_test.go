@@ -19,6 +19,7 @@ import (
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/check"
 )
 
@@ -69,9 +70,22 @@ type sim struct {
 	problems []string
 }
 
-// hangLimit is the real time after which a run counts as hung. A normal run takes about
-// a second.
+// hangLimit is the real time after which a run counts as hung if its virtual time stands still,
+// as it does while a goroutine waits for a mutex.
 const hangLimit = 2 * time.Minute
+
+// watchdog panics if the run hangs before ctx ends. It must run outside the bubble.
+func (s *sim) watchdog(ctx context.Context) {
+	for last := time.Duration(-1); lifecycle.Sleep(ctx, hangLimit); {
+		now := time.Duration(s.trace.latest.Load())
+		if now == last {
+			debug.SetTraceback("all")
+			dir, err := s.saveTrace()
+			panic(fmt.Sprintf("seed %d hangs; its history is in %s (%v)", s.seed, dir, err))
+		}
+		last = now
+	}
+}
 
 // simulate starts a cluster in a bubble, calls script, and stops the cluster.
 func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
@@ -83,14 +97,9 @@ func simulate(t *testing.T, seed uint64, set settings, script func(*sim)) *sim {
 		stream:   stream{situations: map[string]int{}, committed: map[string]bool{}, versions: map[version]bool{}},
 		register: register{byID: map[string]keystore.Entry{}, byName: map[string]keystore.Entry{}},
 	}
-	// Run the watchdog on real time, outside the bubble. Virtual time stops while a
-	// goroutine waits for a mutex.
-	watchdog := time.AfterFunc(hangLimit, func() {
-		debug.SetTraceback("all")
-		dir, err := s.saveTrace()
-		panic(fmt.Sprintf("seed %d hangs; its history is in %s (%v)", seed, dir, err))
-	})
-	defer watchdog.Stop()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	go s.watchdog(ctx)
 	synctest.Test(t, func(t *testing.T) {
 		s.t, s.trace.start = t, time.Now()
 		s.trace.printf("sim", "seed %d: %+v", seed, set)

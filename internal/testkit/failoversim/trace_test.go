@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/platform/logging"
@@ -18,11 +19,14 @@ type trace struct {
 	mu    sync.Mutex
 	start time.Time
 	text  bytes.Buffer
+
+	latest atomic.Int64 // the virtual time of the last line, since start
 }
 
 func (t *trace) printf(who, format string, args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.latest.Store(int64(time.Since(t.start)))
 	fmt.Fprintf(&t.text, "%8.3f %-6s %s\n", time.Since(t.start).Seconds(), who, fmt.Sprintf(format, args...))
 }
 
