@@ -22,7 +22,7 @@ func runWithKeys(t *testing.T, test func(t *testing.T, c *clustertest.Cluster, m
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		defer c.Stop()
-		c.KeySync, c.Rescue = true, true
+		c.KeySync, c.Rescue, c.Checker = true, true, wordChecker{}
 		c.Node(clustertest.MasterName).Write(layout.Keys, firstKeys)
 		master, worker := c.StartMaster(), c.StartWorker("1")
 		awaitKeys(c, firstKeys, worker)
@@ -91,10 +91,11 @@ func TestKeys_AnAccidentIsHeldBackUntilItIsRepaired(t *testing.T) {
 				time.Sleep(inStep) // fake time
 				awaitKeys(c, firstKeys+laterKey, worker, newcomer)
 
-				c.StartMaster() // it has no earlier version in memory now
+				c.StartMaster() // it has the earlier version only on disk now
 				c.Wait(inStep, held(master, reason))
+				latecomer := c.StartWorker("3")
 				time.Sleep(inStep)
-				awaitKeys(c, firstKeys+laterKey, worker, newcomer)
+				awaitKeys(c, firstKeys+laterKey, worker, newcomer, latecomer)
 
 				master.Write(layout.Keys, laterKey+firstKeys)
 				awaitKeys(c, laterKey+firstKeys, worker, newcomer)
@@ -120,6 +121,7 @@ func TestKeys_AWorkerWithoutThemIsNotReady(t *testing.T) {
 	runWithKeys(t, func(t *testing.T, c *clustertest.Cluster, master, _ *clustertest.Node) {
 		master.Stop()
 		master.Write(layout.Keys, "")
+		master.Remove(layout.ReleasedDir + "/" + layout.Keys)
 		c.StartMaster()
 		newcomer := c.StartWorker("2")
 		time.Sleep(inStep) // fake time

@@ -118,7 +118,7 @@ func (k *masterKeys) afterScan(g *generation) {
 	switch {
 	case k.local.gate.skipsKeys:
 	case g.withheld[layout.Keys] != "" || state.Err != nil:
-		k.sync.Hold()
+		k.sync.Hold(k.lastGood)
 	case state.Stale || state.Text != k.judged || there == state.Missing || e.Size > int64(now.Size):
 		k.local.tree.Invalidate(layout.Keys) // the file has changed again
 	case state.Missing:
@@ -135,6 +135,15 @@ func (k *masterKeys) afterScan(g *generation) {
 			k.skip(true) // the next enrolment needs no scan
 		}
 	}
+}
+
+// lastGood returns the gate's last good version of the keys, or nil if it has none with an agent.
+func (k *masterKeys) lastGood() *keytable.Text {
+	content, _ := k.local.gate.copies.read(layout.Keys)
+	if text, _, err := keytable.Parse(content); err == nil && text.Summary().Live > 0 {
+		return text
+	}
+	return nil
 }
 
 // withKeys returns a scan that has e as its client.keys, or none if e is nil.

@@ -181,7 +181,7 @@ func TestExchange_AnotherProgramsVersionWaitsForItsRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, keyLines(1, 10), "")
 		p.master.overwrite("")
-		p.m.Hold()
+		p.m.Hold(func() *keytable.Text { return nil })
 		p.connect()
 		pairtest.Quiet(time.Minute)
 		if string(p.worker.file()) != keyLines(1, 10) {
@@ -197,7 +197,7 @@ func TestExchange_WaitsQuietlyWhileTheMasterHasNoVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, keyLines(1, 3), strings.ReplaceAll(keyLines(1, 2), "\n", "\r\n"))
 		p.m = NewMaster(p.master.Table)
-		p.m.Hold()
+		p.m.Hold(func() *keytable.Text { return nil })
 		p.connect()
 		pairtest.Quiet(time.Second)
 		p.m.mu.Lock()

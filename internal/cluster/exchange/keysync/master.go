@@ -2,6 +2,7 @@ package keysync
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -30,6 +31,7 @@ type Master struct {
 	mu       sync.Mutex
 	released *keytable.Text // nil before the first Release
 	held     bool           // Hold was called
+	lastGood *keytable.Text // for workers without keys, until the first Release; may be nil
 	changed  wakeup.Broadcast
 	workers  map[*session.Session]uint64 // the checksum that each worker has named last
 
@@ -50,14 +52,19 @@ func (m *Master) Table() *keytable.Table { return m.table }
 func (m *Master) Release(text *keytable.Text) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.released = text
+	m.released, m.lastGood = text, nil
 	m.changed.Notify()
 }
 
 // Hold says that the table's text can't be released. The workers keep the keys that they have.
-func (m *Master) Hold() {
+// If no text has been released yet, Hold calls lastGood once. Its result, which may be nil, goes only
+// to workers without any keys, because the others may have newer ones.
+func (m *Master) Hold(lastGood func() *keytable.Text) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.released == nil && !m.held {
+		m.lastGood = lastGood()
+	}
 	m.held = true
 	m.changed.Notify()
 }
@@ -175,13 +182,21 @@ func judge(text *keytable.Text, held bool, checksum uint64) (reply message, isNe
 	return reply, len(edits) > 0
 }
 
-var errNoKeys = errors.New("the master offers no keys yet")
+// source returns the keys for a repair.
+func (m *Master) source() (*keytable.Text, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if text := cmp.Or(m.released, m.lastGood); text != nil {
+		return text, nil
+	}
+	return nil, errors.New("the master holds back its client.keys, and has no earlier version")
+}
 
 // listChunks answers cmdList. Workers that ask for the same text share one list.
 func (m *Master) listChunks(context.Context, *reader) (message, error) {
-	text := m.Released()
-	if text == nil {
-		return nil, errNoKeys
+	text, err := m.source()
+	if err != nil {
+		return nil, err
 	}
 	m.listing.Lock()
 	defer m.listing.Unlock()
@@ -200,9 +215,9 @@ func (m *Master) listChunks(context.Context, *reader) (message, error) {
 
 // fetch answers cmdFetch.
 func (m *Master) fetch(_ context.Context, r *reader) (reply message, err error) {
-	text := m.Released()
-	if text == nil {
-		return nil, errNoKeys
+	text, err := m.source()
+	if err != nil {
+		return nil, err
 	}
 	text.View(func(data []byte, _ uint64) {
 		for total := 0; r.more(); {

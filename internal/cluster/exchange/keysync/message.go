@@ -32,7 +32,7 @@ const (
 	verdictEdits   = iota // the edits follow; none if the worker is in step
 	verdictUnknown        // the worker must repair its file
 	verdictNotYet         // the master hasn't checked its own file yet
-	verdictHeld           // the master holds back its file, and has no earlier version
+	verdictHeld           // the master holds back its file, and has released no earlier version
 )
 
 const (

@@ -147,8 +147,6 @@ func (c *workerSession) run(ctx context.Context) {
 	}
 }
 
-var errHeld = errors.New("the master holds back its client.keys, and has no earlier version")
-
 // follow asks the master once, and acts on its verdict. It reports whether the keys have changed.
 func (c *workerSession) follow(ctx context.Context) (changed bool, err error) {
 	_, edited := c.cfg.Table.State()
@@ -164,7 +162,7 @@ func (c *workerSession) follow(ctx context.Context) (changed bool, err error) {
 	case verdict == verdictNotYet:
 		return false, nil
 	case verdict == verdictHeld && c.cfg.Table.Text().Summary().Live == 0:
-		return false, errHeld
+		return true, c.repair(ctx)
 	case verdict == verdictHeld:
 		c.settle(checksum, false)
 		return true, nil
