@@ -74,7 +74,11 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	if all = all || t.interrupted; all {
 		t.fullScans++
 	}
+	skipped := t.skipped.Load()
 	for _, root := range t.roots {
+		if skipped != t.lastSkipped {
+			root.dir.stamp = stamp{} // the directory is unchanged, but the names that count aren't
+		}
 		w.item, w.nested = root.item, root.nested
 		if all || slices.ContainsFunc(paths, func(path string) bool { return isWithin(root.dir.path, path) }) {
 			w.walkRoot(root.dir)
@@ -82,6 +86,7 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 			w.checkPaths(root.dir, paths)
 		}
 	}
+	t.lastSkipped = skipped
 	w.pool.wait()
 	if t.interrupted = ctx.Err() != nil; t.interrupted {
 		return nil, fmt.Errorf("scanning the synchronised directories: %w", ctx.Err())

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -67,6 +68,20 @@ func TestScan_NothingChanged(t *testing.T) {
 		again := scan(t, tree)
 		if again.Manifest != first.Manifest || again.Hashed != 0 {
 			t.Errorf("same manifest: %v, hashed %d", again.Manifest == first.Manifest, again.Hashed)
+		}
+	}
+}
+
+func TestScan_SkipCountsInAnUnchangedDirectory(t *testing.T) {
+	tree := newHome(t).write("etc/client.keys", "1").open()
+	etc := tree.roots[slices.IndexFunc(tree.roots, func(r itemRoot) bool { return r.dir.path == "etc" })].dir
+	for _, skip := range []bool{true, false} {
+		for etc.stamp == (stamp{}) { // until the directory is so old that scans no longer list it
+			mustScan(t, tree)
+		}
+		tree.Skip("etc/client.keys", skip)
+		if _, listed := mustScan(t, tree).Manifest.Lookup("etc/client.keys"); listed == skip {
+			t.Errorf("skip: %v, listed: %v", skip, listed)
 		}
 	}
 }

@@ -112,7 +112,8 @@ type Tree struct {
 	// Watch could miss their changes: links, unreadable files, directories on a network file system,
 	// and files so new that another write might leave their timestamps unchanged.
 	revisit     map[string]bool
-	interrupted bool // the last scan didn't finish
+	interrupted bool    // the last scan didn't finish
+	lastSkipped *string // the value of skipped at the last scan
 	fullScans   int
 	unsaved     int // digests computed since the cache was written
 	saved       time.Time
