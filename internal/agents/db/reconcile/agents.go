@@ -96,7 +96,14 @@ func (r *Reconciler) apply(ctx context.Context, diff *keyDiff, d damage, recent 
 		gone = slices.DeleteFunc(gone, func(id agent.ID) bool { return expected[id] })
 	}
 	gone = r.release(d, gone, r.rows(), now)
-	added, addErr := r.insert(ctx, diff, recent)
+	// A new worker gets the groups just after the keys. Once they exist, each further row is written
+	// together with its membership, which halves the work.
+	added, addErr := r.insert(ctx, diff, recent, func() error {
+		if !r.directoriesChanged() {
+			return nil
+		}
+		return r.updateGroups(ctx, result)
+	})
 	named, nameErr := diff.eachKey(ctx, diff.renamed, func(key agent.Key) error { return r.cfg.Agents.RenameAgent(ctx, key.ID, key.Name) })
 	keyed, keyErr := diff.eachKey(ctx, diff.newKeys, func(key agent.Key) error { return r.cfg.Agents.SetKey(ctx, key) })
 	removed, removeErr := each(ctx, gone, func(id agent.ID) error { return r.remove(ctx, diff.text, id) })
@@ -125,8 +132,9 @@ func wrap(what string, err error) error {
 // insertBatch is the number of rows that one call inserts.
 const insertBatch = 4096
 
-// insert adds the missing rows. recent is as for enrolmentTimes.
-func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, recent bool) (added []agent.ID, err error) {
+// insert adds the missing rows, and calls between before each batch but the first. recent is as for
+// enrolmentTimes.
+func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, recent bool, between func() error) (added []agent.ID, err error) {
 	if len(diff.missing) == 0 {
 		return nil, nil
 	}
@@ -142,6 +150,9 @@ func (r *Reconciler) insert(ctx context.Context, diff *keyDiff, recent bool) (ad
 		return r.cfg.Agents.FollowAgents(ctx, rows)
 	}
 	for batch := range slices.Chunk(diff.missing, insertBatch) {
+		if len(added) > 0 {
+			err = cmp.Or(err, between())
+		}
 		if add(batch...) != nil { // one bad row must not keep out the others
 			var batchErr error
 			batch, batchErr = each(ctx, batch, func(id agent.ID) error { return add(id) })

@@ -12,7 +12,7 @@ import (
 // doesn't wait for a comparison that is running. A failure is logged.
 func (r *Reconciler) AddIfKeyed(ctx context.Context, id agent.ID) {
 	diff := r.compare(r.cfg.Keys.Refresh().Text, []agent.ID{id})
-	if _, err := r.insert(ctx, diff, true); err != nil && ctx.Err() == nil {
+	if _, err := r.insert(ctx, diff, true, nil); err != nil && ctx.Err() == nil {
 		r.newcomers.Fail(r.log, slog.LevelError, "Can't add a new agent to the database; its data is dropped until that succeeds.", slog.Any("error", err))
 	}
 }

@@ -332,9 +332,7 @@ func (r *Reconciler) roundLocked(ctx context.Context, hinted bool) (Result, erro
 	var result Result
 	err := r.updateSelf(ctx)
 	if !hinted || r.groupsHinted.Swap(false) && !r.followGroups(ctx, &result) && r.directoriesChanged() {
-		groupsErr := r.reconcileGroups(ctx, &result)
-		r.groupsDone = groupsErr == nil
-		err = errors.Join(err, groupsErr)
+		err = errors.Join(err, r.updateGroups(ctx, &result))
 	}
 	var orphans []agent.ID
 	full := false
@@ -349,4 +347,11 @@ func (r *Reconciler) roundLocked(ctx context.Context, hinted bool) (Result, erro
 		err = r.removeOrphans(ctx, orphans)
 	}
 	return result, err
+}
+
+// updateGroups is reconcileGroups, and records whether that has succeeded.
+func (r *Reconciler) updateGroups(ctx context.Context, result *Result) error {
+	err := r.reconcileGroups(ctx, result)
+	r.groupsDone = err == nil
+	return err
 }
