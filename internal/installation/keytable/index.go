@@ -65,8 +65,14 @@ func newIndex(lines int) index {
 	return index{heads: make([]int32, heads), next: make([]int32, 0, lines)}
 }
 
+// head returns the start of a value's chain. The last two bytes aren't hashed but added like digits,
+// so that consecutive ids are neighbours in memory: a walk of all agents then misses the cache rarely.
 func (x *index) head(value string) *int32 {
-	return &x.heads[maphash.String(seed, value)&uint64(len(x.heads)-1)]
+	split, low := max(len(value)-2, 0), uint64(0)
+	for i := split; i < len(value); i++ {
+		low = 10*low + uint64(value[i])
+	}
+	return &x.heads[(maphash.String(seed, value[:split])+low)&uint64(len(x.heads)-1)]
 }
 
 // add indexes a line. Lines must be added in ascending order.

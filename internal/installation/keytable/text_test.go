@@ -239,3 +239,14 @@ func BenchmarkParse_100000(b *testing.B) {
 		parse(b, text)
 	}
 }
+
+func BenchmarkKey_AllOfAMillionInOrder(b *testing.B) {
+	const count = 1_000_000
+	text, id := keytable.Of([]byte(keyLines(count))), 0
+	for b.Loop() {
+		id = id%count + 1
+		if _, ok := text.Key(agent.ID(id)); !ok {
+			b.Fatal("no key for", id)
+		}
+	}
+}
