@@ -13,19 +13,11 @@ import (
 
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 )
 
-// apiLayout returns the directories that only a node with the HTTP API needs, parents
-// first.
-func apiLayout() []directory {
-	return []directory{
-		{"api", 0o750, false},
-		{layout.APIConfigDir, 0o770, false},
-		{config.APITLSDir, 0o770, false},
-	}
-}
+// apiLayout returns the directories that only a node with the HTTP API needs.
+func apiLayout() []directory { return []directory{{config.APITLSDir, 0o770, false}} }
 
 // MakeAPIDirectories creates the missing directories of the HTTP API, as far as
 // permissions allow. It ignores errors, like MakeWorkDirectories.

@@ -61,7 +61,7 @@ func TestInit_CompleteHome(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := map[string]fs.FileMode{
-		"./": 0o750, "backup/": 0o750, "backup/db/": 0o750, "backup/undone/": 0o750, "bin/": 0o750, "etc/": 0o770,
+		"./": 0o750, "api/": 0o750, "api/configuration/": 0o770, "backup/": 0o750, "backup/db/": 0o750, "backup/undone/": 0o750, "bin/": 0o750, "etc/": 0o770,
 		"etc/decoders/": 0o770, "etc/lists/": 0o770, "etc/rules/": 0o770,
 		"etc/shared/": 0o770, "etc/shared/default/": 0o770,
 		"logs/": 0o770, "logs/alerts/": 0o750, "logs/archives/": 0o750, "logs/cluster/": 0o750, "logs/firewall/": 0o750,

@@ -41,6 +41,8 @@ type directory struct {
 func skeleton() []directory {
 	return []directory{
 		{".", 0o750, false},
+		{"api", 0o750, false}, // also without the API: a master keeps the API's users here
+		{layout.APIConfigDir, 0o770, false},
 		{"backup", 0o750, true},
 		{layout.DatabaseBackupDir, 0o750, true},
 		{layout.UndoneDir, 0o750, true},
