@@ -314,6 +314,7 @@ func (c *conn) decode(now time.Time, wire []byte) (event *[]byte, err error) {
 	}
 	if c.agent.Load() == nil {
 		c.agent.Store(c.sender.agent)
+		c.l.admission.authenticated.Add(1)
 		c.l.pending.leave(c)
 	}
 	if text, ok := m.IsControl(); ok {

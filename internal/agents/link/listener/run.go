@@ -298,6 +298,7 @@ func (l *Listener) serve(c *conn) {
 	l.count.connections.Add(1)
 	defer l.count.connections.Add(-1)
 	c.serve()
+	l.admission.forget(c)
 	l.pending.open.Add(-1)
 	l.pending.leave(c)
 	l.mu.Lock()

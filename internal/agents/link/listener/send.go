@@ -113,7 +113,10 @@ func (c *conn) write(frame []byte, isLast bool) error {
 	if c.out.closed || c.sealed.Load() {
 		return ErrNotConnected
 	}
-	c.sealed.Store(isLast)
+	if isLast {
+		c.sealed.Store(true)
+		c.l.admission.sealed.Add(1)
+	}
 	if c.out.writing {
 		if c.out.size+len(frame) > c.l.c.SendQueue {
 			c.l.count.unsent.Add(1)

@@ -2,6 +2,7 @@ package listener
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,8 @@ const (
 	maxRefusals = 5
 	// refusalTime ends the refusals even if the agent hasn't used them up.
 	refusalTime = 2 * time.Minute
+	// banMemory is how long the listener then remembers whether the agent came back.
+	banMemory = 24 * time.Hour
 )
 
 // ban keeps a shed agent from coming straight back.
@@ -28,22 +31,26 @@ type ban struct {
 // Count returns the number of connected agents that stay, and of those that are being sent
 // away. An agent has left once the listener has passed on all its events.
 func (l *Listener) Count() (staying, leaving int) {
-	queued := l.admission.queued() // first, so that an agent that is dismissed meanwhile isn't missed
-	for _, d := range l.departures() {
-		switch {
-		case d.conn != nil && d.conn.sealed.Load():
-			leaving++
-		case d.agentID() != "":
-			staying++
-		}
+	leaving = l.admission.queued() // first, so that an agent that is dismissed meanwhile isn't missed
+	leaving += int(l.admission.sealed.Load())
+	total := int(l.admission.authenticated.Load()) + len(l.udpDepartures())
+	leaving = min(leaving, total)
+	return total - leaving, leaving
+}
+
+// forget takes a connection that has ended out of Count.
+func (a *admission) forget(c *conn) {
+	if c.agent.Load() != nil {
+		a.authenticated.Add(-1)
 	}
-	queued = min(queued, staying)
-	return staying - queued, leaving + queued
+	if c.sealed.Load() {
+		a.sealed.Add(-1)
+	}
 }
 
 // Shed asks up to n agents to reconnect, in batches and without losing their events. With refuse,
 // it then refuses each until the agent tries its next server. Shed doesn't block. It does nothing
-// while agents still wait to be asked.
+// until the previous call's agents have all been asked.
 //
 // The newest TCP connections go first, because they are most likely to have come from another
 // node. Agents that came back after being refused go last.
@@ -55,8 +62,10 @@ func (l *Listener) Shed(n int, refuse bool) {
 	if len(a.leaving) > 0 {
 		return
 	}
+	maps.DeleteFunc(a.bans, func(_ string, b ban) bool { return time.Since(b.until) > banMemory })
 	for i, d := range all {
-		if all[i].refuse = refuse; a.bans[d.agentID()].cameBack {
+		all[i].refuse = refuse
+		if a.bans[d.agentID()].cameBack {
 			all[i].rank = -1
 		} else if d.conn != nil {
 			all[i].rank = int64(d.conn.number)
@@ -83,10 +92,7 @@ func (a *admission) refuses(id string, isStartup bool) bool {
 	switch {
 	case len(a.reasons) > 0:
 		return true
-	case !isBanned || !isStartup || b.cameBack:
-		return false
-	case time.Now().After(b.until):
-		delete(a.bans, id)
+	case !isBanned || !isStartup || b.cameBack || time.Now().After(b.until):
 		return false
 	}
 	b.refusals++

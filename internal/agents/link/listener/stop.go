@@ -18,6 +18,9 @@ const stopBatches = 50
 func (l *Listener) stop() {
 	l.TurnAway("it is stopping") // else an agent that uses UDP would connect again before the port closes
 	all := l.departures()
+	if len(all) > 0 {
+		l.logTurnAway()
+	}
 	l.admission.setLeaving(all)
 	for l.dismissNext(max(dismissBatch, len(all)/stopBatches+1)) {
 		time.Sleep(dismissInterval)

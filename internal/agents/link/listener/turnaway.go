@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/platform/status"
@@ -39,6 +40,9 @@ var (
 // admission holds the reasons for which the listener turns agents away.
 type admission struct {
 	changed chan struct{} // wakes runAdmission
+
+	authenticated atomic.Int64 // TCP connections of agents
+	sealed        atomic.Int64 // those that have been asked to leave
 
 	mu      sync.Mutex
 	reasons []string
@@ -154,9 +158,8 @@ func (l *Listener) runAdmission(ctx context.Context) {
 		case mustClose && isOpen:
 			closePort()
 			isOpen = false
-			all := l.departures()
-			l.admission.setLeaving(all)
-			l.log.Info(fmt.Sprintf("The node sends its agents to other nodes, because %s.", l.WhyTurnsAway()), slog.Int("agents", len(all)))
+			l.logTurnAway()
+			l.admission.setLeaving(l.departures())
 		case !mustClose && !isOpen:
 			l.admission.setLeaving(nil)
 			if isOpen = l.reopen(); isOpen {
@@ -175,6 +178,11 @@ func (l *Listener) runAdmission(ctx context.Context) {
 		case <-again:
 		}
 	}
+}
+
+func (l *Listener) logTurnAway() {
+	staying, leaving := l.Count()
+	l.log.Info(fmt.Sprintf("The node sends its agents to other nodes, because %s.", l.WhyTurnsAway()), slog.Int("agents", staying+leaving))
 }
 
 // startAccepting serves the TCP port, if there is one, until the returned function closes it.
@@ -210,10 +218,15 @@ func (l *Listener) reopen() bool {
 }
 
 // departures returns all TCP connections and UDP links.
-func (l *Listener) departures() (all []departure) {
+func (l *Listener) departures() []departure {
+	all := l.udpDepartures()
 	for _, c := range l.connections() {
 		all = append(all, departure{conn: c})
 	}
+	return all
+}
+
+func (l *Listener) udpDepartures() (all []departure) {
 	if l.udp != nil {
 		l.Connected(func(p Peer) bool {
 			if p.UDP {
