@@ -37,7 +37,11 @@ func (c *ctlWhyCmd) Run(e *env) error {
 	cfg, problems := home.ReadConfig(dir, home.StartedAs(dir))
 	name := cmp.Or(c.Node, cfg.Cluster.NodeName)
 	reports, err := client.Why(e.ctx, name)
+	others := ""
 	switch {
+	case err == nil && c.Node == "" && !c.JSON:
+		all, _ := client.Why(e.ctx, "") // ignore the error: the report on this node shows a missing master
+		others = ctl.OthersText(all, name)
 	case fault.Has(err, fault.NotRunning):
 		reports, err = stoppedReport(dir, name), nil
 		if name == cfg.Cluster.NodeName {
@@ -61,7 +65,7 @@ func (c *ctlWhyCmd) Run(e *env) error {
 	if c.JSON {
 		err = writeJSON(e.out, map[string]any{"reports": orEmpty(reports)})
 	} else {
-		err = e.print(ctl.WhyText(reports, time.Now()))
+		err = e.print(ctl.WhyText(reports, time.Now()) + others)
 	}
 	if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 // drainKeeper drains this node and counts its agents, whatever its role.
 type drainKeeper struct {
 	service
-	balance.Node
+	apply balance.Node
 }
 
 // newDrain resumes a drain from before the restart.
@@ -21,13 +21,13 @@ func newDrain(b *base, port *agentListener, whyClosed func() string) *drainKeepe
 		if b.plan.Of(config.ListenerService).Mode == services.External {
 			state = balance.State{Unsupported: "its agents connect to another program"}
 		}
-		s.Node = balance.NodeFunc(func(balance.Order) balance.State { return state })
+		s.apply = func(balance.Order) balance.State { return state }
 		return s
 	}
 	keeper := drain.New(drain.Config{
 		Name: b.cfg.Cluster.NodeName, Home: b.home, Port: port.listener, WhyClosed: whyClosed, Health: b.health, Log: b.taskLog("Agents"),
 	})
-	s.Node = keeper
+	s.apply = keeper.Apply
 	s.run("count of agents", keeper.Run)
 	return s
 }

@@ -157,7 +157,7 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
 		files: n.files, election: n.election, tokens: n.tokens, db: n.db, functions: n.functions, sightings: n.sightings,
 		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },                                      // Late: n.listen is built later
-		agentPort:    func(o balance.Order) balance.State { return n.drain.Apply(o) },                       // Late: n.drain is built later
+		agentPort:    func(o balance.Order) balance.State { return n.drain.apply(o) },                       // Late: n.drain is built later
 		isReady:      n.takesAgents,                                                                         // Late: it uses n.listen and n.analysis, which are built later
 		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) }, // Late: n.listen is built later
 		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },                      // Late: n.analysis is built later

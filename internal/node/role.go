@@ -126,7 +126,7 @@ type roleParts struct {
 
 	isReady      func() bool                                      // see Node.takesAgents
 	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway
-	agentPort    balance.NodeFunc                                 // drains this node and counts its agents
+	agentPort    balance.Node                                     // drains this node and counts its agents
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
 	relays       func(response.Command) bool                      // see guard.Config
 	showCommands func(*role)                                      // gives the local socket the commands of a new role

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math"
 	"sync"
 	"time"
 
@@ -60,7 +61,7 @@ type Config struct {
 	Log       *slog.Logger
 }
 
-// Keeper implements balance.Node.
+// Keeper drains the node and counts its agents.
 type Keeper struct {
 	cfg Config
 
@@ -68,7 +69,7 @@ type Keeper struct {
 	state   saved
 	unsaved error     // why the file differs from state
 	isOwed  bool      // the node has stopped taking agents, and hasn't got them back
-	opened  time.Time // with isOwed: since when it takes agents again
+	opened  time.Time // with isOwed: when it began to take agents again
 }
 
 // New returns the Keeper of a node that doesn't serve its port yet. It resumes a drain.
@@ -112,7 +113,7 @@ func (k *Keeper) saveLocked() {
 	k.unsaved = err
 }
 
-// Apply implements balance.Node.
+// Apply is a balance.Node.
 func (k *Keeper) Apply(o balance.Order) balance.State {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -125,13 +126,15 @@ func (k *Keeper) Apply(o balance.Order) balance.State {
 	if o.Shed > 0 {
 		k.cfg.Port.Shed(o.Shed, o.Refuse)
 	}
-	if o.Settled && !k.opened.IsZero() && time.Since(k.opened) >= returnTime { // else it has lost its agents again
+	// Ignore Settled if the node has closed again since the master's survey.
+	if o.Settled && !k.opened.IsZero() && time.Since(k.opened) >= returnTime {
 		k.isOwed = false
 	}
 	return k.observeLocked()
 }
 
-// observeLocked counts the agents, and saves the count if the node has all its agents.
+// observeLocked counts the agents. Unless the node is waiting for its agents to return, it saves a
+// count that has changed by more than 5 %.
 func (k *Keeper) observeLocked() balance.State {
 	s := balance.State{Drained: k.state.Drained}
 	s.Agents, s.Leaving = k.cfg.Port.Count() // first, because the count falls only after the node has closed
@@ -144,7 +147,7 @@ func (k *Keeper) observeLocked() balance.State {
 	}
 	if k.isOwed {
 		s.Had, s.Early = k.state.Agents, k.state.Agents > 0 && time.Since(k.opened) < returnTime
-	} else if off := float64(s.Agents) - had; s.Leaving == 0 && max(off, -off) > had*balance.Tolerance/2 {
+	} else if off := float64(s.Agents) - had; s.Leaving == 0 && math.Abs(off) > had*balance.Tolerance/2 {
 		k.state.Agents = s.Agents
 		k.saveLocked()
 	}

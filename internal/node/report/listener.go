@@ -29,6 +29,7 @@ type Port struct {
 	Refused     uint64 `json:"refused"` // rejected messages
 	Lost        uint64 `json:"lost"`    // dropped events
 
+	turnsAway            string
 	stats                listener.Statistics
 	traffic              *traffic.Counts
 	pushed, pushesFailed uint64
@@ -50,7 +51,7 @@ func PortOf(l *listener.Listener, files *push.Pusher, counts *traffic.Counts) *P
 	c := l.Statistics()
 	p := &Port{
 		Address: l.Addr().String(), Connections: c.Connections,
-		Events: c.Events, Refused: c.Unknown, Lost: c.Discarded + c.Drops, stats: c, traffic: counts,
+		Events: c.Events, Refused: c.Unknown, Lost: c.Discarded + c.Drops, stats: c, traffic: counts, turnsAway: l.WhyTurnsAway(),
 	}
 	p.pushed, p.pushesFailed = files.Pushes()
 	l.Connected(func(listener.Peer) bool {
@@ -78,6 +79,8 @@ func (s Listener) Explain() why.Finding {
 	switch {
 	case s.Port == nil:
 		return note("Agents don't connect to this node: etc/ossec.conf has no section <remote> for them.")
+	case s.Port.turnsAway != "":
+		return note("The port for agents, %s, is closed, because %s; %d are still connected.", s.Port.Address, s.Port.turnsAway, s.Port.Agents)
 	case s.Running:
 		return note("Agents connect at %s; %d are connected.", s.Port.Address, s.Port.Agents)
 	}

@@ -99,7 +99,13 @@ func (m *Mover) AwaitReturn(ctx context.Context) (err error) {
 		return nil
 	}
 	m.Progress("Waiting for agents to return. Ctrl-C ends only the wait.")
+	before := m.Report.Nodes
 	err = m.await(ctx, func() string {
+		for _, s := range before { // after a failover, the new master's first reports lack nodes
+			if now, connected := m.Report.Find(s.Node); isOwed(s) && (!connected || now.Unknown != "") {
+				return s.Node + " doesn't report its agents"
+			}
+		}
 		if m.Report.Progress.Running || slices.ContainsFunc(m.Report.Nodes, isOwed) {
 			return "agents are still returning: " + m.counts()
 		}

@@ -50,6 +50,19 @@ func TestMover_SaysWhatIsNotDone(t *testing.T) {
 	}
 }
 
+func TestMover_AwaitsTheReturnThroughAFailover(t *testing.T) {
+	reports := make(chan balance.Report, 3)
+	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}, {Node: "b", Had: 10}}}
+	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}}, Alone: "it isn't connected to a master"}
+	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 10}, {Node: "b", Agents: 10}}}
+	home := serveHome(t, localsock.Commands{Balance: func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }})
+	var last string
+	m := &Mover{Client: New(home), Timeout: time.Hour, Progress: func(line string) { last = line }}
+	if err := m.AwaitReturn(t.Context()); err != nil || last != "Agents now: a 10, b 10." {
+		t.Errorf("error %v after %q", err, last)
+	}
+}
+
 func TestMover_InterruptStopsTheRebalancing(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	var stopped atomic.Bool

@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,9 +29,36 @@ func WhyText(reports []why.Report, now time.Time) string {
 	return b.String()
 }
 
+// maxOthers limits the lines of OthersText.
+const maxOthers = 10
+
+// OthersText lists the problems of the connected nodes other than self, or returns "".
+func OthersText(reports []why.Report, self string) string {
+	var lines []string
+	for _, r := range reports {
+		for _, f := range r.Findings {
+			if r.Node != self && r.State == why.Behind && f.Severity != why.Note && f.Kind == "" {
+				text := strings.TrimPrefix(strings.TrimPrefix(f.Text, "On this node: "), "On "+r.Node+": ")
+				lines = append(lines, fmt.Sprintf("%2s %s\n", mark(f), printable(r.Node+": "+text)))
+			}
+		}
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	slices.SortStableFunc(lines, func(a, b string) int { return strings.Compare(b[:2], a[:2]) }) // "!!" first
+	if len(lines) > maxOthers {
+		lines = append(lines[:maxOthers], fmt.Sprintf("   And %d more.\n", len(lines)-maxOthers))
+	}
+	return "\nOther nodes have problems; 'testudo ctl why NODE' shows the remedies.\n" + strings.Join(lines, "")
+}
+
+func mark(f why.Finding) string {
+	return map[why.Severity]string{why.Critical: "!!", why.Warning: " !"}[f.Severity]
+}
+
 func writeFinding(b *strings.Builder, f why.Finding, now time.Time) {
-	mark := map[why.Severity]string{why.Critical: "!!", why.Warning: " !"}[f.Severity]
-	fmt.Fprintf(b, "%2s %s\n", mark, printable(f.Text))
+	fmt.Fprintf(b, "%2s %s\n", mark(f), printable(f.Text))
 	if f.Since != nil {
 		fmt.Fprintf(b, "     since:     %s\n", formatMoment(now, *f.Since))
 	}

@@ -104,6 +104,12 @@ func TestDrain_AgentsWithSeveralServers(t *testing.T) {
 			t.Errorf("the drain isn't shown:\n%s", text)
 		}
 	}
+	if text := runCtl(t, a, "why"); !strings.Contains(text, "is closed, because it is drained") {
+		t.Errorf("ctl why doesn't say that the port is closed:\n%s", text)
+	}
+	if text := runCtl(t, b, "why"); !strings.Contains(text, " ! "+a.Name+": The node is drained") {
+		t.Errorf("ctl why doesn't list another worker's problem:\n%s", text)
+	}
 	if text, _ := a.Run(t.Context(), "", "doctor"); !strings.Contains(text, "closed its agents' port, because it is drained") {
 		t.Errorf("doctor:\n%s", text)
 	}

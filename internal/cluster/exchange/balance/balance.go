@@ -54,7 +54,7 @@ type State struct {
 	Drained bool   `json:"drained,omitempty"`
 	Unsaved string `json:"unsaved,omitempty"` // why a restart would undo the last change of Drained
 	// Had is how many agents the node had before it last stopped taking them. It is 0 once they
-	// are back, or the master has done what it can.
+	// are back, or the master has tried to bring them back.
 	Had   int  `json:"had,omitempty"`
 	Early bool `json:"early,omitempty"` // with Had: they may still come back by themselves
 }
@@ -63,8 +63,10 @@ type State struct {
 func (s State) IsOpen() bool { return s.Unsupported == "" && s.Unknown == "" && s.Closed == "" }
 
 // Find returns the state of the named node, and whether the report has it.
-func (r Report) Find(name string) (_ State, found bool) {
-	for _, s := range r.Nodes {
+func (r Report) Find(name string) (_ State, found bool) { return find(r.Nodes, name) }
+
+func find(nodes []State, name string) (_ State, found bool) {
+	for _, s := range nodes {
 		if s.Node == name {
 			return s, true
 		}
@@ -80,14 +82,5 @@ type Order struct {
 	Settled bool  `json:"settled,omitempty"` // forget State.Had
 }
 
-// Node is the local node.
-type Node interface {
-	// Apply carries out an order, and returns the state after it.
-	Apply(Order) State
-}
-
-// NodeFunc implements Node with a function.
-type NodeFunc func(Order) State
-
-// Apply implements Node.
-func (f NodeFunc) Apply(o Order) State { return f(o) }
+// Node carries out an order at the local node, and returns the state after it.
+type Node func(Order) State

@@ -56,6 +56,14 @@ func listOf(n int) func(*model, int, bool) (int, time.Duration) {
 	}
 }
 
+// neverAgain is the route of agents whose next server isn't counted, such as a Wazuh node.
+func neverAgain(_ *model, from int, refused bool) (int, time.Duration) {
+	if !refused {
+		return from, 0
+	}
+	return from, 2 * time.Hour
+}
+
 func oneServer(m *model, from int, refused bool) (int, time.Duration) {
 	_, delay := listOf(1)(m, from, refused)
 	return from, delay
@@ -99,7 +107,7 @@ func (m *model) change(f func()) {
 // newModel runs a master and its workers. Node 1 is a joined plain worker.
 func newModel(t *testing.T, agents []int, configure func(*MasterConfig)) *model {
 	m := &model{t: t, route: leastConnections, ends: make([]*Worker, len(agents))}
-	node := func(i int) Node { return NodeFunc(func(o Order) State { return m.apply(i, o) }) }
+	node := func(i int) Node { return func(o Order) State { return m.apply(i, o) } }
 	cfg := MasterConfig{Name: "0", Node: node(0), Recalls: func() bool { return true }, Log: slog.New(slog.DiscardHandler)}
 	if configure != nil {
 		configure(&cfg)
@@ -164,6 +172,9 @@ func TestRebalance(t *testing.T) {
 		{"round robin", roundRobin, []int{150, 150, 0}, "", 0},
 		{"lists, all on the first", listOf(3), []int{300, 0, 0}, "", 300},
 		{"lists, past a full node", listOf(4), []int{0, 200, 100, 100}, "", 300},
+		{"lists, to a node that sheds too", listOf(3), []int{101, 0, 199}, "", 200},
+		{"lists, past many full nodes", listOf(8), []int{0, 200, 100, 100, 100, 100, 100, 100}, "", 700},
+		{"agents that don't retry", neverAgain, []int{300, 0, 0}, "200 of the 200 agents", 200},
 		{"even", oneServer, []int{105, 100, 95}, "", 0},
 		{"one server", oneServer, []int{300, 0, 0}, "came back", 200},
 		{"a node that no agent lists", listOf(2), []int{300, 0, 0}, "not to the emptier nodes", 400},
@@ -210,6 +221,20 @@ func TestRebalance_WhileOtherAgentsArrive(t *testing.T) {
 		time.Sleep(50 * time.Second)
 		m.change(func() { m.nodes[0].Agents += 200 })
 		if agents, p := m.outcome(); !slices.Equal(agents, []int{200, 200}) || p.Problem != "" {
+			t.Errorf("agents %v; %+v", agents, p)
+		}
+	})
+}
+
+// Another node restarts in the middle of a round, as during 'ctl restart'.
+func TestRebalance_WhileANodeCloses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newModel(t, []int{0, 200, 100, 100}, nil)
+		m.route = listOf(3)
+		ask(t, m.master.Handle, `{"rebalance":true}`)
+		time.Sleep(10 * time.Second)
+		m.change(func() { m.nodes[3].Closed = "it is stopping" })
+		if agents, p := m.outcome(); !slices.Equal(agents, []int{100, 100, 100, 100}) || p.Problem != "" {
 			t.Errorf("agents %v; %+v", agents, p)
 		}
 	})
@@ -270,8 +295,8 @@ func TestDrain(t *testing.T) {
 		wantRefusal(t, trusted, `{"node":"2","drained":true}`, "no other node takes agents")
 		ask(t, trusted, `{"node":"2","drained":true,"force":true}`)
 		ask(t, joined, `{"node":"1"}`)
-		if a, b, c := m.master.Latest("0"), m.master.Latest("1"), m.master.Latest("2"); !a.Drained || b.Drained || !c.Drained {
-			t.Errorf("%+v, %+v, %+v", a, b, c)
+		if n := ask(t, joined, `{}`).Nodes; !n[0].Drained || n[1].Drained || !n[2].Drained {
+			t.Errorf("%+v", n)
 		}
 	})
 }
@@ -295,7 +320,7 @@ func TestDrain_OtherPrograms(t *testing.T) {
 func TestWorker_DrainsItselfWithoutItsMaster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &model{nodes: make([]State, 1)}
-		w := &Worker{Name: "w", Node: NodeFunc(func(o Order) State { return m.apply(0, o) })}
+		w := &Worker{Name: "w", Node: func(o Order) State { return m.apply(0, o) }}
 		wantRefusal(t, w.Handle, `{"node":"w","drained":true}`, "isn't connected to a master; give --force")
 		pairtest.Connect(t, "w", true, pairtest.Of(), pairtest.Of(w.Offer))
 		synctest.Wait()
@@ -310,7 +335,7 @@ func TestWorker_DrainsItselfWithoutItsMaster(t *testing.T) {
 func FuzzHandle(f *testing.F) {
 	f.Add([]byte(`{"node":"m","drained":true,"force":true}`))
 	f.Fuzz(func(t *testing.T, payload []byte) {
-		node := NodeFunc(func(Order) State { return State{} })
+		node := func(Order) State { return State{} }
 		master := NewMaster(MasterConfig{Name: "m", Node: node, Recalls: func() bool { return true }})
 		for _, h := range []handler{master.Handle, (&Worker{Name: "m", Node: node}).Handle} {
 			if answer, err := h(t.Context(), payload); err == nil && (len(payload) > rollcall.MaxRequest || !json.Valid(answer)) {

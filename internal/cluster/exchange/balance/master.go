@@ -41,7 +41,6 @@ type Master struct {
 	recallsSince time.Time
 
 	mu        sync.Mutex
-	latest    []State // of the latest survey
 	progress  Progress
 	requested bool // an operator's rebalancing waits for Run
 	stopped   bool // the current rebalancing must begin no further round
@@ -100,22 +99,25 @@ func (m *Master) setDrained(ctx context.Context, r Request) error {
 	m.draining.Lock()
 	defer m.draining.Unlock()
 	nodes := m.survey(ctx, nil)
-	if _, connected := (Report{Nodes: nodes}).Find(r.Node); !connected {
+	s, connected := find(nodes, r.Node)
+	if !connected {
 		return fmt.Errorf("no node %s is connected; 'testudo ctl nodes' lists the nodes", logging.Quote(r.Node))
 	}
 	mayTakeAgents := func(s State) bool { return s.Node != r.Node && (s.IsOpen() || s.Unsupported != "") }
-	if s, _ := (Report{Nodes: nodes}).Find(r.Node); r.Drained && !r.Force && s.IsOpen() && !slices.ContainsFunc(nodes, mayTakeAgents) {
+	if r.Drained && !r.Force && s.IsOpen() && !slices.ContainsFunc(nodes, mayTakeAgents) {
 		return errors.New("no other node takes agents, so they would stay disconnected; give --force to drain it anyway")
 	}
-	s, _ := Report{Nodes: m.survey(ctx, map[string]Order{r.Node: {Drained: &r.Drained}})}.Find(r.Node)
+	s, _ = find(m.survey(ctx, map[string]Order{r.Node: {Drained: &r.Drained}}), r.Node)
 	return s.failure(r.Drained)
 }
 
 // failure returns an error if the node hasn't been drained or undrained.
 func (s State) failure(drained bool) error {
 	switch {
-	case s.Unsupported != "":
+	case s.Unsupported != "" && drained:
 		return fmt.Errorf("%s; take it out of the load balancer or stop it instead", s.Unsupported)
+	case s.Unsupported != "":
+		return errors.New(s.Unsupported)
 	case s.Node == "":
 		return errors.New("it has just disconnected")
 	case s.Unknown != "":
@@ -143,21 +145,10 @@ func (m *Master) survey(ctx context.Context, orders map[string]Order) []State {
 			states[1+i] = s
 		})
 	}
-	states[0] = m.cfg.Node.Apply(orders[m.cfg.Name])
+	states[0] = m.cfg.Node(orders[m.cfg.Name])
 	states[0].Node = m.cfg.Name
 	asking.Wait()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.latest = states
 	return states
-}
-
-// Latest returns a node's state as of the last few seconds, or the zero value.
-func (m *Master) Latest(name string) State {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	s, _ := Report{Nodes: m.latest}.Find(name)
-	return s
 }
 
 // request asks Run for a rebalancing, which follows the current one. If wanted is false, it

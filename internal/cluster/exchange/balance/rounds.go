@@ -22,12 +22,8 @@ const (
 	askTime = time.Millisecond
 
 	maxRounds = 30
-	// maxDetours limits the rounds in a row that move agents without getting closer to the goal.
-	// An agent with a list of servers may have to pass other full nodes.
-	maxDetours = 4
-	// maxExcuses limits the rounds that aren't judged because many other agents arrived meanwhile,
-	// such as those of a node that has just been drained.
-	maxExcuses = 2
+	// maxDisturbed limits the rounds whose result is ignored because the cluster changed meanwhile.
+	maxDisturbed = 4
 	// maxRecalls limits how often in an hour agents are refused for the sake of one node, which may
 	// keep failing, or lie about its agents.
 	maxRecalls = 4
@@ -49,7 +45,9 @@ func (m *Master) Run(ctx context.Context) error {
 	}
 }
 
-// runIfDue runs one rebalancing, if one is due.
+// runIfDue runs the rebalancing that an operator has requested, or else a recall: a rebalancing
+// that brings agents back to the nodes that have lost them. A recall waits while any node's agents
+// may still return by themselves.
 func (m *Master) runIfDue(ctx context.Context) {
 	nodes, settle := m.survey(ctx, nil), map[string]Order{}
 	for _, s := range nodes {
@@ -95,11 +93,13 @@ func (m *Master) countRecall(nodes map[string]Order) (allowed bool) {
 	return allowed
 }
 
-// rebalance moves agents in rounds until plan is content, or else returns why it gave up. At
+// rebalance moves agents in rounds until plan returns no moves, or else returns why it gave up. At
 // first it only asks agents to reconnect, which takes them no time and is enough behind a load
 // balancer. Once that doesn't help, their nodes also refuse them.
 func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State) map[string]int, mayRefuse func() bool) (problem string) {
-	least, detours, excuses, refuse := surplusOf(nodes), 0, 0, false
+	// A detour is a round that moves agents from full nodes to other full nodes. An agent with a
+	// list of servers may have to pass all of them.
+	least, detours, disturbed, refuse := surplusOf(nodes), 0, 0, false
 	for round := 1; ; round++ {
 		moves := plan(nodes)
 		switch {
@@ -107,10 +107,10 @@ func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State
 			return ""
 		case m.isStopped():
 			return "an operator has stopped the rebalancing"
-		case detours > 0 && detours >= min(len(loadsOf(nodes))-1, maxDetours):
+		case detours > 0 && detours >= len(loadsOf(nodes))-1:
 			return "the agents move, but not to the emptier nodes; check that their lists of servers or the load balancer have all nodes"
 		case round > maxRounds:
-			return fmt.Sprintf("%d rounds weren't enough; let the load balancer choose the node with the fewest connections", maxRounds)
+			return fmt.Sprintf("%d rounds weren't enough; use a load balancer that chooses the node with the fewest connections", maxRounds)
 		}
 		asked := sum(moves)
 		m.setProgress(Progress{Running: true, Round: round, Asked: asked, Refusing: refuse})
@@ -119,18 +119,21 @@ func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State
 		if ctx.Err() != nil {
 			return "" // nobody reads it: the role has ended
 		}
-		noise := asked / 20 // other agents come and go meanwhile
+		noise, missing := asked/20, totalOf(nodes)-totalOf(after) // other agents come and go meanwhile
+		isDisturbed := len(loadsOf(after)) != len(loadsOf(nodes)) || -missing > asked/4
 		switch surplus := surplusOf(after); {
+		case isDisturbed && disturbed < maxDisturbed:
+			least, disturbed = surplus, disturbed+1
+		case missing > asked/2 && plan(after) != nil: // further rounds would empty the nodes
+			return fmt.Sprintf("%d of the %d agents that were asked to move are missing; they are slow to retry, or went to a node whose agents aren't counted", min(missing, asked), asked)
 		case surplus < least-noise:
 			least, detours = surplus, 0
-		case excuses < maxExcuses && totalOf(after) > totalOf(nodes)+asked/4:
-			least, excuses = surplus, excuses+1
 		case !refuse:
 			if refuse = mayRefuse(); !refuse {
 				return fmt.Sprintf("the same node has lost its agents more than %d times in an hour", maxRecalls)
 			}
-		case departures(nodes, after, moves) <= noise:
-			return "the agents came back to their nodes; they list no other server, or their load balancer always chooses the same node"
+		case departures(nodes, after) <= noise:
+			return "the agents came back to the full nodes; they list no other server, or their load balancer always chooses the same node"
 		default:
 			detours++
 		}
@@ -160,12 +163,12 @@ func (m *Master) move(ctx context.Context, before []State, moves map[string]int,
 	return nodes
 }
 
-// departures returns how many agents the nodes in moves have lost, less those that they have gained.
-func departures(before, after []State, moves map[string]int) (n int) {
-	for name := range moves {
-		old, _ := Report{Nodes: before}.Find(name)
-		now, _ := Report{Nodes: after}.Find(name)
-		n += old.Agents - now.Agents
+// departures returns the sum of the nodes' losses of agents. One node's gain doesn't offset
+// another's loss.
+func departures(before, after []State) (n int) {
+	for _, old := range before {
+		now, _ := find(after, old.Node)
+		n += max(old.Agents-now.Agents, 0)
 	}
 	return n
 }

@@ -23,7 +23,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if err != nil {
 			return nil, err
 		}
-		return json.Marshal(w.Node.Apply(order))
+		return json.Marshal(w.Node(order))
 	})
 }
 
@@ -45,7 +45,7 @@ func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 	case r.Node != "":
 		order.Drained = &r.Drained
 	}
-	s := w.Node.Apply(order)
+	s := w.Node(order)
 	if s.Node = w.Name; order.Drained != nil {
 		if err := s.failure(*order.Drained); err != nil {
 			return nil, err

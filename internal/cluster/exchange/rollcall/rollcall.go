@@ -145,6 +145,9 @@ func (w *Worker) Offer(p Protocol, s *session.Session, mux *session.Mux, answer 
 	}
 }
 
+// Master returns the session with the master, or nil.
+func (w *Worker) Master() *session.Session { return w.master.Load() }
+
 // WhyAlone returns why Relay can't work, or "" if it can.
 func (w *Worker) WhyAlone(p Protocol) string {
 	switch s := w.master.Load(); {

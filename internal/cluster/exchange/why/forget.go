@@ -66,7 +66,7 @@ func (w *Worker) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := w.master.Load()
+	s := w.calls.Master()
 	if s == nil {
 		return nil, fault.New(fault.NotConnected, nil)
 	}

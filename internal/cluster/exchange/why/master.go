@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
@@ -33,7 +34,6 @@ type MasterConfig struct {
 	Registry   func() Registry // returns the master's peers; called only once the node is running
 	Snapshot   func(member.Member) nodeinfo.Snapshot
 	LeftOut    func(worker string) (files []integrity.LeftOut, total int) // files that can't be sent to a worker; see integrity.Master.LeftOut
-	IsDrained  func(worker string) bool                                   // may be nil
 	Health     *status.Board
 	Silence    time.Duration // how long a worker may be silent before it is disconnected
 	Started    time.Time
@@ -47,36 +47,45 @@ type MasterConfig struct {
 }
 
 // Master answers Command and ForgetCommand on the master node.
-type Master struct{ cfg MasterConfig }
+type Master struct {
+	cfg   MasterConfig
+	calls rollcall.Master
+}
 
 // NewMaster returns a Master that reports from the sources in cfg.
-func NewMaster(cfg MasterConfig) *Master { return &Master{cfg} }
+func NewMaster(cfg MasterConfig) *Master { return &Master{cfg: cfg} }
 
 // Offer implements [member.Exchange]. It registers handlers for Command and
 // ForgetCommand, which workers forward on behalf of their local clients.
-func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
-	mux.Handle(Command, func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
-		text, err := m.Ask(ctx, payload)
-		return session.OK(text), err
-	})
+func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Handle(ForgetCommand, func(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 		text, err := m.Forget(ctx, payload)
 		return session.OK(text), err
 	})
-	return nil
+	return m.calls.Offer(protocol, s, mux, func(ctx context.Context, payload []byte) ([]byte, error) {
+		return m.answer(ctx, payload, s.Name())
+	})
 }
 
 // Ask handles a Command request. It returns the report on the named node, or on all nodes
 // if the name is empty.
-func (m *Master) Ask(_ context.Context, payload []byte) ([]byte, error) {
+func (m *Master) Ask(ctx context.Context, payload []byte) ([]byte, error) {
+	return m.answer(ctx, payload, m.cfg.Name)
+}
+
+func (m *Master) answer(ctx context.Context, payload []byte, asker string) ([]byte, error) {
 	name, err := parseName(payload)
 	if err != nil {
 		return nil, err
 	}
+	var reports []Report
 	if name == "" {
-		return encode(m.cfg.Name, m.All())
+		reports = m.All()
+	} else {
+		reports = []Report{m.Report(name)}
 	}
-	return encode(m.cfg.Name, []Report{m.Report(name)})
+	m.addWorkersConditions(ctx, reports, asker)
+	return encode(m.cfg.Name, reports)
 }
 
 // All returns a report on every known node: first absent and refused nodes, then the
@@ -132,7 +141,7 @@ func (m *Master) Report(name string) Report {
 // first.
 func (m *Master) reportSelf(registry Registry) Report {
 	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(m.cfg.Started), Auth: AuthOf(m.cfg.Identity.Has())}
-	r.addConditions(m.cfg.Health, "On this node")
+	r.addConditions(m.cfg.Health.All(), "On this node")
 	r.addComponents(m.cfg.Components)
 	r.Summary = fmt.Sprintf("%s is the master and is running.", m.cfg.Name)
 	if r.State != Well {
@@ -257,9 +266,6 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 	r.addTransferProblem(s.Info.Problem, "Storing the states of its agents in this master's database")
 	r.addTransferProblem(s.Groups.Problem, "Storing the groups of agents in its database")
 	m.addRefusals(&r, registry, w.Name)
-	if m.cfg.IsDrained != nil && m.cfg.IsDrained(w.Name) {
-		r.add(Finding{Severity: Warning, Text: "It is drained: it takes no agents, even after a restart.", Remedy: fmt.Sprintf("Run 'testudo ctl undrain %s' when the work on it is done.", w.Name)})
-	}
 	conditions := m.cfg.Health.All()
 	wrong := make([]string, len(conditions))
 	for i, c := range conditions {
@@ -271,9 +277,14 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 			Remedy: fmt.Sprintf("See 'testudo ctl why %s'.", m.cfg.Name),
 		})
 	}
-	r.Summary = fmt.Sprintf("%s is connected and in sync.", w.Name)
+	return r.summarisedAsConnected()
+}
+
+// summarisedAsConnected returns r, sorted and with the summary for a connected worker.
+func (r Report) summarisedAsConnected() Report {
+	r.Summary = fmt.Sprintf("%s is connected and in sync.", r.Node)
 	if r.State != Well {
-		r.Summary = fmt.Sprintf("%s is connected, but has problems.", w.Name)
+		r.Summary = fmt.Sprintf("%s is connected, but has problems.", r.Node)
 	}
 	return r.sorted()
 }

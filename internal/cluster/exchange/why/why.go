@@ -4,7 +4,7 @@
 //
 // A master builds its reports from what it has in memory: its connected, disconnected
 // and rejected workers, the synchronisation status of each worker, and its own health
-// warnings. A worker reports on itself and asks its master about all other nodes.
+// warnings. It asks the workers for theirs. A worker reports on itself and asks its master about all other nodes.
 package why
 
 import (
@@ -142,10 +142,10 @@ func (r *Report) add(f Finding) {
 	r.Findings = append(r.Findings, f)
 }
 
-// addConditions adds a finding for each health problem raised on board. Each finding's
-// text starts with the prefix given in "of".
-func (r *Report) addConditions(board *status.Board, of string) {
-	for _, c := range board.All() {
+// addConditions adds a finding for each condition. Each finding's text starts with the
+// prefix given in "of".
+func (r *Report) addConditions(conditions status.Conditions, of string) {
+	for _, c := range conditions {
 		if IsPartOfElection(c) {
 			continue // addComponents reports these conditions
 		}

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/logging"
@@ -40,21 +40,16 @@ type WorkerConfig struct {
 // Worker answers the commands "t_why" ([Command]) and "t_forget" ([ForgetCommand]) on a
 // worker node.
 type Worker struct {
-	cfg    WorkerConfig
-	master atomic.Pointer[session.Session] // nil when not connected
+	cfg   WorkerConfig
+	calls rollcall.Worker
 }
 
 // NewWorker returns a Worker. It has no master until Offer gives it a session.
 func NewWorker(cfg WorkerConfig) *Worker { return &Worker{cfg: cfg} }
 
-// Offer returns a task that makes s the connection to the master for as long as the
-// session lasts. It implements member.Exchange.
-func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
-	return func(ctx context.Context) {
-		w.master.Store(s)
-		<-ctx.Done()
-		w.master.CompareAndSwap(s, nil)
-	}
+// Offer implements member.Exchange.
+func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	return w.calls.Offer(protocol, s, mux, w.conditions)
 }
 
 // Ask answers the "t_why" command, which requests reports on one node or all nodes. If
@@ -76,7 +71,7 @@ func (w *Worker) Ask(ctx context.Context, payload []byte) ([]byte, error) {
 // fromMaster returns the master's reports. If the request fails, it returns a report
 // that explains the failure.
 func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
-	s := w.master.Load()
+	s := w.calls.Master()
 	if s == nil {
 		if name == "" || name == w.cfg.Name {
 			return nil // the worker's own report explains why it has no master
@@ -143,7 +138,7 @@ func (w *Worker) Report() Report {
 		}
 		w.addEnrolment(&r)
 	}
-	r.addConditions(w.cfg.Health, "On this node")
+	r.addConditions(w.cfg.Health.All(), "On this node")
 	r.addComponents(w.cfg.Components)
 	switch r.State {
 	case Well:

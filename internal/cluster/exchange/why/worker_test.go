@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/fault"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/pairtest"
@@ -136,6 +137,44 @@ func TestWorker_AsksItsMaster(t *testing.T) {
 		}
 		if r := ask(t, w, "w1"); len(r) != 1 || r[0].ToldBy != "w1" {
 			t.Errorf("of itself without a master: %+v", r)
+		}
+	})
+}
+
+func TestMaster_AsksForConditions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		world, board := healthyWorld(), status.NewBoard()
+		world.members[0].Connected, world.members[0].LastKeepAlive = time.Now(), time.Now()
+		for i := range maxConditions + 1 {
+			board.Raise(fmt.Sprint("flood-", i), status.Warning, "Agent 007 floods.", "Slow it down.")
+		}
+		m, w := world.master(), worker(link{connected: time.Now()}, true, board)
+		silent := func(_ *session.Session, mux *session.Mux) func(context.Context) {
+			mux.Offer(protocol.Feature)
+			mux.HandleLate(protocol.NodeCommand, func(context.Context, *session.Session, []byte, func(session.Reply, error)) {})
+			return nil
+		}
+		older := func(*session.Session, *session.Mux) func(context.Context) { return nil }
+		for _, c := range []struct {
+			offer func(*session.Session, *session.Mux) func(context.Context)
+			state State
+			want  finding
+		}{
+			{w.Offer, Behind, finding{Warning, "On w1: Agent 007 floods.", 0, "", "Slow it down."}},
+			{w.Offer, Behind, finding{Note, "11 conditions in all", 0, "", "on that node"}},
+			{silent, Well, finding{Note, "hasn't reported its own problems", 0, "", "on that node"}},
+			{older, Well, finding{Note, "it runs an older Testudo", 0, "", "on that node"}},
+		} {
+			_, _, stop := pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(c.offer))
+			synctest.Wait()
+			text, _ := m.Ask(t.Context(), []byte("w1"))
+			if r, err := Parse(text); err != nil || r[0].State != c.state || !c.want.in(r[0]) {
+				t.Errorf("want %+v in %s (%v)", c.want, text, err)
+			}
+			if c.state == Behind && ask(t, w, "w1")[1].State != Well {
+				t.Error("the worker gets its own conditions twice")
+			}
+			stop()
 		}
 	})
 }
