@@ -23,8 +23,8 @@ const (
 
 // Changes returns the paths that may have changed since the previous call, unsorted. The path of
 // a directory stands for everything below it. If all is true, the caller must examine all files
-// instead: at the first call, while some directory isn't watched, after lost events, and every
-// few minutes.
+// instead: at the first call, while some directory isn't watched or is on a network file system,
+// after lost events, and every few minutes.
 type Changes func() (paths []string, all bool)
 
 // Children returns the names in dir at or below which one of the changed paths lies. all is true
@@ -44,6 +44,7 @@ func Children(paths []string, dir string) (names map[string]bool, all bool) {
 // followers collects the changes for each result of Follow.
 type followers struct {
 	directories atomic.Int64 // number of watched directories
+	remote      atomic.Bool  // one of them is on a network file system, where other machines cause no events
 
 	mu   sync.Mutex
 	list []*follower
@@ -65,7 +66,7 @@ func (t *Tree) Follow() Changes {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		interval := min(max(time.Duration(f.directories.Load())*verifyPerDirectory, minVerify), maxVerify)
-		if all = own.paths == nil || !t.watched.Load() || time.Since(own.verified) >= interval; all {
+		if all = own.paths == nil || !t.watched.Load() || f.remote.Load() || time.Since(own.verified) >= interval; all {
 			own.verified = time.Now()
 		} else {
 			paths = slices.Collect(maps.Keys(own.paths))

@@ -130,3 +130,18 @@ func TestFollow_NamesExcludedFiles(t *testing.T) {
 		t.Errorf("changes: %v, %v", paths, all)
 	}
 }
+
+// Another machine's change causes no event, so no follower may rely on the watch.
+func TestFollow_ExaminesAllOnANetworkFileSystem(t *testing.T) {
+	t.Parallel()
+	h := newHome(t).write("etc/shared/g/a", "1")
+	tree := h.open()
+	tree.windows.byDev = map[uint64]time.Duration{tree.stampOfTarget("etc/shared").dev: coarseWindow}
+	watching(h, tree)
+	changes := tree.Follow()
+	for range 2 {
+		if _, all := changes(); !all {
+			t.Error("the follower relies on the watch")
+		}
+	}
+}

@@ -159,9 +159,7 @@ func (w *walker) checkEntries(dir *sharedFD, d *directory, depth int) error {
 	}
 	if s := stampOf(&w.stat); d.stamp != s {
 		d.stamp = stamp{}
-		if w.windows.coarse(s.dev, dir.fd) {
-			w.revisit[d.path] = true // other machines' changes cause no events
-		} else if w.windows.settled(s, now, dir.fd) {
+		if !w.windows.coarse(s.dev, dir.fd) && w.windows.settled(s, now, dir.fd) {
 			d.stamp = s
 		}
 		return w.list(dir, d, depth)

@@ -109,8 +109,8 @@ type Tree struct {
 	edits    manifest.Edits // changes that last doesn't have yet
 	changes  Changes
 	// revisit holds the paths that the next scan must examine even without an event, because
-	// Watch could miss their changes: links, unreadable files, directories on a network file system,
-	// and files so new that another write might leave their timestamps unchanged.
+	// Watch could miss their changes: links, unreadable files, and files so new that another
+	// write might leave their timestamps unchanged.
 	revisit     map[string]bool
 	interrupted bool    // the last scan didn't finish
 	lastSkipped *string // the value of skipped at the last scan

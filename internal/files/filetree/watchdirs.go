@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"testudo/internal/files/manifest"
 )
 
@@ -61,6 +63,7 @@ func (w *watch) addRoots() {
 	failed := !w.complete()
 	clear(w.failed)
 	clear(w.polled)
+	w.followers.remote.Store(false)
 	w.failedOverflow, w.dangling = false, nil
 	for _, item := range w.opts.Items.List {
 		if exists := w.addPath(item.Dir()); exists && item.Recursive {
@@ -142,8 +145,22 @@ func (w *watch) add(rel string) bool {
 	if err == nil {
 		w.dirs[rel] = struct{}{}
 		w.followers.directories.Store(int64(len(w.dirs)))
+		if w.isRemote(rel) {
+			w.followers.remote.Store(true)
+		}
 	}
 	return err == nil
+}
+
+// isRemote reports whether other machines may change a directory.
+func (w *watch) isRemote(rel string) bool {
+	fd, err := openat(int(w.dir.Fd()), rel, openDirFlags&^unix.O_NOFOLLOW)
+	if err != nil {
+		return false // the scan reports the directory
+	}
+	defer unix.Close(fd)
+	var st unix.Stat_t
+	return unix.Fstat(fd, &st) == nil && w.windows.coarse(stampOf(&st).dev, fd)
 }
 
 // readableNow retries a failed watch after a change of permissions, as when root
