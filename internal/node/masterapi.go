@@ -65,6 +65,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	nodes := func() []string { return nodeNames(cfg.Cluster.NodeName, m.members()) }
 	requestsConfig := s.functions.requestsConfig(s.base)
 	requestsConfig.Settle, requestsConfig.Writing = m.settle, m.history.Writing
+	requestsConfig.MayHaveWritten = s.files.tree.InvalidateAll
 	restarts := s.masterRestarts(r)
 	requestsConfig.Guard = guard.New(guard.Config{Node: cfg.Cluster.NodeName, Tokens: s.tokens, Nodes: nodes, Relays: s.relays}).Check
 	requests := dapi.NewMaster(requestsConfig, registry, s.db.nodeOf, nodes)

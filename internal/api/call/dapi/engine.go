@@ -30,6 +30,9 @@ type Config struct {
 	// of the given paths can't be replicated. The master calls it before it answers a
 	// request that can change replicated state. It is nil in a cluster without elections.
 	Settle func(ctx context.Context, paths ...string) error
+	// MayHaveWritten is called before Settle if a function may have changed files without naming
+	// them. It may be nil.
+	MayHaveWritten func()
 	// Writing is called before a function that can change files, and done with the paths that
 	// the function has written, before the answer. It may be nil.
 	Writing func(user string) (done func(ctx context.Context, paths []string))

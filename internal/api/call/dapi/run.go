@@ -80,6 +80,9 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 		if f == nil {
 			o := e.fallBack(ctx, j)
 			if e.elected() && j.Type == LocalMaster { // wait for replication, in case the fallback function changed files
+				if e.cfg.MayHaveWritten != nil {
+					e.cfg.MayHaveWritten()
+				}
 				o = e.settle(ctx, j, o, nil)
 			}
 			done <- o

@@ -69,6 +69,24 @@ func TestSettle(t *testing.T) {
 	}
 }
 
+// An external program doesn't say which files it has written.
+func TestSettle_CoversAllFilesAfterTheFallback(t *testing.T) {
+	r, err := NewRegistry()
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := ""
+	m := NewMaster(Config{
+		Node: "m", MayHaveWritten: func() { steps += " invalidate" },
+		Fallback: fallbackFunc(func(context.Context, []byte) ([]byte, error) { steps += "run"; return []byte("{}"), nil }),
+		Settle:   func(context.Context, ...string) error { steps += " settle"; return nil },
+	}, r, roster{}, func() []string { return []string{"m"} })
+	defer m.Close()
+	if _, err := m.Ask(t.Context(), "1", ask{function: "test.f", requestType: LocalMaster}.JSON()); err != nil || steps != "run invalidate settle" {
+		t.Errorf("%s; %v", steps, err)
+	}
+}
+
 func TestSettle_TermEndsDuringARequest(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		m := electedMaster(t, "", func(context.Context, ...string) error { return nil }, func(ctx context.Context, _ *Call) error {

@@ -30,10 +30,9 @@ const (
 	maxCommitScans = 10
 )
 
-// Commit scans paths and the master's other changed files at once, and returns when the ledger has
-// them. It also
-// proves that this node was still the master when the call began. Without a ledger it does
-// nothing.
+// Commit scans paths and the other files that are known to have changed, and returns when the
+// ledger has them. It also proves that this node was still the master when the call began. Without
+// a ledger it does nothing.
 //
 // Held-back files keep their committed version. Commit treats a held-back file as an error
 // only if paths covers it. The possible errors are ledger.ErrDeposed, fault.NotReplicated
