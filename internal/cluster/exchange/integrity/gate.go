@@ -35,7 +35,7 @@ func newGate(cfg *MasterConfig, tree Tree, log *slog.Logger) *gate {
 		guard: shrinkGuard{ratio: cfg.ShrinkRatio, home: cfg.Home, keysRemoved: cfg.KeysRemoved, members: cfg.Members, log: log},
 	}
 	if err := g.guard.load(); err != nil {
-		log.Warn("Can't read the last accepted state of the files; starting without it", "error", err)
+		log.Warn("Can't read the last accepted state of the files; starting without the unreadable part.", "error", err)
 	}
 	g.copies.load(g.guard.accepted)
 	// The saved manifest has no file sizes, so take the size of client.keys from its saved

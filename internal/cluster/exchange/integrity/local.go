@@ -80,6 +80,7 @@ type localTree struct {
 
 func (l *localTree) run(ctx context.Context) error {
 	defer close(l.stopped)
+	defer func() { _ = l.gate.guard.file.fold() }() // after a failure, the changes stay in their own file
 	wake := make(chan struct{}, 1)
 	g, ctx := errgroup.WithContext(ctx)
 	if c := l.committer; c != nil {

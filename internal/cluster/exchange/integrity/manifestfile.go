@@ -3,6 +3,7 @@ package integrity
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 
@@ -31,8 +32,8 @@ type manifestFile struct {
 	changes manifest.Edits     // the content of the second file
 }
 
-// load returns the saved manifest, or nil and an error such as fs.ErrNotExist. It ignores changes
-// that are damaged or belong to another manifest.
+// load returns the saved manifest, or nil and an error such as fs.ErrNotExist. If only the changes
+// are damaged, it returns the manifest without them, and an error too.
 func (f *manifestFile) load() (*manifest.Manifest, error) {
 	file, err := f.home.Open(f.name)
 	if err != nil {
@@ -43,17 +44,35 @@ func (f *manifestFile) load() (*manifest.Manifest, error) {
 	if err != nil {
 		return nil, &fs.PathError{Op: "read", Path: f.name, Err: err}
 	}
-	f.base, f.changes = m.Fingerprint(), manifest.Edits{}
-	text, _ := f.home.ReadFile(f.name + changesSuffix)
-	if text, ok := bytes.CutPrefix(text, []byte(f.header())); ok {
-		d, _ := manifest.ReadDifference(bytes.NewReader(text), manifest.Limits{})
-		f.changes = d.Edits()
+	f.base = m.Fingerprint()
+	d, err := f.readChanges()
+	if err != nil {
+		return m, fmt.Errorf("read %s: %w", f.name+changesSuffix, err) // the next save replaces both files
 	}
+	f.changes = d.Edits()
 	f.saved = m.With(f.changes)
 	return f.saved, nil
 }
 
-func (f *manifestFile) header() string { return changesHeader + f.base.String() + "\n" }
+// readChanges returns the content of the second file. It ignores the changes of another manifest,
+// which a crash during writeAll leaves behind.
+func (f *manifestFile) readChanges() (d manifest.Difference, err error) {
+	text, err := f.home.ReadFile(f.name + changesSuffix)
+	header, text, complete := bytes.Cut(text, []byte("\n"))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return d, nil
+	case err != nil:
+		return d, err
+	case !complete || !bytes.HasPrefix(header, []byte(changesHeader)):
+		return d, errors.New("its first line is damaged")
+	case string(header) != f.header():
+		return d, nil
+	}
+	return manifest.ReadDifference(bytes.NewReader(text), manifest.Limits{})
+}
+
+func (f *manifestFile) header() string { return changesHeader + f.base.String() }
 
 // save stores m, unless the files have it already. nil deletes them.
 func (f *manifestFile) save(m *manifest.Manifest) (err error) {
@@ -76,6 +95,14 @@ func (f *manifestFile) save(m *manifest.Manifest) (err error) {
 	return err
 }
 
+// fold moves the changes into the first file, which is the only one that older releases read.
+func (f *manifestFile) fold() error {
+	if f.saved == nil || len(f.changes) == 0 {
+		return nil
+	}
+	return f.writeAll(f.saved)
+}
+
 func (f *manifestFile) writeAll(m *manifest.Manifest) error {
 	var buf bytes.Buffer
 	_ = m.WriteJSON(&buf) // writing to memory can't fail
@@ -95,7 +122,7 @@ func (f *manifestFile) writeChanges() error {
 			d.Shared = append(d.Shared, *e)
 		}
 	}
-	buf := bytes.NewBufferString(f.header())
+	buf := bytes.NewBufferString(f.header() + "\n")
 	_ = d.WriteJSON(buf) // writing to memory can't fail
 	return f.write(f.name+changesSuffix, buf)
 }

@@ -50,12 +50,13 @@ type shrinkGuard struct {
 func (g *shrinkGuard) load() error {
 	g.accepted, g.file = manifest.Empty(), manifestFile{home: g.home, name: acceptedFile}
 	m, err := g.file.load()
-	if err == nil {
+	if m != nil {
 		g.accepted, g.keysLost = m, g.exists(keysLostFile)
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		return err
 	}
-	return nil
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // exists reports whether a file exists or, for a name with a trailing slash, a
