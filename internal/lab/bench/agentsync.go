@@ -142,7 +142,7 @@ func (b *agentBench) runGroups(ctx context.Context, f *fleet.Fleet, shift int, s
 			return err
 		}
 	}
-	return b.exchange(f, s, f.Workers(), "[Agent-groups recv]", func() error {
+	return b.exchange(f, s, f.Workers(), "[Agent-groups recv", func() error {
 		return b.sql(ctx, master, "UPDATE agent SET group_sync_status = 'syncreq' WHERE id > 0")
 	}, func() error {
 		g, both := errgroup.WithContext(ctx)
@@ -208,7 +208,7 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 		logged = max(logged, took)
 		err = errors.Join(err, readErr)
 	}
-	if logged > 0 { // memberships that travel as changes leave no line in the log
+	if logged > 0 { // a transfer may take less than the log's millisecond
 		s.logged.Add(logged)
 	}
 	return err

@@ -2,8 +2,10 @@ package agentgroups
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
+	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/membership"
 	"testudo/internal/platform/sums"
@@ -54,6 +56,13 @@ type Status struct {
 	Started time.Time // zero if there has been no transfer yet
 	Ended   time.Time // when the transfer's result arrived; zero until then
 	Chunks  int       // number of chunks stored
+}
+
+// finish ends a successful transfer, and logs that as Wazuh does.
+func (s *Status) finish(log *slog.Logger) {
+	s.Ended = time.Now()
+	line, _ := chunks.Result{Chunks: s.Chunks}.Line(s.Ended.Sub(s.Started))
+	log.Info(line)
 }
 
 // Source is the master's database.

@@ -143,7 +143,8 @@ func TestStream_RepairsOnlyTheBucketsThatDiffer(t *testing.T) {
 		if n := sink.entries.Load(); n != 2 {
 			t.Errorf("the repair had %d entries, want those of the agents 2 and 4098", n)
 		}
-		end.Log.Want(t, "Groups of 2 agents differed from the master's: 002 (was db, is default); 600 (was db, is none)")
+		end.Log.Want(t, "Groups of 2 agents differed from the master's: 002 (was db, is default); 600 (was db, is none)",
+			`Updated 1 chunks." task="Agent-groups recv"`, `Updated 1 chunks." task="Agent-groups recv full"`)
 	})
 }
 

@@ -132,7 +132,7 @@ func (c *workerLink) stream(ctx context.Context) {
 	}()
 	var p position
 	for ctx.Err() == nil {
-		err := c.sendBatch(ctx, &p)
+		err := c.sendBatch(ctx, log, &p)
 		if ctx.Err() != nil || errors.Is(err, session.ErrClosed) {
 			return
 		}
@@ -160,33 +160,41 @@ func (c *workerLink) stream(ctx context.Context) {
 
 // position says how far a subscribed worker has got.
 type position struct {
-	number     uint64    // of the last change that it has stored
+	number     uint64    // number of the last change that the worker has stored
 	mismatches int       // batches in a row after which the totals differed
-	differs    time.Time // the first of them
+	differs    time.Time // when the first of those batches was sent
 	repaired   bool      // the last step was a repair
 	lastRepair time.Time
+	logged     time.Time // when a batch was last logged
 }
 
 // sendBatch sends the changes that the worker lacks, and starts a repair if one is due.
-func (c *workerLink) sendBatch(ctx context.Context, p *position) error {
+func (c *workerLink) sendBatch(ctx context.Context, log *slog.Logger, p *position) error {
 	if err := c.m.stream.CheckMemberships(ctx); err != nil {
 		return err
 	}
-	began := time.Now()
+	sent := Status{Started: time.Now(), Chunks: 1}
+	if time.Since(p.logged) < c.m.cfg.Interval*9/10 { // or many workers would cause thousands of lines a second
+		log = slog.New(slog.DiscardHandler)
+	} else {
+		p.logged = sent.Started
+	}
+	log.Info("Starting.")
 	b := c.m.batches.get(c.m.stream, p.number, p.repaired) // a cached batch may be older than the repair
 	total, err := c.deliver(ctx, b.data)
 	if err != nil {
 		return err
 	}
+	sent.finish(log)
 	c.mu.Lock()
-	c.last = Status{Started: began, Ended: time.Now(), Chunks: 1}
+	c.last = sent
 	c.mu.Unlock()
 	if p.repaired = false; total == b.total {
 		p.number, p.mismatches = b.number, 0
 		return nil
 	}
 	if p.mismatches++; p.mismatches == 1 {
-		p.differs = began
+		p.differs = sent.Started
 	}
 	if b.complete && (time.Since(p.differs) < recheckPause || time.Since(p.lastRepair) < c.m.cfg.Interval) {
 		p.number = b.number
@@ -234,9 +242,8 @@ func (c *workerLink) repair(ctx context.Context) error {
 		}
 		after = piece.Scope.Last
 	}
-	done.Ended = time.Now()
+	done.finish(log)
 	c.setFull(done)
-	log.Info(fmt.Sprintf("Finished in %.3fs. Updated %d chunks.", done.Ended.Sub(done.Started).Seconds(), done.Chunks))
 	return nil
 }
 

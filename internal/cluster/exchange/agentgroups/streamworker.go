@@ -49,11 +49,16 @@ func (c *masterLink) handleBatch(_ context.Context, s *session.Session, payload 
 }
 
 func (c *masterLink) storeBatch(ctx context.Context, b membership.Batch) (total uint64, err error) {
-	w, began := c.w, time.Now()
+	w := c.w
 	ctx, cancel := context.WithTimeout(ctx, w.cfg.Timeout)
 	defer cancel()
-	if b.Scope != nil && b.Scope.After == agent.Manager {
-		c.repaired, c.repair = difference{}, Status{Started: began}
+	log, isLast := c.s.Log().With(logging.Task(taskRecv)), b.Scope == nil || b.Scope.Last == membership.LastID
+	if b.Scope != nil {
+		log = c.s.Log().With(logging.Task(taskRecvFull))
+	}
+	if b.Scope == nil || b.Scope.After == agent.Manager {
+		log.Info("Starting.")
+		c.transfer, c.repaired = Status{Started: time.Now()}, difference{}
 	}
 	if err := w.stream.CheckMemberships(ctx); err != nil {
 		return 0, err
@@ -61,20 +66,22 @@ func (c *masterLink) storeBatch(ctx context.Context, b membership.Batch) (total 
 	if total, err = w.stream.StoreMemberships(ctx, b, c.repaired.note); err != nil {
 		return 0, err
 	}
-	isLastPiece := b.Scope != nil && b.Scope.Last == membership.LastID
-	if isLastPiece || total == b.Total {
+	if total == b.Total || b.Scope != nil && isLast {
 		w.complete.Store(true)
 	}
-	if isLastPiece && c.repaired.count > 0 {
-		c.s.Log().With(logging.Task(taskRecvFull)).Info(c.repaired.String())
+	if c.transfer.Chunks++; !isLast {
+		return total, nil
 	}
+	if c.repaired.count > 0 {
+		log.Info(c.repaired.String())
+	}
+	c.transfer.finish(log)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if b.Scope == nil {
-		w.changes = Status{Started: began, Ended: time.Now(), Chunks: 1}
-	} else if c.repair.Chunks++; isLastPiece {
-		c.repair.Ended = time.Now()
-		w.full = c.repair
+		w.changes = c.transfer
+	} else {
+		w.full = c.transfer
 	}
 	return total, nil
 }

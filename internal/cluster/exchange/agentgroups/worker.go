@@ -81,8 +81,8 @@ type masterLink struct {
 	diff             difference    // agents whose groups the last full sync corrected
 
 	storing  sync.Mutex // held while a batch is stored; guards the fields below
-	repair   Status     // the current repair
-	repaired difference // agents whose groups it has corrected
+	transfer Status     // the current batch of changes, or the current repair
+	repaired difference // agents whose groups the repair has corrected
 }
 
 // Offer implements member.Exchange.
