@@ -1,6 +1,8 @@
 package filestate
 
 import (
+	"encoding/json"
+
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -93,11 +95,11 @@ func detach(c *sqlitedb.Conn, source, node string, ch *change) error {
 // worker inherits them instead. The worker must have a row, in any state, for each of
 // the master's files.
 //
-// It looks only at the worker's files in the range within.
+// It looks only at the given files, or at all if there are none.
 //
 // If node is the master, compact only cleans up the table "inherited": it deletes the
 // entries for batches that have no files left.
-func compact(c *sqlitedb.Conn, master, node string, within fileRange) error {
+func compact(c *sqlitedb.Conn, master, node string, files []string) error {
 	source, err := sourceNode(c)
 	if err == nil && source != "" && source != master { // the rows were inherited from a master with a different name
 		err = expand(c, source, source)
@@ -108,23 +110,22 @@ func compact(c *sqlitedb.Conn, master, node string, within fileRange) error {
 	if node == master {
 		return sqlitedb.Exec(c, `DELETE FROM inherited WHERE batch NOT IN (SELECT since FROM file_state WHERE node = ?1)`, master)
 	}
+	selected, args := "", []any{master, node}
+	if len(files) > 0 {
+		list, _ := json.Marshal(files) // can't fail for strings
+		selected, args = ` AND o.file IN (SELECT value FROM json_each(?3))`, append(args, string(list))
+	}
 	// The table "inherited" stores one "since" time per worker and batch. If the
 	// worker's rows in a batch have different times, use the most common one.
 	err = sqlitedb.Exec(c, `INSERT OR IGNORE INTO inherited SELECT ?2, m.since, ?1, o.since
-		FROM file_state o CROSS JOIN file_state m WHERE o.node = ?2 AND o.file BETWEEN ?3 AND ?4 AND m.node = ?1 AND m.state = 'synchronized'
-		AND `+sameRow+` GROUP BY m.since, o.since ORDER BY count(*) DESC`, master, node, within.first, within.last)
+		FROM file_state o CROSS JOIN file_state m WHERE o.node = ?2`+selected+` AND m.node = ?1 AND m.state = 'synchronized'
+		AND `+sameRow+` GROUP BY m.since, o.since ORDER BY count(*) DESC`, args...)
 	if err != nil {
 		return err
 	}
-	return sqlitedb.Exec(c, `DELETE FROM file_state AS o WHERE node = ?2 AND file BETWEEN ?3 AND ?4 AND EXISTS (SELECT 1`+inheritedFiles+`
-		AND i.node = ?2 AND i.since = o.since AND `+sameRow+`)`, master, node, within.first, within.last)
+	return sqlitedb.Exec(c, `DELETE FROM file_state AS o WHERE node = ?2`+selected+` AND EXISTS (SELECT 1`+inheritedFiles+`
+		AND i.node = ?2 AND i.since = o.since AND `+sameRow+`)`, args...)
 }
-
-// fileRange is an inclusive range of paths.
-type fileRange struct{ first, last string }
-
-// allFiles covers every path, because 0xff never occurs in UTF-8.
-var allFiles = fileRange{"", "\xff"}
 
 // sameRow compares a worker's row o with the master's row m, except for their times.
 const sameRow = `o.file = m.file AND o.state = m.state AND o.digest IS m.digest AND o.reason = m.reason`

@@ -119,18 +119,18 @@ func (m *merge) finish(ctx context.Context, counts map[State]int, master string)
 		}
 	}
 	return m.db.Write(ctx, func(c *sqlitedb.Conn) error {
-		return writeLast(c, m.node, m.changes, counts, master, allFiles)
+		return writeLast(c, m.node, m.changes, counts, master, nil)
 	})
 }
 
-// writeLast writes the last changes of a snapshot and its counts. It also compacts the node's rows
-// in a range, unless master is empty.
-func writeLast(c *sqlitedb.Conn, node string, changes []change, counts map[State]int, master string, within fileRange) error {
+// writeLast writes the last changes of a snapshot and its counts. Unless master is empty, it also
+// calls compact for files.
+func writeLast(c *sqlitedb.Conn, node string, changes []change, counts map[State]int, master string, files []string) error {
 	if err := writeChanges(c, node, changes); err != nil {
 		return err
 	}
 	if master != "" {
-		if err := compact(c, master, node, within); err != nil {
+		if err := compact(c, master, node, files); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// compactEvery is how many small changes of a large snapshot share one compaction of all rows.
+// compactEvery is how many changes of a node's rows share one compaction of all its rows.
 const compactEvery = 256
 
 // snapshot holds the arguments of Set.
@@ -117,15 +117,14 @@ func (s *Store) mergeChanges(ctx context.Context, k *nodeRecord, next *indexedSn
 		sum.add(s.seed, next.row(file), 1)
 		changes[i] = next.row(file).changeAt(now)
 	}
-	isLarge := sum.rows >= s.pageRows
-	if isLarge && young && node != master { // never delay the rows that workers inherit
+	if young && sum.rows >= s.pageRows && node != master { // never delay the rows that workers inherit
 		return false, errDeferred
 	}
-	compactWith, within := s.nodes.inheritFrom(node, sum), allFiles
-	if isLarge && len(files) > 0 && (k.updates+1)%compactEvery != 0 {
-		if within = (fileRange{files[0], files[len(files)-1]}); node == master {
-			compactWith = ""
-		}
+	compactWith := s.nodes.inheritFrom(node, sum)
+	if (k.updates+1)%compactEvery == 0 {
+		files = nil
+	} else if node == master {
+		compactWith = "" // that compaction reads all rows
 	}
 	err = s.database().Write(ctx, func(c *sqlitedb.Conn) (err error) {
 		if done = true; base != k {
@@ -134,7 +133,7 @@ func (s *Store) mergeChanges(ctx context.Context, k *nodeRecord, next *indexedSn
 		if !done || err != nil {
 			return err
 		}
-		return writeLast(c, node, changes, sum.counts, compactWith, within)
+		return writeLast(c, node, changes, sum.counts, compactWith, files)
 	})
 	k.snapshot, k.indexed, k.merged, k.updates = sum, next, done && err == nil, k.updates+1
 	return done, err
