@@ -81,6 +81,9 @@ func (m *model) apply(i int, o Order) State {
 	if o.Settled {
 		s.Had = 0
 	}
+	if o.Shed == 0 { // so that a test can read the counts while the master goes on asking
+		return *s
+	}
 	if s.Agents, m.moved = s.Agents-o.Shed, m.moved+o.Shed; o.Refuse {
 		m.refused += o.Shed
 	}
@@ -259,7 +262,10 @@ func TestRecall(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := newModel(t, []int{100, 200, 0}, c.configure)
 				m.change(func() { m.route, m.nodes[2] = listOf(3), c.last })
-				if agents, _ := m.outcome(); !slices.Equal(agents, c.want) || c.want[2] == 0 && m.moved > 0 || c.want[2] > 0 && m.nodes[2].Had > 0 {
+				agents, _ := m.outcome()
+				m.mu.Lock()
+				defer m.mu.Unlock()
+				if !slices.Equal(agents, c.want) || c.want[2] == 0 && m.moved > 0 || c.want[2] > 0 && m.nodes[2].Had > 0 {
 					t.Errorf("agents %v after %d moves, want %v; %+v", agents, m.moved, c.want, m.nodes[2])
 				}
 			})
