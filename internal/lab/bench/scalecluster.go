@@ -155,9 +155,13 @@ func (c *scaleCluster) series(ctx context.Context, apply change) (cost, error) {
 		}
 		return nil
 	})
-	each := func(total, idle, share float64) float64 { return max(total-idle*share, 0) / float64(len(took)) }
-	share := total.seconds / c.idle.seconds
-	return cost{took.Median(), each(total.cpu, c.idle.cpu, share), each(total.bytes, c.idle.bytes, share)}, err
+	each := func(spent, idle float64) float64 {
+		if idle *= total.seconds / c.idle.seconds; idle < spent { // otherwise the master wasn't idle, and we report an upper bound
+			spent -= idle
+		}
+		return spent / float64(len(took))
+	}
+	return cost{took.Median(), each(total.cpu, c.idle.cpu), each(total.bytes, c.idle.bytes)}, err
 }
 
 // enrolAt enrols a new agent at a node. The returned function waits until a worker has it.
