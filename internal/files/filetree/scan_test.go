@@ -73,14 +73,15 @@ func TestScan_NothingChanged(t *testing.T) {
 }
 
 func TestScan_SkipCountsInAnUnchangedDirectory(t *testing.T) {
-	tree := newHome(t).write("etc/client.keys", "1").open()
+	const keys = "etc/client.keys"
+	tree := newHome(t).write(keys, "1").open()
 	etc := tree.roots[slices.IndexFunc(tree.roots, func(r itemRoot) bool { return r.dir.path == "etc" })].dir
 	for _, skip := range []bool{true, false} {
 		for etc.stamp == (stamp{}) { // until the directory is so old that scans no longer list it
 			mustScan(t, tree)
 		}
-		tree.Skip("etc/client.keys", skip)
-		if _, listed := mustScan(t, tree).Manifest.Lookup("etc/client.keys"); listed == skip {
+		tree.Skip(keys, skip)
+		if _, listed := mustScan(t, tree).Manifest.Lookup(keys); listed == skip {
 			t.Errorf("skip: %v, listed: %v", skip, listed)
 		}
 	}
