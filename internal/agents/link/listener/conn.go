@@ -65,6 +65,7 @@ type conn struct {
 	lastStallAck time.Time         // when ackIfStalled last sent an ack
 
 	agent        atomic.Pointer[agentState] // set by the first authenticated message
+	peeked       atomic.Int32               // bytes that receive has returned, but that are still in the socket
 	heard        atomic.Bool                // the peer has sent something
 	throttled    atomic.Bool                // reading lags because the analysis engine can't keep up
 	replaced     atomic.Bool                // the agent has a newer connection; remaining events are still delivered
@@ -90,7 +91,8 @@ type readResult struct {
 var errWouldBlock = errors.New("nothing to read")
 
 // receive reads from the connection and returns c.partial followed by the new data. If
-// wait is false and no data is available, it returns errWouldBlock.
+// wait is false and no data is available, it returns errWouldBlock. The new data stays in
+// the socket until consume is called.
 func (c *conn) receive(wait bool) ([]byte, error) {
 	c.received = readResult{wait: wait}
 	if err := c.raw.Read(c.readFunc); err != nil {
@@ -119,7 +121,7 @@ func (c *conn) read(fd uintptr) bool {
 		copy(space, c.partial)
 	}
 	kept := len(c.partial)
-	n, err := rawsock.Read(fd, space[kept:])
+	n, err := rawsock.Peek(fd, space[kept:])
 	if errors.Is(err, unix.EAGAIN) {
 		c.release()
 		if r.wait {
@@ -129,6 +131,7 @@ func (c *conn) read(fd uintptr) bool {
 	}
 	if r.err = err; err == nil {
 		r.data, r.closed = space[:kept+n], n == 0
+		c.peeked.Store(int32(n))
 		c.l.count.receivedBytes.Add(uint64(n))
 	}
 	return true
@@ -143,6 +146,14 @@ func (c *conn) release() {
 		smallBuffers.Put(c.received.small)
 		c.received.small = nil
 	}
+}
+
+// consume takes the data of the last receive from the socket. With a spool, it first waits
+// until the events in that data are stored.
+func (c *conn) consume() {
+	for c.l.spool != nil && c.backlog.Size() > 0 && c.drainBacklog() {
+	}
+	rawsock.Discard(c.raw, int(c.peeked.Swap(0)))
 }
 
 // keepPartial saves an incomplete frame until the rest arrives.
@@ -192,6 +203,7 @@ func (c *conn) serve() {
 		}
 		ok := c.handleFrames(data)
 		c.release()
+		c.consume()
 		if !ok {
 			break
 		}
@@ -221,11 +233,11 @@ func (c *conn) countUnread() {
 	}
 }
 
-// unread returns the number of bytes waiting in the socket's receive buffer.
+// unread returns the number of bytes in the socket that receive hasn't returned yet.
 func (c *conn) unread() (bytes int) {
 	_ = c.raw.Control(func(fd uintptr) {
 		if n, err := unix.IoctlGetInt(int(fd), unix.TIOCINQ); err == nil {
-			bytes = n
+			bytes = max(0, n-int(c.peeked.Load()))
 		}
 	})
 	return bytes

@@ -58,11 +58,10 @@ func (c *conn) coalesce(size int) {
 	c.hasEvents, c.lastEvents = false, time.Now()
 }
 
-// pace waits before a read while the agent has used up its share of the spool. Its events then
-// wait in its own buffer instead of this process's memory, where a crash would lose them. It
-// doesn't wait for an agent that leaves, because the events in its socket must not be lost.
+// pace waits before a read while the agent has used up its share of the spool. It doesn't wait
+// for an agent that leaves, because the events in its socket must not be lost.
 func (c *conn) pace() {
-	if c.l.spool == nil || c.origin == nil || c.backlog.Size() > 0 {
+	if c.l.spool == nil || c.origin == nil {
 		return
 	}
 	for !c.isLeaving && c.l.serving.Load() {
@@ -114,8 +113,12 @@ const (
 	maxBacklogTotal = 16 << 20 // limit for all connections together; their buffers may use about twice this much memory
 )
 
-// isFull reports whether the connection's backlog has reached its limit.
+// isFull reports whether the connection's backlog has reached its limit. With a spool the
+// limit is one event, because events don't wait in memory.
 func (c *conn) isFull() bool {
+	if c.l.spool != nil {
+		return c.backlog.Size() > 0
+	}
 	return c.backlog.Size() > min(maxBacklog, maxBacklogTotal/int(max(c.l.count.connections.Load(), 1)))
 }
 

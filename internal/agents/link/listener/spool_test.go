@@ -3,7 +3,10 @@ package listener
 import (
 	"bytes"
 	"context"
+	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"testudo/internal/testkit/check"
 )
@@ -62,4 +65,51 @@ func TestPush_OverShare(t *testing.T) {
 	}
 	check.Eventually(t, "the loss is counted", func() bool { return n.l.Statistics().Lost[QueueFull] == 1 })
 	n.log.Want(t, "used up its share", "agent 001")
+}
+
+// gatedSpool is an analysis that reports each attempt to store an event.
+type gatedSpool struct {
+	crowdedSpool
+	attempts chan string
+}
+
+func (s gatedSpool) Submit(ctx context.Context, event []byte) error {
+	s.attempts <- string(event)
+	if ctx.Err() != nil { // a datagram; don't let it go to the queue
+		ctx = context.Background()
+	}
+	return s.node.Submit(ctx, event)
+}
+
+// An event stays in its socket until it is stored, however long that takes.
+func TestEventStaysInSocket(t *testing.T) {
+	t.Parallel()
+	for network, attempts := range map[string]int{"tcp": 2, "udp": 1} {
+		spool := gatedSpool{attempts: make(chan string, 1000)}
+		n := start(t, threeKeys, func(n *node, _ *Config) {
+			n.gate, spool.node = make(chan struct{}), n
+			n.analysis = spool
+		})
+		n.dial(network, line(threeKeys, 2)).send("1:a:held")
+		for range attempts {
+			next(t, spool.attempts)
+		}
+		var socket syscall.Conn = n.l.udp.conn
+		if network == "tcp" {
+			socket = n.l.connections()[0].tcp
+		}
+		isEmpty := func() bool {
+			raw, err := socket.SyscallConn()
+			check.Must(t, err)
+			var size int
+			check.Must(t, raw.Control(func(fd uintptr) { size, err = unix.IoctlGetInt(int(fd), unix.TIOCINQ) }), err)
+			return size == 0
+		}
+		if isEmpty() {
+			t.Errorf("%s: the event was taken before it was stored", network)
+		}
+		close(n.gate)
+		next(t, n.events)
+		check.Eventually(t, "the event is taken", isEmpty)
+	}
 }

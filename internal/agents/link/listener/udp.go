@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/agents/link/eventqueue"
+	"testudo/internal/platform/rawsock"
 )
 
 // udpBuffer is the requested size of the kernel's receive buffer.
@@ -37,9 +38,9 @@ func newUDPServer(l *Listener, conn *net.UDPConn) *udpServer {
 // read handles datagrams until the socket is closed.
 func (d *udpServer) read() {
 	defer d.waiting.End()
-	buffer := make([]byte, envelope.MaxSize+1)
+	datagrams := rawsock.NewDatagrams(d.conn, envelope.MaxSize+1)
 	for {
-		n, from, err := d.conn.ReadFromUDPAddrPort(buffer)
+		wire, err := datagrams.Next()
 		if errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return
 		}
@@ -47,8 +48,8 @@ func (d *udpServer) read() {
 			d.l.failing.Fail(d.l.log, slog.LevelWarn, "Can't read from the UDP port", slog.Any("err", err))
 			continue
 		}
-		d.l.count.receivedBytes.Add(uint64(n))
-		d.handleMessage(buffer[:n], netip.AddrPortFrom(from.Addr().Unmap(), from.Port()))
+		d.l.count.receivedBytes.Add(uint64(len(wire)))
+		d.handleMessage(wire, datagrams.From())
 	}
 }
 

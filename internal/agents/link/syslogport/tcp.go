@@ -1,6 +1,7 @@
 package syslogport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -8,11 +9,13 @@ import (
 	"net"
 	"net/netip"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/rawsock"
 )
 
 // acceptPause is the delay after an accept error such as "too many open files".
@@ -34,27 +37,45 @@ var errDrained = errors.New("closed by this node")
 type connection struct {
 	net.Conn
 	tcp     *net.TCPConn
+	raw     syscall.RawConn
 	peer    netip.Addr // the device, or its load balancer
-	ahead   []byte     // read from tcp, but not yet returned by Read
+	peeked  int        // bytes that Read has returned, but that are still in the socket
 	pace    func()     // waits until the device may be read from; may be nil
 	drained atomic.Bool
 	device  atomic.Pointer[netip.Addr] // nil until the address behind a load balancer is known
 }
 
-// Read implements io.Reader.
+// Read implements io.Reader. It leaves the data in the socket until the next Read. The framer
+// and TLS read on only when they have no complete message left, so a message is stored before
+// its last byte is taken from the socket.
 func (c *connection) Read(b []byte) (n int, err error) {
-	if len(c.ahead) > 0 {
-		n = copy(b, c.ahead)
-		c.ahead = c.ahead[n:]
-		return n, nil
-	}
+	c.consume()
 	if c.pace != nil {
 		c.pace()
 	}
-	if n, err = c.tcp.Read(b); errors.Is(err, io.EOF) && c.drained.Load() {
-		err = errDrained
+	c.peeked, err = c.peek(b)
+	return c.peeked, err
+}
+
+// consume takes the data of the last Read from the socket.
+func (c *connection) consume() {
+	rawsock.Discard(c.raw, c.peeked)
+	c.peeked = 0
+}
+
+// peek waits for data, and copies it to b without taking it from the socket.
+func (c *connection) peek(b []byte) (n int, err error) {
+	failed := c.raw.Read(func(fd uintptr) bool {
+		n, err = rawsock.Peek(fd, b)
+		return !errors.Is(err, syscall.EAGAIN)
+	})
+	switch err = cmp.Or(failed, err); {
+	case err != nil || n > 0:
+		return n, err
+	case c.drained.Load():
+		return 0, errDrained
 	}
-	return n, err
+	return 0, io.EOF
 }
 
 func (p *Port) accept(ctx context.Context) {
@@ -71,6 +92,7 @@ func (p *Port) accept(ctx context.Context) {
 			continue
 		}
 		conn := &connection{Conn: accepted, tcp: accepted.(*net.TCPConn)}
+		conn.raw, _ = conn.tcp.SyscallConn() // it fails only for a nil connection
 		conn.peer = source(proxy.Peer(conn.tcp))
 		switch {
 		case !p.c.Proxy.Trusts(conn.peer) && !p.isAllowed(conn.peer):
@@ -127,6 +149,7 @@ func (p *Port) enter(conn *connection) bool {
 }
 
 func (p *Port) leave(conn *connection) {
+	conn.consume() // closing a socket with unread data would reset the connection
 	_ = conn.Close()
 	p.conns.Remove(conn)
 }
@@ -157,10 +180,9 @@ func (p *Port) serve(ctx context.Context, conn *connection) {
 		return
 	}
 	first := make([]byte, 1)
-	if _, err := conn.Read(first); err != nil {
+	if _, err := conn.peek(first); err != nil {
 		return // don't count a loss: health checks connect and send nothing
 	}
-	conn.ahead = first
 	from := source(client)
 	if conn.device.Store(&from); !p.isAllowed(from) {
 		return

@@ -8,16 +8,17 @@ import (
 	"os"
 
 	"testudo/internal/agents/link/eventqueue"
+	"testudo/internal/platform/rawsock"
 )
 
 // read moves datagrams into the spool or the queue, so that the kernel doesn't drop them when the
 // analysis engine can't keep up.
 func (p *Port) read() {
 	defer p.waiting.End()
-	buffer := make([]byte, maxLine)
+	datagrams := rawsock.NewDatagrams(p.udp, maxLine)
 	var out []byte
 	for {
-		n, from, err := p.udp.ReadFromUDPAddrPort(buffer)
+		datagram, err := datagrams.Next()
 		if errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return
 		}
@@ -25,7 +26,8 @@ func (p *Port) read() {
 			p.failing.Fail(p.log, slog.LevelWarn, "Can't read from the syslog port", slog.Any("err", err))
 			continue
 		}
-		from, message, err := p.c.Proxy.Datagram(netip.AddrPortFrom(source(from), from.Port()), buffer[:n])
+		from := datagrams.From()
+		from, message, err := p.c.Proxy.Datagram(netip.AddrPortFrom(source(from), from.Port()), datagram)
 		a := source(from)
 		if err != nil || !p.isAllowed(a) {
 			continue
