@@ -3,8 +3,8 @@
 //
 // The files in logs/alerts are the queue. Each destination reads them at its own pace
 // and saves its position, so a slow destination holds up neither the analysis nor
-// another destination, and a restart loses nothing. A crash can repeat only the delivery
-// that is under way.
+// another destination, and a restart loses nothing. A crash repeats no delivery; see
+// [MarkSending].
 package forward
 
 import (
@@ -43,7 +43,8 @@ type Destination struct {
 	Wants     func(*Alert) bool
 
 	// Send delivers one alert, or several if Group or PerHour is set. After an error it
-	// is called again up to Retries times; see also Unavailable, Rejected and Ambiguous.
+	// is called again up to Retries times; see also Unavailable, Rejected and Ambiguous. It
+	// must call MarkSending.
 	Send    func(ctx context.Context, alerts []*Alert) error
 	Retries int
 	Close   func() // called after the last Send; may be nil

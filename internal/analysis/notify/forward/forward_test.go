@@ -114,7 +114,8 @@ func (s *testHome) fail(failure func(description string) error) {
 	s.failure = failure
 }
 
-func (s *testHome) send(_ context.Context, alerts []*Alert) error {
+func (s *testHome) send(ctx context.Context, alerts []*Alert) error {
+	MarkSending(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.failure != nil {
@@ -252,24 +253,47 @@ func TestForwarder_SavesItsPositionWhileRunning(t *testing.T) {
 	})
 }
 
-// The position is in its file before the next delivery begins, however fast they follow.
-func TestForwarder_CrashRepeatsNoFinishedDelivery(t *testing.T) {
-	forBothSources(t, func(s *testHome) {
-		s.start(Destination{})
-		var atCrash []byte
-		s.fail(func(description string) (err error) {
-			if description == "d" && atCrash == nil {
-				atCrash, err = s.home.ReadFile(s.all[0].stateFile)
-			}
-			return err
+// A crash repeats no delivery. The next start reports the one that was under way.
+func TestForwarder_Crash(t *testing.T) {
+	for name, test := range map[string]struct {
+		isMarked, splits bool
+		want             []string
+	}{
+		"while it connects": {want: []string{"c", "d"}},
+		"while it sends":    {isMarked: true, want: []string{"d"}},
+		"while it mails":    {isMarked: true, splits: true, want: []string{"d"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			forBothSources(t, func(s *testHome) {
+				var atCrash []byte
+				attempts := 0
+				s.start(Destination{Splits: test.splits, Retries: 1, Send: func(ctx context.Context, alerts []*Alert) (err error) {
+					if alerts[0].Description != "c" {
+						return s.send(ctx, alerts)
+					}
+					if attempts++; attempts == 1 || test.isMarked {
+						MarkSending(ctx)
+					}
+					if attempts == 1 {
+						return errors.New("refused")
+					}
+					atCrash, err = s.home.ReadFile(s.all[0].stateFile)
+					return err
+				}})
+				s.alert("a", "b", "c", "d")
+				s.expect(5*time.Second, "a", "b", "d")
+				s.stop()
+				check.Must(s.t, s.home.WriteFile(s.all[0].stateFile, atCrash, 0o640))
+				s.start(Destination{})
+				s.expect(time.Second, test.want...)
+				s.start(Destination{})
+				s.stop()
+				if n := strings.Count(s.log.String(), "crashed during a delivery"); n != 2-len(test.want) {
+					s.t.Errorf("the log is:\n%s", &s.log)
+				}
+			})
 		})
-		s.alert("a", "b", "c", "d")
-		s.expect(time.Second, "a", "b", "c", "d")
-		s.stop()
-		check.Must(s.t, s.home.WriteFile(s.all[0].stateFile, atCrash, 0o640))
-		s.start(Destination{})
-		s.expect(time.Second, "d")
-	})
+	}
 }
 
 func TestForwarder_ForgetsRemovedDestinations(t *testing.T) {

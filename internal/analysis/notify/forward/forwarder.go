@@ -144,7 +144,7 @@ func (f *Forwarder) isUnconfirmed() bool { return f.d.Unconfirmed != nil && f.d.
 // send calls Send, and warns if that repeats unconfirmed deliveries.
 func (f *Forwarder) send(sending context.Context, alerts []*Alert) error {
 	isRepeating := f.isUnconfirmed()
-	err := f.d.Send(sending, alerts)
+	err := f.sendOnce(sending, alerts, f.finished())
 	if isRepeating && err == nil {
 		f.repeatLog.Fail(f.log, slog.LevelWarn, "A destination's connection broke; the latest alerts were sent again, so it may have them twice.")
 	}

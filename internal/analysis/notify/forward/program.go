@@ -50,6 +50,7 @@ func (p Program) Run(ctx context.Context) error {
 	cmd.Dir = p.Dir
 	cmd.Env = append(child.Environment(inherited...), p.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(p.Input), &output, &output
+	MarkSending(ctx)
 	if err := cmd.Start(); errors.Is(err, fs.ErrPermission) {
 		return Unavailable(fmt.Errorf("%w; let the node's account execute the program and its interpreter", err), 0)
 	} else if err != nil {

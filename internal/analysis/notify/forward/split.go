@@ -30,7 +30,7 @@ func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert
 		}
 		f.setOldest(alerts[0].Time, alerts[0].File, alerts[0].Offset)
 		part := split.next(alerts)
-		err := f.d.Send(sending, part)
+		err := f.sendOnce(sending, part, part[len(part)-1].end)
 		switch {
 		case err == nil:
 			f.settle(part, split.cause)

@@ -29,6 +29,8 @@ type state struct {
 	Trail *trail `json:"trail,omitempty"` // only of a Bulk
 	Hour  int64  `json:"hour,omitempty"`  // start of the hour to which Sent refers, in Unix time
 	Sent  int    `json:"sent,omitempty"`  // number of deliveries in that hour
+
+	UnderWay underWay `json:"under_way,omitzero"`
 }
 
 const stateSuffix = ".position"
@@ -59,7 +61,8 @@ func (f *Forwarder) restore() {
 	err := f.load()
 	if err == nil {
 		f.saved, f.state.Destination = f.state, f.d.Name
-		f.save() // only an inherited position has another name
+		f.skipUnderWay()
+		f.save() // writes only after a crash, or if the position is inherited
 		f.resume()
 		if f.hasTextPosition() {
 			if err := f.convertPosition(context.Background()); err != nil {
@@ -101,18 +104,22 @@ func (f *Forwarder) load() error {
 	if err == nil {
 		err = json.Unmarshal(data, &f.state)
 	}
-	if err == nil && (f.state.Offset < 0 || f.state.File != "" && !dayFile.MatchString(f.state.File)) {
+	if err == nil && (!f.state.isValid() || !f.state.UnderWay.End.isValid()) {
 		return errors.New("the position is no place in a day file")
 	}
 	return err
+}
+
+func (p position) isValid() bool {
+	return p.Offset >= 0 && (p.File == "" || dayFile.MatchString(p.File))
 }
 
 func (f *Forwarder) saveIfDue() {
 	since := time.Since(f.savedAt)
 	if since >= saveAfterRead || f.hasSent && since >= saveAfterSend {
 		f.save()
-	} else if f.mustNote && !f.note() {
-		f.save()
+	} else if f.mustNote {
+		f.note()
 	}
 }
 
@@ -125,18 +132,19 @@ func (f *Forwarder) encodeState() ([]byte, error) {
 	return append(append(data, strings.Repeat(" ", max(0, stateSize-1-len(data)))...), '\n'), err
 }
 
-// note overwrites the saved state in place, and reports whether it could. That is cheap
+// note overwrites the saved state in place, or calls save if it can't. Overwriting is cheap
 // enough for every delivery, and survives a crash of the process.
-func (f *Forwarder) note() bool {
+func (f *Forwarder) note() {
 	data, err := f.encodeState()
-	if f.mustNote = false; err != nil || len(data) != f.savedSize {
-		return false
+	if f.mustNote = false; err == nil && len(data) == f.savedSize {
+		if f.noting == nil {
+			f.noting, _ = f.o.Home.OpenFile(f.stateFile, os.O_WRONLY, 0) // WriteAt fails for a nil file
+		}
+		if _, err := f.noting.WriteAt(data, 0); err == nil {
+			return
+		}
 	}
-	if f.noting == nil {
-		f.noting, _ = f.o.Home.OpenFile(f.stateFile, os.O_WRONLY, 0) // WriteAt fails for a nil file
-	}
-	_, err = f.noting.WriteAt(data, 0)
-	return err == nil
+	f.save()
 }
 
 func (f *Forwarder) closeNoting() {

@@ -86,7 +86,10 @@ func isSameServer(from, to *url.URL) bool {
 // would show the URL.
 func (w *webhook) exchange(ctx context.Context, target *url.URL, header http.Header, body []byte) (*reply, error) {
 	var isConnected atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { isConnected.Store(true) }})
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) {
+		isConnected.Store(true)
+		forward.MarkSending(ctx)
+	}})
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
 	if err != nil {
 		return nil, forward.Unavailable(errors.New("<hook_url> is not valid"), 0)

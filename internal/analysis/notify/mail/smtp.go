@@ -117,10 +117,10 @@ func (t *transaction) run(ctx context.Context) error {
 	}
 	// The reply to QUIT doesn't matter.
 	defer func() { _ = client.Text.PrintfLine("QUIT") }()
-	return t.send(client)
+	return t.send(ctx, client)
 }
 
-func (t *transaction) send(client *smtp.Client) error {
+func (t *transaction) send(ctx context.Context, client *smtp.Client) error {
 	_, announced := client.Extension("SIZE") // RFC 1870; 0 means no limit
 	if limit, _ := strconv.Atoi(announced); limit > 0 && !t.message.fit(max(limit-headerRoom, limit/2)) {
 		return fmt.Errorf("%w for the server's limit of %d bytes", errTooLarge, limit)
@@ -142,6 +142,7 @@ func (t *transaction) send(client *smtp.Client) error {
 	_ = client.UpdateDeadline(textTime)
 	_, _ = io.WriteString(data, t.message.encode()) // if the server hangs up early, Close reads its reason
 	t.isSent = true
+	forward.MarkSending(ctx) // a server discards a text without the end that Close sends
 	_ = client.UpdateDeadline(textTime)
 	if err := data.Close(); err != nil {
 		return fmt.Errorf("(1767): End of DATA not accepted by server: %w", err)

@@ -36,6 +36,7 @@ func Destination(c config.SocketOutput, home string) forward.Destination {
 // alert that the kernel refuses as too long for a datagram.
 func send(ctx context.Context, socket *unixsock.OneWayClient, a *forward.Alert) error {
 	message := a.JSON(math.MaxInt)
+	forward.MarkSending(ctx)
 	err := socket.Send(ctx, message, writeTime)
 	for limit := len(message) * 3 / 4; errors.Is(err, syscall.EMSGSIZE) && limit >= minSize; limit = limit * 3 / 4 {
 		err = socket.Send(ctx, a.JSON(limit), writeTime)

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/rawsock"
 )
 
@@ -67,6 +68,7 @@ func (l *link) write(ctx context.Context, text []byte) error {
 	if l.probation > 0 && l.endsWithin(l.probation) {
 		return cmp.Or(l.readErr, io.EOF)
 	}
+	forward.MarkSending(ctx)
 	if _, l.writeErr = l.conn.Write(text); l.writeErr != nil {
 		<-l.ended // the read may know the reason, such as a refused certificate
 		return cmp.Or(l.readErr, l.writeErr)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"testudo/internal/analysis/notify/forward"
 )
 
 const (
@@ -49,6 +51,7 @@ func (s *datagrams) write(ctx context.Context, message []byte) (err error) {
 		}
 		s.dialled, s.checked = time.Now(), time.Time{}
 	}
+	forward.MarkSending(ctx)
 	if _, err := s.conn.Write(message); err != nil || time.Since(s.checked) < checkEvery {
 		return err
 	}
