@@ -207,6 +207,20 @@ func TestReady_BrokenRuleset(t *testing.T) {
 	}
 }
 
+// A node without <remote> still analyses its own logs, so it needs a ruleset that loads.
+func TestReady_BrokenRulesetWithoutRemote(t *testing.T) {
+	t.Parallel()
+	c := eventHome(t, "<group><rule>")
+	c.Remote.Secure = nil
+	n := run(t, c)
+	check.Eventually(t, "the ruleset is reported", func() bool { return n.db.ready() && n.analysis.analyser.Ruleset().Fault != nil })
+	if n.ready() {
+		t.Error("the node is ready")
+	}
+	setRules(t, c, goodRules)
+	awaitReady(t, n)
+}
+
 // "ctl why" has one finding for the listener and one for the analysis service. It warns
 // if an external service doesn't answer.
 func TestServices(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/home"
+	"testudo/internal/node/preflight"
 )
 
 // This file holds the queries about a running node's state that involve several services.
@@ -29,10 +30,16 @@ func (n *Node) whyNotReady() string {
 		return "it doesn't serve the agents' port"
 	case n.analysis.isStalled():
 		return cannotWrite
-	case !n.analysis.ready() && (n.currentPlan().ReceivesEvents() || n.analysis.analyser.Ruleset().Fault == nil): // a node that only serves the cluster needs no ruleset
+	case !n.analysis.ready() && !n.needsNoRuleset():
 		return "it doesn't analyse events"
 	}
 	return ""
+}
+
+// needsNoRuleset reports whether the node only serves the cluster, and has no ruleset at all.
+func (n *Node) needsNoRuleset() bool {
+	fault := n.analysis.analyser.Ruleset().Fault
+	return fault != nil && fault.File == "" && preflight.IsClusterOnly(n.current())
 }
 
 // takesAgents is like ready, but also false while the node turns its agents away. Load

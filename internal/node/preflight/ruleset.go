@@ -21,12 +21,12 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// isClusterOnly reports whether the installation has neither a <remote> section nor
+// IsClusterOnly reports whether the installation has neither a <remote> section nor
 // decoders, as is the case if it was set up by a Testudo version without event
 // analysis. Such a node becomes ready without a ruleset.
-func (c *check) isClusterOnly() bool {
-	decoders, _ := os.ReadDir(filepath.Join(c.cfg.Home, layout.ShippedDecodersDir))
-	return len(decoders) == 0 && c.cfg.Remote.Secure == nil && len(c.cfg.Remote.Syslog) == 0
+func IsClusterOnly(cfg *config.Config) bool {
+	decoders, _ := os.ReadDir(filepath.Join(cfg.Home, layout.ShippedDecodersDir))
+	return len(decoders) == 0 && cfg.Remote.Secure == nil && len(cfg.Remote.Syslog) == 0
 }
 
 // ruleset checks that the ruleset loads, and warns of the settings that have no effect with it.
@@ -37,7 +37,7 @@ func (c *check) ruleset() {
 	rules, problems, err := ruleset.Load(c.cfg.Home, service.RulesetSettings(&c.cfg.Analysis))
 	for _, p := range problems {
 		severity := config.SeverityError
-		if p.Warning || p.File == "" && c.isClusterOnly() {
+		if p.Warning || p.File == "" && IsClusterOnly(c.cfg) {
 			severity = config.SeverityWarning
 		}
 		file := cmp.Or(p.File, config.ConfPath) // a problem without a file belongs to <ruleset> in ossec.conf
