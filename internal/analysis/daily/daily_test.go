@@ -21,7 +21,7 @@ func openJournal(t *testing.T, w *worker) *journal.Journal {
 	w.Unused = nil
 	j, err := journal.Open(journal.Options{Dir: w.path("logs"), Use: journal.AlertsJSON, UID: -1, GID: -1}, time.Now())
 	check.Must(t, err)
-	t.Cleanup(func() { check.Must(t, j.Close(context.Background())) })
+	t.Cleanup(func() { check.Must(t, j.Close()) })
 	return j
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/spool"
 	"testudo/internal/platform/logging"
 )
 
@@ -69,8 +70,11 @@ func (s *Service) countSighting(record []byte, skew time.Duration) (err error) {
 	}
 	if c.output.Finish(nil, c.correlator.Changes()); v.Rule != nil {
 		e.Received = time.Now()
+		responds := s.prepareResponse(spool.Ticket{}, e, &v)
 		c.output.WriteAlert(e, &v)
-		s.respond(context.Background(), c.output, e, &v, true)
+		if responds {
+			s.respond(context.Background(), c.output, e, &v, true)
+		}
 	} else if age := time.Since(e.Received); age > engine.NodeLateness {
 		return fmt.Errorf("it arrives %v late, so related events may have expired", age.Round(time.Second))
 	}

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"testudo/internal/analysis/spool"
 )
 
 func TestService_NamesWhatItDropsOrCuts(t *testing.T) {
@@ -42,10 +44,10 @@ func TestService_NamesWhatItDropsOrCuts(t *testing.T) {
 		send("2:2001|:db8|:|:1:" + text)
 		want = append(want, fmt.Sprintf(`sender="agent 001" reason=%q`, reason), fmt.Sprintf(`sender=2001:db8::1 reason=%q`, reason))
 	}
-	send("1:/big:" + strings.Repeat("x", maxMessage))
+	send("1:/big:" + strings.Repeat("x", spool.MaxDatagram))
 	send("1:[003] (c) any->" + strings.Repeat("x", 9000) + ":text")
 	send("1:[004] (d) any->no text")
-	send("1:/whole:" + strings.Repeat("x", maxMessage-len("1:/whole:")) + "\x00")
+	send("1:/whole:" + strings.Repeat("x", spool.MaxDatagram-len("1:/whole:")) + "\x00")
 	send("1:/whole:{" + strings.TrimSuffix(many.String(), ",") + "}\n\x00")
 	stop()
 	for _, part := range want {

@@ -122,8 +122,8 @@ func (l *limiter) advance() {
 		return
 	}
 	l.credits = min(l.free, max(spread(l.maximum, l.current), l.reserve(l.current)))
-	// If there are too few credits for all, those who have waited longest get them. Among
-	// these, the modest come first, and the others share what they leave.
+	// If there are fewer credits than waiters, the oldest waiters get them. The smallest
+	// requests are served first, so that the larger ones share the remainder.
 	served := l.waiters[:min(len(l.waiters), l.credits)]
 	l.waiters = l.waiters[len(served):]
 	for _, w := range served {

@@ -36,8 +36,7 @@ func (s *Service) Use(a *config.Analysis, labels output.Labels) error {
 	return nil
 }
 
-// pause waits until no event is being analysed, and keeps it so until resume is called. The
-// caller holds s.using.
+// pause holds all workers between two batches until resume is called. The caller holds s.using.
 func (s *Service) pause() (resume func()) {
 	for _, w := range s.workers {
 		w.busy.Lock()

@@ -209,6 +209,7 @@ func (s *Service) Close() error {
 	if n := s.spool.Statistics().Waiting; n > 0 {
 		s.log.Warn("Events stay in the spool; the node analyses them after its next start.", slog.Int("events", n))
 	}
+	s.spool.NoteStop()
 	return s.spool.Close()
 }
 
@@ -393,7 +394,5 @@ func (s *Service) closeSockets() (err error) {
 func (s *Service) close() error {
 	s.output.Journal().Interrupt()
 	s.cluster.use(nil, nil)
-	ctx, cancel := context.WithTimeout(context.Background(), stopTime)
-	defer cancel()
-	return errors.Join(s.output.Close(ctx), s.engine.Close())
+	return errors.Join(s.output.Close(), s.engine.Close())
 }

@@ -1,26 +1,32 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"os"
+	"strconv"
+	"strings"
+	"syscall"
 
+	"testudo/internal/analysis/spool"
 	"testudo/internal/installation/layout"
 )
-
-// maxMessage is the maximum size of a datagram in bytes. A receiver reads one extra byte to
-// detect oversized datagrams.
-const maxMessage = 64 << 10
 
 // fewDatagrams is the smallest socket queue length that performs well. With a shorter
 // queue, context switches between sender and reader halve the throughput.
 const fewDatagrams = 128
 
-// batchSize is the maximum number of datagrams read by one system call.
-const batchSize = 32
+// datagramLimit returns how many datagrams Linux queues on a new Unix socket, or 0 if that is
+// unknown.
+func datagramLimit() int {
+	text, _ := os.ReadFile("/proc/sys/net/unix/max_dgram_qlen")
+	limit, _ := strconv.Atoi(strings.TrimSpace(string(text)))
+	return limit
+}
 
 // serveQueue reads messages from the queue socket until ctx ends, and then drains it. It
 // waits for room in the spool until draining ends.
@@ -34,43 +40,35 @@ func (s *Service) serveQueue(ctx, draining context.Context) error {
 // readQueue reads messages until the socket's read deadline passes, which is the signal
 // to stop. It then reads whatever is still queued in the socket.
 func (s *Service) readQueue(ctx, draining context.Context, socket *net.UnixConn) error {
-	r, err := newReceiver(socket)
+	raw, err := socket.SyscallConn()
 	if err != nil {
 		return err
 	}
-	for {
-		messages, err := r.receive(true)
+	var result error
+	receive := func(fd uintptr) bool {
+		result = s.spool.Receive(fd)
+		return !errors.Is(result, syscall.EAGAIN)
+	}
+	for err == nil && result == nil {
+		if err = s.spool.StoreReceived(ctx, draining, s.reportDatagram); err == nil {
+			err = raw.Read(receive)
+		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			break
-		}
-		if err != nil {
-			return fmt.Errorf("read from %s: %w", layout.EventSocket, err)
-		}
-		if s.receive(draining, messages); len(messages) > 0 {
-			_ = s.spool.Pace(ctx, messages[len(messages)-1]) // after an error, the next read ends the loop
+			err = raw.Control(func(fd uintptr) { receive(fd) }) // unlike Read, it works after the deadline
 		}
 	}
-	for {
-		messages, err := r.receive(false)
-		if err != nil {
-			return fmt.Errorf("drain queue/sockets/queue: %w", err)
-		}
-		if len(messages) == 0 {
-			return nil
-		}
-		s.receive(draining, messages)
+	if err = cmp.Or(err, result); !errors.Is(err, syscall.EAGAIN) {
+		return fmt.Errorf("read from %s: %w", layout.EventSocket, err)
 	}
+	return nil
 }
 
-// receive stores messages in the spool. It blocks while that is full, which in turn blocks the
-// socket's senders. Messages are lost only if the spool is still full when ctx ends.
-func (s *Service) receive(ctx context.Context, messages [][]byte) {
-	for _, m := range messages {
-		if len(m) > maxMessage && m[maxMessage] != 0 {
-			s.noteDropped(slog.LevelWarn, "event too long", "An event at queue/sockets/queue is longer than 64 KiB, and was cut.", string(m[:1<<10]))
-		}
-		if s.spool.Add(ctx, m[:min(len(m), maxMessage)]) != nil {
-			s.noteDropped(slog.LevelWarn, "node stopping", "The node is stopping while the spool is full; events are lost.", string(m[:min(len(m), 1<<10)]))
-		}
+// reportDatagram logs an event from the queue socket that is cut or lost.
+func (s *Service) reportDatagram(message []byte, err error) {
+	start := string(message[:min(len(message), 1<<10)])
+	if errors.Is(err, spool.ErrCut) {
+		s.noteDropped(slog.LevelWarn, "event too long", "An event at queue/sockets/queue is longer than 64 KiB, and was cut.", start)
+	} else {
+		s.noteDropped(slog.LevelWarn, "node stopping", "The node is stopping while the spool is full; events are lost.", start)
 	}
 }

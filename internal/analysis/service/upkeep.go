@@ -15,10 +15,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// This file holds the work around the spool that is done once a second.
-
-// maintain syncs the output files and the spool, and keeps the saved memory of the rules
-// short, until ctx ends.
+// maintain syncs the output files and maintains the spool until ctx ends.
 func (s *Service) maintain(ctx context.Context) {
 	for lifecycle.Sleep(ctx, time.Second) {
 		if s.Running() {

@@ -62,7 +62,8 @@ func TestService_CountsOutliveRestarts(t *testing.T) {
 		s, stop := start(t, c)
 		for agent := range 4 {
 			submit(t, s, agent, 3)
-			check.Must(t, s.Flush(t.Context()), s.saveMemory())
+			check.Eventually(t, "the events are finished", func() bool { return s.spool.Statistics().Unfinished == 0 })
+			check.Must(t, s.saveMemory())
 			submit(t, s, agent, 3)
 		}
 		stop()

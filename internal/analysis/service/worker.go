@@ -106,8 +106,7 @@ func (w *worker) analyseBatch(limit int) int {
 		if w.analysing.Err() != nil {
 			break // the others stay in the spool
 		}
-		w.memo.Begin(e.Ticket)
-		w.analyse(w.storing, e.Message, time.Unix(0, e.Received))
+		w.analyse(w.storing, e)
 	}
 	w.output.Flush()
 	// The master would count an event twice if it were analysed again after a crash.
@@ -120,7 +119,9 @@ func (w *worker) analyseBatch(limit int) int {
 // finish adds the current event to the output's batch, unless that is done already.
 func (w *worker) finish() { w.output.Finish(w.memo.Tickets(), w.engine.Changes()) }
 
-func (w *worker) analyse(ctx context.Context, message string, received time.Time) {
+func (w *worker) analyse(ctx context.Context, stored spool.Event) {
+	message, received := stored.Message, time.Unix(0, stored.Received)
+	w.memo.Begin(stored.Ticket)
 	defer func() {
 		if v := recover(); v != nil { // a panic is a bug, but it should cost only this one event
 			w.output.Cut()
@@ -161,9 +162,12 @@ func (w *worker) analyse(ctx context.Context, message string, received time.Time
 		v = w.engine.Evaluate(e)
 		o.processed = true
 	}
+	responds := w.service.prepareResponse(stored.Ticket, e, &v)
 	w.finish()
 	w.output.Write(e, &v)
-	w.service.respond(ctx, w.output, e, &v, false)
+	if responds {
+		w.service.respond(ctx, w.output, e, &v, false)
+	}
 	if e.GaveUp != nil {
 		w.reportGaveUp(e)
 	}

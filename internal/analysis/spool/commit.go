@@ -185,7 +185,7 @@ func (s *Spool) Recover() error {
 	c.pending = nil
 	// Two empty commits create both files while there is space, and make sure that the outputs
 	// aren't appended again after somebody has emptied their files.
-	return cmp.Or(c.write(nil, nil), c.write(nil, nil))
+	return cmp.Or(c.write(nil, nil), c.write(nil, nil), s.createMark())
 }
 
 // complete appends the part of o.Data that a file lacks. It leaves the file alone unless it

@@ -82,7 +82,8 @@ func (s *Spool) load() error {
 		}
 	}
 	l.queue(s)
-	return nil
+	s.reportLosses(l.hasEvent)
+	return s.loadInbox(l.hasEvent)
 }
 
 // add takes a waiting record, whose text is only valid during the call.
@@ -113,17 +114,22 @@ func (l *loader) queue(s *Spool) {
 		s.enqueue(s.senders[name], []byte(name), e.entry)
 	}
 	for _, r := range l.notes {
-		_, hasEvent := slices.BinarySearchFunc(l.events, r.stamp, func(e found, sequence uint64) int { return cmp.Compare(e.sequence, sequence) })
 		switch {
 		case r.kind == positionRecord:
 			s.setPosition(r.note())
-		case hasEvent:
+		case l.hasEvent(r.stamp):
 			s.answers[r.stamp] = append(s.answers[r.stamp], r.note())
 		default:
 			l.finished = append(l.finished, r.ticket)
 		}
 	}
 	s.finish(l.finished...)
+}
+
+// hasEvent reports whether the event with a sequence number is waiting. l.events must be sorted.
+func (l *loader) hasEvent(sequence uint64) bool {
+	_, ok := slices.BinarySearchFunc(l.events, sequence, func(e found, sequence uint64) int { return cmp.Compare(e.sequence, sequence) })
+	return ok
 }
 
 // loadSegment maps a segment's file, and calls yield with each waiting record.

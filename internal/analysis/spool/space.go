@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -178,6 +179,7 @@ func (s *Spool) Sync() (err error) {
 // Maintain deletes the segments that aren't needed, adapts the limit to the free disk space,
 // and syncs. Call it once a second.
 func (s *Spool) Maintain() {
+	s.mark.forget(time.Now().Add(-responseTime))
 	for _, g := range s.trim(s.commits.reopenDeleted()) {
 		_ = g.unmap() // it can only fail for a range that isn't mapped
 	}

@@ -53,6 +53,8 @@ type Spool struct {
 
 	maintaining sync.Mutex // held while segments are synced or unmapped; lock it before mu
 	commits     commitLog
+	mark        mark
+	inboxData   []byte // mapping of an inbox; nil until it is needed
 
 	mu        sync.Mutex
 	isClosed  bool
@@ -90,7 +92,7 @@ const allowance = 256 << 10
 
 // Add stores a message. It blocks while the spool is full. It tries at least once, even if
 // ctx has ended.
-func (s *Spool) Add(ctx context.Context, message []byte) error { return s.add(ctx, message, "", nil) }
+func (s *Spool) Add(ctx context.Context, message []byte) error { return s.add(ctx, message, origin{}) }
 
 // AddAt is like Add for a message from a log that can be read again. In the same atomic
 // step it stores the position in that source at which reading continues. It also waits like
@@ -99,14 +101,14 @@ func (s *Spool) AddAt(ctx context.Context, message []byte, source string, positi
 	if err := s.Pace(ctx, message); err != nil {
 		return err
 	}
-	return s.add(ctx, message, source, position)
+	return s.add(ctx, message, origin{source: source, position: position})
 }
 
-func (s *Spool) add(ctx context.Context, message []byte, source string, position []byte) error {
+func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 	now, name := time.Now().UnixNano(), s.o.Sender(message)
 	records := []record{newRecord(eventRecord, uint64(now), message), {}}[:1]
-	if source != "" {
-		records = append(records, newRecord(positionRecord, 0, noteText(source, position)))
+	if o.source != "" {
+		records = append(records, newRecord(positionRecord, 0, noteText(o.source, o.position)))
 	}
 	if sizeOf(records) > maxRecord {
 		return ErrTooLong
@@ -118,10 +120,10 @@ func (s *Spool) add(ctx context.Context, message []byte, source string, position
 		if from.isFlooding() {
 			lane = floodLane
 		}
-		if s.store(lane, records) {
+		if s.storeFrom(&o, lane, records) {
 			s.stored++
 			s.enqueue(from, name, records[0].entry())
-			if source != "" {
+			if o.source != "" {
 				s.setPosition(records[1].note())
 			}
 			return nil
@@ -259,6 +261,8 @@ func (s *Spool) Close() error {
 	s.maintaining.Lock()
 	defer s.maintaining.Unlock()
 	s.commits.close()
+	s.closeInbox()
+	_ = s.mark.file.Close() // it may be nil, and every write has been checked
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.isClosed = true

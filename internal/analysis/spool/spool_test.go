@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -323,5 +324,86 @@ func BenchmarkEvent(b *testing.B) {
 			check.Must(b, r.Commit(tickets, nil, nil))
 			tickets = tickets[:0]
 		}
+	}
+}
+
+// After a crash, the log names the latest responses of finished events. The other events get
+// their responses when they are analysed again.
+func TestNoteResponse(t *testing.T) {
+	r := newRig(t, 4<<20)
+	r.add("a 1", "a 2")
+	_, tickets := r.take(2)
+	for range 2 * maxResponses {
+		check.Must(t, r.NoteResponse(Ticket{}, strings.Repeat("x", markSize)))
+	}
+	check.Must(t, r.NoteResponse(tickets[0], "committed"), r.NoteResponse(tickets[1], "replayed"), r.Commit(tickets[:1], nil, nil))
+	r.restart(nil)
+	r.restart(nil)
+	check.Must(t, r.NoteResponse(Ticket{}, "expired"))
+	r.mark.forget(time.Now().Add(time.Second))
+	r.restart(nil)
+	check.Must(t, r.NoteResponse(Ticket{}, "stopped"))
+	r.NoteStop()
+	r.restart(nil)
+	if r.log.Count("triggered active responses") != 1 || r.log.Count("x; committed") != 1 || r.log.Count("replayed") > 0 {
+		t.Errorf("the log is:\n%s", r.log)
+	}
+}
+
+func TestOpen_ReportsDeletion(t *testing.T) {
+	r := newRig(t, 4<<20)
+	for waiting := range 2 {
+		r.add(slices.Repeat([]string{"a 1"}, waiting)...)
+		r.NoteStop()
+		r.restart(func() { check.Must(t, os.RemoveAll(r.path(""))) })
+		if r.log.Count("The spool was deleted") != waiting {
+			t.Errorf("with %d events, the log is:\n%s", waiting, r.log)
+		}
+	}
+}
+
+// A datagram that has left its socket is analysed once, wherever a crash interrupts its way.
+func TestInbox(t *testing.T) {
+	ends, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_DGRAM, 0)
+	check.Must(t, err)
+	defer syscall.Close(ends[0])
+	defer syscall.Close(ends[1])
+	r, reports := newRig(t, 4<<20), []error{}
+	store := func() {
+		check.Must(t, r.StoreReceived(t.Context(), t.Context(), func(_ []byte, err error) { reports = append(reports, err) }))
+	}
+	receive := func(messages ...string) {
+		for _, m := range messages {
+			_, err := syscall.Write(ends[1], []byte(m))
+			check.Must(t, err)
+		}
+		check.Must(t, r.Receive(uintptr(ends[0])))
+	}
+	store()
+	receive("a 1", "a 2", "a 3")
+	r.inbox().storing[0] = r.next // stored, but its slot isn't free yet
+	r.add("a 1")
+	r.inbox().storing[1] = r.next // not stored yet
+	r.restart(nil)
+	r.add("b 1") // takes that sequence number
+	r.restart(nil)
+	store()
+	r.restart(nil)
+	store()
+	r.expect(100, "a 1", "b 1", "a 2", "a 3")
+
+	receive("a before a restart of the machine")
+	r.inbox().magic[len(inboxMagic)]++
+	r.restart(nil)
+	store()
+	receive("a damaged")
+	check.Must(t, os.Truncate(r.path(inboxFile), 0))
+	store()
+	r.log.Want(t, "damaged", inboxFile)
+	long := "a " + strings.Repeat("x", MaxDatagram)
+	receive(long)
+	store()
+	if r.expect(100, long[:MaxDatagram]); !slices.Equal(reports, []error{ErrCut}) {
+		t.Errorf("got the reports %v", reports)
 	}
 }

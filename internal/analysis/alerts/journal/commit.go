@@ -65,7 +65,7 @@ func (j *Journal) commit() error {
 	return nil
 }
 
-// accountCommit is like account for the result of a commit.
+// accountCommit records the result of a commit. It is used like account.
 func (j *Journal) accountCommit(err error) (report func()) {
 	hadFailed, alerts := j.commitErr != nil, j.folders[0]
 	switch j.commitErr = err; {

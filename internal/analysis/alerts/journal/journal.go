@@ -12,7 +12,6 @@
 package journal
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -75,13 +74,13 @@ type Journal struct {
 
 	io sync.Mutex // guards the open files and staged; lock it before mu
 
-	staged commit // belongs to the data that the files' write buffers have got since the last commit
+	staged commit // the events of the staged data that isn't committed yet
 
 	mu       sync.Mutex       // guards the buffers and position
 	position int64            // file offset of the last alert
 	room     wakeup.Broadcast // notified when a full buffer has space again
 
-	queued        commit // belongs to the files' waiting data
+	queued        commit // the events of the files' waiting data
 	commitErr     error  // why the last commit failed, or nil
 	isInterrupted bool   // see Interrupt
 
@@ -318,16 +317,16 @@ func (j *Journal) Position() int64 {
 	return j.position
 }
 
-// Close writes the buffered records and closes the files. If a file can't be written,
-// it retries until ctx ends and then returns an error with the number of bytes lost. With
-// Options.Commit nothing is lost, so it neither retries nor fails.
-// Append must not be called afterwards.
-func (j *Journal) Close(ctx context.Context) error {
+// Close writes the buffered records and closes the files. It doesn't retry a failed write: the
+// next start writes the committed records, and analyses the other events again. Append must not
+// be called afterwards.
+func (j *Journal) Close() error {
 	var err error
 	j.closing.Do(func() {
 		close(j.stop)
 		j.done.Wait()
-		err = errors.Join(j.writeRest(ctx), j.Sync(), closeFiles(j.files))
+		j.flush()
+		err = errors.Join(j.Sync(), closeFiles(j.files))
 	})
 	return err
 }

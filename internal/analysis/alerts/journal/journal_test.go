@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -36,7 +35,7 @@ func open(t *testing.T, o Options, now time.Time) *Journal {
 
 func closeJournal(t *testing.T, j *Journal) {
 	t.Helper()
-	if err := j.Close(t.Context()); err != nil {
+	if err := j.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -450,22 +449,6 @@ func TestAppend_ResumesWhenWritable(t *testing.T) {
 		}
 		if wait := blocked.Total(); wait < 4*time.Second || wait > 7*time.Second {
 			t.Errorf("Append waited %v", wait)
-		}
-	})
-}
-
-func TestClose_DiskFull(t *testing.T) {
-	dir := t.TempDir()
-	synctest.Test(t, func(t *testing.T) {
-		j := open(t, Options{Dir: dir, Use: allFiles}, evening)
-		fill(t, j, "alerts")
-		var b Batch
-		alert(&b, "x")
-		j.Append(&b)
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-		defer cancel()
-		if err := j.Close(ctx); err == nil || !strings.Contains(err.Error(), "10 bytes lost") {
-			t.Errorf("error %v", err)
 		}
 	})
 }

@@ -1,12 +1,9 @@
 package journal
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
-
-	"testudo/internal/platform/lifecycle"
 )
 
 // run writes buffered data until the journal is closed.
@@ -76,18 +73,6 @@ func (j *Journal) flush() (waiting, ok bool) {
 	return waiting, ok
 }
 
-// Flush waits until all alerts appended so far are in their files. If writing fails, it
-// retries until ctx ends.
-func (j *Journal) Flush(ctx context.Context) error {
-	for {
-		j.flush()
-		err := j.Failure()
-		if err == nil || !lifecycle.Sleep(ctx, retryInterval) {
-			return err
-		}
-	}
-}
-
 // write writes the rest of f.writing. Any unwritten part is kept for the next attempt.
 func (f *file) write() (n int, err error) {
 	n, err = f.open.Write(f.writing[f.written:])
@@ -141,41 +126,6 @@ func (j *Journal) countWritten(f *file) {
 		j.o.Metrics.Observe(alertDelay, time.Since(f.pending.oldest))
 	}
 	f.pending = records{}
-}
-
-// writeRest writes all buffered data, retrying failed writes until ctx ends.
-func (j *Journal) writeRest(ctx context.Context) error {
-	for {
-		waiting, ok := j.flush()
-		if !waiting {
-			return nil
-		}
-		if ok {
-			continue
-		}
-		if j.o.Commit != nil { // the next start writes the committed records, and analyses the other events again
-			return nil
-		}
-		select {
-		case <-time.After(retryInterval):
-		case <-ctx.Done():
-			return j.lost()
-		}
-	}
-}
-
-// lost returns an error that says, for each output folder, how many buffered bytes
-// could not be written. It returns nil if everything was written.
-func (j *Journal) lost() error {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	var errs []error
-	for _, folder := range j.folders {
-		if folder.waiting > 0 {
-			errs = append(errs, fmt.Errorf("%d bytes lost: %w", folder.waiting, folder.err))
-		}
-	}
-	return errors.Join(errs...)
 }
 
 func closeFiles(files []*file) error {

@@ -45,7 +45,7 @@ func BenchmarkWrite(b *testing.B) {
 			b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
 		})
 	}
-	if err := out.Close(b.Context()); err != nil {
+	if err := out.Close(); err != nil {
 		b.Error(err)
 	}
 }

@@ -115,7 +115,7 @@ func TestCrash(t *testing.T) {
 	w := out.Worker()
 	writeSome(w, 9, 1)
 	w.Flush()
-	if err := out.Close(t.Context()); err != nil {
+	if err := out.Close(); err != nil {
 		t.Error(err)
 	}
 	ids := checkWhole(t, alerts, true)
@@ -157,7 +157,7 @@ func TestWorkers_Concurrent(t *testing.T) {
 	tomorrow := time.Now().AddDate(0, 0, 1)
 	out.Journal().Rotate(tomorrow)
 	done.Wait()
-	if err := out.Close(t.Context()); err != nil {
+	if err := out.Close(); err != nil {
 		t.Error(err)
 	}
 	files, err := filepath.Glob(filepath.Join(home, "logs/*/*/*/*.json"))

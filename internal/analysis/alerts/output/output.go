@@ -170,10 +170,9 @@ func (o *Output) Renderer() *alert.Renderer { return o.renderer }
 // message.
 func (o *Output) CountConsumed(kind byte) { o.statistics.CountConsumed(kind) }
 
-// Close writes the buffered records and closes the files. Flush all workers first. If a
-// file can't be written, Close retries until ctx ends.
-func (o *Output) Close(ctx context.Context) error {
-	if err := o.journal.Close(ctx); err != nil {
+// Close writes the buffered records and closes the files. Flush all workers first.
+func (o *Output) Close() error {
+	if err := o.journal.Close(); err != nil {
 		return fmt.Errorf("close log files: %w", err)
 	}
 	return nil

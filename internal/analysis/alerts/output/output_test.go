@@ -116,7 +116,7 @@ func TestDayChange_Recorded(t *testing.T) {
 		send("2026-12-19 00:00:11.716", "LAB mail", mail)
 		until("2026-12-19 00:00:14.000")
 		stop()
-		if err := errors.Join(<-stopped, out.Close(t.Context())); err != nil {
+		if err := errors.Join(<-stopped, out.Close()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -135,7 +135,7 @@ func TestDayChange_Quiet(t *testing.T) {
 		}
 		ctx, stop := context.WithTimeout(t.Context(), time.Minute+quietDelay+2*time.Second)
 		defer stop()
-		if err := errors.Join(out.Run(ctx), out.Close(t.Context())); err != nil {
+		if err := errors.Join(out.Run(ctx), out.Close()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -157,7 +157,7 @@ func TestDayChange_ClockSetBack(t *testing.T) {
 		out.Worker().last.Store(time.Now().AddDate(0, 0, 5).UnixNano())
 		ctx, stop := context.WithTimeout(t.Context(), 3*time.Second)
 		defer stop()
-		if err := errors.Join(out.Run(ctx), out.Close(t.Context())); err != nil {
+		if err := errors.Join(out.Run(ctx), out.Close()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -207,7 +207,7 @@ func TestWrite_Excess(t *testing.T) {
 			w.Write(&event.Event{AgentID: "000", Location: "/x", Hostname: "vm", Received: time.Now(), Full: "quiet"}, &event.Verdict{})
 		}
 		w.Flush()
-		if err := out.Close(t.Context()); err != nil {
+		if err := out.Close(); err != nil {
 			t.Error(err)
 		}
 	})

@@ -4,6 +4,7 @@ package rootcheck
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"strconv"
 	"strings"
@@ -18,21 +19,24 @@ const maxRequest = 6143
 
 // Decoder implements module.Decoder.
 type Decoder struct {
-	db   module.Database
-	info event.Decoder
+	db      module.Database
+	info    event.Decoder
+	started string // differs from one start of the node to the next
 }
 
 // New returns a Decoder.
 func New(env module.Env) *Decoder {
-	return &Decoder{db: env.Database, info: event.Decoder{Name: "rootcheck", Type: module.Type}}
+	return &Decoder{db: env.Database, info: event.Decoder{Name: "rootcheck", Type: module.Type}, started: rand.Text()}
 }
 
 // Decode stores a finding and sets the fields "title" and "file". If the database can't
 // be reached, the finding counts as new, so that its alert isn't lost.
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
 	request := "agent " + e.AgentID + " rootcheck save " + strconv.FormatInt(e.Received.Unix(), 10) + " " + e.Log
+	isReplay := e.Settle("attempt", d.started) != d.started
 	answer, err := d.db.Query(ctx, e.Shorten(request, maxRequest, event.CutValue))
-	e.Decoder, e.FirstSeen = &d.info, e.Settle("rootcheck", answer) == "ok 2" || err != nil
+	_, e.FirstSeen = e.SettleFound("new", "", answer == "ok 2" || err != nil || isReplay && d.storedAtArrival(ctx, e))
+	e.Decoder = &d.info
 	if title, ok := titleOf(e.Log); ok {
 		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: "title", Value: title})
 	}
@@ -46,6 +50,13 @@ func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err
 		return true, fmt.Errorf("store the finding: the database answered %q", answer)
 	}
 	return true, nil
+}
+
+// storedAtArrival reports whether the agent has a finding that was new in the second of e's
+// arrival. It stands in for the database's first answer, if a crash has lost that.
+func (d *Decoder) storedAtArrival(ctx context.Context, e *event.Event) bool {
+	answer, _ := d.db.Query(ctx, fmt.Sprintf("agent %s sql SELECT id FROM pm_event WHERE date_first = %d LIMIT 1", e.AgentID, e.Received.Unix()))
+	return answer != "ok []"
 }
 
 // titleOf returns the first sentence of a finding, without its file name and its

@@ -19,7 +19,7 @@ type Worker struct {
 	accumulator *decoder.Accumulator
 	memory      *frequency.Memory // recent events of the worker's agents
 	forCluster  bool              // set in a Correlator's worker, which stores the events of all agents
-	changes     *changes          // nil until Engine.Restore
+	changes     *changes          // nil unless the worker is a part of a Memory
 
 	// Trace, if set, receives a line for each step through the rules: "Trying rule: ID
 	// - TEXT", "*Rule ID matched", "*Trying child rules".

@@ -1,0 +1,119 @@
+package spool
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/layout"
+)
+
+// The file layout.EventSpoolMark exists while the node runs or events wait. It lets the next
+// start report what was lost. It is outside the spool's directory, so it outlives its deletion.
+//
+// Its lines are markMagic, and "SEQUENCE TEXT" for each recent active response. Line feeds
+// pad it to markSize, so that one write replaces it, even on a full disk.
+const (
+	markMagic    = "active v1\n"
+	markSize     = 4096
+	maxResponses = 16
+	maxLine      = (markSize - len(markMagic)) / maxResponses
+
+	// responseTime is how long a response is assumed to wait in the node's queues and sockets.
+	responseTime = time.Minute
+)
+
+// mark is the open file layout.EventSpoolMark.
+type mark struct {
+	mu        sync.Mutex
+	file      *os.File // nil before Recover
+	responses []response
+}
+
+type response struct {
+	line string
+	at   time.Time
+}
+
+func (s *Spool) markPath() string { return filepath.Join(s.o.Home, layout.EventSpoolMark) }
+
+// write replaces the content of a file. The caller holds m.mu.
+func (m *mark) write(file *os.File) error {
+	text := []byte(markMagic)
+	for _, r := range m.responses {
+		text = append(append(text, r.line...), '\n')
+	}
+	_, err := file.WriteAt(append(text, bytes.Repeat([]byte("\n"), markSize-len(text))...), 0)
+	return err
+}
+
+func (s *Spool) createMark() (err error) {
+	m := &s.mark
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.file == nil {
+		m.file, err = s.create(filepath.Join("..", filepath.Base(layout.EventSpoolMark)), m.write)
+	}
+	return err
+}
+
+// NoteResponse records that an event triggers active responses. Call it before the event can
+// be committed. If the node crashes within responseTime, the next Open logs the text. The
+// ticket is zero for the alert of a cluster-wide rule.
+func (s *Spool) NoteResponse(event Ticket, text string) error {
+	m, line := &s.mark, fmt.Sprintf("%d %s", event.sequence, strings.ReplaceAll(text, "\n", " "))
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.responses = append(m.responses[max(0, len(m.responses)+1-maxResponses):], response{line[:min(len(line), maxLine-1)], time.Now()})
+	return m.write(m.file)
+}
+
+// forget removes the responses that were noted before the given time.
+func (m *mark) forget(before time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	n := len(m.responses)
+	if m.responses = slices.DeleteFunc(m.responses, func(r response) bool { return r.at.Before(before) }); len(m.responses) < n {
+		_ = m.write(m.file) // at worst, the next start warns needlessly
+	}
+}
+
+// NoteStop records that the node stops in order. Call it right before Close.
+func (s *Spool) NoteStop() {
+	s.mark.forget(time.Now().Add(responseTime))
+	if s.Statistics().Unfinished == 0 {
+		_ = os.Remove(s.markPath()) // at worst, the next start warns needlessly
+	}
+}
+
+// reportLosses logs what was lost since the last run. isUnfinished reports whether the event with a
+// sequence number is still in the spool, so that its responses are yet to come.
+func (s *Spool) reportLosses(isUnfinished func(sequence uint64) bool) {
+	data, err := os.ReadFile(s.markPath())
+	if err != nil {
+		return
+	}
+	if _, err := os.Stat(s.dir); errors.Is(err, fs.ErrNotExist) {
+		s.o.Log.Error("The spool was deleted while the node was down; the events that waited in it are lost.", slog.String("directory", s.dir))
+	}
+	var doubtful []string
+	for line := range strings.Lines(string(data)) {
+		digits, text, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if sequence, err := strconv.ParseUint(digits, 10, 64); err == nil && !isUnfinished(sequence) {
+			doubtful = append(doubtful, text)
+		}
+	}
+	if len(doubtful) > 0 {
+		s.o.Log.Warn("The node crashed soon after it had triggered active responses. Those that hadn't run yet are lost; check the latest.",
+			slog.String("latest", strings.Join(doubtful, "; ")))
+	}
+}
