@@ -16,6 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
@@ -97,7 +98,8 @@ func (l *liveNode) has(condition string) bool {
 
 func (l *liveNode) analyse(text string) {
 	l.t.Helper()
-	check.Must(l.t, l.analysis.events.Submit(l.t.Context(), []byte("1:app:"+text)), l.analysis.analyser.Flush(l.t.Context()))
+	check.Must(l.t, l.analysis.events.Submit(l.t.Context(), []byte("1:app:"+text)))
+	check.Eventually(l.t, "the event is analysed", func() bool { return l.analysis.analyser.Spool().Statistics().Unfinished == 0 })
 }
 
 func (l *liveNode) ask(socket, request string) string {
@@ -146,9 +148,12 @@ func TestReload_LevelsLabelsAndFiles(t *testing.T) {
 		"alerts/alerts.json": `^[^\n]*"mail":true.*"site":"north".*alarm two[^\n]*\n$`, "archives/archives.json": `^[^\n]*alarm two[^\n]*\n$`,
 		"alerts/alerts.log": `^\*\* Alert [^*]*alarm three\n+$`,
 	} {
-		if got := l.read("logs/" + file); !regexp.MustCompile(want).MatchString(got) {
-			t.Errorf("%s: %s", file, got)
-		}
+		check.Within(t, time.Minute, func() string {
+			if got, _ := os.ReadFile(filepath.Join(l.dir, "logs", file)); !regexp.MustCompile(want).Match(got) {
+				return fmt.Sprintf("%s has:\n%s", file, got)
+			}
+			return ""
+		})
 	}
 	check.Must(t, os.RemoveAll(filepath.Join(l.dir, "logs/archives/archives.json")), os.MkdirAll(filepath.Join(l.dir, "logs/archives/archives.json/x"), 0o770))
 	l.configure(`<global><jsonout_output>no</jsonout_output><logall_json>yes</logall_json></global>`)

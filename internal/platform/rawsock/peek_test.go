@@ -5,15 +5,16 @@ import (
 	"testing"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 func TestDatagrams(t *testing.T) {
 	for network, address := range map[string]string{"udp4": "127.0.0.1:0", "udp6": "[::1]:0"} {
 		t.Run(network, func(t *testing.T) {
-			socket, err := net.ListenPacket(network, address)
-			if err != nil && network == "udp6" {
-				t.Skip(err)
+			if network == "udp6" {
+				need.IPv6.Require(t)
 			}
+			socket, err := net.ListenPacket(network, address)
 			check.Must(t, err)
 			defer socket.Close()
 			sender, err := net.Dial(network, socket.LocalAddr().String())
