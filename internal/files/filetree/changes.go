@@ -86,9 +86,9 @@ func (t *Tree) Invalidate(paths ...string) {
 	}
 }
 
-// Skip makes scans and the watch treat a file as if it weren't synchronised, or ends that. Only one
+// SetSkipped makes scans and the watch treat a file as if it weren't synchronised, or ends that. Only one
 // file can be skipped, and its item must not be recursive.
-func (t *Tree) Skip(path string, skip bool) {
+func (t *Tree) SetSkipped(path string, skip bool) {
 	if skip == t.isSkipped(path) {
 		return
 	}

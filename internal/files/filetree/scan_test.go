@@ -80,7 +80,7 @@ func TestScan_SkipCountsInAnUnchangedDirectory(t *testing.T) {
 		for etc.stamp == (stamp{}) { // until the directory is so old that scans no longer list it
 			mustScan(t, tree)
 		}
-		tree.Skip(keys, skip)
+		tree.SetSkipped(keys, skip)
 		if _, listed := mustScan(t, tree).Manifest.Lookup(keys); listed == skip {
 			t.Errorf("skip: %v, listed: %v", skip, listed)
 		}

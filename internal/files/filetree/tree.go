@@ -130,7 +130,7 @@ type Tree struct {
 	warned      atomic.Bool   // a failure to watch the directories has already been logged
 	lastChange  monotime.Time // time of the last known change
 
-	skipped  atomic.Pointer[string] // see Skip
+	skipped  atomic.Pointer[string] // see SetSkipped
 	applying atomic.Int32           // number of Apply calls that are replacing files
 }
 

@@ -38,7 +38,7 @@ type Tree interface {
 	Quiet(since time.Time) bool
 	Invalidate(paths ...string)
 	InvalidateAll()
-	Skip(path string, skip bool)
+	SetSkipped(path string, skip bool)
 	OpenFile(path string) (io.ReadCloser, error)
 	NewStage(dir string) (*filetree.Stage, error)
 }

@@ -107,7 +107,7 @@ func (k *masterKeys) beforeScan() {
 
 func (k *masterKeys) skip(skip bool) {
 	k.local.gate.skipsKeys = skip
-	k.local.tree.Skip(layout.Keys, skip)
+	k.local.tree.SetSkipped(layout.Keys, skip)
 }
 
 // afterScan releases the keys if g, the result of the scan, offers them to the workers.

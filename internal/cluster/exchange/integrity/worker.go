@@ -140,7 +140,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 // the master or on this worker.
 func (c *workerSession) run(ctx context.Context) {
 	defer c.connected()()
-	c.w.tree.Skip(layout.Keys, c.syncsKeys())
+	c.w.tree.SetSkipped(layout.Keys, c.syncsKeys())
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
