@@ -109,6 +109,7 @@ type Memory struct {
 	engine  *Engine
 	workers []*Worker // in the order of WorkerOf
 	cluster *Worker   // may be nil
+	size    int       // of the last snapshot
 }
 
 // Memory makes the workers collect their changes, and returns their memory. The correlator may be nil.
@@ -125,7 +126,7 @@ func (e *Engine) Memory(workers []*Worker, correlator *Correlator) *Memory {
 
 // Snapshot returns the records from which Restore rebuilds the memory.
 func (m *Memory) Snapshot() []byte {
-	c, e := new(changes), m.engine
+	c, e := &changes{make(recordWriter, 0, m.size+m.size/8)}, m.engine
 	c.begin(seedChange)
 	c.hash(e.memories.seed)
 	save := func(store int, events *frequency.Memory, fields *decoder.Accumulator) {
@@ -146,6 +147,7 @@ func (m *Memory) Snapshot() []byte {
 			c.ignoring(r.ID, rules.tallies[i])
 		}
 	}
+	m.size = len(c.recordWriter)
 	return c.recordWriter
 }
 

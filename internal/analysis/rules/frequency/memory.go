@@ -106,22 +106,32 @@ func (m *Memory) Add(e Event, places []Place) {
 // places' rules have only their Identity. Passing the results to Add restores the memory.
 func (m *Memory) All(yield func(Event, []Place)) {
 	type member struct {
-		*record
-		place Place
+		id    uint64 // of the event; a copy, so that sorting follows no pointers
+		rule  *Rule
+		chain *chain
+		at    int
 	}
-	var members []member
+	count := 0
+	for _, w := range m.windows {
+		for _, c := range w.chains {
+			count += len(c.entries)
+		}
+	}
+	members := make([]member, 0, count)
 	for identity, w := range m.windows {
 		rule := &Rule{Identity: identity}
 		for _, c := range w.chains {
 			for i, e := range c.entries {
-				members = append(members, member{e.record, Place{rule, c.key, c.valuesAt(i), int(e.times)}})
+				members = append(members, member{e.ID, rule, c, i})
 			}
 		}
 	}
-	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.id, b.id) })
 	var places []Place
-	for i, e := range members {
-		if places = append(places, e.place); i+1 == len(members) || members[i+1].record != e.record {
+	for i, x := range members {
+		e := x.chain.entries[x.at]
+		places = append(places, Place{x.rule, x.chain.key, x.chain.valuesAt(x.at), int(e.times)})
+		if i+1 == len(members) || members[i+1].chain.entries[members[i+1].at].record != e.record {
 			yield(e.Event, places)
 			places = places[:0]
 		}
