@@ -184,7 +184,7 @@ func (s *Spool) Recover() error {
 	}
 	c.pending = nil
 	// Two empty commits create both files while there is space, and make sure that the outputs
-	// aren't appended again after somebody has emptied their files.
+	// aren't appended again if their files are emptied later.
 	return cmp.Or(c.write(nil, nil), c.write(nil, nil), s.createMark())
 }
 

@@ -154,7 +154,7 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 	return nil
 }
 
-// await asks for reports until obstacle returns "", and says now and then what it waits for. It
+// await asks for reports until obstacle returns "", and prints the obstacle at intervals. It
 // keeps trying while the local node restarts or the master changes.
 func (m *Mover) await(ctx context.Context, obstacle func() string) error {
 	m.lastSaid = time.Now()

@@ -47,7 +47,7 @@ func (r *Reconciler) directoriesChanged() bool {
 }
 
 // followGroups updates the rows of the few groups whose directories Config.Changes names. It returns
-// false if that isn't enough to tell that the rows match the directories.
+// false if a full comparison is needed.
 func (r *Reconciler) followGroups(ctx context.Context, result *Result) bool {
 	if r.cfg.Changes == nil {
 		return false

@@ -101,7 +101,7 @@ func (s *Store) adopt(state keytable.State) error {
 
 // takeCommitted drops the lines that the ledger lacks, and appends those that only the ledger has.
 // It returns the highest id that a master has issued. If a dropped key was added by hand (see
-// hasOwnKey), it saves a backup first. inPlace tells whether the file equals the store's text.
+// hasOwnKey), it saves a backup first. inPlace is true if the file equals the store's text.
 func (s *Store) takeCommitted(inPlace bool) (issued int, err error) {
 	own := s.text()
 	extra, absent := s.o.Committed.compare(own)

@@ -147,8 +147,8 @@ func (s *Store) apply(e keytable.Edit) error {
 	return nil
 }
 
-// smallFile is the size below which client.keys is compacted after every removal. That costs next
-// to nothing, and spares those who read a short file its wiped lines.
+// smallFile is the size below which client.keys is compacted after every removal. That is cheap,
+// and operators who read a short file then see no wiped lines.
 const smallFile = 16 << 10
 
 // compactAfter drops the wiped lines if e has wiped one, and they fill a quarter of the file.

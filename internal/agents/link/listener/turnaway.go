@@ -42,7 +42,7 @@ type admission struct {
 	changed chan struct{} // wakes runAdmission
 
 	authenticated atomic.Int64 // TCP connections of agents
-	sealed        atomic.Int64 // those that have been asked to leave
+	sealed        atomic.Int64 // connections whose agents were asked to leave
 
 	mu      sync.Mutex
 	reasons []string
@@ -265,7 +265,7 @@ func (c *conn) sendLast(a *agentState, message []byte) {
 
 // closeWriteWhenRead closes the listener's half of the connection. It waits while the
 // listener is behind with reading, because a load balancer may answer by closing both halves,
-// and drop what it holds.
+// which drops the events in its buffers.
 func (c *conn) closeWriteWhenRead() {
 	if c.throttled.Load() && !c.hasEnded() {
 		time.AfterFunc(dismissPatience, c.closeWriteWhenRead)

@@ -95,7 +95,7 @@ func detach(c *sqlitedb.Conn, source, node string, ch *change) error {
 // worker inherits them instead. The worker must have a row, in any state, for each of
 // the master's files.
 //
-// It looks only at the given files, or at all if there are none.
+// It examines only the given files. An empty list means all files.
 //
 // If node is the master, compact only cleans up the table "inherited": it deletes the
 // entries for batches that have no files left.

@@ -35,7 +35,7 @@ func (m *Master) Accepted() (_ Accepted, ok bool) {
 // Subscribe signals wake whenever the result of Accepted changes, until cancel is called.
 func (m *Master) Subscribe(wake chan<- struct{}) (cancel func()) { return m.local.subscribe(wake) }
 
-// Rescan scans the given files and directories at once, or all if there are none. It returns when
+// Rescan scans the given files and directories at once; no paths means all. It returns when
 // Accepted shows the result or ctx ends.
 func (m *Master) Rescan(ctx context.Context, paths ...string) {
 	if m.local.tree.Invalidate(paths...); len(paths) == 0 {
