@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
@@ -32,7 +33,7 @@ func CheckUnused(dir string) error {
 	for _, f := range files {
 		known[f.path] = f.path != config.ConfPath
 	}
-	for _, d := range append(skeleton(), apiLayout()...) {
+	for _, d := range skeleton() {
 		known[d.path] = true
 	}
 	for _, d := range skeleton() {
@@ -42,7 +43,8 @@ func CheckUnused(dir string) error {
 		}
 		for _, entry := range entries {
 			name := path.Join(d.path, entry.Name())
-			if !known[name] && !isShipped(name) && entry.Name() != lostAndFound && !atomicfile.IsTemporary(entry.Name()) {
+			isAPI := strings.HasPrefix(name, "api/") // Init writes the API's files, its users included
+			if !known[name] && !isAPI && !isShipped(name) && entry.Name() != lostAndFound && !atomicfile.IsTemporary(entry.Name()) {
 				return fmt.Errorf("%w: it holds %s", ErrNotEmpty, name)
 			}
 		}
