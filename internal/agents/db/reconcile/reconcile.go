@@ -64,7 +64,7 @@ const (
 	retryDelay = 5 * time.Second
 	// fullBudget is the number of agents whose comparison is worth one Config.Every. Full
 	// comparisons are only a safety net, so a larger fleet gets them less often.
-	fullBudget = 100_000
+	fullBudget = 20_000
 	// parallel is the number of concurrent database changes. The database commits
 	// concurrent changes in one transaction.
 	parallel = 256
