@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"net"
+	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -204,6 +205,9 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	if err := m.agents.Lead(ctx, m.lease); err != nil {
 		return err
 	}
+	if err := m.fillEmptyGroups(); err != nil {
+		return err
+	}
 	m.users = userdb.New(userdb.Config{Home: m.home, UID: -1, GID: -1, NewPassword: firstPassword, Ledger: m.lease, Log: m.log})
 	if err := m.users.Adopt(ctx); err != nil {
 		return err
@@ -222,6 +226,20 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 				m.fail("a store ended early", err)
 			}
 		})
+	}
+	return nil
+}
+
+// fillEmptyGroups puts a file into each group directory that the takeover has created. Workers don't
+// get empty directories; on a real node, the group's merged.mg fills it.
+func (m *master) fillEmptyGroups() error {
+	dirs, _ := filepath.Glob(filepath.Join(m.home, "etc/shared/team*"))
+	for _, dir := range dirs {
+		if files, err := os.ReadDir(dir); err == nil && len(files) == 0 {
+			if err := m.edit(func() error { return writeFile(dir, "agent.conf", "<agent_config/>") }); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }
