@@ -24,8 +24,9 @@ var ErrMoved = errors.New("client.keys was replaced during the write")
 // Write wipes and appends the lines of an edit in place; it doesn't compact. A file that is Untidy
 // can only be appended to. If Write fails, it undoes its changes as far as it can.
 //
-// A crash may leave the lines wiped without the new ones, or a partial last line. It never leaves
-// a part of a wiped key valid: the line first becomes a comment by its first byte alone.
+// It appends the leading Removed lines, then wipes, and then appends the rest. So a crash leaves
+// neither a removed agent without its line, nor a new agent beside the one that it replaces. It
+// never leaves a part of a wiped key valid: the line first becomes Dead by its first byte alone.
 func (f *File) Write(e Edit) error {
 	if !f.IsKnown() || f.Untidy && len(e.Wipe) > 0 {
 		return ErrMoved
@@ -40,10 +41,15 @@ func (f *File) Write(e Edit) error {
 	if f.unterminated {
 		lines = append([]byte{'\n'}, lines...)
 	}
-	firstBytes, err := commentOut(file, e.Wipe)
-	n := 0
-	if err == nil && len(lines) > 0 {
-		n, err = f.append(lines)
+	var firstBytes []byte
+	n, err := f.append(beforeLive(lines))
+	if err == nil {
+		firstBytes, err = indent(file, e.Wipe)
+	}
+	if err == nil {
+		var rest int
+		rest, err = f.append(lines[n:])
+		n += rest
 	}
 	if err == nil && !f.NoSync {
 		err = dataSync(file)
@@ -58,7 +64,7 @@ func (f *File) Write(e Edit) error {
 	f.unterminated, f.wiped = false, f.wiped || len(e.Wipe) > 0
 	for _, s := range e.Wipe {
 		if _, err := file.WriteAt(wiped(s.Len), int64(s.At)); err != nil {
-			f.Forget() // the edit has taken effect, and the next check finds the old text as a comment
+			f.Forget() // the edit has taken effect, and the next check finds the old text as a Dead line
 			return nil
 		}
 	}
@@ -87,6 +93,9 @@ func (f *File) open(flags int, unchanged bool) (*os.File, error) {
 
 // append writes behind the end of the file, even if another program has just moved that.
 func (f *File) append(lines []byte) (int, error) {
+	if len(lines) == 0 {
+		return 0, nil
+	}
 	file, err := f.open(os.O_WRONLY|os.O_APPEND, false)
 	if err != nil {
 		return 0, err
@@ -95,12 +104,24 @@ func (f *File) append(lines []byte) (int, error) {
 	return file.Write(lines)
 }
 
-// commentOut overwrites the first byte of each line with '#', and returns the bytes that it replaced.
-func commentOut(file *os.File, lines []Span) (firstBytes []byte, err error) {
+// beforeLive returns the lines that precede the first Live one.
+func beforeLive(lines []byte) []byte {
+	n := 0
+	for line := range bytes.Lines(lines) {
+		if KindOf(view(line[:len(line)-1])) == Live {
+			break
+		}
+		n += len(line)
+	}
+	return lines[:n]
+}
+
+// indent overwrites the first byte of each line with a space, and returns the bytes that it replaced.
+func indent(file *os.File, lines []Span) (firstBytes []byte, err error) {
 	var first [1]byte
 	for _, s := range lines {
 		if _, err = file.ReadAt(first[:], int64(s.At)); err == nil {
-			_, err = file.WriteAt([]byte{'#'}, int64(s.At))
+			_, err = file.WriteAt([]byte{' '}, int64(s.At))
 		}
 		if err != nil {
 			break

@@ -22,7 +22,7 @@ type file struct {
 func readFile(content []byte) (f file) {
 	for line := range strings.Lines(string(content)) {
 		text, whole := strings.CutSuffix(line, "\n")
-		if strings.HasPrefix(text, "#") {
+		if strings.HasPrefix(text, "#") || strings.HasPrefix(text, " ") {
 			continue
 		}
 		e, ok := readLine(text)

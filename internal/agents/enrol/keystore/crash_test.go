@@ -54,6 +54,19 @@ func TestOpen_CutOffAtEveryByte(t *testing.T) {
 	}
 }
 
+// A crash between the two writes of a removal leaves the agent with its key, and without a mark.
+func TestOpen_UndoesAnInterruptedRemoval(t *testing.T) {
+	root, dir := newHome(t)
+	const kept = "003 !c any cc\n003 c any cc\n 01 a any aa\n002 b any bb\n001 !a any aa\n"
+	write(t, dir, layout.Keys, kept+"002 !b any bb\n")
+	markCrashed(t, dir, 3)
+	s, _ := start(t, root, Options{})
+	wantFile(t, dir, layout.Keys, kept+"#            \n")
+	_, err := s.Remove(t.Context(), "002", false)
+	check.Must(t, err)
+	wantFile(t, dir, layout.Keys, "003 !c any cc\n003 c any cc\n001 !a any aa\n002 !b any bb\n")
+}
+
 // mountSmallDisk mounts a small tmpfs on dir/etc. It skips the test if it can't.
 func mountSmallDisk(t *testing.T, dir string, kib int) {
 	t.Helper()

@@ -161,7 +161,7 @@ func TestAdd_Replace(t *testing.T) {
 	if e := mustAdd(t, s, a); e.ID != "004" {
 		t.Error(e.ID)
 	}
-	want := "003 c any cc\n004 b 10.0.0.7 key-of-b\n001 !a 10.0.0.7 aa\n002 !b any bb\n"
+	want := "003 c any cc\n001 !a 10.0.0.7 aa\n002 !b any bb\n004 b 10.0.0.7 key-of-b\n"
 	wantFile(t, dir, layout.Keys, want)
 
 	// Add doesn't replace an entry that differs from the stored one (here in its key),

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -36,6 +37,9 @@ func (s *Store) load(alone bool) error {
 		s.cleanTemporary()
 		if err := s.cutTail(); err != nil {
 			return fmt.Errorf("remove a partial last line: %w", err)
+		}
+		if err := s.undoRemovals(); err != nil {
+			return fmt.Errorf("undo a removal that a crash has interrupted: %w", err)
 		}
 	}
 	if s.file.Missing || s.unreadable != nil {
@@ -68,6 +72,33 @@ func (s *Store) cutTail() error {
 		return nil
 	}
 	s.t.Store(cmp.Or(t, s.text()))
+	return err
+}
+
+// undoRemovals wipes the last lines if they mark agents as removed that still have their keys. A
+// crash has then interrupted these removals before they were answered.
+func (s *Store) undoRemovals() error {
+	if s.o.Ledger != nil || s.unreadable != nil || s.file.Untidy || s.text().Summary().Removed == 0 {
+		return nil // a ledger repairs the file itself
+	}
+	var last []keytable.Line
+	for l := range s.text().Lines() {
+		if last = append(last, l); l.Kind != keytable.Removed {
+			last = last[:0]
+		}
+	}
+	last = slices.DeleteFunc(last, func(l keytable.Line) bool {
+		live, ok := find(s.text(), keytable.ID, l.Key().Text, nil)
+		return !ok || live.Text != strings.Replace(l.Text, " !", " ", 1)
+	})
+	if len(last) == 0 {
+		return nil
+	}
+	e := keytable.Edit{Wipe: spans(last)}
+	err := s.file.Write(e)
+	if err == nil {
+		s.text().Apply(e)
+	}
 	return err
 }
 

@@ -141,7 +141,7 @@ func (p *plan) conflict(a *Addition) error {
 // change is the effect of a plan on client.keys.
 type change struct {
 	keytable.Edit
-	added   []*line         // the agents whose lines come first in Edit.Append
+	added   []*line         // the agents whose lines come last in Edit.Append
 	deleted []keytable.Line // the lines in Edit.Wipe
 	live    int             // number of agents afterwards
 }
@@ -150,17 +150,17 @@ type change struct {
 // the end. With purge, a removal also wipes such lines of earlier removals.
 func (p *plan) change(purge bool) (c change) {
 	text := p.s.text()
-	for _, l := range p.fresh {
-		if !l.gone {
-			c.added, c.Append = append(c.added, l), append(append(c.Append, l.line("")...), '\n')
-		}
-	}
 	for _, l := range p.removed {
 		if l.inFile.Text != "" {
 			c.deleted = append(c.deleted, l.inFile)
 		}
 		if !l.purged {
 			c.Append = append(append(c.Append, l.line("!")...), '\n')
+		}
+	}
+	for _, l := range p.fresh {
+		if !l.gone {
+			c.added, c.Append = append(c.added, l), append(append(c.Append, l.line("")...), '\n')
 		}
 	}
 	summary := text.Summary()

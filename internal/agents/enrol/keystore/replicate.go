@@ -167,7 +167,7 @@ func (s *Store) lineChanges(c change) (changes []ledger.Change) {
 	}
 	added := c.added
 	for text := range strings.Lines(string(c.Append)) {
-		if text = strings.TrimSuffix(text, "\n"); len(added) == 0 {
+		if text = strings.TrimSuffix(text, "\n"); keytable.KindOf(text) != keytable.Live {
 			changes = append(changes, s.put(text, 0, false)) // the line of a removed agent
 			continue
 		}
