@@ -195,9 +195,11 @@ func (w *workerRole) learnKey(e keystore.Entry) error {
 // workerAgents returns the worker's ends of agent-info and agent-groups.
 func (s *roleRunner) workerAgents(w *workerRole) []member.Exchange {
 	own := s.cfg.Intervals.Worker
-	w.memberships = agentgroups.NewWorker(agentgroups.WorkerConfig{
-		Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit,
-	}, s.db.groupSink)
+	groups := agentgroups.WorkerConfig{Timeout: own.TimeoutAgentGroups, Mismatches: own.AgentGroupsMismatchLimit}
+	if w.keySync != nil {
+		groups.AwaitRescue = w.keySync.AwaitRescue
+	}
+	w.memberships = agentgroups.NewWorker(groups, s.db.groupSink)
 	return []member.Exchange{
 		agentinfo.NewWorker(agentinfo.WorkerConfig{
 			Node: s.cfg.Cluster.NodeName, Interval: own.SyncAgentInfo, Early: pushInterval, Ask: w.daemons.Ask,

@@ -55,6 +55,7 @@ type Cluster struct {
 	KeySync bool              // nodes that start from now on have package keysync
 	// ChangeMaster, unless it is nil, modifies the configuration of each master.
 	ChangeMaster func(*integrity.MasterConfig)
+	BackupAgents func(context.Context) (string, error) // see integrity.WorkerConfig
 
 	key    *wire.Key
 	master atomic.Pointer[string] // the name of the node that was last started as the master
@@ -204,7 +205,7 @@ func (c *Cluster) StartWorker(name string) *Node {
 	}
 	n.Worker = integrity.NewWorker(integrity.WorkerConfig{
 		Node: name, Interval: own.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
-		Package: c.Package, Checker: c.Checker, Home: archives, Keys: keys,
+		Package: c.Package, Checker: c.Checker, Home: archives, Keys: keys, BackupAgents: c.BackupAgents,
 		Standby: func() (string, bool) { return c.masterName(), n.Standby.Load() },
 		Ahead:   n.Ahead,
 		Limits:  manifest.Limits{Entries: 100_000, Bytes: 16 << 20},

@@ -60,7 +60,7 @@ func (p *process) follow(ctx context.Context, l *local) {
 	link := member.NewWorker(member.WorkerConfig{
 		Hello: session.Hello{Name: p.name, Cluster: "wazuh", Type: "worker", Version: "4.7.5"}, Master: "master", Port: 1516,
 		Session: p.sessionConfig(l), KeepAlive: 5 * time.Second, MaxFailed: 2, Retry: time.Second, Dial: p.dialMaster, Log: p.log,
-	}, files, w.keys, agentgroups.NewWorker(agentgroups.WorkerConfig{}, l.agents), w)
+	}, files, w.keys, agentgroups.NewWorker(agentgroups.WorkerConfig{AwaitRescue: w.keys.AwaitRescue}, l.agents), w)
 
 	var tasks sync.WaitGroup
 	defer tasks.Wait()

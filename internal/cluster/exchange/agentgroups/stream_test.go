@@ -148,6 +148,30 @@ func TestStream_RepairsOnlyTheBucketsThatDiffer(t *testing.T) {
 	})
 }
 
+func TestStream_KeepsTheGroupsUntilTheyAreRescued(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		master, worker := newDatabase(t, 0, true), newDatabase(t, 0, false)
+		addAgents(t, worker, 1, 3, "web")
+		before := worker.MembershipSums().Total()
+		var rescued atomic.Bool
+		w := NewWorker(WorkerConfig{AwaitRescue: func(context.Context) error {
+			if !rescued.Load() {
+				return errDisk
+			}
+			return nil
+		}}, worker)
+		m, _ := runMaster(t, master, early)
+		pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
+		if pairtest.Quiet(time.Minute); worker.MembershipSums().Total() != before {
+			t.Error("the groups have changed before the rescue")
+		}
+		rescued.Store(true)
+		if pairtest.Quiet(3 * recheckPause); worker.MembershipSums().Total() != 0 {
+			t.Error("the groups stay after the rescue")
+		}
+	})
+}
+
 // A new worker gets all memberships in pieces. It doesn't get a confirmed piece again, and stores
 // each membership when the agent and its groups are there.
 func TestStream_NewWorker(t *testing.T) {

@@ -52,6 +52,11 @@ func (c *masterLink) storeBatch(ctx context.Context, b membership.Batch) (total 
 	w := c.w
 	ctx, cancel := context.WithTimeout(ctx, w.cfg.Timeout)
 	defer cancel()
+	if w.cfg.AwaitRescue != nil {
+		if err := w.cfg.AwaitRescue(ctx); err != nil {
+			return 0, err
+		}
+	}
 	log, isLast := c.s.Log().With(logging.Task(taskRecv)), b.Scope == nil || b.Scope.Last == membership.LastID
 	if b.Scope != nil {
 		log = c.s.Log().With(logging.Task(taskRecvFull))

@@ -25,6 +25,9 @@ type WorkerConfig struct {
 	// Mismatches is how many times in a row the checksums may differ before the worker
 	// asks for a full sync (agent_groups_mismatch_limit); 0 means 5.
 	Mismatches int
+	// AwaitRescue returns once the node has backed up the agents that this master lacks. After an
+	// error the batch is refused, and the master repeats it. It may be nil.
+	AwaitRescue func(context.Context) error
 }
 
 // maxStrings is how many messages from the master may wait to be stored. A 4.7.5 master

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -130,5 +131,34 @@ func TestKeys_AWorkerWithoutThemIsNotReady(t *testing.T) {
 		}
 		master.Write(layout.Keys, firstKeys)
 		awaitKeys(c, firstKeys, newcomer)
+	})
+}
+
+// startEmptyMaster replaces the master with one that has never had keys, nor the given files.
+func startEmptyMaster(c *clustertest.Cluster, master *clustertest.Node, without ...string) {
+	master.Stop()
+	for _, path := range append(without, "queue/db/testudo-accepted.json") {
+		master.Remove(path)
+	}
+	master.Write(layout.Keys, "")
+	c.StartMaster()
+}
+
+func TestKeys_ShareTheBackupOfAgentsWithLostFiles(t *testing.T) {
+	runWithKeys(t, func(t *testing.T, c *clustertest.Cluster, master, _ *clustertest.Node) {
+		backups := 0
+		c.BackupAgents = func(context.Context) (string, error) {
+			backups++
+			return fmt.Sprint("backup-", backups), nil
+		}
+		master.Write(ruleA, "a")
+		master.Write(ruleB, "b")
+		worker := c.StartWorker("2")
+		settles(t, worker, map[string]string{ruleA: "a", ruleB: "b"})
+		startEmptyMaster(c, master, ruleA, ruleB)
+		settles(t, worker, map[string]string{keys: "", ruleA: "", ruleB: ""})
+		if got := fmt.Sprint(worker.Health.All()); !strings.Contains(got, "groups in backup-1. Earlier losses") {
+			t.Errorf("conditions: %s", got)
+		}
 	})
 }

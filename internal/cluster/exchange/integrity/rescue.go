@@ -80,7 +80,7 @@ func (c *workerSession) archive(ctx context.Context, log *slog.Logger, d damage,
 		text += fmt.Sprintf(", except for the %d largest", tooLarge)
 	}
 	if alarming {
-		w.reportLoss(ctx, log, name, text)
+		c.reportLoss(ctx, log, name, text)
 	} else {
 		log.Info(text + ".")
 	}
@@ -88,14 +88,19 @@ func (c *workerSession) archive(ctx context.Context, log *slog.Logger, d damage,
 }
 
 // reportLoss warns the operator that the master removes many keys or files. It also
-// backs up the agent database, which is about to lose the agents' groups.
-func (w *Worker) reportLoss(ctx context.Context, log *slog.Logger, archive, text string) {
-	if w.cfg.BackupAgents != nil {
+// backs up the agent database, which is about to lose the agents' groups. The keys and the
+// files of a first synchronisation share one backup, because a second would lack the groups.
+func (c *workerSession) reportLoss(ctx context.Context, log *slog.Logger, archive, text string) {
+	w := c.w
+	if w.cfg.BackupAgents != nil && (c.agentsBackup == "" || c.caughtUp.Load()) {
 		if name, err := w.cfg.BackupAgents(ctx); err != nil {
 			log.Warn("Can't save the agents' groups; an older backup of the database may have them.", "error", err)
 		} else {
-			text += ", the agents' groups in " + name
+			c.agentsBackup = name
 		}
+	}
+	if c.agentsBackup != "" {
+		text += ", the agents' groups in " + c.agentsBackup
 	}
 	log.Warn(text + ". " + remedyLost)
 	if earlier := w.lossArchive.Swap(&archive); earlier != nil {

@@ -115,6 +115,7 @@ type workerSession struct {
 	wipePostponed bool             // a package that would delete all files has been ignored once; guarded by w.apply
 	placeholder   placeholderCache // used only by run
 	caughtUp      atomic.Bool      // on this connection, the files have matched the master's or a package was applied
+	agentsBackup  string           // the backup that reportLoss has made; guarded by w.apply
 
 	mu         sync.Mutex
 	history    string             // sent by an elected master

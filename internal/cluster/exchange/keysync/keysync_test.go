@@ -233,6 +233,20 @@ func TestExchange_KeepsTheFileWhileItCannotBeSaved(t *testing.T) {
 	})
 }
 
+func TestAwaitRescue_FailsOnlyWithKeysToLose(t *testing.T) {
+	for _, own := range []string{"", keyLines(2, 3)} {
+		synctest.Test(t, func(t *testing.T) {
+			p := newPair(t, keyLines(1, 1), own)
+			p.refusal = errors.New("no space")
+			p.connect()
+			synctest.Wait()
+			if err := p.w.AwaitRescue(t.Context()); (err == nil) != (own == "") {
+				t.Errorf("with the keys %q: %v", own, err)
+			}
+		})
+	}
+}
+
 func TestMaster_BoundsAWorkersRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, keyLines(1, 30_000), "")

@@ -72,6 +72,21 @@ func (w *Worker) InStep(ctx context.Context) bool {
 	}
 }
 
+// AtRisk reports whether the worker has keys from before this connection, which Rescue may still
+// have to save.
+func (w *Worker) AtRisk() bool {
+	c := w.current.Load()
+	return c.hadKeys && c.s.PeerHas(Feature) && !c.hasSettled.Load()
+}
+
+// AwaitRescue returns an error if the keys are still AtRisk after the first attempt to get the master's.
+func (w *Worker) AwaitRescue(ctx context.Context) error {
+	if w.AtRisk() && !w.InStep(ctx) {
+		return errors.New("the worker hasn't got the master's keys yet")
+	}
+	return nil
+}
+
 // HadKeys reports whether the worker had any keys when it connected.
 func (w *Worker) HadKeys() bool { return w.current.Load().hadKeys }
 
@@ -115,8 +130,8 @@ type workerSession struct {
 	endWait func()
 	failed  atomic.Bool // the latest attempt has failed
 
-	masters    uint64 // the master's checksum that the file last had; 0 before that
-	hasSettled bool   // settle has run; masters may still be 0 if the master holds back its file
+	masters    uint64      // the master's checksum that the file last had; 0 before that
+	hasSettled atomic.Bool // settle has run; masters may still be 0 if the master holds back its file
 }
 
 func (c *workerSession) run(ctx context.Context) {
@@ -202,7 +217,7 @@ func (c *workerSession) ask(ctx context.Context, checksum uint64, edited <-chan 
 		case <-asking.Done():
 		}
 	})
-	settled := c.hasSettled && c.masters == checksum && !c.failed.Load()
+	settled := c.hasSettled.Load() && c.masters == checksum && !c.failed.Load()
 	reply, err := c.s.Request(asking, cmdFollow, message(nil).number(checksum).number(uint64(c.cfg.Wait.Milliseconds())).flag(settled))
 	if err != nil && asking.Err() != nil {
 		return nil, nil
@@ -212,7 +227,8 @@ func (c *workerSession) ask(ctx context.Context, checksum uint64, edited <-chan 
 
 // settle records that the file, which has the checksum, is as the master wants it.
 func (c *workerSession) settle(checksum uint64, live bool) {
-	c.masters, c.hasSettled, c.fetched = checksum, true, nil
+	c.masters, c.fetched = checksum, nil
+	c.hasSettled.Store(true)
 	c.failed.Store(false)
 	c.endWait()
 	c.live.Store(live)
