@@ -281,8 +281,9 @@ func TestRecall_ANodeThatKeepsAsking(t *testing.T) {
 			m.change(func() { m.nodes[1].Had = 10 })
 			time.Sleep(2 * time.Minute)
 		}
-		if _, p := m.outcome(); m.refused != maxRecalls*10 || !strings.Contains(p.Problem, "times in an hour") {
-			t.Errorf("refused %d agents; %+v", m.refused, p)
+		// Each recall asks the agents once, and then refuses them.
+		if _, p := m.outcome(); m.refused != maxRecalls*10 || m.moved != 2*m.refused {
+			t.Errorf("moved %d agents, refused %d; %+v", m.moved, m.refused, p)
 		}
 	})
 }

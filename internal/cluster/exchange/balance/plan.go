@@ -58,11 +58,11 @@ func totalOf(nodes []State) (total int) {
 func planEven(nodes []State) map[string]int { return Plan(loadsOf(nodes), Tolerance) }
 
 // planRecall is like planEven, but moves only as many agents as the nodes have lost. So it leaves
-// a cluster alone that is uneven on purpose.
-func planRecall(nodes []State) map[string]int {
+// a cluster alone that is uneven on purpose. It ignores the losses of nodes with too many recalls.
+func planRecall(nodes []State, recalls map[string]int) map[string]int {
 	loads, total, missing := loadsOf(nodes), totalOf(nodes), 0
 	for _, s := range nodes {
-		if !s.IsOpen() {
+		if !s.IsOpen() || recalls[s.Node] > maxRecalls {
 			continue
 		}
 		if due := min(s.Had, total/len(loads)); float64(s.Agents) < float64(due)*(1-Tolerance) {

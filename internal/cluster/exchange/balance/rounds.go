@@ -24,7 +24,7 @@ const (
 	maxRounds = 30
 	// maxDisturbed limits the rounds whose result is ignored because the cluster changed meanwhile.
 	maxDisturbed = 4
-	// maxRecalls limits how often in an hour agents are refused for the sake of one node, which may
+	// maxRecalls limits how often in an hour agents are moved for the sake of one node, which may
 	// keep failing, or lie about its agents.
 	maxRecalls = 4
 )
@@ -57,19 +57,22 @@ func (m *Master) runIfDue(ctx context.Context) {
 	}
 	isEarly := func(s State) bool { return s.IsOpen() && s.Early }
 	recalls := len(settle) > 0 && m.whyNoRecall() == "" && !slices.ContainsFunc(nodes, isEarly)
+	if recalls && !m.countRecall(settle) {
+		nodes, recalls = m.survey(ctx, settle), false
+	}
 	m.mu.Lock()
 	isRequested := m.requested
 	if isRequested || recalls {
 		m.requested, m.stopped, m.progress = false, false, Progress{Running: true}
 	}
 	m.mu.Unlock()
-	plan, mayRefuse := planRecall, func() bool { return m.countRecall(settle) }
+	plan := func(nodes []State) map[string]int { return planRecall(nodes, m.recalls) }
 	if isRequested {
-		plan, mayRefuse = planEven, func() bool { return true }
+		plan = planEven
 	} else if !recalls {
 		return
 	}
-	problem := m.rebalance(ctx, nodes, plan, mayRefuse)
+	problem := m.rebalance(ctx, nodes, plan)
 	if ctx.Err() != nil {
 		return // the next master takes over
 	}
@@ -80,14 +83,16 @@ func (m *Master) runIfDue(ctx context.Context) {
 	m.setProgress(Progress{Ended: true, Problem: problem})
 }
 
-// countRecall records that agents are to be refused for the sake of the given nodes. It reports
+// countRecall records that agents are to be moved for the sake of the given nodes. It reports
 // whether one of them is within maxRecalls.
 func (m *Master) countRecall(nodes map[string]Order) (allowed bool) {
 	if time.Since(m.recallsSince) > time.Hour {
 		m.recalls, m.recallsSince = map[string]int{}, time.Now()
 	}
 	for name := range nodes {
-		m.recalls[name]++
+		if m.recalls[name]++; m.recalls[name] == maxRecalls+1 {
+			m.cfg.Log.Warn("A node keeps losing its agents, so the master stops bringing them back for up to an hour. 'testudo ctl rebalance' still does.", slog.String("node", name))
+		}
 		allowed = allowed || m.recalls[name] <= maxRecalls
 	}
 	return allowed
@@ -96,7 +101,7 @@ func (m *Master) countRecall(nodes map[string]Order) (allowed bool) {
 // rebalance moves agents in rounds until plan returns no moves, or else returns why it gave up. At
 // first it only asks agents to reconnect, which takes them no time and is enough behind a load
 // balancer. Once that doesn't help, their nodes also refuse them.
-func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State) map[string]int, mayRefuse func() bool) (problem string) {
+func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State) map[string]int) (problem string) {
 	// A detour is a round that moves agents from full nodes to other full nodes. An agent with a
 	// list of servers may have to pass all of them.
 	least, detours, disturbed, refuse := surplusOf(nodes), 0, 0, false
@@ -129,9 +134,7 @@ func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State
 		case surplus < least-noise:
 			least, detours = surplus, 0
 		case !refuse:
-			if refuse = mayRefuse(); !refuse {
-				return fmt.Sprintf("the same node has lost its agents more than %d times in an hour", maxRecalls)
-			}
+			refuse = true
 		case departures(nodes, after) <= noise:
 			return "the agents came back to the full nodes; they list no other server, or their load balancer always chooses the same node"
 		default:
