@@ -23,8 +23,11 @@ var keysPlaceholder = manifest.Entry{Path: layout.Keys, ItemKey: "etc/"}
 
 const reasonKeysBehind = "the worker can't apply the master's keys; see its log"
 
-// copyInterval is how often the master renews its last good copy of a client.keys that it doesn't read.
-const copyInterval = 10 * time.Minute
+// copyInterval returns how often the master renews its last good copy of a client.keys that it doesn't
+// read. A copy costs as much as the file is large, so each MiB adds a minute, within limits.
+func copyInterval(size int) time.Duration {
+	return time.Duration(min(max(size>>20, 10), 60)) * time.Minute
+}
 
 // masterKeys decides when the master reads client.keys, and releases the versions that pass the gate.
 // Only the scanning goroutine uses it, except for the atomic fields.
@@ -75,7 +78,7 @@ func (k *masterKeys) isCopyDue() bool {
 		return false
 	}
 	now := text.Summary()
-	return now.Checksum != last.Checksum && (now.Size > 2*last.Size || now.Size < last.Size/2 || time.Since(last.at) >= copyInterval)
+	return now.Checksum != last.Checksum && (now.Size > 2*last.Size || now.Size < last.Size/2 || time.Since(last.at) >= copyInterval(now.Size))
 }
 
 // renewCopy makes the released keys the gate's last good version, unless the gate reads the file itself.
