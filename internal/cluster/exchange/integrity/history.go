@@ -95,8 +95,12 @@ func (c *workerSession) mayHaveLostData() bool {
 	return history == "" || history != loadHistory(c.w.cfg.Home)
 }
 
-// catchUp records that the worker's files now come from this session's master.
+// catchUp records that the worker's files now come from this session's master. It does nothing
+// while the keys don't, so that RescueKeys still insists on its copy.
 func (c *workerSession) catchUp() {
+	if c.syncsKeys() && c.w.cfg.Keys.AtRisk() {
+		return
+	}
 	c.caughtUp.Store(true)
 	history := c.masterHistory()
 	if saved := c.w.history.Swap(&history); c.w.cfg.Home != nil && (saved == nil || *saved != history) {

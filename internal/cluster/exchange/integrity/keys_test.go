@@ -162,3 +162,19 @@ func TestKeys_ShareTheBackupOfAgentsWithLostFiles(t *testing.T) {
 		}
 	})
 }
+
+func TestKeys_StayUntilTheyAreSavedAlthoughFilesArrive(t *testing.T) {
+	runWithKeys(t, func(t *testing.T, c *clustertest.Cluster, master, worker *clustertest.Node) {
+		worker.Remove("backup")
+		worker.Write("backup", "in the way")
+		startEmptyMaster(c, master)
+		master.Write(ruleA, "a")
+		settles(t, worker, nil)
+		settles(t, worker, map[string]string{keys: firstKeys, ruleA: "a"})
+		worker.Remove("backup")
+		awaitKeys(c, "", worker)
+		if got := archives(t, worker, "files-lost-"); len(got) != 1 || got[0][keys] != firstKeys {
+			t.Errorf("archives: %v", got)
+		}
+	})
+}
