@@ -183,8 +183,8 @@ func (s *roleRunner) workerKeys(r *role) {
 	r.group.Add("enrolment", forwarder.Run)
 }
 
-// learnKey returns when client.keys has a key that the master has just issued, so that the agent can
-// connect here at once.
+// learnKey waits for a key that the master has just issued, so that the agent can connect here at
+// once. If the master sends only whole files, learnKey appends the key to client.keys instead.
 func (w *workerRole) learnKey(e keystore.Entry) error {
 	if id, err := agent.ParseID(e.ID); err == nil && w.keySync != nil && w.keySync.Await(id, e.Secret) {
 		return nil

@@ -233,6 +233,32 @@ func TestExchange_KeepsTheFileWhileItCannotBeSaved(t *testing.T) {
 	})
 }
 
+func TestAwait_LeavesTheKeyToTheCallerOnlyWithoutTheFeature(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, keyLines(1, 2), "")
+		secret := agent.NewSecret(fmt.Sprintf("%064x", 2))
+		repairing := make(chan struct{})
+		p.w.cfg.Rescue = func(context.Context, *session.Session, Repair) error {
+			<-repairing
+			return nil
+		}
+		p.connect()
+		synctest.Wait()
+		time.AfterFunc(awaitTime/2, func() { close(repairing) })
+		if !p.w.Await(2, secret) || string(p.worker.file()) != keyLines(1, 2) {
+			t.Error("Await doesn't wait for the repair")
+		}
+		if !p.w.Await(3, secret) {
+			t.Error("the caller is to add a key that the master holds back")
+		}
+		p.stop()
+		pairtest.Connect(t, "w", false, pairtest.Of(), pairtest.Of(p.w.Offer))
+		if synctest.Wait(); p.w.Await(3, secret) {
+			t.Error("the caller isn't to add the key under an older master")
+		}
+	})
+}
+
 func TestAwaitRescue_FailsOnlyWithKeysToLose(t *testing.T) {
 	for _, own := range []string{"", keyLines(2, 3)} {
 		synctest.Test(t, func(t *testing.T) {

@@ -70,7 +70,7 @@ func (c *workerSession) repair(ctx context.Context) error {
 	}
 	c.cfg.Metrics.Inc(repairsTotal)
 	c.log.Info("Replaced client.keys with the master's.", slog.Int("agents", text.Summary().Live), slog.Int("bytes", size), slog.Int("fetched", fetched))
-	c.settle(checksum, true)
+	c.settle(checksum)
 	return nil
 }
 

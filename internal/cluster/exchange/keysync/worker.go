@@ -50,7 +50,7 @@ type Worker struct {
 	cfg     WorkerConfig
 	hurry   chan struct{} // somebody waits for a key
 	current atomic.Pointer[workerSession]
-	live    atomic.Bool // edits are arriving
+	active  atomic.Bool // the latest master has the Feature
 
 	// Only the running session uses these fields.
 	fetched map[chunk][]byte // what an unfinished repair has got so far
@@ -90,12 +90,13 @@ func (w *Worker) AwaitRescue(ctx context.Context) error {
 // HadKeys reports whether the worker had any keys when it connected.
 func (w *Worker) HadKeys() bool { return w.current.Load().hadKeys }
 
-// Await waits until a key that the master has just issued is in client.keys. It returns false if the
-// key doesn't arrive in time, or can't arrive through this exchange.
+// Await waits until a key that the master has just issued is in client.keys, for at most awaitTime.
+// It returns false if the master lacks the Feature. Otherwise the caller must not add even a late
+// key itself, because a repair would undo that.
 func (w *Worker) Await(id agent.ID, secret agent.Secret) bool {
 	timeout := time.NewTimer(awaitTime)
 	defer timeout.Stop()
-	for w.live.Load() {
+	for w.active.Load() {
 		state, changed := w.cfg.Table.State()
 		if key, ok := state.Text.Key(id); ok && key.Secret.Equal(secret) {
 			return true
@@ -104,7 +105,7 @@ func (w *Worker) Await(id agent.ID, secret agent.Secret) bool {
 		select {
 		case <-changed:
 		case <-timeout.C:
-			return false
+			return true
 		}
 	}
 	return false
@@ -135,11 +136,10 @@ type workerSession struct {
 }
 
 func (c *workerSession) run(ctx context.Context) {
-	if !c.s.PeerHas(Feature) {
+	if c.active.Store(c.s.PeerHas(Feature)); !c.active.Load() {
 		return
 	}
 	c.log = c.s.Log().With(logging.Task("Agents' keys"))
-	defer c.live.Store(false)
 	for ctx.Err() == nil {
 		changed, err := c.follow(ctx)
 		switch {
@@ -147,7 +147,6 @@ func (c *workerSession) run(ctx context.Context) {
 		case err != nil:
 			c.failed.Store(true)
 			c.endWait()
-			c.live.Store(false)
 			text := "Can't get the master's keys, so new agents are refused here: " + logging.Quote(err.Error())
 			c.failing.Fail(c.log, slog.LevelError, text+"; retrying.")
 			c.cfg.Health.Raise(condBehind, status.Warning, text, "Check this node's disk and its "+layout.Keys+", and 'testudo ctl why' on the master.")
@@ -179,10 +178,9 @@ func (c *workerSession) follow(ctx context.Context) (changed bool, err error) {
 	case verdict == verdictHeld && c.cfg.Table.Text().Summary().Live == 0:
 		return true, c.repair(ctx)
 	case verdict == verdictHeld:
-		c.settle(checksum, false)
+		c.settle(checksum)
 		return true, nil
 	case verdict == verdictUnknown:
-		c.live.Store(false)
 		return true, c.repair(ctx)
 	}
 	now, edits := r.number(), r.edits()
@@ -199,7 +197,7 @@ func (c *workerSession) follow(ctx context.Context) (changed bool, err error) {
 		return false, fmt.Errorf("apply changes: %w", err)
 	}
 	c.cfg.Metrics.Add(editsTotal, int64(len(edits)))
-	c.settle(now, true)
+	c.settle(now)
 	return len(edits) > 0, nil
 }
 
@@ -226,12 +224,11 @@ func (c *workerSession) ask(ctx context.Context, checksum uint64, edited <-chan 
 }
 
 // settle records that the file, which has the checksum, is as the master wants it.
-func (c *workerSession) settle(checksum uint64, live bool) {
+func (c *workerSession) settle(checksum uint64) {
 	c.masters, c.fetched = checksum, nil
 	c.hasSettled.Store(true)
 	c.failed.Store(false)
 	c.endWait()
-	c.live.Store(live)
 	c.failing.Recovered(c.log, "The master's keys arrive again.")
 	c.cfg.Health.Clear(condBehind)
 }
