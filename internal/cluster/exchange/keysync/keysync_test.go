@@ -90,7 +90,19 @@ func newPair(t *testing.T, masters, workers string) *pair {
 		p.repairs = append(p.repairs, r)
 		return p.refusal
 	}})
+	p.w.cfg.Metrics = status.NewRegistry("testudo")
+	p.w.cfg.Metrics.Declare(Metrics)
 	return p
+}
+
+// fetched returns the number of bytes that repairs have fetched.
+func (p *pair) fetched() (size float64) {
+	page := httptest.NewRecorder()
+	p.w.cfg.Metrics.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+	_, value, _ := strings.Cut(page.Body.String(), "\ntestudo_key_repair_bytes_total ")
+	_, err := fmt.Sscan(value, &size)
+	check.Must(p.master.t, err)
+	return size
 }
 
 func (p *pair) connect() {
@@ -155,16 +167,9 @@ func TestExchange_RepairFetchesOnlyWhatDiffers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := keyLines(1, 20_000)
 		p := newPair(t, keyLines(1, 49)+keyLines(51, 20_001), all)
-		registry := status.NewRegistry("testudo")
-		registry.Declare(Metrics)
-		p.w.cfg.Metrics = registry
 		p.connect()
 		p.wantEqual(Repair{Keys: 20_000, Lost: 1, First: true})
-		page := httptest.NewRecorder()
-		registry.Handler().ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
-		_, value, _ := strings.Cut(page.Body.String(), "\ntestudo_key_repair_bytes_total ")
-		var fetched float64
-		if _, err := fmt.Sscan(value, &fetched); err != nil || fetched == 0 || fetched > float64(len(all)/20) {
+		if fetched := p.fetched(); fetched == 0 || fetched > float64(len(all)/20) {
 			t.Errorf("fetched %v of %d bytes", fetched, len(all))
 		}
 		for _, edited := range []string{"", all + "030000 own any k\n", "\xff\xfe0\x00", strings.ReplaceAll(string(p.master.file()), "\n", "\r\n")} {
@@ -226,9 +231,26 @@ func TestExchange_KeepsTheFileWhileItCannotBeSaved(t *testing.T) {
 		p.mu.Lock()
 		p.refusal = nil
 		p.mu.Unlock()
-		pairtest.Quiet(retryTime)
+		pairtest.Quiet(maxRetryTime)
 		if !p.w.InStep(t.Context()) || len(p.worker.file()) > 0 || len(p.health.All()) > 0 {
 			t.Errorf("file %q, conditions %v", p.worker.file(), p.health.All())
+		}
+	})
+}
+
+func TestExchange_AFailingRepairRepeatsLittle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := keyLines(1, 10)
+		p := newPair(t, all, all)
+		p.refusal = errors.New("no space")
+		p.connect()
+		p.wantEqual()
+		p.worker.overwrite(keyLines(11, 11))
+		pairtest.Quiet(time.Minute)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if len(p.repairs) != 7 || !p.repairs[0].Edited || p.repairs[1].Edited || int(p.fetched()) != len(all) {
+			t.Errorf("fetched %v bytes for a file of %d, in the repairs %+v", p.fetched(), len(all), p.repairs)
 		}
 	})
 }

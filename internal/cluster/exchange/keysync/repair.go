@@ -24,7 +24,7 @@ type Repair struct {
 	Checksum   uint64 // of the worker's keys
 	Keys, Lost int    // the worker's keys, and how many of them the master lacks
 	First      bool   // the worker hasn't been in step on this connection
-	Edited     bool   // another program has changed the file since the worker was in step
+	Edited     bool   // another program has changed the file since the worker was in step; false in a retry
 }
 
 // repair makes client.keys equal to the master's. If the master changes a chunk before it is fetched,
@@ -53,14 +53,15 @@ func (c *workerSession) repair(ctx context.Context) error {
 	for _, ch := range list {
 		data = append(data, parts[ch]...)
 	}
-	c.fetched = nil
 	text := keytable.Of(data)
 	if text.Summary().Checksum != checksum {
+		c.fetched = nil
 		return errors.New("the repaired client.keys doesn't have the master's checksum")
 	}
 	if c.cfg.Rescue != nil {
 		repair := Repair{Checksum: own.Summary().Checksum, Keys: own.Summary().Live, Lost: lostKeys(own, text), First: c.masters == 0}
-		repair.Edited = !repair.First && repair.Checksum != c.masters
+		repair.Edited = !repair.First && repair.Checksum != c.masters && repair.Checksum != c.offered
+		c.offered = repair.Checksum
 		if err := c.cfg.Rescue(ctx, c.s, repair); err != nil {
 			return err
 		}

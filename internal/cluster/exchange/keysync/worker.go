@@ -24,8 +24,8 @@ const (
 
 	// batchTime is the pause after a change, so that a burst of enrolments arrives in batches.
 	batchTime = 50 * time.Millisecond
-	// retryTime is the pause after a failure.
-	retryTime = time.Second
+	// retryTime is the pause after a failure. It doubles up to maxRetryTime, because a repair reads all keys.
+	retryTime, maxRetryTime = time.Second, 16 * time.Second
 	// awaitTime is how long Await waits for a key.
 	awaitTime = 2 * time.Second
 )
@@ -132,6 +132,7 @@ type workerSession struct {
 	failed  atomic.Bool // the latest attempt has failed
 
 	masters    uint64      // the master's checksum that the file last had; 0 before that
+	offered    uint64      // the checksum of the keys that an unfinished repair has passed to Rescue
 	hasSettled atomic.Bool // settle has run; masters may still be 0 if the master holds back its file
 }
 
@@ -140,7 +141,10 @@ func (c *workerSession) run(ctx context.Context) {
 		return
 	}
 	c.log = c.s.Log().With(logging.Task("Agents' keys"))
-	for ctx.Err() == nil {
+	for pause := retryTime; ctx.Err() == nil; {
+		if !c.failed.Load() {
+			pause = retryTime
+		}
 		changed, err := c.follow(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -150,7 +154,8 @@ func (c *workerSession) run(ctx context.Context) {
 			text := "Can't get the master's keys, so new agents are refused here: " + logging.Quote(err.Error())
 			c.failing.Fail(c.log, slog.LevelError, text+"; retrying.")
 			c.cfg.Health.Raise(condBehind, status.Warning, text, "Check this node's disk and its "+layout.Keys+", and 'testudo ctl why' on the master.")
-			lifecycle.Sleep(ctx, retryTime)
+			lifecycle.Sleep(ctx, pause)
+			pause = min(2*pause, maxRetryTime)
 		case changed:
 			select {
 			case <-time.After(batchTime):
@@ -225,7 +230,7 @@ func (c *workerSession) ask(ctx context.Context, checksum uint64, edited <-chan 
 
 // settle records that the file, which has the checksum, is as the master wants it.
 func (c *workerSession) settle(checksum uint64) {
-	c.masters, c.fetched = checksum, nil
+	c.masters, c.offered, c.fetched = checksum, 0, nil
 	c.hasSettled.Store(true)
 	c.failed.Store(false)
 	c.endWait()
