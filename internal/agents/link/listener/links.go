@@ -30,6 +30,8 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 			}
 			if c != nil {
 				c.previous = former
+			} else if isControl {
+				l.admission.addUDP(a)
 			}
 		}
 		a.linkMu.Unlock()

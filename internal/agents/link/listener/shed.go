@@ -33,7 +33,8 @@ type ban struct {
 func (l *Listener) Count() (staying, leaving int) {
 	leaving = l.admission.queued() // first, so that an agent that is dismissed meanwhile isn't missed
 	leaving += int(l.admission.sealed.Load())
-	total := int(l.admission.authenticated.Load()) + len(l.udpDepartures())
+	total := int(l.admission.authenticated.Load())
+	l.eachUDP(func(string) { total++ })
 	leaving = min(leaving, total)
 	return total - leaving, leaving
 }

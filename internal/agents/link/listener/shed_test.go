@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"fmt"
 	"testing"
 
 	"testudo/internal/testkit/check"
@@ -12,6 +13,21 @@ func (n *node) awaitCount(staying, leaving int) {
 		s, l := n.l.Count()
 		return s == staying && l == leaving
 	})
+}
+
+func TestCount_DoesNotWalkAllAgents(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	n.dial("udp", line(threeKeys, 1)).startUp()
+	n.dial("udp", line(threeKeys, 2)).startUp()
+	n.dial("tcp", line(threeKeys, 2)).startUp() // replaces its UDP link
+	n.l.keys.mu.Lock()
+	defer n.l.keys.mu.Unlock()
+	counts := make(chan string, 1)
+	go func() { counts <- fmt.Sprint(n.l.Count()) }()
+	if got := next(t, counts); got != "2 0" {
+		t.Errorf("staying and leaving: %s", got)
+	}
 }
 
 func TestShed_AsksTheNewest(t *testing.T) {

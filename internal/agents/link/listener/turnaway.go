@@ -48,6 +48,9 @@ type admission struct {
 	reasons []string
 	leaving []departure    // connections that haven't been asked to leave yet
 	bans    map[string]ban // by agent id
+
+	udpMu     sync.Mutex
+	udpAgents map[*agentState]struct{} // agents with a UDP link; eachUDP drops those that have lost it
 }
 
 // departure is a TCP connection, or else the UDP link of an agent.
@@ -219,23 +222,37 @@ func (l *Listener) reopen() bool {
 
 // departures returns all TCP connections and UDP links.
 func (l *Listener) departures() []departure {
-	all := l.udpDepartures()
+	var all []departure
+	l.eachUDP(func(id string) { all = append(all, departure{udpAgent: id}) })
 	for _, c := range l.connections() {
 		all = append(all, departure{conn: c})
 	}
 	return all
 }
 
-func (l *Listener) udpDepartures() (all []departure) {
-	if l.udp != nil {
-		l.Connected(func(p Peer) bool {
-			if p.UDP {
-				all = append(all, departure{udpAgent: p.ID})
-			}
-			return true
-		})
+// addUDP records an agent whose UDP link has just been stored.
+func (a *admission) addUDP(agent *agentState) {
+	a.udpMu.Lock()
+	defer a.udpMu.Unlock()
+	if a.udpAgents == nil {
+		a.udpAgents = map[*agentState]struct{}{}
 	}
-	return all
+	a.udpAgents[agent] = struct{}{}
+}
+
+// eachUDP calls yield for each agent that is connected over UDP. A counter wouldn't do, because
+// such a connection ends by silence.
+func (l *Listener) eachUDP(yield func(id string)) {
+	l.admission.udpMu.Lock()
+	defer l.admission.udpMu.Unlock()
+	now := time.Now()
+	for a := range l.admission.udpAgents {
+		if k := a.link.Load(); k == nil || k.conn != nil || a.registration.Load() == nil {
+			delete(l.admission.udpAgents, a)
+		} else if now.Sub(a.lastHeard()) <= l.c.DisconnectedAfter {
+			yield(a.id)
+		}
+	}
 }
 
 // dismiss asks an agent to reconnect. It lets the agent close first, because that guarantees
