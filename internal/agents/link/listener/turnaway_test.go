@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
 )
 
@@ -21,9 +22,12 @@ func (n *node) acceptsTCP() bool {
 	return err == nil
 }
 
+// reservePort gives the listener a port that no other test takes while it is closed.
+func reservePort(n *node, c *Config) { c.Address = fmt.Sprint("127.0.0.1:", freeport.New(n.t)) }
+
 func TestTurnAway_ReadsWhatWasSent(t *testing.T) {
 	t.Parallel()
-	n := start(t, threeKeys, nil)
+	n := start(t, threeKeys, reservePort)
 	c := n.dial("tcp", threeKeys)
 	c.startUp()
 	n.l.TurnAway("it is drained")
@@ -92,7 +96,10 @@ func TestTurnAway_InBatches(t *testing.T) {
 func TestTurnAway_UntilTheLastReasonEnds(t *testing.T) {
 	t.Parallel()
 	health := status.NewBoard()
-	n := start(t, threeKeys, func(_ *node, c *Config) { c.Health = health })
+	n := start(t, threeKeys, func(n *node, c *Config) {
+		reservePort(n, c)
+		c.Health = health
+	})
 	n.l.TurnAway("a")
 	n.l.TurnAway("b")
 	n.l.TurnAway("a")
@@ -114,11 +121,12 @@ func TestTurnAway_UntilTheLastReasonEnds(t *testing.T) {
 
 func TestTurnAway_UDP(t *testing.T) {
 	t.Parallel()
-	n := start(t, threeKeys, nil)
+	n := start(t, threeKeys, reservePort)
 	c := n.dial("udp", threeKeys)
 	c.startUp()
 	n.l.TurnAway("it is drained")
 	c.expect("#!-force_reconnect")
+	n.awaitCount(0, 0) // the listener drops the link only after sending
 	c.send("1:a:late")
 	next(t, n.events)
 	c.send("#!-Linux\n") // a keep-alive, as if the request had been lost
