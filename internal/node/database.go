@@ -301,7 +301,7 @@ func (db *database) newMirror(b *base, cfg *config.Config, health *status.Board,
 // over without reading all memberships.
 func (db *database) observe(feed *ledger.Feed) {
 	if db.store != nil {
-		feed.Observe(ledger.Members, db.store.MembersObserver()) // the feed ends with the node
+		feed.Observe(ledger.Members, db.store.MembersObserver())
 	}
 }
 

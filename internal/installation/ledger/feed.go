@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"iter"
-	"slices"
 	"sync"
 )
 
@@ -28,7 +27,7 @@ type Observer interface {
 type Feed struct {
 	mu            sync.Mutex
 	all           func(Table) iter.Seq[Record] // nil without a copy
-	subscriptions []*subscription
+	subscriptions []subscription
 }
 
 type subscription struct {
@@ -36,22 +35,16 @@ type subscription struct {
 	observer Observer
 }
 
-// Observe shows the table's current records to o before it returns, and then every change
-// until stop is called.
-func (f *Feed) Observe(table Table, o Observer) (stop func()) {
+// Observe shows the table's current records to o before it returns, and then every change.
+func (f *Feed) Observe(table Table, o Observer) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	s := &subscription{table, o}
+	s := subscription{table, o}
 	f.subscriptions = append(f.subscriptions, s)
 	f.replay(s)
-	return func() {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.subscriptions = slices.DeleteFunc(f.subscriptions, func(other *subscription) bool { return other == s })
-	}
 }
 
-func (f *Feed) replay(s *subscription) {
+func (f *Feed) replay(s subscription) {
 	s.observer.Reset()
 	if f.all == nil {
 		return

@@ -3,8 +3,6 @@ package ledger
 import (
 	"context"
 	"fmt"
-	"iter"
-	"slices"
 )
 
 // importBytes is the size at which Import commits a batch of records and starts the next.
@@ -26,12 +24,7 @@ func Reimport(table Table) Change {
 
 // Import replaces the content of a table with records, using several commits if necessary.
 // It also deletes the records left by an interrupted import.
-func Import(ctx context.Context, l Lease, table Table, records []Record) error {
-	return ImportSeq(ctx, l, table, slices.Values(records))
-}
-
-// ImportSeq is like Import, but keeps only one batch of the records in memory.
-func ImportSeq(ctx context.Context, l Lease, table Table, records iter.Seq[Record]) (err error) {
+func Import(ctx context.Context, l Lease, table Table, records []Record) (err error) {
 	var batch []Change
 	size := 0
 	add := func(c Change) bool {
@@ -46,7 +39,7 @@ func ImportSeq(ctx context.Context, l Lease, table Table, records iter.Seq[Recor
 	for r := range l.All(table) {
 		stale[r.Key] = true
 	}
-	for r := range records {
+	for _, r := range records {
 		if delete(stale, r.Key); !add(Change{Table: table, Record: r}) {
 			break
 		}

@@ -77,7 +77,7 @@ func (p *process) playRoles(ctx context.Context) error {
 		return err
 	}
 	p.sim.tasks.Go(func() { _ = agents.Run(context.Background()) }) // runs until Close
-	defer p.feed.Observe(ledger.Members, agents.MembersObserver())()
+	p.feed.Observe(ledger.Members, agents.MembersObserver())
 	l := &local{
 		root: root, tree: &lockedTree{Tree: tree}, table: keytable.Open(keytable.File{Home: root, NoSync: true}),
 		agents: agents, filesChanged: make(chan struct{}, 1),

@@ -26,7 +26,7 @@ type NewAgent struct {
 }
 
 // InsertAgent adds an agent that has never connected. It returns a QueryError if the id
-// is taken. There is one exception, on a master: if FollowAgent has just added the
+// is taken. There is one exception, on a master: if FollowAgents has just added the
 // agent from client.keys, the first InsertAgent for that id updates the existing row
 // instead. On an elected master, both methods give the agent the groups that the ledger
 // has for it.
@@ -39,14 +39,6 @@ func (s *Store) InsertAgent(ctx context.Context, a NewAgent) error {
 		}
 		return t.insertAgents([]NewAgent{a})
 	})
-}
-
-// FollowAgent adds an agent that was found in client.keys, unless it exists already.
-// Enrolment writes the key first and calls InsertAgent a moment later. On a master,
-// that InsertAgent call succeeds even if FollowAgent has added the agent in between. A
-// DateAdd that is 0 or in the future becomes the current time.
-func (s *Store) FollowAgent(ctx context.Context, a NewAgent) error {
-	return s.FollowAgents(ctx, []NewAgent{a})
 }
 
 // unknownNode is the node_name of an agent that has never connected.

@@ -8,8 +8,12 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// FollowAgents is like FollowAgent for many agents, and is fastest if their ids ascend. After an
-// error, some of the agents may have been added.
+// FollowAgents adds agents that were found in client.keys, unless they exist already. It is fastest
+// if their ids ascend. A DateAdd that is 0 or in the future becomes the current time. After an error,
+// some of the agents may have been added.
+//
+// Enrolment writes the key first and calls InsertAgent a moment later. On a master, that call
+// succeeds even if FollowAgents has added the agent in between.
 func (s *Store) FollowAgents(ctx context.Context, agents []NewAgent) error {
 	for len(agents) > 0 {
 		batch := agents[:min(len(agents), setBatch)]

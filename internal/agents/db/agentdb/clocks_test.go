@@ -71,7 +71,7 @@ func TestUnknownTimes_BecomeNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, ctx, now := start(t), t.Context(), time.Now().Unix()
 		for id, added := range map[agent.ID]int64{1: 0, 2: now + 7200, 3: now - 50} {
-			check.Must(t, s.FollowAgent(ctx, NewAgent{ID: id, Name: "restored", DateAdd: added}))
+			check.Must(t, s.FollowAgents(ctx, []NewAgent{{ID: id, Name: "restored", DateAdd: added}}))
 		}
 		check.Must(t, s.InsertAgent(ctx, NewAgent{ID: 4, Name: "of-1970"}))
 		check.Must(t, s.SetSyncInfo(ctx, []byte(`[{"id":4,"name":"a","connection_status":"disconnected","group_config_status":"synced"}]`)))

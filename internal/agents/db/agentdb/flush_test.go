@@ -171,7 +171,7 @@ func TestSQL_SeesJournalledKeepalives(t *testing.T) {
 // The store keeps working after a statement has dropped Testudo's own tables.
 func TestSQL_DropsExtensionTables(t *testing.T) {
 	s := startWithJournal(t, func(o *Options) { o.AllowWrites, o.Master = true, true })
-	check.Must(t, s.FollowAgent(t.Context(), NewAgent{ID: 7, Name: "a"}))
+	check.Must(t, s.FollowAgents(t.Context(), []NewAgent{{ID: 7, Name: "a"}}))
 	for _, table := range []string{"t_keepalive", "t_foreseen"} {
 		if _, err := s.SQL(t.Context(), "DROP TABLE "+table, true); err != nil {
 			t.Error(err)
@@ -183,7 +183,7 @@ func TestSQL_DropsExtensionTables(t *testing.T) {
 	if s.journal.behind.Load() != 3 {
 		t.Error(s.journal.behind.Load(), "rows are behind")
 	}
-	check.Must(t, s.FollowAgent(t.Context(), NewAgent{ID: 8, Name: "a"}))
+	check.Must(t, s.FollowAgents(t.Context(), []NewAgent{{ID: 8, Name: "a"}}))
 	checkRoster(t, s)
 	checkCrashCopy(t, s)
 }

@@ -95,7 +95,7 @@ func (l *countingLease) All(table ledger.Table) iter.Seq[ledger.Record] {
 func TestLead_ReadsOnlyTheBucketsThatDiffer(t *testing.T) {
 	var l ledgertest.Ledger
 	ctx, s := t.Context(), eligibleNode(t, "default", "web")
-	defer l.Feed().Observe(ledger.Members, s.MembersObserver())()
+	l.Feed().Observe(ledger.Members, s.MembersObserver())
 	addAgent(t, s, 4098, "in the bucket of agent 2")
 	for _, id := range []agent.ID{1, 2, 3, 4098} {
 		check.Must(t, join(ctx, s, id, "default"))

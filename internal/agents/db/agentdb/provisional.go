@@ -14,7 +14,7 @@ import (
 // rebuilt from client.keys, for which no enrolment follows.
 const provisionalTTL = 24 * time.Hour
 
-// isProvisional reports whether FollowAgent has added an agent from client.keys, and enrolment
+// isProvisional reports whether FollowAgents has added an agent from client.keys, and enrolment
 // hasn't inserted it yet. The table t_foreseen lists these agents, each with the time it was
 // added. Only a master has the table, because only a master enrols agents.
 func (t *tx) isProvisional(id agent.ID) (provisional bool, err error) {

@@ -18,8 +18,8 @@ func asMaster(o *Options) { o.Master = true }
 
 // Enrolment writes a key to client.keys and then calls InsertAgent. That call must
 // succeed even if the node has noticed the new key in between and has already added the
-// agent with FollowAgent.
-func TestInsertAgent_AfterFollowAgent(t *testing.T) {
+// agent with FollowAgents.
+func TestInsertAgent_AfterFollowAgents(t *testing.T) {
 	s := start(t, asMaster)
 	add := func(f func(NewAgent) error, a NewAgent, taken bool) {
 		t.Helper()
@@ -28,7 +28,7 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 			t.Errorf("agent %v: %v", a.ID, err)
 		}
 	}
-	follow := func(a NewAgent) error { return s.FollowAgent(t.Context(), a) }
+	follow := func(a NewAgent) error { return s.FollowAgents(t.Context(), []NewAgent{a}) }
 	insert := func(a NewAgent) error { return s.InsertAgent(t.Context(), a) }
 	a := NewAgent{ID: 1, Name: "web", RegisterIP: ptr("any"), InternalKey: ptr("k1")}
 	add(follow, a, false)
@@ -44,7 +44,7 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 	}
 	add(follow, NewAgent{ID: 1, Name: "late"}, false) // the agent exists, so nothing changes
 	if got := dump(t, s, "SELECT name FROM agent WHERE id = 1"); got != `[{"name":"web-01"}]` {
-		t.Errorf("a late FollowAgent changed the row to %s", got)
+		t.Errorf("a late FollowAgents changed the row to %s", got)
 	}
 
 	add(follow, NewAgent{ID: 2, Name: "db"}, false)
@@ -62,13 +62,13 @@ func TestInsertAgent_AfterFollowAgent(t *testing.T) {
 // TestProvisional_Crash's child process.
 const provisionalPathEnv = "AGENTDB_PROVISIONAL_PATH"
 
-// If a master is killed between FollowAgent and InsertAgent, InsertAgent must still
+// If a master is killed between FollowAgents and InsertAgent, InsertAgent must still
 // succeed for that agent after the restart, but only once.
 func TestProvisional_Crash(t *testing.T) {
 	if path := os.Getenv(provisionalPathEnv); path != "" {
 		s := startAt(t, Options{Path: path, Master: true})
 		for id := agent.ID(1); ; id++ {
-			if err := s.FollowAgent(t.Context(), NewAgent{ID: id, Name: fmt.Sprint("agent-", int(id))}); err != nil {
+			if err := s.FollowAgents(t.Context(), []NewAgent{{ID: id, Name: fmt.Sprint("agent-", int(id))}}); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := fmt.Printf("ack %d\n", id); err != nil {
@@ -96,7 +96,7 @@ func TestProvisional_Crash(t *testing.T) {
 	checkRoster(t, s)
 }
 
-// followUntilKilled starts a child process that calls FollowAgent in a loop, and kills
+// followUntilKilled starts a child process that calls FollowAgents in a loop, and kills
 // it once it has acknowledged the given number of agents. It returns the last
 // acknowledged id.
 func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
@@ -128,12 +128,12 @@ func followUntilKilled(t *testing.T, path string, acks int) (last agent.ID) {
 	return last
 }
 
-// FollowAgent marks an agent as provisional, which lets one later InsertAgent succeed
+// FollowAgents marks an agent as provisional, which lets one later InsertAgent succeed
 // for the same id. Deleting the agent with an SQL statement must remove that mark, or
 // the id could be inserted twice.
 func TestProvisional_DeletedBySQL(t *testing.T) {
 	s := start(t, asMaster, func(o *Options) { o.AllowWrites = true })
-	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "a"}); err != nil {
+	if err := s.FollowAgents(t.Context(), []NewAgent{{ID: 1, Name: "a"}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.SQL(t.Context(), "DELETE FROM agent WHERE id = 1", true); err != nil {
@@ -147,13 +147,13 @@ func TestProvisional_DeletedBySQL(t *testing.T) {
 	}
 }
 
-// The "provisional" mark that FollowAgent sets ends when the agent is deleted, or after
+// The "provisional" mark that FollowAgents sets ends when the agent is deleted, or after
 // provisionalTTL.
 func TestProvisional_Expires(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "global.db")
 	s := startAt(t, Options{Path: path, Master: true})
 	for id := range agent.ID(3) {
-		if err := s.FollowAgent(t.Context(), NewAgent{ID: id + 1, Name: "a"}); err != nil {
+		if err := s.FollowAgents(t.Context(), []NewAgent{{ID: id + 1, Name: "a"}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -182,11 +182,11 @@ func TestProvisional_Expires(t *testing.T) {
 	}
 }
 
-// On a master, InsertAgent may complete an agent that FollowAgent has added from
+// On a master, InsertAgent may complete an agent that FollowAgents has added from
 // client.keys. Workers don't enrol agents, so there the same call must fail.
 func TestFollowAgent_OnAWorker(t *testing.T) {
 	s := start(t)
-	if err := s.FollowAgent(t.Context(), NewAgent{ID: 1, Name: "web"}); err != nil {
+	if err := s.FollowAgents(t.Context(), []NewAgent{{ID: 1, Name: "web"}}); err != nil {
 		t.Fatal(err)
 	}
 	if broken := new(QueryError); !errors.As(s.InsertAgent(t.Context(), NewAgent{ID: 1, Name: "web"}), &broken) {

@@ -135,7 +135,7 @@ func TestLead_EnrolmentNeedsNoCommitOfItsOwn(t *testing.T) {
 	check.Must(t, s.DeleteRemovedAgent(ctx, 3))
 	addAgent(t, s, 3, "successor")
 	addAgent(t, s, 4, "enrolled")
-	check.Must(t, s.FollowAgent(ctx, NewAgent{ID: 5, Name: "found in client.keys"}))
+	check.Must(t, s.FollowAgents(ctx, []NewAgent{{ID: 5, Name: "found in client.keys"}}))
 	wantGroups(t, s, "[default fresh] map[003:default 004:fresh,default 005:default]")
 	if n := l.Commits() - before; n != 0 || len(s.roster.pendingGroups()) != 3 {
 		t.Errorf("%d commits; groups to send to the workers: %v", n, s.roster.pendingGroups())

@@ -30,7 +30,7 @@ func startFilled(t *testing.T, o Options) *Store {
 	check.Must(t, sqlitedb.MakeDir(filepath.Dir(o.Path)))
 	s, ctx := startAt(t, o), t.Context()
 	check.Must(t, s.InsertGroup(ctx, "web"))
-	check.Must(t, s.FollowAgent(ctx, NewAgent{ID: 1, Name: "one"}))
+	check.Must(t, s.FollowAgents(ctx, []NewAgent{{ID: 1, Name: "one"}}))
 	check.Must(t, s.SetGroups(ctx, GroupChange{Mode: GroupsOverride, Sync: syncReq, Data: []AgentGroups{{ID: 1, Groups: []string{"web"}}}}))
 	check.Must(t, s.UpdateData(ctx, Data{ID: 1, ConnectionStatus: ptr("active"), GroupConfigStatus: ptr(synced), Labels: ptr("site:north")}))
 	journalKeepalive(t, s, 4000000000)

@@ -108,9 +108,6 @@ func (e *ConflictError) Unwrap() error { return e.Err }
 // anyAddress is the address of an agent that may connect from anywhere.
 const anyAddress = "any"
 
-// BareAddress returns an address from client.keys without its prefix length.
-func BareAddress(address string) string { return keytable.BareAddress(address) }
-
 const (
 	maxID       = keytable.MaxID
 	maxIDDigits = 8

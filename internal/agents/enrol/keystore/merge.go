@@ -69,7 +69,7 @@ func checkMerge(edit, committed *keytable.Text, changed map[string]bool) error {
 			continue
 		}
 		key := keytable.Line{Text: text}.Key()
-		for _, k := range []lookup{{keytable.ID, key.Text}, {keytable.Name, key.Name}, {keytable.Address, BareAddress(key.Address)}} {
+		for _, k := range []lookup{{keytable.ID, key.Text}, {keytable.Name, key.Name}, {keytable.Address, keytable.BareAddress(key.Address)}} {
 			_, inEdit := find(edit, k.field, k.value, nil)
 			if _, before := find(committed, k.field, k.value, nil); inEdit && !before {
 				return fmt.Errorf("%w: %w", ErrRejected, errEditConflict)

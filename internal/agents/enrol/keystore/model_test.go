@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/long"
 )
@@ -67,7 +68,7 @@ func (w *model) conflicts(a Addition) bool {
 		if slices.ContainsFunc(a.Replace, e.Same) {
 			continue
 		}
-		if e.ID == a.ID || e.Name == a.Name || a.Address != "any" && BareAddress(e.Address) == a.Address {
+		if e.ID == a.ID || e.Name == a.Name || a.Address != "any" && keytable.BareAddress(e.Address) == a.Address {
 			return true
 		}
 	}

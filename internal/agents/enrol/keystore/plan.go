@@ -113,7 +113,7 @@ func (p *plan) add(a *Addition, purge bool) (Entry, error) {
 	}
 	l.Added = time.Unix(cmp.Or(l.Added, p.now).Unix(), 0)
 	p.fresh, p.highest = append(p.fresh, l), max(p.highest, numericID(l.ID))
-	for _, k := range []lookup{{keytable.ID, l.ID}, {keytable.Name, l.Name}, {keytable.Address, BareAddress(l.Address)}} {
+	for _, k := range []lookup{{keytable.ID, l.ID}, {keytable.Name, l.Name}, {keytable.Address, keytable.BareAddress(l.Address)}} {
 		if k != (lookup{keytable.Address, anyAddress}) {
 			p.index[k] = append(p.index[k], l)
 		}

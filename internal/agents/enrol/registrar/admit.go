@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 )
 
@@ -66,7 +67,7 @@ func (w *candidate) locks() []string {
 
 // locksOf returns the names of the locks that a request must hold to replace e.
 func locksOf(e keystore.Entry) []string {
-	return []string{lockOfName(e.Name), lockOfAddress(keystore.BareAddress(e.Address)), lockOfID(e.ID)}
+	return []string{lockOfName(e.Name), lockOfAddress(keytable.BareAddress(e.Address)), lockOfID(e.ID)}
 }
 
 func lockOfName(name string) string       { return "name " + name }

@@ -85,11 +85,11 @@ func TestFeed_FollowsCommitsSnapshotsAndRestores(t *testing.T) {
 		allHave("1", "3")
 
 		late := &mirror{t: t}
-		feeds["b"].Observe(ledger.Keys, late)()
+		feeds["b"].Observe(ledger.Keys, late)
+		if !late.has("1", "3") {
+			t.Errorf("a late observer has %v", late.records)
+		}
 		check.Must(t, a.Restore(t.Context(), &backup))
 		allHave("1", "2")
-		if !late.has("1", "3") {
-			t.Errorf("an observer that has stopped has %v", late.records)
-		}
 	})
 }
