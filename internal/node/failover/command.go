@@ -152,10 +152,14 @@ func transfer(ctx context.Context, own *replica.Replica, name string) (string, e
 		return "", err
 	}
 	s, err := waitMaster(ctx, own, name)
-	if err == nil {
-		waitReady(ctx, own)
+	if err != nil {
+		return "", err
 	}
-	return s.Master + " is the master.", err
+	waitReady(ctx, own)
+	if now := own.Status(); now.Master != s.Master || now.Term != s.Term {
+		return "", fmt.Errorf("%s was elected, but lost the role at once; see its log and 'testudo ctl masters'", s.Master)
+	}
+	return s.Master + " is the master.", nil
 }
 
 // waitReady waits at most settleTime for all members that answer to be ready.

@@ -2,9 +2,11 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,7 +26,8 @@ import (
 // roles do nothing.
 type voter struct {
 	*Controller
-	t *testing.T
+	t      *testing.T
+	broken *atomic.Bool // the node isn't ready, and fails as the master after a second
 }
 
 func startVoter(t *testing.T, network *memnet.Network, name string) voter {
@@ -38,9 +41,16 @@ func startVoter(t *testing.T, network *memnet.Network, name string) voter {
 		},
 	})
 	check.Must(t, err)
+	broken := new(atomic.Bool)
 	own, err := replica.Open(replica.Config{
 		Dir: t.TempDir(), Cluster: "wazuh", Name: name, Address: name + ":1516", Seeds: []string{"a:1516", "b:1516", "c:1516"},
 		MayFound: name == "a", Net: port, NoSync: true,
+		Readiness: func() (string, []string) {
+			if broken.Load() {
+				return "it is broken", nil
+			}
+			return "", nil
+		},
 	})
 	check.Must(t, err)
 	c := &Controller{
@@ -57,6 +67,9 @@ func startVoter(t *testing.T, network *memnet.Network, name string) voter {
 	ended := make(chan error)
 	go func() {
 		ended <- c.Run(t.Context(), func(ctx context.Context, role Role) error {
+			if role.Master && broken.Load() && lifecycle.Sleep(ctx, time.Second) {
+				return errors.New("can't write the files")
+			}
 			if role.Master {
 				role.Adopted()
 			}
@@ -65,7 +78,7 @@ func startVoter(t *testing.T, network *memnet.Network, name string) voter {
 		})
 	}()
 	t.Cleanup(func() { check.Must(t, <-ended) })
-	return voter{c, t}
+	return voter{c, t, broken}
 }
 
 // withVoters runs test with the master a, which watches its fitness, and the standbys b and c.
@@ -92,6 +105,15 @@ func (v voter) expect(d time.Duration, master, conditions string) {
 	if got := v.Replica().Status().Master; got != master || strings.Join(names, " ") != conditions {
 		v.t.Fatalf("the master is %q with the conditions %q, want %q with %q", got, names, master, conditions)
 	}
+}
+
+func TestTransfer_FailsIfTheNewMasterResigns(t *testing.T) {
+	withVoters(t, func(t *testing.T, a, b, _ voter) {
+		b.broken.Store(true)
+		if message, err := transfer(t.Context(), a.Replica(), "b"); err == nil || !strings.Contains(err.Error(), "lost the role") {
+			t.Errorf("message %q, error %v", message, err)
+		}
+	})
 }
 
 func TestFitness_AMasterThatCantDistributeFilesHandsOver(t *testing.T) {
