@@ -130,8 +130,9 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 	}
 	m.Progress("Agents: " + m.counts() + ".")
 	m.sayUncounted()
+	master := m.reporter() // another master's progress is that of its own rebalancing
 	err = m.await(ctx, func() string {
-		if m.Report.Progress.Running {
+		if m.Report.Progress.Running && m.reporter() == master {
 			return "agents are still moving: " + m.counts()
 		}
 		return ""
@@ -145,13 +146,21 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 		return fmt.Errorf("%w; the master begins no further round", err)
 	}
 	switch p := m.Report.Progress; {
-	case !p.Ended:
+	case !p.Ended || m.reporter() != master:
 		return errors.New("the master has changed or restarted; run the command again")
 	case p.Problem != "":
 		return fmt.Errorf("the agents aren't spread evenly (%s): %s", m.counts(), p.Problem)
 	}
 	m.Progress("The agents are spread evenly: " + m.counts() + ".")
 	return nil
+}
+
+// reporter returns the node that has made the latest report.
+func (m *Mover) reporter() string {
+	if len(m.Report.Nodes) == 0 {
+		return ""
+	}
+	return m.Report.Nodes[0].Node
 }
 
 // await asks for reports until obstacle returns "", and prints the obstacle at intervals. It

@@ -63,6 +63,17 @@ func TestMover_AwaitsTheReturnThroughAFailover(t *testing.T) {
 	}
 }
 
+func TestMover_AFailoverFailsTheRebalancing(t *testing.T) {
+	reports := make(chan balance.Report, 2)
+	reports <- balance.Report{Nodes: []balance.State{{Node: "a", Agents: 20}, {Node: "b"}}, Progress: balance.Progress{Running: true}}
+	reports <- balance.Report{Nodes: []balance.State{{Node: "b"}, {Node: "a", Agents: 20}}, Progress: balance.Progress{Ended: true}}
+	home := serveHome(t, localsock.Commands{Balance: func(context.Context, []byte) ([]byte, error) { return json.Marshal(<-reports) }})
+	m := &Mover{Client: New(home), Timeout: time.Hour, Progress: func(string) {}}
+	if err := m.Rebalance(t.Context()); err == nil || !strings.Contains(err.Error(), "the master has changed") {
+		t.Errorf("error %v", err)
+	}
+}
+
 func TestMover_InterruptStopsTheRebalancing(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	var stopped atomic.Bool
