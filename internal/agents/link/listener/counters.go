@@ -42,15 +42,8 @@ type counters struct {
 	sent envelope.Counter
 
 	received atomic.Uint64
-	saves    chan savedCounter
-	changed  map[*agentState]struct{} // agents whose verified counter hasn't been saved yet; guarded by mu
+	changed  map[string]envelope.Counter // counters to save, by agent id; guarded by mu
 	failing  logging.Recurring
-}
-
-// savedCounter is an agent's counter, queued for saving.
-type savedCounter struct {
-	id      string
-	counter envelope.Counter
 }
 
 func newCounters(c Config, refusals *slog.Logger) (*counters, error) {
@@ -59,7 +52,7 @@ func newCounters(c Config, refusals *slog.Logger) (*counters, error) {
 	}
 	n := &counters{
 		home: c.Home, log: c.Log, verify: c.VerifyCounters, flush: uint64(c.CounterFlush),
-		refusals: refusals, saves: make(chan savedCounter, 64), changed: map[*agentState]struct{}{},
+		refusals: refusals, changed: map[string]envelope.Counter{},
 	}
 	n.sent = n.load(senderCounter)
 	return n, nil
@@ -97,16 +90,11 @@ func (n *counters) accept(s *sender, m envelope.Message) error {
 			return refusal{reason: Repeated, agent: a.id, level: slog.LevelError, text: fmt.Sprintf("(1407): Duplicated counter for '%s'.", s.registration.name)}
 		}
 		a.counter = m.Counter
-		n.mu.Lock()
-		n.changed[a] = struct{}{}
-		n.mu.Unlock()
-		return nil
 	}
-	if n.received.Add(1)%n.flush == 0 && m.HasCounter {
-		select {
-		case n.saves <- savedCounter{a.id, m.Counter}:
-		default: // the queue is full; skip this save, since a later one stores a newer counter
-		}
+	if n.verify || n.received.Add(1)%n.flush == 0 && m.HasCounter {
+		n.mu.Lock()
+		n.changed[a.id] = m.Counter
+		n.mu.Unlock()
 	}
 	return nil
 }
@@ -125,33 +113,24 @@ func (n *counters) run(ticks <-chan time.Time, stop <-chan struct{}) {
 	for {
 		select {
 		case <-stop:
-			for range len(n.saves) {
-				s := <-n.saves
-				n.save(s.id, s.counter)
-			}
 			n.saveChanged()
 			n.save(senderCounter, n.latest())
 			return
 		case <-ticks:
 			reserve()
 			n.saveChanged()
-		case s := <-n.saves:
-			n.save(s.id, s.counter)
 		}
 	}
 }
 
-// saveChanged saves the verified counters that have changed since the last call.
+// saveChanged saves the counters that have changed since the last call.
 func (n *counters) saveChanged() {
 	n.mu.Lock()
 	changed := n.changed
-	n.changed = make(map[*agentState]struct{}, len(changed))
+	n.changed = make(map[string]envelope.Counter, len(changed))
 	n.mu.Unlock()
-	for a := range changed {
-		a.counterMu.Lock()
-		c := a.counter
-		a.counterMu.Unlock()
-		n.save(a.id, c)
+	for id, c := range changed {
+		n.save(id, c)
 	}
 }
 
