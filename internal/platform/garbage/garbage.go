@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// A node lets as much garbage gather as the collector has to scan, within these
+	// A node lets twice as much garbage gather as the collector has to scan, within these
 	// percentages of the live heap. A collection costs in proportion to the memory with
 	// pointers, and a large fleet's data has few. With Go's default of 100, a node would use
 	// almost twice the memory that it needs.
@@ -83,7 +83,7 @@ func read(metric string) uint64 {
 // collector has to scan scanned. It is rounded to steps of 5, so that it rarely changes.
 func percentFor(live, scanned uint64) int {
 	const step, maxPercent = 5, 800
-	garbage := max(minGarbage, min(scanned, live*garbagePercent/100))
+	garbage := max(minGarbage, min(2*scanned, live*garbagePercent/100))
 	percent := int(garbage * 100 / max(live, 1<<20) / step * step)
 	return min(max(percent, leastPercent), maxPercent)
 }

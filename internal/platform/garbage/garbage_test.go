@@ -20,7 +20,7 @@ func TestPercentFor(t *testing.T) {
 	const mb = 1 << 20
 	for heap, want := range map[[2]uint64]int{
 		{0, 0}: 800, {mb, mb}: 800, {4 * mb, mb}: 400, {16 * mb, 0}: 100, {32 * mb, 0}: 50, {100 * mb, 90 * mb}: garbagePercent,
-		{400 * mb, 100 * mb}: 25, {400 * mb, 10 * mb}: leastPercent,
+		{400 * mb, 50 * mb}: 25, {400 * mb, 10 * mb}: leastPercent,
 	} {
 		if got := percentFor(heap[0], heap[1]); got != want {
 			t.Errorf("%d bytes in use, %d with pointers: %d percent, want %d", heap[0], heap[1], got, want)
