@@ -49,7 +49,8 @@ type Event struct {
 	// event, such as "decoder sshd" or "rule 5760". Such a search counts as no match.
 	GaveUp []string
 
-	Memo Memo // see Settle; may be nil
+	Memo     Memo // see Settle; may be nil
+	IsReplay bool // its analysis may have begun before a crash
 }
 
 // Memo keeps the answers of [Event.Settle] across a crash.

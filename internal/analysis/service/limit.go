@@ -81,6 +81,16 @@ func (l *limiter) take(ctx context.Context, wanted func() int) int {
 	}
 }
 
+// isUsedUp reports whether take would have to wait.
+func (l *limiter) isUsedUp() bool {
+	if l == nil {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.credits <= 0
+}
+
 // use consumes up to n credits, and returns how many it got.
 func (l *limiter) use(n int) int {
 	n = min(n, l.credits)

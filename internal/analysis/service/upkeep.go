@@ -50,7 +50,11 @@ func (s *Service) restoreMemory() (correlator *engine.Correlator, err error) {
 // have grown large, until ctx ends.
 func (s *Service) compactMemory(ctx context.Context) error {
 	for lifecycle.Sleep(ctx, time.Second) {
-		if s.IsStalled() || !s.spool.IsSnapshotDue() {
+		var remembered int64
+		for _, u := range s.engine.MemoryUsage() {
+			remembered += u.Bytes
+		}
+		if s.IsStalled() || !s.spool.IsSnapshotDue(remembered) {
 			continue
 		}
 		if err := s.saveMemory(); err != nil {
@@ -106,7 +110,7 @@ func (s *Service) measureBacklog(now time.Time) []spool.Backlog {
 const (
 	// senderFloods is the health condition of a node on which a sender has a long backlog.
 	senderFloods = "sender-floods"
-	// floodAge is how long a flooding sender's events must have waited before it is named.
+	// floodAge is how long a flooding sender must have had a backlog before it is named.
 	floodAge = 3 * time.Second
 	maxNamed = 3
 )
@@ -137,12 +141,12 @@ func describeFloods(floods []spool.Backlog, now time.Time) string {
 	var named []string
 	others := 0
 	for _, f := range floods {
-		switch age := now.Sub(f.Oldest).Truncate(time.Second); {
+		switch age := now.Sub(f.Since).Truncate(time.Second); {
 		case age < floodAge:
 		case len(named) == maxNamed:
 			others++
 		default:
-			named = append(named, fmt.Sprintf("%s (%d waiting, the oldest for %v)", senderName(f.Sender), f.Events, age))
+			named = append(named, fmt.Sprintf("%s (%d waiting, behind for %v)", senderName(f.Sender), f.Events, age))
 		}
 	}
 	if others > 0 {

@@ -32,7 +32,7 @@ type worker struct {
 	engine  *engine.Worker
 	modules module.Decoder // nil without Config.Modules
 	output  *output.Worker
-	memo    *spool.Memo
+	memo    spool.Memo
 	event   event.Event
 	batch   spool.Batch
 }
@@ -75,6 +75,9 @@ func (w *worker) run() {
 	for w.analysing.Err() == nil {
 		isFed := w.fed.Err() == nil
 		if wanted() > 0 {
+			if s.limit.isUsedUp() {
+				s.spool.Unthrottle(w.index)
+			}
 			n := s.limit.take(w.fed, wanted)
 			if n == 0 {
 				return
@@ -140,7 +143,7 @@ func (w *worker) analyse(ctx context.Context, stored spool.Event) {
 		w.service.refuse(err, message)
 		return
 	}
-	e.Memo = w.memo
+	e.Memo, e.IsReplay = &w.memo, w.service.spool.IsReplay(stored.Ticket)
 	o := outcome{from: componentOf(e.Kind, e.Location)}
 	var v event.Verdict
 	switch {

@@ -9,7 +9,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+
+	"golang.org/x/sys/unix"
 
 	"testudo/internal/platform/openfile"
 )
@@ -84,18 +87,24 @@ func (c *commitLog) write(tickets []Ticket, outputs []Output) (err error) {
 	for _, t := range tickets {
 		b = order.AppendUint64(b, t.sequence)
 	}
+	c.buffer = b
+	parts, size := [][]byte{b}, len(b)
 	for _, o := range outputs {
 		path, _ := filepath.Rel(c.spool.o.Home, o.Path) // Recover skips the empty path of a file elsewhere
-		b = append(order.AppendUint64(b, uint64(len(path))), path...)
-		b = append(order.AppendUint64(order.AppendUint64(b, uint64(o.Offset)), uint64(len(o.Data))), o.Data...)
+		head := append(order.AppendUint64(nil, uint64(len(path))), path...)
+		head = order.AppendUint64(order.AppendUint64(head, uint64(o.Offset)), uint64(len(o.Data)))
+		parts, size = append(parts, head, o.Data), size+len(head)+len(o.Data)
 	}
-	order.PutUint64(b[commitHeader-8:], uint64(len(b)-commitHeader))
-	order.PutUint32(b[len(commitMagic):], crc32.Checksum(b[commitHeader-8:], castagnoli))
-	if c.buffer = b; cap(b) > maxSegment {
-		c.buffer = nil
+	order.PutUint64(b[commitHeader-8:], uint64(size-commitHeader))
+	sum := crc32.Checksum(b[commitHeader-8:], castagnoli)
+	for _, part := range parts[1:] {
+		sum = crc32.Update(sum, castagnoli, part)
 	}
-	if _, err := c.files[slot].WriteAt(b, 0); err != nil {
-		return fmt.Errorf("write %s: %w", filepath.Join(c.spool.dir, commitFiles[slot]), errors.Unwrap(err))
+	order.PutUint32(b[len(commitMagic):], sum)
+	if n, _ := unix.Pwritev(int(c.files[slot].Fd()), parts, 0); n < size { // WriteAt retries, or reports why
+		if _, err := c.files[slot].WriteAt(slices.Concat(parts...), 0); err != nil {
+			return fmt.Errorf("write %s: %w", filepath.Join(c.spool.dir, commitFiles[slot]), errors.Unwrap(err))
+		}
 	}
 	c.number++
 	return nil

@@ -30,7 +30,7 @@ type memoryLog struct {
 	generation int      // N of the file; 0 if there is none
 	file       *os.File // nil until the first snapshot
 	size       int64
-	limit      int64  // size from which a new snapshot is due
+	limit      int64  // size below which no snapshot is due; 0 if the file was deleted
 	unwritten  []byte // committed, but not yet in the file
 }
 
@@ -96,11 +96,13 @@ func (s *Spool) LoadMemory(apply func([]byte) error) error {
 }
 
 // IsSnapshotDue reports whether the changes of the rules' memory should be replaced by a snapshot.
-func (s *Spool) IsSnapshotDue() bool {
+// remembered is the size of that memory, which determines the cost of a snapshot.
+func (s *Spool) IsSnapshotDue(remembered int64) bool {
+	worthwhile := min(2*remembered, s.Statistics().Limit/2)
 	c := &s.commits
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.memory.size >= c.memory.limit
+	return c.memory.limit == 0 || c.memory.size >= max(c.memory.limit, worthwhile)
 }
 
 // SaveMemory replaces the saved memory of the rules with a snapshot. The snapshot must

@@ -59,7 +59,9 @@ type Memo struct {
 }
 
 // Memo returns a new Memo.
-func (s *Spool) Memo() *Memo { return &Memo{spool: s} }
+func (s *Spool) Memo() Memo {
+	return Memo{spool: s, tickets: make([]Ticket, 0, 8)} // large enough not to share a cache line with another worker
+}
 
 // Begin makes an event the current one.
 func (m *Memo) Begin(event Ticket) {

@@ -37,6 +37,7 @@ func Open(o Options) (*Spool, error) {
 	if err := s.load(); err != nil {
 		return nil, errors.Join(fmt.Errorf("read the spool of events: %w; repair or delete %s", err, s.dir), s.Close())
 	}
+	s.first = s.next
 	s.setLimit()
 	return s, nil
 }

@@ -26,28 +26,34 @@ type sender struct {
 	queue   *queue
 	entries []entry
 	bytes   int
-	calm    wakeup.Broadcast // notified when the sender no longer floods
-}
+	since   uint32 // Unix time from which it has had waiting events
 
-func (from *sender) isFlooding() bool { return from != nil && from.bytes > allowance }
+	due       int64            // Unix nanoseconds until which it can be throttled
+	hasWaited bool             // Pace has blocked for it
+	resumed   wakeup.Broadcast // notified when it no longer has to wait
+}
 
 // queue holds the senders of one worker.
 type queue struct {
 	turns   []*sender // in the order of their next turns
 	waiting int       // events
 	arrived chan struct{}
+
+	isRunning, hasTaken bool // set by each Take; see Unthrottle and unthrottleStalled
 }
 
-// enqueue adds an event to the queue of its sender. from is nil if that has no waiting events.
-func (s *Spool) enqueue(from *sender, name []byte, e entry) {
+// enqueue adds an event to the queue of its sender, and returns the sender. from is nil if that
+// has no waiting events.
+func (s *Spool) enqueue(from *sender, name []byte, e entry) *sender {
 	if from == nil {
-		from = &sender{name: string(name), queue: &s.queues[s.o.Worker(name)]}
+		from = &sender{name: string(name), queue: &s.queues[s.o.Worker(name)], since: e.second}
 		s.senders[from.name], from.queue.turns = from, append(from.queue.turns, from)
 	}
 	from.entries, from.bytes = append(from.entries, e), from.bytes+int(e.size)
 	if from.queue.waiting++; from.queue.waiting == 1 {
 		wakeup.Notify(from.queue.arrived)
 	}
+	return from
 }
 
 // Waiting returns the number of events that a worker has yet to take.
@@ -67,7 +73,8 @@ type Event struct {
 	Message  string
 }
 
-// Batch holds the events that a worker has taken, in the order of their arrival.
+// Batch holds the events that a worker has taken, in the order of their arrival. If more are
+// waiting, only the events of each sender are in order.
 type Batch struct {
 	Events []Event
 	taken  []taken
@@ -87,7 +94,8 @@ const maxBatchBytes = 512 << 10
 // It returns how many it has taken, including damaged ones that b lacks.
 func (s *Spool) Take(worker, limit int, b *Batch) int {
 	var text strings.Builder
-	text.Grow(s.pick(&s.queues[worker], limit, b))
+	bytes, isAll := s.pick(&s.queues[worker], limit, b)
+	text.Grow(bytes)
 	b.Events = b.Events[:0]
 	for _, t := range b.taken {
 		var r record
@@ -104,24 +112,28 @@ func (s *Spool) Take(worker, limit int, b *Batch) int {
 		}
 	}
 	clear(b.taken)
-	slices.SortFunc(b.Events, func(x, y Event) int { return cmp.Compare(x.Ticket.sequence, y.Ticket.sequence) })
+	if isAll {
+		slices.SortFunc(b.Events, func(x, y Event) int { return cmp.Compare(x.Ticket.sequence, y.Ticket.sequence) })
+	}
 	return len(b.taken)
 }
 
-// pick moves entries from the queue's senders to b.taken, and returns their total size.
-func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int) {
+// pick moves entries from the queue's senders to b.taken. It returns the size of their texts,
+// and whether the queue is now empty.
+func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	b.taken = b.taken[:0]
+	b.taken, q.isRunning, q.hasTaken = b.taken[:0], true, true
+	turn := max(1, limit/max(1, len(q.turns)))
 	for len(q.turns) > 0 && len(b.taken) < limit && bytes < maxBatchBytes {
-		from, share := q.turns[0], max(1, (limit-len(b.taken))/len(q.turns))
+		from, share := q.turns[0], min(turn, limit-len(b.taken))
 		for ; share > 0 && len(from.entries) > 0 && bytes < maxBatchBytes; share-- {
 			e := from.entries[0]
 			b.taken, bytes = append(b.taken, taken{e, s.segments[e.segment].data}), bytes+int(e.size)
-			from.entries, from.bytes = from.entries[1:], from.bytes-int(e.size)
+			from.entries, from.bytes, q.waiting = from.entries[1:], from.bytes-int(e.size), q.waiting-1
 		}
-		if !from.isFlooding() {
-			from.calm.Notify()
+		if from.hasWaited && !s.mustWait(from) {
+			from.resumed.Notify()
 		}
 		if q.turns[0], q.turns = nil, q.turns[1:]; len(from.entries) > 0 {
 			q.turns = append(q.turns, from)
@@ -129,8 +141,7 @@ func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int) {
 			delete(s.senders, from.name)
 		}
 	}
-	q.waiting -= len(b.taken)
-	return bytes
+	return bytes - len(b.taken)*recordHeader, q.waiting == 0
 }
 
 // skipDamaged gives up an event that was damaged while it waited.
@@ -147,18 +158,17 @@ func (s *Spool) skipDamaged(e entry) {
 type Backlog struct {
 	Sender string
 	Events int
-	Oldest time.Time // arrival of the first, rounded down to a second
+	Since  time.Time // from when the sender has had waiting events, rounded down to a second
 }
 
-// Backlogs returns the backlogs of the flooding senders, longest first. It also returns the
-// arrival of the oldest waiting event of any sender, or now if there is none.
+// Backlogs returns the backlogs of the flooding or throttled senders, longest first. It also
+// returns the arrival of the oldest waiting event of any sender, or now if there is none.
 func (s *Spool) Backlogs(now time.Time) (floods []Backlog, oldest time.Time) {
 	s.mu.Lock()
 	first := now.Unix()
 	for _, from := range s.senders {
-		second := int64(from.entries[0].second)
-		if first = min(first, second); from.isFlooding() {
-			floods = append(floods, Backlog{from.name, len(from.entries), time.Unix(second, 0)})
+		if first = min(first, int64(from.entries[0].second)); from.isFlooding() || from.hasWaited {
+			floods = append(floods, Backlog{from.name, len(from.entries), time.Unix(int64(from.since), 0)})
 		}
 	}
 	s.mu.Unlock()

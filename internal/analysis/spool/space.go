@@ -216,6 +216,7 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 	if s.failure != nil {
 		s.grow(0)
 	}
+	s.unthrottleStalled()
 	s.room.Notify()
 	s.reportDamage()
 	return deleted

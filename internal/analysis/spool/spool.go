@@ -65,6 +65,7 @@ type Spool struct {
 	limit     int64           // Options.MaxBytes, or less if the disk is short of space
 	failure   error           // why the last segment couldn't be created; nil after a success
 	next      uint64          // sequence number of the next record
+	first     uint64          // value of next after Open
 	stored    uint64          // events stored since Open
 	senders   map[string]*sender
 	queues    []queue           // one for each worker
@@ -86,9 +87,6 @@ const (
 	floodLane
 	lanes
 )
-
-// allowance is the backlog in bytes above which a sender counts as flooding.
-const allowance = 256 << 10
 
 // Add stores a message. It blocks while the spool is full. It tries at least once, even if
 // ctx has ended.
@@ -122,7 +120,7 @@ func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 		}
 		if s.storeFrom(&o, lane, records) {
 			s.stored++
-			s.enqueue(from, name, records[0].entry())
+			s.enqueue(from, name, records[0].entry()).charge(now)
 			if o.source != "" {
 				s.setPosition(records[1].note())
 			}
@@ -133,60 +131,6 @@ func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 		}
 	}
 	return ErrClosed
-}
-
-// Pace blocks while the sender of message has used up its share of the spool. A reader of a
-// stream calls it before each read. Add then has room for everything that was read.
-//
-// Flooding senders may fill half of the spool together, and the others seven eighths.
-func (s *Spool) Pace(ctx context.Context, message []byte) error {
-	name := s.o.Sender(message)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for !s.isClosed {
-		from := s.senders[string(name)]
-		if !s.isOverShare(from) && s.used < s.limit-s.limit/8 {
-			return nil
-		}
-		var calm <-chan struct{}
-		if from.isFlooding() {
-			calm = from.calm.Next()
-		}
-		if err := s.wait(ctx, calm); err != nil {
-			return err
-		}
-	}
-	return ErrClosed
-}
-
-// IsOverShare reports whether the sender of message floods, and floods have used up their
-// share of the spool.
-func (s *Spool) IsOverShare(message []byte) bool {
-	name := s.o.Sender(message)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.isOverShare(s.senders[string(name)])
-}
-
-func (s *Spool) isOverShare(from *sender) bool { return from.isFlooding() && s.used >= s.limit/2 }
-
-// wait releases s.mu until there may be more room, calm is closed, or ctx ends.
-func (s *Spool) wait(ctx context.Context, calm <-chan struct{}) error {
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	room := s.room.Next()
-	s.mu.Unlock()
-	defer s.mu.Lock()
-	s.o.Blocked.Start()
-	defer s.o.Blocked.Stop()
-	select {
-	case <-room:
-	case <-calm:
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	return nil
 }
 
 // Statistics describes a Spool.

@@ -236,7 +236,7 @@ func TestMaintain_Accidents(t *testing.T) {
 	r.log.Want(t, "is damaged")
 	r.add("a 2")
 	check.Must(t, r.SaveMemory(nil), os.RemoveAll(r.path("")))
-	if r.Maintain(); !r.IsSnapshotDue() {
+	if r.Maintain(); !r.IsSnapshotDue(1 << 30) {
 		t.Error("the memory isn't saved again")
 	}
 	r.add("a 3")

@@ -67,7 +67,7 @@ func (b *Batch) IsEmpty() bool { return len(b.records)+len(b.Finished)+len(b.Cha
 func (b *Batch) Len() int { return len(b.Text) }
 
 // maxKept is the largest capacity that an emptied buffer keeps for reuse.
-const maxKept = 4 << 20
+const maxKept = 2 * defaultBuffer
 
 func (b *Batch) reset() {
 	b.Text = emptied(b.Text)

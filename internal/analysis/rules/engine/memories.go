@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sys/cpu"
+
 	"testudo/internal/analysis/rules/frequency"
 	"testudo/internal/analysis/rules/rule"
 )
@@ -32,9 +34,10 @@ type memories struct {
 	seed  uint64 // secret seed of all hashes kept in the event stores
 	limit int64  // size limit of each event store, in bytes
 
-	backlog atomic.Int64  // see Engine.SetBacklog; in seconds
-	lastID  atomic.Uint64 // of the latest stored event
+	backlog atomic.Int64 // see Engine.SetBacklog; in seconds
 
+	_        cpu.CacheLinePad // workers read the fields above for every event, and write those below
+	lastID   atomic.Uint64    // of the latest stored event
 	globalMu sync.Mutex
 	global   *frequency.Memory
 
@@ -61,15 +64,16 @@ func (m *memories) add(lateness time.Duration) *frequency.Memory {
 // hashText returns a hash of text that can't be predicted without the seed. Package maphash
 // won't do, because its seeds can't be saved.
 func hashText(seed uint64, text string) uint64 {
-	hash := seed ^ uint64(len(text))
-	for {
-		var word [8]byte
-		n := copy(word[:], text)
-		high, low := bits.Mul64(hash^binary.LittleEndian.Uint64(word[:]), bits.RotateLeft64(seed, 32)|1<<63|1)
-		if hash, text = high^low, text[n:]; n < len(word) {
-			return hash
-		}
+	hash, factor := seed^uint64(len(text)), bits.RotateLeft64(seed, 32)|1<<63|1
+	for ; len(text) >= 8; text = text[8:] {
+		high, low := bits.Mul64(hash^binary.LittleEndian.Uint64([]byte(text[:8])), factor)
+		hash = high ^ low
 	}
+	for i := range len(text) {
+		hash ^= uint64(text[i]) << (8 * i)
+	}
+	high, low := bits.Mul64(hash, factor)
+	return high ^ low
 }
 
 // SetBacklog tells the engine how long ago the oldest event arrived that still waits for a

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -94,7 +95,7 @@ func (c *changes) accumulated(store int, a *decoder.Accumulated) {
 // Changes returns the records of what the worker has remembered since the last call. They are
 // valid until the next event. It returns nil unless the worker is a part of a [Memory].
 func (w *Worker) Changes() (records []byte) {
-	if w.changes != nil {
+	if w.changes != nil && len(w.changes.recordWriter) > 0 {
 		records, w.changes.recordWriter = w.changes.recordWriter, w.changes.recordWriter[:0]
 	}
 	return records
@@ -109,7 +110,6 @@ type Memory struct {
 	engine  *Engine
 	workers []*Worker // in the order of WorkerOf
 	cluster *Worker   // may be nil
-	size    int       // of the last snapshot
 }
 
 // Memory makes the workers collect their changes, and returns their memory. The correlator may be nil.
@@ -124,30 +124,38 @@ func (e *Engine) Memory(workers []*Worker, correlator *Correlator) *Memory {
 	return m
 }
 
-// Snapshot returns the records from which Restore rebuilds the memory.
+// Snapshot returns the records from which Restore rebuilds the memory. It reads the workers'
+// stores in parallel, because the analysis waits meanwhile.
 func (m *Memory) Snapshot() []byte {
-	c, e := &changes{make(recordWriter, 0, m.size+m.size/8)}, m.engine
-	c.begin(seedChange)
-	c.hash(e.memories.seed)
-	save := func(store int, events *frequency.Memory, fields *decoder.Accumulator) {
-		events.All(func(e frequency.Event, places []frequency.Place) { c.event(store, e, places) })
-		fields.All(func(a *decoder.Accumulated) { c.accumulated(store, a) })
-	}
-	for _, w := range append(slices.Clip(m.workers), m.cluster) {
+	workers := append(slices.Clip(m.workers), m.cluster)
+	parts := make([][]byte, 1+len(workers))
+	var reading sync.WaitGroup
+	for i, w := range workers {
 		if w != nil {
-			save(w.store(), w.memory, w.accumulator)
+			reading.Go(func() { parts[1+i] = new(changes).snapshot(w.store(), w.memory, w.accumulator) })
 		}
 	}
+	c, e := new(changes), m.engine
+	c.begin(seedChange)
+	c.hash(e.memories.seed)
 	e.memories.globalMu.Lock() // Engine.Use may run
 	defer e.memories.globalMu.Unlock()
-	save(sharedStore, e.memories.global, e.accumulator)
 	rules := e.rules.Load()
 	for i, r := range rules.tree.Rules {
 		if r.Ignore > 0 {
 			c.ignoring(r.ID, rules.tallies[i])
 		}
 	}
-	m.size = len(c.recordWriter)
+	parts[0] = c.snapshot(sharedStore, e.memories.global, e.accumulator)
+	reading.Wait()
+	return slices.Concat(parts...)
+}
+
+// snapshot adds the content of a store, and returns all records of c.
+func (c *changes) snapshot(store int, events *frequency.Memory, fields *decoder.Accumulator) []byte {
+	c.recordWriter = slices.Grow(c.recordWriter, int(events.Usage().Bytes/2))
+	events.All(func(e frequency.Event, places []frequency.Place) { c.event(store, e, places) })
+	fields.All(func(a *decoder.Accumulated) { c.accumulated(store, a) })
 	return c.recordWriter
 }
 

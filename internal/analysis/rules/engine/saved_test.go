@@ -101,12 +101,12 @@ func TestProcess_Again(t *testing.T) {
 	w := newEngine(t, t.TempDir(), `<rule id="10" level="3"><if_fts/><match>login</match><description>new</description></rule>
 <rule id="20" level="3"><match>ports</match><check_diff/><description>changed</description></rule>`).Worker()
 	logs, memos := []string{"login a from 1", "login a from 1", "ports 1", "ports 1", "ports 2"}, []firstAnswers{{}, {}, {}, {}, {}}
-	for range 2 {
+	for attempt := range 2 {
 		var got []int
 		for i, log := range logs {
 			var e event.Event
 			mustSucceed(t, e.Parse("1:/log:"+log, testStart, "vm"))
-			e.Memo = memos[i]
+			e.Memo, e.IsReplay = memos[i], attempt > 0
 			if v := w.Process(&e); v.Rule != nil && v.Rule.Level > 0 {
 				got = append(got, i)
 			}

@@ -112,6 +112,9 @@ func (s *seen) add(e *event.Event, key string, ids bool) (bool, error) {
 		key = s.shorten(key)
 	}
 	isKnown := s.has(key)
+	if isKnown && !e.IsReplay {
+		return false, nil // a replay would find the key too
+	}
 	if _, wasKnown := e.SettleFound("fts", "", isKnown); isKnown {
 		return !wasKnown, nil
 	}
