@@ -61,6 +61,7 @@ type conn struct {
 	hasEvents    bool              // the last read contained events
 	origin       []byte            // the start of the agent's events, which names it; see pace
 	isLeaving    bool              // see pace
+	leavingBytes int               // read while isLeaving
 	lastEvents   time.Time         // when events were last read; see coalesce
 	lastStallAck time.Time         // when ackIfStalled last sent an ack
 
@@ -153,7 +154,10 @@ func (c *conn) release() {
 func (c *conn) consume() {
 	for c.l.spool != nil && c.backlog.Size() > 0 && c.drainBacklog() {
 	}
-	rawsock.Discard(c.raw, int(c.peeked.Swap(0)))
+	size := int(c.peeked.Swap(0))
+	if rawsock.Discard(c.raw, size); c.isLeaving {
+		c.leavingBytes += size
+	}
 }
 
 // keepPartial saves an incomplete frame until the rest arrives.
@@ -188,10 +192,10 @@ func (c *conn) serve() {
 	}
 	c.heard.Store(true)
 	for c.backlog.Size() == 0 || c.drainBacklog() {
+		c.pace()
 		if c.replaced.Load() && c.l.serving.Load() {
 			c.replace() // extend the read deadline, so that the remaining messages are read
 		}
-		c.pace()
 		data, err := c.receive(c.backlog.Size() == 0)
 		if errors.Is(err, errWouldBlock) {
 			continue

@@ -58,18 +58,22 @@ func (c *conn) coalesce(size int) {
 	c.hasEvents, c.lastEvents = false, time.Now()
 }
 
+// maxLeaving is how many bytes a connection may read beyond its agent's share of the spool. It
+// covers the largest send buffer that Linux grants by default, and our receive buffer.
+const maxLeaving = 4<<20 + 2*socketBuffer
+
 // pace waits before a read while the agent has used up its share of the spool. It doesn't wait
 // for an agent that leaves, because the events in its socket must not be lost.
 func (c *conn) pace() {
 	if c.l.spool == nil || c.origin == nil {
 		return
 	}
-	for !c.isLeaving && c.l.serving.Load() {
+	for (!c.isLeaving || c.leavingBytes > maxLeaving) && c.l.serving.Load() {
 		ctx := c.l.window.Load().ctx
 		if err := c.l.spool.Pace(ctx, c.origin); err == nil || ctx.Err() == nil {
 			break
 		}
-		c.isLeaving = c.replaced.Load() || c.l.admission.isClosed() || c.isClosedByPeer()
+		c.isLeaving = c.replaced.Load() || c.sealed.Load() || c.l.admission.isClosed() || c.isClosedByPeer()
 		c.throttled.Store(true)
 		c.ackIfStalled()
 	}

@@ -3,6 +3,8 @@ package listener
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -51,6 +53,32 @@ func TestPace(t *testing.T) {
 	flooding.conn.Close()
 	if got := next(t, n.events); got != "1:[001] (web-01) any->a:held" {
 		t.Errorf("got %q", got)
+	}
+}
+
+// An agent that is told to leave may empty its socket, but it can't go on flooding.
+func TestPace_BoundsALeavingAgent(t *testing.T) {
+	t.Parallel()
+	n := startCrowded(t)
+	c := n.dial("tcp", line(threeKeys, 1))
+	c.startUp()
+	n.l.connections()[0].sealed.Store(true)
+	text := "1:a:"
+	for len(text) < 8<<10 {
+		text += rand.Text()
+	}
+	frame := c.framed(c.sealed(text))
+	var sending sync.WaitGroup
+	sending.Go(func() { _, _ = c.conn.Write(bytes.Repeat(frame, 2*maxLeaving/len(frame))) }) // Close may end it
+	defer sending.Wait()
+	defer c.conn.Close()
+	for paced := 0; paced < 2; {
+		if next(t, n.controls) == "paced" {
+			paced++
+		}
+	}
+	if read := len(n.events) * len(frame); read < maxLeaving-readSize || read > maxLeaving+3*readSize {
+		t.Errorf("%d bytes were read", read)
 	}
 }
 
