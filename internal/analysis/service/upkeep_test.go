@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/analysis/spool"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
@@ -70,6 +71,32 @@ func TestService_CountsOutliveRestarts(t *testing.T) {
 		if got, want := countAlerts(t, c.Home, `"id":"102"`), 4*(round*6/10); got != want {
 			t.Fatalf("round %d: the rule has fired %d times, want %d", round, got, want)
 		}
+	}
+}
+
+// An event is skipped once three processes have died during its replay, but not for crashes
+// that came after it.
+func TestService_SkipsAFatalEvent(t *testing.T) {
+	c, log := newConfig(newHome(t)), check.NewLog()
+	c.Log, c.Settings.Options.EventThreads = log.Logger(), 1
+	for run := range 4 {
+		s, err := New(c)
+		check.Must(t, err)
+		var b spool.Batch
+		if s.spool.Take(0, 2, &b); run == 0 {
+			submit(t, s, 1, 3)
+		} else {
+			s.spool.BeginReplay(b.Events[0].Ticket)
+			s.spool.EndReplay(b.Events[0].Ticket)
+			s.spool.BeginReplay(b.Events[1].Ticket)
+		}
+		check.Must(t, s.spool.Close())
+	}
+	_, stop := start(t, c)
+	stop()
+	log.Want(t, "crashed repeatedly", "user=u1")
+	if all, fatal := countAlerts(t, c.Home, "user=u"), countAlerts(t, c.Home, "user=u1"); all != 2 || fatal != 0 {
+		t.Errorf("%d alerts, %d of the fatal event", all, fatal)
 	}
 }
 

@@ -120,7 +120,13 @@ func (w *worker) analyseBatch(limit int) int {
 }
 
 // finish adds the current event to the output's batch, unless that is done already.
-func (w *worker) finish() { w.output.Finish(w.memo.Tickets(), w.engine.Changes()) }
+func (w *worker) finish() {
+	tickets := w.memo.Tickets()
+	if len(tickets) > 0 && w.service.spool.IsReplay(tickets[0]) {
+		w.service.spool.EndReplay(tickets[0])
+	}
+	w.output.Finish(tickets, w.engine.Changes())
+}
 
 func (w *worker) analyse(ctx context.Context, stored spool.Event) {
 	message, received := stored.Message, time.Unix(0, stored.Received)
@@ -144,6 +150,11 @@ func (w *worker) analyse(ctx context.Context, stored spool.Event) {
 		return
 	}
 	e.Memo, e.IsReplay = &w.memo, w.service.spool.IsReplay(stored.Ticket)
+	if e.IsReplay && !w.service.spool.BeginReplay(stored.Ticket) {
+		w.counter.refuse(len(message))
+		w.service.noteDropped(slog.LevelError, "crash", "The node has crashed repeatedly while it analysed one event; the event is skipped.", message)
+		return
+	}
 	o := outcome{from: componentOf(e.Kind, e.Location)}
 	var v event.Verdict
 	switch {

@@ -24,6 +24,7 @@ import (
 // pad it to markSize, so that one write replaces it, even on a full disk.
 const (
 	markMagic    = "active v1\n"
+	stoppedMagic = "stopped v1\n" // replaces markMagic at a clean stop
 	markSize     = 4096
 	maxResponses = 16
 	maxLine      = (markSize - len(markMagic)) / maxResponses
@@ -92,6 +93,8 @@ func (s *Spool) NoteStop() {
 	s.mark.forget(time.Now().Add(responseTime))
 	if s.Statistics().Unfinished == 0 {
 		_ = os.Remove(s.markPath()) // at worst, the next start warns needlessly
+	} else {
+		_, _ = s.mark.file.WriteAt([]byte(stoppedMagic), 0) // likewise
 	}
 }
 
@@ -104,6 +107,9 @@ func (s *Spool) reportLosses(isUnfinished func(sequence uint64) bool) {
 	}
 	if _, err := os.Stat(s.dir); errors.Is(err, fs.ErrNotExist) {
 		s.o.Log.Error("The spool was deleted while the node was down; the events that waited in it are lost.", slog.String("directory", s.dir))
+	}
+	if bytes.HasPrefix(data, []byte(markMagic)) {
+		s.o.Log.Info("The node didn't stop cleanly. Events that it hadn't stored yet are lost, and cluster-wide rules may miss the last ones that it analysed.")
 	}
 	var doubtful []string
 	for line := range strings.Lines(string(data)) {

@@ -26,9 +26,10 @@ const (
 	recordHeader  = 26
 	maxRecord     = 1 << 20
 
-	// The states of a record. UTF-8 has neither byte, so they rarely occur in a text.
-	isWaiting  = 0xf5
-	isFinished = 0xfa
+	// The states of a record. UTF-8 has none of these bytes, so they rarely occur in a text.
+	isWaiting   = 0xf5 // plus up to maxAttempts; see Spool.BeginReplay
+	isFinished  = 0xfa
+	maxAttempts = 3
 )
 
 // The kinds of records.
@@ -91,7 +92,7 @@ func (r *record) put(data []byte) {
 // valid one. Its text points into data.
 func parseRecord(data []byte, offset int) (r record, ok bool) {
 	b := data[offset:]
-	if len(b) < recordHeader || b[0] != isWaiting && b[0] != isFinished || order.Uint32(b[6:]) > uint32(min(len(b)-recordHeader, maxRecord)) {
+	if len(b) < recordHeader || b[0]-isWaiting > maxAttempts && b[0] != isFinished || order.Uint32(b[6:]) > uint32(min(len(b)-recordHeader, maxRecord)) {
 		return r, false
 	}
 	r = newRecord(b[5], order.Uint64(b[18:]), b[recordHeader:recordHeader+order.Uint32(b[6:])])

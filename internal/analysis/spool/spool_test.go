@@ -345,7 +345,7 @@ func TestNoteResponse(t *testing.T) {
 	check.Must(t, r.NoteResponse(Ticket{}, "stopped"))
 	r.NoteStop()
 	r.restart(nil)
-	if r.log.Count("triggered active responses") != 1 || r.log.Count("x; committed") != 1 || r.log.Count("replayed") > 0 {
+	if r.log.Count("triggered active responses") != 1 || r.log.Count("x; committed") != 1 || r.log.Count("replayed") > 0 || r.log.Count("stop cleanly") != 3 {
 		t.Errorf("the log is:\n%s", r.log)
 	}
 }
@@ -356,7 +356,7 @@ func TestOpen_ReportsDeletion(t *testing.T) {
 		r.add(slices.Repeat([]string{"a 1"}, waiting)...)
 		r.NoteStop()
 		r.restart(func() { check.Must(t, os.RemoveAll(r.path(""))) })
-		if r.log.Count("The spool was deleted") != waiting {
+		if r.log.Count("The spool was deleted") != waiting || r.log.Count("stop cleanly") > 0 {
 			t.Errorf("with %d events, the log is:\n%s", waiting, r.log)
 		}
 	}
