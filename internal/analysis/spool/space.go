@@ -166,10 +166,7 @@ func (s *Spool) Sync() (err error) {
 	s.hasNewFiles = false
 	s.mu.Unlock()
 	for _, g := range dirty {
-		// Drop the page tables first; the data stays. Otherwise the kernel write-protects the pages one
-		// by one and interrupts all processors for each, which takes a tenth of a busy node's time.
-		_ = unix.Madvise(g.data, unix.MADV_DONTNEED)
-		err = errors.Join(err, os.NewSyscallError("msync", unix.Msync(g.data, unix.MS_SYNC)))
+		err = errors.Join(err, g.sync())
 	}
 	if hasNewFiles {
 		if dir, failed := os.Open(s.dir); failed == nil {
