@@ -52,7 +52,7 @@ func TestExamine_NamesTheLimit(t *testing.T) {
 
 // An event that is missing from several log files counts as one dropped event.
 func TestDropped(t *testing.T) {
-	if got := lostRecords(&journal.Stats{Alerts: 9, DroppedAlerts: 2, DroppedArchives: 5}); got != 5 {
+	if got := lostRecords(&journal.Stats{Alerts: 9, DroppedFirewall: 2, DroppedArchives: 5}); got != 5 {
 		t.Errorf("%d events dropped, want 5", got)
 	}
 }

@@ -148,7 +148,7 @@ func (s *Service) stats() any {
 // unwritable for too long. An event that is missing from several files should count
 // once, so the result is the maximum over the files, not the sum.
 func lostRecords(s *journal.Stats) uint64 {
-	return max(s.DroppedAlerts, s.DroppedArchives, s.DroppedFirewall)
+	return max(s.DroppedArchives, s.DroppedFirewall)
 }
 
 // usage returns the fraction of the spool that is in use, from 0 to 1.

@@ -42,7 +42,7 @@ func AnalysisOf(a *service.Service, unsent, sightings map[string]uint64) *Analys
 	f := &c.Files
 	return &Analysis{Service: config.Embedded, Running: c.Running, stats: c, ruleset: ruleset, unsent: unsent, sightings: sightings, Events: &Events{
 		Rules: c.Rules, Loaded: OptionalTime(ruleset.Loaded), Received: c.Received, Analysed: c.Analysed, Alerts: f.Alerts,
-		Lost: f.DroppedAlerts + f.DroppedArchives + f.DroppedFirewall, Waiting: c.Spool.Waiting,
+		Lost: f.DroppedArchives + f.DroppedFirewall, Waiting: c.Spool.Waiting,
 	}}
 }
 
@@ -66,7 +66,7 @@ func (a *Analysis) Measure(m status.Samples) {
 	m.Counters("log_records_written_total", "Events in log files, by file (alerts, archives, firewall).", "file",
 		map[string]uint64{"alerts": f.Alerts, "archives": f.Archives, "firewall": f.Firewall})
 	m.Counters("log_records_lost_total", "Events dropped because a log file was unwritable for too long, by file (alerts, archives, firewall).", "file",
-		map[string]uint64{"alerts": f.DroppedAlerts, "archives": f.DroppedArchives, "firewall": f.DroppedFirewall})
+		map[string]uint64{"alerts": 0, "archives": f.DroppedArchives, "firewall": f.DroppedFirewall})
 	m.Gauge("events_waiting", "Events waiting for the analysis.", float64(s.Spool.Waiting))
 	m.Gauge("events_backlog_seconds", "How long the oldest waiting event has been in the spool.", s.Backlog.Seconds())
 	m.Counter("events_spooled_total", "Events that were stored in the spool.", float64(s.Spool.Stored))

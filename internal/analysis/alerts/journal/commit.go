@@ -33,7 +33,8 @@ func (j *Journal) stage() {
 		if f.written == len(f.writing) {
 			f.writing, f.waiting, f.written = f.waiting, emptied(f.writing), 0
 		} else {
-			f.writing, f.waiting, f.written = append(f.writing[f.written:], f.waiting...), emptied(f.waiting), 0
+			whole := f.wholeRecords()
+			f.writing, f.waiting, f.written = append(f.writing[whole:], f.waiting...), emptied(f.waiting), f.written-whole
 		}
 		f.pending.count += f.queued.count
 		f.pending.noteArrival(f.queued.oldest)
@@ -141,7 +142,7 @@ func (j *Journal) Sync() (err error) {
 	}
 	j.io.Unlock()
 	for _, file := range dirty {
-		if failed := file.Sync(); !errors.Is(failed, os.ErrClosed) && !errors.Is(failed, syscall.EINVAL) { // it was rotated, or is a device
+		if failed := spool.SyncFile(file); !errors.Is(failed, syscall.EINVAL) { // it may be a device
 			err = errors.Join(err, failed)
 		}
 	}

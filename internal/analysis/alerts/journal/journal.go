@@ -93,8 +93,8 @@ type Journal struct {
 
 // Stats counts records since the journal was opened.
 type Stats struct {
-	Alerts, Archives, Firewall                      uint64 // records written
-	DroppedAlerts, DroppedArchives, DroppedFirewall uint64 // records dropped because the buffer stayed full
+	Alerts, Archives, Firewall       uint64 // records written
+	DroppedArchives, DroppedFirewall uint64 // records dropped because the buffer stayed full
 }
 
 // Open opens the files for the day on which now falls, and appends to any that exist.
@@ -305,7 +305,7 @@ func (j *Journal) Stats() Stats {
 	alerts, archives, firewall := j.folders[0], j.folders[1], j.folders[2]
 	return Stats{
 		Alerts: alerts.written, Archives: archives.written, Firewall: firewall.written,
-		DroppedAlerts: alerts.dropped, DroppedArchives: archives.dropped, DroppedFirewall: firewall.dropped,
+		DroppedArchives: archives.dropped, DroppedFirewall: firewall.dropped,
 	}
 }
 

@@ -444,7 +444,7 @@ func TestAppend_ResumesWhenWritable(t *testing.T) {
 			j.Append(&b)
 		}
 		closeJournal(t, j)
-		if got := j.Stats(); got.Alerts != 10 || got.DroppedAlerts != 0 {
+		if got := j.Stats(); got.Alerts != 10 {
 			t.Errorf("%+v, want 10 alerts", got)
 		}
 		if wait := blocked.Total(); wait < 4*time.Second || wait > 7*time.Second {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 )
 
@@ -59,16 +60,23 @@ func (j *Journal) deleted() []bool {
 	return deleted
 }
 
-// reopen recreates a deleted file or link. It does nothing while a write is incomplete,
-// to avoid splitting a record between two files. The caller holds j.io and j.mu.
+// reopen recreates a deleted file or link. An incomplete write continues in the old file if
+// that still has a name. Otherwise the new file gets the torn record whole, and closing the old
+// one frees its space. The caller holds j.io and j.mu.
 func (j *Journal) reopen(f *file) error {
-	if f.written < len(f.writing) {
-		return nil
+	isTorn := f.written < len(f.writing)
+	if info, err := f.open.Stat(); isTorn && (err != nil || info.Sys().(*syscall.Stat_t).Nlink > 0) {
+		return err
 	}
 	if err := j.openFile(f, f.opened, f.number); err != nil {
 		return err
 	}
-	f.size += int64(len(f.waiting))
+	if isTorn {
+		whole := f.wholeRecords()
+		f.folder.waiting += f.written - whole
+		f.written, j.staged.isDue = whole, true // the last commit has an offset in the old file
+	}
+	f.size += int64(len(f.writing) - f.written + len(f.waiting))
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"time"
@@ -78,6 +79,18 @@ func (f *file) write() (n int, err error) {
 	n, err = f.open.Write(f.writing[f.written:])
 	f.written, f.isDirty = f.written+n, true
 	return n, err
+}
+
+// wholeRecords returns how many of the written bytes of f.writing form complete records.
+func (f *file) wholeRecords() int {
+	end := []byte("\n")
+	if f.kind == AlertsLog {
+		end = []byte("\n\n")
+	}
+	if at := bytes.LastIndex(f.writing[:f.written], end); at >= 0 {
+		return at + len(end)
+	}
+	return 0
 }
 
 // account records the result of a write. The caller holds j.mu and must call the
