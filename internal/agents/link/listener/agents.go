@@ -94,6 +94,7 @@ type agentState struct {
 	firstHeard   atomic.Int64                 // time of the first valid message, in Unix nanoseconds
 	cipher       atomic.Uint32                // envelope.Cipher of the latest message
 	events       atomic.Uint64
+	visit        atomic.Pointer[visit] // nil until the first control message
 
 	linkMu        sync.Mutex // serialises changes of link
 	controlMu     sync.Mutex // serialises calls of Handler.Control

@@ -26,6 +26,7 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 		former, free := l.isFree(a, current, now, waited)
 		if free {
 			if isControl {
+				a.noteLink(now)
 				a.link.Store(&link{c, from, a.registration.Load()})
 			}
 			if c != nil {

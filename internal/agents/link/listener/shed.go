@@ -3,6 +3,7 @@ package listener
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -19,7 +20,37 @@ const (
 	refusalTime = 2 * time.Minute
 	// banMemory is how long the listener then remembers whether the agent came back.
 	banMemory = 24 * time.Hour
+
+	// busyRate is the number of events a second above which Shed spares an agent. By default, an
+	// agent keeps only 1,024 log lines during the 50 s that it takes to reach its next server.
+	// This is half of that rate, because it is compared with an average.
+	busyRate = 10
+	// visitGap is the silence after which an agent that connects begins a new visit.
+	visitGap = time.Minute
 )
+
+// visit is the start of an agent's stay at this node. It outlasts a quick reconnection.
+type visit struct {
+	began        time.Time
+	eventsBefore uint64
+}
+
+// noteLink begins a new visit if the agent has been away. The caller holds linkMu.
+func (a *agentState) noteLink(now time.Time) {
+	if a.visit.Load() == nil || now.Sub(a.lastHeard()) > visitGap {
+		a.visit.Store(&visit{now, a.events.Load()})
+	}
+}
+
+// eventRate returns the agent's average number of events a second during its visit. A visit counts
+// as at least a minute, because it begins with the backlog of the agent's move.
+func (a *agentState) eventRate(now time.Time) int64 {
+	v := a.visit.Load()
+	if v == nil {
+		return 0
+	}
+	return int64(float64(a.events.Load()-v.eventsBefore) / max(now.Sub(v.began), time.Minute).Seconds())
+}
 
 // ban keeps a shed agent from coming straight back.
 type ban struct {
@@ -54,9 +85,14 @@ func (a *admission) forget(c *conn) {
 // until the previous call's agents have all been asked.
 //
 // The newest TCP connections go first, because they are most likely to have come from another
-// node. Agents that came back after being refused go last.
+// node. Busy agents follow the others, the busiest last, because they drop log lines while they
+// are refused. Agents that came back after being refused go last of all.
 func (l *Listener) Shed(n int, refuse bool) {
 	all := slices.DeleteFunc(l.departures(), func(d departure) bool { return d.agentID() == "" || d.conn != nil && d.conn.sealed.Load() })
+	now := time.Now()
+	for i, d := range all {
+		all[i].refuse, all[i].rank = refuse, l.rankOf(d, now)
+	}
 	a := &l.admission
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -65,16 +101,27 @@ func (l *Listener) Shed(n int, refuse bool) {
 	}
 	maps.DeleteFunc(a.bans, func(_ string, b ban) bool { return time.Since(b.until) > banMemory })
 	for i, d := range all {
-		all[i].refuse = refuse
 		if a.bans[d.agentID()].cameBack {
-			all[i].rank = -1
-		} else if d.conn != nil {
-			all[i].rank = int64(d.conn.number)
+			all[i].rank = math.MinInt64
 		}
 	}
 	slices.SortFunc(all, func(x, y departure) int { return cmp.Compare(y.rank, x.rank) })
 	a.leaving = all[:min(n, len(all))]
 	wakeup.Notify(a.changed)
+}
+
+// rankOf returns an agent's place in Shed's order: positive for TCP, 0 for UDP, and negative if
+// the agent is busy.
+func (l *Listener) rankOf(d departure, now time.Time) int64 {
+	if a := l.keys.byID([]byte(d.agentID())); a != nil {
+		if rate := a.eventRate(now); rate > busyRate {
+			return -rate
+		}
+	}
+	if d.conn == nil {
+		return 0
+	}
+	return int64(d.conn.number)
 }
 
 // ban begins the refusals of an agent. The map has at most one entry for each agent.

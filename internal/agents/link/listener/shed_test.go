@@ -3,6 +3,7 @@ package listener
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"testudo/internal/testkit/check"
 )
@@ -45,6 +46,41 @@ func TestShed_AsksTheNewest(t *testing.T) {
 	newest.conn.Close()
 	n.awaitCount(2, 0)
 	n.dial("tcp", line(threeKeys, 2)).startUp()
+}
+
+func TestShed_SparesBusyAgents(t *testing.T) {
+	t.Parallel()
+	n := start(t, threeKeys, nil)
+	quiet, busy := n.dial("tcp", line(threeKeys, 1)), n.dial("tcp", line(threeKeys, 2))
+	quiet.startUp()
+	busy.startUp()
+	n.l.keys.byID([]byte("002")).events.Add(3000)
+	n.l.Shed(1, true)
+	quiet.expect("#!-force_reconnect")
+}
+
+func TestEventRate_CountsOnlyThisVisit(t *testing.T) {
+	t.Parallel()
+	var a agentState
+	now := time.Now()
+	for _, step := range []struct {
+		name       string
+		away, stay time.Duration
+		events     uint64
+		want       int64
+	}{
+		{"a backlog", 0, time.Second, 120, 2},
+		{"a reconnection", time.Second, 98 * time.Second, 4880, 50},
+		{"a later visit", 24 * time.Hour, 100 * time.Second, 3000, 30},
+	} {
+		a.noteLink(now.Add(step.away))
+		now = now.Add(step.away + step.stay)
+		a.events.Add(step.events)
+		a.heard.Store(now)
+		if got := a.eventRate(now); got != step.want {
+			t.Errorf("%s: %d events a second, want %d", step.name, got, step.want)
+		}
+	}
 }
 
 // An agent that knows no other server gets in again with its sixth attempt, and is then spared.
