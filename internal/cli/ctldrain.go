@@ -71,7 +71,7 @@ type ctlRebalanceCmd struct{ moveFlags }
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlRebalanceCmd) Help() string {
 	return "Full nodes ask some agents to reconnect. If those come back, the nodes refuse them until they try their next server, which takes about a minute; " +
-		"their events wait meanwhile. The exit code is 1 if a node stays more than 10 % off its share. Ctrl-C stops after the current round."
+		"by default each keeps only 1,024 log lines meanwhile, so busy agents move last. The exit code is 1 if a node stays more than 10 % off its share. Ctrl-C stops after the current round."
 }
 
 // Run spreads the agents.

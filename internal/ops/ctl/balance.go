@@ -57,7 +57,7 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 		return fmt.Errorf("%w; the drain goes on until 'testudo ctl undrain %s'", err, name)
 	}
 	m.Progress(fmt.Sprintf("%s is drained, until 'testudo ctl undrain %[1]s'. Agents so far: %s.", name, m.counts()))
-	m.Progress("Agents that list several servers reach the next in about a minute. Those that know no other node wait for this one.")
+	m.Progress("Agents that list several servers reach the next in about a minute, and by default keep only 1,024 log lines meanwhile. Those that know no other node wait for this one.")
 	return nil
 }
 
@@ -218,11 +218,12 @@ func (m *Mover) sayUncounted() {
 	}
 }
 
-// counts returns a text such as "a 120, b 118, c 0 (it is drained)".
+// counts returns a text such as "a 120, b 118, c 0 (it is drained)". It omits leaving agents,
+// because each attempt of a refused agent counts as one for a moment.
 func (m *Mover) counts() string {
 	parts := make([]string, 0, len(m.Report.Nodes))
 	for _, s := range m.Report.Nodes {
-		text := s.Node + " " + strconv.Itoa(s.Agents+s.Leaving)
+		text := s.Node + " " + strconv.Itoa(s.Agents)
 		switch {
 		case s.Unsupported+s.Unknown != "":
 			text = s.Node + " unknown"

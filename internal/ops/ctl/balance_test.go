@@ -87,3 +87,11 @@ func TestMover_InterruptStopsTheRebalancing(t *testing.T) {
 		t.Errorf("error %v; told to stop: %t", err, stopped.Load())
 	}
 }
+
+func TestMover_CountsOmitRefusedAgents(t *testing.T) {
+	t.Parallel()
+	m := Mover{Report: balance.Report{Nodes: []balance.State{{Node: "a", Agents: 4, Leaving: 4}, {Node: "b"}}}}
+	if got := m.counts(); got != "a 4, b 0" {
+		t.Errorf("counts: %s", got)
+	}
+}
