@@ -277,7 +277,7 @@ func (n *node) refusal(r *enrolment.Refusal) string {
 // administrate removes one agent and replaces another through the master's socket.
 func (s *enrolTest) administrate(remove, replace keyhistory.Entry) {
 	s.t.Helper()
-	socket := filepath.Join(s.master.home, "queue/sockets/auth")
+	socket := s.authSocket()
 	ctx := s.t.Context()
 	if r := s.h.RemoveAt(ctx, socket, remove.ID, true); r.Outcome != keyhistory.Done {
 		s.t.Errorf("removal of %s: %v", remove.ID, r.Outcome)
