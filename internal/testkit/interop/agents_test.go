@@ -46,8 +46,6 @@ func TestAgents_BesideRealDatabase(t *testing.T) {
 func groupRepairs() []explanation {
 	return []explanation{
 		{"our worker", namesDiffering, "the test has changed their groups"},
-		{"our worker", `wazuh-db: WARNING: The groups were empty right after the set for agent`,
-			"wazuh-db warns about an empty group list; a Testudo worker gets all agents on connecting, even those without groups"},
 		{"our", `wazuh-db: ERROR: at run_worker\(\): at recv\(\): Connection reset by peer`, "a node that stops does not wait for the answer"},
 	}
 }

@@ -27,6 +27,8 @@ func groupNames() []string { return []string{"default", "web", "db_1", "Paris.2"
 // there are none. Call it before the cluster starts.
 func newAgentSet(c *cluster, count int) *agentSet {
 	k := &agentSet{c: c, at: map[int]*node{}, groups: map[int][]string{}}
+	c.explain(explanation{"our worker", `wazuh-db: WARNING: The groups were empty right after the set for agent`,
+		"a Testudo worker gets all agents on connecting, which may be before the test assigns their groups"})
 	var keys strings.Builder
 	for id := 1; id <= count; id++ {
 		fmt.Fprintf(&keys, "%03d %s any %s\n", id, agentName(id), agentKey(id))

@@ -168,10 +168,7 @@ func TestRequests_ModuleData(t *testing.T) {
 	overWazuhDB.dbMode = external
 	each(t, func(t *testing.T, p plan) {
 		c := newCluster(t, p)
-		c.explain(
-			explanation{"", `ERROR: \[[^\]]+\] \[D API\] `, "the test sends invalid requests"},
-			explanation{"our worker", `wazuh-db: WARNING: The groups were empty right after the set for agent`, "the test's agents have no groups"},
-		)
+		c.explain(explanation{"", `ERROR: \[[^\]]+\] \[D API\] `, "the test sends invalid requests"})
 		k := newAgentSet(c, 5)
 		c.start()
 		k.enrol()
@@ -186,7 +183,9 @@ func TestRequests_ModuleData(t *testing.T) {
 		for _, n := range c.nodes() {
 			n.fakeDaemons()
 		}
-		checkMergedPackages(c)
+		if c.offers("call") {
+			checkMergedPackages(c)
+		}
 		for _, w := range c.workers {
 			old := k.data(4, 1)
 			old["version"], old["os_name"] = "Wazuh v3.11.4", "Microsoft Windows 10"

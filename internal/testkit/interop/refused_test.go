@@ -45,6 +45,15 @@ func refused(name, reason string, spoil, repair func(*cluster, *node)) refusal {
 
 const wrongVersion = "Error 3031 - Worker and master versions are not the same"
 
+// unnamedConnection returns the error that a Wazuh master logs when a connection ends before the
+// master has accepted a name for it.
+func unnamedConnection() explanation {
+	return explanation{
+		"their master", `\[Worker\] \[Main\] Error during handshake with incoming connection\.`,
+		"a worker's name is refused, or the test stops a worker just as it connects again",
+	}
+}
+
 // pin returns a function that sets the version of a Testudo worker.
 func pin(version string) func(*cluster, *node) {
 	return func(_ *cluster, w *node) {
@@ -62,6 +71,7 @@ func testRefused(t *testing.T, p plan) {
 	c := newCluster(t, p)
 	w := c.workers[0]
 	c.explain(shutdownErrors()...)
+	c.explain(unnamedConnection())
 	c.startMaster()
 	for _, r := range refusals(p.master) {
 		r.spoil(c, w)
@@ -116,10 +126,7 @@ func testDuplicateName(t *testing.T, p plan) {
 	second := c.addWorkerIn("twin", other, first.name)
 	r := refused("", "Error 3028 - Worker node ID already exists: w1", nil, nil)
 	c.explain(explanation{"", r.master, "two workers of one name"}, explanation{"", r.worker, "two workers of one name"})
-	c.explain(explanation{
-		"their master", `\[Worker\] \[Main\] Error during handshake with incoming connection\.`,
-		"a real master logs this when it closes an unnamed connection, such as the second worker's",
-	})
+	c.explain(unnamedConnection())
 	second.start()
 	second.waitFor(0, r.worker)
 	c.master.waitFor(0, r.master)
