@@ -47,7 +47,7 @@ type saved struct {
 type Port interface {
 	TurnAway(reason string)
 	TakeBack(reason string)
-	Shed(agents int, refuse bool)
+	Shed(agents int, refuse, spareBusy bool)
 	Count() (staying, leaving int)
 }
 
@@ -124,7 +124,7 @@ func (k *Keeper) Apply(o balance.Order) balance.State {
 		k.saveLocked()
 	}
 	if o.Shed > 0 {
-		k.cfg.Port.Shed(o.Shed, o.Refuse)
+		k.cfg.Port.Shed(o.Shed, o.Refuse, o.Spare)
 	}
 	// Ignore Settled if the node has closed again since the master's survey.
 	if o.Settled && !k.opened.IsZero() && time.Since(k.opened) >= returnTime {

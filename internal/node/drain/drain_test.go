@@ -19,7 +19,7 @@ type fakePort struct {
 
 func (p *fakePort) TurnAway(reason string)        { p.closed, p.agents = reason, 0 }
 func (p *fakePort) TakeBack(string)               { p.closed = "" }
-func (p *fakePort) Shed(n int, _ bool)            { p.agents -= n }
+func (p *fakePort) Shed(n int, _, _ bool)         { p.agents -= n }
 func (p *fakePort) Count() (staying, leaving int) { return p.agents, 0 }
 
 func newHome(t *testing.T) *os.Root {

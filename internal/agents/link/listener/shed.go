@@ -86,13 +86,14 @@ func (a *admission) forget(c *conn) {
 //
 // The newest TCP connections go first, because they are most likely to have come from another
 // node. Busy agents follow the others, the busiest last, because they drop log lines while they
-// are refused. Agents that came back after being refused go last of all.
-func (l *Listener) Shed(n int, refuse bool) {
+// are refused; with spareBusy they stay. Agents that came back after being refused go last of all.
+func (l *Listener) Shed(n int, refuse, spareBusy bool) {
 	all := slices.DeleteFunc(l.departures(), func(d departure) bool { return d.agentID() == "" || d.conn != nil && d.conn.sealed.Load() })
 	now := time.Now()
 	for i, d := range all {
 		all[i].refuse, all[i].rank = refuse, l.rankOf(d, now)
 	}
+	all = slices.DeleteFunc(all, func(d departure) bool { return spareBusy && d.rank < 0 })
 	a := &l.admission
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -40,7 +40,7 @@ func TestShed_AsksTheNewest(t *testing.T) {
 	newest.startUp()
 	n.dial("tcp", threeKeys) // a health check, which isn't an agent
 	n.awaitCount(3, 0)
-	n.l.Shed(1, false)
+	n.l.Shed(1, false, false)
 	newest.expect("#!-force_reconnect")
 	n.awaitCount(2, 1)
 	newest.conn.Close()
@@ -55,8 +55,16 @@ func TestShed_SparesBusyAgents(t *testing.T) {
 	quiet.startUp()
 	busy.startUp()
 	n.l.keys.byID([]byte("002")).events.Add(3000)
-	n.l.Shed(1, true)
+	n.l.Shed(1, true, false)
 	quiet.expect("#!-force_reconnect")
+	quiet.conn.Close()
+	n.awaitCount(1, 0)
+	n.l.Shed(1, true, true)
+	if staying, leaving := n.l.Count(); staying != 1 || leaving != 0 {
+		t.Errorf("%d agents stay, %d leave", staying, leaving)
+	}
+	n.l.Shed(1, true, false)
+	busy.expect("#!-force_reconnect")
 }
 
 func TestEventRate_CountsOnlyThisVisit(t *testing.T) {
@@ -90,7 +98,7 @@ func TestShed_RefusesUntilTheNextServer(t *testing.T) {
 		n := start(t, threeKeys, nil)
 		c := n.dial(network, threeKeys)
 		c.startUp()
-		n.l.Shed(1, true)
+		n.l.Shed(1, true, false)
 		c.expect("#!-force_reconnect")
 		c.conn.Close()
 		n.awaitCount(0, 0)
@@ -104,7 +112,7 @@ func TestShed_RefusesUntilTheNextServer(t *testing.T) {
 			n.awaitCount(1, 0)
 		}
 		n.dial(network, threeKeys).startUp()
-		n.l.Shed(1, true)
+		n.l.Shed(1, true, false)
 		other.expect("#!-force_reconnect")
 	}
 }

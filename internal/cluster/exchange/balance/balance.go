@@ -79,6 +79,7 @@ type Order struct {
 	Drained *bool `json:"drained,omitempty"`
 	Shed    int   `json:"shed,omitempty"`    // ask this many agents to reconnect
 	Refuse  bool  `json:"refuse,omitempty"`  // and refuse them until they try their next server
+	Spare   bool  `json:"spare,omitempty"`   // but no busy agents, which would drop log lines meanwhile
 	Settled bool  `json:"settled,omitempty"` // forget State.Had
 }
 

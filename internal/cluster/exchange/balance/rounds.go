@@ -72,7 +72,7 @@ func (m *Master) runIfDue(ctx context.Context) {
 	} else if !recalls {
 		return
 	}
-	problem := m.rebalance(ctx, nodes, plan)
+	problem := m.rebalance(ctx, nodes, plan, !isRequested)
 	if ctx.Err() != nil {
 		return // the next master takes over
 	}
@@ -100,8 +100,8 @@ func (m *Master) countRecall(nodes map[string]Order) (allowed bool) {
 
 // rebalance moves agents in rounds until plan returns no moves, or else returns why it gave up. At
 // first it only asks agents to reconnect, which takes them no time and is enough behind a load
-// balancer. Once that doesn't help, their nodes also refuse them.
-func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State) map[string]int) (problem string) {
+// balancer. Once that doesn't help, their nodes also refuse them; with spare, only the quiet ones.
+func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State) map[string]int, spare bool) (problem string) {
 	// A detour is a round that moves agents from full nodes to other full nodes. An agent with a
 	// list of servers may have to pass all of them.
 	least, detours, disturbed, refuse := surplusOf(nodes), 0, 0, false
@@ -120,7 +120,7 @@ func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State
 		asked := sum(moves)
 		m.setProgress(Progress{Running: true, Round: round, Asked: asked, Refusing: refuse})
 		m.cfg.Log.Info("Asking agents to move to emptier nodes.", slog.Int("agents", asked), slog.Int("round", round), slog.Bool("refusing", refuse))
-		after := m.move(ctx, nodes, moves, refuse)
+		after := m.move(ctx, nodes, moves, refuse, spare)
 		if ctx.Err() != nil {
 			return "" // nobody reads it: the role has ended
 		}
@@ -135,6 +135,8 @@ func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State
 			least, detours = surplus, 0
 		case !refuse:
 			refuse = true
+		case departures(nodes, after) <= noise && spare:
+			return "the agents came back to the full nodes, or are too busy to move without dropping log lines; 'testudo ctl rebalance' moves busy agents too"
 		case departures(nodes, after) <= noise:
 			return "the agents came back to the full nodes; they list no other server, or their load balancer always chooses the same node"
 		default:
@@ -145,10 +147,10 @@ func (m *Master) rebalance(ctx context.Context, nodes []State, plan func([]State
 }
 
 // move runs one round. It returns the nodes' states once the agents have connected again.
-func (m *Master) move(ctx context.Context, before []State, moves map[string]int, refuse bool) []State {
+func (m *Master) move(ctx context.Context, before []State, moves map[string]int, refuse, spare bool) []State {
 	orders, most := map[string]Order{}, 0
 	for name, n := range moves {
-		orders[name], most = Order{Shed: n, Refuse: refuse}, max(most, n)
+		orders[name], most = Order{Shed: n, Refuse: refuse, Spare: refuse && spare}, max(most, n)
 	}
 	patience := reconnectTime
 	if refuse {
