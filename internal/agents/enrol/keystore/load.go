@@ -78,7 +78,8 @@ func (s *Store) cutTail() error {
 // undoRemovals wipes the last lines if they mark agents as removed that still have their keys. A
 // crash has then interrupted these removals before they were answered.
 func (s *Store) undoRemovals() error {
-	if s.o.Ledger != nil || s.unreadable != nil || s.file.Untidy || s.text().Summary().Removed == 0 {
+	isEditable := s.unreadable == nil && !s.file.Untidy
+	if s.o.Ledger != nil || !isEditable || s.text().Summary().Removed == 0 {
 		return nil // a ledger repairs the file itself
 	}
 	var last []keytable.Line
