@@ -158,27 +158,30 @@ func (w *worker) Offer(*session.Session, *session.Mux) func(context.Context) {
 	return nil
 }
 
-// watchKeys counts snapshots and compactions until ctx ends. It also checks that a master never
-// gives the worker a key that isn't committed.
-func (w *worker) watchKeys(ctx context.Context) error {
+// watchKeys returns a task that counts the snapshots and compactions since this call. It also checks
+// that a master never gives the worker a key that isn't committed.
+func (w *worker) watchKeys() func(context.Context) error {
 	last, changed := w.table.State()
-	for size := last.Text.Summary().Size; ; {
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return nil
-		}
-		var state keytable.State
-		if state, changed = w.table.State(); state.Text != last.Text {
-			w.snapshots.Add(1)
-			w.sim.stream.count(sawSnapshot)
-		} else if state.Text.Summary().Size < size {
-			w.sim.stream.count(sawCompaction)
-		}
-		last, size = state, state.Text.Summary().Size
-		for l := range state.Text.Lines() {
-			if l.Kind == keytable.Live && !w.sim.stream.isCommitted(l.Text) {
-				w.fail("follow the keys", fmt.Errorf("no ledger has had the line %q", l.Text))
+	size := last.Text.Summary().Size
+	return func(ctx context.Context) error {
+		for {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+				return nil
+			}
+			var state keytable.State
+			if state, changed = w.table.State(); state.Text != last.Text {
+				w.snapshots.Add(1)
+				w.sim.stream.count(sawSnapshot)
+			} else if state.Text.Summary().Size < size {
+				w.sim.stream.count(sawCompaction)
+			}
+			last, size = state, state.Text.Summary().Size
+			for l := range state.Text.Lines() {
+				if l.Kind == keytable.Live && !w.sim.stream.isCommitted(l.Text) {
+					w.fail("follow the keys", fmt.Errorf("no ledger has had the line %q", l.Text))
+				}
 			}
 		}
 	}
