@@ -39,7 +39,7 @@ var (
 	})
 	// SharedKeyBinary is the executable of a Testudo release whose nodes can't join.
 	SharedKeyBinary = row(Need{
-		tests:  "the upgrade before a move to identities",
+		tests:  "mixed clusters, and the upgrade before a move to identities",
 		remedy: "it must name the binary of commit 0c198bd5",
 		find:   variable("TESTUDO_SHARED_KEY_BINARY"),
 	})
