@@ -4,6 +4,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -18,9 +19,11 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/agents/groups"
 	"testudo/internal/cli"
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fleet"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/sqlitedb"
@@ -116,10 +119,36 @@ func pause(t *testing.T, d time.Duration) {
 	}
 }
 
-// waitEqual waits until each worker has all of the master's files.
+// waitEqual waits until the master has merged its groups' files, and each worker has all of the
+// master's files.
 func waitEqual(t *testing.T, f *fleet.Fleet, limit time.Duration) {
 	t.Helper()
-	check.Within(t, limit, func() string { return differences(t, f) })
+	check.Within(t, limit, func() string { return cmp.Or(unmerged(t, f.Master()), differences(t, f)) })
+}
+
+// unmerged says why a master will still write a merged.mg, or returns "". After a deletion in a
+// group it waits for seconds, during which its workers can be equal to it.
+func unmerged(t *testing.T, master *fleet.Node) string {
+	t.Helper()
+	dir := t.TempDir()
+	defer os.RemoveAll(dir)
+	if err := os.CopyFS(filepath.Join(dir, layout.SharedDir), os.DirFS(filepath.Join(master.Home, layout.SharedDir))); err != nil {
+		return err.Error()
+	}
+	home, err := os.OpenRoot(dir)
+	check.Must(t, err)
+	defer home.Close()
+	result, err := groups.NewBuilder(groups.Config{Home: home, Source: noMultigroups{}, Owner: groups.Owner{UID: -1, GID: -1}}).Scan(t.Context())
+	if err != nil || result.Written > 0 {
+		return fmt.Sprintf("%s has %d groups left to merge (%v); its log ends:\n%s", master.Name, result.Written, err, tail(master, 12))
+	}
+	return ""
+}
+
+type noMultigroups struct{}
+
+func (noMultigroups) DistinctGroups(context.Context, string) ([]byte, bool, error) {
+	return []byte("[]"), false, nil
 }
 
 func differences(t *testing.T, f *fleet.Fleet) string {
@@ -127,8 +156,8 @@ func differences(t *testing.T, f *fleet.Fleet) string {
 	want := tree(t, f.Master())
 	for _, w := range f.Workers() {
 		if d := manifest.Compare(want, tree(t, w)); !d.Empty() {
-			return fmt.Sprintf("%s lacks %d files, has %d extra and %d different; its log ends:\n%s",
-				w.Name, len(d.Missing), len(d.Extra), len(d.Shared), tail(w, 12))
+			return fmt.Sprintf("%s lacks %d files, has %d extra and %d different, such as %s; its log ends:\n%s",
+				w.Name, len(d.Missing), len(d.Extra), len(d.Shared), slices.Concat(d.Missing, d.Extra, d.Shared)[0].Path, tail(w, 12))
 		}
 	}
 	return ""
