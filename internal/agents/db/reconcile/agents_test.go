@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
@@ -270,6 +271,33 @@ func TestRun_ByTimeByHintAndAfterFailure(t *testing.T) {
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
+		}
+	})
+}
+
+// slowAgents takes a second to insert agents.
+type slowAgents struct{ Agents }
+
+func (s slowAgents) FollowAgents(ctx context.Context, agents []agentdb.NewAgent) error {
+	time.Sleep(time.Second)
+	return s.Agents.FollowAgents(ctx, agents)
+}
+
+// A worker gets the master's keys just after its first comparison, which is a long one.
+func TestReady_DoesNotWaitForTheCooldown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFixture(t, false)
+		w.cfg.Agents = slowAgents{w.cfg.Agents}
+		w.put("etc/client.keys", keyLines(1, 1))
+		go func() { _ = w.Run(t.Context()) }() // ends with the test
+		time.Sleep(time.Second + debounce)
+		w.put("etc/client.keys", keyLines(1, 2))
+		if w.Ready() {
+			t.Error("ready without the new agent's row")
+		}
+		time.Sleep(time.Second + 2*debounce)
+		if !w.Ready() {
+			t.Errorf("not ready, with the agents %s", w.db.agents())
 		}
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
 )
 
 // Agents gives access to the agent table.
@@ -129,7 +130,8 @@ type Reconciler struct {
 
 	// Versions of the keys: the one that the database has, and the one that makes it ready.
 	reached, needed atomic.Uint64
-	ready           atomic.Bool // once set, Ready always returns true
+	ready           atomic.Bool   // once set, Ready always returns true
+	awaited         chan struct{} // receives a value at the first call of Ready
 
 	failing, newcomers, badLines, holding, holdingGroups, holdingOrphans logging.Recurring
 }
@@ -148,7 +150,7 @@ func New(cfg Config) *Reconciler {
 	if cfg.Keys == nil {
 		cfg.Keys = keytable.Open(keytable.File{Home: cfg.Home})
 	}
-	return &Reconciler{cfg: cfg, log: cfg.Log, noKeys: keytable.Empty()}
+	return &Reconciler{cfg: cfg, log: cfg.Log, noKeys: keytable.Empty(), awaited: make(chan struct{}, 1)}
 }
 
 // Run compares the database with the files and updates it: immediately, then at
@@ -197,6 +199,9 @@ func (r *Reconciler) Run(ctx context.Context) error {
 			hurry()
 		case <-changed:
 			r.groupsHinted.Store(true)
+			hurry()
+		case <-r.awaited: // the node's readiness doesn't wait for the cooldown
+			rest = time.Time{}
 			hurry()
 		case <-r.cfg.Replaced:
 			renew()
@@ -272,6 +277,7 @@ func (r *Reconciler) Ready() bool {
 	}
 	if r.needed.Load() == 0 {
 		r.needed.Store(r.cfg.Keys.Refresh().Version)
+		wakeup.Notify(r.awaited)
 	}
 	if r.reached.Load() < r.needed.Load() {
 		return false
