@@ -45,7 +45,7 @@ const (
 	arrivalInterval = 5 * time.Millisecond
 )
 
-// pause is the time between the arrival of a change and the next change.
+// pause is the unit of the short waits, one second by default.
 func (b *scaleBench) pause() time.Duration { return b.o.Window / 20 }
 
 // start starts the given nodes of a cluster with a fixed master, and waits until they are ready.
@@ -143,13 +143,12 @@ func (c *scaleCluster) series(ctx context.Context, apply change) (cost, error) {
 			if err != nil {
 				return err
 			}
-			for _, n := range c.runningWorkers() {
-				if err := await(n); err != nil {
-					return fmt.Errorf("wait for a change at %s: %w", n.Name, err)
-				}
+			if err := c.awaitWorkers(await); err != nil {
+				return err
 			}
 			took.Add(time.Since(asked))
-			if err := poll.Sleep(ctx, c.pause()); err != nil {
+			// With longer pauses, the variation of the idle cost would exceed the cost of the changes.
+			if err := poll.Sleep(ctx, c.pause()/10); err != nil {
 				return err
 			}
 		}
@@ -162,6 +161,21 @@ func (c *scaleCluster) series(ctx context.Context, apply change) (cost, error) {
 		return spent / float64(len(took))
 	}
 	return cost{took.Median(), each(total.cpu, c.idle.cpu), each(total.bytes, c.idle.bytes)}, err
+}
+
+// awaitWorkers waits until all workers have a change. It asks them together, because on a busy
+// machine the questions take longer than the change.
+func (c *scaleCluster) awaitWorkers(await func(*fleet.Node) error) error {
+	var g errgroup.Group
+	for _, n := range c.runningWorkers() {
+		g.Go(func() error {
+			if err := await(n); err != nil {
+				return fmt.Errorf("wait for a change at %s: %w", n.Name, err)
+			}
+			return nil
+		})
+	}
+	return g.Wait()
 }
 
 // enrolAt enrols a new agent at a node. The returned function waits until a worker has it.
