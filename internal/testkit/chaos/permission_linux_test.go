@@ -77,7 +77,7 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 		put(t, master, path, "readable")
 		chmod(t, master, path, 0o644)
 	}
-	chmod(t, master, "etc/shared/group", 0o755)
+	check.Must(t, os.Chown(filepath.Join(master.Home, "etc/shared/group"), uid, gid)) // the master writes merged.mg there
 	waitEqual(t, f, 15*time.Second)
 
 	chmod(t, master, "etc/rules/a.txt", 0)
