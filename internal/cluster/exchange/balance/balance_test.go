@@ -300,7 +300,10 @@ func TestDrain(t *testing.T) {
 		ask(t, trusted, `{"node":"0","drained":true}`)
 		ask(t, trusted, `{"node":"0","drained":true}`)
 		wantRefusal(t, trusted, `{"node":"2","drained":true}`, "no other node takes agents")
+		m.change(func() { m.nodes[2].Closed = "it is starting" })
+		wantRefusal(t, trusted, `{"node":"2","drained":true}`, "no other node takes agents")
 		ask(t, trusted, `{"node":"2","drained":true,"force":true}`)
+		ask(t, trusted, `{"node":"2","drained":true}`) // repeating it changes nothing, so it needs no force
 		ask(t, joined, `{"node":"1"}`)
 		if n := ask(t, joined, `{}`).Nodes; !n[0].Drained || n[1].Drained || !n[2].Drained {
 			t.Errorf("%+v", n)

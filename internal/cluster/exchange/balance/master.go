@@ -104,7 +104,9 @@ func (m *Master) setDrained(ctx context.Context, r Request) error {
 		return fmt.Errorf("no node %s is connected; 'testudo ctl nodes' lists the nodes", logging.Quote(r.Node))
 	}
 	mayTakeAgents := func(s State) bool { return s.Node != r.Node && (s.IsOpen() || s.Unsupported != "") }
-	if r.Drained && !r.Force && s.IsOpen() && !slices.ContainsFunc(nodes, mayTakeAgents) {
+	// A drain outlasts whatever else keeps the node closed, such as its start or a full disk.
+	isNewDrain := r.Drained && !s.Drained && s.Unsupported == "" && s.Unknown == ""
+	if isNewDrain && !r.Force && !slices.ContainsFunc(nodes, mayTakeAgents) {
 		return errors.New("no other node takes agents, so they would stay disconnected; give --force to drain it anyway")
 	}
 	s, _ = find(m.survey(ctx, map[string]Order{r.Node: {Drained: &r.Drained}}), r.Node)
