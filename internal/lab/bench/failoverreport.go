@@ -101,9 +101,11 @@ func (d Distribution) row(name string) []string {
 // Table formats the report as text tables, followed by the failed attempts.
 func (r *FailoverReport) Table(width int) string {
 	var b strings.Builder
-	b.WriteString(screen.Table(tableColumns(1, fmt.Sprintf("%d kills of the master", len(r.Kills)), "min", "median", "p90", "p99", "max"), [][]string{
-		r.Outage.row("from the kill to the next enrolment"), r.Return.row("from the restart to being in sync and voting"),
-	}, width) + "\n")
+	if len(r.Kills) > 0 {
+		b.WriteString(screen.Table(tableColumns(1, fmt.Sprintf("%d kills of the master", len(r.Kills)), "min", "median", "p90", "p99", "max"), [][]string{
+			r.Outage.row("from the kill to the next enrolment"), r.Return.row("from the restart to being in sync and voting"),
+		}, width) + "\n")
+	}
 	title := fmt.Sprintf("%.0f enrolments a second, %d connected agents", r.EnrolmentRate, r.Agents)
 	b.WriteString(screen.Table(tableColumns(1, title, "count", "lost"), [][]string{
 		{"acknowledged keys", fmt.Sprint(r.Keys.Acknowledged), fmt.Sprint(r.Keys.Lost)},

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -80,37 +81,54 @@ func (n *Node) Election(ctx context.Context) (failover.Report, error) {
 // WaitMaster waits until a node is the elected master and ready, and returns it. From then
 // on Master returns it too. It doesn't ask the nodes in except; use that to skip a frozen
 // node.
-func (f *Fleet) WaitMaster(ctx context.Context, except ...*Node) (*Node, error) {
-	var master *Node
-	err := poll.UntilTrue(ctx, readyInterval, func() bool {
-		master, _ = f.findMaster(ctx, except)
-		return master != nil
+func (f *Fleet) WaitMaster(ctx context.Context, except ...*Node) (master *Node, err error) {
+	err = waitFor(ctx, "the election of a master", func() (err error) {
+		master, _, err = f.findMaster(ctx, except)
+		return err
 	})
-	if err != nil {
-		return nil, fmt.Errorf("wait for the election of a master: %w", err)
-	}
-	return master, nil
+	return master, err
 }
 
-// findMaster returns the ready master of the highest term and its status, or nil.
-func (f *Fleet) findMaster(ctx context.Context, except []*Node) (master *Node, status replica.Status) {
+// waitFor repeats check until it succeeds. If ctx ends first, the error includes the last
+// failure that the end of ctx didn't cause.
+func waitFor(ctx context.Context, subject string, check func() error) error {
+	var last error
+	err := poll.UntilTrue(ctx, readyInterval, func() bool {
+		err := check()
+		if last == nil || ctx.Err() == nil {
+			last = err
+		}
+		return err == nil
+	})
+	if err != nil {
+		return fmt.Errorf("wait for %s: %w; %w", subject, err, last)
+	}
+	return nil
+}
+
+// findMaster returns the ready master of the highest term and its status. If it finds none,
+// the error names the nodes that didn't answer, because one of them may be the master.
+func (f *Fleet) findMaster(ctx context.Context, except []*Node) (master *Node, status replica.Status, err error) {
+	notFound := errors.New("no node says that it is the master")
 	for _, n := range f.nodes {
 		if n.PID() == 0 || slices.Contains(except, n) {
 			continue
 		}
 		r, err := n.Election(ctx)
-		if err == nil && r.Role == string(config.Master) && r.Replica != nil && r.Replica.State == replica.StateMaster && r.Replica.Term >= status.Term {
+		if err != nil {
+			notFound = fmt.Errorf("%w; %w", notFound, err)
+		} else if r.Role == string(config.Master) && r.Replica != nil && r.Replica.State == replica.StateMaster && r.Replica.Term >= status.Term {
 			master, status = n, *r.Replica
 		}
 	}
 	if master == nil {
-		return nil, status
+		return nil, status, notFound
 	}
 	if _, err := master.Get(ctx, "/readyz"); err != nil {
-		return nil, status
+		return nil, status, err
 	}
 	f.master.Store(master)
-	return master, status
+	return master, status, nil
 }
 
 // WaitMembers is like WaitMaster, but also waits until the cluster is ready for a failover:
@@ -118,25 +136,19 @@ func (f *Fleet) findMaster(ctx context.Context, except []*Node) (master *Node, s
 // If there are only two members, they needn't both vote.
 func (f *Fleet) WaitMembers(ctx context.Context) error {
 	members := slices.DeleteFunc(slices.Clone(f.processes()), func(n *Node) bool { return !n.Eligible && n != f.witness })
-	var missing string
-	err := poll.UntilTrue(ctx, readyInterval, func() bool {
-		master, status := f.findMaster(ctx, nil)
-		if missing = "no node is the master"; master == nil {
-			return false
+	return waitFor(ctx, "the master-eligible nodes", func() error {
+		master, status, err := f.findMaster(ctx, nil)
+		if err != nil {
+			return err
 		}
 		for _, n := range members {
 			m, _ := status.Member(n.Name)
 			if n != master && (!m.Reachable || !m.Voter && len(members) > 2 || !n.follows(ctx, master)) {
-				missing = fmt.Sprintf("%s doesn't follow %s: %+v%s", n.Name, master.Name, m, n.tail())
-				return false
+				return fmt.Errorf("%s doesn't follow %s: %+v%s", n.Name, master.Name, m, n.tail())
 			}
 		}
-		return true
+		return nil
 	})
-	if err != nil {
-		return fmt.Errorf("wait for the master-eligible nodes: %w; %s", err, missing)
-	}
-	return nil
 }
 
 // follows reports whether the node itself says that it is a standby of master. The master's

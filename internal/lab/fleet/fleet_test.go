@@ -292,3 +292,24 @@ func TestNode_GetFailsOnErrorStatus(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestFindMaster_NamesTheNodesThatDontAnswer(t *testing.T) {
+	f := newTestFleet(t, Options{}, "") // the fake has no /status
+	if err := f.Start(t.Context(), nil); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	isSecond := false
+	err := waitFor(ctx, "a master", func() error {
+		if isSecond {
+			cancel()
+		}
+		isSecond = true
+		_, _, err := f.findMaster(ctx, nil)
+		return err
+	})
+	if !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "ask "+f.Master().Name+" for /status: status 404") {
+		t.Errorf("got %v", err)
+	}
+}
