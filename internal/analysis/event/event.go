@@ -10,7 +10,7 @@ import (
 )
 
 // Event is one message being analysed. Its strings point into the same buffer as Full,
-// so retaining one of them retains the whole text.
+// or into a buffer that its decoder reuses, so copy those that must outlive the event.
 type Event struct {
 	Kind     byte      // first byte of the message: '1' for log lines
 	AgentID  string    // "000" for this node
@@ -19,6 +19,8 @@ type Event struct {
 
 	Full string // the text as received
 	Log  string // the text after the syslog header: input of decoders and rules
+
+	deferred TextSource // if not nil, Full and Log are empty until BuildText is called
 
 	Stamp    string // time stamp of the header, "" if none
 	Hostname string // agent's name; for local events the host in the header, or else this machine's name
@@ -38,6 +40,8 @@ type Event struct {
 	Decoder *Decoder // nil if no decoder matched
 	Static  Fields
 	Dynamic []DynamicField // all other decoded fields, in the order they were decoded
+
+	Windows WindowsValues // nil unless the event is from the Windows event channel
 
 	FirstSeen bool // set by a built-in decoder: the event is new, for rules with <if_fts>
 
@@ -89,6 +93,25 @@ func (e *Event) NoteGaveUp(name string) {
 // DynamicField is a decoded field whose name the decoder chooses.
 type DynamicField struct {
 	Name, Value string
+}
+
+// Limits of an event's dynamic fields. A decoder drops further fields, and sets CutFields.
+const (
+	MaxFields     = 10000
+	MaxFieldBytes = 1 << 20 // all names and values together
+)
+
+// FieldBudget counts the bytes of one event's dynamic fields.
+type FieldBudget int
+
+// Add adds a dynamic field to e, unless that would exceed MaxFields or MaxFieldBytes.
+func (b *FieldBudget) Add(e *Event, name, value string) {
+	size := *b + FieldBudget(len(name)+len(value))
+	if size > MaxFieldBytes || len(e.Dynamic) >= MaxFields {
+		e.Cut |= CutFields
+		return
+	}
+	*b, e.Dynamic = size, append(e.Dynamic, DynamicField{name, value})
 }
 
 // Field identifies a static field: a decoded field with a fixed slot in every event.

@@ -45,6 +45,9 @@ func (d *Document) AtEnd() bool { return d.parser.Peek() == 0 }
 // cJSON, it reads that as a NUL character, which ends the string.
 func (d *Document) HasBadEscape() bool { return d.parser.badEscape }
 
+// HasCutString reports whether Parse has truncated a string at an escaped NUL character.
+func (d *Document) HasCutString() bool { return d.parser.cutString }
+
 // bytesPerValue is the assumed average length of a value in a dense text.
 const bytesPerValue = 7
 

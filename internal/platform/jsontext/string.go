@@ -1,6 +1,8 @@
 package jsontext
 
 import (
+	"encoding/binary"
+	"math/bits"
 	"slices"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -102,6 +104,33 @@ func (s *Scanner[T]) failInString() {
 // escape, an unpaired surrogate or an unescaped quote and returns the text from there
 // on, so that the caller can apply its own rule. If it decodes everything, rest is empty.
 func Unescape[T Text](dst []byte, raw T) (out []byte, rest T) { return unescape(dst, raw, false) }
+
+// UnescapeShort appends text to dst with its two-character escapes decoded. It stops at a
+// quote, a control character or any other escape, and returns the text from there on. It is
+// several times faster than Unescape, because it copies eight bytes at a time.
+func UnescapeShort(dst []byte, text string) (out []byte, rest string) {
+	read, written := 0, len(dst)
+	dst = slices.Grow(dst, len(text))[:written+len(text)]
+	for read+8 < len(text) {
+		w := load(text[read : read+8])
+		binary.LittleEndian.PutUint64(dst[written:], w)
+		hits := markSpecial(w) &^ w & highs
+		if hits == 0 {
+			read, written = read+8, written+8
+			continue
+		}
+		n := bits.TrailingZeros64(hits) / 8
+		read, written = read+n, written+n
+		c := unescaped[text[read+1]]
+		if text[read] != '\\' || c == 0 {
+			return dst[:written], text[read:]
+		}
+		dst[written] = c
+		read, written = read+2, written+1
+	}
+	tailRead, tailWritten := unescapeSimple(dst[written:], text[read:])
+	return dst[:written+tailWritten], text[read+tailRead:]
+}
 
 // unescaped maps the letter of a two-character escape to its character.
 var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}

@@ -1,6 +1,9 @@
 package replay
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+)
 
 // An exception is a deliberate difference from Wazuh. Before comparing, the test replaces
 // the text in the field wazuh with the text in ours. It fails if a listed part of the
@@ -41,4 +44,33 @@ var exceptions = []exception{
 	},
 	{"upgrade-other-id", "sent", `"agents":[3],`, "", "an agent may report only about itself"},
 	{"upgrade-parameters-text", "sent", "", "", "an agent may send only its report, not the commands of the API"},
+
+	{"win-cdata", "archives.log", onlyMessage, withData("x&lt;y"), "Wazuh drops all fields of an event with a CDATA section"},
+	{"win-cdata", "archives.json", inString(onlyMessage), inString(withData("x&lt;y")), "the same in full_log"},
+	{"win-cdata", "archives.json", onlyMessage, withData("x&lt;y"), "the same in data"},
+	{"win-data-long", "archives.json", onlyMessage, withData(longText), "Wazuh drops all fields of an event with a text above 20 KB"},
+	{"win-data-long", "archives.json", inString(onlyMessage), inString(withData(longText)), "the same in full_log"},
+	{"win-data-very-many", "archives.json", numbered(248, 249) + "}", numbered(248, 300) + "}", "Wazuh drops the fields after the 256th"},
+}
+
+// onlyMessage is what Wazuh leaves of a Windows event whose XML it can't read.
+const onlyMessage = `{"win":{"system":{"message":"\"m\""}}}`
+
+var longText = strings.Repeat("y", 30000)
+
+// withData returns the whole of that event, given its only value.
+func withData(value string) string {
+	return `{"win":{"system":{"providerName":"P","eventID":"1","level":"4","keywords":"0x0","channel":"C","severityValue":"INFORMATION",` +
+		`"message":"\"m\""},"eventdata":{"a":"` + value + `"}}}`
+}
+
+func inString(text string) string { return strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) }
+
+// numbered returns the members "n1":"1","n2":"2" and so on, without the one for end.
+func numbered(first, end int) string {
+	var members []string
+	for i := first; i < end; i++ {
+		members = append(members, fmt.Sprintf(`"n%d":"%d"`, i, i))
+	}
+	return strings.Join(members, ",")
 }

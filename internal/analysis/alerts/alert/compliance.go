@@ -29,6 +29,7 @@ func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck b
 	var few [16]event.DynamicField
 	standards := appendStandards(few[:0], e.Dynamic)
 	if isRootcheck {
+		e.BuildText()
 		standards = appendBenchmarks(standards, e.Full)
 	}
 	for _, group := range groups {

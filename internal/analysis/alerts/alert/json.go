@@ -49,6 +49,7 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 		dst = appendEarlier(dst, v)
 	}
 	if form == Archive || !hasRule || !v.Rule.NoFullLog {
+		e.BuildText()
 		dst = appendMember(dst, `,"full_log":`, e.Full)
 	}
 	if e.IsFIM() {

@@ -27,6 +27,7 @@ var titledLines = [...]struct {
 // caller must insert that number at index gap of the returned slice. gap is -1 if the
 // custom format doesn't need it.
 func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labels *Labels) (_ []byte, gap int) {
+	e.BuildText()
 	t := r.rule(v.Rule)
 	if r.custom != nil {
 		return r.appendCustom(dst, e, v, t)
@@ -84,6 +85,7 @@ func appendFieldLines(dst []byte, fields []event.DynamicField) []byte {
 
 // AppendArchive appends e's line of archives.log.
 func (r *Renderer) AppendArchive(dst []byte, e *event.Event) []byte {
+	e.BuildText()
 	dst = append(dst, r.moment(e.Received).text...)
 	dst = append(appendSource(dst, e), ' ')
 	return append(append(dst, e.Full...), '\n')

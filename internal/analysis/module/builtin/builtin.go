@@ -49,7 +49,7 @@ func (s *Set) Worker() module.Decoder {
 		'9': rootcheck.New(s.o.Env),
 		'd': syscollector.New(s.o.Env),
 		'e': ciscat.New(s.o.Env, s.o.Settings.Options.DecoderOrderSize),
-		'f': winevent.New(s.o.Settings.Options.DecoderOrderSize),
+		'f': winevent.New(),
 		'p': sca.New(s.o.Env),
 		'u': upgrade.New(s.o.Env),
 	}

@@ -59,35 +59,34 @@ var categories = []struct {
 
 var changes = []string{"Success removed", "Success added", "Failure removed", "Failure added"}
 
-// addNames adds readable names for the event's numeric codes: its severity, and the
-// category and changes of an audit policy.
-func (w *win) addNames() {
-	if w.level.ok && w.keywords.ok {
-		w.system.add("severityValue", severity(number(w.level.text), w.keywords.text))
-		if i := number(w.category.text) - firstCategory; w.subcategory.ok && 0 <= i && i < len(categories) {
-			w.eventData.add("category", categories[i].name)
-			if name, ok := nth(categories[i].subcategories, number(w.subcategory.text)-firstSubcategory-i*subcategoryStep); ok {
-				w.eventData.add("subcategory", name)
-			}
+// addPolicyNames adds readable names for the category and the changes of an audit policy.
+func (w *win) addPolicyNames() {
+	if i := number(w.category) - firstCategory; w.level.ok && w.keywords.ok && w.subcategory != "" && 0 <= i && i < len(categories) {
+		w.add("category", categories[i].name)
+		if name, ok := nth(categories[i].subcategories, number(w.subcategory)-firstSubcategory-i*subcategoryStep); ok {
+			w.add("subcategory", name)
 		}
 	}
+	if w.changes == "" {
+		return
+	}
 	var names []string
-	for _, id := range strings.SplitN(w.changes.text, ",", len(changes)) {
+	for _, id := range strings.SplitN(w.changes, ",", len(changes)) {
 		if name, ok := nth(changes, number(id)-firstChange); ok {
 			names = append(names, name)
 		}
 	}
 	if len(names) > 0 {
-		w.eventData.add("auditPolicyChanges", strings.Join(names, ", "))
+		w.add("auditPolicyChanges", strings.Join(names, ", "))
 	}
 }
 
 func severity(level int, keywords string) string {
-	bits, _ := strconv.ParseUint(strings.TrimPrefix(strings.TrimSpace(keywords), "0x"), 16, 64)
-	name, ok := nth(levels, level-1)
-	switch {
-	case ok:
+	if name, ok := nth(levels, level-1); ok {
 		return name
+	}
+	bits, _ := strconv.ParseUint(strings.TrimPrefix(strings.TrimSpace(keywords), "0x"), 16, 64)
+	switch {
 	case level == 0 && bits&auditFailure != 0:
 		return "AUDIT_FAILURE"
 	case level == 0 && bits&auditSuccess != 0:
@@ -99,7 +98,10 @@ func severity(level int, keywords string) string {
 // number returns the number at the start of a text such as "4" or "%%8274", or 0.
 func number(text string) int {
 	text = strings.TrimLeft(text, " %")
-	digits := len(text) - len(strings.TrimLeft(text, "0123456789"))
+	digits := 0
+	for digits < len(text) && '0' <= text[digits] && text[digits] <= '9' {
+		digits++
+	}
 	if digits == 0 {
 		return 0
 	}

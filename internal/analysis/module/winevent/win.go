@@ -1,20 +1,29 @@
 package winevent
 
 import (
-	"strings"
-
-	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/analysis/event"
+	"testudo/internal/platform/fold"
 	"testudo/internal/platform/jsontext"
 )
 
-// win builds the JSON object "win" from the XML of one event.
+// win builds the fields below "win." from the XML of one event, and on demand their JSON
+// object. A name may occur twice; rules and alerts then see the first.
 type win struct {
-	system, eventData object
-	other             object // texts of all other blocks, such as UserData
-	otherName         string
-	unnamed           []string // texts of <Data> without attributes
+	event   *event.Event
+	xml     *document
+	budget  event.FieldBudget
+	prefix  string // of the fields that are being added
+	names   buffer
+	unnamed buffer // texts of <Data> without attributes, joined by commas
+	json    buffer // empty until Text is called
 
-	level, keywords, category, subcategory, changes optional
+	// The fields of the three objects in "win". The last has the texts of all other blocks,
+	// such as UserData.
+	system, eventData, other []event.DynamicField
+	otherName                string
+
+	level, keywords                optional
+	category, subcategory, changes string
 }
 
 // optional is a text that may be missing.
@@ -23,135 +32,190 @@ type optional struct {
 	ok   bool
 }
 
-func (w *win) reset() {
-	*w = win{system: w.system[:0], eventData: w.eventData[:0], other: w.other[:0]}
-}
+const (
+	systemPrefix = "win.system."
+	dataPrefix   = "win.eventdata."
+)
 
-// read reads the blocks of an <Event>.
-func (w *win) read(event *rulexml.Element) {
-	for _, block := range event.Children {
-		for _, e := range block.Children {
-			switch block.Name {
-			case "System":
-				w.readSystem(e)
-			case "EventData":
-				w.readData(e)
-			default:
-				w.readOther(e)
-			}
-		}
+// read adds the fields of an <Event> to e, and the message unless that is "".
+func (w *win) read(e *event.Event, xml *document, message string) {
+	*w = win{event: e, xml: xml, prefix: systemPrefix, names: w.names[:0], unnamed: w.unnamed[:0], json: w.json[:0]}
+	systemAt := len(e.Dynamic)
+	xml.inBlocks("System", w.readSystem)
+	if w.level.ok && w.keywords.ok {
+		w.add("severityValue", severity(number(w.level.text), w.keywords.text))
 	}
-	w.addNames()
+	if message != "" {
+		w.add("message", message)
+	}
+
+	dataAt := len(e.Dynamic)
+	w.prefix = dataPrefix
+	xml.inBlocks("EventData", w.readData)
+	w.addPolicyNames()
 	if len(w.unnamed) > 0 {
-		w.eventData.add("data", strings.Join(w.unnamed, ", "))
+		w.add("data", w.unnamed.since(len(", ")))
 	}
+
+	otherAt := len(e.Dynamic)
+	w.readOthers()
+	w.system, w.eventData, w.other = e.Dynamic[systemAt:dataAt], e.Dynamic[dataAt:otherAt], e.Dynamic[otherAt:]
 }
 
-// systemAttributes maps the attributes of each element in <System> to the names of their
-// JSON members.
-var systemAttributes = map[string]map[string]string{
-	"Provider":    {"Name": "providerName", "Guid": "providerGuid", "EventSourceName": "eventSourceName"},
-	"TimeCreated": {"SystemTime": "systemTime"},
-	"Execution":   {"ProcessID": "processID", "ThreadID": "threadID"},
-}
-
-func (w *win) readSystem(e *rulexml.Element) {
-	if names := systemAttributes[e.Name]; names != nil && len(e.Attrs) > 0 {
-		for _, a := range e.Attrs {
-			if name := names[a.Name]; name != "" {
-				w.system.add(name, a.Value)
-			}
-		}
+// add adds a field to the current object.
+func (w *win) add(name, value string) {
+	if len(w.names) > event.MaxFieldBytes {
+		w.event.Cut |= event.CutFields
 		return
 	}
-	switch e.Name {
+	w.budget.Add(w.event, w.join(w.prefix, name), value)
+}
+
+// join returns prefix and name, the latter with a small first letter.
+func (w *win) join(prefix, name string) string {
+	start := len(w.names)
+	names := append(append(w.names, prefix...), name...)
+	if first := start + len(prefix); first < len(names) {
+		names[first] = fold.Lower[names[first]]
+	}
+	w.names = names
+	return names.since(start)
+}
+
+func (w *win) readSystem(e *element) {
+	switch e.name {
+	case "Provider", "TimeCreated", "Execution":
+		if attributes := w.xml.attributesOf(e); len(attributes) > 0 {
+			for _, a := range attributes {
+				if name := systemAttribute(e.name, a.name); name != "" {
+					w.add(name, a.value)
+				}
+			}
+			return
+		}
 	case "Correlation", "Security":
 		return
 	case "Level":
-		w.level = optional{e.Text, true}
+		w.level = optional{e.text, true}
 	case "Keywords":
-		w.keywords = optional{e.Text, true}
-	case "Channel":
-	default:
-		if e.Text == "" {
-			return
-		}
+		w.keywords = optional{e.text, true}
 	}
-	w.system.add(lowerFirst(e.Name), e.Text)
+	if e.text != "" || e.name == "Level" || e.name == "Keywords" || e.name == "Channel" {
+		w.add(e.name, e.text)
+	}
 }
 
-func (w *win) readData(e *rulexml.Element) {
-	text, ok := textOf(e)
+// systemAttribute returns the name of the field for an attribute in <System>, or "".
+func systemAttribute(element, name string) string {
 	switch {
-	case !ok:
-		return
-	case e.Name != "Data":
-		w.eventData.add(lowerFirst(e.Name), text)
-		return
-	case len(e.Attrs) == 0:
-		w.unnamed = append(w.unnamed, text)
+	case element == "Provider" && name == "Name":
+		return "providerName"
+	case element == "Provider" && name == "Guid":
+		return "providerGuid"
+	case element == "Provider" && name == "EventSourceName",
+		element == "TimeCreated" && name == "SystemTime",
+		element == "Execution" && (name == "ProcessID" || name == "ThreadID"):
+		return name
 	}
-	for _, a := range e.Attrs {
-		if a.Name == "Name" {
-			w.addNamed(lowerFirst(a.Value), text)
+	return ""
+}
+
+func (w *win) readData(e *element) {
+	text := trimmed(e.text)
+	switch {
+	case text == "":
+		return
+	case e.name != "Data":
+		w.add(e.name, text)
+		return
+	case e.from == e.to:
+		w.unnamed = append(append(w.unnamed, ", "...), text...)
+	}
+	for _, a := range w.xml.attributesOf(e) {
+		if a.name == "Name" {
+			w.addNamed(a.value, text)
 			return
 		}
-		if len(w.eventData) < maxEventData { // like Wazuh, also add the text under the value of each attribute that precedes Name
-			w.eventData.add(lowerFirst(a.Value), text)
-		}
+		w.add(a.value, text) // like Wazuh, also add the text under the value of each attribute that precedes Name
 	}
 }
 
 func (w *win) addNamed(name, text string) {
 	switch name {
-	case "categoryId":
-		w.category = optional{text, true}
-	case "subcategoryId":
-		w.subcategory = optional{text, true}
-	case "auditPolicyChanges":
-		w.changes, name = optional{text, true}, "auditPolicyChangesId"
+	case "CategoryId", "categoryId":
+		w.category = text
+	case "SubcategoryId", "subcategoryId":
+		w.subcategory = text
+	case "AuditPolicyChanges", "auditPolicyChanges":
+		w.changes, name = text, "auditPolicyChangesId"
 	}
-	w.eventData.add(name, text)
+	w.add(name, text)
 }
 
-// maxEventData limits the size of win.eventdata in bytes. An element's text is stored once
-// for each of its attributes, so a small event could otherwise become huge.
-const maxEventData = 256 << 10
-
-func (w *win) readOther(e *rulexml.Element) {
-	w.otherName = lowerFirst(e.Name)
-	for _, child := range e.Children {
-		if text, ok := textOf(child); ok {
-			w.other.add(lowerFirst(child.Name), text)
+// readOthers reads the blocks other than System and EventData. The texts of their
+// grandchildren go into one object, which is named after their last child.
+func (w *win) readOthers() {
+	visit := func(child func(int32, *element)) {
+		for i, block := range w.xml.children(0) {
+			if block.name != "System" && block.name != "EventData" {
+				for j, e := range w.xml.children(i) {
+					child(j, e)
+				}
+			}
 		}
 	}
+	if visit(func(_ int32, e *element) { w.otherName = e.name }); w.otherName == "" {
+		return
+	}
+	start := len(w.names)
+	w.otherName = w.join("win.", w.otherName)[len("win."):]
+	w.names = append(w.names, '.')
+	w.prefix = w.names.since(start)
+	visit(func(i int32, _ *element) {
+		for _, e := range w.xml.children(i) {
+			if text := trimmed(e.text); text != "" {
+				w.add(e.name, text)
+			}
+		}
+	})
 }
 
-// textOf returns an element's text without trailing white space; the first character is
-// never trimmed. It returns false for "", "-" and "(NULL)", which Windows uses for a
-// missing value.
-func textOf(e *rulexml.Element) (string, bool) {
-	if e.Text == "" || e.Text == "-" || e.Text == "(NULL)" {
-		return "", false
+// trimmed returns a text without trailing blanks; the first character is never trimmed. It
+// returns "" for "-" and "(NULL)", which Windows uses for a missing value.
+func trimmed(text string) string {
+	if text == "-" || text == "(NULL)" {
+		return ""
 	}
-	return e.Text[:1+len(strings.TrimRight(e.Text[1:], " \t\n\v\f\r"))], true
+	for len(text) > 1 && text[len(text)-1] == ' ' {
+		text = text[:len(text)-1]
+	}
+	return text
 }
 
-func lowerFirst(name string) string {
-	if name == "" || name[0] < 'A' || name[0] > 'Z' {
-		return name
+// Text implements event.TextSource. It returns the JSON object "win".
+func (w *win) Text() string {
+	if len(w.json) == 0 {
+		dst := appendObject(append(w.json, `{"win":{"system":`...), w.system, systemPrefix)
+		if len(w.eventData) > 0 {
+			dst = appendObject(append(dst, `,"eventdata":`...), w.eventData, dataPrefix)
+		}
+		if w.otherName != "" {
+			dst = appendObject(append(jsontext.AppendRaw(append(dst, ','), w.otherName), ':'), w.other, w.prefix)
+		}
+		dst = append(dst, "}}"...)
+		w.json = dst
 	}
-	return string(name[0]-'A'+'a') + name[1:]
+	return w.json.since(0)
 }
 
-func (w *win) appendTo(dst []byte) []byte {
-	dst = append(append(append(dst, `{"win":{"system":{`...), w.system...), '}')
-	if len(w.eventData) > 0 {
-		dst = append(append(append(dst, `,"eventdata":{`...), w.eventData...), '}')
+// appendObject appends fields as a JSON object, without the prefix of their names.
+func appendObject(dst []byte, fields []event.DynamicField, prefix string) []byte {
+	dst = append(dst, '{')
+	for i, f := range fields {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = jsontext.AppendRaw(append(jsontext.AppendRaw(dst, f.Name[len(prefix):]), ':'), f.Value)
 	}
-	if w.otherName != "" {
-		dst = append(jsontext.AppendRaw(append(dst, ','), w.otherName), ":{"...)
-		dst = append(append(dst, w.other...), '}')
-	}
-	return append(dst, "}}"...)
+	return append(dst, '}')
 }

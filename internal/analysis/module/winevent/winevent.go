@@ -1,6 +1,8 @@
 // Package winevent decodes events of the Windows event channel. It converts their XML to
-// the JSON object "win", whose members become the fields that rules use
-// (docs/reference/modules.md#windows-events).
+// the fields below "win.", which rules use (docs/reference/modules.md#windows-events).
+//
+// Decoding a usual event allocates nothing. Its strings point into the agent's message, or
+// into buffers that the next event overwrites.
 package winevent
 
 import (
@@ -8,91 +10,117 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unsafe"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
-	"testudo/internal/analysis/rules/decoder"
-	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
 )
 
 // Decoder implements module.Decoder.
 type Decoder struct {
-	info   event.Decoder
-	doc    cjson.Document
-	fields *decoder.JSONFields
-	win    win
-	buffer []byte
+	info    event.Decoder
+	doc     cjson.Document
+	message message
+	xml     document
+	win     win
+	values  values
+	buffer  buffer
 }
 
-// New returns a Decoder that stores at most maxFields fields in an event.
-func New(maxFields int) *Decoder {
-	return &Decoder{info: event.Decoder{Name: "windows_eventchannel", Type: module.Type}, fields: decoder.NewJSONFields(maxFields)}
+// message holds the two parts of an agent's message.
+type message struct {
+	// xml keeps the escapes of JSON, as cJSON prints them. Wazuh parses that form, and rules
+	// rely on the doubled backslashes in paths.
+	xml string
+
+	text    string // the rendered message
+	field   string // the value of win.system.message: text in quotes; "" if there is none
+	hasText bool
 }
 
-// Decode parses {"Message":TEXT,"Event":XML} and replaces the event's log with the JSON
-// object "win". If the XML is unreadable, the event still goes to the rules, but only with
-// TEXT.
+// New returns a Decoder.
+func New() *Decoder {
+	return &Decoder{info: event.Decoder{Name: "windows_eventchannel", Type: module.Type}}
+}
+
+// Decode parses {"Message":TEXT,"Event":XML}. It replaces the event's log with the JSON
+// object "win", but defers building it; see [event.Event.BuildText]. If the XML is
+// unreadable, the event still goes to the rules, but only with TEXT.
 func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err error) {
-	root, _ := d.doc.Parse(e.Log)
-	xml := root.Get("Event")
-	if !xml.Exists() {
+	if !d.splitUsual(e.Log) && !d.splitAny(e) {
 		return false, errors.New(`expected JSON with a member "Event"`)
 	}
-	// Like Wazuh, parse the XML without decoding its JSON escapes. Rules rely on the
-	// doubled backslashes in paths.
-	d.buffer = xml.Append(d.buffer[:0])
-	roots, err := rulexml.ParseText(string(d.buffer))
-	if err != nil {
+	if err = d.xml.parse(d.message.xml); err != nil {
 		err = fmt.Errorf("the event's XML is unreadable: %w", err)
 	}
-	d.win.reset()
-	if len(roots) > 0 {
-		d.win.read(roots[0])
-	}
-	if len(d.win.eventData) >= maxEventData {
-		e.Cut |= event.CutFields
-	}
-	if message := root.Get("Message"); message.Exists() {
-		d.win.system.add("message", messageText(message))
-	}
-	d.buffer = d.win.appendTo(d.buffer[:0])
-	e.Decoder, e.Full = &d.info, string(d.buffer)
-	e.Log = e.Full
-	d.fields.Read(e)
+	d.win.read(e, &d.xml, d.message.field)
+	d.values.reset(&d.xml, &d.message)
+	e.Decoder, e.Windows = &d.info, &d.values
+	e.DeferText(&d.win)
 	return true, err
 }
 
-// unescape resolves the escapes of JSON, except \u.
-var unescape = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\b`, "\b", `\f`, "\f", `\n`, "\n", `\r`, "\r", `\t`, "\t")
-
-// messageText returns the value of win.system.message, which includes the quotes.
-func messageText(message cjson.Value) string {
-	if text := message.Text(); message.IsString() && !needsUnicodeEscape(text) {
-		return `"` + text + `"` // fast path: the same result as below, several times faster
+// splitUsual is the fast path of splitAny, for a message exactly as agents write it. It
+// returns false for any other.
+func (d *Decoder) splitUsual(log string) bool {
+	d.message = message{}
+	rest, ok := strings.CutPrefix(log, `{"Message":"`)
+	if ok {
+		d.buffer, rest = jsontext.UnescapeShort(append(d.buffer[:0], '"'), rest)
+		d.buffer = append(d.buffer, '"')
+		field := d.buffer.since(0)
+		d.message = message{field: field, text: field[1 : len(field)-1], hasText: true}
+		rest, ok = strings.CutPrefix(rest, `","Event":"`)
+	} else {
+		rest, ok = strings.CutPrefix(log, `{"Event":"`)
 	}
-	return unescape.Replace(string(message.Append(nil)))
-}
-
-// needsUnicodeEscape reports whether text has a control character that JSON writes as \u.
-func needsUnicodeEscape(text string) bool {
-	for i := range len(text) {
-		if c := text[i]; c < ' ' && (c < '\b' || c == '\v' || c > '\r') {
-			return true
+	for n := 0; ok; n += 2 {
+		n += jsontext.PlainPrefix(rest[n:])
+		if n+1 >= len(rest) {
+			return false
+		}
+		if rest[n] != '\\' {
+			d.message.xml = rest[:n]
+			return rest[n:n+2] == `"}`
+		}
+		switch rest[n+1] {
+		case '\\', '"', 'r', 'n', 't', 'b', 'f':
+		default:
+			return false
 		}
 	}
 	return false
 }
 
-// object holds the members of a JSON object, separated by commas.
-type object []byte
-
-// add appends a member. A name may occur twice; rules and alerts then see the first.
-func (o *object) add(name, value string) {
-	b := *o
-	if len(b) > 0 {
-		b = append(b, ',')
+// splitAny fills d.message from the event's log. It returns false if that is no JSON object
+// with a member "Event".
+func (d *Decoder) splitAny(e *event.Event) bool {
+	root, _ := d.doc.Parse(e.Log)
+	xml, text := root.Get("Event"), root.Get("Message")
+	d.buffer = xml.Append(d.buffer[:0])
+	d.message = message{xml: d.buffer.since(0), text: text.Text(), hasText: text.IsString()}
+	if text.Exists() {
+		d.message.field = messageField(text)
 	}
-	*o = jsontext.AppendRaw(append(jsontext.AppendRaw(b, name), ':'), value)
+	if xml.Exists() && d.doc.HasCutString() {
+		e.Cut |= event.CutValue
+	}
+	return xml.Exists()
+}
+
+// unescape resolves the escapes of JSON, except \u.
+var unescape = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\b`, "\b", `\f`, "\f", `\n`, "\n", `\r`, "\r", `\t`, "\t")
+
+// messageField returns the value of win.system.message, which includes the quotes.
+func messageField(message cjson.Value) string { return unescape.Replace(string(message.Append(nil))) }
+
+// buffer holds strings that are built for one event.
+type buffer []byte
+
+// since returns the bytes from start on without copying them. The string is valid until the
+// buffer is emptied.
+func (b buffer) since(start int) string {
+	return unsafe.String(unsafe.SliceData(b[start:]), len(b)-start) //nolint:gosec // bytes are only appended until the next event
 }

@@ -154,6 +154,7 @@ func (a *Alert) renderShortened(limit int) []byte {
 		}
 		return strings.ToValidUTF8(text[:limit], "")
 	}
+	a.Event.BuildText()
 	e, v := *a.Event, *a.Verdict
 	e.Full, v.Description, v.Previous, v.Earlier = shorten(e.Full), shorten(v.Description), shorten(v.Previous), nil
 	for field := range event.FieldCount {

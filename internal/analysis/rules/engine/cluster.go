@@ -18,6 +18,7 @@ func (w *Worker) shares(c *rule.Counts) bool {
 // share sends the current event to the Correlator through Options.Share.
 func (w *Worker) share() {
 	k := &w.counter
+	w.event.BuildText()
 	k.sighting.Event = w.event
 	k.record = k.sighting.appendTo(k.record[:0])
 	k.sighting, k.isSighted = sighting{Counts: k.sighting.Counts[:0]}, false

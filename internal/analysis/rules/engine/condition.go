@@ -29,14 +29,16 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 	case rule.DecodedAs:
 		return e.Decoder != nil && e.Decoder.Name == c.Text
 	case rule.Compiled:
+		e.BuildText()
 		return c.Check(e)
 	case rule.LongerThan:
-		return len(e.Log) >= c.Size
+		return len(w.log()) >= c.Size
 	case rule.AtTime:
 		return c.Hours.Has(e.Received)
 	case rule.OnWeekday:
 		return c.Days.Has(e.Received.Weekday())
 	case rule.Diff:
+		e.BuildText()
 		return w.differs(r)
 	case rule.FirstSeen:
 		return w.firstSeen()
@@ -78,6 +80,7 @@ func (w *Worker) fits(r *rule.Rule, c *rule.Condition, text string) bool {
 func (w *Worker) search(r *rule.Rule, p *match.Pattern, text string) bool {
 	end, ok := p.End(text)
 	if end == match.GaveUp {
+		w.event.BuildText() // the report gives its length
 		w.event.NoteGaveUp("rule " + strconv.Itoa(r.ID))
 	}
 	return ok

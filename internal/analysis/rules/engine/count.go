@@ -123,7 +123,7 @@ func (w *Worker) remember(r *rule.Rule) {
 	k.own, k.global, k.values = k.own[:0], k.global[:0], k.values[:0]
 	for _, by := range r.CountedBy {
 		c := by.Counts
-		if c.Pattern != nil && !w.search(c.Rule, c.Pattern, w.event.Log) || w.forCluster && !w.rules.frequencies[c.Rule.Index].overCluster {
+		if c.Pattern != nil && !w.search(c.Rule, c.Pattern, w.log()) || w.forCluster && !w.rules.frequencies[c.Rule.Index].overCluster {
 			continue
 		}
 		p, ok := w.place(c)
@@ -143,6 +143,7 @@ func (w *Worker) remember(r *rule.Rule) {
 	if len(k.own)+len(k.global) == 0 {
 		return
 	}
+	w.event.BuildText()
 	e := frequency.Event{Time: w.now, Text: strings.Clone(w.event.Full), Mark: new(atomic.Int32), Sender: senderHash(w.event.AgentID)}
 	e.Mark.Store(int32(w.mark))
 	if len(k.global) > 0 {

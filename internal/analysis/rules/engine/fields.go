@@ -77,7 +77,7 @@ func (t *texts) lacks(s rule.Subject) bool {
 func (w *Worker) literals(s rule.Subject) *match.Set {
 	if s == rule.Log {
 		if !w.scanned {
-			w.scan(w.event.Log)
+			w.scan(w.log())
 		}
 		return &w.found
 	}
@@ -111,7 +111,7 @@ func (w *Worker) text(s rule.Subject) (string, bool) {
 	}
 	switch s {
 	case rule.Log:
-		return e.Log, true
+		return w.log(), true
 	case rule.Program:
 		return e.Program, e.HasProgram
 	case rule.Hostname:
@@ -129,6 +129,12 @@ func (w *Worker) text(s rule.Subject) (string, bool) {
 		return "", false
 	}
 	return e.Dynamic[w.texts.dynamic[s-rule.FirstDynamic].at].Value, true
+}
+
+// log returns the event's log, which a module's decoder may build only now.
+func (w *Worker) log() string {
+	w.event.BuildText()
+	return w.event.Log
 }
 
 func (w *Worker) user(first, second event.Field) (string, bool) {

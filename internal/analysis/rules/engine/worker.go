@@ -103,7 +103,9 @@ func (w *Worker) accumulate(e *event.Event) {
 // literals only on demand, because the rules for modules' messages mostly test fields, not
 // the log.
 func (w *Worker) Evaluate(e *event.Event) event.Verdict {
-	w.scanned = false
+	if w.scanned = false; w.recorder != nil {
+		e.BuildText() // an explanation shows it
+	}
 	return w.evaluate(e)
 }
 
