@@ -56,7 +56,7 @@ func runRuleTests(ctx context.Context, source *ruleset.Source, a *config.Analysi
 	report := &testReport{rules: rules, Errors: []ruletest.Mistake{}, Cases: []ruletest.Result{}}
 	for _, p := range problems {
 		if !p.Warning || p.Unreadable {
-			report.Errors = append(report.Errors, ruletest.Mistake{File: p.File, Line: p.Line, Text: p.Text})
+			report.Errors = append(report.Errors, ruletest.Mistake{File: p.File, Line: p.Line, Text: p.Message()})
 		}
 	}
 	if errors.Is(err, ruleset.ErrRefused) {

@@ -89,7 +89,7 @@ func (n *Node) vitals() survey.Vitals {
 		state := n.analysis.analyser.Ruleset()
 		v.Ruleset = &survey.Ruleset{Rules: state.Rules, Loaded: state.Loaded}
 		if p := state.Fault; p != nil {
-			v.Ruleset.Fault = &survey.Fault{Line: p.Line, Reason: p.Text}
+			v.Ruleset.Fault = &survey.Fault{Line: p.Line, Reason: p.Message()}
 			if p.File != "" {
 				v.Ruleset.Fault.Path = ruleset.HomePath(n.cfg.Home, p.File)
 			}

@@ -21,7 +21,7 @@ const agentConf = "agent.conf"
 func AgentConf(content []byte) error {
 	roots, problem := rulexml.ParseStrict(content)
 	if problem != nil {
-		return lineError(problem.Line, problem.Text)
+		return problemError(problem, problem.Text)
 	}
 	if at := bytes.IndexByte(content, 0); at >= 0 && (len(roots) == 0 || at < bytes.LastIndexByte(content, '\n')) {
 		return lineError(textfile.LineAt(string(content), at), "the line has a NUL byte")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -52,17 +53,26 @@ func (c *Checker) checkSyntax(change *integrity.Change) error {
 	if problem == nil {
 		return nil
 	}
-	if c.cfg.Runs(config.AnalysisService) {
-		_, err := rulexml.Parse(change.Path, change.Content)
-		ours, refused := errors.AsType[*rulexml.Problem](err)
-		if !refused {
-			return nil
-		}
-		if ours.Line != problem.Line { // if both parsers blame the same line, keep ParseStrict's shorter message
-			problem = ours
-		}
+	_, err := rulexml.Parse(change.Path, change.Content)
+	ours, refused := errors.AsType[*rulexml.Problem](err)
+	switch {
+	case refused && strings.Contains(ours.Text, problem.Text): // both parsers agree, so keep ParseStrict's shorter text
+		return problemError(ours, problem.Text)
+	case !c.cfg.Runs(config.AnalysisService):
+		return problemError(problem, problem.Text)
+	case refused:
+		return problemError(ours, ours.Text)
 	}
-	return lineError(problem.Line, problem.Text)
+	return nil
+}
+
+// problemError returns an error with the line and the advice of p, and the given text. The
+// advice isn't quoted: it is printable, and its backslashes are to be typed as shown.
+func problemError(p *rulexml.Problem, text string) error {
+	if p.Advice == "" {
+		return lineError(p.Line, text)
+	}
+	return fmt.Errorf("%w. %s", lineError(p.Line, text), strings.TrimSuffix(p.Advice, "."))
 }
 
 // compilation caches the last result of checkRuleset. The master rechecks a broken file
@@ -136,7 +146,7 @@ func errorOf(p *ruleset.Problem, all []*ruleset.Problem) error {
 			reasons = append(reasons, other.Text)
 		}
 	}
-	return lineError(p.Line, strings.Join(reasons, " "))
+	return problemError(p, strings.Join(reasons, " "))
 }
 
 // asSent returns files with the content that the workers would have: the new content

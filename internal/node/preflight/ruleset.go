@@ -44,7 +44,7 @@ func (c *check) ruleset() {
 		if !filepath.IsAbs(file) {
 			file = filepath.Join(c.cfg.Home, file)
 		}
-		c.problems = append(c.problems, config.Problem{Severity: severity, File: file, Line: p.Line, Path: "ruleset", Text: p.Text})
+		c.problems = append(c.problems, config.Problem{Severity: severity, File: file, Line: p.Line, Path: "ruleset", Text: p.Message()})
 	}
 	if err != nil && len(problems) == 0 {
 		c.add(config.SeverityError, "ruleset", "", err.Error())

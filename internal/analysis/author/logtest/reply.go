@@ -62,6 +62,10 @@ func (d *data) problems(problems []*ruleset.Problem) {
 			d.fail("%s", p.Text)
 		}
 	}
+	refusal := slices.IndexFunc(problems, func(p *ruleset.Problem) bool { return !p.Warning && p.Advice != "" })
+	if d.Explanation == nil && refusal >= 0 { // a message of its own, so that Wazuh's stay word for word
+		d.info("%s", problems[refusal].Error())
+	}
 }
 
 // unknownTechniques warns about a rule's MITRE entries that aren't in the database.

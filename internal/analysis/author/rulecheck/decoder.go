@@ -67,6 +67,7 @@ func (c *checker) checkDecoders() {
 	var tops []*decoder
 	for _, d := range c.decoders {
 		c.checkPatterns(d.definition)
+		c.checkNested(d.definition)
 		if d.regex != nil {
 			c.checkCaptures(d)
 		}

@@ -17,6 +17,17 @@ func (c *checker) checkElements(d *definition) {
 	c.checkJoined(d)
 	c.checkGroups(d)
 	c.checkAgents(d)
+	c.checkNested(d)
+}
+
+// checkNested reports tags inside a text, as in <match>a<b>c</b></match>.
+func (c *checker) checkNested(d *definition) {
+	for _, e := range d.Children {
+		if len(e.Children) > 0 && !e.Is("mitre") {
+			c.report(misreadValue, d.at(e.Children[0]), "<%s> inside <%s> is read as an element, so only the text after it counts: %.60q.", e.Children[len(e.Children)-1].Name, e.Name, e.Text).
+				advise(`Move the element out of <%s>; in a regex, write \< for <.`, e.Name)
+		}
+	}
 }
 
 // checkValues reports values that the rule loader interprets differently from what the

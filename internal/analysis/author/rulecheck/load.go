@@ -1,6 +1,7 @@
 package rulecheck
 
 import (
+	"cmp"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/rulexml"
 )
 
 // load compiles the ruleset and turns the compiler's errors and warnings into findings.
@@ -84,43 +86,27 @@ func (c *checker) reportRefusal(problems []*ruleset.Problem) {
 	for i, p := range problems {
 		texts[i] = p.Text
 	}
-	f := c.report(loadError, at, "%s", strings.Join(texts, " ")).advise("Correct this first: nodes refuse the whole ruleset.")
+	f := c.report(loadError, at, "%s", strings.Join(texts, " ")).advise("%s", cmp.Or(problems[0].Advice, "Correct this first: nodes refuse the whole ruleset."))
 	f.Fatal = true
-	switch d := c.definitionAt(at); {
-	case d == nil:
-	case unknownDecoder:
+	if d := c.definitionAt(at); d != nil && unknownDecoder {
 		c.explainUnknownDecoder(f, d, value)
-	case code == "5107" || code == "1452" || code == "1450":
-		explainSyntax(f, d)
-	case strings.HasSuffix(f.Text, "is static."):
-		element := strings.NewReplacer("srcuser", "user", "dstuser", "user").Replace(strings.ToLower(value))
-		f.advise("Write <%s> in place of <field name=%q>.", element, value)
 	}
 }
 
+// explainUnknownDecoder adds what the loader can't know: the decoders of later files and drafts.
 func (c *checker) explainUnknownDecoder(f *Finding, user *definition, name string) {
 	switch d := first(c.decoders, func(d *decoder) bool { return d.name == name && d.definition != user }); {
 	case d == nil:
-		f.advise("No file defines this decoder. Correct the name; if the decoder is a draft, name its file too.")
+		names := make([]string, len(c.decoders))
+		for i, other := range c.decoders {
+			names[i] = other.name
+		}
+		names = slices.DeleteFunc(names, func(other string) bool { return other == user.name })
+		f.advise("No file defines this decoder. %s", rulexml.Suggest(name, names, "Correct the name; if the decoder is a draft, name its file too."))
 	case d.parent != "":
 		f.advise("Decoder %s is a child and can't have children. Use its parent %s.", name, d.parent)
 	default:
 		f.advise("Decoder %s is defined at %s, which loads later. %s", name, d.place(), loadAfter(user, d.definition))
-	}
-}
-
-// explainSyntax finds the pattern that doesn't compile and adds its line and the reason
-// to f.
-func explainSyntax(f *Finding, d *definition) {
-	for _, p := range d.patterns() {
-		if _, err := match.Compile(p.language, p.text); err != nil {
-			f.Place = p.at
-			f.advise("Correct the pattern (%s): %v.", p.language, err)
-			if _, err := match.Compile(match.PCRE2, p.text); err == nil {
-				f.Advice += ` If it is a PCRE2 pattern, add type="pcre2".`
-			}
-			return
-		}
 	}
 }
 
@@ -157,18 +143,17 @@ func (c *checker) reportWarning(p *ruleset.Problem) {
 				advise("Files load in the order of their names: give this file a name that sorts after the one with the root rules.")
 		}
 	case code == "7616":
-		c.report(unknownList, at, "The rule is skipped: list %s isn't loaded.", value).
-			advise("The file must exist, and <ruleset> in ossec.conf needs <list>%s</list>.", value)
+		c.report(unknownList, at, "The rule is skipped: list %s isn't loaded.", value).advise("%s", p.Advice)
 	case code == "7605":
-		c.report(noEffect, at, "%s", p.Text).advise("Remove <%s>. For other parents, write a rule with a new id.", value)
+		c.report(noEffect, at, "%s", p.Text).advise("%s", p.Advice)
 	case code == "7613":
 		if !c.inRefusedFile(`"` + value + `"`) {
-			c.report(noEffect, at, "%s", p.Text).advise(`Correct the id, load this file after the one with the rule, or remove overwrite="yes".`)
+			c.report(noEffect, at, "%s", p.Text).advise("%s", p.Advice)
 		}
-	case strings.HasSuffix(p.Text, "will be ignored.") && strings.HasPrefix(code, "76"):
-		c.report(skippedRule, at, "%s", p.Text).advise("Correct the value. Ids and levels are numbers, written on one line. <if_sid> takes several ids with commas, <if_matched_sid> only one.")
+	case strings.HasSuffix(p.Text, "will be ignored.") && strings.HasPrefix(code, "76"), code == "5107", code == "1450", code == "1452":
+		c.report(skippedRule, at, "%s", p.Text).advise("%s", p.Advice)
 	default:
-		c.report(loadWarning, at, "%s", p.Text).advise("The file loads, but correct this.")
+		c.report(loadWarning, at, "%s", p.Text).advise("%s", cmp.Or(p.Advice, "The file loads, but correct this."))
 	}
 }
 

@@ -60,7 +60,7 @@ func (c *checker) addRoot(f *file, root *rulexml.Element) {
 }
 
 var (
-	comment   = regexp.MustCompile(`(?s)\\<|<!.*?(?:-->|!>)`) // an escaped `\<` doesn't start a comment
+	comment   = regexp.MustCompile(`(?s)\\<|\(\?<|<!.*?(?:-->|!>)`) // neither an escaped `\<` nor a look-behind starts a comment
 	silencing = regexp.MustCompile(`testudo:ignore ((?:[a-z]+[-, ]*)+)`)
 )
 

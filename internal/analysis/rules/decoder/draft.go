@@ -2,6 +2,8 @@ package decoder
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -9,9 +11,13 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 )
 
-// maxText is the maximum length in bytes of a pattern or name, after repeated elements
-// have been concatenated.
-const maxText = 1023
+// wazuhText is the length in bytes beyond which Wazuh drops a pattern or name, after repeated
+// elements have been concatenated.
+const wazuhText = 1023
+
+// elementNames lists the elements of a decoder.
+var elementNames = []string{"parent", "program_name", "prematch", "regex", "order", "fts", "ftscomment", "accumulate",
+	"use_own_name", "plugin_decoder", "json_null_field", "json_array_structure", "type"}
 
 // draft collects the elements of one <decoder> while it is being parsed.
 type draft struct {
@@ -31,7 +37,6 @@ type draft struct {
 	kind       string
 	json       jsonOptions
 	ownName    bool
-	incomplete bool // a pattern or name was longer than maxText and has been cleared
 	accumulate bool // the decoder has <accumulate>
 }
 
@@ -48,16 +53,12 @@ type expression struct {
 	from     offset
 }
 
-// add appends the text of another element to w. If the result would exceed maxText, it
-// reports the problem and clears w.
-func (d *draft) add(w *joinedText, text string) {
-	if len(w.text)+len(text) > maxText {
-		d.Fault("(1104): Maximum string size reached for: %s.", text)
-		*w = joinedText{}
-		d.incomplete = true
-		return
+// add appends the text of another element to w.
+func (d *draft) add(w *joinedText, e *rulexml.Element) {
+	if len(w.text)+len(e.Text) > wazuhText {
+		d.Differs("<%s> has more than %d bytes, so a 4.7.5 node drops it from the decoder; for such nodes, shorten it or split the decoder.", e.Name, wazuhText)
 	}
-	w.text += text
+	w.text += e.Text
 	w.present = true
 }
 
@@ -66,10 +67,10 @@ func (d *draft) element(e *rulexml.Element) error {
 	name := strings.ToLower(e.Name)
 	switch name {
 	case "parent":
-		d.add(&d.parent, e.Text)
+		d.add(&d.parent, e)
 	case "program_name":
 		d.program.language = d.language(e, match.OSMatch)
-		d.add(&d.program.joinedText, e.Text)
+		d.add(&d.program.joinedText, e)
 	case "prematch":
 		return d.expression(&d.prematch, name, e)
 	case "regex":
@@ -79,7 +80,7 @@ func (d *draft) element(e *rulexml.Element) error {
 	case "fts":
 		return d.setFTS(e.Text)
 	case "ftscomment":
-		d.add(&d.ftsComment, e.Text)
+		d.add(&d.ftsComment, e)
 	case "accumulate":
 		d.accumulate = true
 	case "use_own_name":
@@ -94,7 +95,7 @@ func (d *draft) element(e *rulexml.Element) error {
 		if e.Name == "type" {
 			return d.setType(e.Text)
 		}
-		return d.Refuse(fmt.Sprintf("Invalid element '%s' for decoder 'decoder'", e.Name))
+		return d.Advise("%s", rulexml.OneOf(e.Name, elementNames...)).Refuse(fmt.Sprintf("Invalid element '%s' for decoder 'decoder'", e.Name))
 	}
 	return nil
 }
@@ -103,21 +104,29 @@ func (d *draft) element(e *rulexml.Element) error {
 func (d *draft) expression(x *expression, name string, e *rulexml.Element) error {
 	from, known := offsetOf(e)
 	if !known {
-		note := d.Warn
+		r := d.badOffset(e)
+		note := r.Warn
 		if x == &d.prematch {
-			note = d.Fault
+			note = r.Fault
 		}
 		note("(7601): Invalid value for attribute 'offset' in '%s' option (decoder `%s`). Default value will be used.", name, d.name)
 	}
 	if from != wholeLog {
 		if x.present {
-			return d.Refuse(fmt.Sprintf("(2109): Duplicated offsets for same regex: '%s'.", d.name), d.misconfigured())
+			return d.Advise("The <%s> elements of a decoder are joined into one pattern, and only the first can have an offset. For a second pattern, add a decoder.", name).
+				Refuse(fmt.Sprintf("(2109): Duplicated offsets for same regex: '%s'.", d.name), d.misconfigured())
 		}
 		x.from = from
 	}
 	x.language = d.language(e, match.OSRegex)
-	d.add(&x.joinedText, e.Text)
+	d.add(&x.joinedText, e)
 	return nil
+}
+
+// badOffset returns a reporter with advice on the unknown offset of e.
+func (d *draft) badOffset(e *rulexml.Element) *rulexml.Reporter {
+	word, _ := e.Attr("offset")
+	return d.Advise("The offset %.40q is unknown. %s", word, rulexml.OneOf(word, offsetNames[afterParent:]...))
 }
 
 // offsetOf parses the offset attribute. It returns known == false for an invalid value.
@@ -146,7 +155,7 @@ func (d *draft) language(e *rulexml.Element, normal match.Language) match.Langua
 	}
 	language, known := match.ParseLanguage(word)
 	if !known || language == match.OSMatch && normal != match.OSMatch {
-		d.Warn("(7601): Invalid value for attribute 'type' in '%s' option (decoder `%s`). Default value will be used.", strings.ToLower(e.Name), d.name)
+		d.Advise(`Write type="osregex" or type="pcre2".`).Warn("(7601): Invalid value for attribute 'type' in '%s' option (decoder `%s`). Default value will be used.", strings.ToLower(e.Name), d.name)
 		return normal
 	}
 	return language
@@ -155,13 +164,14 @@ func (d *draft) language(e *rulexml.Element, normal match.Language) match.Langua
 func (d *draft) setPlugin(e *rulexml.Element) error {
 	run, known := plugins[e.Text]
 	if !known && d.plugin == nil {
-		return d.Refuse(fmt.Sprintf("(2110): Invalid decoder argument for %s: '%s'.", e.Name, e.Text))
+		return d.Advise("%s", rulexml.OneOf(e.Text, slices.Collect(maps.Keys(plugins))...)).
+			Refuse(fmt.Sprintf("(2110): Invalid decoder argument for %s: '%s'.", e.Name, e.Text))
 	}
 	if known {
 		d.plugin, d.pluginName = run, e.Text
 	}
 	if d.from, known = offsetOf(e); !known {
-		return d.Refuse(d.misconfigured())
+		return d.badOffset(e).Refuse(d.misconfigured())
 	}
 	return nil
 }
@@ -174,7 +184,7 @@ var types = map[string]bool{
 
 func (d *draft) setType(text string) error {
 	if !types[text] {
-		return d.Refuse(fmt.Sprintf("Invalid decoder type '%s'.", text))
+		return d.Advise("%s", rulexml.OneOf(text, slices.Collect(maps.Keys(types))...)).Refuse(fmt.Sprintf("Invalid decoder type '%s'.", text))
 	}
 	d.kind = text
 	return nil
@@ -195,9 +205,9 @@ func (d *draft) checkOption(text, element, first, second string) {
 	switch {
 	case strings.EqualFold(text, first) || strings.EqualFold(text, second):
 	case element == "json_null_field" && strings.EqualFold(text, "empty"):
-		d.Warn("(7603): Deprecated value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
+		d.Advise("Write %s or %s.", first, second).Warn("(7603): Deprecated value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
 	default:
-		d.Warn("(7602): Invalid value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
+		d.Advise("Write %s or %s.", first, second).Warn("(7602): Invalid value '%s' in '%s' option (decoder `%s`). Default value will be used.", text, element, d.name)
 	}
 }
 

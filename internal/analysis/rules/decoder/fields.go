@@ -2,6 +2,7 @@ package decoder
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,13 +18,14 @@ var ftsFields = map[string]event.Field{
 // setOrder parses <order>, which names the field for each capture group of the regex.
 func (d *draft) setOrder(text string) error {
 	if strings.Count(text, ",") >= d.options.MaxFields {
-		return d.Refuse("Order has too many fields.")
+		return d.Advise("The limit is %d. Remove names, or raise analysisd.decoder_order_size.", d.options.MaxFields).Refuse("Order has too many fields.")
 	}
 	d.order = nil
 	for item := range strings.SplitSeq(text, ",") {
 		name := firstWord(item)
 		if name == "" {
-			return d.Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the order of decoder '%s'", item, d.name))
+			return d.Advise("A name is empty. Remove the extra comma, or add the name.").
+				Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the order of decoder '%s'", item, d.name))
 		}
 		if name == "user" {
 			name = "dstuser"
@@ -81,7 +83,8 @@ func (d *draft) setFTS(text string) error {
 func (d *draft) wrongFTS(item string) error {
 	blanks := len(item) - len(strings.TrimLeft(item, " "))
 	item = item[:blanks+len(firstWord(item))]
-	return d.Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the fts decoder '%s'", item, d.name))
+	return d.Advise("<fts> takes name, location, %s, and the fields that <order> names before its first static field.", strings.Join(slices.Sorted(maps.Keys(ftsFields)), ", ")).
+		Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the fts decoder '%s'", item, d.name))
 }
 
 // leadingDynamic searches <order> for the dynamic field with the given name, ignoring

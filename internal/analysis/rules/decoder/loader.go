@@ -1,6 +1,7 @@
 package decoder
 
 import (
+	"errors"
 	"fmt"
 
 	"testudo/internal/analysis/pattern/match"
@@ -59,6 +60,7 @@ func (l *Loader) Problems() rulexml.Problems { return l.problems }
 type file struct {
 	*Loader
 	rulexml.Reporter
+	current *rulexml.Element // the <decoder> being read
 }
 
 // Read adds the decoders in a file. It returns false if the file is rejected, after
@@ -74,7 +76,7 @@ func (l *Loader) Read(name string, text []byte) bool {
 		case name == LocalFile:
 			return true
 		case len(text) == 0:
-			_ = f.RefuseWithOwnText("the decoder file is empty")
+			_ = f.RefuseWithOwnText("the decoder file is empty; add a <decoder>, or delete the file")
 		default:
 			_ = f.Refuse("(1231): Invalid NULL element in the configuration.")
 			_ = f.RefuseWithOwnText("The file has no element, only blank lines, comments or text; add a <decoder>, or delete the file")
@@ -82,7 +84,7 @@ func (l *Loader) Read(name string, text []byte) bool {
 		return false
 	}
 	for _, root := range roots {
-		if f.decoder(root) != nil {
+		if err := f.decoder(root); err != nil && !errors.Is(err, rulexml.ErrSkipped) {
 			return false
 		}
 	}
@@ -111,12 +113,16 @@ func (l *Loader) Set() *Set {
 
 // decoder parses one <decoder> and inserts it into the tree.
 func (f *file) decoder(e *rulexml.Element) error {
-	f.Line = e.Line
+	f.Line, f.current = e.Line, e
 	if !e.Is("decoder") || !hasDecoderAttributes(e.Attrs) {
-		return f.Refuse(fmt.Sprintf("(1230): Invalid element in the configuration: '%s'.", e.Name))
+		advice := `A decoder file holds only <decoder name="NAME"> elements, without other attributes and with nothing around them.`
+		if e.Is("group") || e.Is("rule") {
+			advice += " Rules belong in a rule file, such as one in etc/rules."
+		}
+		return f.Advise("%s", advice).Refuse(fmt.Sprintf("(1230): Invalid element in the configuration: '%s'.", e.Name))
 	}
 	if len(e.Children) == 0 {
-		return f.Refuse("(1231): Invalid NULL element in the configuration.")
+		return f.Advise("The decoder is empty. Add <prematch>, <program_name> or <parent>.").Refuse("(1231): Invalid NULL element in the configuration.")
 	}
 	d := &draft{file: f, name: e.Attrs[0].Value}
 	f.set.names[d.name] = true
@@ -128,7 +134,7 @@ func (f *file) decoder(e *rulexml.Element) error {
 	}
 	f.Line = e.Line
 	n, err := d.node()
-	if err != nil || d.incomplete { // skip a decoder with an overlong element; Wazuh would load its other elements
+	if err != nil {
 		return err
 	}
 	return f.insert(n, d.parent.present)

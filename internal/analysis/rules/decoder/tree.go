@@ -3,6 +3,7 @@ package decoder
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -48,22 +49,23 @@ func (d *draft) node() (*node, error) {
 	}
 	var err error
 	if d.prematch.present {
-		if n.prematch, err = d.compile(d.prematch); err != nil {
+		if n.prematch, err = d.compile("prematch", d.prematch); err != nil {
 			return nil, err
 		}
 	}
 	if d.program.present {
 		if n.program, err = match.Compile(d.program.language, d.program.text); err != nil {
-			return nil, d.wrongPattern(d.program.text)
+			return nil, d.wrongPattern("program_name", d.program, err)
 		}
 	}
 	if d.regex.present {
-		if n.reader.regex, err = d.compile(d.regex); err != nil {
+		if n.reader.regex, err = d.compile("regex", d.regex); err != nil {
 			return nil, err
 		}
 	}
 	if d.plugin != nil && (d.regex.present || d.order != nil) {
-		return nil, d.Refuse(fmt.Sprintf("(2111): Additional data to plugin decoder: '%s'.", d.name))
+		return nil, d.At(d.current, "regex", "order").Advise("A decoder has either <plugin_decoder>, or <regex> and <order>. Move one of them into another decoder.").
+			Refuse(fmt.Sprintf("(2111): Additional data to plugin decoder: '%s'.", d.name))
 	}
 	return n, nil
 }
@@ -71,9 +73,12 @@ func (d *draft) node() (*node, error) {
 func (d *draft) checkElements() error {
 	switch {
 	case !d.prematch.present && !d.parent.present && !d.program.present:
-		return d.Refuse(fmt.Sprintf("(2108): No 'prematch' found in decoder: '%s'.", d.name), d.misconfigured())
-	case !d.regex.present && (d.fts != nil || d.order != nil), d.regex.present && d.order == nil:
-		return d.Refuse(d.misconfigured())
+		return d.Advise("Add <prematch>, <program_name> or <parent> to select the decoder's logs.").
+			Refuse(fmt.Sprintf("(2108): No 'prematch' found in decoder: '%s'.", d.name), d.misconfigured())
+	case !d.regex.present && (d.fts != nil || d.order != nil):
+		return d.At(d.current, "order", "fts").Advise("<order> and <fts> need a <regex> in the same decoder; <prematch> captures nothing.").Refuse(d.misconfigured())
+	case d.regex.present && d.order == nil:
+		return d.At(d.current, "regex").Advise("<regex> needs an <order> with a field name for each group. To only select logs, use <prematch>.").Refuse(d.misconfigured())
 	}
 	return nil
 }
@@ -82,52 +87,64 @@ func (d *draft) checkOffsets() error {
 	hasParent := d.parent.present
 	if d.regex.from == afterPrematch && !hasParent {
 		d.regex.from = afterParent // in a top-level decoder, both offsets select the same text
-	} else if err := d.checkOffset(d.regex.from); err != nil {
+	} else if err := d.checkOffset("regex", d.regex.from); err != nil {
 		return err
 	}
 	switch {
 	case d.prematch.from == afterParent && !hasParent:
-		return d.wrongOffset("after_parent")
+		return d.wrongOffset("prematch", afterParent, "<parent>")
 	case d.prematch.from == afterPrematch, d.prematch.from == afterRegex:
-		return d.Refuse(d.misconfigured())
+		return d.At(d.current, "prematch").Advise(`The only offset of <prematch> is "after_parent".`).Refuse(d.misconfigured())
 	}
 	if d.from == afterRegex {
 		return nil // valid for a plugin, although the JSON plugin then extracts nothing
 	}
-	return d.checkOffset(d.from)
+	return d.checkOffset("plugin_decoder", d.from)
 }
 
 // checkOffset checks the offset of a regex or plugin.
-func (d *draft) checkOffset(from offset) error {
+func (d *draft) checkOffset(element string, from offset) error {
 	switch {
 	case from == afterParent && !d.parent.present:
-		return d.wrongOffset("after_parent")
+		return d.wrongOffset(element, from, "<parent>")
 	case from == afterPrematch && !d.prematch.present:
-		return d.wrongOffset("after_prematch")
+		return d.wrongOffset(element, from, "<prematch>")
 	case from == afterRegex && (!d.parent.present || !d.regex.present):
-		return d.wrongOffset("after_regex")
+		return d.wrongOffset(element, from, "<parent>")
 	}
 	return nil
 }
 
-func (d *draft) wrongOffset(word string) error {
-	return d.Refuse(fmt.Sprintf("(2120): Invalid offset value: '%s'", word), d.misconfigured())
+// wrongOffset refuses the offset of an element because the decoder lacks the element "needed".
+func (d *draft) wrongOffset(element string, from offset, needed string) error {
+	advice := "This offset needs a %s in the same decoder. Add it, or remove the offset."
+	if from == afterPrematch && d.parent.present {
+		advice += ` To continue after the parent's, write offset="after_parent".`
+	}
+	return d.At(d.current, element).Advise(advice, needed).Refuse(fmt.Sprintf("(2120): Invalid offset value: '%s'", offsetNames[from]), d.misconfigured())
 }
 
-func (d *draft) wrongPattern(text string) error {
-	return d.Refuse(fmt.Sprintf("(1452): Syntax error on regex: '%s'", text), d.misconfigured())
+// wrongPattern reports the pattern of an element that doesn't compile. Wazuh drops a long
+// pattern unread and loads the file, so such a pattern only skips its decoder.
+func (d *draft) wrongPattern(element string, x expression, err error) error {
+	r := d.At(d.current, element).Advise("%s", rulexml.PatternAdvice(x.language, x.text, err))
+	message := fmt.Sprintf("(1452): Syntax error on regex: '%s'", x.text)
+	if len(x.text) > wazuhText {
+		return r.Skip("decoder", message)
+	}
+	return r.Refuse(message, d.misconfigured())
 }
 
 // compile compiles a pattern, or takes it from the cache. It registers the fixed
 // strings that the pattern requires with Options.Literal.
-func (d *draft) compile(x expression) (*pattern, error) {
+func (d *draft) compile(element string, x expression) (*pattern, error) {
 	key := regexKey{x.language, x.text}
 	if p := d.regexes[key]; p != nil {
 		return p, nil
 	}
 	compiled, err := match.Compile(x.language, x.text)
 	if err != nil {
-		return nil, d.wrongPattern(x.text)
+		return nil, d.wrongPattern(element, x, err)
 	}
 	p := &pattern{Pattern: compiled}
 	if d.options.Literal != nil {
@@ -163,9 +180,22 @@ func (f *file) insert(n *node, isChild bool) error {
 		}
 	}
 	if !found {
-		return f.Refuse(fmt.Sprintf("(2101): Parent decoder name invalid: '%s'.", n.info.Parent), cannotAdd)
+		return f.At(f.current, "parent").Advise("%s", f.parentAdvice(n.info.Parent)).Refuse(fmt.Sprintf("(2101): Parent decoder name invalid: '%s'.", n.info.Parent), cannotAdd)
 	}
 	return nil
+}
+
+// parentAdvice explains why no top-level decoder has the name in a <parent>.
+func (f *file) parentAdvice(parent string) string {
+	tops := slices.Concat(f.set.named, f.set.unnamed)
+	names := make([]string, len(tops))
+	for i, top := range tops {
+		if slices.ContainsFunc(top.children, func(child *node) bool { return child.name == parent }) {
+			return fmt.Sprintf("Decoder %s is a child and can't have children. Use its parent %s.", parent, top.name)
+		}
+		names[i] = top.name
+	}
+	return strings.TrimSpace("The parent must stand above this decoder, or in a file whose name sorts earlier. " + rulexml.Suggest(parent, names, ""))
 }
 
 // cannotAdd is the last message that Wazuh logs for a decoder it can't add to the tree.
@@ -181,21 +211,21 @@ func (f *file) chain(siblings []*node, n *node) error {
 		}
 		switch {
 		case n.prematch != nil:
-			return f.refuseChain("(2102): Duplicated decoder with prematch: '%s'.", n)
+			return f.refuseChain("(2102): Duplicated decoder with prematch: '%s'.", n, "Of the children with one name, only the first can have <prematch>. Remove it, or rename this decoder.")
 		case n.info.FTS != nil:
-			return f.refuseChain("(2103): Duplicated decoder with fts set: '%s'.", n)
+			return f.refuseChain("(2103): Duplicated decoder with fts set: '%s'.", n, "Of the children with one name, only the first can have <fts>. Move it there.")
 		case s.reader.empty() || n.reader.empty():
-			return f.refuseChain("(2104): Invalid duplicated decoder: '%s'.", n)
+			return f.refuseChain("(2104): Invalid duplicated decoder: '%s'.", n, "Children with one name each need a <regex> or <plugin_decoder>. Add it, or rename this decoder.")
 		}
 		s.chained = true
 		continues = continues || s.prematch != nil || s.reader.regex != nil
 	}
 	if n.reader.regex != nil && n.reader.offset == afterRegex && !continues {
-		return f.refuseChain("(2120): Invalid offset value: '%s'", n)
+		return f.refuseChain("(2120): Invalid offset value: '%s'", n, `offset="after_regex" needs an earlier child with the same name. Use "after_parent" in the first one.`)
 	}
 	return nil
 }
 
-func (f *file) refuseChain(format string, n *node) error {
-	return f.Refuse(fmt.Sprintf(format, n.name), "(2105): Error loading decoder options.", cannotAdd)
+func (f *file) refuseChain(format string, n *node, advice string) error {
+	return f.Advise("%s", advice).Refuse(fmt.Sprintf(format, n.name), "(2105): Error loading decoder options.", cannotAdd)
 }

@@ -3,6 +3,7 @@ package list
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -35,18 +36,19 @@ func Read(file string, data []byte) (*List, rulexml.Problems) {
 	if strings.Count(text, "\n") != strings.Count(saved, "\n") {
 		warn(1, "Lines of the list end in CR, so a 4.7.5 node misses the keys that follow; save it with LF or CRLF.")
 	}
-	warnOfLines(text, warn)
-	return Parse(text), problems
+	l := Parse(text)
+	l.warnOfLines(text, warn)
+	return l, problems
 }
 
 // warnOfLines issues one warning for each kind of suspicious line, at its first
 // occurrence.
-func warnOfLines(text string, warn func(line int, text string)) {
+func (l *List) warnOfLines(text string, warn func(line int, text string)) {
 	var doubts []string
 	first, count, number := map[string]int{}, map[string]int{}, 0
 	for line := range strings.SplitSeq(text, "\n") {
 		number++
-		if d := doubt(line); d != "" {
+		if d := l.doubt(line); d != "" {
 			if count[d]++; count[d] == 1 {
 				doubts, first[d] = append(doubts, d), number
 			}
@@ -61,8 +63,11 @@ func warnOfLines(text string, warn func(line int, text string)) {
 	}
 }
 
+// keyWithColon matches a line that starts with an IPv6 or MAC address, a URL or a Windows path.
+var keyWithColon = regexp.MustCompile(`^(?i:(?:[\da-f]{1,4}:)*[\da-f]{0,4}::|(?:[\da-f]{1,4}:){5}|(?:https?|ftp)://|[a-z]:\\)`)
+
 // doubt returns a warning about a suspicious line, or "" if the line looks right.
-func doubt(line string) string {
+func (l *List) doubt(line string) string {
 	if trimmed := strings.TrimSpace(line); trimmed == "" || trimmed[0] == '#' {
 		return ""
 	}
@@ -72,6 +77,8 @@ func doubt(line string) string {
 		return trimmed != "" && trimmed != text && !strings.Contains(line, `"`+text+`"`)
 	}
 	switch {
+	case len(line) > maxLine:
+		return fmt.Sprintf("The line is longer than %d bytes, and the rest counts as another line; shorten it.", maxLine)
 	case !ok:
 		return "The line is left out, because it lacks a colon or a closing quote; write KEY: or KEY:VALUE."
 	case !utf8.ValidString(line):
@@ -80,6 +87,10 @@ func doubt(line string) string {
 		return "The key has a no-break or zero-width space; retype it unless the logs have it too."
 	case padded(key) || padded(value):
 		return "Blanks around the key or value count as part of it; remove them, or put it in quotes."
+	case line[0] != '"' && strings.ContainsAny(value, `:/\`) && keyWithColon.MatchString(line):
+		return `The key ends at the first colon; put an IPv6 or MAC address, a URL or a Windows path in double quotes, as in "2001:db8::1":VALUE.`
+	case l.values[key] != value:
+		return "The line is left out, because an earlier line gives its key another value; remove one of them."
 	}
 	return ""
 }

@@ -13,11 +13,11 @@ func (f *file) attributes(d *draft, position int, attrs []rulexml.Attr) error {
 	d.id, d.level, d.timeframe, d.accuracy = -1, -1, f.options.Timeframe, 1
 	for _, a := range attrs {
 		if text := d.attribute(f, strings.ToLower(a.Name), a); text != "" {
-			return f.Refuse(text, "Invalid attribute for rule.")
+			return f.Advise("%s", attributeAdvice(a)).Refuse(text, "Invalid attribute for rule.")
 		}
 	}
 	if d.id < 0 || d.level < 0 {
-		return f.Refuse(fmt.Sprintf("No rule id or level specified for rule '%d'.", position))
+		return f.Advise(ruleForm).Refuse(fmt.Sprintf("No rule id or level specified for rule '%d'.", position))
 	}
 	d.rank = d.level
 	if d.level == 0 {
@@ -72,7 +72,7 @@ func (d *draft) attribute(f *file, name string, a rulexml.Attr) string {
 		return setFromDigits(4, &d.accuracy, a.Value, invalid("accuracy", ""))
 	case "noalert":
 		if a.Value != "0" && a.Value != "1" {
-			f.Warn("Invalid value for attribute 'noalert'")
+			f.Advise(`It is ignored; write noalert="1" or noalert="0".`).Warn("Invalid value for attribute 'noalert'")
 			return ""
 		}
 		d.noAlert = a.Value == "1"

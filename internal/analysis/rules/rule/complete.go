@@ -10,13 +10,23 @@ import (
 	"testudo/internal/analysis/pattern/match"
 )
 
+// maxShown is the maximum length in bytes of a text that each alert of the rule repeats.
+const maxShown = 64 << 10
+
 // complete checks a rule whose elements have been read and compiles its patterns.
 func (f *file) complete(d *draft) error {
 	if d.description == nil {
-		return f.Refuse(noDescription(d.id))
+		return f.Advise("Add <description>TEXT</description> to the rule.").Refuse(fmt.Sprintf("No such description at rule '%d'.", d.id))
+	}
+	for i, text := range [...]*string{d.description, &d.groups, d.info, d.cve} {
+		if text != nil && len(*text) > maxShown {
+			name := [...]string{"description", "group", "info", "cve"}[i]
+			return f.At(f.current, name).RefuseWithOwnText(fmt.Sprintf("<%s> of rule %d is longer than %d KiB; shorten it.", name, d.id, maxShown>>10))
+		}
 	}
 	if !d.context && (d.frequency > 0 || d.global || len(d.same)+len(d.different) > 0) {
-		return f.Refuse(fmt.Sprintf("Invalid use of frequency/context options. Missing if_matched on rule '%d'.", d.id))
+		return f.Advise("A rule that counts events needs <if_matched_sid> or <if_matched_group>; <if_sid> alone counts nothing.").
+			Refuse(fmt.Sprintf("Invalid use of frequency/context options. Missing if_matched on rule '%d'.", d.id))
 	}
 	if d.category == "" {
 		d.category = "syslog"
@@ -26,8 +36,6 @@ func (f *file) complete(d *draft) error {
 	}
 	return f.patternConditions(d)
 }
-
-func noDescription(id int) string { return fmt.Sprintf("No such description at rule '%d'.", id) }
 
 // inferParents gives parents to a frequency rule that has neither <if_sid> nor
 // <if_group>: the rules whose events it counts become its parents.
@@ -58,7 +66,7 @@ func (f *file) patternConditions(d *draft) error {
 				if tag == "protocol" {
 					tag = *t.text // for <protocol>, Wazuh's message names the pattern instead of the tag
 				}
-				return f.Refuse(syntaxError(tag, d.id))
+				return f.badJoinedPattern(element.name, t.language, *t.text, err, syntaxError(tag, d.id))
 			}
 		}
 		d.conditions = append(d.conditions, c)
@@ -66,15 +74,25 @@ func (f *file) patternConditions(d *draft) error {
 	var err error
 	if d.matchedGroup != nil {
 		if d.group, err = f.compile(match.OSMatch, *d.matchedGroup); err != nil {
-			return f.Refuse(compileError(*d.matchedGroup))
+			return f.badJoinedPattern("if_matched_group", match.OSMatch, *d.matchedGroup, err, compileError(*d.matchedGroup))
 		}
 	}
 	if d.matchedRegex != nil {
 		if d.regex, err = f.compile(match.OSRegex, *d.matchedRegex); err != nil {
-			return f.Refuse(compileError(*d.matchedRegex))
+			return f.badJoinedPattern("if_matched_regex", match.OSRegex, *d.matchedRegex, err, compileError(*d.matchedRegex))
 		}
 	}
 	return nil
+}
+
+// badJoinedPattern reports the pattern of an element that doesn't compile, with Wazuh's message.
+// Wazuh drops a long pattern unread and loads the file, so such a pattern only skips its rule.
+func (f *file) badJoinedPattern(element string, language match.Language, pattern string, err error, message string) error {
+	r := f.badPattern(language, pattern, err).At(f.current, element)
+	if len(pattern) > wazuhText {
+		return r.Skip("rule", message)
+	}
+	return r.Refuse(message)
 }
 
 // compileError returns Wazuh's message for an invalid pattern in if_matched_* or

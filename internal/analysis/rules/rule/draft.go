@@ -21,7 +21,6 @@ type draft struct {
 	groups      string
 	description *string
 	info, cve   *string
-	incomplete  bool // a condition's text was too long, so the rule is skipped
 	category    string
 
 	texts      [len(textElements)]patternText

@@ -2,6 +2,7 @@ package rule
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,10 +11,18 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 )
 
-// maxText is the maximum length in bytes of an element's text. When the texts of repeated
-// elements are concatenated, the check follows Wazuh: the earlier text and the new text may
-// each have maxText+1 bytes, and their sum isn't limited.
-const maxText = 2047
+// wazuhText is the length in bytes beyond which Wazuh drops the text of an element. When the
+// texts of repeated elements are concatenated, the earlier text and the new text may each have
+// wazuhText+1 bytes, and their sum isn't limited.
+const wazuhText = 2047
+
+// The elements of a rule besides textElements and comparisons, by the method that reads them.
+var (
+	conditionElements = []string{"decoded_as", "field", "srcip", "dstip", "time", "weekday", "compiled_rule", "list", "check_diff", "if_fts"}
+	relationElements  = []string{"if_sid", "if_level", "if_group", "if_matched_sid", "if_matched_group", "if_matched_regex",
+		"global_frequency", "same_agent", "not_same_agent", "same_field", "different_field", "not_same_field"}
+	descriptionElements = []string{"description", "group", "cve", "info", "mitre", "category", "options", "ignore", "check_if_ignored"}
+)
 
 // textElements lists the elements that hold a pattern, in the order in which Wazuh
 // compiles them.
@@ -62,7 +71,7 @@ func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err er
 		e := elements[i]
 		f.Line = e.Line
 		if e.Is("mitre") && len(e.Children) == 0 {
-			f.Warn("Empty Mitre information for rule '%d'", d.id)
+			f.Advise(mitreForm).Warn("Empty Mitre information for rule '%d'", d.id)
 			continue
 		}
 		if use, err = f.element(d, e); err != nil {
@@ -70,7 +79,8 @@ func (f *file) elements(d *draft, elements []*rulexml.Element) (use bool, err er
 		}
 	}
 	if d.ifSID != nil && !isIDList(strings.TrimSuffix(*d.ifSID, "\n")) {
-		f.Warn("(7618): Invalid 'if_sid' value: '%s'. Rule '%d' will be ignored.", *d.ifSID, d.id)
+		f.At(f.current, "if_sid").Advise("Write the ids on one line, with commas between them.").
+			Warn("(7618): Invalid 'if_sid' value: '%s'. Rule '%d' will be ignored.", *d.ifSID, d.id)
 		use = false
 	}
 	return use, nil
@@ -95,11 +105,10 @@ func (f *file) element(d *draft, e *rulexml.Element) (use bool, err error) {
 		d.compare(c)
 		return true, nil
 	}
-	switch name {
-	case "decoded_as", "field", "srcip", "dstip", "time", "weekday", "compiled_rule", "list", "check_diff", "if_fts":
+	switch {
+	case slices.Contains(conditionElements, name):
 		return f.condition(d, name, e)
-	case "if_sid", "if_level", "if_group", "if_matched_sid", "if_matched_group", "if_matched_regex",
-		"global_frequency", "same_agent", "not_same_agent", "same_field", "different_field", "not_same_field":
+	case slices.Contains(relationElements, name):
 		return f.relation(d, name, e)
 	}
 	return true, f.description(d, name, e)
@@ -108,33 +117,20 @@ func (f *file) element(d *draft, e *rulexml.Element) (use bool, err error) {
 // text parses an element that holds a pattern. i is its index in textElements.
 func (f *file) text(d *draft, i int, e *rulexml.Element) {
 	t := &d.texts[i]
-	f.require(d, &t.text, e.Text)
+	f.join(&t.text, e, e.Text)
 	t.negate = f.negate(d, e)
 	t.language, t.plain = f.language(d, e, textElements[i].language)
 	t.plain = t.plain && e.Is("action")
 }
 
-// require is like join, but for the text of a condition. If the text is too long and
-// gets dropped, require marks the rule as incomplete, so that it is skipped. Wazuh
-// would load the rule without the condition.
-func (f *file) require(d *draft, to **string, text string) {
-	if f.join(to, text); *to == nil {
-		d.incomplete = true
-	}
-}
-
-// join appends the text of an element to that of earlier elements with the same name.
-// If a text is too long, it records the problem and sets *to to nil. Loading continues,
-// as it does in Wazuh.
-func (f *file) join(to **string, text string) {
-	before, limit := "", maxText
+// join appends text, from the element e, to the text of earlier elements with the same name.
+func (f *file) join(to **string, e *rulexml.Element, text string) {
+	before, limit := "", wazuhText
 	if *to != nil {
-		before, limit = **to, maxText+1
+		before, limit = **to, wazuhText+1
 	}
 	if len(text) > limit || len(before) > limit {
-		f.Fault("(1104): Maximum string size reached for: %s.", text)
-		*to = nil
-		return
+		f.Differs("<%s> has more than %d bytes, so a 4.7.5 node drops it from the rule; for such nodes, shorten it or split the rule.", e.Name, wazuhText)
 	}
 	before += text
 	*to = &before
@@ -143,7 +139,7 @@ func (f *file) join(to **string, text string) {
 func (f *file) negate(d *draft, e *rulexml.Element) bool {
 	value, ok := e.Attr("negate")
 	if ok && !strings.EqualFold(value, "yes") && !strings.EqualFold(value, "no") {
-		f.Warn("(7600): Invalid value '%s' for attribute 'negate' in rule %d.", value, d.id)
+		f.Advise(`The condition isn't negated; write negate="yes" or negate="no".`).Warn("(7600): Invalid value '%s' for attribute 'negate' in rule %d.", value, d.id)
 	}
 	return strings.EqualFold(value, "yes")
 }
@@ -157,7 +153,8 @@ func (f *file) language(d *draft, e *rulexml.Element, normal match.Language) (la
 		return normal, true
 	}
 	if language, ok = match.ParseLanguage(value); !ok {
-		f.Warn("(7600): Invalid value '%s' for attribute 'type' in rule %d.", value, d.id)
+		f.Advise("The attribute is ignored. %s", rulexml.OneOf(value, "osmatch", "osregex", "pcre2")).
+			Warn("(7600): Invalid value '%s' for attribute 'type' in rule %d.", value, d.id)
 		return normal, true
 	}
 	return language, false
@@ -171,42 +168,44 @@ var infoTypes = []string{"text", "link", "cve", "osvdb"}
 func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 	switch name {
 	case "description":
-		f.join(&d.description, strings.Replace(e.Text, "\n", " ", 1))
+		f.join(&d.description, e, strings.Replace(e.Text, "\n", " ", 1))
 	case "group":
-		if len(e.Text) > maxText+1 || len(d.groups) > maxText+1 {
-			return f.Refuse(fmt.Sprintf("(1104): Maximum string size reached for: %s.", e.Text))
+		if len(e.Text) > wazuhText+1 || len(d.groups) > wazuhText+1 {
+			f.Differs("The rule's groups have more than %d bytes, so a 4.7.5 node refuses the file; for such nodes, remove some.", wazuhText+1)
 		}
 		if d.groups += e.Text; f.options.JoinGroups {
 			d.groups = strings.ReplaceAll(d.groups, "\n", "")
 		}
 	case "cve":
-		f.join(&d.cve, e.Text)
+		f.join(&d.cve, e, e.Text)
 	case "info":
 		if len(e.Attrs) > 0 {
 			a := e.Attrs[0]
 			if !strings.EqualFold(a.Name, "type") {
-				f.Fault("rules_op: Element info has invalid attribute \"%s\"", a.Name)
+				f.Advise("Its only attribute is type.").Fault("rules_op: Element info has invalid attribute \"%s\"", a.Name)
 			} else if !slices.Contains(infoTypes, a.Value) {
-				f.Fault("rules_op: Element info attribute \"%s\" has invalid value \"%s\"", a.Name, a.Value)
+				f.Advise("%s", rulexml.OneOf(a.Value, infoTypes...)).Fault("rules_op: Element info attribute \"%s\" has invalid value \"%s\"", a.Name, a.Value)
 			}
 		}
-		f.join(&d.info, e.Text)
+		f.join(&d.info, e, e.Text)
 	case "mitre":
 		f.mitre(d, e)
 	case "category":
 		if !slices.Contains(categories, e.Text) {
-			return f.RefuseWithOwnText(fmt.Sprintf("(1273): Invalid category '%s' chosen.", e.Text))
+			return f.Advise("%s", rulexml.OneOf(e.Text, categories...)).RefuseWithOwnText(fmt.Sprintf("(1273): Invalid category '%s' chosen.", e.Text))
 		}
 		d.category = e.Text
 	case "options":
-		if !d.option(e.Text) {
-			return f.Refuse(fmt.Sprintf("(1235): Invalid value for element 'options': %s.", e.Text),
-				fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
+		apply, known := options[e.Text]
+		if !known {
+			return f.Advise("Each <options> holds one value. %s", rulexml.OneOf(e.Text, slices.Collect(maps.Keys(options))...)).
+				Refuse(fmt.Sprintf("(1235): Invalid value for element 'options': %s.", e.Text), fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
 		}
+		apply(&d.shown)
 	case "ignore", "check_if_ignored":
 		return f.ignore(name, e)
 	default:
-		return f.Refuse(fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
+		return f.Advise("%s", unknownElement(e)).Refuse(fmt.Sprintf("Invalid option '%s' for rule '%d'.", e.Name, d.id))
 	}
 	return nil
 }
@@ -214,29 +213,15 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 // categories lists the valid values of <category>, which are decoder types.
 var categories = []string{"syslog", "firewall", "ids", "web-log", "squid", "windows", "ossec"}
 
-// option applies a value of <options>. It returns false if the value is unknown. If two
-// options conflict, the later one wins.
-func (d *draft) option(name string) bool {
-	r := &d.shown
-	switch name {
-	case "alert_by_email":
-		r.Mail, r.NoMail = true, false
-	case "no_email_alert":
-		r.Mail, r.NoMail = false, true
-	case "log_alert":
-		r.AlwaysLog, r.NoLog = true, false
-	case "no_log":
-		r.AlwaysLog, r.NoLog = false, true
-	case "no_ar":
-		r.NoAR = true
-	case "no_full_log":
-		r.NoFullLog = true
-	case "no_counter":
-		r.NoCounter = true
-	default:
-		return false
-	}
-	return true
+// options maps the values of <options> to their effects. If two conflict, the later one wins.
+var options = map[string]func(r *event.Rule){
+	"alert_by_email": func(r *event.Rule) { r.Mail, r.NoMail = true, false },
+	"no_email_alert": func(r *event.Rule) { r.Mail, r.NoMail = false, true },
+	"log_alert":      func(r *event.Rule) { r.AlwaysLog, r.NoLog = true, false },
+	"no_log":         func(r *event.Rule) { r.AlwaysLog, r.NoLog = false, true },
+	"no_ar":          func(r *event.Rule) { r.NoAR = true },
+	"no_full_log":    func(r *event.Rule) { r.NoFullLog = true },
+	"no_counter":     func(r *event.Rule) { r.NoCounter = true },
 }
 
 // ignore validates <ignore> and <check_if_ignored>. They have no effect, because in
@@ -244,7 +229,7 @@ func (d *draft) option(name string) bool {
 func (f *file) ignore(name string, e *rulexml.Element) error {
 	for word := range strings.SplitSeq(e.Text, ",") {
 		if strings.Trim(word, " ") == "" {
-			return f.Refuse(fmt.Sprintf("Wrong %s option: '%s'", name, e.Text))
+			return f.Advise("Remove the element, which has no effect.").Refuse(fmt.Sprintf("Wrong %s option: '%s'", name, e.Text))
 		}
 	}
 	return nil

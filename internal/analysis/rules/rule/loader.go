@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -69,6 +70,7 @@ func (l *Loader) Problems() rulexml.Problems { return l.problems }
 type file struct {
 	*Loader
 	rulexml.Reporter
+	current *rulexml.Element // the <rule> being read
 }
 
 // Read adds the rules in a file. It returns false if the file is rejected, after which
@@ -94,20 +96,21 @@ func (f *file) groups(roots []*rulexml.Element) error {
 	for _, group := range roots {
 		f.Line = group.Line
 		if !group.Is("group") {
-			return f.Refuse(fmt.Sprintf("rules_op: Invalid root element \"%s\".Only \"group\" is allowed", group.Name))
+			return f.Advise("%s", misplaced(group, `Only <group name="NAME,"> and <var> can stand at the top of a rule file.`)).
+				Refuse(fmt.Sprintf("rules_op: Invalid root element \"%s\".Only \"group\" is allowed", group.Name))
 		}
 		if len(group.Attrs) != 1 || !strings.EqualFold(group.Attrs[0].Name, "name") {
-			return f.Refuse(fmt.Sprintf("rules_op: Invalid root element '%s'.Only the group name is allowed", group.Name))
+			return f.Advise(`Write <group name="NAME,">, without other attributes.`).Refuse(fmt.Sprintf("rules_op: Invalid root element '%s'.Only the group name is allowed", group.Name))
 		}
 	}
 	for _, group := range roots {
 		f.Line = group.Line
 		if len(group.Children) == 0 {
-			return f.Refuse(fmt.Sprintf("Group '%s' without any rule.", group.Name))
+			return f.Advise("Add a rule, or remove the <group>; if all its rules are commented out, comment it out too.").Refuse(fmt.Sprintf("Group '%s' without any rule.", group.Name))
 		}
 		for i, element := range group.Children {
 			f.Line = element.Line
-			if err := f.rule(group.Attrs[0].Value, i, element); err != nil {
+			if err := f.rule(group.Attrs[0].Value, i, element); err != nil && !errors.Is(err, rulexml.ErrSkipped) {
 				return err
 			}
 		}
@@ -118,11 +121,13 @@ func (f *file) groups(roots []*rulexml.Element) error {
 // rule reads one rule and puts it into the tree.
 func (f *file) rule(group string, position int, element *rulexml.Element) error {
 	if !element.Is("rule") {
-		return f.Refuse(fmt.Sprintf("Invalid configuration. '%s' is not a valid element.", element.Name))
+		return f.Advise("%s", misplaced(element, "A <group> holds only rules. Correct the name, or move the element into a <rule>.")).
+			Refuse(fmt.Sprintf("Invalid configuration. '%s' is not a valid element.", element.Name))
 	}
 	if len(element.Attrs) == 0 {
-		return f.Refuse(fmt.Sprintf("Invalid rule '%d'. You must specify an ID and a level at least.", position))
+		return f.Advise(ruleForm).Refuse(fmt.Sprintf("Invalid rule '%d'. You must specify an ID and a level at least.", position))
 	}
+	f.current = element
 	d := &draft{groups: group, file: f.File, line: element.Line}
 	if err := f.attributes(d, position, element.Attrs); err != nil {
 		return err
@@ -130,14 +135,16 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	known := f.byID[d.id]
 	switch {
 	case known != nil && !d.overwrite:
-		f.Warn("(7612): Rule ID '%d' is duplicated. Only the first occurrence will be considered.", d.id)
+		f.Advise(`It is at %s:%d. Give this rule another id, or add overwrite="yes" to replace the first.`, known.file, known.line).
+			Warn("(7612): Rule ID '%d' is duplicated. Only the first occurrence will be considered.", d.id)
 		return nil
 	case known == nil && d.overwrite:
-		f.Warn("(7613): Rule ID '%d' does not exist but 'overwrite' is set to 'yes'. Still, the rule will be loaded.", d.id)
+		f.Advise(`Correct the id, load this file after the one with the rule, or remove overwrite="yes".`).
+			Warn("(7613): Rule ID '%d' does not exist but 'overwrite' is set to 'yes'. Still, the rule will be loaded.", d.id)
 		d.overwrite = false
 	}
 	if len(element.Children) == 0 {
-		return f.Refuse(fmt.Sprintf("Rule '%d' without any option. It may lead to false positives and some other problems for the system. Exiting.", d.id))
+		return f.Advise("Add a condition and a <description>.").Refuse(fmt.Sprintf("Rule '%d' without any option. It may lead to false positives and some other problems for the system. Exiting.", d.id))
 	}
 	use, err := f.elements(d, element.Children)
 	if err != nil || !use {
@@ -146,9 +153,6 @@ func (f *file) rule(group string, position int, element *rulexml.Element) error 
 	f.Line = element.Line
 	if err := f.complete(d); err != nil {
 		return err
-	}
-	if d.incomplete {
-		return nil
 	}
 	if known != nil {
 		f.overwrite(known, d)

@@ -104,7 +104,7 @@ func FuzzRead(f *testing.F) {
 
 // TestRead_Messages covers load errors that don't occur in the recordings of Wazuh.
 func TestRead_Messages(t *testing.T) {
-	long := strings.Repeat("x", maxText)
+	long := strings.Repeat("x", wazuhText)
 	tests := []struct {
 		name, rule string // rule is the XML inside rule 101, which is loaded after a valid rule 100
 		want       []string
@@ -116,10 +116,11 @@ func TestRead_Messages(t *testing.T) {
 		{"type of info", `<info type="page">x</info>`, []string{`ERROR: rules_op: Element info attribute "type" has invalid value "page"`}, 4},
 		{"attribute of info", `<info kind="text">x</info>`, []string{`ERROR: rules_op: Element info has invalid attribute "kind"`}, 4},
 		{"elements of mitre", "<mitre><name>x</name><id></id></mitre>", []string{"ERROR: Invalid option 'name' for rule '101'", "WARNING: No Mitre Technique ID found for rule '101'"}, 4},
-		{"long text", "<match>" + long + "x</match>", []string{"ERROR: (1104): Maximum string size reached for: " + long + "x."}, 3},
-		{"long texts together", "<match>" + long + "</match><match>xx</match><match>y</match>", []string{"ERROR: (1104): Maximum string size reached for: y."}, 3},
-		{"long info", "<info>" + long + "x</info>", []string{"ERROR: (1104): Maximum string size reached for: " + long + "x."}, 4},
-		{"long group", "<group>" + long + "xx</group>", []string{"ERROR: (1104): Maximum string size reached for: " + long + "xx."}, 0},
+		{"long text", "<match>" + long + "x</match>", nil, 4},
+		{"long texts together", "<match>" + long + "</match><match>xx</match><match>y</match>", nil, 4},
+		{"long info", "<info>" + long + "x</info>", nil, 4},
+		{"long group", "<group>" + long + "xx</group>", nil, 4},
+		{"long bad pattern", "<regex>" + long + "(</regex>", []string{"ERROR: (5107): Syntax error on tag 'regex' in rule 101"}, 3},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -18,12 +18,12 @@ func (f *file) mitre(d *draft, e *rulexml.Element) {
 		name := strings.ToLower(child.Name)
 		what, ok := map[string]string{"id": "Technique", "tacticid": "Tactic", "techniqueid": "Technique"}[name]
 		if !ok {
-			f.Fault("Invalid option '%s' for rule '%d'", child.Name, d.id)
+			f.Advise(mitreForm).Fault("Invalid option '%s' for rule '%d'", child.Name, d.id)
 			complete = false
 			continue
 		}
 		if child.Text == "" {
-			f.Warn("No Mitre %s ID found for rule '%d'", what, d.id)
+			f.Advise(mitreForm).Warn("No Mitre %s ID found for rule '%d'", what, d.id)
 			complete = false
 		}
 		texts[name] = append(texts[name], child.Text)

@@ -5,7 +5,8 @@ package rule
 // rules.
 func (f *file) overwrite(old, d *draft) {
 	retained := func(element string) {
-		f.Warn("(7605): It is not possible to overwrite '%s' value in rule '%d'. The original value is retained.", element, old.id)
+		f.At(f.current, element).Advise("Remove <%s>. For other parents, write a rule with a new id.", element).
+			Warn("(7605): It is not possible to overwrite '%s' value in rule '%d'. The original value is retained.", element, old.id)
 	}
 	if d.ifSID != nil && d.matchedSID == 0 && !equal(old.ifSID, d.ifSID) {
 		retained("if_sid")

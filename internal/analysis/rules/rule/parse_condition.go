@@ -2,6 +2,8 @@ package rule
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -15,7 +17,8 @@ func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, e
 	switch name {
 	case "decoded_as":
 		if f.options.HasDecoder != nil && !f.options.HasDecoder(e.Text) {
-			return false, f.Refuse(fmt.Sprintf("Invalid decoder name: '%s'.", e.Text))
+			return false, f.Advise("No decoder has this name. Correct it, or install the decoder's file first.").
+				Refuse(fmt.Sprintf("Invalid decoder name: '%s'.", e.Text))
 		}
 		d.replace(Condition{Test: DecodedAs, Text: e.Text})
 	case "field":
@@ -27,19 +30,21 @@ func (f *file) condition(d *draft, name string, e *rulexml.Element) (use bool, e
 	case "time":
 		hours, ok := parseHours(e.Text)
 		if !ok {
-			return false, f.Refuse(invalidElement(e))
+			return false, f.Advise("Write one range, such as 18:00-08:30 or 6 pm - 8:30 am, with hours up to 23.").Refuse(invalidElement(e))
 		}
 		d.replace(Condition{Test: AtTime, Hours: hours, Text: e.Text})
 	case "weekday":
 		days, ok := parseDays(e.Text)
 		if !ok {
-			return false, f.Refuse(fmt.Sprintf("(1241): Invalid day format: '%s'.", e.Text), invalidElement(e))
+			return false, f.Advise(`Write days such as "monday, tue", "weekdays" or "weekends"; there are no ranges.`).
+				Refuse(fmt.Sprintf("(1241): Invalid day format: '%s'.", e.Text), invalidElement(e))
 		}
 		d.replace(Condition{Test: OnWeekday, Days: days, Text: e.Text})
 	case "compiled_rule":
 		check, ok := compiledRules[e.Text]
 		if !ok {
-			return false, f.Refuse(fmt.Sprintf("Compiled rule not found: '%s'", e.Text), invalidElement(e))
+			return false, f.Advise("%s", rulexml.OneOf(e.Text, slices.Collect(maps.Keys(compiledRules))...)).
+				Refuse(fmt.Sprintf("Compiled rule not found: '%s'", e.Text), invalidElement(e))
 		}
 		d.replace(Condition{Test: Compiled, Check: check, Text: e.Text})
 	case "list":
@@ -70,24 +75,26 @@ func invalidElement(e *rulexml.Element) string {
 // field reads a condition on a dynamic field.
 func (f *file) field(d *draft, e *rulexml.Element) error {
 	if len(d.fieldNames) == f.options.MaxFields {
-		return f.Refuse(fmt.Sprintf("Rule %d has exceeded the maximum number of allowed fields", d.id))
+		return f.Advise("The limit is %d. Split the rule, or raise analysisd.decoder_order_size.", f.options.MaxFields).
+			Refuse(fmt.Sprintf("Rule %d has exceeded the maximum number of allowed fields", d.id))
 	}
 	name, ok := e.Attr("name")
 	if len(e.Attrs) == 0 {
 		return f.RefuseWithOwnText(fmt.Sprintf("A field of rule %d has no name; write <field name=\"...\">", d.id))
 	}
 	if !ok {
-		return f.Refuse(fmt.Sprintf("Failure to read rule %d. No such attribute 'name' for field.", d.id))
+		return f.Advise(`Write <field name="NAME">.`).Refuse(fmt.Sprintf("Failure to read rule %d. No such attribute 'name' for field.", d.id))
 	}
 	if _, static := event.FieldByName(strings.ToLower(name)); static || strings.EqualFold(name, "user") ||
 		strings.EqualFold(name, "srcgeoip") || strings.EqualFold(name, "dstgeoip") {
-		return f.Refuse(fmt.Sprintf("Failure to read rule %d. Field '%s' is static.", d.id, name))
+		element := strings.NewReplacer("srcuser", "user", "dstuser", "user").Replace(strings.ToLower(name))
+		return f.Advise("Write <%s> in place of <field name=%q>.", element, name).Refuse(fmt.Sprintf("Failure to read rule %d. Field '%s' is static.", d.id, name))
 	}
 	language, _ := f.language(d, e, match.OSRegex)
 	negate := f.negate(d, e)
 	pattern, err := f.compile(language, e.Text)
 	if err != nil {
-		return f.Refuse(syntaxError(name, d.id))
+		return f.badPattern(language, e.Text, err).Refuse(syntaxError(name, d.id))
 	}
 	c := Condition{Test: Matches, Subject: f.subjects.dynamic(name), Pattern: pattern, Negate: negate}
 	d.conditions = append(d.conditions, c)
@@ -102,7 +109,8 @@ func syntaxError(tag string, id int) string {
 // address reads a srcip or dstip element.
 func (f *file) address(d *draft, a *addresses, e *rulexml.Element) error {
 	if _, err := match.ParseNetworks(e.Text); err != nil {
-		return f.Refuse(fmt.Sprintf("(1237): Invalid ip address: '%s'.", e.Text))
+		return f.Advise("Write one address or network, such as 192.0.2.0/24, and repeat <%s> for each further one.", e.Name).
+			Refuse(fmt.Sprintf("(1237): Invalid ip address: '%s'.", e.Text))
 	}
 	a.texts = append(a.texts, e.Text)
 	a.negate = f.negate(d, e)
@@ -112,7 +120,7 @@ func (f *file) address(d *draft, a *addresses, e *rulexml.Element) error {
 // list reads a condition on a CDB list.
 func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 	if len(e.Attrs) == 0 {
-		return false, f.Refuse("List must have a correctly formatted field attribute", invalidElement(e))
+		return false, f.Advise(listForm).Refuse("List must have a correctly formatted field attribute", invalidElement(e))
 	}
 	c := Condition{Test: InList, Subject: -1, Text: e.Text}
 	for _, a := range e.Attrs {
@@ -120,24 +128,26 @@ func (f *file) list(d *draft, e *rulexml.Element) (use bool, err error) {
 		case "lookup":
 			var ok bool
 			if c.Lookup, ok = lookups[strings.ToLower(a.Value)]; !ok {
-				return false, f.Refuse(invalidElement(e), fmt.Sprintf("List match lookup=\"%s\" is not valid.", a.Value))
+				return false, f.Advise("Correct the attribute lookup. %s", rulexml.OneOf(a.Value, slices.Collect(maps.Keys(lookups))...)).
+					Refuse(invalidElement(e), fmt.Sprintf("List match lookup=\"%s\" is not valid.", a.Value))
 			}
 		case "field":
 			c.Subject = f.listSubject(a.Value)
 		case "check_value":
 			if c.Pattern, err = f.compile(match.OSMatch, a.Value); err != nil {
-				return false, f.Refuse(invalidElement(e), compileError(a.Value))
+				return false, f.badPattern(match.OSMatch, a.Value, err).Refuse(invalidElement(e), compileError(a.Value))
 			}
 		default:
-			return false, f.Refuse(fmt.Sprintf("List field=\"%s\" is not valid", a.Value), invalidElement(e))
+			return false, f.Advise(listForm).Refuse(fmt.Sprintf("List field=\"%s\" is not valid", a.Value), invalidElement(e))
 		}
 	}
 	if c.Subject < 0 {
-		return false, f.Refuse("List requires the field=\"\" attribute", invalidElement(e))
+		return false, f.Advise(listForm).Refuse("List requires the field=\"\" attribute", invalidElement(e))
 	}
 	f.lists = append(f.lists, e.Text)
 	if c.List = f.options.Lists[e.Text]; c.List == nil {
-		f.Warn("(7616): List '%s' could not be loaded. Rule '%d' will be ignored.", e.Text, d.id)
+		f.Advise("The file must exist, and <ruleset> in ossec.conf needs <list>%s</list>.", e.Text).
+			Warn("(7616): List '%s' could not be loaded. Rule '%d' will be ignored.", e.Text, d.id)
 		return false, nil
 	}
 	d.lists = append(d.lists, c)

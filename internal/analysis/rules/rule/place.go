@@ -32,22 +32,24 @@ func (f *file) insert(d *draft) bool {
 	case d.ifLevel != nil:
 		level, _ := digits(*d.ifLevel)
 		if level == 0 {
-			f.Warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", *d.ifLevel, d.id)
+			f.At(f.current, "if_level").Advise(levelForm).Warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", *d.ifLevel, d.id)
 			return false
 		}
 		parents := slices.DeleteFunc(slices.Clone(f.drafts), func(p *draft) bool { return p.rank < level*100 })
 		if !f.addUnderAll(d, parents) {
-			f.Warn("(7608): Level ID '%d' was not found. Invalid 'if_level'. Rule '%d' will be ignored.", level*100, d.id)
+			f.At(f.current, "if_level").Advise(levelForm).Warn("(7608): Level ID '%d' was not found. Invalid 'if_level'. Rule '%d' will be ignored.", level*100, d.id)
 			return false
 		}
 	case d.ifGroup != nil:
 		if !f.addUnderAll(d, f.inGroup(*d.ifGroup)) {
-			f.Warn("(7610): Group '%s' was not found. Invalid 'if_group'. Rule '%d' will be ignored.", *d.ifGroup, d.id)
+			f.At(f.current, "if_group", "if_matched_group").Advise("Correct the name, or add a rule with this group. "+loadOrder).
+				Warn("(7610): Group '%s' was not found. Invalid 'if_group'. Rule '%d' will be ignored.", *d.ifGroup, d.id)
 			return false
 		}
 	default:
 		if !f.addUnderRoot(d) {
-			f.Warn("(7611): Category was not found. Invalid 'category'. Rule '%d' will be ignored.", d.id)
+			f.Advise("Add a root rule (id below 10) of the category %s. %s", d.category, loadOrder).
+				Warn("(7611): Category was not found. Invalid 'category'. Rule '%d' will be ignored.", d.id)
 			return false
 		}
 	}
@@ -63,7 +65,7 @@ func (f *file) insertBySID(d *draft) bool {
 	words := strings.FieldsFunc(list, separated)
 	for _, word := range words {
 		if id, _ := digits(word); d.matchedSID != 0 && id != 0 && f.byID[id] == nil {
-			f.Warn("(7620): Signature ID '%d' was not found. Invalid 'if_matched_sid'.Rule '%d' will be ignored.", id, d.id)
+			f.missingRule(id).Warn("(7620): Signature ID '%d' was not found. Invalid 'if_matched_sid'.Rule '%d' will be ignored.", id, d.id)
 			return false
 		}
 	}
@@ -72,7 +74,7 @@ func (f *file) insertBySID(d *draft) bool {
 		if id == 0 && f.addUnderRoot(d) || id != 0 && f.addUnderRule(d, id) {
 			found = true
 		} else {
-			f.Warn("(7617): Signature ID '%d' was not found and will be ignored in the 'if_sid' option of rule '%d'.", id, d.id)
+			f.missingRule(id).Warn("(7617): Signature ID '%d' was not found and will be ignored in the 'if_sid' option of rule '%d'.", id, d.id)
 		}
 	}
 	switch {
@@ -81,7 +83,8 @@ func (f *file) insertBySID(d *draft) bool {
 		if d.matchedSID != 0 {
 			element = "if_matched_sid"
 		}
-		f.Warn("(7607): Invalid '%s'. Signature ID must be an integer. Rule '%d' will be ignored.", element, d.id)
+		f.At(f.current, "if_sid").Advise("Remove the line break before </if_sid>.").
+			Warn("(7607): Invalid '%s'. Signature ID must be an integer. Rule '%d' will be ignored.", element, d.id)
 		return found
 	case separated(rune(list[len(list)-1])) && f.addUnderRoot(d):
 		found = true

@@ -11,29 +11,30 @@ import (
 func (f *file) relation(d *draft, name string, e *rulexml.Element) (use bool, err error) {
 	switch name {
 	case "if_sid":
-		f.require(d, &d.ifSID, e.Text)
+		f.join(&d.ifSID, e, e.Text)
 	case "if_group":
-		f.require(d, &d.ifGroup, e.Text)
+		f.join(&d.ifGroup, e, e.Text)
 	case "if_level":
 		if _, ok := digits(e.Text); !ok {
-			f.Warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
+			f.Advise(levelForm).Warn("(7609): Invalid 'if_level' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
 			return false, nil
 		}
-		f.require(d, &d.ifLevel, e.Text)
+		f.join(&d.ifLevel, e, e.Text)
 	case "if_matched_sid":
 		id, ok := digits(e.Text)
 		d.context = true
 		if !ok {
-			f.Warn("(7615): Invalid 'if_matched_sid' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
+			f.Advise("Write one id. To count several rules, give them a group and use <if_matched_group>.").
+				Warn("(7615): Invalid 'if_matched_sid' value: '%s'. Rule '%d' will be ignored.", e.Text, d.id)
 			return false, nil
 		}
 		d.matchedSID = id
 	case "if_matched_group":
 		d.context = true
-		f.require(d, &d.matchedGroup, e.Text)
+		f.join(&d.matchedGroup, e, e.Text)
 	case "if_matched_regex":
 		d.context = true
-		f.require(d, &d.matchedRegex, e.Text)
+		f.join(&d.matchedRegex, e, e.Text)
 	case "global_frequency":
 		d.global = true
 	case "same_agent", "not_same_agent":

@@ -4,6 +4,7 @@
 //   - A file has any number of root elements. Text outside them is ignored.
 //   - There are no entities: "&lt;" is four characters. `\<` is a literal '<', and both
 //     characters stay in the text.
+//   - The '<' of a PCRE2 look-behind or group name needs no escape. Wazuh refuses such a file.
 //   - Comments begin with "<!" and end with "-->" or "!>".
 //   - Attribute values need quotes and can't contain '>'. No name may occur twice.
 //   - The text of an element is the text after its last child, untrimmed.

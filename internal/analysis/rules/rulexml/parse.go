@@ -1,14 +1,16 @@
 package rulexml
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 )
 
 // Limits of one file.
 const (
-	maxText  = 20480 // a name, text or attribute value must be shorter than this, in bytes
+	maxText  = 20480 // a name must be shorter than this, in bytes; for Wazuh, also a text or attribute value
 	maxDepth = 1024  // maximum nesting depth of elements
 	maxAttrs = 256   // maximum number of attributes in one element
 )
@@ -20,16 +22,31 @@ func (e syntaxError) Error() string { return string(e) }
 
 func errorf(format string, args ...any) error { return syntaxError(fmt.Sprintf(format, args...)) }
 
-var (
-	errOverflow = syntaxError("String overflow.")
-	errOpen     = syntaxError("End of file and some elements were not closed.")
-)
+// tooLong returns Wazuh's error for a name, text or value that reaches maxText.
+func (p *parser) tooLong(what, format string, args ...any) error {
+	return p.fail(fmt.Sprintf("%s must be shorter than %d bytes.", what, maxText), format, args...)
+}
+
+// overlong handles a text or attribute value of e that reaches maxText. It returns Wazuh's error
+// in strict mode, and otherwise only warns.
+func (p *parser) overlong(e *Element, format string, args ...any) error {
+	if p.strict {
+		return p.tooLong("A text or value", format, args...)
+	}
+	p.warn(e.Line, "<%.40s> has a text of %d bytes or more, so a 4.7.5 node refuses the file; for such nodes, split the rule or use a list.", e.Name, maxText)
+	return nil
+}
 
 // parser holds the input and the current position in it.
 type parser struct {
 	notes
-	advice string // hint to append to a syntax error
-	strict bool   // don't accept an XML declaration or DOCTYPE (see ParseStrict)
+	strict     bool // accept only what Wazuh accepts (see ParseStrict)
+	pcreGroups bool // the '<' of a PCRE2 group is text
+
+	open         []openElement // outermost first
+	cause        cause         // of the syntax error, unless diagnose finds an earlier one
+	oddComment   cause         // the last comment that may hide more than intended
+	oddCommentAt int           // its position
 
 	text    string
 	pos     int
@@ -75,6 +92,9 @@ func (p *parser) markup() (c byte, tag, ok bool, err error) {
 		if p.outside && !p.strict && !p.escaped && p.prolog() {
 			continue
 		}
+		if p.pcreGroups && !p.outside && p.inPCREGroup() {
+			return c, false, true, nil
+		}
 		comment, err := p.comment()
 		if err != nil {
 			return 0, false, false, err
@@ -87,26 +107,42 @@ func (p *parser) markup() (c byte, tag, ok bool, err error) {
 	}
 }
 
+// The text before and after a '<' that is part of PCRE2's syntax.
+var (
+	beforeGroupBracket = regexp.MustCompile(`(?:\(\?[P(]?|\\[gk])$`)
+	afterGroupBracket  = regexp.MustCompile(`^(?:[=!*]|[\w+-]+>)`)
+)
+
+// inPCREGroup reports whether the '<' just read belongs to a look-behind or to the name of a
+// group, and warns if so.
+func (p *parser) inPCREGroup() bool {
+	if !beforeGroupBracket.MatchString(p.text[max(0, p.pos-4):p.pos-1]) || !afterGroupBracket.MatchString(p.text[p.pos:]) {
+		return false
+	}
+	p.warn(p.line, `A 4.7.5 node refuses a file with "<" in a look-behind or a group's name; for such nodes, write (*plb:...), (*nlb:...) or (?'name'...).`)
+	return true
+}
+
 // comment skips a comment whose '<' has been read. It returns false if no comment
 // starts here.
 func (p *parser) comment() (bool, error) {
 	if !p.accept('!') {
 		return false, nil
 	}
-	start := p.pos
-	if strings.HasPrefix(p.text[start:], "[CDATA[") {
-		p.advice = cdataAdvice
-		p.warn(p.line, "Everything up to the next --> is left out.%s", cdataAdvice)
-	}
+	start, line := p.pos, p.line
 	for {
 		c, ok := p.next()
 		if !ok {
-			return false, errorf("Comment not closed.")
+			return false, p.failAt(line, cmp.Or(commentAdvice(p.text[start:]), "End the comment that starts here with -->."), "Comment not closed.")
 		}
 		if c != '>' {
 			continue
 		}
 		if body := p.text[start : p.pos-1]; strings.HasSuffix(body, "--") || strings.HasSuffix(body, "!") {
+			if advice := commentAdvice(body); advice != "" {
+				p.oddComment, p.oddCommentAt = cause{line, advice}, start
+				p.warn(line, "Everything up to line %d is left out. %s", p.line, advice)
+			}
 			return true, nil
 		}
 	}
@@ -127,9 +163,9 @@ func (p *parser) roots() ([]*Element, error) {
 		case !tag:
 			continue
 		case p.accept('/'):
-			return nil, errorf("Element not opened.")
+			return nil, p.failAt(p.line, "This closing tag has no opening tag. Remove it, or remove an earlier one that closes the element too soon.", "Element not opened.")
 		}
-		element, err := p.element(1)
+		element, err := p.element()
 		if err != nil {
 			return nil, err
 		}
@@ -138,35 +174,46 @@ func (p *parser) roots() ([]*Element, error) {
 }
 
 // element reads an element whose '<' has been read.
-func (p *parser) element(depth int) (*Element, error) {
-	if depth > maxDepth {
-		return nil, errorf("Max recursion level reached")
+func (p *parser) element() (*Element, error) {
+	if len(p.open) == maxDepth {
+		return nil, p.fail(fmt.Sprintf("Elements can be nested at most %d deep. Add the missing closing tags.", maxDepth), "Max recursion level reached")
 	}
 	e := &Element{Line: p.line}
+	p.open = append(p.open, openElement{e, p.pos})
 	empty, err := p.startTag(e)
-	if err != nil || empty {
-		return e, err
+	if err == nil && !empty {
+		err = p.content(e)
 	}
+	if err != nil {
+		return nil, err // e stays in p.open, for diagnose
+	}
+	p.open = p.open[:len(p.open)-1]
+	return e, nil
+}
+
+// content reads the text, the children and the end tag of e.
+func (p *parser) content(e *Element) error {
 	p.buffer = p.buffer[:0]
 	for {
 		p.plainText()
 		c, tag, ok, err := p.markup()
+		if tag && len(p.buffer) >= maxText {
+			err = p.overlong(e, "String overflow.")
+		}
 		switch {
 		case err != nil:
-			return nil, err
+			return err
 		case !ok:
-			return nil, errOpen
-		case len(p.buffer) >= maxText:
-			return nil, errOverflow
+			return p.unclosed()
 		case !tag:
 			p.buffer = append(p.buffer, c)
 		case p.accept('/'):
 			e.Text = string(p.buffer)
-			return e, p.endTag(e.Name)
+			return p.endTag(e)
 		default:
-			child, err := p.element(depth + 1)
+			child, err := p.element()
 			if err != nil {
-				return nil, err
+				return err
 			}
 			e.Children = append(e.Children, child)
 			p.buffer = p.buffer[:0]
@@ -177,8 +224,8 @@ func (p *parser) element(depth int) (*Element, error) {
 // plainText is a fast path for markup: it copies text to p.buffer up to the next '<',
 // backslash or line end.
 func (p *parser) plainText() {
-	start, limit := p.pos, min(len(p.text), p.pos+maxText-len(p.buffer))
-	for ; p.pos < limit; p.pos++ {
+	start := p.pos
+	for ; p.pos < len(p.text); p.pos++ {
 		if c := p.text[p.pos]; c == '<' || c == '\\' || c == '\n' || c == '\r' {
 			break
 		}
@@ -203,15 +250,11 @@ func (p *parser) startTag(e *Element) (empty bool, err error) {
 }
 
 // endTag reads the rest of "</name>".
-func (p *parser) endTag(name string) error {
+func (p *parser) endTag(e *Element) error {
+	line := p.line
 	closing, _, err := p.tagName(false)
-	if err == nil && closing != name {
-		err = errorf("Element '%s' not closed.", name)
-		if strings.EqualFold(closing, name) {
-			p.advice = caseAdvice
-		} else if strings.Contains(name, "\u00a0") {
-			p.advice = quotesAdvice
-		}
+	if err == nil && closing != e.Name {
+		return p.mismatch(e, closing, line)
 	}
 	return err
 }
@@ -233,9 +276,9 @@ func (p *parser) tagName(blankEnds bool) (name string, end byte, err error) {
 		c, ok := p.next()
 		switch {
 		case !ok:
-			return "", 0, errOpen
+			return "", 0, p.fail(cutOffAdvice, "End of file and some elements were not closed.")
 		case len(p.buffer) >= maxText:
-			return "", 0, errOverflow
+			return "", 0, p.tooLong("An element's name", "String overflow.")
 		case c == '>' || blankEnds && isSpace(c):
 			return string(p.buffer), c, nil
 		case c == '<':
@@ -264,12 +307,15 @@ func (p *parser) attributes(e *Element) (empty bool, err error) {
 			return end == '/', nil
 		}
 		if _, twice := e.Attr(name); twice {
-			return false, errorf("Attribute '%s' already defined.", name)
+			return false, p.fail("Remove one of the two.", "Attribute '%s' already defined.", name)
 		}
 		if len(e.Attrs) == maxAttrs {
-			return false, errorf("Element '%.20s' has more than %d attributes.", e.Name, maxAttrs)
+			return false, p.fail("Remove the others.", "Element '%.20s' has more than %d attributes.", e.Name, maxAttrs)
 		}
 		value, err := p.attributeValue(name)
+		if err == nil && len(value) >= maxText {
+			err = p.overlong(e, "Overflow attempt at attribute '%.20s'.", name)
+		}
 		if err != nil {
 			return false, err
 		}
@@ -281,12 +327,12 @@ func (p *parser) attributes(e *Element) (empty bool, err error) {
 			p.accept('>')
 			return true, nil
 		case !isSpace(c):
-			return false, errorf("Bad attribute closing for '%s'='%s'.", name, value)
+			return false, p.fail(`Put a plain " at the end of the value, and a space or > after it.`, "Bad attribute closing for '%s'='%s'.", name, value)
 		}
 	}
 }
 
-var errInAttribute = syntaxError("End of file while reading an attribute.")
+const inAttribute = "End of file while reading an attribute."
 
 // attributeName reads up to the '=' after a name, or up to the '>' or '/' that ends the
 // attributes.
@@ -300,15 +346,15 @@ func (p *parser) attributeName() (name string, end byte, err error) {
 		name = p.text[start:max(start, p.pos-1)]
 		switch {
 		case !ok:
-			return "", 0, errInAttribute
+			return "", 0, p.fail(cutOffAdvice, inAttribute)
 		case len(name) >= maxText:
-			return "", 0, errorf("Overflow attempt at attribute '%.20s'.", name)
+			return "", 0, p.tooLong("An attribute's name", "Overflow attempt at attribute '%.20s'.", name)
 		case c == '=':
 			return name, c, nil
 		case c != '>' && c != '/' && !isSpace(c):
 			continue
 		case name != "":
-			return "", 0, errorf("Attribute '%s' has no value.", name)
+			return "", 0, p.fail(`Write attributes as name="value", without a space before =, and end the tag with >.`, "Attribute '%s' has no value.", name)
 		}
 		return "", c, nil
 	}
@@ -321,21 +367,20 @@ func (p *parser) attributeValue(name string) (string, error) {
 		quote, ok = p.next()
 	}
 	if quote != '"' && quote != '\'' {
+		advice := "Put the value in double quotes."
 		if quote >= utf8.RuneSelf {
-			p.advice = quotesAdvice
+			advice = quotesAdvice
 		}
-		return "", errorf(`Attribute '%s' not followed by a " or '.`, name)
+		return "", p.fail(advice, `Attribute '%s' not followed by a " or '.`, name)
 	}
 	start := p.pos
 	for {
 		c, ok := p.next()
 		switch {
 		case !ok:
-			return "", errInAttribute
-		case p.pos-start > maxText:
-			return "", errorf("Overflow attempt at attribute '%.20s'.", name)
+			return "", p.fail(cutOffAdvice, inAttribute)
 		case c == '>':
-			return "", errorf("Attribute '%s' not closed.", name)
+			return "", p.fail(`Put a plain quote at the end of the value. A value can't contain ">".`, "Attribute '%s' not closed.", name)
 		case c == quote:
 			return p.text[start : p.pos-1], nil
 		}

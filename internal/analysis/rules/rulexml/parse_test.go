@@ -43,6 +43,8 @@ func TestParse(t *testing.T) {
 		{"escaped backslash before a tag", `<a>x\\</a>`, `a"x\\\\"`},
 		{"backslash protects the next character only", `<a>\x</a>`, `a"\\x"`},
 		{"comments", "<!-- <a> -->\n<a>x<!-- y -- z -->y</a><!-- odd !>", `a"xy"`},
+		{"comment where a look-behind could be", "<a>(?<!-- c -->:b)</a>", `a"(?:b)"`},
+		{"look-behind", "<a>(?<!--)b(?<=c)</a>", `a"(?<!--)b(?<=c)"`},
 		{"shortest comments", "<!--><!!><a/>", "a"},
 		{"bytes that are no UTF-8", "<a>\xff</a>", `a"\xff"`},
 		{"variable", `<var name="X">1.2</var><a y="$X">v=$x.</a>`, `a[y=$X]"v=1.2."`},
@@ -77,7 +79,7 @@ func TestParse_Refused(t *testing.T) {
 		{"closing only", "\n</a>", 2, read + "Element not opened. (line 2)."},
 		{"not closed", "<a>\n<b>", 2, read + "End of file and some elements were not closed. (line 2)."},
 		{"another closed", "<a>\n\n</b>", 3, read + "Element 'a' not closed. (line 3)."},
-		{"comment not closed", "<!-- \n", 2, read + "Comment not closed. (line 2)."},
+		{"comment not closed", "<!-- \n", 1, read + "Comment not closed. (line 2)."},
 		{"no quotes", "<a x=1>", 1, read + `Attribute 'x' not followed by a " or '. (line 1).`},
 		{"no value", "<a x>", 1, read + "Attribute 'x' has no value. (line 1)."},
 		{"twice", "<a x='1' x='2'>", 1, read + "Attribute 'x' already defined. (line 1)."},
@@ -85,16 +87,14 @@ func TestParse_Refused(t *testing.T) {
 		{"no blank between", "<a x='1'y='2'>", 1, read + "Bad attribute closing for 'x'='1'. (line 1)."},
 		{"end in an attribute", "<a x='1", 1, read + "End of file while reading an attribute. (line 1)."},
 		{"end in a name", "<a", 1, read + "End of file and some elements were not closed. (line 1)."},
-		{"long text", "<a>" + long + "</a>", 1, read + "String overflow. (line 1)."},
 		{"long name", "<" + long + "/>", 1, read + "String overflow. (line 1)."},
-		{"long value", "<a x='" + long + "'/>", 1, read + "Overflow attempt at attribute 'x'. (line 1)."},
 		{"many attributes", "<a" + attributes(maxAttrs+1) + "/>", 1, read + "Element 'a' has more than 256 attributes. (line 1)."},
 		{"deep", strings.Repeat("<a>", maxDepth+1), 1, read + "Max recursion level reached (line 1)."},
 		{"unknown variable", "<var name='X'>1</var>\n<a>\n<b>is $Y</b></a>", 3, apply + "Unknown variable: 'Y'.."},
 		{"dollar before a bracket", "<var name='X'>1</var><a>(x$)</a>", 1, apply + "Unknown variable: ')'.."},
 		{"variable without a name", "<var>1</var>", 1, apply + "No value set for variable.."},
 		{"variable with another attribute", "<var id='1'>1</var>", 1, apply + `Only "name" is allowed as an attribute for a variable..`},
-		{"variables that grow", "<var name='X'>" + long[1:] + "</var><a>$X|$X|$X|$X</a>", 1, apply + "String overflow.."},
+		{"variables that grow", "<var name='X'>" + long + "</var><a>" + strings.Repeat("$X", 4000) + "</a>", 1, apply + "Texts with variables need more than 64 MiB."},
 		{"variables that grow together", "<var name='X'>" + long[1:] + "</var>" + strings.Repeat("\n<a>$X$X$X</a>", 2000), 1094, apply + "Texts with variables need more than 64 MiB."},
 	}
 	for _, test := range tests {
@@ -108,6 +108,22 @@ func TestParse_Refused(t *testing.T) {
 				t.Errorf("got  %s\nwant f.xml:%d: %s", problem, test.line, test.want)
 			}
 		})
+	}
+}
+
+func TestParseStrict_RefusesWhatWazuhRefuses(t *testing.T) {
+	long := strings.Repeat("x", maxText)
+	for text, want := range map[string]string{
+		"<a>" + long + "</a>":   "String overflow. A text or value must be shorter than 20480 bytes.",
+		"<a x='" + long + "'/>": "Overflow attempt at attribute 'x'. A text or value must be shorter than 20480 bytes.",
+		"<a>(?<!b)c</a>":        "Comment not closed.",
+	} {
+		if _, problem := ParseStrict([]byte(text)); problem == nil || !strings.HasPrefix(problem.Message(), want) {
+			t.Errorf("%.20s: got %v, want %s", text, problem, want)
+		}
+		if _, warnings, err := Read("f.xml", []byte(text)); err != nil || len(warnings) != 1 {
+			t.Errorf("%.20s: Read gives %v, %v", text, warnings, err)
+		}
 	}
 }
 

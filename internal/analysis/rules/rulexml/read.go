@@ -40,22 +40,28 @@ func Decode(data []byte) (string, textfile.Form, error) {
 func Read(file string, data []byte) (roots []*Element, warnings Problems, err error) {
 	text, form, err := Decode(data)
 	damage, _ := errors.AsType[*textfile.Error](err)
-	p := parser{notes: notes{file: file}, text: text, line: 1}
+	fresh := parser{notes: notes{file: file}, text: text, line: 1}
+	p := fresh
+	if roots, err = p.roots(); err != nil { // only a second attempt, so that no file that Wazuh loads gets another meaning
+		p = fresh
+		p.pcreGroups = true
+		roots, err = p.roots()
+	}
 	if form.Wide != "" {
 		p.warn(1, "The file is in %s, which a 4.7.5 node refuses; save it as UTF-8.", form.Wide)
 	}
-	roots, err = p.roots()
 	switch {
 	case damage != nil && len(roots) == 0:
 		return nil, nil, &Problem{File: file, Line: damage.Line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': %s (line %d).", file, damage.Cause, damage.Line)}
 	case damage != nil: // the file has NUL bytes; only warn, because Wazuh skips them between elements
 		p.warn(damage.Line, "Parts of the file may be missing: %s.", damage.Cause)
 	case err != nil:
-		return nil, nil, &Problem{File: file, Line: p.line, Text: fmt.Sprintf("(1226): Error reading XML file '%s': XMLERR: %s (line %d).%s", file, err, p.line, p.advice)}
+		c := p.diagnose()
+		return nil, nil, (&Problem{File: file, Line: c.line, Advice: c.advice, Text: fmt.Sprintf("(1226): Error reading XML file '%s': XMLERR: %s (line %d).", file, err, p.line)}).tidy()
 	}
 	v := variables{}
 	if roots, err = v.apply(roots); err != nil {
-		return nil, nil, &Problem{File: file, Line: v.line, Text: fmt.Sprintf("(1227): Error applying XML variables '%s': XMLERR: %s.", file, err)}
+		return nil, nil, (&Problem{File: file, Line: v.line, Advice: v.advice, Text: fmt.Sprintf("(1227): Error applying XML variables '%s': XMLERR: %s.", file, err)}).tidy()
 	}
 	p.normalise(roots, !strings.Contains(text, "\n"))
 	return roots, p.warnings, nil
@@ -75,12 +81,13 @@ func ParseStrict(data []byte) ([]*Element, *Problem) {
 		return nil, &Problem{Line: 1, Text: "the file is in " + form.Wide + "; save it as UTF-8."}
 	}
 	p := parser{text: text, line: 1, strict: true}
-	if strings.HasPrefix(text, "<?") {
-		p.advice = " Remove the XML declaration."
-	}
 	roots, err := p.roots()
 	if err != nil {
-		return nil, &Problem{Line: p.line, Text: err.Error() + p.advice}
+		c := p.diagnose()
+		if strings.HasPrefix(text, "<?") {
+			c = cause{1, "Remove the XML declaration."}
+		}
+		return nil, (&Problem{Line: c.line, Text: err.Error(), Advice: c.advice}).tidy()
 	}
 	return roots, nil
 }
@@ -110,14 +117,6 @@ func (p *parser) prolog() bool {
 	}
 	return true
 }
-
-// Hints that are appended to Wazuh's error messages when the message alone doesn't
-// reveal the cause.
-const (
-	cdataAdvice  = ` CDATA isn't supported and counts as the start of a comment; write the text itself, with \< for <.`
-	caseAdvice   = " The closing tag must have the same letter case as the opening tag."
-	quotesAdvice = ` Replace typographic quotes and no-break spaces with " and a plain space.`
-)
 
 // ParseText is like ParseStrict, for text that doesn't come from a file, such as an event.
 func ParseText(text string) ([]*Element, error) {

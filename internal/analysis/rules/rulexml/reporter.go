@@ -3,10 +3,14 @@ package rulexml
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // errRefused signals that a file was rejected. The details are in the recorded problems.
 var errRefused = errors.New("refused")
+
+// ErrSkipped signals that a rule or decoder was left out, while its file still loads.
+var ErrSkipped = errors.New("skipped")
 
 // Reporter records the problems that a loader finds in one file.
 type Reporter struct {
@@ -14,6 +18,7 @@ type Reporter struct {
 	Line int // line of the element being read; the loader keeps it up to date
 
 	problems *Problems
+	advice   string // see Advise
 }
 
 // NewReporter returns a Reporter that appends the problems of a file to problems.
@@ -36,6 +41,28 @@ func (r *Reporter) Parse(data []byte) (roots []*Element, ok bool) {
 	return roots, err == nil
 }
 
+// Advise returns a copy of r that adds advice to the first problem that it records.
+func (r *Reporter) Advise(format string, args ...any) *Reporter {
+	advising := *r
+	advising.advice = fmt.Sprintf(format, args...)
+	return &advising
+}
+
+// At returns a copy of r for the line of parent's first child with one of the names. If there
+// is no such child, the line stays.
+func (r *Reporter) At(parent *Element, names ...string) *Reporter {
+	moved := *r
+	if i := slices.IndexFunc(parent.Children, func(e *Element) bool { return slices.ContainsFunc(names, e.Is) }); i >= 0 {
+		moved.Line = parent.Children[i].Line
+	}
+	return &moved
+}
+
+// Differs records a warning about something that loads here, but not on a Wazuh node.
+func (r *Reporter) Differs(format string, args ...any) {
+	r.add(Problem{Text: fmt.Sprintf(format, args...), Warning: true, OwnText: true})
+}
+
 // Warn records a warning about a rule or value that is ignored.
 func (r *Reporter) Warn(format string, args ...any) {
 	r.add(Problem{Text: fmt.Sprintf(format, args...), Warning: true})
@@ -45,6 +72,12 @@ func (r *Reporter) Warn(format string, args ...any) {
 // starting.
 func (r *Reporter) Fault(format string, args ...any) {
 	r.add(Problem{Text: fmt.Sprintf(format, args...), Warning: true, FailsLogtest: true})
+}
+
+// Skip is like Fault for a rule or decoder that is left out. It returns ErrSkipped.
+func (r *Reporter) Skip(kind, text string) error {
+	r.Advise("The %s is skipped. %s", kind, r.advice).Fault("%s", text)
+	return ErrSkipped
 }
 
 // Refuse records Wazuh's messages for a rejected file. It always returns an error.
@@ -62,6 +95,6 @@ func (r *Reporter) RefuseWithOwnText(text string) error {
 }
 
 func (r *Reporter) add(p Problem) {
-	p.File, p.Line = r.File, r.Line
-	*r.problems = append(*r.problems, &p)
+	p.File, p.Line, p.Advice, r.advice = r.File, r.Line, r.advice, ""
+	*r.problems = append(*r.problems, p.tidy())
 }

@@ -1,11 +1,15 @@
 package rulexml
 
-import "strings"
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
 
 // Limits of variables.
 const (
 	maxVariable = 255     // maximum length of a variable's name, in bytes
-	maxExpanded = 1 << 16 // maximum length of one text after substitution, in bytes
 	maxReplaced = 1 << 26 // maximum total length of a file's substituted texts, in bytes
 )
 
@@ -14,6 +18,21 @@ type variables struct {
 	defined  map[string]string // values by name in lower case; the first definition wins
 	line     int               // line of the current element
 	replaced int               // total bytes of the substituted texts so far
+	advice   string            // on the last error
+}
+
+// fail returns an error in Wazuh's wording, and records advice on it.
+func (v *variables) fail(advice, format string, args ...any) error {
+	v.advice = advice
+	return errorf(format, args...)
+}
+
+// unknown returns the error for a '$' that is followed by an undefined name.
+func (v *variables) unknown(name string) error {
+	return v.fail(Suggest(name, slices.Collect(maps.Keys(v.defined)),
+		`In a file with <var>, every $ starts a variable's name, which runs up to a space or one of "$.|,". `+
+			"Define the variable above this line; if the $ is part of a pattern, move the rule or decoder to a file without <var>."),
+		"Unknown variable: '%.95s'.", name)
 }
 
 // apply substitutes variables in the elements and removes the <var> elements.
@@ -36,15 +55,16 @@ func (v *variables) apply(elements []*Element) ([]*Element, error) {
 }
 
 func (v *variables) define(e *Element) error {
+	const form = `Write <var name="NAME">TEXT</var>.`
 	if len(e.Attrs) == 0 {
-		return errorf("No value set for variable.")
+		return v.fail(form, "No value set for variable.")
 	}
 	name := e.Attrs[0]
 	if !strings.EqualFold(name.Name, "name") {
-		return errorf(`Only "name" is allowed as an attribute for a variable.`)
+		return v.fail(form, `Only "name" is allowed as an attribute for a variable.`)
 	}
 	if len(name.Value) > maxVariable {
-		return errorf("Invalid variable name size.")
+		return v.fail(fmt.Sprintf("A name has at most %d bytes.", maxVariable), "Invalid variable name size.")
 	}
 	if v.defined == nil {
 		v.defined = map[string]string{}
@@ -80,9 +100,7 @@ func (v *variables) replace(text string) (string, error) {
 		before, rest, found := strings.Cut(text, "$")
 		out.WriteString(before)
 		if !found {
-			if v.replaced += out.Len(); v.replaced > maxReplaced {
-				return "", errorf("Texts with variables need more than %d MiB", maxReplaced>>20)
-			}
+			v.replaced += out.Len()
 			return out.String(), nil
 		}
 		name := rest
@@ -90,9 +108,6 @@ func (v *variables) replace(text string) (string, error) {
 			name = rest[:end]
 		}
 		text = rest[len(name):]
-		if len(name) > maxVariable {
-			return "", errorf("Invalid variable name size: '%d'.", maxVariable)
-		}
 		value, known := v.value(name)
 		switch {
 		case known:
@@ -100,10 +115,10 @@ func (v *variables) replace(text string) (string, error) {
 		case name == "" || name[0] == '(':
 			out.WriteString("$" + name)
 		default:
-			return "", errorf("Unknown variable: '%.95s'.", name)
+			return "", v.unknown(name)
 		}
-		if out.Len() > maxExpanded {
-			return "", errOverflow
+		if v.replaced+out.Len() > maxReplaced {
+			return "", v.fail("Split the file, or use a list.", "Texts with variables need more than %d MiB", maxReplaced>>20)
 		}
 	}
 }

@@ -102,7 +102,7 @@ func checkConf(text string) error {
 	}
 	roots, problem := rulexml.ParseStrict([]byte(text))
 	if problem != nil {
-		return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Text))
+		return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
 	}
 	if len(roots) == 0 {
 		return fault.New(fault.InvalidXML, "no element")

@@ -65,7 +65,7 @@ func checkList(data []byte) error {
 			err = errors.New("a second colon outside quotes")
 		}
 		if err != nil {
-			return fmt.Errorf("%w: line %d", err, number)
+			return fmt.Errorf("%w: line %d; write KEY: or KEY:VALUE, with double quotes around a key or value that has a colon", err, number)
 		}
 		entries++
 	}

@@ -105,11 +105,11 @@ func (k *kind) checkContent(content string, limit int64, isExternal bool) error 
 func checkXML(content []byte, isExternal bool) error {
 	roots, err := rulexml.Parse("upload", content)
 	if problem, ok := errors.AsType[*rulexml.Problem](err); ok {
-		return fault.New(fault.InvalidXML, problem.Text)
+		return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
 	}
 	if isExternal {
 		if _, problem := rulexml.ParseStrict(content); problem != nil {
-			return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Text))
+			return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
 		}
 	}
 	if len(roots) == 0 {

@@ -112,11 +112,11 @@ func TestUpload_ModeAndLine(t *testing.T) {
 		t.Errorf("mode of the file: %v, %v", info.Mode(), err)
 	}
 	r := w.list("rule.upload_rule_file", `{"filename": "b.xml", "content": "<aa>\n\n</bb></aa>"}`)
-	if want, got := "(1226): Error reading XML file 'upload': XMLERR: Element 'aa' not closed. (line 3).", r.Failed[0].Err.Extra; got != want {
+	if want, got := "line 3: (1226): Error reading XML file 'upload': XMLERR: Element 'aa' not closed. (line 3). </bb> doesn't match <aa> in line 1.", fmt.Sprint(r.Failed[0].Err.Extra); !strings.HasPrefix(got, want) {
 		t.Errorf("reason %q, want %q", got, want)
 	}
 	r = w.list("cdb_list.upload_list_file", `{"filename": "b", "content": "a:b\nc\n"}`)
-	if want, got := "no colon: line 2", r.Failed[0].Err.Extra; got != want {
+	if want, got := "no colon: line 2; write KEY:", fmt.Sprint(r.Failed[0].Err.Extra); !strings.HasPrefix(got, want) {
 		t.Errorf("reason %q, want %q", got, want)
 	}
 }
