@@ -117,9 +117,3 @@ func (p *parser) prolog() bool {
 	}
 	return true
 }
-
-// ParseText is like ParseStrict, for text that doesn't come from a file, such as an event.
-func ParseText(text string) ([]*Element, error) {
-	p := parser{text: text, line: 1, strict: true}
-	return p.roots()
-}
