@@ -87,5 +87,5 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 // lineError returns an error for a line of a broken file. The reason is escaped, so
 // that it is safe to log.
 func lineError(line int, reason string) error {
-	return fmt.Errorf("line %d: %s", max(line, 1), logging.Quote(strings.TrimSuffix(reason, ".")))
+	return fmt.Errorf("line %d: %s", max(line, 1), logging.Printable(strings.TrimSuffix(reason, ".")))
 }

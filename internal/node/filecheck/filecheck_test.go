@@ -87,6 +87,7 @@ func TestCheck(t *testing.T) {
 		{rulePath, rule(`<regex type="pcre2">a(?R)?b</regex>`), "", "ok"},
 		{rulePath, rule(`<regex type="pcre2">a(b</regex>`), "", "line 2"},
 		{rulePath, rule("<match>"), "", "line 2: Element 'match' not closed"},
+		{rulePath, rule(`<regex><\d></regex>`), "", `line 2: Element '\d' not closed. A "<" in the text of <regex> starts a tag. Write \< instead`},
 		{rulePath, rule("<mach>a</mach>"), "", "line 2"},
 		{rulePath, utf16(rule("")), "", "line 1: the file is in UTF-16LE"},
 		{"etc/rules/off.xml", "<", "", "ok"},

@@ -66,8 +66,8 @@ func (c *Checker) checkSyntax(change *integrity.Change) error {
 	return nil
 }
 
-// problemError returns an error with the line and the advice of p, and the given text. The
-// advice isn't quoted: it is printable, and its backslashes are to be typed as shown.
+// problemError returns an error with the line and the advice of p, and the given text. A long
+// text is truncated, but the advice stays.
 func problemError(p *rulexml.Problem, text string) error {
 	if p.Advice == "" {
 		return lineError(p.Line, text)

@@ -25,6 +25,10 @@ func Quote(s string) string {
 	return string(appendQuoted(nil, s, maxQuoted, `\`))
 }
 
+// Printable is like Quote for a message that tells people what to type. It leaves backslashes
+// as they are, and truncates at 1,024 characters.
+func Printable(s string) string { return string(appendQuoted(nil, s, 4*maxQuoted, "")) }
+
 // Cut truncates a peer's text to 256 characters and a final "…", for use as an
 // attribute value. It escapes nothing, because the handler escapes attribute values.
 func Cut(s string) string {

@@ -49,7 +49,7 @@ func TestCheckList(t *testing.T) {
 	} {
 		got := ""
 		if err := checkList([]byte(text)); err != nil {
-			got = err.Error()
+			got, _, _ = strings.Cut(err.Error(), "; write KEY:")
 		}
 		if got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)

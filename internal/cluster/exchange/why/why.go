@@ -153,7 +153,7 @@ func (r *Report) addConditions(conditions status.Conditions, of string) {
 		if c.Severity == status.Critical {
 			severity = Critical
 		}
-		r.add(Finding{Severity: severity, Text: of + ": " + strings.TrimSuffix(logging.Quote(c.Detail), ".") + ".", Since: optionalTime(c.Since), Remedy: sentence(c.Remedy)})
+		r.add(Finding{Severity: severity, Text: of + ": " + strings.TrimSuffix(logging.Printable(c.Detail), ".") + ".", Since: optionalTime(c.Since), Remedy: sentence(c.Remedy)})
 	}
 }
 
