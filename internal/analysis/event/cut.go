@@ -10,7 +10,7 @@ type Cut uint8
 const (
 	CutAtZero   Cut = 1 << iota // the text after a zero byte was dropped
 	CutLocation                 // the location was too long
-	CutFields                   // the event had more fields than decoder_order_size allows
+	CutFields                   // the fields exceeded MaxFields or MaxFieldBytes
 	CutValue                    // a decoder has shortened or left out a value
 	CutDeepJSON                 // the JSON was nested too deeply to yield fields
 	CutBadJSON                  // the JSON was invalid, and so yielded no fields

@@ -98,7 +98,7 @@ type DynamicField struct {
 // Limits of an event's dynamic fields. A decoder drops further fields, and sets CutFields.
 const (
 	MaxFields     = 10000
-	MaxFieldBytes = 1 << 20 // all names and values together
+	MaxFieldBytes = 512 << 10 // all names and values together
 )
 
 // FieldBudget counts the bytes of one event's dynamic fields.

@@ -17,7 +17,7 @@ var cuts = []struct {
 }{
 	{event.CutAtZero, "zero byte", "An event has a zero byte; the text after it is lost. If the log is in UTF-16, convert it."},
 	{event.CutLocation, "location too long", "The location of an event is too long, and was cut."},
-	{event.CutFields, "too many fields", "An event has too many fields; rules don't see the last ones. Raise analysisd.decoder_order_size."},
+	{event.CutFields, "too many fields", "An event has more than 10,000 fields or 512 KiB of them; rules don't see the last ones. Split the event at its source."},
 	{event.CutValue, "value cut", "A value of an event is too long or has a zero byte, and was cut."},
 	{event.CutDeepJSON, "JSON too deep", "The JSON of an event is nested too deeply; rules see its text, but no fields."},
 	{event.CutBadJSON, "invalid JSON", "The JSON of an event is invalid or incomplete; rules see its text, but no fields."},

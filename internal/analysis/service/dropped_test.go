@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/spool"
 )
 
@@ -18,12 +19,9 @@ func TestService_NamesWhatItDropsOrCuts(t *testing.T) {
 	var log bytes.Buffer
 	c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	s, stop := start(t, c)
-	var many strings.Builder
-	for i := range c.Settings.Options.DecoderOrderSize {
-		fmt.Fprintf(&many, `"f%d":1,`, i)
-	}
+	many := strings.Repeat(`"f":1,`, event.MaxFields)
 	texts := map[string]string{
-		"too many fields":           "{" + many.String() + `"last":1}`,
+		"too many fields":           "{" + many + `"last":1}`,
 		"JSON too deep":             `{"a":` + strings.Repeat("[", 1000) + strings.Repeat("]", 1000) + "}",
 		"invalid JSON":              `{"a":"cut off`,
 		"value cut":                 `{"a":"seen\u0000unseen"}`,
@@ -48,7 +46,7 @@ func TestService_NamesWhatItDropsOrCuts(t *testing.T) {
 	send("1:[003] (c) any->" + strings.Repeat("x", 9000) + ":text")
 	send("1:[004] (d) any->no text")
 	send("1:/whole:" + strings.Repeat("x", spool.MaxDatagram-len("1:/whole:")) + "\x00")
-	send("1:/whole:{" + strings.TrimSuffix(many.String(), ",") + "}\n\x00")
+	send("1:/whole:{" + strings.TrimSuffix(many, ",") + "}\n\x00")
 	stop()
 	for _, part := range want {
 		if n := strings.Count(log.String(), part); n != 1 {

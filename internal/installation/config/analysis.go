@@ -118,7 +118,7 @@ type AnalysisOptions struct {
 	FTSListSize      int
 	FTSMinSize       int // fts_min_size_for_str: two <fts> values match if their common prefix is longer than this
 	LogFirewall      bool
-	DecoderOrderSize int // maximum number of decoded fields in one event
+	DecoderOrderSize int // maximum number of fields in a decoder's <order>, and in a rule
 	LabelCacheAge    time.Duration
 	ShowHiddenLabels bool
 	OpenFiles        int           // rlimit_nofile: no effect, only shown when the configuration is queried

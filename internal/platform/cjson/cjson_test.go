@@ -1,6 +1,7 @@
 package cjson
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -10,9 +11,7 @@ func TestPrint(t *testing.T) {
 	tests := []struct{ text, plain, formatted string }{ // "" if the input is invalid
 		{` [1, "a\/b",{"c" :null,"d":[ ]}] x`, `[1,"a/b",{"c":null,"d":[]}]`, "[1, \"a/b\", {\n\t\t\"c\":\tnull,\n\t\t\"d\":\t[]\n\t}]"},
 		{"{}", "{}", "{\n}"},
-		{"\ufeff[01,1.,-.5,1e3,1e-7,1e999]", "[1,1,-0.5,1000,1e-07,null]", "[1, 1, -0.5, 1000, 1e-07, null]"},
-		{"0.30000000000000004", "0.3", "0.3"},
-		{"3.141592653589793", "3.1415926535897931", "3.1415926535897931"},
+		{"\ufeff[01,1.,-.5,1e3,1e-7,1e999]", `[1,1,-0.5,1000,1e-07,"1e999"]`, `[1, 1, -0.5, 1000, 1e-07, "1e999"]`},
 		{"\"\t\x01\xff\x7f\"", "\"\\t\\u0001\xff\x7f\"", "\"\\t\\u0001\xff\x7f\""},
 		{`"\ud83d\ude00\u0000x"`, `"😀"`, `"😀"`},
 		{`"\u1\\\\"`, `""`, `""`}, // an invalid \u escape consumes four characters, even backslashes
@@ -36,6 +35,39 @@ func TestPrint(t *testing.T) {
 		p.Reset(test.text)
 		if ok := p.PrintFormatted(); ok != (test.plain != "") || ok && string(p.Printed) != test.formatted {
 			t.Errorf("%.50q formatted: got %q, %t, want %q", test.text, p.Printed, ok, test.formatted)
+		}
+	}
+}
+
+func TestNumbers_KeepTheirValue(t *testing.T) {
+	long := strings.Repeat("7", maxNumber+1)
+	for _, test := range []struct{ text, field, printed string }{ // "" if the text stays as it is
+		{text: "123456789012"},
+		{text: "-9007199254740993"},
+		{text: "18446744073709551615"},
+		{text: "1000000000000000000"},
+		{text: "3.141592653589793"},
+		{text: "0.30000000000000004"},
+		{text: "1700000000.123456789"},
+		{text: "2.00000000000000000001"},
+		{text: "1700000000.123456"},
+		{"0.50", "0.500000", "0.5"},
+		{"-12.0", "-12", "-12"},
+		{"1e10", "10000000000.000000", "10000000000"},
+		{"0e5", "0", "0"},
+		{"2.5E-9", "", "2.5e-09"},
+		{"6.02e23", "", "6.02e+23"},
+		{"1e999", "", `"1e999"`},
+		{"1e-999", "", `"1e-999"`},
+		{"09007199254740993", "", `"09007199254740993"`},
+		{long, "", `"` + long + `"`},
+	} {
+		var p Parser
+		p.Reset(test.text)
+		field, _ := p.Scalar()
+		p.Reset(test.text)
+		if p.Print(); field != cmp.Or(test.field, test.text) || string(p.Printed) != cmp.Or(test.printed, test.text) {
+			t.Errorf("%s: got the field %s, and %s in an array", test.text, field, p.Printed)
 		}
 	}
 }

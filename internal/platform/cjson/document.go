@@ -152,6 +152,14 @@ func (v Value) Field() string {
 	return v.node().text
 }
 
+// Digits returns a number as written, if it is an integer of at most limit digits.
+func (v Value) Digits(limit int) (string, bool) {
+	if n := v.node(); n.kind == '0' && isInteger(n.text, limit) {
+		return n.text, true
+	}
+	return "", false
+}
+
 // Float returns the value of a number, and 0 for other values.
 func (v Value) Float() float64 {
 	if !v.IsNumber() {
@@ -205,8 +213,8 @@ func (v Value) Get(name string) Value {
 	return Value{}
 }
 
-// Append appends v to dst as [Parser.Print] prints it. It appends nothing for the zero
-// Value.
+// Append appends v to dst as [Parser.Print] prints it, but rounds numbers as cJSON does. It
+// appends nothing for the zero Value.
 func (v Value) Append(dst []byte) []byte {
 	switch n := v.node(); n.kind {
 	case '{':

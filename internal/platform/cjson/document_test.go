@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-// A Document accepts and prints the same texts as Parser.Print.
+// A Document accepts and prints the same texts as Parser.Print, unless they have long numbers.
 func TestDocument_Append(t *testing.T) {
 	var d Document
 	var p Parser
 	for _, text := range []string{
-		` [1, "a\/b",{"c" :null,"d":[ ],"c":true}] x`, "{}", "[01,1.,2400.0,1e20,1797634885,123456789012345678,-0]", `"\u00e4\u0000x"`,
+		` [1, "a\/b",{"c" :null,"d":[ ],"c":true}] x`, "{}", "[01,1.,2400.0,1e20,1797634885,-0]", `"\u00e4\u0000x"`,
 		"[1", `{"a"}`, "tru", "", strings.Repeat("[", maxNesting+1) + strings.Repeat("]", maxNesting+1),
 	} {
 		p.Reset(text)

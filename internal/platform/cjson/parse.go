@@ -1,11 +1,9 @@
 // Package cjson reads and writes JSON exactly like cJSON, the C library that Wazuh
-// uses.
+// uses, except that a Parser and Value.Field never round a number.
 package cjson
 
 import (
 	"bytes"
-	"math"
-	"strconv"
 	"strings"
 
 	"testudo/internal/platform/jsontext"
@@ -145,42 +143,6 @@ func (p *Parser) number() string {
 	literal := jsontext.LenientNumber(p.text[p.pos:])
 	p.pos += len(literal)
 	return literal
-}
-
-func isDigit(c byte) bool { return '0' <= c && c <= '9' }
-
-// isInteger reports whether a number is an integer of at most maxDigits digits without
-// leading zeros.
-func isInteger(literal string, maxDigits int) bool {
-	digits := strings.TrimPrefix(literal, "-")
-	if len(digits) > maxDigits || digits[0] == '0' && literal != "0" {
-		return false
-	}
-	for i := range len(digits) {
-		if !isDigit(digits[i]) {
-			return false
-		}
-	}
-	return true
-}
-
-// numberField formats a number as the value of a decoded field: 32-bit integers as
-// digits, and other numbers with six decimals, truncated to 63 characters.
-func numberField(literal string) string {
-	if isInteger(literal, 9) { // always fits into 32 bits
-		return literal
-	}
-	value, _ := strconv.ParseFloat(literal, 64) // out-of-range values become infinite, as in C
-	switch {
-	case math.IsInf(value, 0):
-		return strings.TrimPrefix(strings.ToLower(strconv.FormatFloat(value, 'f', -1, 64)), "+")
-	case value == math.Trunc(value) && value >= math.MinInt32 && value <= math.MaxInt32:
-		return strconv.Itoa(int(value))
-	case value == math.Trunc(value) && math.Abs(value) < 1<<63: // fast path for large ids and timestamps
-		return string(append(strconv.AppendInt(make([]byte, 0, 32), int64(value), 10), ".000000"...))
-	}
-	text := strconv.FormatFloat(value, 'f', 6, 64)
-	return text[:min(63, len(text))]
 }
 
 // quoted reads the string at the current position. If the string has escapes, it is

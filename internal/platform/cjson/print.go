@@ -1,14 +1,10 @@
 package cjson
 
-import (
-	"strconv"
-
-	"testudo/internal/platform/jsontext"
-)
+import "testudo/internal/platform/jsontext"
 
 // Print reads a value and appends it to Printed without white space. Numbers are
-// reformatted and unnecessary escapes are removed. It returns false if there is no
-// valid value.
+// reformatted unless that would round them, and unnecessary escapes are removed. It returns
+// false if there is no valid value.
 func (p *Parser) Print() bool { return p.print(-1) }
 
 // PrintFormatted is like Print but puts each object member on its own indented line.
@@ -33,7 +29,7 @@ func (p *Parser) print(indent int) bool {
 		return kind != 0
 	}
 	literal := p.number()
-	p.Printed = appendNumber(p.Printed, literal)
+	p.Printed = appendExactNumber(p.Printed, literal)
 	return literal != ""
 }
 
@@ -88,17 +84,4 @@ func (p *Parser) startLine(tabs int) {
 	for range tabs {
 		p.Printed = append(p.Printed, '\t')
 	}
-}
-
-// exactDigits is the maximum number of digits in an integer that cJSON prints unchanged.
-const exactDigits = 15
-
-// appendNumber appends a number with 15 significant digits, or with 17 if 15 would lose
-// precision.
-func appendNumber(dst []byte, literal string) []byte {
-	if literal == "" || isInteger(literal, exactDigits) {
-		return append(dst, literal...)
-	}
-	value, _ := strconv.ParseFloat(literal, 64)
-	return jsontext.AppendFloat(dst, value)
 }

@@ -34,6 +34,9 @@ var exceptions = []exception{
 	{"fold-audit fold-bad-sum", "requests", "", "", "a malformed message is refused before the database is asked"},
 
 	{"old-program", "requests", "de|sc", "de¦sc", "the bar would shift the later columns"},
+	{"inv-network_iface-inserted", "archives.json", "4294967296.000000", "4294967296", "an integer keeps its digits"},
+	{"inv-numbers", "archives.json", "12345678901.000000", "12345678901", "an integer keeps its digits"},
+	{"inv-numbers", "archives.json", "100000000000000000000.000000", "1e+20", "a huge number stays as written"},
 	{"sca-check-percent-pipe", "requests", "7008|c|d|", "7008|c¦d|", "the bar would shift the later columns"},
 	{"sca-unknown-agent", "requests", "", "agent 077 sca query_scan p1\n", "the first refusal ends the requests"},
 	{"sca2-odd", "requests", "agent 001 sca insert_compliance 7101|a|(null)\n", "", "an array isn't a requirement"},

@@ -2,6 +2,7 @@ package alert
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -79,12 +80,16 @@ func TestAppendJSON_Data(t *testing.T) {
 		{name: "empty parts", dynamic: named("a..b", "1", "a..c", "2"), want: `{"a":{"":{"b":"1","c":"2"}}}`},
 		{name: "array", dynamic: named("a", `[ "x\u0041\/", {"k" : 1.50}, -0.1e3, true, null, [] ]`), want: `{"a":["xA/",{"k":1.5},-100,true,null,[]]}`},
 		{name: "no array", dynamic: named("a", `[1,]`, "b", `[1] `, "c", `[x]`, "d", `["\ud800"]`, "e", `[`), want: `{"a":"[1,]","b":"[1] ","c":"[x]","d":"[\"\\ud800\"]","e":"["}`},
-		{name: "numbers", dynamic: named("a", `[12345678901234567890,1e999,0.1,1e-7,3.0000000000000001]`), want: `{"a":[1.2345678901234567e+19,null,0.1,1e-07,3]}`},
+		{name: "numbers", dynamic: named("a", `[12345678901234567890,1e999,0.1,1e-7,3.0000000000000001]`), want: `{"a":[12345678901234567890,"1e999",0.1,1e-07,3.0000000000000001]}`},
 		{name: "text after an escaped zero", dynamic: named("a", `["x\u0000y"]`), want: `{"a":"[\"x\\u0000y\"]"}`},
 		{name: "not UTF-8", dynamic: named("k\xe4", "[\"\xe2\x82\"]", "s", "\\\xed\xa0\x80"), want: `{"k\\xe4":["\\xe2\\x82"],"s":"\\\\xed\\xa0\\x80"}`},
 		{
 			name: "too many dots", dynamic: named(strings.Repeat("a.", 32)+"b", "1", strings.Repeat("a.", 31)+"c", "2"),
 			want: strings.Repeat(`{"a":`, 30) + `{"a.a.b":"1","a.c":"2"` + strings.Repeat("}", 31),
+		},
+		{
+			name: "many fields", dynamic: append(slices.Repeat(named("a.b", "1", "c", "2"), maxSearched), named("A.B", "3", "A.d", "4", "C.e", "5", "a", "6")...),
+			want: `{"a":{"b":"1","d":"4"},"c":"2"}`,
 		},
 		{name: "too many brackets", dynamic: named("a", deep), want: `{"a":"` + deep + `"}`},
 	} {

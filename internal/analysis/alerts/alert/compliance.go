@@ -57,12 +57,16 @@ func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck b
 	return dst
 }
 
+// maxStandards bounds the standards that an event adds to the rule of its alert, because each is
+// compared with all others. The alert's data still has all.
+const maxStandards = 256
+
 // appendStandards appends the compliance fields of an SCA check, without their prefix. Like
 // Wazuh, it keeps only the first of two equal names. It skips names that contain a dot,
 // because those are nested objects, not standards.
 func appendStandards(standards, fields []event.DynamicField) []event.DynamicField {
 	for _, field := range fields {
-		if name, ok := strings.CutPrefix(field.Name, complianceField); ok && !strings.Contains(name, ".") {
+		if name, ok := strings.CutPrefix(field.Name, complianceField); ok && !strings.Contains(name, ".") && len(standards) < maxStandards {
 			standards = appendStandard(standards, name, field.Value)
 		}
 	}

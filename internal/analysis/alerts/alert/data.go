@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -38,16 +39,28 @@ func appendData(dst []byte, e *event.Event) []byte {
 // nesting, so an event could otherwise hide its alert from them.
 const maxLevels = 30
 
+// maxSearched is the number of fields up to which a tree finds names without a map.
+const maxSearched = 128
+
 // tree arranges fields with dotted names as nested objects. tree[0] is the top-level
 // object. Passing it by value keeps small trees off the heap.
 type tree []node
 
-// node is an object, or a field with its value.
+// node is an object, or a field.
 type node struct {
-	name, value string
-	next        int32 // index of the next sibling, or 0
-	first, last int32 // for an object: indexes of its first and last members
-	isField     bool
+	name        string
+	members     uint64 // for an object: a filter with one bit for the hash of each member's name
+	next        int32  // index of the next sibling, or 0
+	first, last int32  // for an object: indexes of its first and last members
+	field       int32  // index of the field; isObject for an object
+}
+
+const isObject = -1
+
+// memberName identifies a node by its object and its name in lower case.
+type memberName struct {
+	object int32
+	name   string
 }
 
 // appendNested appends fields as members of the unclosed JSON object at the end of dst.
@@ -57,69 +70,78 @@ type node struct {
 //
 // Fields with an empty value are omitted, unless static is nil, as it is for agent labels.
 func appendNested(dst []byte, fields []event.DynamicField, static *event.Fields) []byte {
-	var few [48]node
-	t := append(tree(few[:0]), node{})
-	var last objectRef
-	for _, field := range fields {
-		if field.Value != "" || static == nil {
-			t = t.insert(field, static, &last)
+	var few [64]node
+	t := append(tree(few[:0]), node{field: isObject})
+	in := inserter{static: static}
+	if len(fields) > maxSearched {
+		t, in.byName = slices.Grow(t, len(fields)), make(map[memberName]int32, len(fields))
+	}
+	for i := range fields {
+		if fields[i].Value != "" || static == nil {
+			t = in.insert(t, fields[i].Name, int32(i))
 		}
 	}
-	return t.append(dst, t[0].first)
+	return t.append(dst, t[0].first, fields)
 }
 
-// objectRef identifies an object in a tree.
-type objectRef struct {
+// inserter adds fields to a tree.
+type inserter struct {
+	static *event.Fields
+	byName map[memberName]int32 // nil for a small tree
+
+	// The object that received the previous field. The search starts there, because
+	// consecutive fields usually belong to the same object.
 	prefix string // common prefix of the field names in the object, such as "a.b."
 	object int32
 	level  int32 // number of dots in prefix
 }
 
-// insert adds a field. The parameter last is the object that received the previous
-// field. The search starts there, because consecutive fields usually belong to the same
-// object.
-func (t tree) insert(field event.DynamicField, static *event.Fields, last *objectRef) tree {
-	rest, inLast := strings.CutPrefix(field.Name, last.prefix)
-	var object, level int32
-	if inLast {
-		object, level = last.object, last.level
+// insert adds the field with this name and index.
+func (in *inserter) insert(t tree, name string, field int32) tree {
+	rest, inLast := strings.CutPrefix(name, in.prefix)
+	if !inLast {
+		in.prefix, in.object, in.level = "", 0, 0
 	}
-	for more := true; more; level++ {
-		*last = objectRef{field.Name[:len(field.Name)-len(rest)], object, level}
-		part := rest
-		if more = level < maxLevels; more {
-			part, rest, more = strings.Cut(rest, ".")
+	for {
+		n := node{name: rest, field: field}
+		if dot := strings.IndexByte(rest, '.'); dot >= 0 && in.level < maxLevels {
+			n, rest = node{name: rest[:dot], field: isObject}, rest[dot+1:]
 		}
-		if object == 0 && static != nil && !static.IsEmpty() && hasStatic(static, part) {
+		if in.object == 0 && in.static != nil && !in.static.IsEmpty() && hasStatic(in.static, n.name) {
 			return t
 		}
-		found := t.find(object, part)
-		switch {
-		case found == 0:
-			found = int32(len(t))
-			t = append(t, node{name: part, isField: !more})
-			t.link(object, found)
-		case !more || t[found].isField:
+		found := in.claim(t, n.name)
+		if found == int32(len(t)) {
+			t = append(t, n)
+			t.link(in.object, found)
+		}
+		if n.field != isObject || t[found].field != isObject {
 			return t
 		}
-		object = found
+		in.prefix, in.object, in.level = name[:len(name)-len(rest)], found, in.level+1
 	}
-	t[object].value = field.Value
-	return t
 }
 
-// find returns the index of an object's member with this name, ignoring case, or 0. It
-// checks the last member first, because fields usually arrive grouped by object.
-func (t tree) find(object int32, name string) int32 {
-	if last := t[object].last; last != 0 && t[last].name == name {
-		return last
+// claim returns the index of the current object's member with this name, ignoring case. If
+// there is none, it returns len(t), and the caller must add the member there.
+func (in *inserter) claim(t tree, name string) int32 {
+	if in.byName != nil {
+		key := memberName{in.object, fold.ToLower(name)}
+		if in.byName[key] == 0 {
+			in.byName[key] = int32(len(t))
+		}
+		return in.byName[key]
 	}
-	for i := t[object].first; i != 0; i = t[i].next {
-		if fold.EqualFold(t[i].name, name) {
-			return i
+	o, bit := &t[in.object], uint64(1)<<(fold.Hash(name)>>58)
+	if o.members&bit != 0 {
+		for i := o.first; i != 0; i = t[i].next {
+			if t[i].name == name || fold.EqualFold(t[i].name, name) {
+				return i
+			}
 		}
 	}
-	return 0
+	o.members |= bit
+	return int32(len(t))
 }
 
 func (t tree) link(object, i int32) {
@@ -134,16 +156,17 @@ func (t tree) link(object, i int32) {
 
 // append appends node i and its later siblings. The recursion depth is at most
 // maxLevels.
-func (t tree) append(dst []byte, i int32) []byte {
+func (t tree) append(dst []byte, i int32, fields []event.DynamicField) []byte {
 	for ; i != 0; i = t[i].next {
 		if dst[len(dst)-1] != '{' {
 			dst = append(dst, ',')
 		}
-		dst = append(jsontext.AppendValid(dst, t[i].name), ':')
-		if t[i].isField {
-			dst = appendValue(dst, t[i].value)
+		n := &t[i]
+		dst = append(jsontext.AppendValid(dst, n.name), ':')
+		if n.field == isObject {
+			dst = append(t.append(append(dst, '{'), n.first, fields), '}')
 		} else {
-			dst = append(t.append(append(dst, '{'), t[i].first), '}')
+			dst = appendValue(dst, fields[n.field].Value)
 		}
 	}
 	return dst

@@ -104,7 +104,7 @@ func (r *Renderer) appendAttribute(dst []byte, a titledField, suffix, value stri
 
 // fileTime converts a modification time in Unix seconds.
 func (r *Renderer) fileTime(seconds string) time.Time {
-	unix, _ := strconv.ParseInt(seconds, 10, 64) // can't fail: the decoder produced this number
+	unix, _ := strconv.ParseInt(seconds, 10, 64) // clamps a number that is out of range
 	return time.Unix(unix, 0).In(r.options.Zone)
 }
 

@@ -149,6 +149,12 @@ func TestSessions_FreshRuleset(t *testing.T) {
 // stamp matches the timestamps and ids, which differ between runs.
 var stamp = regexp.MustCompile(`"timestamp":"2[^"]*"|"id":"\d{10}\.\d+"`)
 
+// unrounded restores the numbers that Wazuh changes in the recordings.
+var unrounded = strings.NewReplacer(
+	"12345678901.000000", "12345678901", "-2147483649.000000", "-2147483649", "9007199254740992.000000", "9007199254740993",
+	"100000000000000005250476025520442024870446858110815915491585411", "1e300",
+)
+
 // The output for small rulesets matches the recordings of Wazuh's logtest, including
 // the order of fields.
 func TestAnswer_RecordedRulesets(t *testing.T) {
@@ -196,7 +202,7 @@ func TestAnswer_RecordedRulesets(t *testing.T) {
 				if err := json.Compact(&output, a.Output); err != nil {
 					t.Fatal(err)
 				}
-				want, got := stamp.ReplaceAllString(output.String(), "STAMP"), stamp.ReplaceAllString(string(r.Data.Output), "STAMP")
+				want, got := stamp.ReplaceAllString(unrounded.Replace(output.String()), "STAMP"), stamp.ReplaceAllString(string(r.Data.Output), "STAMP")
 				got = strings.Replace(got, `"mitre":{"id":["T9999"]},`, "", 1) // Wazuh drops a rule's only id if it is unknown
 				if diff := cmp.Diff(want, got); diff != "" {
 					t.Errorf("%q (-want +got):\n%s", a.Event, diff)

@@ -48,7 +48,7 @@ func (s *Set) Worker() module.Decoder {
 		'8': fim.New(s.o.Env, s.o.Settings.FileIntegrity),
 		'9': rootcheck.New(s.o.Env),
 		'd': syscollector.New(s.o.Env),
-		'e': ciscat.New(s.o.Env, s.o.Settings.Options.DecoderOrderSize),
+		'e': ciscat.New(s.o.Env),
 		'f': winevent.New(),
 		'p': sca.New(s.o.Env),
 		'u': upgrade.New(s.o.Env),

@@ -24,9 +24,9 @@ type Decoder struct {
 	request  module.Request
 }
 
-// New returns a Decoder that gives an event at most maxFields dynamic fields.
-func New(env module.Env, maxFields int) *Decoder {
-	return &Decoder{database: env.Database, fields: decoder.NewJSONFields(maxFields)}
+// New returns a Decoder.
+func New(env module.Env) *Decoder {
+	return &Decoder{database: env.Database, fields: decoder.NewJSONFields()}
 }
 
 // Decode implements module.Decoder. It turns the members of a message into fields, and

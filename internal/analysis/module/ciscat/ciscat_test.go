@@ -10,11 +10,11 @@ import (
 
 func TestDecode(t *testing.T) {
 	const empty = "ciscat save NULL|NULL|NULL|NULL|NULL|NULL|NULL|NULL|NULL|NULL"
-	newDecoder := func(env module.Env) module.Decoder { return New(env, 11) }
+	newDecoder := func(env module.Env) module.Decoder { return New(env) }
 	moduletest.Run(t, "e:[001] (web) any->wodle_cis-cat:", newDecoder, []moduletest.Case{{
 		Name: "summary",
 		Text: `{"type":"scan_info","scan_id":3,"cis":{"timestamp":"T","benchmark":"B|C","profile":"P",` +
-			`"pass":1,"fail":2,"error":3,"notchecked":4,"unknown":5,"score":"33.5%","beyond":"the limit"}}`,
+			`"pass":1,"fail":2,"error":3,"notchecked":4,"unknown":5,"score":"33.5%"}}`,
 		Traffic: []string{"query ciscat save 3|T|B¦C|P|1|2|3|4|5|33"},
 		Fields: []string{
 			"type=scan_info", "scan_id=3", "cis.timestamp=T", "cis.benchmark=B|C", "cis.profile=P", "cis.pass=1",

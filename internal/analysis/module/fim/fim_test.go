@@ -211,13 +211,13 @@ func TestDecode_LongTextsAreShortened(t *testing.T) {
 	}
 }
 
-func TestDecode_InodesAsStrings(t *testing.T) {
+func TestDecode_InodesKeepTheirDigits(t *testing.T) {
 	e := newEvent(t, changeOf(`"path":"/a","type":"modified","changed_attributes":["inode"],`+
-		`"attributes":{"type":"file","inode":"18446744073709551615"},"old_attributes":{"inode":"7"}`))
+		`"attributes":{"type":"file","inode":"18446744073709551615"},"old_attributes":{"inode":9007199254740993}`))
 	if _, err := New(module.Env{Database: &fakeDatabase{}}, defaults).Decode(t.Context(), e); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(e.Full, "Old inode was: '7', now it is '18446744073709551615'") {
+	if !strings.Contains(e.Full, "Old inode was: '9007199254740993', now it is '18446744073709551615'") {
 		t.Errorf("the log is %q", e.Full)
 	}
 }

@@ -235,9 +235,12 @@ func isInode(field event.FIMField) bool {
 	return field == event.FIMInode || field == event.FIMInode.Before()
 }
 
-// number formats a number without its fraction. As in Wazuh, a number outside the range of
-// int64 becomes math.MinInt64.
+// number formats a number without its fraction. An integer of 64 bits keeps its digits. As in
+// Wazuh, any other number outside the range of int64 becomes math.MinInt64.
 func (d *Decoder) number(v cjson.Value) string {
+	if digits, ok := v.Digits(len("18446744073709551615")); ok {
+		return digits
+	}
 	n := int64(math.MinInt64)
 	if value := v.Float(); math.Abs(value) < 1<<63 {
 		n = int64(value)

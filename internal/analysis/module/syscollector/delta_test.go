@@ -34,7 +34,7 @@ func TestDecode_Deltas(t *testing.T) {
 		Name:    "numbers and other types",
 		Text:    `{"type":"dbsync_hwinfo","operation":"MODIFIED","data":{"board_serial":true,"cpu_name":["a"],"cpu_mhz":2.5,"ram_total":4294967296}}`,
 		Traffic: []string{`post dbsync hwinfo MODIFIED {"board_serial":true,"cpu_name":["a"],"cpu_mhz":2.5,"ram_total":4294967296}`},
-		Fields:  []string{"type=dbsync_hwinfo", "hardware.cpu_mhz=2.500000", "hardware.ram_total=4294967296.000000", "operation_type=MODIFIED"},
+		Fields:  []string{"type=dbsync_hwinfo", "hardware.cpu_mhz=2.500000", "hardware.ram_total=4294967296", "operation_type=MODIFIED"},
 	}, {
 		Name:    "protocol number",
 		Text:    `{"type":"dbsync_network_address","operation":"INSERTED","data":{"iface":0,"proto":1,"address":"::1"}}`,

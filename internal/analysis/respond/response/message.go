@@ -135,19 +135,25 @@ func shellEscape(text string) string {
 }
 
 // render returns the alert's JSON object. If that is too long for a command, render
-// shortens its texts, so that an attacker can't avoid a response with a long log line.
+// shortens its texts and then leaves out its last dynamic fields, so that an attacker can't
+// avoid a response with a long log line.
 func (a *Alert) render() string {
 	text := a.Render(a.Event, a.Verdict, a.Position)
 	for _, limit := range []int{maxText, minText} {
 		if len(text) > maxAlert {
-			text = a.renderShortened(limit)
+			text = a.renderShortened(limit, len(a.Event.Dynamic))
 		}
+	}
+	for fields := len(a.Event.Dynamic); len(text) > maxAlert && fields > 0; {
+		fields /= 2
+		text = a.renderShortened(minText, fields)
 	}
 	return string(text)
 }
 
-// renderShortened returns the alert's JSON object with each text cut to limit bytes.
-func (a *Alert) renderShortened(limit int) []byte {
+// renderShortened returns the alert's JSON object with each text cut to limit bytes, and with
+// the given number of dynamic fields.
+func (a *Alert) renderShortened(limit, fields int) []byte {
 	shorten := func(text string) string {
 		if len(text) <= limit {
 			return text
@@ -162,7 +168,7 @@ func (a *Alert) renderShortened(limit int) []byte {
 			e.Static.Set(field, shorten(value))
 		}
 	}
-	e.Dynamic = slices.Clone(e.Dynamic)
+	e.Dynamic = slices.Clone(e.Dynamic[:fields])
 	for i := range e.Dynamic {
 		e.Dynamic[i].Value = shorten(e.Dynamic[i].Value)
 	}

@@ -242,6 +242,19 @@ func TestRespond_ShortensAnAlertOfEscapes(t *testing.T) {
 	}
 }
 
+func TestRespond_ShortensAnAlertOfManyFields(t *testing.T) {
+	n, a := nodeWith(), alertOf("000", "x")
+	a.Event.Dynamic = make([]event.DynamicField, event.MaxFields)
+	a.Render = func(e *event.Event, _ *event.Verdict, _ int64) []byte {
+		text, _ := json.Marshal(e.Dynamic)
+		return text
+	}
+	r := n.responder(at(server))
+	if r.Respond(t.Context(), a); r.Stats() != (Stats{Sent: 1}) {
+		t.Errorf("counters: %+v", r.Stats())
+	}
+}
+
 // start runs r until the returned function is called.
 func start(t *testing.T, r *Responder) (stop func()) {
 	t.Helper()

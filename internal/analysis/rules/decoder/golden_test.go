@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -99,6 +101,16 @@ func shown(t testing.TB, e *event.Event) (d decoded) {
 	return d
 }
 
+// orRounded accepts a number that stands in the log as it is, where Wazuh has rounded it to
+// six decimals and cut it to 63 characters.
+func orRounded(log string) gocmp.Option {
+	isRounded := func(ours, wazuh string) bool {
+		value, err := strconv.ParseFloat(ours, 64)
+		return err == nil && strings.Contains(log, ours) && !strings.Contains(log, wazuh) && fmt.Sprintf("%.63s", fmt.Sprintf("%f", value)) == wazuh
+	}
+	return gocmp.Comparer(func(a, b string) bool { return a == b || isRounded(a, b) || isRounded(b, a) })
+}
+
 // replay decodes the events of a recorded session and compares the results with the
 // recording.
 func (b *harness) replay(t *testing.T, answers []answer) {
@@ -110,7 +122,7 @@ func (b *harness) replay(t *testing.T, answers []answer) {
 			continue
 		}
 		got := shown(t, b.decode(t, a.Event, a.Location, now))
-		if diff := gocmp.Diff(*a.Output, got); diff != "" {
+		if diff := gocmp.Diff(*a.Output, got, orRounded(a.Event)); diff != "" {
 			t.Errorf("%s %.300s\n(-want +got):\n%s", a.Session, a.Event, diff)
 		}
 	}

@@ -1,7 +1,6 @@
 package decoder
 
 import (
-	"slices"
 	"strings"
 
 	"testudo/internal/analysis/event"
@@ -57,21 +56,34 @@ func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner
 }
 
 // addParameters adds the fields "syslog.msgid" and "syslog.ID.NAME". It joins the values of
-// a repeated name with commas. Like a decoder, it stops at decoder_order_size.
+// a repeated name with commas. They count towards the limits of an event.
 func (w *Worker) addParameters(e *event.Event, h *event.Header) {
-	first, room := len(e.Dynamic), w.decoders.maxFields-len(e.Dynamic)
+	var budget event.FieldBudget
+	for _, f := range e.Dynamic {
+		budget += event.FieldBudget(len(f.Name) + len(f.Value))
+	}
+	var repeated map[int][]string // the further values of a repeated name, by its index in e.Dynamic
 	h.Parameters(func(id, name, value string) {
-		if room--; room < 0 {
-			e.Cut |= event.CutFields
-			return
-		}
 		name = w.fieldName(id, name)
-		if i := slices.IndexFunc(e.Dynamic[first:], func(f event.DynamicField) bool { return f.Name == name }); i >= 0 {
-			e.Dynamic[first+i].Value += "," + value
-		} else {
-			e.Dynamic = append(e.Dynamic, event.DynamicField{Name: name, Value: value})
+		i, isRepeated := w.params[name]
+		switch {
+		case !isRepeated:
+			i = len(e.Dynamic)
+			if budget.Add(e, name, value); i < len(e.Dynamic) {
+				w.params[name] = i
+			}
+		case repeated == nil:
+			repeated = map[int][]string{i: {value}}
+		default:
+			repeated[i] = append(repeated[i], value)
 		}
 	})
+	for i, values := range repeated {
+		e.Dynamic[i].Value += "," + strings.Join(values, ",")
+	}
+	for _, f := range e.Dynamic[len(e.Dynamic)-len(w.params):] {
+		delete(w.params, f.Name) // clear would take time in proportion to the largest event so far
+	}
 }
 
 func (w *Worker) fieldName(id, name string) string {

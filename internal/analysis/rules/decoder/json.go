@@ -12,10 +12,6 @@ type jsonOptions struct {
 	csv        bool // store an array as comma-separated scalars instead of as JSON text
 }
 
-// maxCSV is the maximum length in bytes of a comma-separated array. Longer arrays are
-// dropped.
-const maxCSV = 65534
-
 // jsonStatic maps the top-level JSON keys that name one of an event's predefined
 // (static) fields, such as "srcip", to that field.
 var jsonStatic = func() map[string]event.Field {
@@ -38,7 +34,7 @@ func (d *decoding) readJSON() {
 		}
 		input = d.input(own.offset)
 	}
-	static, dynamic := d.event.Static, len(d.event.Dynamic)
+	static, dynamic, budget := d.event.Static, len(d.event.Dynamic), d.budget
 	d.json.Reset(input)
 	r := jsonReader{decoding: d, Parser: &d.json}
 	isObject, cut := r.Peek() == '{', d.event.Cut
@@ -54,7 +50,7 @@ func (d *decoding) readJSON() {
 	case isObject:
 		cut |= event.CutBadJSON
 	}
-	d.event.Static, d.event.Dynamic, d.event.Cut = static, d.event.Dynamic[:dynamic], cut
+	d.event.Static, d.event.Dynamic, d.event.Cut, d.budget = static, d.event.Dynamic[:dynamic], cut, budget
 }
 
 // jsonReader turns a JSON text into fields while it parses it.
@@ -110,8 +106,7 @@ func (r *jsonReader) array(m *member) bool {
 // joined reads an array and appends its scalar elements to r.Printed, separated by
 // commas.
 func (r *jsonReader) joined() bool {
-	start := len(r.Printed)
-	ok := r.List(']', func() bool {
+	return r.List(']', func() bool {
 		end := len(r.Printed)
 		if c := r.Peek(); c == '{' || c == '[' {
 			ok := r.PrintFormatted()
@@ -125,11 +120,6 @@ func (r *jsonReader) joined() bool {
 		}
 		return kind != 0
 	})
-	if len(r.Printed)-start > maxCSV {
-		r.event.Cut |= event.CutValue
-		r.Printed = r.Printed[:start]
-	}
-	return ok
 }
 
 // field stores the value of member m in the event. The top-level value has no name and
@@ -159,12 +149,9 @@ type JSONFields struct {
 	node   node
 }
 
-// NewJSONFields returns a JSONFields that stores at most maxFields dynamic fields in an
-// event.
-func NewJSONFields(maxFields int) *JSONFields {
-	f := &JSONFields{worker: Worker{decoders: &Set{maxFields: maxFields}}}
-	f.node.json = jsonOptions{dropNull: true, dropArrays: true}
-	return f
+// NewJSONFields returns a JSONFields.
+func NewJSONFields() *JSONFields {
+	return &JSONFields{worker: Worker{decoders: new(Set)}, node: node{json: jsonOptions{dropNull: true, dropArrays: true}}}
 }
 
 // Read adds the members of the JSON object in e.Log to the event's fields. Invalid JSON

@@ -16,7 +16,7 @@ const LocalFile = "etc/decoders/local_decoder.xml"
 
 // Options configures a Loader.
 type Options struct {
-	MaxFields int // decoder_order_size; 0 means 256
+	MaxFields int // maximum number of fields in an <order> (decoder_order_size); 0 means 256
 
 	// UserAlias makes the JSON decoder store a top-level "user" as dstuser.
 	UserAlias bool
@@ -48,7 +48,7 @@ func NewLoader(o Options) *Loader {
 	}
 	return &Loader{
 		options: o,
-		set:     &Set{names: make(map[string]bool), maxFields: o.MaxFields, userAlias: o.UserAlias},
+		set:     &Set{names: make(map[string]bool), userAlias: o.UserAlias},
 		regexes: make(map[regexKey]*pattern),
 	}
 }

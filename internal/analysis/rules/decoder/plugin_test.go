@@ -99,7 +99,8 @@ func TestJSON(t *testing.T) {
 		{"control characters", "", "{\"a\":\"x\ty\"}", "a:x\ty"},
 		{"unknown escape", "", `{"a":"\x"}`, ""},
 		{"lenient numbers", "", `{"a":01,"b":1.,"c":-0,"d":-.5,"e":1E2}`, "a:1 b:1 c:0 d:-0.500000 e:100"},
-		{"infinite numbers", "", `{"a":1e999,"b":-1e999,"c":[1e999]}`, "a:inf b:-inf c:[null]"},
+		{"infinite numbers", "", `{"a":1e999,"b":-1e999,"c":[1e999]}`, `a:1e999 b:-1e999 c:["1e999"]`},
+		{"long numbers", "", `{"a":123456789012,"b":[9007199254740993],"c":1e-9}`, "a:123456789012 b:[9007199254740993] c:1e-9"},
 		{"half a number", "", `{"a":1e}`, ""},
 		{"no number", "", `{"a":-}`, ""},
 		{"later value of a static field", "", `{"id":1,"id":2}`, "id=2"},
@@ -142,12 +143,22 @@ func TestJSON_Limits(t *testing.T) {
 	if e := b.decode(t, `{"a":`+deep+`}`, "/x", time.Time{}); len(e.Dynamic) != 0 {
 		t.Error("arrays can be nested without limit")
 	}
-	var many strings.Builder
-	for i := range 2 * defaultMaxFields {
-		fmt.Fprintf(&many, `"f%d":1,`, i)
-	}
-	if e := b.decode(t, `{`+many.String()+`"id":7}`, "/x", time.Time{}); len(e.Dynamic) != defaultMaxFields || !e.Static.Has(event.ID) {
-		t.Errorf("%d fields, want %d and the id", len(e.Dynamic), defaultMaxFields)
+	long := strings.Repeat("n", 30000)
+	for _, test := range []struct {
+		name, members string
+		fields        int
+		cut           event.Cut
+	}{
+		{"many fields", strings.Repeat(`"f":1,`, event.MaxFields), event.MaxFields, 0},
+		{"too many fields", strings.Repeat(`"f":1,`, event.MaxFields+1), event.MaxFields, event.CutFields},
+		{"long name and value", `"` + long + `":"` + long + `",`, 1, 0},
+		{"long name of many fields", `"` + long + `":{` + strings.Repeat(`"f":1,`, 100) + `"f":1},`, event.MaxFieldBytes / len(long), event.CutFields},
+		{"deep objects", strings.Repeat(`"a":{`, 999) + `"b":1` + strings.Repeat("}", 999) + ",", 1, 0},
+	} {
+		e := b.decode(t, `{`+test.members+`"id":7}`, "/x", time.Time{})
+		if len(e.Dynamic) != test.fields || e.Cut != test.cut || !e.Static.Has(event.ID) {
+			t.Errorf("%s: %d fields and cut %b, want %d, %b and the id", test.name, len(e.Dynamic), e.Cut, test.fields, test.cut)
+		}
 	}
 	for i := range 2 * maxPaths {
 		b.decode(t, fmt.Sprintf(`{"a":{"f%d":1}}`, i), "/x", time.Time{})

@@ -19,7 +19,6 @@ type Set struct {
 	unnamed   []*node // top-level decoders for events without a program name
 	choices   choices // index that narrows down the decoders in unnamed
 	names     map[string]bool
-	maxFields int
 	userAlias bool
 }
 

@@ -24,6 +24,7 @@ type Worker struct {
 	decoders *Set
 	programs map[string][]*node   // cache: program name to the top-level decoders that match it
 	names    map[[2]string]string // cache of field names, keyed by structured-data element and parameter
+	params   map[string]int       // for addParameters: the index of each field's name in the event
 	chosen   []*node
 	groups   []string
 	paths    paths
@@ -34,7 +35,7 @@ type Worker struct {
 
 // Worker returns a new worker.
 func (s *Set) Worker() *Worker {
-	return &Worker{decoders: s, programs: make(map[string][]*node), names: make(map[[2]string]string)}
+	return &Worker{decoders: s, programs: make(map[string][]*node), names: make(map[[2]string]string), params: make(map[string]int)}
 }
 
 // Decode sets the decoder and the fields of a parsed event.
@@ -116,6 +117,7 @@ type decoding struct {
 	event   *event.Event
 	found   *match.Set
 	decoder *node // the event's decoder
+	budget  event.FieldBudget
 
 	afterTop      string // the log after the top-level decoder's prematch
 	afterPrematch string // rest of the log after the child decoder's prematch; afterTop if there is none
@@ -228,11 +230,5 @@ func (d *decoding) input(o offset) string {
 	return d.afterPrematch
 }
 
-// addDynamic adds a dynamic field. Fields beyond decoder_order_size are dropped.
-func (d *decoding) addDynamic(name, value string) {
-	if e := d.event; len(e.Dynamic) < d.decoders.maxFields {
-		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: name, Value: value})
-	} else {
-		e.Cut |= event.CutFields
-	}
-}
+// addDynamic adds a dynamic field, within the limits of an event.
+func (d *decoding) addDynamic(name, value string) { d.budget.Add(d.event, name, value) }

@@ -169,8 +169,8 @@ func (w *Worker) findByText(s *subjectIndex, text string, candidates bitmap) {
 	if s.values != nil {
 		// Look the value up without a trailing newline, because in PCRE2, $ also matches
 		// before one.
-		w.lower = fold.Append(w.lower[:0], strings.TrimSuffix(text, "\n"))
-		candidates.add(s.values[string(w.lower)]...)
+		w.scratch = fold.Append(w.scratch[:0], strings.TrimSuffix(text, "\n"))
+		candidates.add(s.values[string(w.scratch)]...)
 	}
 	if s.literals != nil {
 		for _, literal := range w.literals(s.subject).Members() {

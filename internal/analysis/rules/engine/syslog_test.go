@@ -62,8 +62,14 @@ func TestProcess_StructuredData(t *testing.T) {
 	for i := range 2000 {
 		fmt.Fprintf(&many, ` p%d=""`, i)
 	}
-	if e, _ := processMessage(t, w, "2:192.0.2.1:1 - h app - - [a"+many.String()+"]"); len(e.Dynamic) != 256 || e.Cut != event.CutFields {
-		t.Errorf("%d fields and cut %b, want the default of decoder_order_size and CutFields", len(e.Dynamic), e.Cut)
+	if e, _ := processMessage(t, w, "2:192.0.2.1:1 - h app - - [a"+many.String()+"]"); len(e.Dynamic) != 2000 || e.Cut != 0 {
+		t.Errorf("%d fields and cut %b, want all", len(e.Dynamic), e.Cut)
+	}
+	for i := range event.MaxFields {
+		fmt.Fprintf(&many, ` q%d=""`, i)
+	}
+	if e, _ := processMessage(t, w, "2:192.0.2.1:1 - h app - - [a"+many.String()+"]"); len(e.Dynamic) != event.MaxFields || e.Cut != event.CutFields {
+		t.Errorf("%d fields and cut %b, want MaxFields and CutFields", len(e.Dynamic), e.Cut)
 	}
 	e := new(event.Event)
 	if n := testing.AllocsPerRun(10, func() {

@@ -74,22 +74,30 @@ func (w *Worker) ignored(r *rule.Rule) bool {
 	return false
 }
 
-// describe returns the rule's description with the event's fields substituted. If the
-// result would be too long, it returns the description unchanged.
+// maxDescribed limits the bytes of the fields' values in one description. The description then
+// still fits into a keyword field of OpenSearch.
+const maxDescribed = 16 << 10
+
+// describe returns the rule's description with the event's fields substituted. Values beyond
+// maxDescribed are cut, and end with "...".
 func (w *Worker) describe(r *rule.Rule) string {
 	if len(r.Parts) == 0 || len(r.Parts) == 1 && r.Parts[0].Text != "" {
 		return r.Description
 	}
-	var text strings.Builder
+	text, room := w.scratch[:0], maxDescribed
 	for _, part := range r.Parts {
-		piece := part.Text
-		if piece == "" {
-			piece, _ = w.text(part.Subject)
+		if part.Text != "" {
+			text = append(text, part.Text...)
+			continue
 		}
-		text.WriteString(piece)
-		if text.Len() >= rule.MaxDescription {
-			return r.Description
+		value, _ := w.text(part.Subject)
+		if len(value) <= room {
+			text, room = append(text, value...), room-len(value)
+			continue
 		}
+		w.event.Cut |= event.CutValue
+		text, room = append(append(text, strings.ToValidUTF8(value[:room], "")...), "..."...), 0
 	}
-	return text.String()
+	w.scratch = text
+	return string(text)
 }

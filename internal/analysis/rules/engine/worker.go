@@ -36,7 +36,7 @@ type Worker struct {
 	earlier  []string   // texts for Verdict.Earlier
 	previous *string    // the previous log found by check_diff, for Verdict.Previous
 	counter  counter
-	lower    []byte // buffer for a lower-cased value
+	scratch  []byte // buffer for a lower-cased value, or a description
 
 	candidates bitmap // child rules still to try: a stack with one bitmap per tree level
 

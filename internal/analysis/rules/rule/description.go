@@ -6,11 +6,6 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// MaxDescription limits the length of a description in bytes after $(field) is
-// expanded. If the result would be this long or longer, the description is shown
-// unexpanded.
-const MaxDescription = 1024
-
 // Part is a piece of a description: either literal text or a $(field) reference.
 type Part struct {
 	Text    string
@@ -19,7 +14,7 @@ type Part struct {
 
 // parts splits a description at each $(name).
 func (s *subjects) parts(description string) []Part {
-	rest := description[:min(len(description), MaxDescription)]
+	rest := description
 	var parts []Part
 	for {
 		before, after, found := strings.Cut(rest, "$(")
