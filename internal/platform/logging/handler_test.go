@@ -229,6 +229,12 @@ func TestQuote(t *testing.T) {
 	}
 }
 
+func TestPrintable(t *testing.T) {
+	if got, want := Printable("write \\<\n"+strings.Repeat("x", 2000)), `write \<\n`+strings.Repeat("x", 1015)+"…"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // An attribute value must be escaped only once, and Cut must truncate it at the same
 // length as Quote does.
 func TestCut(t *testing.T) {

@@ -90,7 +90,7 @@ func (f *file) insertBySID(d *draft) bool {
 		found = true
 	}
 	if !found {
-		f.Warn("(7619): Empty 'if_sid' value. Rule '%d' will be ignored.", d.id)
+		f.At(f.current, "if_sid").Advise("None of its parents is loaded.").Warn("(7619): Empty 'if_sid' value. Rule '%d' will be ignored.", d.id)
 	}
 	return found
 }

@@ -22,6 +22,7 @@ type openElement struct {
 const (
 	cdataAdvice  = `CDATA isn't supported and counts as the start of a comment; write the text itself, with \< for <.`
 	cutOffAdvice = "The file ends inside a tag. Complete the tag, or copy the file again if it was cut off."
+	groupsAdvice = `A 4.7.5 node refuses a file with "<" in a look-behind or a group's name; for such nodes, write (*plb:...), (*nlb:...) or (?'name'...).`
 	nestedAdvice = "The comment that starts here contains another <!-- and ends at the first -->. Close it before the next one: comments can't be nested."
 	quotesAdvice = `Replace typographic quotes and no-break spaces with " and a plain space.`
 )

@@ -119,7 +119,7 @@ func (p *parser) inPCREGroup() bool {
 	if !beforeGroupBracket.MatchString(p.text[max(0, p.pos-4):p.pos-1]) || !afterGroupBracket.MatchString(p.text[p.pos:]) {
 		return false
 	}
-	p.warn(p.line, `A 4.7.5 node refuses a file with "<" in a look-behind or a group's name; for such nodes, write (*plb:...), (*nlb:...) or (?'name'...).`)
+	p.warn(p.line, groupsAdvice)
 	return true
 }
 

@@ -116,7 +116,7 @@ func TestParseStrict_RefusesWhatWazuhRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		"<a>" + long + "</a>":   "String overflow. A text or value must be shorter than 20480 bytes.",
 		"<a x='" + long + "'/>": "Overflow attempt at attribute 'x'. A text or value must be shorter than 20480 bytes.",
-		"<a>(?<!b)c</a>":        "Comment not closed.",
+		"<a>(?<!b)c</a>":        "Comment not closed. " + groupsAdvice,
 	} {
 		if _, problem := ParseStrict([]byte(text)); problem == nil || !strings.HasPrefix(problem.Message(), want) {
 			t.Errorf("%.20s: got %v, want %s", text, problem, want)

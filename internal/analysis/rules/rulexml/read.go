@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -84,6 +85,11 @@ func ParseStrict(data []byte) ([]*Element, *Problem) {
 	roots, err := p.roots()
 	if err != nil {
 		c := p.diagnose()
+		lenient := parser{text: text, line: 1, strict: true, pcreGroups: true}
+		_, _ = lenient.roots() // only its warnings matter
+		if i := slices.IndexFunc(lenient.warnings, func(w *Problem) bool { return w.Text == groupsAdvice && w.Line <= p.line }); i >= 0 {
+			c = cause{lenient.warnings[i].Line, groupsAdvice}
+		}
 		if strings.HasPrefix(text, "<?") {
 			c = cause{1, "Remove the XML declaration."}
 		}
