@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 
 	"testudo/internal/agents/link/eventsocket"
@@ -74,7 +75,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled,
 	}
 	if sightings != nil {
-		c.Share, c.CountsCluster = sightings.share, true
+		c.Share, c.IsShared, c.CountsCluster = sightings.share, sightings.isCounted, true
 	}
 	if cfg.Cluster.Hidden != "yes" {
 		c.Cluster = &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName}
@@ -198,7 +199,7 @@ func ruleFiles() manifest.Items {
 		{Key: layout.SharedDir + "/", Files: []string{filepath.Base(layout.SharedMitreDB)}},
 	}}
 	for _, dir := range ruleDirs {
-		items.List = append(items.List, manifest.Item{Key: dir, Files: []string{manifest.AllFiles}, Recursive: dir == layout.ListsDir+"/"})
+		items.List = append(items.List, manifest.Item{Key: dir, Files: []string{manifest.AllFiles}, Recursive: !strings.HasSuffix(dir, "decoders/")})
 	}
 	return items
 }

@@ -38,6 +38,9 @@ func (q *sightingQueue) share(record []byte) {
 	_ = q.analyser().CountSightings([][]byte{record}, 0) // can't fail while events are analysed
 }
 
+// isCounted reports whether the master counts what share passes on.
+func (q *sightingQueue) isCounted() bool { return !q.isWorker() || !q.queue.IsRefused() }
+
 // masterEnd returns the exchange that receives the workers' events, or nil if q is nil.
 // Events that this node couldn't send while it was a worker are first passed to the
 // frequency rules.

@@ -42,6 +42,20 @@ type Rule struct {
 	NoAR      bool // option no_ar, or accuracy="0": never trigger an active response
 	NoFullLog bool // option no_full_log: leave full_log out of alerts
 	NoCounter bool // option no_counter: leave firedtimes out of alerts
+
+	Sigma *SigmaRule // nil for an XML rule
+}
+
+// SigmaRule holds the attributes of a Sigma rule that alerts show as rule.sigma.
+type SigmaRule struct {
+	UUID           string   `json:"id,omitempty"`
+	Title          string   `json:"title"`
+	Author         string   `json:"author,omitempty"`
+	Level          string   `json:"level"`
+	Status         string   `json:"status,omitempty"`
+	Description    string   `json:"description,omitempty"`
+	Tags           []string `json:"tags,omitempty"`
+	FalsePositives []string `json:"falsepositives,omitempty"`
 }
 
 // Technique is one <mitre> entry of a rule: <id>, or <tacticID> with <techniqueID>.

@@ -19,7 +19,8 @@ import (
 // it has stopped.
 var ErrNotCounting = errors.New("the analysis isn't running")
 
-// clusterCounter runs cluster-wide frequency rules on the master.
+// clusterCounter runs cluster-wide rules on the master, and closes the windows of Sigma's
+// correlations on every node.
 type clusterCounter struct {
 	mu         sync.Mutex
 	correlator *engine.Correlator // nil while the analysis isn't running
@@ -68,12 +69,18 @@ func (s *Service) countSighting(record []byte, skew time.Duration) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w; compare the versions of the nodes", err)
 	}
-	if c.output.Finish(nil, c.correlator.Changes()); v.Rule != nil {
+	c.output.Finish(nil, c.correlator.Changes())
+	findings := c.correlator.Findings()
+	for _, f := range findings {
+		f.Event.Received = time.Now()
+	}
+	_, responding := s.addFindings(c.output, spool.Ticket{}, findings)
+	if s.respondTo(context.Background(), c.output, responding, true); v.Rule != nil {
 		e.Received = time.Now()
 		responds := s.prepareResponse(spool.Ticket{}, e, &v)
 		c.output.WriteAlert(e, &v)
 		if responds {
-			s.respond(context.Background(), c.output, e, &v, true)
+			s.respond(context.Background(), c.output, c.output.Position(), e, &v, true)
 		}
 	} else if age := time.Since(e.Received); age > engine.NodeLateness {
 		return fmt.Errorf("it arrives %v late, so related events may have expired", age.Round(time.Second))

@@ -56,10 +56,11 @@ type counter struct {
 
 // outcome records how an event was handled, for the counters.
 type outcome struct {
-	from                             component
-	failed                           bool // a module's message is malformed or couldn't be stored
-	processed                        bool
-	alert, archived, writtenFirewall bool
+	from                      component
+	failed                    bool // a module's message is malformed or couldn't be stored
+	processed                 bool
+	archived, writtenFirewall bool
+	alerts                    int
 }
 
 func (c *counter) count(e *event.Event, size int, o outcome) {
@@ -103,9 +104,7 @@ func (c *counts) note(o outcome) {
 	if o.processed {
 		c.processed++
 	}
-	if o.alert {
-		c.alerts++
-	}
+	c.alerts += uint64(o.alerts)
 	if o.archived {
 		c.archives++
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )
@@ -47,8 +48,24 @@ func (l *loader) losesRules(unread *ruleset.Problem) bool {
 		return !l.warned[unread.Error()]
 	}
 	saved, err := ruleset.ReadSaved(l.c.Home)
-	return err == nil && slices.ContainsFunc(slices.Concat(saved.Decoders, saved.Lists, saved.Rules),
+	return err == nil && slices.ContainsFunc(slices.Concat(saved.Decoders, saved.Lists, saved.Rules, saved.Sigma),
 		func(f ruleset.File) bool { return f.Name == unread.File })
+}
+
+// keepGoodSigma compiles c again with the last good version of each Sigma file that is broken.
+// The rest of the ruleset is used, because a Sigma file never refuses it.
+func (l *loader) keepGoodSigma(c *candidate) {
+	if !slices.ContainsFunc(c.rules.Sigma.LeftOut, func(o *sigma.Omission) bool { return o.Cause == sigma.BrokenFile }) {
+		return
+	}
+	saved, err := ruleset.ReadSaved(l.c.Home)
+	if err != nil {
+		return // the files stay left out, with their warnings
+	}
+	if kept := c.source.KeepGoodSigma(c.rules.Sigma, saved); kept != nil {
+		c.rules, c.problems, c.err = c.source.Compile()
+		c.problems = append(c.problems, kept...)
+	}
 }
 
 // fallBack reports a broken ruleset. If the node has no ruleset yet, it returns the
@@ -123,6 +140,10 @@ func (l *loader) accept(c *candidate) {
 	}
 	if l.state.Load().Rules > 0 {
 		l.log.Info(fmt.Sprintf("Ruleset loaded again. Total rules enabled: '%d'", c.rules.Rules.Nodes))
+	}
+	if n := len(c.rules.Sigma.Rules); n != l.sigmaRules {
+		l.sigmaRules = n
+		l.log.Info("Sigma rules are loaded.", slog.Int("active", n), slog.Int("left_out", len(c.rules.Sigma.LeftOut)))
 	}
 	l.broken, l.warned, l.unsaved = "", warned, c.source
 	l.c.Health.Clear(brokenRuleset)

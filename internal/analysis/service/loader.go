@@ -47,6 +47,7 @@ type loader struct {
 	warned       map[string]bool // warnings about the ruleset in use; nil until the files have loaded once
 	findings     []string        // warnings from the last load, or its errors if the files are broken
 	dialect      ruleset.Dialect // the dialect that was last logged
+	sigmaRules   int             // the number of active Sigma rules that was last logged
 	unsaved      *ruleset.Source // source of the ruleset in use; nil once it has been saved to disk
 	saveFailures logging.Recurring
 	state        atomic.Pointer[RulesetState]
@@ -199,6 +200,9 @@ func (l *loader) compile(now files) *candidate {
 	}
 	if c.err == nil {
 		c.rules, c.problems, c.err = c.source.Compile()
+	}
+	if c.err == nil {
+		l.keepGoodSigma(c)
 	}
 	return c
 }

@@ -29,11 +29,10 @@ func describeResponse(e *event.Event, v *event.Verdict) string {
 	return fmt.Sprintf("rule %d for agent %s at %s", v.Rule.ID, e.AgentID, e.Received.Format(time.DateTime+".000"))
 }
 
-// respond triggers the active responses for an event that has just been written to out.
+// respond triggers the active responses for an alert that out has flushed to the given position.
 // ofCluster is set for the alert of a cluster-wide rule. It commits the event first, so that a
 // crash can't repeat a response.
-func (s *Service) respond(ctx context.Context, out *output.Worker, e *event.Event, v *event.Verdict, ofCluster bool) {
-	position := out.Position()
+func (s *Service) respond(ctx context.Context, out *output.Worker, position int64, e *event.Event, v *event.Verdict, ofCluster bool) {
 	if !s.output.Journal().Commit() {
 		s.log.Warn("The node is stopping and can't write alerts; an active response may be lost.", slog.String("alert", describeResponse(e, v)))
 		return

@@ -73,6 +73,8 @@ type Config struct {
 	// [Service.CountSightings] for the cluster-wide frequency rules. Share must not
 	// block or retain the record. It is nil if cluster-wide counting is off.
 	Share func(record []byte)
+	// IsShared reports whether the master counts what it gets from Share. It may be nil.
+	IsShared func() bool
 	// CountsCluster lets this node count the events of all nodes for cluster-wide rules.
 	// On the master, Share passes the node's own events to CountSightings.
 	CountsCluster bool
@@ -314,7 +316,7 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	s.using.Lock()
 	defer s.using.Unlock()
 	options := s.engineOptions()
-	options.MemoryBytes, options.Share = s.memoryBytes(), s.c.Share
+	options.MemoryBytes, options.Share, options.IsShared = s.memoryBytes(), s.c.Share, s.c.IsShared
 	if err := s.spool.Recover(); err != nil {
 		return err
 	}
@@ -337,9 +339,7 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	if err := s.listen(); err != nil {
 		return errors.Join(err, s.close())
 	}
-	if correlator != nil {
-		s.cluster.use(correlator, s.output.Worker())
-	}
+	s.cluster.use(correlator, s.output.Worker())
 	s.isOpen = true
 	return nil
 }

@@ -28,16 +28,14 @@ func (s *Service) maintain(ctx context.Context) {
 }
 
 // restoreMemory creates the engine's workers, and gives them what they remembered before the
-// last stop or crash. It returns the correlator, or nil if the node has none.
+// last stop or crash. It returns the correlator.
 func (s *Service) restoreMemory() (correlator *engine.Correlator, err error) {
 	workers := make([]*engine.Worker, len(s.workers))
 	for i, w := range s.workers {
 		w.engine = s.engine.Worker()
 		workers[i] = w.engine
 	}
-	if s.c.CountsCluster {
-		correlator = s.engine.Correlator()
-	}
+	correlator = s.engine.Correlator()
 	s.memory = s.engine.Memory(workers, correlator)
 	s.measureBacklog(time.Now())
 	if err := s.memory.Restore(s.spool.LoadMemory); err != nil {
@@ -50,6 +48,9 @@ func (s *Service) restoreMemory() (correlator *engine.Correlator, err error) {
 // have grown large, until ctx ends.
 func (s *Service) compactMemory(ctx context.Context) error {
 	for lifecycle.Sleep(ctx, time.Second) {
+		if s.engine.HasCorrelations() && !s.IsStalled() {
+			s.closeWindows(ctx)
+		}
 		var remembered int64
 		for _, u := range s.engine.MemoryUsage() {
 			remembered += u.Bytes

@@ -176,12 +176,19 @@ func (w *worker) analyse(ctx context.Context, stored spool.Event) {
 		v = w.engine.Evaluate(e)
 		o.processed = true
 	}
+	var findings []engine.Finding
+	if o.processed || v.Dropped {
+		findings = w.engine.Sigma(e)
+	}
 	responds := w.service.prepareResponse(stored.Ticket, e, &v)
 	w.finish()
+	var responding []*engine.Finding
+	o.alerts, responding = w.service.addFindings(w.output, stored.Ticket, findings)
 	w.output.Write(e, &v)
 	if responds {
-		w.service.respond(ctx, w.output, e, &v, false)
+		w.service.respond(ctx, w.output, w.output.Position(), e, &v, false)
 	}
+	w.service.respondTo(ctx, w.output, responding, false)
 	if e.GaveUp != nil {
 		w.reportGaveUp(e)
 	}
@@ -196,7 +203,9 @@ func (s *Service) outcome(e *event.Event, v *event.Verdict, o *outcome) {
 		return
 	}
 	a := s.settings.Load()
-	o.alert = s.output.Renderer().IsAlert(v.Rule)
+	if s.output.Renderer().IsAlert(v.Rule) {
+		o.alerts++
+	}
 	o.archived = a.TextArchives || a.JSONArchives
 	o.writtenFirewall = a.Options.LogFirewall && e.IsFirewall() && e.HasFirewallFields()
 }

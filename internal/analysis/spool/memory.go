@@ -18,7 +18,9 @@ import (
 // (8) and the data. Each snapshot starts a file with the next N.
 const (
 	memoryPrefix = "memory."
-	memoryMagic  = "memory\x00v1"
+	memoryMagic  = "memory\x00v2"
+	// oldMemoryMagic begins a file without records of Sigma's correlations, which is otherwise the same.
+	oldMemoryMagic = "memory\x00v1"
 	// maxChanges is how many bytes a file may grow beyond twice its snapshot. On a small disk
 	// it is at most a sixteenth of the spool's limit.
 	maxChanges = 64 << 20
@@ -85,6 +87,9 @@ func (s *Spool) LoadMemory(apply func([]byte) error) error {
 	}
 	r := reader{}
 	rest, ok := bytes.CutPrefix(data, []byte(memoryMagic))
+	if !ok {
+		rest, ok = bytes.CutPrefix(data, []byte(oldMemoryMagic))
+	}
 	for r.rest = rest; ok && len(r.rest) > 0; {
 		sum, frame := r.number(), r.field()
 		ok = !r.isShort && sum == uint64(crc32.Checksum(frame, castagnoli)) && apply(frame) == nil

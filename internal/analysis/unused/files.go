@@ -50,6 +50,10 @@ func Files(cfg *config.Config, set ruleset.Settings, tree *rule.Tree) []config.P
 func (f *finder) entries(kind string, dirs []ruleset.Dir, includes, excludes []string) (all []string) {
 	for _, dir := range dirs {
 		files, _ := dir.Files(f.cfg.Home) // ignore the error: the ruleset has loaded, so the directory can be listed
+		if kind == "rule" {
+			sigma, _ := dir.SigmaFiles(f.cfg.Home)
+			files = append(files, sigma...)
+		}
 		all = append(all, files...)
 		source := "ruleset." + kind + "_dir=" + dir.Path
 		switch entries, err := os.ReadDir(ruleset.InHome(f.cfg.Home, dir.Path)); {
@@ -61,7 +65,7 @@ func (f *finder) entries(kind string, dirs []ruleset.Dir, includes, excludes []s
 		}
 	}
 	for _, name := range excludes {
-		isNamed := func(file string) bool { return file == name || path.Base(file) == name }
+		isNamed := func(file string) bool { return ruleset.Excludes(name, file) }
 		source := "ruleset." + kind + "_exclude=" + name
 		switch {
 		case name == policyRules:

@@ -85,6 +85,7 @@ func jsonGroups(r *rule.Rule) []string { return alert.Groups(&r.Rule) }
 
 var fires = []gate{
 	{func(r *rule.Rule) bool { return !r.NoAlert }, `has noalert="1" and never fires; name the rules below it`},
+	{func(r *rule.Rule) bool { return r.Sigma == nil || !r.NoLog }, "is only counted by a correlation; give that 'generate: true'"},
 	{func(r *rule.Rule) bool { return r.Level > 0 }, "has level 0; overwrite it with a higher level"},
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/analysis/service"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/installation/config"
@@ -76,6 +77,8 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 			if change.Err != nil { // only a broken list can keep the rules from compiling, so checkRuleset needn't see a valid one
 				ofRuleset = append(ofRuleset, change)
 			}
+		case c.kindOf(change.Path) == ruleset.Sigma:
+			change.Err = checkSigma(change.Content)
 		default:
 			change.Err = c.checkSyntax(change)
 			ofRuleset = append(ofRuleset, change)
@@ -88,4 +91,21 @@ func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
 // that it is safe to log.
 func lineError(line int, reason string) error {
 	return fmt.Errorf("line %d: %s", max(line, 1), logging.Printable(strings.TrimSuffix(reason, ".")))
+}
+
+// checkSigma returns an error if a node would leave out a whole Sigma file.
+func checkSigma(content []byte) error {
+	if broken := sigma.Check(sigma.File{Text: content}); broken != nil {
+		return lineError(broken.Line, broken.Reason)
+	}
+	return nil
+}
+
+// readXML reads the ruleset without its Sigma files, which can't keep it from loading.
+func (c *Checker) readXML() (*ruleset.Source, error) {
+	source, err := ruleset.Read(c.cfg.Home, c.settings)
+	if err == nil {
+		source.Sigma = nil
+	}
+	return source, err
 }

@@ -100,7 +100,7 @@ func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change)
 		}
 		return
 	}
-	source, err := ruleset.Read(c.cfg.Home, c.settings)
+	source, err := c.readXML()
 	if err != nil {
 		return // skip the check; the master's file scan reports unreadable directories
 	}

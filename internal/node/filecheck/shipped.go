@@ -19,7 +19,7 @@ import (
 func Ruleset(cfg *config.Config, shipped map[string][]byte, released func(path string) ([]byte, bool)) error {
 	c := New(cfg, false)
 	c.Select()
-	source, err := ruleset.Read(cfg.Home, c.settings)
+	source, err := c.readXML()
 	if err != nil {
 		return err
 	}

@@ -24,6 +24,9 @@ func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) err
 	if !c.Select()(name) {
 		return nil // the file isn't part of the configured ruleset
 	}
+	if c.kindOf(name) == ruleset.Sigma {
+		return checkSigma(content)
+	}
 	if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) && !cfg.Runs(config.AnalysisService) {
 		return nil // we can't compile this pattern, but the external wazuh-analysisd may accept it
 	}
@@ -43,6 +46,8 @@ func Edits(cfg *config.Config, files map[string][]byte) error {
 			err = AgentConf(content)
 		case kind == ruleset.List:
 			ofRuleset[name], err = content, checkList(content)
+		case kind == ruleset.Sigma:
+			err = checkSigma(content)
 		case kind != ruleset.Unused:
 			if roots, _ := rulexml.Parse(name, content); !hasUnsupportedPattern(roots) {
 				ofRuleset[name] = content
@@ -65,7 +70,7 @@ func Edits(cfg *config.Config, files map[string][]byte) error {
 // loadsWith returns an error if files keep the ruleset from loading. If the error is in one of
 // files, loadsWith also returns that file's name.
 func (c *Checker) loadsWith(files map[string][]byte, isDecoder func(string) bool) (name string, _ error) {
-	before, err := ruleset.Read(c.cfg.Home, c.settings)
+	before, err := c.readXML()
 	if err != nil {
 		return "", nil //nolint:nilerr // the master's file scan reports unreadable directories
 	}

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/service"
 	"testudo/internal/analysis/unused"
@@ -87,8 +88,12 @@ func Techniques(rules *ruleset.Ruleset, home string) (names mitre.Names, problem
 
 // Unused returns warnings about settings that have no effect with the given ruleset.
 func Unused(rules *ruleset.Ruleset, cfg *config.Config) []config.Problem {
+	all := &rule.Tree{Rules: slices.Clip(rules.Rules.Rules)}
+	for _, r := range rules.Sigma.Rules {
+		all.Rules = append(all.Rules, &rule.Rule{Rule: r.Rule})
+	}
 	return slices.Concat(unused.Files(cfg, service.RulesetSettings(&cfg.Analysis), rules.Rules),
-		unused.Responses(cfg, rules.Rules), responseTargets(cfg), absentScripts(cfg), unused.Destinations(cfg, rules.Rules))
+		unused.Responses(cfg, all), responseTargets(cfg), absentScripts(cfg), unused.Destinations(cfg, all))
 }
 
 // responseTargets warns about active responses whose agent or local program doesn't exist.

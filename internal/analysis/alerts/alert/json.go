@@ -138,7 +138,7 @@ func (r *Renderer) appendAgent(dst []byte, e *event.Event, labels *Labels) []byt
 }
 
 func appendEarlier(dst []byte, v *event.Verdict) []byte {
-	if len(v.Earlier) < 2 || v.Earlier[1] == "" {
+	if len(v.Earlier) == 0 || v.Rule.Sigma == nil && (len(v.Earlier) < 2 || v.Earlier[1] == "") {
 		return dst
 	}
 	dst = append(dst, `,"previous_output":"`...)

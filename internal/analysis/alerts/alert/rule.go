@@ -37,6 +37,8 @@ type ruleText struct {
 	mail     string // "mail " or ""
 	logHead  []byte // `: mail  - syslog,sshd,` and a newline
 	logTitle []byte // `Rule: 5760 (level 5) -> '`
+
+	logCredit []byte // the lines with a Sigma rule's UUID and author
 }
 
 func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
@@ -58,6 +60,11 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 	}
 	if rule.Context {
 		t.middle = strconv.AppendInt(append(t.middle, `,"frequency":`...), int64(rule.Frequency), 10)
+	}
+	if s := rule.Sigma; s != nil {
+		about, _ := jsontext.Marshal(s) // texts can't fail
+		t.middle = append(append(t.middle, `,"sigma":`...), about...)
+		t.logCredit = appendFieldLines(nil, []event.DynamicField{{Name: "sigma.id", Value: s.UUID}, {Name: "sigma.author", Value: s.Author}})
 	}
 
 	mail := r.isMail(rule)

@@ -56,6 +56,7 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 	} else {
 		dst = appendFieldLines(dst, e.Dynamic)
 	}
+	dst = append(dst, t.logCredit...)
 	for _, text := range v.Earlier {
 		dst = append(append(dst, text...), '\n')
 	}

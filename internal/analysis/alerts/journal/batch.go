@@ -25,6 +25,7 @@ type Batch struct {
 	Text        []byte
 	OldestAlert time.Time // arrival time of the first alert's event, for Options.Metrics
 	Position    int64     // set by Journal.Append: file offset of the last alert in this or an earlier batch
+	Marked      []int64   // Journal.Append adds a position for each call of Mark
 	records     []record
 
 	// Finished and Changes are committed together with the records; see Options.Commit.
@@ -50,6 +51,9 @@ type record struct {
 func (b *Batch) End(files Files, gap int) {
 	b.records = append(b.records, record{files, len(b.Text), gap})
 }
+
+// Mark adds a record for no file, at which Journal.Append notes the position of the last alert.
+func (b *Batch) Mark() { b.End(0, -1) }
 
 // Cut discards the bytes appended to Text since the last End.
 func (b *Batch) Cut() {

@@ -189,7 +189,9 @@ func (j *Journal) Append(b *Batch) {
 	start := 0
 	for _, r := range b.records {
 		j.take(b.Text, start, r, full)
-		start = r.end
+		if start = r.end; r.files == 0 {
+			b.Marked = append(b.Marked, j.position)
+		}
 	}
 	b.Position = j.position
 	j.queued.add(commit{true, b.Finished, b.Changes})

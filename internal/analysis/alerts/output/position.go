@@ -13,6 +13,16 @@ func (w *Worker) Position() int64 {
 	return w.batch.Position
 }
 
+// Mark asks for the position that Position would return now, but flushes nothing.
+func (w *Worker) Mark() { w.batch.Mark() }
+
+// Marked flushes the worker, and returns the position for each Mark since its last call.
+func (w *Worker) Marked() (positions []int64) {
+	w.Flush()
+	positions, w.batch.Marked = w.batch.Marked, nil
+	return positions
+}
+
 // Render returns the JSON object that is written to alerts.json for an alert at the given
 // position.
 func (w *Worker) Render(e *event.Event, v *event.Verdict, position int64) []byte {

@@ -92,12 +92,18 @@ func (w *Worker) Finish(tickets []spool.Ticket, changes []byte) {
 	w.batch.Finished, w.batch.Changes = append(w.batch.Finished, tickets...), append(w.batch.Changes, changes...)
 }
 
-// WriteAlert writes and flushes an alert without counting or archiving its event. It is
-// for additional alerts about an event that a node of the cluster has already
-// processed.
+// WriteAlert is like Add, but flushes the alert.
 func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
+	if w.Add(e, v) {
+		w.Flush()
+	}
+}
+
+// Add adds a further alert about an event to the batch, without counting or archiving the
+// event. It reports whether the verdict is an alert.
+func (w *Worker) Add(e *event.Event, v *event.Verdict) bool {
 	if !w.out.renderer.IsAlert(v.Rule) {
-		return
+		return false
 	}
 	var labels *alert.Labels
 	if w.out.o.Labels != nil {
@@ -105,7 +111,7 @@ func (w *Worker) WriteAlert(e *event.Event, v *event.Verdict) {
 	}
 	w.tick(e)
 	w.alert(e, v, labels, 0)
-	w.Flush()
+	return true
 }
 
 // alert writes an alert. The parameter "also" names archive files that need the same

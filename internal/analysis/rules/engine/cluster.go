@@ -70,6 +70,8 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	w, e := c.worker, s.Event
 	e.Received = e.Received.Add(skew)
 	w.begin(e)
+	w.findings = w.findings[:0]
+	w.correlate(e, e.Received.UnixNano(), s.Sigma)
 	if fired := c.fire(s.Counts); fired != nil {
 		w.parent = nil // if the rule is suppressed, don't fall back to its parent: the sending node has handled that
 		if v := w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1)); v.Rule != nil {
@@ -80,6 +82,14 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 		w.remember(r)
 	}
 	return e, event.Verdict{}, nil
+}
+
+// Findings returns those of the Sigma correlations that the last call of Count has completed.
+func (c *Correlator) Findings() []Finding { return c.worker.findings }
+
+// CloseWindows is like [Worker.CloseWindows].
+func (c *Correlator) CloseWindows(now time.Time, delay time.Duration) []Finding {
+	return c.worker.CloseWindows(now, delay)
 }
 
 // fire re-evaluates the frequency rules that a node tried for the current event, this time

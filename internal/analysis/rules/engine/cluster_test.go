@@ -41,15 +41,15 @@ func TestCorrelator(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			if got := correlate(t, loginRule+test.rules, test.nodes); got != test.want {
+			if got := countAtMaster(t, loginRule+test.rules, test.nodes); got != test.want {
 				t.Errorf("got  %s\nwant %s", got, test.want)
 			}
 		})
 	}
 }
 
-// correlate runs a case of TestCorrelator on nodes whose clocks are an hour apart.
-func correlate(t *testing.T, rules, nodes string) string {
+// countAtMaster runs a case of TestCorrelator on nodes whose clocks are an hour apart.
+func countAtMaster(t *testing.T, rules, nodes string) string {
 	t.Helper()
 	var alerts []string
 	master, workers := newEngine(t, t.TempDir(), rules).Correlator(), make(map[rune]*Worker)

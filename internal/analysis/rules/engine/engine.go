@@ -12,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"testudo/internal/analysis/rules/correlate"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/logging"
@@ -27,7 +28,8 @@ type Options struct {
 
 	// MemoryBytes limits the memory that each worker uses to remember events for
 	// frequency rules. Rules with global_frequency, and the events of agent 000, use a
-	// separate store with the same limit, which all workers share. 0 means 16 MiB.
+	// separate store with the same limit, which all workers share, and Sigma's correlations
+	// use another. 0 means 16 MiB.
 	MemoryBytes int64
 
 	// Share lets frequency rules count events across the cluster. It is called with an
@@ -36,6 +38,9 @@ type Options struct {
 	// reuse the record's buffer. If Share is nil, these rules count only this node's
 	// events.
 	Share func(record []byte)
+	// IsShared reports whether a Correlator gets the records of Share. Sigma's correlations are
+	// counted there alone, or else by this engine. Nil stands for true.
+	IsShared func() bool
 
 	FTSListSize   int // number of recent first-time-seen keys to compare with (analysisd.fts_list_size); 0 means 32
 	FTSMinSizeStr int // bytes to which similar keys are cut (analysisd.fts_min_size_for_str); 0 means 14
@@ -57,6 +62,7 @@ type Engine struct {
 	options  Options
 	rules    atomic.Pointer[rules]
 	memories *memories
+	windows  *correlate.Store // of Sigma's correlations
 	seen     *seen
 	logs     *lastLogs
 	failures logging.Recurring
@@ -81,6 +87,7 @@ func New(r *ruleset.Ruleset, o Options) (*Engine, error) {
 		o.FTSMinSizeStr = 14
 	}
 	e := &Engine{options: o, memories: newMemories(o.MemoryBytes), accumulator: decoder.NewAccumulator(maxAccumulated)}
+	e.windows = correlate.New(o.MemoryBytes, e.lateness)
 	e.Use(r)
 	var err error
 	if e.seen, err = newSeen(o); err != nil {

@@ -89,7 +89,7 @@ func (e *Engine) MemoryUsage() []frequency.Usage {
 	for i, m := range e.memories.all {
 		usage[i] = m.Usage()
 	}
-	return usage
+	return append(usage, e.windows.Usage())
 }
 
 // ClusterGroup is the rule group that makes a frequency rule count the events of all

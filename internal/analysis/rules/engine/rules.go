@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"testudo/internal/analysis/event"
@@ -21,6 +22,7 @@ type rules struct {
 	fields   *match.Scanner // like scanner, but for event fields other than the log
 	tallies  []*tally       // indexed by rule.Rule.Index
 	removed  []removed
+	sigma    sigmaRules
 
 	frequencies frequencies
 	overCluster map[int]*node // frequency rules that count the events of all nodes (see ClusterGroup), by id
@@ -52,6 +54,7 @@ func (e *Engine) Use(r *ruleset.Ruleset) {
 		next.inherit(before)
 	}
 	e.rules.Store(next)
+	e.windows.Use(next.sigma.correlations)
 	e.memories.globalMu.Lock()
 	defer e.memories.globalMu.Unlock()
 	next.frequencies.update(e.memories.global)
@@ -66,6 +69,7 @@ func compile(from *ruleset.Ruleset) *rules {
 		scanner:  from.Scanner,
 		fields:   from.FieldScanner,
 		tallies:  make([]*tally, len(from.Rules.Rules)),
+		sigma:    newSigmaRules(from.Sigma),
 	}
 	for i, rule := range from.Rules.Rules {
 		r.byID[rule.ID], r.tallies[i] = rule, new(tally)
@@ -94,11 +98,18 @@ func (r *rules) inherit(before *rules) {
 			r.removed = append(r.removed, removed{old.Rule, t})
 		}
 	}
+	for i, old := range before.sigma.Rules {
+		if t, same := before.sigma.tallies[i], r.sigma.byKey[old.Key]; same != nil {
+			r.sigma.tallies[same.Index] = t
+		} else {
+			r.removed = append(r.removed, removed{old.Rule, t})
+		}
+	}
 }
 
 // Hits calls yield with each rule that has fired since the last ResetHits and the
-// number of times it fired. The rules come in tree order, followed by those that a
-// change of ruleset has removed.
+// number of times it fired. The rules come in tree order, followed by the Sigma rules
+// and those that a change of ruleset has removed.
 func (e *Engine) Hits(yield func(r *event.Rule, hits int) bool) {
 	rules := e.rules.Load()
 	reported := make([]bool, len(rules.tallies))
@@ -121,6 +132,11 @@ func (e *Engine) Hits(yield func(r *event.Rule, hits int) bool) {
 	if !visit(rules.tree.Roots) {
 		return
 	}
+	for i, r := range rules.sigma.Rules {
+		if hits := rules.sigma.tallies[i].hits.Load(); hits > 0 && !yield(&r.Rule, int(hits)) {
+			return
+		}
+	}
 	for i := range rules.removed {
 		old := &rules.removed[i]
 		if hits := old.tally.hits.Load(); hits > 0 && !yield(&old.rule, int(hits)) {
@@ -133,7 +149,7 @@ func (e *Engine) Hits(yield func(r *event.Rule, hits int) bool) {
 // at 1. It is called every hour, when the hourly statistics are written.
 func (e *Engine) ResetHits() {
 	rules := e.rules.Load()
-	for _, t := range rules.tallies {
+	for _, t := range slices.Concat(rules.tallies, rules.sigma.tallies) {
 		t.hits.Store(0)
 	}
 	for _, old := range rules.removed {

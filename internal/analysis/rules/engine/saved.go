@@ -8,12 +8,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/analysis/rules/correlate"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/frequency"
 )
 
 // This file saves and restores what the engine remembers: the events of frequency rules,
-// "ignore" periods and accumulated fields. A snapshot and a worker's changes are sequences of
+// "ignore" periods, accumulated fields and the windows of Sigma's correlations.
+// A snapshot and a worker's changes are sequences of
 // the same records (docs/internals/spool.md).
 
 // The kinds of records.
@@ -23,6 +25,8 @@ const (
 	markChange
 	ignoreChange
 	accumulatedChange
+	hitChange
+	outcomeChange
 )
 
 // The stores to which a record can belong.
@@ -92,6 +96,22 @@ func (c *changes) accumulated(store int, a *decoder.Accumulated) {
 	}
 }
 
+func (c *changes) hit(h *correlate.Hit) {
+	if c.begin(hitChange, int(h.Time), h.Count) {
+		for _, bits := range []uint64{h.Rule, h.Group, h.Value, math.Float64bits(h.Sum)} {
+			c.hash(bits)
+		}
+		c.texts(h.Evidence)
+	}
+}
+
+func (c *changes) outcome(o *correlate.Outcome) {
+	if c.begin(outcomeChange, int(o.From), int(o.To)) {
+		c.hash(o.Rule)
+		c.hash(o.Group)
+	}
+}
+
 // Changes returns the records of what the worker has remembered since the last call. They are
 // valid until the next event. It returns nil unless the worker is a part of a [Memory].
 func (w *Worker) Changes() (records []byte) {
@@ -146,6 +166,7 @@ func (m *Memory) Snapshot() []byte {
 			c.ignoring(r.ID, rules.tallies[i])
 		}
 	}
+	e.windows.All(c.hit)
 	parts[0] = c.snapshot(sharedStore, e.memories.global, e.accumulator)
 	reading.Wait()
 	return slices.Concat(parts...)
@@ -197,6 +218,13 @@ func (r *restorer) apply(records []byte) error {
 			}
 		case accumulatedChange:
 			r.accumulated()
+		case hitChange:
+			r.engine.windows.Restore(&correlate.Hit{
+				Time: int64(r.number()), Count: r.number(), Key: correlate.Key{Rule: r.hash(), Group: r.hash()},
+				Value: r.hash(), Sum: math.Float64frombits(r.hash()), Evidence: r.text(),
+			})
+		case outcomeChange:
+			r.engine.windows.Forget(&correlate.Outcome{From: int64(r.number()), To: int64(r.number()), Key: correlate.Key{Rule: r.hash(), Group: r.hash()}})
 		default:
 			return errChange
 		}

@@ -18,6 +18,13 @@ type sighting struct {
 	Counts  []attempt // the frequency rules that the node tried, in order
 	Rule    int       // id of the rule that fired; set only if a cluster-wide rule counts it
 	HasRule bool
+	Sigma   []sigmaMatch // the matching Sigma rules that correlations count
+}
+
+// sigmaMatch is a sigma.Match in a form that is valid on all nodes.
+type sigmaMatch struct {
+	Key    uint64
+	Fields []event.DynamicField
 }
 
 // attempt records that a node tried a frequency rule and the event met all its
@@ -52,12 +59,14 @@ func (s *sighting) appendTo(record []byte) []byte {
 			w.texts(value)
 		}
 	}
-	w.number(len(e.Dynamic))
-	for _, f := range e.Dynamic {
-		w.texts(f.Name, f.Value)
-	}
+	w.fields(e.Dynamic)
 	if w.flag(e.Reparsed) {
 		w.texts(e.Sender)
+	}
+	w.number(len(s.Sigma))
+	for _, m := range s.Sigma {
+		w.hash(m.Key)
+		w.fields(m.Fields)
 	}
 	return w
 }
@@ -83,11 +92,14 @@ func parseSighting(record []byte) (sighting, error) {
 			e.Static.Set(field, r.text())
 		}
 	}
-	for range r.length() {
-		e.Dynamic = append(e.Dynamic, event.DynamicField{Name: r.text(), Value: r.text()})
-	}
+	e.Dynamic = r.fields()
 	if len(r.rest) > 0 && r.flag() { // optional: records from older releases end before this flag
 		e.Reparsed, e.Sender = true, r.text()
+	}
+	if len(r.rest) > 0 { // optional too
+		for range r.length() {
+			s.Sigma = append(s.Sigma, sigmaMatch{r.hash(), r.fields()})
+		}
 	}
 	return s, r.err
 }
@@ -112,6 +124,13 @@ func (w *recordWriter) texts(texts ...string) {
 	for _, text := range texts {
 		w.number(len(text))
 		*w = append(*w, text...)
+	}
+}
+
+func (w *recordWriter) fields(fields []event.DynamicField) {
+	w.number(len(fields))
+	for _, f := range fields {
+		w.texts(f.Name, f.Value)
 	}
 }
 
@@ -159,4 +178,11 @@ func (r *recordReader) text() string {
 	text := string(r.rest[:n])
 	r.rest = r.rest[n:]
 	return text
+}
+
+func (r *recordReader) fields() (fields []event.DynamicField) {
+	for range r.length() {
+		fields = append(fields, event.DynamicField{Name: r.text(), Value: r.text()})
+	}
+	return fields
 }

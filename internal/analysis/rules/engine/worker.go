@@ -9,6 +9,7 @@ import (
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/frequency"
 	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/sigma"
 )
 
 // Worker analyses the events of a fixed subset of the agents.
@@ -19,6 +20,7 @@ type Worker struct {
 	accumulator *decoder.Accumulator
 	memory      *frequency.Memory // recent events of the worker's agents
 	forCluster  bool              // set in a Correlator's worker, which stores the events of all agents
+	matcher     *sigma.Matcher    // nil without Sigma rules
 	changes     *changes          // nil unless the worker is a part of a Memory
 
 	// Trace, if set, receives a line for each step through the rules: "Trying rule: ID
@@ -36,6 +38,7 @@ type Worker struct {
 	earlier  []string   // texts for Verdict.Earlier
 	previous *string    // the previous log found by check_diff, for Verdict.Previous
 	counter  counter
+	findings []Finding
 	scratch  []byte // buffer for a lower-cased value, or a description
 
 	candidates bitmap // child rules still to try: a stack with one bitmap per tree level
@@ -66,6 +69,9 @@ func (w *Worker) Update() {
 	w.rules, w.decoders, w.texts = newest, newest.decoders.Worker(), texts{}
 	w.decoders.HasRule = func(id int) bool { return newest.byID[id] != nil }
 	newest.frequencies.update(w.memory)
+	if w.matcher, w.findings = nil, nil; newest.sigma.Rules != nil {
+		w.matcher = newest.sigma.Matcher()
+	}
 }
 
 // Process decodes a parsed event, fills in accumulated fields and applies the rules. It

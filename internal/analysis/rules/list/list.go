@@ -2,7 +2,11 @@
 // look up fields.
 package list
 
-import "strings"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
 // List is a parsed, immutable list.
 type List struct {
@@ -71,6 +75,9 @@ func (l *List) Get(key string) (value string, ok bool) {
 	value, ok = l.values[key]
 	return value, ok
 }
+
+// Keys returns the keys, sorted.
+func (l *List) Keys() []string { return slices.Sorted(maps.Keys(l.values)) }
 
 // GetAddress looks up key and then its prefixes that end in a dot, longest first:
 // "10.1.2.3", "10.1.2.", "10.1.", "10.". It returns the first value found.

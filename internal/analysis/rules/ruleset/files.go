@@ -49,21 +49,29 @@ func (s Settings) ListPaths() []string {
 	return paths
 }
 
-// files returns the selected files, sorted by base name. The paths are as written in
-// the settings.
-func (s selection) files(home string) ([]string, error) {
-	var files []string
+// included returns the paths of the single files.
+func (s selection) included() (files []string) {
 	for _, name := range s.includes {
 		if !strings.Contains(name, "/") {
 			name = s.defaultDir + "/" + name
 		}
 		files = append(files, name)
 	}
-	dirs := s.dirs
-	if len(dirs) == 0 {
-		dirs = []Dir{{Path: s.defaultDir}}
+	return files
+}
+
+func (s selection) directories() []Dir {
+	if len(s.dirs) == 0 {
+		return []Dir{{Path: s.defaultDir}}
 	}
-	for _, dir := range dirs {
+	return s.dirs
+}
+
+// files returns the selected XML files, sorted by base name. The paths are as written in
+// the settings.
+func (s selection) files(home string) ([]string, error) {
+	files := s.included()
+	for _, dir := range s.directories() {
 		found, err := dir.Files(home)
 		if err != nil {
 			return nil, err
@@ -74,12 +82,19 @@ func (s selection) files(home string) ([]string, error) {
 			}
 		}
 	}
+	files = slices.DeleteFunc(files, IsSigma)
 	slices.SortStableFunc(files, func(a, b string) int { return cmp.Compare(path.Base(a), path.Base(b)) })
 	return files, nil
 }
 
 func (s selection) isExcluded(file string) bool {
-	return slices.Contains(s.excludes, file) || slices.Contains(s.excludes, path.Base(file))
+	return slices.ContainsFunc(s.excludes, func(entry string) bool { return Excludes(entry, file) })
+}
+
+// Excludes reports whether a <rule_exclude> or <decoder_exclude> names a file: by its path, by its
+// base name, or by a directory above a Sigma file.
+func Excludes(entry, file string) bool {
+	return entry == file || entry == path.Base(file) || IsSigma(file) && strings.HasPrefix(file, strings.TrimSuffix(entry, "/")+"/")
 }
 
 // Files returns the files in a directory whose paths match its pattern. A missing

@@ -17,6 +17,7 @@ const (
 	Unused Kind = iota
 	XML         // decoders or rules
 	List
+	Sigma
 )
 
 // HomePath converts a path from the settings to a clean path relative to the
@@ -32,7 +33,15 @@ func HomePath(home, name string) string {
 // takes a path in the form that HomePath returns. Neither Kinds nor that function
 // accesses the disk.
 func (s Settings) Kinds(home string) func(file string) Kind {
-	return s.kinds(home, s.decoders(), s.rules())
+	rules := s.rules()
+	kindOf := s.kinds(home, s.decoders(), rules)
+	return func(file string) Kind {
+		kind := kindOf(file)
+		if kind == XML && IsSigma(file) || kind == Unused && rules.selectsSigma(home, file) {
+			return Sigma
+		}
+		return kind
+	}
 }
 
 // Decodes returns a function that reports whether a file of the kind XML holds decoders.

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/rules/list"
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/analysis/rules/sigma"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/release"
 )
@@ -36,7 +37,7 @@ type Settings struct {
 	Release *release.Current // decides the Dialect; nil means 4.7.5
 }
 
-// Dir is a directory of decoder or rule files. Subdirectories are not searched.
+// Dir is a directory of decoder or rule files. Subdirectories are searched only for Sigma files.
 type Dir struct {
 	Path    string
 	Pattern string // OS_Regex pattern that a file's DIR/NAME must match; "" means .xml$
@@ -54,6 +55,7 @@ var ErrRefused = errors.New("the ruleset has errors")
 type Ruleset struct {
 	Decoders *decoder.Set
 	Rules    *rule.Tree
+	Sigma    *sigma.Set
 
 	Scanner      *match.Scanner // searches a log for the fixed strings in decoder and rule patterns
 	FieldScanner *match.Scanner // like Scanner, for rule patterns on fields other than the log
@@ -121,7 +123,9 @@ func (l *loading) load() (*Ruleset, error) {
 		l.problems = append(l.problems, &Problem{Text: "There are no rules in the files and directories of <ruleset>.", OwnText: true})
 		return nil, fmt.Errorf("%w: it has no rules", ErrRefused)
 	}
-	return &Ruleset{Decoders: decoders, Rules: rules,
+	set, placeholders := l.sigma(lists)
+	rules.Lists = append(rules.Lists, placeholders...)
+	return &Ruleset{Decoders: decoders, Rules: rules, Sigma: set,
 		Scanner: match.NewScanner(l.literals.texts), FieldScanner: match.NewScanner(l.fieldLiterals.texts)}, nil
 }
 

@@ -20,10 +20,13 @@ const SavedFile = "queue/db/testudo-ruleset.zip"
 
 // savedComment is the Printf format of the zip archive's comment. The comment holds the
 // version of the file format and the Source's options.
-const savedComment = "testudo ruleset 1, default_timeframe %d, decoder_order_size %d"
+const savedComment = "testudo ruleset %d, default_timeframe %d, decoder_order_size %d"
+
+// savedVersion is the version that Save writes. Version 1 has no members of the kind sigma.
+const savedVersion = 2
 
 func (s *Source) kinds() map[string]*[]File {
-	return map[string]*[]File{"decoders": &s.Decoders, "lists": &s.Lists, "rules": &s.Rules}
+	return map[string]*[]File{"decoders": &s.Decoders, "lists": &s.Lists, "rules": &s.Rules, "sigma": &s.Sigma}
 }
 
 // Save writes s to SavedFile below directory home, replacing the old one. The uid and
@@ -58,7 +61,7 @@ func (s *Source) pack(to io.Writer) error {
 			}
 		}
 	}
-	if err := archive.SetComment(fmt.Sprintf(savedComment, s.DefaultTimeframe, s.DecoderOrderSize)); err != nil {
+	if err := archive.SetComment(fmt.Sprintf(savedComment, savedVersion, s.DefaultTimeframe, s.DecoderOrderSize)); err != nil {
 		return err
 	}
 	return archive.Close()
@@ -72,8 +75,8 @@ func ReadSaved(home string) (*Source, error) {
 		return nil, fmt.Errorf("%s: %w", SavedFile, err)
 	}
 	defer archive.Close()
-	s := new(Source)
-	if _, err := fmt.Sscanf(archive.Comment, savedComment, &s.DefaultTimeframe, &s.DecoderOrderSize); err != nil {
+	s, version := new(Source), 0
+	if _, err := fmt.Sscanf(archive.Comment, savedComment, &version, &s.DefaultTimeframe, &s.DecoderOrderSize); err != nil || version > savedVersion {
 		return nil, fmt.Errorf("%s has the unknown format %q", SavedFile, archive.Comment)
 	}
 	for _, member := range archive.File {

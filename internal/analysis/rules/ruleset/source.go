@@ -12,7 +12,7 @@ import (
 // Source is an uncompiled ruleset: its files in load order, and the options that affect
 // how they are read.
 type Source struct {
-	Decoders, Lists, Rules []File
+	Decoders, Lists, Rules, Sigma []File
 
 	DefaultTimeframe int // see Settings
 	DecoderOrderSize int
@@ -37,16 +37,21 @@ func Read(home string, s Settings) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
+	sigma, err := s.rules().sigmaFiles(home)
+	if err != nil {
+		return nil, err
+	}
 	return &Source{
-		Decoders: readFiles(home, decoders), Lists: readFiles(home, s.ListPaths()), Rules: readFiles(home, rules),
+		Decoders: readFiles(home, decoders, os.ReadFile), Lists: readFiles(home, s.ListPaths(), os.ReadFile),
+		Rules: readFiles(home, rules, os.ReadFile), Sigma: readFiles(home, sigma, readSigma),
 		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize, Dialect: s.Dialect(),
 	}, nil
 }
 
-func readFiles(home string, names []string) []File {
+func readFiles(home string, names []string, read func(string) ([]byte, error)) []File {
 	files := make([]File, len(names))
 	for i, name := range names {
-		text, err := os.ReadFile(InHome(home, name))
+		text, err := read(InHome(home, name))
 		files[i] = File{Name: name, Text: text, Err: err}
 	}
 	return files

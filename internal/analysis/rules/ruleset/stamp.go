@@ -27,9 +27,10 @@ type FileStamp struct {
 func NewStamp(home string, s Settings) Stamp {
 	decoders, _ := s.decoders().files(home) // ignore errors here: Load reports them
 	rules, _ := s.rules().files(home)
+	sigma, _ := s.rules().sigmaFiles(home)
 	stamp := Stamp{settings: s, dialect: s.Dialect()}
 	stamp.settings.Release = nil
-	for _, name := range slices.Concat(decoders, rules, s.ListPaths()) {
+	for _, name := range slices.Concat(decoders, rules, sigma, s.ListPaths()) {
 		stamp.files = append(stamp.files, NewFileStamp(InHome(home, name)))
 	}
 	return stamp

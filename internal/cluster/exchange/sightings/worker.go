@@ -46,6 +46,7 @@ type Worker struct {
 	reported bool // the health condition notCounted is raised
 
 	sent, dropped atomic.Uint64
+	isRefused     atomic.Bool
 }
 
 // NewWorker returns a Worker with an empty queue.
@@ -78,6 +79,9 @@ func (w *Worker) Send(record []byte) {
 // Counts returns how many records the master has confirmed, and how many were dropped.
 func (w *Worker) Counts() (sent, dropped uint64) { return w.sent.Load(), w.dropped.Load() }
 
+// IsRefused reports whether the latest master doesn't count the events of other nodes.
+func (w *Worker) IsRefused() bool { return w.isRefused.Load() }
+
 // Drain removes and returns the records that no master has confirmed, for a node that has
 // become the master itself. It must not be called during a session.
 func (w *Worker) Drain() [][]byte {
@@ -92,7 +96,7 @@ func (w *Worker) Drain() [][]byte {
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
 	return func(ctx context.Context) {
-		if !s.PeerHas(feature) {
+		if w.isRefused.Store(!s.PeerHas(feature)); w.IsRefused() {
 			w.fail("the master doesn't offer it", "Set correlation.cluster in etc/testudo.yaml of the master too. It has to be a Testudo node that analyses events itself.")
 			return
 		}

@@ -1,0 +1,257 @@
+package correlate
+
+import (
+	"cmp"
+	"container/list"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/analysis/rules/frequency"
+)
+
+// Key identifies a window.
+type Key struct {
+	Rule  uint64 // Rule.Identity
+	Group uint64 // hash of the values of group-by
+}
+
+// Hit is an event that a correlation counts.
+type Hit struct {
+	Key
+	Time  int64 // Unix nanoseconds
+	Count int   // 1, except in the results of [Store.All]
+
+	// Value is the hash of the value for Values and Share, the index of the rule for Inputs and
+	// Sequence, the bits of the number for Percentile, and otherwise 0.
+	Value uint64
+	Sum   float64 // the number, for Sum and Average
+
+	Evidence string // returned in the Outcome
+}
+
+// Outcome says that a window has lost its hits from one time to another, inclusive, because
+// the rule has fired or the window has closed.
+type Outcome struct {
+	Key
+	From, To int64
+	Alerts   []Alert
+}
+
+// Alert is a measure that meets a rule's limits.
+type Alert struct {
+	Measure  float64
+	Evidence []string // of the last hits, newest first; only one if the rule doesn't slide
+}
+
+// Store holds the windows of all rules, up to a size limit. It is safe for concurrent use.
+type Store struct {
+	lateness func() time.Duration
+
+	mu     sync.Mutex
+	tables map[uint64]*table // by Rule.Identity
+	usage  frequency.Usage
+}
+
+// table holds the windows of one rule.
+type table struct {
+	rule    *Rule
+	windows map[uint64]*window
+	order   list.List // of *window; the front is the next to expire
+	bytes   int64
+}
+
+// New returns a store that uses at most limit bytes. lateness returns how long sliding windows
+// keep hits beyond their timespan, so that late hits still count together with them.
+func New(limit int64, lateness func() time.Duration) *Store {
+	return &Store{lateness: lateness, usage: frequency.Usage{Limit: limit}}
+}
+
+// Use switches to other rules. It keeps the windows of the identities that stay.
+func (s *Store) Use(rules []*Rule) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old := s.tables
+	s.tables, s.usage.Bytes = make(map[uint64]*table, len(rules)), 0
+	for _, r := range rules {
+		t := cmp.Or(old[r.Identity], &table{windows: map[uint64]*window{}})
+		t.rule, s.tables[r.Identity] = r, t
+		s.usage.Bytes += t.bytes
+	}
+}
+
+// Add counts a hit. If the rule fires, the outcome has an alert, and the group starts anew. A
+// window that doesn't slide yields an outcome if the hit comes after its end; the hit then
+// belongs to the next window.
+func (s *Store) Add(h *Hit) (o Outcome, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.tables[h.Rule]
+	if t == nil {
+		return o, false
+	}
+	defer s.evict()
+	span := int64(t.rule.Span)
+	if !t.rule.Slides() {
+		if w := t.windows[h.Group]; w != nil && h.Time > w.oldest+span {
+			o, ok = s.close(t, w), true
+		}
+		s.put(t, h)
+		return o, ok
+	}
+	w, at := s.put(t, h)
+	defer s.resize(t, w, w.size())
+	keep := span
+	if len(w.entries) <= maxLateEntries {
+		keep += int64(s.lateness())
+	}
+	w.forget(math.MinInt64, min(w.newest-keep, at-span)-1)
+	for _, to := range slices.Compact([]int64{at, min(w.newest, at+span)}) { // two only for a late hit
+		if measure := w.measure(t.rule, to-span, to); t.rule.holds(measure) {
+			o = Outcome{h.Key, to - span, to, []Alert{{measure, w.evidence(to-span, to)}}}
+			w.forget(o.From, o.To)
+			return o, true
+		}
+	}
+	return o, false
+}
+
+// put stores a hit, and returns its window and the time at which it counts.
+func (s *Store) put(t *table, h *Hit) (w *window, at int64) {
+	var before int64
+	if w = t.windows[h.Group]; w == nil {
+		w = &window{group: h.Group, oldest: h.Time}
+		t.windows[h.Group], w.place = w, t.order.PushBack(w)
+	} else if before = w.size(); t.rule.Slides() {
+		t.order.MoveToBack(w.place)
+	}
+	at = w.add(t.rule, h)
+	s.resize(t, w, before)
+	return w, at
+}
+
+// resize accounts for a window whose size was before, and drops the window if it is empty.
+func (s *Store) resize(t *table, w *window, before int64) {
+	growth := w.size() - before
+	if len(w.entries) == 0 {
+		delete(t.windows, w.group)
+		t.order.Remove(w.place)
+		growth = -before
+	}
+	t.bytes, s.usage.Bytes = t.bytes+growth, s.usage.Bytes+growth
+}
+
+func (s *Store) drop(t *table, w *window) {
+	before := w.size()
+	w.entries = nil
+	s.resize(t, w, before)
+}
+
+// evict drops the oldest windows of the largest rule until the store is within its limit.
+func (s *Store) evict() {
+	for s.usage.Bytes > s.usage.Limit {
+		largest := &table{}
+		for _, t := range s.tables {
+			if t.bytes > largest.bytes {
+				largest = t
+			}
+		}
+		w := largest.order.Front().Value.(*window)
+		s.usage.Evicted, s.usage.EvictedFrom = s.usage.Evicted+uint64(len(w.entries)), largest.rule.ID
+		s.drop(largest, w)
+	}
+}
+
+// Close judges the windows that have ended before the given time, in the order of their ends.
+// It also drops the sliding windows that can no longer count.
+func (s *Store) Close(before time.Time) (outcomes []Outcome) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.tables {
+		start := before.Add(-t.rule.Span).UnixNano()
+		for t.order.Len() > 0 {
+			w := t.order.Front().Value.(*window)
+			if t.rule.Slides() && w.newest < start-int64(s.lateness()) {
+				s.drop(t, w)
+			} else if !t.rule.Slides() && w.oldest < start {
+				outcomes = append(outcomes, s.close(t, w))
+			} else {
+				break
+			}
+		}
+	}
+	slices.SortStableFunc(outcomes, func(a, b Outcome) int { return cmp.Compare(a.To, b.To) })
+	return outcomes
+}
+
+// close judges and drops a window that doesn't slide.
+func (s *Store) close(t *table, w *window) Outcome {
+	defer s.drop(t, w)
+	r := t.rule
+	o := Outcome{Key: Key{r.Identity, w.group}, From: math.MinInt64, To: max(w.newest, w.oldest+int64(r.Span))}
+	measure := w.measure(r, o.From, o.To)
+	if r.Kind != Share {
+		if r.holds(measure) {
+			o.Alerts = []Alert{{measure, w.evidence(o.From, o.To)}}
+		}
+		return o
+	}
+	for _, e := range w.entries {
+		if share := 100 * float64(e.count) / measure; r.holds(share) {
+			o.Alerts = append(o.Alerts, Alert{share, []string{e.evidence}})
+		}
+	}
+	return o
+}
+
+// All calls yield with hits from which Restore rebuilds the store.
+func (s *Store) All(yield func(*Hit)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for identity, t := range s.tables {
+		for place := t.order.Front(); place != nil; place = place.Next() {
+			w := place.Value.(*window)
+			key := Key{identity, w.group}
+			for _, e := range w.entries {
+				yield(&Hit{Key: key, Time: e.time, Count: e.count, Value: e.value, Sum: e.sum, Evidence: e.evidence})
+			}
+			for _, e := range w.recent {
+				yield(&Hit{Key: key, Time: e.time, Evidence: e.text})
+			}
+		}
+	}
+}
+
+// Restore stores a hit of an earlier run, and judges nothing.
+func (s *Store) Restore(h *Hit) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if t := s.tables[h.Rule]; t != nil {
+		s.put(t, h)
+		s.evict()
+	}
+}
+
+// Forget repeats an outcome of an earlier run, without its alerts.
+func (s *Store) Forget(o *Outcome) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.tables[o.Rule]
+	if t == nil || t.windows[o.Group] == nil {
+		return
+	}
+	if w := t.windows[o.Group]; t.rule.Slides() {
+		defer s.resize(t, w, w.size())
+		w.forget(o.From, o.To)
+	} else if w.oldest <= o.To {
+		s.drop(t, w)
+	}
+}
+
+// Usage returns how full the store is.
+func (s *Store) Usage() frequency.Usage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.usage
+}

@@ -1,0 +1,214 @@
+package engine
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/correlate"
+	"testudo/internal/analysis/rules/frequency"
+	"testudo/internal/analysis/rules/sigma"
+)
+
+// sigmaRules holds the Sigma rules of a ruleset.
+type sigmaRules struct {
+	*sigma.Set
+	tallies      []*tally // indexed by sigma.Rule.Index
+	byKey        map[uint64]*sigma.Rule
+	byIdentity   map[uint64]*sigma.Rule // the correlations
+	correlations []*correlate.Rule
+}
+
+func newSigmaRules(set *sigma.Set) sigmaRules {
+	s := sigmaRules{Set: set, byKey: make(map[uint64]*sigma.Rule, len(set.Rules)), byIdentity: map[uint64]*sigma.Rule{}}
+	for _, r := range set.Rules {
+		s.tallies, s.byKey[r.Key] = append(s.tallies, new(tally)), r
+		if c := r.Correlation; c != nil {
+			s.byIdentity[c.Identity], s.correlations = r, append(s.correlations, &c.Rule)
+		}
+	}
+	return s
+}
+
+// Finding is a match of a Sigma rule. If only correlations use the rule, it has the options
+// no_log and no_ar, so that the finding is no alert.
+type Finding struct {
+	Rule    *sigma.Rule
+	Event   *event.Event // for a correlation, a copy of its last event with further fields
+	Verdict event.Verdict
+}
+
+// Sigma applies the Sigma rules to an event that Process or Evaluate has just got. The result is
+// valid until the next event.
+func (w *Worker) Sigma(e *event.Event) []Finding {
+	if w.matcher == nil {
+		return nil
+	}
+	w.findings = w.findings[:0]
+	var counted []sigmaMatch
+	for _, m := range w.matcher.Match(e) {
+		w.note(m.Rule, e, nil)
+		if m.Rule.Feeds != nil {
+			counted = append(counted, sigmaMatch{m.Rule.Key, m.Fields})
+		}
+	}
+	if counted == nil {
+		return w.findings
+	}
+	e.BuildText()
+	if o := &w.engine.options; o.Share != nil && (o.IsShared == nil || o.IsShared()) {
+		w.event, w.counter.sighting.Sigma = e, counted
+		w.share()
+	} else {
+		w.correlate(e, e.Received.UnixNano(), counted)
+	}
+	return w.findings
+}
+
+// Matcher returns the worker's matcher, for explanations. It is nil if there are no Sigma rules.
+func (w *Worker) Matcher() *sigma.Matcher { return w.matcher }
+
+func (w *Worker) note(r *sigma.Rule, e *event.Event, earlier []string) {
+	fired := w.rules.sigma.tallies[r.Index].hits.Add(1)
+	w.findings = append(w.findings, Finding{r, e, event.Verdict{Rule: &r.Rule, Description: r.Description, Fired: int(fired), Earlier: earlier}})
+}
+
+// correlate counts an event for the correlations of the rules that it has matched.
+func (w *Worker) correlate(e *event.Event, at int64, matches []sigmaMatch) {
+	var done []*sigma.Rule // correlations that count an event once, even if it matches two of their rules
+	for _, m := range matches {
+		r := w.rules.sigma.byKey[m.Key]
+		if r == nil { // the sending node has other rules
+			continue
+		}
+		for i := range r.Feeds {
+			feed := &r.Feeds[i]
+			c := feed.To.Correlation
+			hit, ok := w.hitOf(feed, m.Fields)
+			if !ok || c.Kind != correlate.Inputs && c.Kind != correlate.Sequence && slices.Contains(done, feed.To) {
+				continue
+			}
+			done, hit.Time = append(done, feed.To), at
+			if c.Slides() {
+				hit.Evidence = strings.Clone(e.Full)
+			} else { // the alert comes later, and needs the whole event
+				hit.Evidence = string((&sighting{Event: e, Sigma: []sigmaMatch{m}}).appendTo(nil))
+			}
+			outcome, ended := w.engine.windows.Add(&hit)
+			if ended && !c.Slides() {
+				w.closed(&outcome, e.Received)
+			}
+			if w.changes.hit(&hit); ended && c.Slides() {
+				w.changes.outcome(&outcome)
+				w.fire(feed, e, at, m.Fields, outcome.Alerts[0].Measure, outcome.Alerts[0].Evidence[min(1, len(outcome.Alerts[0].Evidence)):])
+			}
+		}
+	}
+}
+
+// hitOf returns what a correlation counts of an event with the given fields. It returns false if
+// the event lacks one, or if a number isn't one.
+func (w *Worker) hitOf(feed *sigma.Feed, fields []event.DynamicField) (hit correlate.Hit, ok bool) {
+	c := feed.To.Correlation
+	hash := func(names []string) (sum uint64, ok bool) {
+		for _, name := range names {
+			value, ok := fieldOf(fields, name)
+			if !ok {
+				return 0, false
+			}
+			sum = frequency.Mix(sum, hashText(w.engine.memories.seed, sigma.Fold(value)))
+		}
+		return sum, true
+	}
+	hit.Rule, hit.Count = c.Identity, 1
+	if hit.Group, ok = hash(feed.GroupBy); !ok {
+		return hit, false
+	}
+	switch c.Kind {
+	case correlate.Events:
+	case correlate.Inputs, correlate.Sequence:
+		hit.Value = uint64(feed.Input)
+	case correlate.Values, correlate.Share:
+		hit.Value, ok = hash(feed.Fields)
+	case correlate.Sum, correlate.Average, correlate.Percentile:
+		text, _ := fieldOf(fields, feed.Fields[0])
+		if hit.Sum, ok = sigma.ParseNumber(text); c.Kind == correlate.Percentile {
+			hit.Value = math.Float64bits(hit.Sum)
+		}
+	}
+	return hit, ok
+}
+
+func fieldOf(fields []event.DynamicField, name string) (string, bool) {
+	for _, f := range fields {
+		if f.Name == name {
+			return f.Value, true
+		}
+	}
+	return "", false
+}
+
+// fire notes the finding of the correlation that feed leads to, and counts it for those above.
+// e is the correlation's last event.
+func (w *Worker) fire(feed *sigma.Feed, e *event.Event, at int64, fields []event.DynamicField, measure float64, earlier []string) {
+	r := feed.To
+	var group []event.DynamicField // first, so that an alias hides a field of its name
+	var shown []string
+	for i, name := range r.Correlation.GroupBy {
+		value, _ := fieldOf(fields, feed.GroupBy[i])
+		group, shown = append(group, event.DynamicField{Name: name, Value: value}), append(shown, fmt.Sprintf("%s=%s", name, value))
+	}
+	described := *e
+	described.Dynamic = append(slices.Clip(e.Dynamic),
+		event.DynamicField{Name: "sigma.group", Value: strings.Join(shown, ", ")},
+		event.DynamicField{Name: "sigma.measure", Value: strconv.FormatFloat(measure, 'f', -1, 64)})
+	w.note(r, &described, earlier)
+	w.correlate(e, at, []sigmaMatch{{r.Key, append(group, fields...)}})
+}
+
+// closed raises the alerts of a window that doesn't slide.
+func (w *Worker) closed(o *correlate.Outcome, now time.Time) {
+	w.changes.outcome(o)
+	r := w.rules.sigma.byIdentity[o.Rule]
+	for _, a := range o.Alerts {
+		if r == nil || len(a.Evidence) == 0 {
+			continue
+		}
+		s, err := parseSighting([]byte(a.Evidence[0]))
+		if err != nil || len(s.Sigma) == 0 || w.rules.sigma.byKey[s.Sigma[0].Key] == nil {
+			continue // impossible while the identity is the same
+		}
+		feeds := w.rules.sigma.byKey[s.Sigma[0].Key].Feeds
+		s.Event.Received = now
+		w.fire(&feeds[slices.IndexFunc(feeds, func(f sigma.Feed) bool { return f.To == r })], s.Event, o.To, s.Sigma[0].Fields, a.Measure, nil)
+	}
+}
+
+// CloseWindows judges the windows of correlations that ended more than delay before now. The
+// result is valid until the next event.
+func (w *Worker) CloseWindows(now time.Time, delay time.Duration) []Finding {
+	w.findings = w.findings[:0]
+	for _, o := range w.engine.windows.Close(now.Add(-delay - w.engine.backlog())) {
+		w.closed(&o, now)
+	}
+	return w.findings
+}
+
+// HasCorrelations reports whether the current ruleset has Sigma correlations.
+func (e *Engine) HasCorrelations() bool { return e.rules.Load().sigma.correlations != nil }
+
+func (e *Engine) backlog() time.Duration {
+	return time.Duration(e.memories.backlog.Load()) * time.Second
+}
+
+// lateness returns how long correlations keep events beyond their timespan.
+func (e *Engine) lateness() time.Duration {
+	if e.options.Share != nil {
+		return NodeLateness + e.backlog()
+	}
+	return workerLateness + e.backlog()
+}

@@ -1,0 +1,149 @@
+package ruleset
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/rules/list"
+	"testudo/internal/analysis/rules/sigma"
+)
+
+// IsSigma reports whether a file has the name of a Sigma file.
+func IsSigma(name string) bool {
+	ending := strings.ToLower(path.Ext(name))
+	return ending == ".yml" || ending == ".yaml"
+}
+
+// SigmaFiles returns the Sigma files in and below a directory, whatever its pattern. It skips
+// hidden files and directories. A missing directory counts as empty.
+func (d Dir) SigmaFiles(home string) (files []string, _ error) {
+	err := fs.WalkDir(os.DirFS(InHome(home, d.Path)), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch isHidden := name != "." && path.Base(name)[0] == '.'; {
+		case errors.Is(err, fs.ErrNotExist):
+		case err != nil && name != ".":
+			files = append(files, d.Path+"/"+name) // reading it as a file fails too, and is reported
+		case err != nil:
+			return fmt.Errorf("reading the ruleset in %s: %w", d.Path, err)
+		case entry.IsDir() && isHidden:
+			return fs.SkipDir
+		case !entry.IsDir() && !isHidden && IsSigma(name):
+			files = append(files, d.Path+"/"+name)
+		}
+		return nil
+	})
+	return files, err
+}
+
+// sigmaFiles returns the selected Sigma files in the order of CompareSigma.
+func (s selection) sigmaFiles(home string) ([]string, error) {
+	files := slices.DeleteFunc(s.included(), func(file string) bool { return !IsSigma(file) })
+	for _, dir := range s.directories() {
+		found, err := dir.SigmaFiles(home)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, slices.DeleteFunc(found, s.isExcluded)...)
+	}
+	for i, file := range files {
+		files[i] = path.Clean(file)
+	}
+	slices.SortFunc(files, CompareSigma)
+	return slices.Compact(files), nil
+}
+
+// CompareSigma orders Sigma files for loading. Those in fewer directories come first, so a copy
+// in etc/rules replaces an imported rule.
+func CompareSigma(a, b string) int {
+	return cmp.Or(strings.Count(a, "/")-strings.Count(b, "/"), cmp.Compare(a, b))
+}
+
+// selectsSigma reports whether a file, in the form that HomePath returns, is a Sigma file of one
+// of the directories.
+func (s selection) selectsSigma(home, file string) bool {
+	return IsSigma(file) && slices.ContainsFunc(s.directories(), func(dir Dir) bool {
+		below, ok := strings.CutPrefix(file, HomePath(home, dir.Path)+"/")
+		return ok && !strings.Contains("/"+below, "/.") && !s.isExcluded(dir.Path+"/"+below)
+	})
+}
+
+// readSigma reads one byte more than a Sigma file may have, so that its size can be reported.
+func readSigma(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err != nil || info.Size() <= sigma.MaxFileBytes {
+		return os.ReadFile(name)
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, sigma.MaxFileBytes+1))
+}
+
+// maxListed is the number of Sigma rules without a source or a placeholder's list from which one
+// warning stands for all. A public collection has hundreds of them.
+const maxListed = 6
+
+// sigma compiles the Sigma files. It also returns the lists that their placeholders use.
+func (l *loading) sigma(lists map[string]*list.List) (set *sigma.Set, used []string) {
+	var files []sigma.File
+	for _, f := range l.source.Sigma {
+		if f.Err != nil {
+			l.problems = append(l.problems, f.unreadable())
+		} else {
+			files = append(files, sigma.File{Name: f.Name, Text: f.Text})
+		}
+	}
+	set = sigma.Load(files, func(placeholder string) ([]string, bool) {
+		for _, f := range l.source.Lists {
+			if found := lists[f.Name]; found != nil && strings.EqualFold(path.Base(f.Name), placeholder) {
+				used = append(used, f.Name)
+				return found.Keys(), true
+			}
+		}
+		return nil, false
+	})
+	var waiting []*Problem
+	for _, o := range set.LeftOut {
+		switch o.Cause {
+		case sigma.Replaced: // as intended, if the copy is the user's own
+			if replacement := set.Find(o.UUID); replacement != nil && strings.Count(replacement.File, "/") == strings.Count(o.File, "/") {
+				l.problems = append(l.problems, o.Problem())
+			}
+		case sigma.BrokenFile, sigma.Mistake:
+			l.problems = append(l.problems, o.Problem())
+		default:
+			waiting = append(waiting, o.Problem())
+		}
+	}
+	if len(waiting) >= maxListed {
+		waiting = []*Problem{{Warning: true, OwnText: true, Text: fmt.Sprintf(
+			"%d Sigma rules are left out, because they are retired, or lack a source or a placeholder's list; 'testudo ruleset check --all' lists them.", len(waiting))}}
+	}
+	l.problems = slices.Concat(l.problems, waiting, set.Warnings)
+	return set, used
+}
+
+// KeepGoodSigma replaces each Sigma file that set has found broken by its text in good, if that
+// differs. It returns a warning for each.
+func (s *Source) KeepGoodSigma(set *sigma.Set, good *Source) (kept []*Problem) {
+	for _, o := range set.LeftOut {
+		if o.Cause != sigma.BrokenFile {
+			continue
+		}
+		isIt := func(f File) bool { return f.Name == o.File }
+		at, old := slices.IndexFunc(s.Sigma, isIt), slices.IndexFunc(good.Sigma, isIt)
+		if at >= 0 && old >= 0 && !bytes.Equal(s.Sigma[at].Text, good.Sigma[old].Text) && sigma.Check(sigma.File{Text: good.Sigma[old].Text}) == nil {
+			s.Sigma[at].Text = good.Sigma[old].Text
+			kept = append(kept, &Problem{File: o.File, Line: o.Line, Warning: true, OwnText: true, Text: "The last good version of the Sigma file stays in use: " + o.Reason + "."})
+		}
+	}
+	return kept
+}

@@ -1,0 +1,172 @@
+package sigma
+
+import (
+	"math"
+	"slices"
+
+	"testudo/internal/analysis/pattern/match"
+)
+
+// group holds the rules of one logsource.
+type group struct {
+	rules    []*Rule
+	always   []int32       // the rules without a trigger, by Rule.Index
+	triggers []*fieldIndex // the fields that are scanned in every record
+}
+
+// fieldIndex finds the values that a group's tests have for one field.
+type fieldIndex struct {
+	field   int32
+	mark    int32 // set in Matcher.marks once the field has been scanned
+	whole   map[string]*term
+	parts   []*term // by their numbers in scanner
+	scanner *match.Scanner
+}
+
+// term is a text at a position, with all that follows if a field has it.
+type term struct {
+	text     string
+	position position
+	marks    []int32 // of the tests that it makes true, or that it is a hint for
+	rules    []int32 // those that it triggers, by Rule.Index
+}
+
+// minIndexed is the length from which the scanner finds a text at no extra cost.
+const minIndexed = 4
+
+func areIndexable(texts []string) bool {
+	return texts != nil && !slices.ContainsFunc(texts, func(text string) bool { return len(text) < minIndexed })
+}
+
+// indexer builds the index of a group.
+type indexer struct {
+	marks  *int32 // the number of marks that all groups have taken
+	fields map[int32]*fieldIndex
+	terms  map[termKey]*term
+	ofTest map[*node][]*term
+}
+
+type termKey struct {
+	field    int32
+	position position
+	text     string
+}
+
+// index moves the values of the rules' tests into indexes. It then chooses triggers for each
+// rule: terms of which every matching record has one.
+func (g *group) index(marks *int32) {
+	x := indexer{marks, map[int32]*fieldIndex{}, map[termKey]*term{}, map[*node][]*term{}}
+	for _, r := range g.rules {
+		x.add(r.condition)
+	}
+	for _, r := range g.rules {
+		tests, cost := x.triggers(r.condition)
+		if math.IsInf(cost, 1) {
+			g.always = append(g.always, int32(r.Index))
+		}
+		for _, test := range tests {
+			for _, t := range x.ofTest[test] {
+				t.rules = append(t.rules, int32(r.Index))
+			}
+			if test.index != nil && !slices.Contains(g.triggers, test.index) {
+				g.triggers = append(g.triggers, test.index)
+			}
+		}
+	}
+	for _, f := range x.fields {
+		if f.parts != nil {
+			texts := make([]string, len(f.parts))
+			for i, t := range f.parts {
+				texts[i] = t.text
+			}
+			f.scanner = match.NewScanner(texts)
+		}
+	}
+}
+
+func (x *indexer) take(n int32) int32 {
+	*x.marks += n
+	return *x.marks - n
+}
+
+// add indexes the tests at and below n.
+func (x *indexer) add(n *node) {
+	if _, isDone := x.ofTest[n]; isDone || n.isShared {
+		return
+	}
+	x.ofTest[n] = nil
+	for _, child := range n.children {
+		x.add(child)
+	}
+	if n.op != opTest {
+		return
+	}
+	n.mark = x.take(2)
+	n.direct = slices.DeleteFunc(n.direct, func(v *value) bool {
+		switch {
+		case v.check == nil && (v.position == whole || len(v.text) >= minIndexed):
+			x.addTerm(n, v.position, v.text, n.mark)
+		case areIndexable(v.hints):
+			n.hinted = append(n.hinted, v)
+			for _, hint := range v.hints {
+				x.addTerm(n, anywhere, hint, n.mark+1)
+			}
+		default:
+			return false
+		}
+		return true
+	})
+	n.direct = slices.Clone(n.direct) // frees the rest
+}
+
+func (x *indexer) addTerm(test *node, p position, text string, mark int32) {
+	f := x.fields[test.field]
+	if f == nil {
+		f = &fieldIndex{field: test.field, mark: x.take(1), whole: map[string]*term{}}
+		x.fields[test.field] = f
+	}
+	key := termKey{test.field, p, text}
+	t := x.terms[key]
+	if t == nil {
+		t = &term{text: text, position: p}
+		if x.terms[key] = t; p == whole {
+			f.whole[text] = t
+		} else {
+			f.parts = append(f.parts, t)
+		}
+	}
+	t.marks, test.index, x.ofTest[test] = append(t.marks, mark), f, append(x.ofTest[test], t)
+}
+
+// triggers returns tests of which one must hold for n to hold, and an estimate of how often one
+// does. The estimate is infinite if there are no such tests.
+func (x *indexer) triggers(n *node) (tests []*node, cost float64) {
+	switch {
+	case n.op == opTest && len(n.direct) == 0:
+		for _, t := range x.ofTest[n] {
+			// A text that many rules have, or a short one, is common in events too.
+			cost += float64(len(t.marks)*len(t.marks)) / float64(1+len(t.text)*len(t.text))
+		}
+		if n.field == keywordsField {
+			cost *= 1000 // scanning the whole event takes long
+		}
+		return []*node{n}, cost
+	case n.op == opAnd:
+		cost = math.Inf(1)
+		for _, child := range n.children {
+			if its, itsCost := x.triggers(child); itsCost < cost {
+				tests, cost = its, itsCost
+			}
+		}
+		return tests, cost
+	case n.op == opOr:
+		for _, child := range n.children {
+			its, itsCost := x.triggers(child)
+			tests, cost = append(tests, its...), cost+itsCost
+		}
+		if !math.IsInf(cost, 1) {
+			return tests, cost
+		}
+	}
+	return nil, math.Inf(1)
+}

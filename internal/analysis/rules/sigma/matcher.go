@@ -1,0 +1,232 @@
+package sigma
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/platform/fold"
+)
+
+// Match is a detection that matches an event.
+type Match struct {
+	Rule   *Rule
+	Fields []event.DynamicField // the fields that correlations need, by their names in Feed
+}
+
+// Matcher finds the rules that match an event. It is not safe for concurrent use.
+type Matcher struct {
+	set *Set
+	record
+	event   *event.Event
+	source  *source // maps the fields; nil while a source's "when" is evaluated
+	matches []Match
+
+	// A mark is set if it equals stamp, which changes for each record and source.
+	stamp      uint32
+	marks      []uint32 // see node.mark and fieldIndex.mark
+	triggered  []uint32 // a mark for each rule
+	candidates []int32
+
+	found  match.Set
+	path   []byte // of the current member of a JSON document
+	audit  []auditField
+	gaveUp bool // a pattern has reached its limit
+
+	inquiry *inquiry // nil outside of Explain
+}
+
+// Matcher returns a new matcher.
+func (s *Set) Matcher() *Matcher {
+	return &Matcher{
+		set: s, record: record{numbers: s.names.numbers, values: make([][]text, len(s.names.keys))},
+		marks: make([]uint32, s.tests), triggered: make([]uint32, len(s.Rules)),
+	}
+}
+
+// Match returns the detections that match a decoded event, in the order of Set.Rules. The result
+// is valid until the next call, and only as long as the event's texts.
+func (m *Matcher) Match(e *event.Event) []Match {
+	m.event, m.matches = e, m.matches[:0]
+	m.read()
+	slices.SortFunc(m.matches, func(a, b Match) int { return a.Rule.Index - b.Rule.Index })
+	return m.matches
+}
+
+// wants reports whether any rule is for records of a format. If so, it begins a new record.
+func (m *Matcher) wants(f format) bool {
+	if m.set.sources[f] == nil {
+		return false
+	}
+	m.clear()
+	e := m.event
+	location := e.Location
+	if _, file, ok := strings.Cut(location, "->"); ok && location[0] == '(' {
+		location = file
+	}
+	m.put(locationField, location)
+	m.put(hostnameField, e.Hostname)
+	m.put(agentField, e.AgentID)
+	if e.HasProgram {
+		m.put(programField, e.Program)
+	}
+	if d := e.Decoder; d != nil {
+		m.put(decoderField, d.Name)
+		m.put(typeField, d.Type)
+	}
+	return true
+}
+
+// offer applies the rules of each source that takes the current record.
+func (m *Matcher) offer(f format) {
+	for _, s := range m.set.sources[f] {
+		if m.source = nil; !m.holds(s.when) {
+			continue
+		}
+		if m.stamp++; m.stamp == 0 {
+			clear(m.marks)
+			clear(m.triggered)
+			m.stamp++
+		}
+		m.source = s
+		for _, g := range s.groups {
+			m.apply(g)
+		}
+	}
+}
+
+func (m *Matcher) apply(g *group) {
+	if m.inquiry != nil {
+		m.inquiry.look(m, g)
+		return
+	}
+	m.candidates = append(m.candidates[:0], g.always...)
+	for _, f := range g.triggers {
+		m.scan(f)
+	}
+	for _, index := range m.candidates {
+		r := m.set.Rules[index]
+		m.gaveUp = false
+		if m.holds(r.condition) && !slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r }) {
+			m.matches = append(m.matches, Match{r, m.fields(r.needs)})
+		}
+		if m.gaveUp {
+			m.event.BuildText()
+			m.event.NoteGaveUp("rule " + strconv.Itoa(r.ID))
+		}
+	}
+}
+
+// scan sets the marks of the terms that a field has, and adds the rules that they trigger to
+// the candidates.
+func (m *Matcher) scan(f *fieldIndex) {
+	m.marks[f.mark] = m.stamp
+	texts := m.texts(f.field)
+	for i := range texts {
+		if texts[i].isNull {
+			continue
+		}
+		folded := texts[i].fold()
+		if len(f.whole) > 0 {
+			m.key = fold.Append(m.key[:0], folded)
+			if t := f.whole[string(m.key)]; t != nil {
+				m.take(t)
+			}
+		}
+		if f.scanner != nil && len(folded) >= minIndexed {
+			f.scanner.Scan(folded, &m.found)
+			for _, number := range m.found.Members() {
+				if t := f.parts[number]; t.position == anywhere || t.position.has(folded, t.text) {
+					m.take(t)
+				}
+			}
+		}
+	}
+}
+
+func (m *Matcher) take(t *term) {
+	for _, mark := range t.marks {
+		m.marks[mark] = m.stamp
+	}
+	for _, rule := range t.rules {
+		if m.triggered[rule] != m.stamp {
+			m.triggered[rule], m.candidates = m.stamp, append(m.candidates, rule)
+		}
+	}
+}
+
+func (m *Matcher) holds(n *node) bool {
+	switch n.op {
+	case opAnd, opOr:
+		for _, child := range n.children {
+			if m.holds(child) == (n.op == opOr) {
+				return n.op == opOr
+			}
+		}
+		return n.op == opAnd
+	case opNot:
+		return !m.holds(n.children[0])
+	case opExists:
+		return len(m.texts(n.field)) > 0
+	case opNull:
+		return !slices.ContainsFunc(m.texts(n.field), func(t text) bool { return !t.isNull })
+	default:
+		if n.index != nil {
+			if m.marks[n.index.mark] != m.stamp {
+				m.scan(n.index)
+			}
+			if m.marks[n.mark] == m.stamp || m.marks[n.mark+1] == m.stamp && m.hasAny(n.field, n.hinted) {
+				return true
+			}
+		}
+		return len(n.direct) > 0 && m.hasAny(n.field, n.direct)
+	}
+}
+
+func (m *Matcher) hasAny(field int32, values []*value) bool {
+	texts := m.texts(field)
+	for i := range texts {
+		for _, v := range values {
+			if !texts[i].isNull && v.matches(m, &texts[i]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// texts returns the values that the current record has for a field.
+func (m *Matcher) texts(field int32) []text {
+	if m.source == nil || m.source.names[field] == nil {
+		return m.values[field]
+	}
+	for _, name := range m.source.names[field] {
+		if len(m.values[name]) > 0 {
+			return m.values[name]
+		}
+	}
+	return nil
+}
+
+// fields returns those of the fields that the current record has.
+func (m *Matcher) fields(wanted []field) (fields []event.DynamicField) {
+	for _, f := range wanted {
+		if value, ok := m.joined(f.number); ok {
+			fields = append(fields, event.DynamicField{Name: f.name, Value: value})
+		}
+	}
+	return fields
+}
+
+// joined returns the values of a field as one text, or false if it has none.
+func (m *Matcher) joined(field int32) (string, bool) {
+	var values []string
+	for _, t := range m.texts(field) {
+		if !t.isNull {
+			values = append(values, t.raw)
+		}
+	}
+	return strings.Join(values, ", "), values != nil
+}

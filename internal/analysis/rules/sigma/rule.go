@@ -1,0 +1,187 @@
+package sigma
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"testudo/internal/analysis/event"
+)
+
+// Rule is a detection or a correlation.
+type Rule struct {
+	event.Rule
+
+	Index int    // position in Set.Rules
+	Key   uint64 // identifies the rule on all nodes; unlike ID, it doesn't collide
+	Name  string // by which correlations and filters can refer to the rule; may be ""
+	File  string
+	Line  int
+
+	Logsource   Logsource    // zero for a correlation
+	Correlation *Correlation // nil for a detection
+
+	// Feeds lists the correlations that count this rule. Unless one has "generate", only they
+	// raise alerts, and this rule has NoLog and NoAR.
+	Feeds []Feed
+
+	condition *node
+	needs     []field // the fields that the correlations above the rule read
+}
+
+// Levels lists Sigma's levels, the lowest first.
+var Levels = []string{"informational", "low", "medium", "high", "critical"}
+
+// alertLevels has the level of alerts for each of Levels.
+var alertLevels = []int{3, 5, 8, 12, 15}
+
+// The ids of Sigma rules have nine digits: more than those of XML rules, and as many as the
+// settings take.
+const (
+	FirstID = 100_000_000
+	idCount = 900_000_000
+)
+
+var technique = regexp.MustCompile(`(?i)^attack\.(t\d{4}(?:\.\d{3})?)$`)
+
+// newRule reads the parts that detections and correlations have in common.
+func (l *loader) newRule(d *document) (*Rule, error) {
+	if err := checkKeys(d.Node, "a rule"); err != nil {
+		return nil, err
+	}
+	about := &event.SigmaRule{
+		UUID: strings.ToLower(textOf(d.Node, "id")), Title: textOf(d.Node, "title"), Author: textOf(d.Node, "author"),
+		Level: cmp.Or(strings.ToLower(textOf(d.Node, "level")), "medium"), Status: strings.ToLower(textOf(d.Node, "status")),
+		Description: textOf(d.Node, "description"), Tags: textsOf(d.Node, "tags"), FalsePositives: textsOf(d.Node, "falsepositives"),
+	}
+	r := &Rule{Name: textOf(d.Node, "name"), File: d.file, Line: d.Line}
+	about.Title = cmp.Or(about.Title, r.Name)
+	level := slices.Index(Levels, about.Level)
+	switch same := l.known[about.UUID]; {
+	case about.Title == "":
+		return nil, mistake(d.Node, "it has no 'title'; add one")
+	case level < 0:
+		return nil, mistake(member(d.Node, "level"), "%.64q is no level; use one of %s", about.Level, strings.Join(Levels, ", "))
+	case about.Status == "deprecated" || about.Status == "unsupported":
+		return nil, mistake(member(d.Node, "status"), "its status is %s; change that to use it anyway", about.Status).because(Retired)
+	case same != nil:
+		return nil, mistake(member(d.Node, "id"), "the rule in %s:%d has the same id and replaces it; give one of them a new id to keep both", same[0].File, same[0].Line).because(Replaced)
+	}
+	sum := sha256.Sum256([]byte(cmp.Or(about.UUID, r.Name+"\n"+about.Title)))
+	r.Key = binary.BigEndian.Uint64(sum[:])
+	r.Rule = event.Rule{ID: FirstID + int(r.Key%idCount), Level: alertLevels[level], Description: about.Title, Groups: "sigma,", Sigma: about}
+	for _, tag := range about.Tags {
+		if parts := technique.FindStringSubmatch(tag); parts != nil {
+			r.Mitre = append(r.Mitre, event.Technique{ID: strings.ToUpper(parts[1])})
+		}
+	}
+	return r, nil
+}
+
+// activate adds a complete rule to the set.
+func (l *loader) activate(r *Rule) {
+	if other := l.byID[r.ID]; other != nil {
+		l.warn(r.File, r.Line, "The Sigma rule %.100q has the same number, %d, as the one in %s:%d. Both are active; give one of them a new 'id' to tell their alerts apart.",
+			r.Description, r.ID, other.File, other.Line)
+		for slices.ContainsFunc(l.Rules, func(other *Rule) bool { return other.Key == r.Key }) {
+			r.Key++
+		}
+	}
+	r.Index, l.byID[r.ID], l.Rules = len(l.Rules), r, append(l.Rules, r)
+	for _, name := range slices.Compact([]string{r.Sigma.UUID, r.Name}) {
+		if name != "" {
+			l.known[name] = append(l.known[name], r)
+		}
+	}
+}
+
+// find returns the active rule that a UUID or a name refers to.
+func (l *loader) find(reference *yaml.Node) (*Rule, error) {
+	found := l.known[reference.Value]
+	if found == nil {
+		found = l.known[strings.ToLower(reference.Value)]
+	}
+	switch len(found) {
+	case 0:
+		return nil, mistake(reference, "no active Sigma rule has the id or name %.100q; correct it, or see whether that rule is left out", reference.Value)
+	case 1:
+		return found[0], nil
+	}
+	return nil, mistake(reference, "the rules in %s:%d and %s:%d both have the name %.100q; rename one", found[0].File, found[0].Line, found[1].File, found[1].Line, reference.Value)
+}
+
+// Find returns the rule that has the given number, UUID or name, or nil.
+func (s *Set) Find(reference string) *Rule {
+	for _, r := range s.Rules {
+		if reference != "" && (r.Name == reference || strings.EqualFold(r.Sigma.UUID, reference) || fmt.Sprint(r.ID) == reference) {
+			return r
+		}
+	}
+	return nil
+}
+
+func (l *loader) addRule(d *document) error {
+	r, err := l.newRule(d)
+	if err != nil {
+		return err
+	}
+	at := member(d.Node, "logsource")
+	if at == nil {
+		return mistake(d.Node, "it has no 'logsource'; add one")
+	}
+	r.Logsource = logsourceOf(at, textOf(d.Node, "taxonomy"))
+	if r.condition, err = l.detection(member(d.Node, "detection"), "timeframe"); err != nil {
+		return err
+	}
+	g := l.group(r.Logsource)
+	if g == nil {
+		return mistake(at, "no source delivers the logsource %s; add one in a mapping file", r.Logsource).because(Unmapped)
+	}
+	for _, name := range []string{r.Logsource.Product, r.Logsource.Category, r.Logsource.Service} {
+		if name != "" && !strings.Contains(r.Groups, ","+name+",") {
+			r.Groups += strings.Join(strings.Fields(name), "_") + ","
+		}
+	}
+	g.rules = append(g.rules, r)
+	l.activate(r)
+	return nil
+}
+
+// addFilter adds "and not" the filter's condition to the rules that it names.
+func (l *loader) addFilter(d *document) error {
+	filter := member(d.Node, "filter")
+	condition, err := l.detection(filter, "rules")
+	if err != nil {
+		return err
+	}
+	references := items(member(filter, "rules"))
+	if references == nil {
+		return mistake(filter, "the filter has no 'rules'; list their ids, or write 'rules: any' for all rules of its logsource")
+	}
+	var rules []*Rule
+	for _, reference := range references {
+		switch r, err := l.find(reference); {
+		case err == nil:
+			rules = append(rules, r)
+		case reference.Value == "any":
+			wanted := logsourceOf(member(d.Node, "logsource"), textOf(d.Node, "taxonomy")).orAny()
+			rules = append(rules, slices.DeleteFunc(slices.Clone(l.Rules), func(r *Rule) bool { return !wanted.covers(r.Logsource) })...)
+		default:
+			l.warn(d.file, reference.Line, "The Sigma filter has no effect on %.100q, because there isn't exactly one active detection with that id or name. Correct or remove the line.", reference.Value)
+		}
+	}
+	if condition.op == opNot {
+		l.warn(d.file, member(filter, "condition").Line, "The Sigma filter's condition says which events are dropped, so with 'not' its rules fire only on the selection. Remove the 'not' to drop the selection.")
+	}
+	unless := &node{op: opNot, children: []*node{{op: opAnd, children: []*node{condition}, name: fmt.Sprintf("the filter in %s:%d", d.file, d.Line)}}, isShared: true}
+	for _, r := range rules {
+		r.condition = &node{op: opAnd, children: []*node{r.condition, unless}}
+	}
+	return nil
+}

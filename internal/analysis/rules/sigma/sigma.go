@@ -1,0 +1,122 @@
+// Package sigma loads Sigma rules, filters and correlations, and finds the rules that match an
+// event (docs/reference/sigma.md).
+//
+// A reader turns an event into records: lists of named values. A source says which records
+// belong to a logsource, and where they have the fields of its rules. The rules of one
+// logsource form a group. A group's index scans each field once for the fixed texts of all its
+// rules, so that only the few rules that can match are evaluated.
+package sigma
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"testudo/internal/analysis/rules/rulexml"
+)
+
+// File is a file of YAML documents.
+type File struct {
+	Name string
+	Text []byte
+}
+
+// Lists returns the values of a placeholder, or false if there is no list of that name.
+type Lists func(placeholder string) (values []string, ok bool)
+
+// Set is a loaded set of rules. It never changes, and any number of matchers can share it.
+type Set struct {
+	Rules    []*Rule          // the active rules and correlations
+	LeftOut  []*Omission      // in the order of files and lines
+	Warnings rulexml.Problems // about active rules
+
+	names   names
+	sources [formatCount][]*source // only those that have rules
+	tests   int32                  // the marks that the indexes need; see node.mark
+}
+
+// Omission is a file or a document that can't be used.
+type Omission struct {
+	File   string `json:"file"`
+	Line   int    `json:"line"`
+	Title  string `json:"title,omitempty"`
+	UUID   string `json:"id,omitempty"`
+	Cause  Cause  `json:"cause"`
+	Reason string `json:"reason"` // what is wrong, and what to do
+}
+
+// Cause classifies omissions.
+type Cause string
+
+// The causes of omissions.
+const (
+	BrokenFile  Cause = "broken-file" // the file isn't YAML, or exceeds a limit
+	Mistake     Cause = "mistake"
+	Unmapped    Cause = "unmapped-source"
+	Placeholder Cause = "unresolved-placeholder"
+	Retired     Cause = "retired"  // the status is deprecated or unsupported
+	Replaced    Cause = "replaced" // a rule in an earlier file has the same id
+)
+
+// Error returns the text for a warning, without the file and line.
+func (o *Omission) Error() string {
+	switch {
+	case o.Cause == BrokenFile:
+		return "The Sigma file is left out: " + o.Reason + "."
+	case o.Title == "":
+		return "The Sigma document is left out: " + o.Reason + "."
+	}
+	return fmt.Sprintf("The Sigma rule %.100q is left out: %s.", o.Title, o.Reason)
+}
+
+// Problem returns the omission as a warning.
+func (o *Omission) Problem() *rulexml.Problem {
+	return &rulexml.Problem{File: o.File, Line: o.Line, Text: o.Error(), Warning: true, OwnText: true}
+}
+
+// loader holds the state of one call of Load.
+type loader struct {
+	*Set
+	lists  Lists
+	budget int // bytes that values may still take; see maxValueBytes
+
+	mappings []*source
+	groups   map[Logsource]*group
+	known    map[string][]*Rule // the active rules, by UUID in lower case and by name
+	byID     map[int]*Rule
+}
+
+// Load compiles files. Whatever can't be used is listed in LeftOut, so there is no error. If two
+// rules have the same UUID, the one in the earlier file counts.
+func Load(files []File, lists Lists) *Set {
+	l := &loader{
+		Set: &Set{names: newNames()}, lists: lists, budget: maxValueBytes,
+		groups: map[Logsource]*group{}, known: map[string][]*Rule{}, byID: map[int]*Rule{},
+	}
+	if len(files) == 0 {
+		return l.Set
+	}
+	documents := l.parseAll(append(slices.Clip(files), builtInSources))
+	l.each(documents[ofSources], l.addSources)
+	l.each(documents[ofRule], l.addRule)
+	l.each(documents[ofFilter], l.addFilter)
+	l.addCorrelations(documents[ofCorrelation])
+	for _, g := range l.groups {
+		g.index(&l.tests)
+	}
+	l.bindSources()
+	slices.SortStableFunc(l.LeftOut, func(a, b *Omission) int { return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line) })
+	return l.Set
+}
+
+func (l *loader) each(documents []*document, add func(*document) error) {
+	for _, d := range documents {
+		if err := add(d); err != nil {
+			l.leaveOut(d, err)
+		}
+	}
+}
+
+func (l *loader) warn(file string, line int, format string, args ...any) {
+	l.Warnings = append(l.Warnings, &rulexml.Problem{File: file, Line: line, Text: fmt.Sprintf(format, args...), Warning: true, OwnText: true})
+}
