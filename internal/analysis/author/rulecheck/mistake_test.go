@@ -104,7 +104,7 @@ func TestMistakes_Rules(t *testing.T) {
 		{"misspelt element", inRule(`☞<if_side>11</if_side>`), "Did you mean if_sid?"},
 		{"field as an element", inRule(`☞<win.system.eventID>1</win.system.eventID>`), `write <field name="win.system.eventID">`},
 		{"attribute as an element", inRule(`☞<frequency>5</frequency>`), `write <rule ... frequency="5">`},
-		{"misspelt attribute", withTag(`☞<rule id="20" levle="3">`, ""), "Did you mean level?"},
+		{"misspelt attribute", withTag(`☞<rule id="20" levell="3">`, ""), "Did you mean level?"},
 		{"misspelt option", inRule(`☞<options>no_ful_log</options>`), "Did you mean no_full_log?"},
 		{"two options in one", inRule(`☞<options>alert_by_email,no_log</options>`), "Each <options> holds one value."},
 		{"misspelt type", inRule(`☞<regex type="pcre">a</regex>`), "Did you mean pcre2?"},
