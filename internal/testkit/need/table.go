@@ -82,7 +82,7 @@ var (
 		find:   findRsyslog,
 	})
 	OpenSSL = row(Need{tests: "comparisons with OpenSSL", remedy: "install openssl", find: programs("openssl")})
-	Python  = row(Need{tests: "integration scripts, and packages read by Python", remedy: "install python3", find: programs("python3")})
+	Python  = row(Need{tests: "integration scripts, packages read by Python, and comparisons with libpcre2", remedy: "install python3", find: programs("python3")})
 	Curl    = row(Need{tests: "the demo's curl line", remedy: "install curl", find: programs("curl")})
 	Setpriv = row(Need{tests: "nodes started by another account", remedy: "install util-linux", find: programs("setpriv")})
 

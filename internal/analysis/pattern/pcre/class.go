@@ -10,117 +10,182 @@ import (
 	"testudo/internal/platform/fold"
 )
 
-// errUnicodeClass is the error for a class with non-ASCII characters, which a set of
-// bytes can't represent.
-var errUnicodeClass = unsupported("with (*UTF), character classes can name ASCII characters only")
+// Predefined character classes.
+var (
+	anyChar   = runes{{0, unicode.MaxRune}}
+	digits    = ranges("09")
+	wordChars = ranges("09AZ__az")
+	blanks    = ranges("\t\t  \u00a0\u00a0\u1680\u1680\u180e\u180e\u2000\u200a\u202f\u202f\u205f\u205f\u3000\u3000") // \h
+	lineEnds  = ranges("\n\r\u0085\u0085\u2028\u2029")                                                               // \v
+)
 
 // posix maps the names in [:name:] to their classes.
-var posix = map[string]set{
-	"alpha": ranges("AZaz"), "digit": digitSet, "alnum": ranges("09AZaz"), "word": wordSet,
-	"upper": ranges("AZ"), "lower": ranges("az"), "space": spaceSet, "blank": ranges("\t\t  "),
+var posix = map[string]runes{
+	"alpha": ranges("AZaz"), "digit": digits, "alnum": ranges("09AZaz"), "word": wordChars,
+	"upper": ranges("AZ"), "lower": ranges("az"), "space": ranges("\t\r  "), "blank": ranges("\t\t  "),
 	"punct": ranges("!/:@[`{~"), "print": ranges(" ~"), "graph": ranges("!~"),
 	"cntrl": ranges("\x00\x1f\x7f\x7f"), "ascii": ranges("\x00\x7f"), "xdigit": ranges("09AFaf"),
 }
 
-// class parses a character class, starting after its opening bracket.
-func (p *parser) class() (set, error) {
-	var s set
-	if _, _, ok := bracketed(p.pattern[p.at-1:]); ok {
-		return s, errors.New("a class such as [:digit:] must be inside [], as in [[:digit:]]")
+// posixProperties maps the names in [:name:] to the properties that (*UCP) puts in their
+// place.
+var posixProperties = map[string]string{
+	"alpha": "l", "digit": "nd", "alnum": "xan", "word": "xwd", "upper": "lu", "lower": "ll", "space": "xsp", "cntrl": "cc",
+}
+
+// posixClass returns the characters of [:name:], or nil if there is no such class.
+func (p *parser) posixClass(name string) runes {
+	switch {
+	case !p.ucp && p.flags.ignoreCase && (name == "upper" || name == "lower"):
+		return posix["alpha"]
+	case !p.ucp:
+	case posixProperties[name] != "":
+		return named(posixProperties[name])
+	case name == "blank":
+		return blanks
+	case name == "punct":
+		return named("p").with(posix[name])
+	case name == "graph" || name == "print":
+		visible := tables(unicode.L, unicode.M, unicode.N, unicode.P, unicode.S, unicode.Cf).without(ranges("\u061c\u061c\u2066\u2069"))
+		if name == "print" {
+			return visible.with(named("zs"))
+		}
+		return visible.without(ranges("\u180e\u180e"))
 	}
-	negative := p.accept("^")
-	for first := true; first || p.next() != ']'; first = false {
-		if p.at == len(p.pattern) {
-			return s, errors.New("a [ is never closed")
-		}
-		if members, ok, err := p.namedClass(); ok || err != nil {
-			if err != nil {
-				return s, err
-			}
-			s.addAll(members)
-			if p.isRange() {
-				return s, errRange
-			}
-			continue
-		}
-		from, err := p.classChar()
-		if err != nil {
-			return s, err
-		}
-		to := from
-		if p.isRange() {
-			p.at++
-			if _, many, err := p.namedClass(); many || err != nil {
-				return s, errRange
-			}
-			if to, err = p.classChar(); err != nil {
-				return s, err
-			}
-		}
-		if to < from {
-			return s, errors.New("a range in [] is out of order")
-		}
-		s.addRange(from, to)
+	return posix[name]
+}
+
+// classEscape parses an escape such as \d or \p{L}, starting after the backslash. It
+// returns false if the escape is of another kind.
+func (p *parser) classEscape() (s runes, ok bool, err error) {
+	c := p.next()
+	switch fold.Lower[c] {
+	case 'd':
+		s = p.posixClass("digit")
+	case 'w':
+		s = p.posixClass("word")
+	case 's':
+		s = p.posixClass("space")
+	case 'h':
+		s = blanks
+	case 'v':
+		s = lineEnds
+	case 'p':
+		s, err = p.property()
+		return s, true, err
+	default:
+		return nil, false, nil
 	}
 	p.at++
-	if p.flags.ignoreCase {
-		s = s.folded()
-	}
-	if negative {
+	if !fold.IsLetter(c) {
 		s = s.inverse()
 	}
-	return s, nil
+	return s, true, nil
+}
+
+var (
+	errUnclosedClass = errors.New("a [ is never closed")
+
+	// errRange is the error for a range with a class such as \d at one end. Some other
+	// engines treat the hyphen as a literal there.
+	errRange = errors.New("a range in [] needs a character at both ends; for a literal hyphen, write it last")
+)
+
+// class parses a character class, starting after its opening bracket.
+func (p *parser) class() (*node, error) {
+	switch {
+	case p.accept("[:<:]]"):
+		return p.macro(`\b(?=\w)`), nil
+	case p.accept("[:>:]]"):
+		return p.macro(`\b(?<=\w)`), nil
+	}
+	if _, _, ok := bracketed(p.pattern[p.at-1:]); ok {
+		return nil, errors.New("a class such as [:digit:] must be inside [], as in [[:digit:]]")
+	}
+	negative := p.acceptInClass("^")
+	var chars, classes runes // (?i) applies to chars only
+	for first := true; first || !p.acceptInClass("]"); first = false {
+		members, ok, err := p.namedClass()
+		if !ok && err == nil {
+			var s span
+			s, err = p.classRange()
+			chars = append(chars, s)
+			p.noteLineEnd(s.from)
+			p.noteLineEnd(s.to)
+		}
+		if ok && p.isRange() {
+			err = errRange
+		}
+		if p.spans += len(members); err == nil && p.spans > maxSpans {
+			err = errManySpans
+		}
+		if err != nil {
+			return nil, err
+		}
+		classes = append(classes, members...)
+	}
+	if chars = chars.sorted(); p.flags.ignoreCase {
+		chars = chars.folded(p.utf || p.ucp)
+	}
+	if chars = chars.with(classes); negative {
+		chars = chars.inverse()
+	}
+	return p.setNode(chars), nil
+}
+
+// acceptInClass skips \Q, \E and, under (?xx), blanks. Then it consumes text if that
+// follows without being quoted.
+func (p *parser) acceptInClass(text string) bool {
+	for {
+		switch {
+		case p.accept(`\E`):
+			p.quoting = false
+		case p.quoting:
+			return false
+		case p.accept(`\Q`):
+			p.quoting = true
+		case p.flags.extendedMore && (p.accept(" ") || p.accept("\t")):
+		default:
+			return p.accept(text)
+		}
+	}
 }
 
 // bracketed parses [:name:], [.name.] or [=name=] at the start of text. The kind is the
 // delimiter: ':', '.' or '='.
 func bracketed(text string) (kind byte, name string, ok bool) {
-	if len(text) < 2 || strings.IndexByte(":.=", text[1]) < 0 {
+	if len(text) < 2 || text[0] != '[' || strings.IndexByte(":.=", text[1]) < 0 {
 		return 0, "", false
 	}
 	kind = text[1]
-	name, _, ok = strings.Cut(text[2:], string([]byte{kind, ']'}))
-	return kind, name, ok && !strings.ContainsAny(name, `]\`)
+	name, _, closed := strings.Cut(text[2:], "]")
+	name, ok = strings.CutSuffix(name, string(kind))
+	return kind, name, closed && ok && !strings.Contains(name, `\`) && !strings.Contains(name, text[:2])
 }
 
 // namedClass parses [:name:] or a class escape such as \d.
-func (p *parser) namedClass() (s set, ok bool, err error) {
-	rest := p.pattern[p.at:]
-	if strings.HasPrefix(rest, "[") {
-		if kind, name, closed := bracketed(rest); closed {
-			plain, negative := strings.CutPrefix(name, "^")
-			if s, ok = posix[plain]; !ok || kind != ':' {
-				return s, false, fmt.Errorf("there is no class [%c%s%c]", kind, name, kind)
-			}
-			if p.flags.ignoreCase && (plain == "upper" || plain == "lower") {
-				s = posix["alpha"]
-			}
-			if negative {
-				s = s.inverse()
-			}
-			p.at += len(name) + 4
-			return s, true, nil
+func (p *parser) namedClass() (s runes, ok bool, err error) {
+	if !p.acceptInClass("") {
+		return nil, false, nil
+	}
+	if kind, name, closed := bracketed(p.pattern[p.at:]); closed {
+		plain, negative := strings.CutPrefix(name, "^")
+		if s = p.posixClass(plain); s == nil || kind != ':' {
+			return nil, false, fmt.Errorf("there is no class [%c%s%c]", kind, name, kind)
+		}
+		if negative {
+			s = s.inverse()
+		}
+		p.at += len(name) + 4
+		return s, true, nil
+	}
+	if p.accept(`\`) {
+		if s, ok, err = p.classEscape(); !ok {
+			p.at--
 		}
 	}
-	if len(rest) > 1 && rest[0] == '\\' {
-		if rest[1] == 'p' || rest[1] == 'P' {
-			p.at++
-			s, err = p.property()
-			return s, err == nil, err
-		}
-		if s, ok = classEscape(rest[1]); ok {
-			if p.utf && strings.IndexByte("hHvV", rest[1]) >= 0 {
-				return s, false, errUnicodeClass
-			}
-			p.at += 2
-		}
-	}
-	return s, ok, nil
+	return s, ok, err
 }
-
-// errRange is the error for a range with a class such as \d at one end. Some other
-// engines treat the hyphen as a literal there.
-var errRange = errors.New("a range in [] needs a character at both ends; for a literal hyphen, write it last")
 
 // isRange reports whether the next character is a hyphen that isn't last in the class.
 func (p *parser) isRange() bool {
@@ -128,82 +193,76 @@ func (p *parser) isRange() bool {
 	return len(rest) > 1 && rest[0] == '-' && rest[1] != ']'
 }
 
+// classRange reads one character of a class, or a range.
+func (p *parser) classRange() (s span, err error) {
+	if s.from, err = p.classChar(); err != nil {
+		return s, err
+	}
+	p.acceptInClass("")
+	hyphen := p.at
+	if !p.acceptInClass("-") {
+		return span{s.from, s.from}, nil
+	}
+	if p.acceptInClass("]") {
+		p.at = hyphen
+		return span{s.from, s.from}, nil
+	}
+	if _, many, err := p.namedClass(); many || err != nil {
+		return s, errRange
+	}
+	if s.to, err = p.classChar(); err == nil && s.to < s.from {
+		err = errors.New("a range in [] is out of order")
+	}
+	return s, err
+}
+
 // classChar reads one character of a class.
-func (p *parser) classChar() (byte, error) {
-	if p.at == len(p.pattern) {
-		return 0, errors.New("a [ is never closed")
+func (p *parser) classChar() (rune, error) {
+	escaped := !p.quoting && p.accept(`\`)
+	switch c := p.next(); {
+	case p.at == len(p.pattern):
+		return 0, errUnclosedClass
+	case escaped && p.accept("b"):
+		return '\b', nil
+	case escaped && c != 'g' && c != '8' && c != '9':
+		return p.escapedChar()
 	}
-	c := p.next()
-	p.at++
-	r := rune(c)
-	if c == '\\' {
-		if p.accept("b") {
-			return '\b', nil
+	return p.nextChar(), nil
+}
+
+// maxSpans bounds the ranges of characters in all classes of a pattern, and so their
+// memory. \p{L} has about 700.
+const maxSpans = 2 << 20
+
+var errManySpans = unsupported("the character classes have more than %d ranges together; split the pattern", maxSpans)
+
+// setNode returns a node that matches one character of a set.
+func (p *parser) setNode(s runes) *node {
+	p.spans += len(s)
+	if !p.utf || len(s) == 0 || s[len(s)-1].to < utf8.RuneSelf {
+		return &node{kind: kindSet, set: s.bytes()}
+	}
+	return &node{kind: kindSet, set: s.leadBytes(), wide: s}
+}
+
+// char returns a node that matches one character, in any case under (?i). Without (*UTF),
+// a character is a byte.
+func (p *parser) char(r rune) *node {
+	isASCII := r < utf8.RuneSelf
+	if p.flags.ignoreCase {
+		small := fold.Lower[byte(r)]
+		switch {
+		case (p.utf || p.ucp) && !isASCII, p.utf && (small == 'k' || small == 's'): // the Kelvin sign and the long s
+			if p.foldedChars[r] == nil {
+				p.foldedChars[r] = p.setNode(runes{{r, r}}.folded(true))
+			}
+			return p.foldedChars[r]
+		case fold.IsLetter(small):
+			return &charNodes[1][small]
 		}
-		if p.at == len(p.pattern) {
-			return 0, errors.New("a [ is never closed")
-		}
-		var err error
-		if r, err = p.escapedChar(); err != nil {
-			return 0, err
-		}
 	}
-	if p.utf && r >= utf8.RuneSelf {
-		return 0, errUnicodeClass
+	if p.utf && !isASCII {
+		return byteSequence(string(r))
 	}
-	return byte(r), nil
-}
-
-// setNode returns a node that matches one character of a set. With (*UTF), a set that
-// includes any byte above 127 matches every non-ASCII character.
-func (p *parser) setNode(s set) *node {
-	if !p.utf || s[2]|s[3] == 0 {
-		return &node{kind: kindSet, set: s}
-	}
-	bytes := func(pairs string) *node { return &node{kind: kindSet, set: ranges(pairs)} }
-	next := bytes("\x80\xbf")
-	return choice(
-		&node{kind: kindSet, set: set{s[0], s[1]}},
-		sequence(bytes("\xc2\xdf"), next),
-		sequence(bytes("\xe0\xef"), next, next),
-		sequence(bytes("\xf0\xf4"), next, next, next),
-	)
-}
-
-// char returns a node that matches one character. Without (*UTF), a character is a
-// byte.
-func (p *parser) char(r rune) (*node, error) {
-	if !p.utf || r < utf8.RuneSelf {
-		return p.byteNode(byte(r)), nil
-	}
-	if p.flags.ignoreCase && unicode.SimpleFold(r) != r {
-		return nil, unsupported("(?i) with letters beyond ASCII is not supported")
-	}
-	return byteSequence(string(r)), nil
-}
-
-// byteNode returns a node that matches the byte c, in either case under (?i). With
-// (*UTF), k and s also match the Kelvin sign and the long s.
-func (p *parser) byteNode(c byte) *node {
-	small := fold.Lower[c]
-	if !p.flags.ignoreCase || !fold.IsLetter(small) {
-		return &node{kind: kindChar, char: c}
-	}
-	n := &node{kind: kindChar, char: small, fold: true}
-	switch {
-	case p.utf && small == 'k':
-		return choice(n, byteSequence("\u212a"))
-	case p.utf && small == 's':
-		return choice(n, byteSequence("\u017f"))
-	}
-	return n
-}
-
-// byteSequence returns a node for exactly this text.
-func byteSequence(text string) *node {
-	subs := make([]*node, len(text))
-	for i := range subs {
-		subs[i] = &node{kind: kindChar, char: text[i]}
-	}
-	return sequence(subs...)
+	return &charNodes[0][r]
 }

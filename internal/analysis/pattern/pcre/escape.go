@@ -2,57 +2,15 @@ package pcre
 
 import (
 	"errors"
+	"fmt"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
 
-// Predefined character classes.
-var (
-	digitSet    = ranges("09")
-	wordSet     = ranges("09AZ__az")
-	spaceSet    = ranges("\t\r  ")
-	blankSet    = ranges("\t\t  \xa0\xa0") // \h
-	lineSet     = ranges("\n\r\x85\x85")   // \v
-	lineFeed    = ranges("\n\n")
-	notLineFeed = lineFeed.inverse()
-)
-
-// ranges returns a set built from pairs of characters, each giving the first and last
-// of a range.
-func ranges(pairs string) (s set) {
-	for i := 0; i+1 < len(pairs); i += 2 {
-		s.addRange(pairs[i], pairs[i+1])
-	}
-	return s
-}
-
-// classEscape returns the set for the escape \c, such as \d.
-func classEscape(c byte) (set, bool) {
-	switch c {
-	case 'd':
-		return digitSet, true
-	case 'D':
-		return digitSet.inverse(), true
-	case 'w':
-		return wordSet, true
-	case 'W':
-		return wordSet.inverse(), true
-	case 's':
-		return spaceSet, true
-	case 'S':
-		return spaceSet.inverse(), true
-	case 'h':
-		return blankSet, true
-	case 'H':
-		return blankSet.inverse(), true
-	case 'v':
-		return lineSet, true
-	case 'V':
-		return lineSet.inverse(), true
-	}
-	return set{}, false
+var escapedAssertions = map[byte]assertion{
+	'b': wordBorder, 'B': noBorder, 'A': textStart, 'G': textStart, 'z': textEnd, 'Z': lastLineEnd,
 }
 
 // escape parses the sequence after a backslash outside a character class.
@@ -60,44 +18,32 @@ func (p *parser) escape() (*node, error) {
 	if p.at == len(p.pattern) {
 		return nil, errors.New("a backslash at the end escapes nothing")
 	}
+	if s, ok, err := p.classEscape(); ok {
+		return p.setNode(s), err
+	}
 	c := p.next()
-	if p.utf && strings.IndexByte("hHvVR", c) >= 0 {
-		return nil, unsupported("\\%c is not supported with (*UTF)", c)
-	}
-	if s, ok := classEscape(c); ok {
+	if a, ok := escapedAssertions[c]; ok {
 		p.at++
-		return p.setNode(s), nil
-	}
-	if a, ok := map[byte]assertion{
-		'b': wordBorder, 'B': noBorder, 'A': textStart, 'G': textStart, 'z': textEnd, 'Z': lastLineEnd,
-	}[c]; ok {
-		p.at++
-		return &node{kind: kindAssertion, assertion: a}, nil
+		return p.assertion(a), nil
 	}
 	switch {
-	case c == 'p' || c == 'P':
-		s, err := p.property()
-		return p.setNode(s), err
-	case c == 'N' && p.accept("N{U+"):
-		digits, _ := p.until('}')
-		return p.codePoint(digits)
-	case c == 'N':
-		p.at++
+	case !strings.HasPrefix(p.pattern[p.at:], "N{U+") && p.accept("N"):
 		if p.next() == '{' {
 			if _, _, length := counts(p.pattern[p.at:]); length == 0 {
-				return nil, unsupported(`\N{NAME} is not supported; write \N{U+...}`)
+				return nil, errors.New(`PCRE2 has no \N{NAME}; write \N{U+...}`)
 			}
 		}
-		return p.setNode(notLineFeed), nil
-	case c == 'R':
-		p.at++
-		crlf := sequence(&node{kind: kindChar, char: '\r'}, &node{kind: kindChar, char: '\n'})
-		return &node{kind: kindAtomic, subs: []*node{choice(crlf, &node{kind: kindSet, set: lineSet})}}, nil
-	case c == 'K':
-		p.at++ // \K only moves the start of the match, which this package doesn't report
-		return &node{kind: kindEmpty}, nil
+		return p.macro(p.newline.other), nil
+	case p.accept("R"):
+		return p.macro(p.lineBreak), nil
+	case p.accept("C"):
+		return &node{kind: kindSet, set: allBytes}, nil
+	case p.accept("X"):
+		return &node{kind: kindGrapheme}, nil
+	case p.accept("K"):
+		return &node{kind: kindKeep}, nil
 	case c >= '1' && c <= '9', c == 'g', c == 'k':
-		if n, err := p.reference(); n != nil || err != nil {
+		if n, err := p.escapedReference(); n != nil || err != nil {
 			return n, err
 		}
 	}
@@ -105,24 +51,15 @@ func (p *parser) escape() (*node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.char(r)
-}
-
-// codePoint returns a node that matches the character U+DIGITS.
-func (p *parser) codePoint(digits string) (*node, error) {
-	r, err := strconv.ParseUint(digits, 16, 32)
-	if !p.utf || err != nil || r > unicode.MaxRune {
-		return nil, errors.New(`\N{U+...} needs a code point and (*UTF) at the start of the pattern`)
-	}
-	return p.char(rune(r))
+	p.noteLineEnd(r)
+	return p.char(r), nil
 }
 
 // escapedChar parses an escape that denotes a single character.
 func (p *parser) escapedChar() (rune, error) {
-	c := p.next()
-	p.at++
-	if plain, ok := map[byte]rune{'t': '\t', 'n': '\n', 'r': '\r', 'f': '\f', 'a': '\a', 'e': 0x1b}[c]; ok {
-		return plain, nil
+	c := p.nextChar()
+	if i := strings.IndexRune("tnrfae", c); i >= 0 {
+		return rune("\t\n\r\f\a\x1b"[i]), nil
 	}
 	switch {
 	case c == 'x' && p.accept("{"):
@@ -131,16 +68,26 @@ func (p *parser) escapedChar() (rune, error) {
 		return p.digits(2, 16), nil
 	case c == 'o' && p.accept("{"):
 		return p.bracedNumber(8)
+	case c == 'N' && p.accept("{U+"):
+		if !p.utf {
+			return 0, errors.New(`\N{U+...} needs (*UTF) at the start of the pattern`)
+		}
+		return p.bracedNumber(16)
 	case c >= '0' && c <= '7':
 		p.at--
-		return p.digits(3, 8) & 0xff, nil
-	case c == 'c' && p.at < len(p.pattern):
-		p.at++
-		return unicode.ToUpper(rune(p.pattern[p.at-1])) ^ 0x40, nil
-	case wordSet.has(c) && c != '_':
-		return 0, unsupported("\\%c is not supported", c)
+		r := p.digits(3, 8)
+		if !p.utf {
+			r &= 0xff
+		}
+		return r, nil
+	case c == 'c' && p.at < len(p.pattern) && p.next() < utf8.RuneSelf:
+		return unicode.ToUpper(p.nextChar()) ^ 0x40, nil
+	case c == 'u':
+		return 0, errors.New(`PCRE2 has no \u; write \x{...}, with (*UTF) at the start of the pattern`)
+	case c != '_' && wordChars.has(c):
+		return 0, fmt.Errorf(`\%c has no meaning here; write \\ for a backslash`, c)
 	}
-	return rune(c), nil
+	return c, nil
 }
 
 // digits parses a number of at most length digits.
@@ -159,89 +106,20 @@ func (p *parser) digits(length, base int) rune {
 
 // bracedNumber parses a character code up to the closing brace.
 func (p *parser) bracedNumber(base int) (rune, error) {
-	text, _ := p.until('}')
-	n, err := strconv.ParseUint(text, base, 32)
-	if err != nil || n > unicode.MaxRune || !p.utf && n > 0xff {
+	text, closed := p.until('}')
+	n, err := strconv.ParseUint(text, base, 31)
+	if err != nil || !closed || n > unicode.MaxRune || !p.utf && n > 0xff {
 		return 0, errors.New("the number in {} isn't a valid character; those above 255 need (*UTF) at the start of the pattern")
 	}
 	return rune(n), nil
 }
 
-// reference parses a back-reference. It returns nil if the digits are an octal
-// character code instead.
-func (p *parser) reference() (*node, error) {
-	start := p.at
-	c := p.next()
-	if c != 'g' && c != 'k' {
-		end := p.at
-		for end < len(p.pattern) && digitSet.has(p.pattern[end]) {
-			end++
-		}
-		n, _ := number(p.pattern[p.at:end])
-		if n > 9 && n > p.groups && c < '8' {
-			return nil, nil
-		}
-		p.at = end
-		return p.backreference(n)
-	}
-	p.at++
-	closing := map[byte]byte{'{': '}', '<': '>', '\'': '\''}[p.next()]
-	if c == 'g' && closing != '}' {
-		if closing != 0 {
-			return nil, unsupported("a call of a group as a subroutine is not supported")
-		}
-		end := p.at
-		for end < len(p.pattern) && (digitSet.has(p.pattern[end]) || end == p.at && p.pattern[end] == '-') {
-			end++
-		}
-		text := p.pattern[p.at:end]
-		p.at = end
-		return p.namedReference(text, text != "")
-	}
-	if closing == 0 {
-		p.at = start
-		return nil, errors.New(`\k needs the name of a group`)
-	}
-	p.at++
-	name, closed := p.until(closing)
-	return p.namedReference(name, closed)
-}
-
-// namedReference returns a back-reference to a group given by name, by number, or by a
-// negative relative number.
-func (p *parser) namedReference(name string, closed bool) (*node, error) {
-	if group, ok := p.names[name]; ok && closed {
-		return p.backreference(group)
-	}
-	back, relative := strings.CutPrefix(name, "-")
-	n, ok := number(back)
-	if relative {
-		n = p.groups + 1 - n
-	}
-	if !closed || !ok || n < 1 {
-		return nil, unsupported("there is no group %q before the reference to it", name)
-	}
-	return p.backreference(n)
-}
-
-func (p *parser) backreference(group int) (*node, error) {
-	if p.open[group] {
-		return nil, unsupported("a reference to group %d from inside that group is not supported", group)
-	}
-	p.highest = max(p.highest, group)
-	return &node{kind: kindBackreference, group: group, fold: p.flags.ignoreCase}, nil
-}
-
-// literal parses a literal character.
-func (p *parser) literal() (*node, error) {
-	if c := p.next(); !p.utf || c < utf8.RuneSelf {
-		p.at++
-		return p.byteNode(c), nil
-	}
-	r, size := utf8.DecodeRuneInString(p.pattern[p.at:])
-	if r == utf8.RuneError {
-		return nil, errors.New("the pattern starts with (*UTF) but isn't valid UTF-8")
+// nextChar consumes one character: a byte, or with (*UTF) a UTF-8 sequence.
+func (p *parser) nextChar() rune {
+	r, size := rune(p.next()), 1
+	if p.utf {
+		r, size = utf8.DecodeRuneInString(p.pattern[p.at:])
 	}
 	p.at += size
-	return p.char(r)
+	return r
 }

@@ -9,14 +9,15 @@ import (
 
 // Limits on the literals extracted from a pattern.
 const (
-	maxTexts   = 32 // maximum number of strings in need.exact
-	maxLists   = 4  // maximum number of lists that need.lists returns
-	maxMembers = 6  // largest character class that is expanded into one literal per character
+	maxTexts   = 32   // maximum number of strings in required.exact
+	maxJoined  = 1024 // a string of this length isn't extended
+	maxLists   = 4    // maximum number of lists that required.lists returns
+	maxMembers = 6    // largest character class that is expanded into one literal per character
 )
 
-// need describes the literals that any match of a subpattern must contain. All strings
+// required describes the literals that any match of a subpattern must contain. All strings
 // are in lower case.
-type need struct {
+type required struct {
 	exact []string   // if not nil, every match is one of these strings
 	some  [][]string // every match contains a string from each of these lists
 }
@@ -24,7 +25,7 @@ type need struct {
 // lists returns lists of strings, the most selective list first. Every match contains
 // at least one string from each list. A list is only as selective as its most common
 // string. If two lists are equally selective, the shorter one comes first.
-func (n need) lists() [][]string {
+func (n required) lists() [][]string {
 	lists := append(slices.Clone(n.some), n.exact)
 	lists = slices.DeleteFunc(lists, func(texts []string) bool { return rarity(texts) == 0 })
 	slices.SortStableFunc(lists, func(a, b []string) int { return cmp.Or(rarity(b)-rarity(a), len(a)-len(b)) })
@@ -33,7 +34,7 @@ func (n need) lists() [][]string {
 
 // texts returns the first list of n.lists, which is the most selective one. It returns nil
 // if no literal is known to be required.
-func (n need) texts() []string {
+func (n required) texts() []string {
 	if lists := n.lists(); len(lists) > 0 {
 		return lists[0]
 	}
@@ -66,13 +67,14 @@ func (n *node) needs() (needs [][]string) {
 // (see fold.Literal). It returns nil if any text is too common to be a useful filter.
 func literalsOf(texts []string) []string {
 	var literals []string
+	seen := make(map[string]bool)
 	for _, text := range texts {
 		literal := fold.Literal(text)
 		if literal == "" {
 			return nil
 		}
-		if !slices.Contains(literals, literal) {
-			literals = append(literals, literal)
+		if !seen[literal] {
+			literals, seen[literal] = append(literals, literal), true
 		}
 	}
 	return literals
@@ -81,42 +83,44 @@ func literalsOf(texts []string) []string {
 // needed returns the literals that a match of n must contain. The argument "members" is
 // the size of the largest character class that is expanded into one literal per
 // character.
-func (n *node) needed(members int) need {
-	empty := need{exact: []string{""}}
+func (n *node) needed(members int) required {
+	empty := required{exact: []string{""}}
 	switch n.kind {
 	case kindChar:
-		return need{exact: []string{string([]byte{fold.Lower[n.char]})}}
+		return required{exact: []string{string([]byte{fold.Lower[n.char]})}}
 	case kindSet:
-		chars, ok := n.set.members(members)
-		if !ok {
-			return need{}
+		if n.wide == nil {
+			return required{exact: n.set.lowerCased(members)}
 		}
-		texts := make([]string, len(chars))
-		for i := range chars {
-			texts[i] = string(chars[i : i+1])
+		texts := n.wide.texts(members)
+		for i := range texts {
+			texts[i] = fold.ToLower(texts[i])
 		}
-		return need{exact: texts}
+		slices.Sort(texts)
+		return required{exact: slices.Compact(texts)}
 	case kindSequence:
 		return neededInSequence(n.subs, members)
 	case kindChoice:
 		return neededInChoice(n.subs, members)
-	case kindGroup, kindAtomic:
+	case kindIfCaptured, kindIfCalled, kindIfLook:
+		return neededInChoice(n.subs[:2], members)
+	case kindGroup, kindAtomic, kindScriptRun:
 		return n.subs[0].needed(members)
 	case kindRepeat:
 		switch sub := n.subs[0].needed(members); {
 		case n.min == 0:
-			return need{}
+			return required{}
 		case n.min == 1 && n.max == 1:
 			return sub
 		default:
-			return need{some: sub.lists()}
+			return required{some: sub.lists()}
 		}
 	case kindLook:
 		if !n.negative {
-			return need{exact: empty.exact, some: n.subs[0].needed(members).lists()}
+			return required{exact: empty.exact, some: n.subs[0].needed(members).lists()}
 		}
-	case kindFail, kindBackreference:
-		return need{}
+	case kindFail, kindBackreference, kindCall, kindGrapheme:
+		return required{}
 	}
 	return empty
 }
@@ -124,14 +128,19 @@ func (n *node) needed(members int) need {
 // neededInSequence returns the literals that a sequence of nodes requires. It
 // concatenates the exact strings of adjacent nodes, as long as that gives at most
 // maxTexts combinations.
-func neededInSequence(subs []*node, members int) need {
+func neededInSequence(subs []*node, members int) required {
 	exact := []string{""}
 	var some [][]string
 	complete := true
-	for _, sub := range subs {
-		next := sub.needed(members)
+	for len(subs) > 0 {
+		length, text := leadingText(subs)
+		next := required{exact: []string{fold.ToLower(text.text)}}
+		if length == 0 {
+			next = subs[0].needed(members)
+		}
+		subs = subs[max(length, 1):]
 		some = append(some, next.some...)
-		if next.exact != nil && len(exact)*len(next.exact) <= maxTexts {
+		if next.exact != nil && len(exact)*len(next.exact) <= maxTexts && len(exact[0]) < maxJoined {
 			exact = join(exact, next.exact)
 			continue
 		}
@@ -143,9 +152,9 @@ func neededInSequence(subs []*node, members int) need {
 		}
 	}
 	if complete {
-		return need{exact: exact, some: some}
+		return required{exact: exact, some: some}
 	}
-	return need{some: append(some, exact)}
+	return required{some: append(some, exact)}
 }
 
 // join returns every concatenation of a string in a with a string in b.
@@ -161,8 +170,8 @@ func join(a, b []string) []string {
 
 // neededInChoice returns the literals that a match of an alternation such as a|b must
 // contain. It combines the literals of all the alternatives in subs.
-func neededInChoice(subs []*node, members int) need {
-	var all need
+func neededInChoice(subs []*node, members int) required {
+	var all required
 	var some []string
 	isExact, isKnown := true, true
 	for _, sub := range subs {
@@ -182,6 +191,15 @@ func neededInChoice(subs []*node, members int) need {
 	return all
 }
 
+// isZeroWidth reports whether n only tests the position.
+func (n *node) isZeroWidth() bool {
+	switch n.kind {
+	case kindSequence, kindChoice, kindGroup:
+		return !slices.ContainsFunc(n.subs, func(sub *node) bool { return !sub.isZeroWidth() })
+	}
+	return n.kind == kindEmpty || n.kind == kindAssertion || n.kind == kindLook
+}
+
 // isAnchored reports whether n can match only at the start of the text.
 func (n *node) isAnchored() bool {
 	switch n.kind {
@@ -192,7 +210,7 @@ func (n *node) isAnchored() bool {
 			if sub.isAnchored() {
 				return true
 			}
-			if length, fixed := sub.length(); !fixed || length > 0 {
+			if !sub.isZeroWidth() {
 				return false
 			}
 		}

@@ -177,8 +177,8 @@ func (m *matcher) stretchEnd(in *instruction, pc int32, pos int) int {
 	s := &m.rows[pc].members
 	if len(s.words) == 0 {
 		m.allocate(s)
-		for i := range len(m.text) {
-			if in.set.has(m.text[i]) {
+		for i := 0; i < len(m.text); i++ {
+			for end := in.reach(m.text, i, -1); i < end; i++ {
 				s.add(i)
 			}
 		}

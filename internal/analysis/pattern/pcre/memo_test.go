@@ -69,9 +69,11 @@ func BenchmarkFiller(b *testing.B) {
 
 func TestEnd_GivesUp(t *testing.T) {
 	for limit, test := range map[string]struct{ pattern, text string }{
-		"steps": {`(a+)+\1b`, strings.Repeat("a", 100) + "-aab"},
-		"stack": {`^(?:(?:|b){100}a)*$`, strings.Repeat("a", 65000)},
-		"memo":  {`(?=(?:a?b?){300})a$`, strings.Repeat("a", 65000)},
+		"steps":             {`(a+)+\1(?<!a)`, strings.Repeat("a", 100)},
+		"endless recursion": {`(?R)a`, "a"},
+		"calls":             {`(a(?1)?)` + strings.Repeat("()", 1000), strings.Repeat("a", 65000)},
+		"stack":             {`^(?:(?:|b){100}a)*$`, strings.Repeat("a", 65000)},
+		"memo":              {`(?=(?:a?b?){300})a$`, strings.Repeat("a", 65000)},
 	} {
 		r, err := Compile(test.pattern)
 		if err != nil {
@@ -109,8 +111,8 @@ func TestSearch_Memoising(t *testing.T) {
 			text := rapid.StringOfN(rapid.RuneFrom([]rune("aab\n")), 0, 8, -1).Draw(t, "text")
 			plain, memoising := r.matcher(text, true), r.matcher(text, true)
 			plain.steps, memoising.steps = -maxSteps, freeSteps-rapid.IntRange(0, 5).Draw(t, "steps")
-			end, ok := plain.search(0)
-			end2, ok2 := memoising.search(0)
+			end, ok := plain.search(everywhere)
+			end2, ok2 := memoising.search(everywhere)
 			if !memoising.exhausted && (ok != ok2 || ok && (end != end2 || !slices.Equal(plain.appendGroups(nil), memoising.appendGroups(nil)))) {
 				t.Fatalf("%q in %q: %d, %t, and %d, %t when memoising", pattern, text, end, ok, end2, ok2)
 			}

@@ -1,18 +1,12 @@
 package pcre
 
-import (
-	"math/bits"
-
-	"testudo/internal/platform/fold"
-)
-
 // kind is the type of a node.
 type kind uint8
 
 const (
-	kindEmpty         kind = iota // matches the empty text
+	kindEmpty         kind = iota // matches the empty text, and can't be repeated
 	kindFail                      // never matches
-	kindChar                      // one character
+	kindChar                      // one byte
 	kindSet                       // one character of a set
 	kindSequence                  // all of subs, one after the other
 	kindChoice                    // one of subs, the first that leads to a match
@@ -23,20 +17,33 @@ const (
 	kindBackreference             // the text that a group captured
 	kindAssertion                 // a condition on the position
 	kindBack                      // a step back by min characters
+	kindGrapheme                  // \X
+	kindKeep                      // \K
+	kindCall                      // the body of a group, as a subroutine; group 0 is the whole pattern
+	kindIfCaptured                // subs[0] if one of groups has been captured, else subs[1]
+	kindIfCalled                  // subs[0] if one of groups is the running subroutine (0: any), else subs[1]
+	kindIfLook                    // subs[0] if the look-around subs[2] holds, else subs[1]
+	kindScriptRun                 // subs[0], if all of its characters are of one script
+	kindVerb                      // a backtracking verb, such as (*SKIP)
 )
 
-// node is a part of a parsed pattern.
+// node is a part of a parsed pattern. One node can occur in several places of the tree.
 type node struct {
 	kind      kind
-	subs      []*node
 	char      byte // the character of a kindChar node; in lower case if fold is set
 	fold      bool // for kindChar and kindBackreference: ignore case
-	set       set
-	min, max  int // bounds of a kindRepeat node; a negative max means unlimited
-	greed     greed
-	group     int
-	assertion assertion
 	negative  bool // for kindLook: subs[0] must not match
+	reentrant bool // for kindLook: non-atomic, so a later failure backtracks into subs[0]
+	greed     greed
+	assertion assertion
+	verb      verb
+	subs      []*node
+	set       set   // for kindSet: the bytes that the character can start with
+	wide      runes // for kindSet: all characters, if some take several bytes; else nil
+	min, max  int   // bounds of a kindRepeat node; a negative max means unlimited
+	group     int
+	groups    []int
+	name      string // the argument of a verb
 }
 
 // greed is the order in which a repetition tries its possible lengths.
@@ -59,71 +66,39 @@ const (
 	lineEnd                      // $ with (?m)
 	wordBorder                   // \b
 	noBorder                     // \B
+	charBorder                   // not inside a UTF-8 sequence
 )
 
-// set is a set of characters.
-type set [4]uint64
+// verb is a backtracking verb. All but accept and mark act when the search backtracks to
+// them.
+type verb uint8
 
-func (s *set) has(c byte) bool { return s[c>>6]>>(c&63)&1 != 0 }
+const (
+	accept verb = iota // the match, the assertion or the subroutine succeeds here
+	mark               // names this position for skip
+	commit             // the whole search fails
+	prune              // the search goes on at the next start position
+	skip               // the search starts again at this position, or at the named mark
+	then               // the search goes on with the next alternative
+)
 
-func (s *set) add(c byte) { s[c>>6] |= 1 << (c & 63) }
-
-func (s *set) size() int {
-	return bits.OnesCount64(s[0]) + bits.OnesCount64(s[1]) + bits.OnesCount64(s[2]) + bits.OnesCount64(s[3])
-}
-
-func (s *set) addRange(from, to byte) {
-	for c := int(from); c <= int(to); c++ {
-		s.add(byte(c))
+// charNodes holds the kindChar nodes for each byte: case-sensitive, then not. Sharing them
+// keeps the tree of a long word list small.
+var charNodes = func() (nodes [2][256]node) {
+	for c := range 256 {
+		nodes[0][c] = node{kind: kindChar, char: byte(c)}
+		nodes[1][c] = node{kind: kindChar, char: byte(c), fold: true}
 	}
-}
+	return nodes
+}()
 
-func (s *set) addAll(other set) {
-	for i := range s {
-		s[i] |= other[i]
+// byteSequence returns a node for exactly this text.
+func byteSequence(text string) *node {
+	subs := make([]*node, len(text))
+	for i := range subs {
+		subs[i] = &charNodes[0][text[i]]
 	}
-}
-
-// inverse returns the characters that aren't in s.
-func (s set) inverse() set { return set{^s[0], ^s[1], ^s[2], ^s[3]} }
-
-// folded returns s with the other case of each of its ASCII letters added.
-func (s set) folded() set {
-	for c := byte('a'); c <= 'z'; c++ {
-		if capital := c - 'a' + 'A'; s.has(c) || s.has(capital) {
-			s.add(c)
-			s.add(capital)
-		}
-	}
-	return s
-}
-
-// members returns the distinct lower-cased characters of s. It returns false if there
-// are more than limit.
-func (s set) members(limit int) (members []byte, ok bool) {
-	var seen set
-	for i := range 256 {
-		c := fold.Lower[i]
-		if !s.has(byte(i)) || seen.has(c) {
-			continue
-		}
-		if len(members) == limit {
-			return nil, false
-		}
-		seen.add(c)
-		members = append(members, c)
-	}
-	return members, true
-}
-
-// singleton returns the set of one character, in both cases if fold is set.
-func singleton(c byte, fold bool) set {
-	var s set
-	s.add(c)
-	if fold {
-		return s.folded()
-	}
-	return s
+	return sequence(subs...)
 }
 
 func sequence(subs ...*node) *node {
@@ -139,3 +114,6 @@ func choice(subs ...*node) *node {
 	}
 	return &node{kind: kindChoice, subs: subs}
 }
+
+// wrap returns a node of the given kind around body.
+func wrap(k kind, body *node) *node { return &node{kind: k, subs: []*node{body}} }

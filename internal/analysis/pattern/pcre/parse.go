@@ -9,49 +9,77 @@ import (
 // maxDepth is the maximum nesting depth of groups.
 const maxDepth = 250
 
-// flags are the options that (?imsxnU) sets.
+// flags are the options that (?imsxnJU) sets.
 type flags struct {
-	ignoreCase bool // (?i)
-	multiline  bool // (?m)
-	dotAll     bool // (?s)
-	extended   bool // (?x)
-	noCapture  bool // (?n)
-	ungreedy   bool // (?U)
+	ignoreCase   bool // (?i)
+	multiline    bool // (?m)
+	dotAll       bool // (?s)
+	extended     bool // (?x)
+	extendedMore bool // (?xx)
+	noCapture    bool // (?n)
+	sharedNames  bool // (?J)
+	ungreedy     bool // (?U)
 }
 
 // parser reads a pattern.
 type parser struct {
+	settings
 	pattern string
 	at      int
 	flags   flags
-	utf     bool // the pattern starts with (*UTF)
 	quoting bool // between \Q and \E
 	depth   int
-	groups  int            // capturing groups opened so far
-	open    map[int]bool   // groups that aren't closed yet
-	names   map[string]int // group numbers by name
-	highest int            // highest group number used in a back-reference
+	spans   int // ranges in all character classes so far
+
+	groups   int              // capturing groups opened so far
+	open     map[int]bool     // groups that aren't closed yet
+	names    map[string][]int // group numbers by name
+	bodies   map[int][]*node  // group bodies by number, several with (?|...); 0 is the whole pattern
+	deferred [2][]deferred    // references to groups, then look-behinds
+	lengths  map[*node]int    // cache of parser.length for group bodies
+
+	macros      map[string]*node // cache of parser.macro
+	foldedChars map[rune]*node   // cache of parser.char
+
+	// stateful is set if the rest of a match can depend on more than the place in the
+	// pattern, the place in the text and back-references to closed groups.
+	stateful     bool
+	hasVerbs     bool
+	hasAccept    bool
+	namesLineEnd bool // an escape stands for CR or LF
 }
 
 // parse parses a whole pattern. Errors include the byte position in the pattern.
 func parse(pattern string) (*parser, *node, error) {
-	p := &parser{pattern: pattern, open: make(map[int]bool), names: make(map[string]int)}
-	for _, verb := range []string{"(*UTF)", "(*UTF8)"} {
-		if !p.utf && p.accept(verb) {
-			p.utf = true
-		}
+	p := &parser{
+		pattern: pattern, open: map[int]bool{}, names: map[string][]int{}, bodies: map[int][]*node{},
+		lengths: map[*node]int{}, macros: map[string]*node{}, foldedChars: map[rune]*node{},
 	}
-	n, err := p.choice(false)
-	if err == nil && p.at < len(pattern) {
-		err = errors.New("a ) has no ( before it")
-	}
-	if err == nil && p.highest > p.groups {
-		err = fmt.Errorf("there is no group %d", p.highest)
-	}
+	root, err := p.whole()
 	if err != nil {
 		return nil, nil, fmt.Errorf("at byte %d: %w", p.at+1, err)
 	}
-	return p, n, nil
+	return p, root, nil
+}
+
+func (p *parser) whole() (*node, error) {
+	if err := p.readSettings(); err != nil {
+		return nil, err
+	}
+	p.stateful = p.notEmpty || p.notEmptyAtStart
+	alternatives, err := p.alternatives(false)
+	if err != nil {
+		return nil, err
+	}
+	if p.at < len(p.pattern) {
+		return nil, errors.New("a ) has no ( before it")
+	}
+	root := choice(alternatives...)
+	p.bodies[0] = []*node{root}
+	if p.skipsLineFeed() {
+		root = sequence(p.macro(`(?!(?<=\r)\n)`), root)
+	}
+	return root, p.resolve()
 }
 
 // accept consumes text if the input continues with it, and reports whether it did.
@@ -71,9 +99,19 @@ func (p *parser) next() byte {
 	return p.pattern[p.at]
 }
 
-// choice parses alternatives up to a closing parenthesis or the end of the pattern. If
-// reset is set, as for (?|...), group numbering restarts in each alternative.
-func (p *parser) choice(reset bool) (*node, error) {
+// until returns the text up to the next occurrence of the byte "end", and advances past
+// that byte.
+func (p *parser) until(end byte) (string, bool) {
+	text, _, found := strings.Cut(p.pattern[p.at:], string(end))
+	if found {
+		p.at += len(text) + 1
+	}
+	return text, found
+}
+
+// alternatives parses up to a closing parenthesis or the end of the pattern. If reset is
+// set, as for (?|...), group numbering restarts in each alternative.
+func (p *parser) alternatives(reset bool) ([]*node, error) {
 	var subs []*node
 	before, highest := p.groups, p.groups
 	for {
@@ -85,7 +123,7 @@ func (p *parser) choice(reset bool) (*node, error) {
 		highest = max(highest, p.groups)
 		if !p.accept("|") {
 			p.groups = highest
-			return choice(subs...), nil
+			return subs, nil
 		}
 		if reset {
 			p.groups = before
@@ -98,28 +136,17 @@ func (p *parser) sequence() (*node, error) {
 	var subs []*node
 	for {
 		p.skipIgnored()
-		if p.quoting && p.at < len(p.pattern) {
-			n, err := p.literal()
-			if err != nil {
-				return nil, err
-			}
-			if p.skipIgnored(); !p.quoting {
-				if n, err = p.quantified(n); err != nil {
-					return nil, err
-				}
-			}
-			subs = append(subs, n)
-			continue
-		}
-		if p.at == len(p.pattern) || p.next() == '|' || p.next() == ')' {
+		if p.at == len(p.pattern) || !p.quoting && (p.next() == '|' || p.next() == ')') {
 			return sequence(subs...), nil
 		}
 		n, err := p.atom()
 		if err != nil {
 			return nil, err
 		}
-		p.skipIgnored()
-		if !p.quoting {
+		if p.spans > maxSpans {
+			return nil, errManySpans
+		}
+		if p.skipIgnored(); !p.quoting {
 			if n, err = p.quantified(n); err != nil {
 				return nil, err
 			}
@@ -139,65 +166,59 @@ func (p *parser) skipIgnored() {
 		case p.accept(`\Q`):
 			p.quoting = true
 		case strings.HasPrefix(p.pattern[p.at:], "(?#"):
-			end := strings.IndexByte(p.pattern[p.at:], ')')
-			if end < 0 {
-				return // unclosed comment: parser.options will report the error
+			if _, closed := p.until(')'); !closed {
+				return // parser.group will report the error
 			}
-			p.at += end + 1
-		case p.flags.extended && strings.IndexByte(" \t\n\v\f\r", p.next()) >= 0:
-			p.at++
-		case p.flags.extended && p.next() == '#':
-			end := strings.IndexByte(p.pattern[p.at:], '\n')
-			if end < 0 {
-				end = len(p.pattern) - p.at
-			}
-			p.at += end
-		default:
+		case !p.flags.extended:
 			return
+		case p.next() == '#':
+			p.at += p.commentLength(p.pattern[p.at:])
+		default:
+			if start := p.at; !strings.ContainsRune(" \t\n\v\f\r\u0085\u200e\u200f\u2028\u2029", p.nextChar()) {
+				p.at = start
+				return
+			}
 		}
 	}
 }
 
 // atom parses one element that a quantifier could apply to.
 func (p *parser) atom() (*node, error) {
-	c := p.next()
-	p.at++
+	c := p.nextChar()
+	if p.quoting {
+		return p.char(c), nil
+	}
 	switch c {
 	case '(':
 		return p.group()
 	case '[':
-		s, err := p.class()
-		if err != nil {
-			return nil, err
-		}
-		return p.setNode(s), nil
+		return p.class()
 	case '\\':
 		return p.escape()
 	case '.':
 		if p.flags.dotAll {
-			return p.setNode(set{}.inverse()), nil
+			return p.setNode(anyChar), nil
 		}
-		return p.setNode(notLineFeed), nil
+		return p.macro(p.newline.other), nil
 	case '^':
 		if p.flags.multiline {
-			return &node{kind: kindAssertion, assertion: lineStart}, nil
+			return p.assertion(lineStart), nil
 		}
-		return &node{kind: kindAssertion, assertion: textStart}, nil
+		return p.assertion(textStart), nil
 	case '$':
 		if p.flags.multiline {
-			return &node{kind: kindAssertion, assertion: lineEnd}, nil
+			return p.assertion(lineEnd), nil
 		}
-		return &node{kind: kindAssertion, assertion: lastLineEnd}, nil
+		return p.assertion(lastLineEnd), nil
 	case '*', '+', '?':
 		return nil, fmt.Errorf("nothing before the %c can be repeated", c)
-	}
-	p.at--
-	if c == '{' {
-		if _, _, length := counts(p.pattern[p.at:]); length > 0 {
+	case '{':
+		if _, _, length := counts(p.pattern[p.at-1:]); length > 0 {
+			p.at--
 			return nil, errors.New("nothing before the { can be repeated")
 		}
 	}
-	return p.literal()
+	return p.char(c), nil
 }
 
 // maxRepeat is the highest number in {n,m}.
@@ -221,7 +242,7 @@ func (p *parser) quantified(n *node) (*node, error) {
 	default:
 		return n, nil
 	}
-	if n.kind == kindAssertion || n.kind == kindEmpty {
+	if n.kind == kindAssertion || n.kind == kindEmpty || n.kind == kindKeep || n.kind == kindVerb && n.verb != accept {
 		return nil, fmt.Errorf("nothing before the %c can be repeated", p.next())
 	}
 	p.at++
@@ -232,7 +253,12 @@ func (p *parser) quantified(n *node) (*node, error) {
 		return nil, errors.New("the numbers in {} are out of order")
 	}
 	r := &node{kind: kindRepeat, subs: []*node{n}, min: low, max: high}
-	switch {
+	switch p.skipIgnored(); {
+	case p.quoting:
+		if p.flags.ungreedy {
+			r.greed = lazy
+		}
+		return r, nil
 	case p.accept("+"):
 		r.greed = possessive
 	case p.accept("?") != p.flags.ungreedy:
@@ -247,7 +273,8 @@ func (p *parser) quantified(n *node) (*node, error) {
 // counts parses {n}, {n,} or {n,m} at the start of text. The returned length is 0 if
 // there is no such quantifier.
 func counts(text string) (low, high, length int) {
-	inner, _, closed := strings.Cut(text[1:], "}")
+	rest := strings.TrimLeft(text[1:], "0123456789,")
+	inner, closed := text[1:len(text)-len(rest)], strings.HasPrefix(rest, "}")
 	first, second, comma := strings.Cut(inner, ",")
 	low, ok := number(first)
 	if !closed || !ok {

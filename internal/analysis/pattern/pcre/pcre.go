@@ -1,19 +1,22 @@
 // Package pcre implements Perl-compatible regular expressions as Wazuh uses them through
-// the PCRE2 library. Input is bytes, only ASCII letters have case, and the leftmost match
-// wins.
+// the PCRE2 library, with the syntax of its release 10.42. Unless the pattern starts with
+// (*UTF), input is bytes and only ASCII letters have case. The leftmost match wins.
 //
-// Back-references, look-around, atomic groups and possessive repetition are supported.
-// Recursion, subroutine calls, conditionals and verbs other than a leading (*UTF) are
-// rejected.
+// Two engines run the same program (compile.go). A lazy DFA (dfa.go) reads each byte once
+// and tells whether the text can match, and roughly where. For most patterns that is all
+// that [Regexp.Match] needs. A backtracking search (run.go) finds the exact match and its
+// groups, and decides what the DFA can't, such as look-around.
 //
-// The engine backtracks. If a search takes many steps, it starts to memoise (memo.go),
-// which bounds the time by the length of the text times the length of the pattern. Only
-// back-references can take longer. A search that reaches a limit (run.go) ends with
+// If backtracking takes many steps, it starts to memoise (memo.go), which bounds the time
+// by the length of the text times the length of the pattern. Only back-references and
+// stateful patterns (control.go) can take longer. A search that reaches a limit ends with
 // [GaveUp].
 package pcre
 
 import (
+	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"unicode/utf8"
 
@@ -23,18 +26,25 @@ import (
 // Regexp is a compiled pattern. It is safe for concurrent use.
 type Regexp struct {
 	program   []instruction
-	starts    *[256]uint8 // whether each byte can be first or second in a match; nil if unknown
-	leading   *set        // character class repeated by a leading * or +, as in \s+; else nil
-	prefix    fold.Needle // literal that every match starts with
+	starts    *[256]uint8  // whether each byte can be first or second in a match; nil if unknown
+	leading   *instruction // a leading repetition without a maximum, as in \s+; else nil
+	prefix    fold.Needle  // literal that every match starts with
 	hasPrefix bool
 	required  fold.Needle // literal that every match contains, used as a prefilter; "" if none
 	needs     [][]string
 	groups    int
 	slots     int
-	utf       bool
-	anchored  bool // matches only at the start of the text
-	pure      bool // no back-references
+	size      int // length of the pattern
 	pool      sync.Pool
+	dfa       func() *dfa // builds the DFA on first use
+
+	utf          bool
+	foldsUnicode bool // (?i) applies to all scripts
+	anchored     bool // matches only at the start of the text
+	stateful     bool // see control.go
+	hasVerbs     bool
+	pure         bool // not stateful, and no back-references
+	regular      bool // the DFA's matches are real matches
 
 	firstReferenced int32 // up to this instruction, no back-referenced group has been captured
 }
@@ -43,41 +53,47 @@ type Regexp struct {
 // reached a limit. The text may or may not match.
 const GaveUp = math.MinInt32
 
-// Compile compiles a pattern. A syntax error includes the byte position in the pattern.
+// MaxPattern is the maximum length of a pattern in bytes.
+const MaxPattern = 4 << 20
+
+// ErrTooLong is returned by Compile for a pattern of more than [MaxPattern] bytes.
+var ErrTooLong = fmt.Errorf("the pattern is longer than %d MiB; split it, or use a list", MaxPattern>>20)
+
+// Compile compiles a pattern. A syntax error includes the byte position in the pattern. If
+// PCRE2 may accept the pattern, the error matches errors.ErrUnsupported.
 func Compile(pattern string) (*Regexp, error) {
+	if len(pattern) > MaxPattern {
+		return nil, ErrTooLong
+	}
 	p, root, err := parse(pattern)
 	if err != nil {
 		return nil, err
 	}
-	c := &compiler{slots: int32(p.groups) * 2, inLoop: -1}
-	if err := c.compile(root); err != nil {
+	c, err := compileProgram(p, root)
+	if err != nil {
 		return nil, err
 	}
-	c.emit(instruction{op: opMatch})
-	if c.full {
-		return nil, errTooBig
-	}
-	c.setFollow()
-	markJoins(c.program)
 	r := &Regexp{
-		program:  c.program,
-		needs:    root.needs(),
-		groups:   p.groups,
-		slots:    int(c.slots),
-		utf:      p.utf,
-		anchored: root.isAnchored(),
-
+		program: c.program, groups: p.groups, slots: int(c.slots), size: len(pattern),
+		utf: p.utf, foldsUnicode: p.utf || p.ucp, stateful: p.stateful, hasVerbs: p.hasVerbs,
 		firstReferenced: firstReferenced(c.program),
 	}
-	r.pure = r.firstReferenced == c.here()
-	first := c.charsAt(0)
-	if first != nil {
-		r.starts = startTable(first, c.secondCharsAt(0))
+	r.dfa = sync.OnceValue(func() *dfa { return newDFA(r) })
+	r.pure = r.firstReferenced == c.here() && !r.stateful
+	r.regular = !r.utf && !slices.ContainsFunc(r.program, func(in instruction) bool { return !in.isRegular() })
+	if !p.hasAccept { // (*ACCEPT) can skip any part of the pattern
+		r.needs, r.anchored = root.needs(), root.isAnchored()
 	}
-	if op := c.program[0].op; (op == opText || op == opFoldedText) && !r.anchored {
-		r.prefix, r.hasPrefix = fold.NewNeedle(fold.ToLower(c.program[0].text)), true
+	first := charsAt(r.program, 0)
+	if first == nil && p.hasVerbs && !p.tryEveryStart {
+		r.starts = startTable(firstAfterVerbs(r.program), nil)
+	} else {
+		r.starts = startTable(first, secondCharsAt(r.program, 0))
 	}
-	if !r.anchored && (first == nil || first.size() > 128) {
+	if op := r.program[0].op; (op == opText || op == opFoldedText) && !r.anchored {
+		r.prefix, r.hasPrefix = fold.NewNeedle(fold.ToLower(r.program[0].text)), true
+	}
+	if !r.anchored && !r.hasPrefix && !p.hasAccept {
 		if texts := root.needed(1).texts(); len(texts) == 1 {
 			r.required = fold.NewNeedle(texts[0])
 		}
@@ -95,8 +111,11 @@ const (
 )
 
 // startTable builds Regexp.starts from the possible first and second characters. A nil
-// second allows every character.
+// second allows every character; a nil first gives nil.
 func startTable(first, second *set) *[256]uint8 {
+	if first == nil {
+		return nil
+	}
 	t := new([256]uint8)
 	for c := range t {
 		if first.has(byte(c)) {
@@ -109,19 +128,15 @@ func startTable(first, second *set) *[256]uint8 {
 	return t
 }
 
-// leadingRun returns the character class that is repeated at the start of the pattern,
-// such as \d in \d*x or \d+x. It returns nil if the pattern starts in another way.
-func leadingRun(program []instruction) *set {
+// leadingRun returns the repetition without a maximum at the start of the pattern, such as
+// \d* in \d*x. It returns nil if the pattern starts in another way.
+func leadingRun(program []instruction) *instruction {
 	i := 0
 	for program[i].op == opSave {
 		i++
 	}
-	first := program[i].set
-	if program[i].op == opSet {
-		i++
-	}
-	if program[i].op == opRun && program[i].max < 0 && *program[i].set == *first {
-		return first
+	if program[i].op == opRun && program[i].max < 0 {
+		return &program[i]
 	}
 	return nil
 }
@@ -130,34 +145,35 @@ func leadingRun(program []instruction) *set {
 // contains at least one string from each list, ignoring ASCII case.
 func (r *Regexp) Needs() [][]string { return r.needs }
 
-// Match reports whether text has a match.
+// Match reports whether text has a match. It is faster than End.
 func (r *Regexp) Match(text string) bool {
-	_, ok := r.End(text)
-	return ok
+	matched, _, _ := r.Try(text)
+	return matched
 }
 
-// Try is like Match, but also returns the number of steps that the search took, and
-// whether it gave up. After giving up, matched says nothing about the text.
+// Try is like Match, but also returns the number of backtracking steps that the search
+// took, and whether it gave up. After giving up, matched says nothing about the text.
 func (r *Regexp) Try(text string) (matched bool, steps int, gaveUp bool) {
-	start := r.firstStart(text)
-	if start < 0 {
-		return false, 0, false
+	w := r.firstWindow(text)
+	if w.from < 0 || w.matches {
+		return w.matches, 0, false
 	}
 	m := r.matcher(text, false)
-	defer r.release(m)
-	_, matched = m.search(start)
-	return matched, m.steps, m.exhausted
+	_, matched = m.search(w)
+	steps, gaveUp = m.steps, m.exhausted
+	r.release(m)
+	return matched, steps, gaveUp
 }
 
 // End returns the index of the last character of the first match in text. For an empty
 // match it is the index before the match, so it can be -1.
 func (r *Regexp) End(text string) (end int, ok bool) {
-	start := r.firstStart(text)
-	if start < 0 {
+	w := r.firstWindow(text)
+	if w.from < 0 {
 		return 0, false
 	}
 	m := r.matcher(text, false)
-	end, ok = m.search(start)
+	end, ok = m.search(w)
 	r.release(m)
 	return end - 1, ok
 }
@@ -166,12 +182,12 @@ func (r *Regexp) End(text string) (end int, ok bool) {
 // group that took part in the match. Earlier groups that didn't take part are empty
 // strings.
 func (r *Regexp) Find(text string, groups []string) (end int, found []string, ok bool) {
-	start := r.firstStart(text)
-	if start < 0 {
+	w := r.firstWindow(text)
+	if w.from < 0 {
 		return 0, groups, false
 	}
 	m := r.matcher(text, true)
-	end, ok = m.search(start)
+	end, ok = m.search(w)
 	if ok {
 		groups = m.appendGroups(groups)
 	}
@@ -193,7 +209,7 @@ func (r *Regexp) matcher(text string, capturing bool) *matcher {
 	}
 	m.text = text
 	m.stack = m.stack[:0]
-	m.steps, m.references = 0, 0
+	m.steps, m.references, m.resume = 0, 0, 0
 	m.memoising = false
 	m.exhausted = false
 	m.saveFrom = 0
@@ -215,48 +231,89 @@ func (r *Regexp) release(m *matcher) {
 	if cap(m.stack) > maxKept {
 		m.stack = m.fewFrames[:0]
 	}
+	if cap(m.calls) > maxKept {
+		m.calls = nil
+	}
 	if m.bytes > maxKept*8 {
 		m.memo = memo{}
 	}
 	r.pool.Put(m)
 }
 
-// search tries each possible start position in turn, beginning at start. It returns the
-// position after the match, which is one more than the result of End.
-func (m *matcher) search(start int) (end int, ok bool) {
+// window is a range of positions at which a match may start.
+type window struct {
+	from, to int  // from is -1 if no match is left
+	matches  bool // the text is known to match
+}
+
+// shortText is the length up to which backtracking from the one likely start of a match
+// tends to be faster than the DFA.
+const shortText = 256
+
+// firstWindow returns the first positions where a match could start. It rules out most
+// non-matching texts.
+func (r *Regexp) firstWindow(text string) window {
+	if !r.required.In(text) || r.utf && !utf8.ValidString(text) {
+		return window{from: -1}
+	}
+	start := 0
+	switch {
+	case r.hasPrefix:
+		start = r.prefix.Index(text)
+	case !r.anchored:
+		return r.nextWindow(text, 0)
+	case r.starts != nil && !r.canStart(text, 0):
+		start = -1
+	}
+	if start < 0 || len(text)-start <= shortText {
+		return window{from: start, to: start}
+	}
+	return r.nextWindow(text, start)
+}
+
+// nextWindow asks the DFA for the first positions, at or after start, where a match could
+// start.
+func (r *Regexp) nextWindow(text string, start int) window {
+	from, to, sure := r.dfa().find(text, start)
+	if from >= 0 && r.hasVerbs {
+		return window{from: start, to: len(text)} // an attempt that fails can still move the next one
+	}
+	return window{from, to, from >= 0 && sure && r.regular}
+}
+
+// search tries each possible start position in turn, beginning with those in w. It returns
+// the position after the match, which is one more than the result of End.
+func (m *matcher) search(w window) (end int, ok bool) {
 	r := m.regexp
-	for start >= 0 {
+	for start := w.from; start >= 0 && start <= len(m.text); {
+		if start > w.to {
+			w = r.nextWindow(m.text, start)
+			start = w.from
+			continue
+		}
+		if start = r.nextStart(m.text, start); start < 0 || r.anchored && start > 0 {
+			break
+		}
 		if end, ok = m.run(0, start); m.exhausted {
 			return GaveUp + 1, false
 		}
-		if ok || r.anchored || start == len(m.text) {
+		if ok || r.anchored {
 			return end, ok
 		}
 		if r.leading != nil {
 			// The pattern starts with S* or S+ and has just failed here. Starting later
 			// in the same stretch of S characters would fail in the same way, so skip
 			// it.
-			for start < len(m.text) && r.leading.has(m.text[start]) {
-				start++
-			}
-			start = min(start, len(m.text)-1)
+			start = r.leading.reach(m.text, start, -1)
 		}
-		start = r.nextStart(m.text, start+1)
+		start = max(start+1, m.resume)
 	}
 	return 0, false
 }
 
-// firstStart returns the first position where a match could start, or -1. It rules out
-// most non-matching texts.
-func (r *Regexp) firstStart(text string) int {
-	if r.utf && !utf8.ValidString(text) || !r.required.In(text) {
-		return -1
-	}
-	start := r.nextStart(text, 0)
-	if r.anchored && start > 0 {
-		return -1
-	}
-	return start
+// canStart reports whether the bytes at a position fit r.starts.
+func (r *Regexp) canStart(text string, i int) bool {
+	return i < len(text) && r.starts[text[i]]&isFirst != 0 && (i+1 == len(text) || r.starts[text[i+1]]&isSecond != 0)
 }
 
 // nextStart returns the first position at or after start where a match could begin, or
@@ -266,7 +323,7 @@ func (r *Regexp) nextStart(text string, start int) int {
 		start++
 	}
 	switch {
-	case r.hasPrefix:
+	case r.hasPrefix && !fold.HasPrefix(text[start:], r.prefix.String()):
 		i := r.prefix.Index(text[start:])
 		if i < 0 {
 			return -1
@@ -276,7 +333,7 @@ func (r *Regexp) nextStart(text string, start int) int {
 		return start
 	}
 	for i := start; i < len(text); i++ {
-		if r.starts[text[i]]&isFirst != 0 && (i+1 == len(text) || r.starts[text[i+1]]&isSecond != 0) {
+		if r.canStart(text, i) {
 			return i
 		}
 	}

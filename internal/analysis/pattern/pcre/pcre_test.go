@@ -1,6 +1,7 @@
 package pcre
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,6 +38,9 @@ func TestRecordedAnswers(t *testing.T) {
 		}
 	}
 }
+
+// everywhere is a window that leaves the whole search to backtracking.
+var everywhere = window{to: math.MaxInt}
 
 // none is the expected end for a text that doesn't match.
 const none = -2
@@ -129,6 +133,50 @@ var findCases = []struct {
 	{"(*UTF)a", "a\xff", none, nil},
 	{"(*UTF)(?i)k", "\u212a", 2, nil},
 	{"(*UTF)ä+", "xää", 4, nil},
+	{`(*UTF)user=\p{L}+`, "user=Jörg!", 9, nil},
+	{`(*UTF)[^а-я]\h\R`, "я\u3000\u2028€\u3000\u2028", 16, nil},
+	{`(*UTF)(?i)(?<!system32\\)σ`, `ſystem32\Σ ς`, 14, nil},
+	{`(*UTF)(?i)(é)\1`, "éÉ", 3, []string{"é"}},
+	{`(*UTF)^\S{4000,}?`, strings.Repeat("ä", 4001), 7999, nil},
+	{`(*UTF)(*UCP)\b\w+\d`, "-für٣", 6, nil},
+	{`(*UTF)\X`, "e\u0301x", 2, nil},
+	{`(*UTF)\C`, "ä", 0, nil},
+	{`(*UTF)\p{sc=Cyrl}\p{ bidi class : R }\p{Alpha}\p{^Xan}`, "яאa-", 5, nil},
+	{`(*UTF)(*sr:\S+)`, "payраl", 2, nil},
+	{`(*UTF)(*sr:.+)`, "漢ひカa", 8, nil},
+	{`(?i)\p{Lu}`, "a", none, nil},
+
+	{`[\Q./-\E\w]+`, " ./a-b", 5, nil},
+	{`(?xx)[a - c]+`, " b ", 1, nil},
+	{`(?x)a+ ?`, "aa", 0, nil},
+	{`(?s)(?^i)A.`, "a\nab", 3, nil},
+	{`[[:<:]]a+[[:>:]]`, "baa aab a", 8, nil},
+	{`a(?C1)b(?C"x"")")(?C{y})`, "ab", 1, nil},
+	{`(*LIMIT_MATCH=100)(*NO_JIT)a`, "a", 0, nil},
+	{`(*CRLF)a.+$`, "a\nb\r\n", 2, nil},
+	{"(*CR)(?x)a#\nb\rc", "ac", 1, nil},
+	{`(*NOTEMPTY)a*`, "baa", 2, nil},
+	{`(*nla:a)(*atomic:.)(*plb:b)`, "acb", 2, nil},
+	{`(*napla:.*(\w))\1\1`, "aab", 1, []string{"a"}},
+
+	{`\((?:[^()]++|(?R))*\)`, "(a(b(c)d)", 8, nil},
+	{`^((.)(?1)\2|.?)$`, "abcba", 4, []string{"abcba", "a"}},
+	{`(?(DEFINE)(?<n>\d{1,3}))(?&n)(?:\.(?P>n)){3}`, "ip 10.0.0.1", 10, nil},
+	{`(?<=\g<1>)(ab)`, "abab", 3, []string{"ab"}},
+	{`(?:\k<x>b|(?<x>a))+`, "aab", 2, []string{"a"}},
+	{`^(a|b\1)+$`, "ababba", 5, []string{"bba"}},
+	{`(?J)(?:(?<n>a)|(?<n>b))\k<n>`, "abb", 2, []string{"", "b"}},
+	{`^(")?\w+(?(1)")$`, `"a`, none, nil},
+	{`(?(?=a)ab|c)`, "acab", 1, nil},
+	{`(?<R>a)?(?(R)b|c)`, "ab", 1, []string{"a"}},
+	{`(?(VERSION>=10.4)a|b)`, "ba", 1, nil},
+
+	{`"[^"]*"(*SKIP)(*F)|\w+`, `"ab" c`, 5, nil},
+	{`a+(*COMMIT)b`, "aacaab", none, nil},
+	{`(*COMMIT)abc`, "xyzabc", 5, nil},
+	{`(*NO_START_OPT)(*COMMIT)abc`, "xyzabc", none, nil},
+	{`a((?:b(*ACCEPT)|c)d)e`, "ab", 1, []string{"b"}},
+	{`(?:a+(*THEN)ab|a)`, "aab", 0, nil},
 }
 
 func TestFind(t *testing.T) {
@@ -165,7 +213,7 @@ func TestSearch_IsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		m := r.matcher(strings.Repeat("a", length)+"c", true)
-		if _, ok := m.search(0); ok || m.steps > limit {
+		if _, ok := m.search(everywhere); ok || m.steps > limit {
 			t.Errorf("%s: matches: %t, after %d steps, want at most %d", pattern, ok, m.steps, limit)
 		}
 	}
@@ -185,38 +233,42 @@ func TestCompile_EmptyRepetitions(t *testing.T) {
 
 func TestCompile_Refuses(t *testing.T) {
 	for pattern, want := range map[string]string{
-		"(a":                     "at byte 3: a ( is never closed",
-		"a)":                     "at byte 2: a ) has no ( before it",
-		"a|*":                    "at byte 4: nothing before the * can be repeated",
-		"a**":                    "at byte 3: nothing before the * can be repeated",
-		"[a":                     "at byte 3: a [ is never closed",
-		"[b-a]":                  "at byte 5: a range in [] is out of order",
-		"[[:foo:]]":              "there is no class [:foo:]",
-		"[[=a=]]":                "there is no class [=a=]",
-		"[:digit:]+":             "must be inside []",
-		`[\w-.]`:                 "a range in [] needs a character at both ends",
-		`[a-\d]`:                 "a range in [] needs a character at both ends",
-		`\N{x}`:                  `\N{NAME} is not supported`,
-		`a\`:                     "a backslash at the end escapes nothing",
-		`\y`:                     `\y is not supported`,
-		`\p{X}`:                  `there is no property "X"`,
-		`a|{2}`:                  "nothing before the { can be repeated",
-		`^+`:                     "nothing before the + can be repeated",
-		"a{2,1}":                 "out of order",
-		"a{70000}":               "a repetition goes beyond 65535",
-		"(a{1000}b){1000}":       "the pattern needs more than 50000 instructions",
-		`(a)\2`:                  "there is no group 2",
-		`(a\1)`:                  "from inside that group is not supported",
-		`\k<x>`:                  `there is no group "x"`,
-		`(?<x>a)(?<x>b)`:         "two groups are named x",
-		`(?R)`:                   "(?R is not supported",
-		`(?(1)a|b)`:              "(?( is not supported",
-		`a(*SKIP)b`:              "verbs such as (*SKIP) are not supported",
-		`(?<=a+)b`:               "a look-behind must match texts of a fixed length",
-		`\N{U+202E}`:             "needs a code point and (*UTF)",
-		"(*UTF)[ä]":              "character classes can name ASCII characters only",
-		"(*UTF)(?i)ä":            "(?i) with letters beyond ASCII is not supported",
-		strings.Repeat("(", 300): "groups are nested more than 250 deep",
+		"(a":                                   "at byte 3: a ( is never closed",
+		"a)":                                   "at byte 2: a ) has no ( before it",
+		"a|*":                                  "at byte 4: nothing before the * can be repeated",
+		"a**":                                  "at byte 3: nothing before the * can be repeated",
+		"[a":                                   "at byte 3: a [ is never closed",
+		"[b-a]":                                "at byte 5: a range in [] is out of order",
+		"[[:foo:]]":                            "there is no class [:foo:]",
+		"[[=a=]]":                              "there is no class [=a=]",
+		"[:digit:]+":                           "must be inside []",
+		`[\w-.]`:                               "a range in [] needs a character at both ends",
+		`[a-\d]`:                               "a range in [] needs a character at both ends",
+		`\N{x}`:                                `PCRE2 has no \N{NAME}`,
+		`a\`:                                   "a backslash at the end escapes nothing",
+		`\y`:                                   `\y has no meaning here; write \\ for a backslash`,
+		`\p{X}`:                                `there is no property "X"`,
+		`a|{2}`:                                "nothing before the { can be repeated",
+		`^+`:                                   "nothing before the + can be repeated",
+		"a{2,1}":                               "out of order",
+		"a{70000}":                             "a repetition goes beyond 65535",
+		"((ab){1000}c){1000}":                  "longer than 100000 instructions",
+		`(a)\2`:                                "there is no group 2",
+		`\k<x>`:                                `there is no group "x"`,
+		`(?<x>a)(?<x>b)`:                       "two groups are named x",
+		`(?2)(a)`:                              "at byte 5: there is no group 2",
+		`(a)(?(1)a|b|c)`:                       "too many alternatives",
+		`a(*SKIPP)b`:                           "there is no verb (*SKIPP)",
+		`a(*UTF)`:                              "must be at the very start",
+		`(?q)`:                                 "isn't an option",
+		`(?<1>a)`:                              "a group's name",
+		`\p{Emoji}`:                            "the property Emoji is not supported",
+		`(a(?<=(?1)b))c(?<=(?2))(x(?2))`:       "a look-behind must match texts of a fixed length",
+		"(*UTF)\xff":                           "isn't valid UTF-8",
+		"(*UTF)" + strings.Repeat(`\pL`, 4000): "ranges together",
+		`(?<=a+)b`:                             "a look-behind must match texts of a fixed length",
+		`\N{U+202E}`:                           "needs (*UTF)",
+		strings.Repeat("(", 300):               "groups are nested more than 250 deep",
 	} {
 		if _, err := Compile(pattern); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.20q: got %v, want %s", pattern, err, want)
@@ -265,7 +317,7 @@ func TestFind_AsStandardLibrary(t *testing.T) {
 			for _, steps := range []int{0, freeSteps} { // without and with memoising
 				m := r.matcher(text, true)
 				m.steps = steps
-				end, ok := m.search(r.firstStart(text))
+				end, ok := m.search(r.firstWindow(text))
 				groups := []string(nil)
 				if ok {
 					groups = m.appendGroups(nil)
@@ -301,12 +353,15 @@ func submatches(text string, at []int) (groups []string) {
 }
 
 func containsOne(text string, literals []string) bool {
-	return slices.ContainsFunc(literals, func(l string) bool { return strings.Contains(strings.ToLower(text), l) })
+	return slices.ContainsFunc(literals, func(l string) bool { return strings.Contains(fold.ToLower(text), l) })
 }
 
 func FuzzFind(f *testing.F) {
 	f.Add(`(?i)(a+)+(?=b)|\1{2,}?[^\d]`, "aAab")
 	f.Add("(*UTF)(?x:.*$ # \n)", "ä\n")
+	for _, tc := range findCases {
+		f.Add(tc.pattern, tc.text)
+	}
 	f.Fuzz(func(t *testing.T, pattern, text string) {
 		if len(pattern) > 200 || len(text) > 200 {
 			return
@@ -318,6 +373,13 @@ func FuzzFind(f *testing.F) {
 		end, _, ok := r.Find(text, nil)
 		if quickEnd, quick := r.End(text); quick != ok || quickEnd != end {
 			t.Errorf("End(%q, %q) = %d, %t; Find says %d, %t", pattern, text, quickEnd, quick, end, ok)
+		}
+		if end != GaveUp && r.Match(text) != ok {
+			t.Errorf("Match(%q, %q) disagrees with Find", pattern, text)
+		}
+		m := r.matcher(text, true)
+		if alone, found := m.search(everywhere); !m.exhausted && end != GaveUp && !r.utf && (found != ok || ok && alone-1 != end) {
+			t.Errorf("%q in %q: %d, %t without the DFA, and %d, %t with it", pattern, text, alone-1, found, end, ok)
 		}
 		for _, literals := range r.Needs() {
 			if ok && !slices.ContainsFunc(literals, func(l string) bool { n := fold.NewNeedle(l); return n.In(text) }) {

@@ -2,6 +2,7 @@ package pcre
 
 import (
 	"strings"
+	"unicode/utf8"
 
 	"testudo/internal/platform/fold"
 )
@@ -17,6 +18,9 @@ type matcher struct {
 	memoising bool
 	exhausted bool
 	memo
+
+	calls  []int32 // records of subroutine calls; see control_run.go
+	resume int     // where a verb wants the next attempt to start
 
 	references int // how many back-references the search has tested
 
@@ -42,6 +46,7 @@ const (
 	frameFewer                  // retry a greedy repetition (opRun) with fewer characters, from pos down to end
 	frameMore                   // retry a lazy opRun with more characters, from pos up to end
 	frameState                  // memoising: instruction at is being tried at pos; end holds matcher.references at that time
+	frameVerb                   // the verb at instruction frame.at was passed at pos
 )
 
 // Limits of a search.
@@ -94,12 +99,8 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 			case opRun:
 				pos, ok = m.take(in, pc, pos)
 			case opSplit:
-				if in.greed == lazy {
-					m.push(frameSplit, pc+1, pos, 0)
-					pc = in.to
-					continue
-				}
-				m.push(frameSplit, in.to, pos, 0)
+				pc = m.branch(in, pc, pos)
+				continue
 			case opJump:
 				pc = in.to
 				continue
@@ -136,6 +137,19 @@ func (m *matcher) run(pc int32, pos int) (int, bool) {
 	}
 }
 
+// branch executes an opSplit, and returns the next instruction.
+func (m *matcher) branch(in *instruction, pc int32, pos int) int32 {
+	switch {
+	case in.greed == lazy:
+		m.push(frameSplit, pc+1, pos, 0)
+		return in.to
+	case in.follow != nil && (pos == len(m.text) || !in.follow.has(m.text[pos])):
+		return in.to
+	}
+	m.push(frameSplit, in.to, pos, 0)
+	return pc + 1
+}
+
 // rare executes the less common instructions.
 func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, ok bool) {
 	switch in.op {
@@ -143,9 +157,19 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 		m.references++
 		m.steps += len(m.regexp.program) / 16 // charge extra steps: the path here can't be memoised, so it may run many times
 		from, to := m.slots[in.slot], m.slots[in.slot+1]
+		if to >= 0 && in.fold && m.regexp.foldsUnicode {
+			length := foldedPrefix(m.text[pos:], m.text[from:to], m.regexp.utf)
+			m.steps += int(to-from) / 4
+			return pc + 1, pos + length, length >= 0
+		}
 		return pc + 1, pos + int(to-from), to >= 0 && m.repeats(m.text[pos:], m.text[from:to], in.fold)
 	case opBack:
-		return pc + 1, pos - int(in.max), pos >= int(in.max)
+		pos = m.back(pos, int(in.max))
+		return pc + 1, pos, pos >= 0
+	case opGrapheme:
+		length := graphemeLength(m.text[pos:], m.regexp.utf)
+		m.steps += length
+		return pc + 1, pos + length, length > 0
 	case opLook, opAtomic:
 		before := len(m.stack)
 		end, ok := m.run(pc+1, pos)
@@ -164,7 +188,22 @@ func (m *matcher) rare(in *instruction, pc int32, pos int) (next int32, at int, 
 		}
 		return in.to, pos, ok
 	}
-	return 0, 0, false // the instruction is opFail, which never matches
+	return m.control(in, pc, pos)
+}
+
+// back returns the position count characters before pos. It is negative if the text has
+// too few.
+func (m *matcher) back(pos, count int) int {
+	if !m.regexp.utf {
+		return pos - count
+	}
+	m.steps += count / 16
+	for count > 0 && pos >= 0 {
+		if pos--; pos >= 0 && utf8.RuneStart(m.text[pos]) {
+			count--
+		}
+	}
+	return pos
 }
 
 // repeats reports whether text starts with group. It counts long comparisons as steps.
@@ -193,36 +232,75 @@ func (m *matcher) save(slot int32, pos int) {
 	}
 }
 
+// reach returns the position after the characters of an opRun's set that follow pos, but
+// after at most count of them; -1 is no limit.
+func (in *instruction) reach(text string, pos, count int) int {
+	if in.wide == nil {
+		if count >= 0 && count < len(text)-pos {
+			text = text[:pos+count]
+		}
+		for s := in.set; pos < len(text) && s.has(text[pos]); {
+			pos++
+		}
+		return pos
+	}
+	for ; count != 0 && pos < len(text) && in.set.has(text[pos]); count-- {
+		r, size := utf8.DecodeRuneInString(text[pos:])
+		if r >= utf8.RuneSelf && (size == 1 || !in.wide.has(r)) {
+			break
+		}
+		pos += size
+	}
+	return pos
+}
+
+// shortRun is the length up to which a repetition is faster without the memo.
+const shortRun = 16
+
+// stretch is [instruction.reach] for the opRun at pc, with the memo if possible.
+func (m *matcher) stretch(in *instruction, pc int32, pos, count int) int {
+	switch {
+	case m.memoising && count < 0:
+		return m.stretchEnd(in, pc, pos)
+	case m.memoising && count > shortRun && in.wide == nil:
+		return min(pos+count, m.stretchEnd(in, pc, pos))
+	}
+	end := in.reach(m.text, pos, count)
+	m.steps += (end - pos) / 16
+	return end
+}
+
 // take executes an opRun instruction, a repetition of a character class such as [a-z]*.
 // It returns the text position at which matching continues.
 func (m *matcher) take(in *instruction, pc int32, pos int) (int, bool) {
-	text := m.text
-	limit := len(text)
-	if in.max >= 0 && int(in.max) < limit-pos {
-		limit = pos + int(in.max)
-	}
-	if m.memoising {
-		switch end := min(limit, m.stretchEnd(in, pc, pos)); in.greed {
-		case greedy:
-			return m.takeUntried(frameFewer, pc, end, pos)
-		case lazy:
-			return m.takeUntried(frameMore, pc, pos, end)
-		default:
-			return end, true
+	more := int(in.max - in.min) // negative if there is no limit
+	if in.min > 0 {
+		end := m.stretch(in, pc, pos, int(in.min))
+		if end-pos < int(in.min) || in.wide != nil && utf8.RuneCountInString(m.text[pos:end]) < int(in.min) {
+			return 0, false
+		}
+		if pos = end; more == 0 {
+			return pos, true
 		}
 	}
-	if in.greed == lazy {
-		return m.takeMore(in, pc, pos, limit)
+	if in.greed == lazy && !m.memoising && in.wide == nil { // takeMore checks the bytes as it goes
+		if more < 0 {
+			more = len(m.text)
+		}
+		return m.takeMore(in, pc, pos, min(pos+more, len(m.text)))
 	}
-	end := pos
-	for end < limit && in.set.has(text[end]) {
-		end++
-	}
-	m.steps += (end - pos) / 16
-	if in.greed == possessive {
+	switch end := m.stretch(in, pc, pos, more); {
+	case in.greed == possessive:
 		return end, true
+	case m.memoising && in.greed == greedy:
+		return m.takeUntried(frameFewer, pc, end, pos)
+	case m.memoising:
+		return m.takeUntried(frameMore, pc, pos, end)
+	case in.greed == greedy:
+		return m.takeFewer(in, pc, end, pos)
+	default:
+		return m.takeMore(in, pc, pos, end)
 	}
-	return m.takeFewer(in, pc, end, pos)
 }
 
 // takeFewer ends a greedy opRun at the highest position in [low, end] at which the rest
@@ -274,6 +352,9 @@ func (m *matcher) backtrack(base int) (pc int32, pos int, ok bool) {
 			continue
 		case frameState:
 			m.noteFailure(f)
+			continue
+		case frameVerb:
+			m.trigger(f)
 			continue
 		case frameFewer:
 			if m.memoising {
@@ -328,7 +409,7 @@ func (m *matcher) step() bool {
 // limit bounds the backtracking of a long search. It turns on memoising, and returns false
 // once the search has to give up.
 func (m *matcher) limit() bool {
-	if !m.memoising {
+	if !m.memoising && !m.regexp.stateful {
 		m.startMemoising()
 	}
 	// Allow four steps for each state, and two for each pair of positions, which a
@@ -354,6 +435,8 @@ func (a assertion) holds(text string, pos int) bool {
 		return pos == len(text) || pos == len(text)-1 && text[pos] == '\n'
 	case lineEnd:
 		return pos == len(text) || text[pos] == '\n'
+	case charBorder:
+		return pos == len(text) || utf8.RuneStart(text[pos])
 	}
 	before := pos > 0 && wordSet.has(text[pos-1])
 	after := pos < len(text) && wordSet.has(text[pos])
