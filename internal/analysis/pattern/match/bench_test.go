@@ -51,6 +51,20 @@ func BenchmarkScanner(b *testing.B) {
 	}
 }
 
+func BenchmarkScanner_LongText(b *testing.B) {
+	text := strings.Repeat(strings.Join(lines, "\n"), 8)[:8<<10]
+	for name, literals := range map[string][]string{
+		"ruleset": logLiterals(b),
+		"20000":   randomWords(20_000, 20, letters),
+		"short":   append(randomWords(200, 3, letters), logLiterals(b)...),
+	} {
+		s := NewScanner(literals)
+		var found Set
+		b.Run(name, func(b *testing.B) { measure(b, func(int) { s.Scan(text, &found) }) })
+		b.Run(name+"/build", func(b *testing.B) { measure(b, func(int) { NewScanner(literals) }) })
+	}
+}
+
 func BenchmarkPCRE(b *testing.B) {
 	for _, pattern := range []string{
 		`Disconnect(?:ed|ing) (?:from )?(?:invalid )?user `,

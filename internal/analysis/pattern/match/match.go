@@ -7,7 +7,6 @@
 package match
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -46,10 +45,10 @@ func (l Language) String() string {
 }
 
 // maxPattern is the maximum length of a pattern in bytes.
-const maxPattern = 20480
+const maxPattern = pcre.MaxPattern
 
-// ErrTooLong is returned by Compile for patterns of more than 20480 bytes.
-var ErrTooLong = errors.New("pattern is longer than 20480 bytes")
+// ErrTooLong is returned by Compile for patterns of more than 4 MiB.
+var ErrTooLong = pcre.ErrTooLong
 
 // Pattern is a compiled pattern. It is safe for concurrent use.
 type Pattern struct {
@@ -96,9 +95,20 @@ func Compile(language Language, pattern string) (*Pattern, error) {
 // search has reached its limit. The text may or may not match.
 const GaveUp = pcre.GaveUp
 
-// Match reports whether the pattern matches text. Only a long search allocates. Use End
+// Match reports whether the pattern matches text. Only a long search allocates. Use Try
 // to learn whether the search gave up.
 func (p *Pattern) Match(text string) bool { return p.program.Match(text) }
+
+// Try is like Match, but also reports whether the search gave up. It is faster than End,
+// which has to locate the match.
+func (p *Pattern) Try(text string) (matched, gaveUp bool) {
+	if r, ok := p.program.(*pcre.Regexp); ok {
+		matched, _, gaveUp = r.Try(text)
+		return matched, gaveUp
+	}
+	end, matched := p.program.End(text)
+	return matched, end == GaveUp
+}
 
 // End matches text without capturing and returns the index of the match's last
 // character.

@@ -11,8 +11,8 @@ import (
 // match.
 type osMatch struct {
 	pieces   []piece
-	anywhere *anywhere // searches for all unanchored alternatives at once; nil if they are few
-	negate   bool      // a leading ! inverts the result
+	list     shortlist
+	negate   bool // a leading ! inverts the result
 	literals []string
 }
 
@@ -27,7 +27,7 @@ type piece struct {
 func compileOSMatch(pattern string) *osMatch {
 	m := new(osMatch)
 	pattern, m.negate = strings.CutPrefix(pattern, "!")
-	var unbound []string
+	unanchored := 0
 	for text := range strings.SplitSeq(fold.ToLower(pattern), "|") {
 		var p piece
 		p.text, p.start = strings.CutPrefix(text, "^")
@@ -35,16 +35,14 @@ func compileOSMatch(pattern string) *osMatch {
 		p.needle = fold.NewNeedle(p.text)
 		m.pieces = append(m.pieces, p)
 		m.literals = append(m.literals, p.text)
-		if p.isUnanchored() {
-			unbound = append(unbound, p.text)
+		if !p.start && !p.end {
+			unanchored++
 		}
 	}
+	m.list.prepare(m.literals, unanchored)
 	isShort := func(l string) bool { return fold.Literal(l) != l || l == "" }
 	if m.negate || slices.ContainsFunc(m.literals, isShort) {
 		m.literals = nil
-	}
-	if m.anywhere = newAnywhere(unbound); m.anywhere != nil {
-		m.pieces = slices.DeleteFunc(m.pieces, piece.isUnanchored)
 	}
 	return m
 }
@@ -59,12 +57,22 @@ func (m *osMatch) Needs() [][]string {
 
 // Match implements program.
 func (m *osMatch) Match(text string) bool {
-	for i := range m.pieces {
+	if !m.list.pays(text) {
+		return m.fits(text, m.list.all) != m.negate
+	}
+	found := m.list.scan(text)
+	defer m.list.release(found)
+	return m.fits(text, found.members) != m.negate
+}
+
+// fits reports whether one of some pieces matches text.
+func (m *osMatch) fits(text string, pieces []int32) bool {
+	for _, i := range pieces {
 		if m.pieces[i].fits(text) {
-			return !m.negate
+			return true
 		}
 	}
-	return (m.anywhere != nil && m.anywhere.in(text)) != m.negate
+	return false
 }
 
 // End implements program.
@@ -74,8 +82,6 @@ func (m *osMatch) End(text string) (end int, ok bool) { return len(text) - 1, m.
 func (m *osMatch) Find(text string, groups []string) (end int, found []string, ok bool) {
 	return len(text) - 1, groups, m.Match(text)
 }
-
-func (p piece) isUnanchored() bool { return !p.start && !p.end }
 
 func (p *piece) fits(text string) bool {
 	switch {

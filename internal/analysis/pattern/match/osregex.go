@@ -4,6 +4,7 @@ package match
 // in the text wins.
 type osRegex struct {
 	alternatives []alternative
+	list         shortlist
 	hasGroups    bool
 	maxMarks     int // maximum number of parentheses in one alternative
 }
@@ -14,11 +15,16 @@ func compileOSRegex(pattern string) (*osRegex, error) {
 		return nil, err
 	}
 	r := &osRegex{alternatives: alternatives}
+	literals, unanchored := make([]string, len(alternatives)), 0
 	for i := range r.alternatives {
 		a := &r.alternatives[i]
 		a.compile()
+		if literals[i] = a.literal(); !a.start {
+			unanchored++
+		}
 		r.maxMarks = max(r.maxMarks, a.marks)
 	}
+	r.list.prepare(literals, unanchored)
 	r.hasGroups = r.maxMarks > 0
 	return r, nil
 }
@@ -31,8 +37,18 @@ func (r *osRegex) Match(text string) bool {
 
 // End implements program.
 func (r *osRegex) End(text string) (end int, ok bool) {
+	if !r.list.pays(text) {
+		return r.end(text, r.list.all)
+	}
+	candidates := r.list.scan(text)
+	defer r.list.release(candidates)
+	return r.end(text, candidates.members)
+}
+
+// end is End for some of the alternatives.
+func (r *osRegex) end(text string, alternatives []int32) (end int, ok bool) {
 	missed := 0
-	for i := range r.alternatives {
+	for _, i := range alternatives {
 		a := &r.alternatives[i]
 		if !a.possible(text) {
 			continue
@@ -57,12 +73,22 @@ func (r *osRegex) Find(text string, groups []string) (end int, found []string, o
 		end, ok = r.End(text)
 		return end, groups, ok
 	}
+	if !r.list.pays(text) {
+		return r.find(text, groups, r.list.all)
+	}
+	candidates := r.list.scan(text)
+	defer r.list.release(candidates)
+	return r.find(text, groups, candidates.members)
+}
+
+// find is Find for some of the alternatives.
+func (r *osRegex) find(text string, groups []string, alternatives []int32) (end int, found []string, ok bool) {
 	var few [fewMarks]int32
 	marks, missed := few[:], 0
 	if r.maxMarks > fewMarks {
 		marks = make([]int32, r.maxMarks)
 	}
-	for i := range r.alternatives {
+	for _, i := range alternatives {
 		a := &r.alternatives[i]
 		if !a.possible(text) {
 			continue

@@ -23,19 +23,19 @@ type step struct {
 	class  class  // the class that the step accepts, if it has no literal character
 	tail   bool   // the class is the last item, or is followed by just one item that isn't a class
 
-	mark int16 // index of the parenthesis here or right after the quantifier; -1 if none
+	mark int32 // index of the parenthesis here or right after the quantifier; -1 if none
 
 	// For a class with a quantifier, these fields describe the item that follows it.
 	open       bool   // no item follows: the repetition ends the pattern
 	nextClass  class  // the next item's character class; 0 if it isn't a class
 	nextLetter letter // the next item's literal character, or noLetter
-	to         int16  // index of the step to run after the next item has matched a character
-	until      int16  // the only character that can end the repetition; -1 if there are several
+	to         int32  // index of the step to run after the next item has matched a character
+	until      int32  // the only character that can end the repetition; -1 if there are several
 
 	// These fields decide the result if the text runs out at this step.
 	ends          [2]bool // the remaining items can match ""; [0] outside a repetition, [1] inside
 	endsCapturing [2]bool // like ends, for a search that captures groups
-	endMark       int16   // index of the parenthesis to place at the end of the text; -1 if none
+	endMark       int32   // index of the parenthesis to place at the end of the text; -1 if none
 }
 
 // letter is a literal character, prepared for case-insensitive comparison.
@@ -62,12 +62,13 @@ func (s *step) accepts(c byte) bool { return classBits[c]&s.class != 0 || s.lett
 // contains, to speed up searching.
 func (a *alternative) compile() {
 	a.steps = make([]step, len(a.items)+1)
-	marks := int16(0)
+	marks := int32(0)
+	var prefix []byte
 	for i := range a.steps {
 		s := &a.steps[i]
 		s.letter, s.nextLetter = noLetter, noLetter
 		s.mark, s.endMark, s.until = -1, -1, -1
-		s.setEnds(a, i)
+		s.setEnds(a, i, marks)
 		if i == len(a.items) {
 			continue
 		}
@@ -79,8 +80,8 @@ func (a *alternative) compile() {
 		switch it.kind {
 		case letterItem:
 			s.kind = stepLetter
-			if i == len(a.prefix) {
-				a.prefix += string([]byte{it.letter})
+			if i == len(prefix) {
+				prefix = append(prefix, it.letter)
 			}
 		case markItem:
 			s.kind = stepMark
@@ -94,6 +95,7 @@ func (a *alternative) compile() {
 			}
 		}
 	}
+	a.prefix = string(prefix)
 	if c, one := a.single(0); one && a.prefix == "" {
 		a.prefix = string([]byte{c})
 	}
@@ -107,7 +109,7 @@ func (a *alternative) compile() {
 
 // setRepeat sets up the step of a class that has a quantifier. The parameter at is the
 // quantifier's index in a.items, and mark is the number of the next parenthesis.
-func (s *step) setRepeat(a *alternative, at int, mark int16) {
+func (s *step) setRepeat(a *alternative, at int, mark int32) {
 	s.kind = stepPlus
 	if a.items[at].kind == starItem {
 		s.kind = stepStar
@@ -126,7 +128,7 @@ func (s *step) setRepeat(a *alternative, at int, mark int16) {
 	} else {
 		s.nextLetter = letterOf(a.items[next].letter)
 	}
-	s.to = int16(next)
+	s.to = int32(next)
 	if next+1 == len(a.items) || !a.items[next+1].isQuantifier() {
 		s.to++ // skip the next item: it has no quantifier, so it has already matched
 	}
@@ -143,7 +145,7 @@ func (s *step) setUntil() {
 			s.until = -1
 			return
 		}
-		s.until = int16(c)
+		s.until = int32(c)
 	}
 }
 
@@ -161,19 +163,15 @@ func (a *alternative) kind(i int) itemKind {
 }
 
 // setEnds precomputes whether the alternative matches if the text ends at item i.
-func (s *step) setEnds(a *alternative, i int) {
+// mark is the number of the next parenthesis.
+func (s *step) setEnds(a *alternative, i int, mark int32) {
 	s.ends = [2]bool{a.canEnd(i, false), a.canEnd(i, true)}
 	for a.kind(i) == classItem && a.kind(i+1) == starItem {
 		i += 2
 	}
 	s.endsCapturing = [2]bool{a.canEnd(i, false), a.canEnd(i, true)}
 	if a.kind(i) == markItem {
-		s.endMark = 0
-		for _, it := range a.items[:i] {
-			if it.kind == markItem {
-				s.endMark++
-			}
-		}
+		s.endMark = mark
 	}
 }
 

@@ -156,7 +156,7 @@ func (a *alternative) possible(text string) bool {
 
 // setMark records the position of a parenthesis. It does nothing if marks is nil or
 // mark is -1.
-func setMark(marks []int32, mark int16, at int) {
+func setMark(marks []int32, mark int32, at int) {
 	if uint(mark) < uint(len(marks)) {
 		marks[mark] = int32(at)
 	}

@@ -1,9 +1,8 @@
 package match
 
 import (
-	"cmp"
+	"math"
 	"math/bits"
-	"slices"
 
 	"testudo/internal/platform/fold"
 )
@@ -11,101 +10,112 @@ import (
 // Scanner finds which of many fixed strings (literals) occur in a text, in one pass and
 // ignoring ASCII case. It is safe for concurrent use.
 //
-// Each literal is indexed by four consecutive bytes, its key. At each position, Scan
-// hashes the last four bytes and looks the hash up in a bitmap that fits in the L1
-// cache. If the bit is set, it compares the text with the literals whose key has that
-// hash. Literals shorter than a key are searched for one by one; Pattern.Literals
-// rarely returns such literals.
+// Scan looks at every second position of the text. So each literal is indexed by two keys
+// of four consecutive bytes, one at an even and one at an odd offset. A hash of a key's
+// first three bytes selects a word of the filter, and its fourth byte a bit. If the bit is
+// set, Scan compares the text with the literals that have this key. The odd key of a
+// literal of four bytes has only three, and sets the whole word.
 type Scanner struct {
-	count   int // number of literals
-	short   []shortLiteral
-	filter  [filterSize]uint64 // bitmap with a bit set for the hash of each entry's key
-	rank    [filterSize]uint16 // number of set bits before each word of filter; maps a bit to its bucket
-	buckets []bucket           // one for each bit set in filter, in the same order
-	entries []entry            // sorted by hash
+	literals []string // in lower case
+	filter   []uint32 // its length is a power of two
+	buckets  []uint32 // for each word of filter, the index of its first entry; then len(entries)
+	entries  []entry
+	short    *shortLiterals // those that are shorter than a key; nil if there are none
 }
 
+const keySize = 4
+
+// Size of a Scanner's filter, in words.
 const (
-	keySize    = 4
-	hashBits   = 16
-	filterSize = 1 << hashBits / 64
+	wordsPerLiteral = 4
+	minFilter       = 1 << 8
+	maxFilter       = 1 << 16
 )
 
-// entry is a literal that is long enough to have a key.
+// entry is a key of a literal.
 type entry struct {
-	text string // in lower case
-	id   int32
-	key  int32 // index of the key in text
-}
-
-// shortLiteral is a literal that is too short to have a key.
-type shortLiteral struct {
-	fold.Needle
-	id int32
-}
-
-// bucket locates the entries that share a hash.
-type bucket struct {
-	key   uint32 // the key, if all of these entries have the same one; otherwise 0
-	first uint32 // index of the first entry; the bucket ends where the next one starts
+	key, mask uint32 // mask has the bytes that the key consists of
+	id        int32
+	offset    int32 // of the key in the literal
 }
 
 // NewScanner returns a Scanner for the literals, which may be in any case. A literal's
 // number is its index in the slice. Duplicates are allowed.
 func NewScanner(literals []string) *Scanner {
-	s := &Scanner{count: len(literals)}
-	users := make(map[uint32]int) // number of times that each key occurs in the literals
+	s := &Scanner{literals: make([]string, len(literals))}
 	for id, l := range literals {
-		l = fold.ToLower(l)
-		if len(l) < keySize {
-			s.short = append(s.short, shortLiteral{fold.NewNeedle(l), int32(id)})
-			continue
-		}
-		s.entries = append(s.entries, entry{text: l, id: int32(id)})
-		for i := range len(l) - keySize + 1 {
-			users[keyOf(l[i:])]++
+		s.literals[id] = fold.ToLower(l)
+	}
+	s.short = newShortLiterals(s.literals)
+	users := countKeys(s.literals)
+	entries := make([]entry, 0, 2*len(literals))
+	for id, l := range s.literals {
+		if len(l) >= keySize {
+			entries = append(entries, users.choose(l, id, 0), users.choose(l, id, 1))
 		}
 	}
-	for i := range s.entries {
-		s.entries[i].chooseKey(users)
-	}
-	slices.SortStableFunc(s.entries, func(a, b entry) int {
-		return cmp.Compare(hashOf(a.keyText()), hashOf(b.keyText()))
-	})
-	s.fill()
+	s.fill(entries)
 	return s
 }
 
-// keyText returns the four bytes of the key.
-func (e *entry) keyText() uint32 { return keyOf(e.text[e.key:]) }
+// keyCounts tells how often each key occurs in the literals. It is indexed by a hash, so a
+// count may be too high.
+type keyCounts []uint16
 
-// chooseKey picks the entry's key: the four consecutive bytes that occur in the fewest
-// literals. Words that are common in literals are also common in logs, so they would
-// make poor keys. Among equal candidates it picks the rarest characters.
-func (e *entry) chooseKey(users map[uint32]int) {
-	rarity := func(i int32) int { return fold.Rarity(e.text[i : i+keySize]) }
-	for i := range int32(len(e.text) - keySize + 1) {
-		if cmp.Or(users[e.keyText()]-users[keyOf(e.text[i:])], rarity(i)-rarity(e.key)) > 0 {
-			e.key = i
+func countKeys(literals []string) keyCounts {
+	total := 0
+	for _, l := range literals {
+		total += len(l)
+	}
+	users := make(keyCounts, 2<<min(bits.Len(uint(total)), 19))
+	for _, l := range literals {
+		for i := range len(l) - keySize + 1 {
+			if count := users.of(keyOf(l[i:])); *count < math.MaxUint16 {
+				*count++
+			}
 		}
 	}
+	return users
 }
 
-// fill builds filter, buckets and rank from s.entries, which must be sorted by hash.
-func (s *Scanner) fill() {
-	for i := range s.entries {
-		key := s.entries[i].keyText()
-		h := hashOf(key)
-		if i == 0 || h != hashOf(s.entries[i-1].keyText()) {
-			s.filter[h/64] |= 1 << (h % 64)
-			s.buckets = append(s.buckets, bucket{key, uint32(i)})
-		} else if last := &s.buckets[len(s.buckets)-1]; last.key != key {
-			last.key = 0
+func (k keyCounts) of(key uint32) *uint16 { return &k[int(key*hashFactor>>12)&(len(k)-1)] }
+
+// choose picks a literal's key at an even (0) or odd (1) offset: the one that occurs in the
+// fewest literals. Words that are common in literals are also common in logs, so they
+// would make poor keys. Among equal candidates it picks the rarest characters.
+func (k keyCounts) choose(literal string, id, parity int) entry {
+	best := entry{key: keyOf(literal) >> 8, mask: math.MaxUint32 >> 8, id: int32(id), offset: 1}
+	lowest := math.MaxInt
+	for i := parity; i+keySize <= len(literal); i += 2 {
+		key := keyOf(literal[i:])
+		if cost := int(*k.of(key))<<8 - fold.Rarity(literal[i:i+keySize]); cost < lowest {
+			best, lowest = entry{key, math.MaxUint32, int32(id), int32(i)}, cost
 		}
 	}
-	s.buckets = append(s.buckets, bucket{first: uint32(len(s.entries))})
-	for i := 1; i < len(s.rank); i++ {
-		s.rank[i] = s.rank[i-1] + uint16(bits.OnesCount64(s.filter[i-1]))
+	return best
+}
+
+// fill builds the filter, and sorts the entries into their buckets.
+func (s *Scanner) fill(entries []entry) {
+	size := minFilter
+	for size < min(wordsPerLiteral*len(entries)/2, maxFilter) {
+		size *= 2
+	}
+	s.filter, s.buckets, s.entries = make([]uint32, size), make([]uint32, size+1), make([]entry, len(entries))
+	for _, e := range entries {
+		word := hashOf(e.key) & (size - 1)
+		s.buckets[word]++
+		if s.filter[word] |= 1 << (e.key >> 24 % 32); e.mask != math.MaxUint32 {
+			s.filter[word] = math.MaxUint32
+		}
+	}
+	for word := range size {
+		s.buckets[word+1] += s.buckets[word]
+	}
+	for _, e := range entries { // each bucket fills from its end
+		next := &s.buckets[hashOf(e.key)&(size-1)]
+		*next--
+		s.entries[*next] = e
 	}
 }
 
@@ -114,45 +124,74 @@ func (s *Scanner) fill() {
 // makes a few pairs of non-letters equal, which only costs an extra comparison.
 const caseBits = 0x20202020
 
+const hashFactor = 0x9E3779B1
+
 // keyOf returns the first four characters of text as a key.
 func keyOf(text string) uint32 { return fold.Load4(text) | caseBits }
 
-func hashOf(key uint32) uint32 { return key * 0x9E3779B1 >> (32 - hashBits) }
+// hashOf returns a hash of 16 bits for the first three bytes of a key.
+func hashOf(key uint32) int { return int(key * (hashFactor << 8 & math.MaxUint32) >> 16) }
+
+// stride is the number of bytes for which Scan tests the filter without a branch.
+const stride = 16
 
 // Scan sets found to the numbers of the literals that occur in text. It allocates only
 // if found has to grow.
 func (s *Scanner) Scan(text string, found *Set) {
-	found.reset(s.count)
-	for i := range s.short {
-		if s.short[i].In(text) {
-			found.add(s.short[i].id)
+	found.reset(len(s.literals))
+	if s.short != nil {
+		s.short.scan(text, found)
+	}
+	if len(s.entries) == 0 {
+		return
+	}
+	at := 0
+	for at+stride+2 <= len(text) {
+		hits, length := probe(s.filter, text[at:])
+		for at += length; hits != 0; hits &= hits - 1 {
+			pos := at - 2 - 2*bits.TrailingZeros64(hits)
+			s.check(text, pos, keyOf(text[pos:]), found)
 		}
 	}
-	var key uint32 // the last four characters
-	for i := range len(text) {
-		key = key>>8 | uint32(text[i])<<24 | caseBits
-		if h := hashOf(key); s.filter[h/64]>>(h%64)&1 != 0 {
-			s.check(text, i+1-keySize, key, found)
+	for ; at+keySize <= len(text); at += 2 {
+		if passes(s.filter, text[at:]) != 0 {
+			s.check(text, at, keyOf(text[at:]), found)
 		}
+	}
+	if at > 0 && at+keySize-1 == len(text) {
+		s.check(text, at, keyOf(text[at-1:])>>8, found)
 	}
 }
 
-// check adds to found the literals with this key that really occur in text. The key
-// starts at index at of text. That index is negative while Scan has read fewer than
-// four bytes.
-func (s *Scanner) check(text string, at int, key uint32, found *Set) {
-	h := hashOf(key)
-	below := s.filter[h/64] & (1<<(h%64) - 1)
-	n := int(s.rank[h/64]) + bits.OnesCount64(below)
-	b := s.buckets[n]
-	if b.key != key && b.key != 0 {
-		return
+// passes returns 1 if the filter has the key at the start of text, else 0.
+func passes(filter []uint32, text string) uint64 {
+	return uint64(filter[hashOf(keyOf(text))&(len(filter)-1)] >> (text[3] % 32) & 1)
+}
+
+// probe tests the filter at up to 64 even positions of text, and returns how many bytes it
+// has covered. The lowest bit of hits belongs to the last position.
+func probe(filter []uint32, text string) (hits uint64, length int) {
+	_ = filter[len(filter)-1] // spares the bounds checks below
+	for ; length < 2*64 && len(text) >= stride+2; length, text = length+stride, text[stride:] {
+		hits = hits*2 + passes(filter, text[0:4])
+		hits = hits*2 + passes(filter, text[2:6])
+		hits = hits*2 + passes(filter, text[4:8])
+		hits = hits*2 + passes(filter, text[6:10])
+		hits = hits*2 + passes(filter, text[8:12])
+		hits = hits*2 + passes(filter, text[10:14])
+		hits = hits*2 + passes(filter, text[12:16])
+		hits = hits*2 + passes(filter, text[14:18])
 	}
-	for i := b.first; i < s.buckets[n+1].first; i++ {
-		e := &s.entries[i]
-		from := at - int(e.key)
-		to := from + len(e.text)
-		if from >= 0 && to <= len(text) && !found.Has(int(e.id)) && fold.Equal(text[from:to], e.text) {
+	return hits, length
+}
+
+// check adds to found the literals with this key that really occur in text. The key
+// starts at index at of text.
+func (s *Scanner) check(text string, at int, key uint32, found *Set) {
+	word := hashOf(key) & (len(s.filter) - 1)
+	for _, e := range s.entries[s.buckets[word]:s.buckets[word+1]] {
+		from := at - int(e.offset)
+		if key&e.mask == e.key && from >= 0 && !found.Has(int(e.id)) && fold.HasPrefix(text[from:], s.literals[e.id]) {
 			found.add(e.id)
 		}
 	}

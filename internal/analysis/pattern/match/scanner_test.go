@@ -35,10 +35,13 @@ func TestScanner(t *testing.T) {
 
 func TestScanner_AgreesWithContains(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		literals := rapid.SliceOfN(someText(7), 0, 100).Draw(t, "literals")
+		literals := rapid.SliceOfN(someText(7), 0, 300).Draw(t, "literals")
 		s := NewScanner(literals)
 		var found Set
-		for _, text := range rapid.SliceOfN(someText(30), 1, 5).Draw(t, "texts") {
+		for _, text := range rapid.SliceOfN(someText(300), 1, 5).Draw(t, "texts") {
+			if len(literals) > 0 {
+				text += literals[0] + someText(20).Draw(t, "rest")
+			}
 			s.Scan(text, &found)
 			for i, l := range literals {
 				if want := strings.Contains(fold.ToLower(text), fold.ToLower(l)); found.Has(i) != want {
