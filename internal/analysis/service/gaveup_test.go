@@ -13,7 +13,7 @@ import (
 // A pattern search that reaches its limit raises a second alert, besides the event's
 // ordinary one. A line that is merely padded to 60,000 bytes must not reach the limit.
 func TestService_GaveUp(t *testing.T) {
-	const costly = `(a+)+\1b`
+	const costly = `(a+)+\1(?![a-])`
 	c := newConfig(newHome(t))
 	if err := errors.Join(
 		os.WriteFile(filepath.Join(c.Home, "ruleset/decoders/0002-job.xml"), []byte(`<decoder name="job"><program_name>^job$</program_name>

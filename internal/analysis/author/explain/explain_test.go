@@ -216,7 +216,7 @@ func TestReport_IsBounded(t *testing.T) {
 }
 
 func TestExplain_GaveUp(t *testing.T) {
-	report := explainLast(t, child(20, 5, `<regex type="pcre2">(a+)+\1b</regex>`), Question{Steps: true}, header+strings.Repeat("a", 50)+"-aab")
+	report := explainLast(t, child(20, 5, `<regex type="pcre2">(a+)+\1(?![a-])</regex>`), Question{Steps: true}, header+strings.Repeat("a", 50)+"-aab")
 	steps := strings.Join(report.StepLines(false), "\n")
 	if len(report.GaveUp) != 1 || report.GaveUp[0] != "rule 20" || !strings.Contains(steps, "a pattern gave up, which counts as no match; log must match") {
 		t.Errorf("gave up: %q, steps:\n%s", report.GaveUp, steps)

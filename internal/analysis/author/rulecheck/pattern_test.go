@@ -86,7 +86,7 @@ func TestCheck_CharactersAndCost(t *testing.T) {
 		},
 		{
 			name: costlyPattern, about: "the search gives up",
-			rules:  `<rule id="20" level="3"><if_sid>10</if_sid><regex type="pcre2">(a)«(\w+ ?)+→[\w ]+»\1!</regex></rule>`,
+			rules:  `<rule id="20" level="3"><if_sid>10</if_sid><regex type="pcre2">(a)«(\w+ ?)+→[\w ]+»\1(?![\w,])</regex></rule>`,
 			intent: "log = app aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, aloha!\nrule = 20",
 		},
 	})

@@ -40,7 +40,7 @@ func TestFormats(t *testing.T) {
 		{name: "binary", format: "syslog", options: "<ignore_binaries>yes</ignore_binaries>", text: "\xff\xd8\xffa\nb\n", flaw: isBinary},
 		{name: "filters", format: "syslog", options: `<ignore>^#</ignore><restrict type="osregex">\d</restrict><restrict type="osmatch">a|b</restrict>`,
 			text: "#a1\na\nc1\nb2\n", want: []string{"b2"}},
-		{name: "a search that gives up", format: "syslog", options: `<restrict>^(x+x+)+\1[yz]$</restrict>`, text: x[:5000] + "y!\n", want: []string{x[:5000] + "y!"}},
+		{name: "a search that gives up", format: "syslog", options: `<restrict>^(x+x+)+\1[yz](?!!)</restrict>`, text: x[:5000] + "y!\n", want: []string{x[:5000] + "y!"}},
 		{name: "out_format", format: "syslog", options: "<out_format>$(timestamp %%) $(location) $(json_escaped_log) $(base64_log)$(none) $(log</out_format>",
 			text: "\"\n", want: []string{`% a.log \" Ig== $(log`}},
 		{name: "json", format: "json", options: `<label key="a.b">1</label><label key="c">2</label><label key="d.e">["x"]</label>`,
