@@ -87,3 +87,29 @@ func TestCorrelation_UnsentEventsCountAfterATakeover(t *testing.T) {
 	}
 	s.await("the rule fires", func() bool { return n.analysis.responses.Stats().Sent == 1 })
 }
+
+// A Sigma correlation counts the events of all nodes. Each Sigma alert of an event triggers its
+// own active response.
+func TestCorrelation_Sigma(t *testing.T) {
+	t.Parallel()
+	port := freeport.New(t)
+	var nodes []*Node
+	for i, role := range []config.Role{config.Master, config.Worker, config.Worker} {
+		c := correlationHome(t, fmt.Sprint("n", i), role, port)
+		c.Analysis.Responses[0].RulesID, c.Analysis.Responses[0].RulesGroup = "", "sigma"
+		text := "name: try\nlogsource: {product: linux}\ndetection: {s: [attempt], condition: s}\n"
+		for _, kind := range []string{"event_count", "value_count, field: _agent"} {
+			text += fmt.Sprintf("---\ntitle: %q\ncorrelation: {rules: try, group-by: srcip, timespan: 1h, condition: {gte: 3}, type: %[1]s}\n", kind)
+		}
+		check.Must(t, os.WriteFile(filepath.Join(c.Home, "ruleset/rules/a.yml"), []byte(text), 0o660))
+		nodes = append(nodes, run(t, c))
+	}
+	for i, n := range nodes {
+		check.Must(t, n.analysis.events.Submit(t.Context(), fmt.Appendf(nil, "1:[%03d] (web) any->/x:Dec 18 21:00:00 h app: attempt %[1]d from 192.0.2.7", i+1)))
+	}
+	check.Eventually(t, "the master responds twice", func() bool { return nodes[0].analysis.responses.Stats().Sent == 2 })
+	check.Eventually(t, "the master has both alerts", func() bool {
+		text, _ := os.ReadFile(filepath.Join(nodes[0].cfg.Home, "logs/alerts/alerts.json"))
+		return strings.Count(string(text), `"sigma":{"group":"srcip=192.0.2.7","measure":"3"}`) == 2 && strings.Count(string(text), "previous_output") == 2
+	})
+}

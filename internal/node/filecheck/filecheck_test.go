@@ -71,6 +71,8 @@ func verdicts(t *testing.T, c *Checker, changes ...*integrity.Change) (texts []s
 
 func TestCheck(t *testing.T) {
 	for _, test := range []struct{ path, content, previous, want string }{
+		{"etc/rules/sigma/a.yml", "title: no rule, but YAML", "", "ok"},
+		{"etc/rules/sigma/a.yml", "title: a\n\tb", "", "line 2: it isn't valid YAML"},
 		{keysPath, twoKeys + "a note\n", "", "ok"},
 		{keysPath, twoKeys[:18], twoKeys, "ok"},
 		{keysPath, strings.TrimSpace(twoKeys), twoKeys, "ok"},

@@ -106,15 +106,17 @@ func TestSighting_RoundTrip(t *testing.T) {
 		Stamp: "stamp", Hostname: "web", Program: "app", HasProgram: true, Reparsed: true, Sender: "fw",
 		Decoder: &event.Decoder{Name: "a", Parent: "b", Type: "syslog"}, Dynamic: []event.DynamicField{{Name: "job", Value: "x"}},
 	}}
+	want.Sigma = []sigmaMatch{{1 << 60, []event.DynamicField{{Name: "u", Value: "v"}}}}
 	want.Event.Static.Set(event.SrcIP, "192.0.2.7")
 	want.Event.Static.Set(event.DstUser, "")
 	record := want.appendTo(nil)
 	if got, err := parseSighting(record); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v %+v, %v", got, got.Event, err)
 	}
-	older := len(record) - len("\x02\x04fw") // length of a record from an older release, which lacks Event.Sender
+	withoutSigma := len(record) - len("\x0212345678\x02\x02u\x02v") // lengths of the records of older releases
+	withoutSender := withoutSigma - len("\x02\x04fw")
 	for size := range record {
-		if _, err := parseSighting(record[:size]); (err == nil) != (size == older) {
+		if _, err := parseSighting(record[:size]); (err == nil) != (size == withoutSigma || size == withoutSender) {
 			t.Errorf("the first %d bytes: %v", size, err)
 		}
 	}

@@ -1,0 +1,161 @@
+package engine
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/ruleset"
+)
+
+// sigmaInputs has the rules a, b and c. Each matches the JSON events whose "k" contains its name.
+var sigmaInputs = func() string {
+	text := "sources: [{logsource: {product: test}, format: json}]\n"
+	for _, name := range "abc" {
+		text += fmt.Sprintf("---\nname: %c\nlogsource: {product: test}\ndetection: {s: {k|contains: %[1]c}, condition: s}\n", name)
+	}
+	return text
+}()
+
+func sigmaRuleset(t *testing.T, correlations ...string) *ruleset.Ruleset {
+	t.Helper()
+	text := sigmaInputs
+	for i, c := range correlations {
+		text += fmt.Sprintf("---\nname: %c\ncorrelation: {timespan: 1m, %s}\n", 'X'+i, c)
+	}
+	rules := load(t, map[string]string{
+		"ruleset/decoders/a.xml": testDecoders, "ruleset/rules/deep/a.yml": text,
+		"ruleset/rules/a.xml": `<group name="g,"><rule id="1" level="0"><category>syslog</category><description>all</description></rule></group>`,
+	}, ruleset.Settings{})
+	if rules.Sigma.LeftOut != nil {
+		t.Fatal(rules.Sigma.LeftOut)
+	}
+	return rules
+}
+
+// correlationCases has events as "SECOND KIND USER NUMBER", and the alerts as "SECOND RULE GROUP MEASURE".
+var correlationCases = []struct {
+	correlations []string
+	events, want string
+}{
+	{[]string{"type: event_count, rules: [a, b], group-by: u, condition: {gte: 3}"}, "0 a ann, 1 ab bob, 2 b ANN, 3 a bob, 4 a ann, 5 a ann, 62 a bob, 63 c ann", "4 X u=ann 3, 63 c"},
+	{[]string{"type: event_count, rules: a, group-by: missing, condition: {gt: 0}, generate: true"}, "0 a ann", "0 a"},
+	{[]string{"type: event_count, rules: a, group-by: u, condition: {lt: 2}"}, "0 a ann, 1 a bob, 2 a bob, 70 a bob", "70 X u=ann 1, 999 X u=bob 1"},
+	{[]string{"type: event_count, rules: a, group-by: u, condition: {gt: 1, lte: 2}"}, "0 a ann, 1 a ann, 2 a ann, 3 a bob, 4 a bob", "999 X u=bob 2"},
+	{[]string{"type: event_count, rules: a, condition: {neq: 2}"}, "0 a ann, 1 a bob, 100 a ann", "999 X  1"},
+	{[]string{"type: value_count, rules: a, condition: {field: u, gte: 3}"}, "0 a ann, 1 a bob, 50 a Ann, 70 a cy, 80 a di", "80 X  3"},
+	{[]string{"type: value_count, rules: a, condition: {field: [u, n], eq: 3}"}, "0 a ann 1, 1 a ann 2, 2 a bob 1, 3 a ann 1", "999 X  3"},
+	{[]string{"type: temporal, rules: [a, b, c], group-by: u"}, "0 c ann, 1 a ann, 2 b bob, 61 b ann, 61 c ann", "61 X u=ann 3"},
+	{[]string{"type: temporal, rules: [a, b, c], condition: {gte: 2}"}, "0 c ann, 1 c ann, 2 a ann", "2 X  2"},
+	{[]string{"type: temporal_ordered, rules: [a, b, c]"}, "0 b x, 0 c x, 0 a x, 1 c x, 2 b x, 2 c x", "2 X  3"},
+	{[]string{"type: temporal, rules: [a, b], group-by: who, aliases: {who: {a: u, b: n}}"}, "0 a ann bob, 1 b ann bob, 2 b cy ann", "2 X who=ann 2"},
+	{[]string{"type: value_sum, rules: a, group-by: u, condition: {field: n, gt: 100}"}, "0 a ann 60, 1 a ann many, 2 a ann 40, 3 a ann 0.5", "3 X u=ann 100.5"},
+	{[]string{"type: value_avg, rules: a, group-by: u, condition: {field: n, gt: 50}"}, "0 a ann 90, 1 a ann 0, 2 a bob 40, 3 a bob 70", "999 X u=bob 55"},
+	{[]string{"type: value_percentile, rules: a, condition: {field: n, percentile: 50, gte: 3}"}, "0 a x 9, 1 a x 1, 2 a x 3, 3 a x 3, 4 a x 100", "999 X  3"},
+	{[]string{"type: value_percentile, rules: a, group-by: k, condition: {field: u, lte: 25}"}, "0 a ann, 1 a bob, 2 a ann, 3 a ann", "999 X k=a 25"},
+	{
+		[]string{"type: temporal_ordered, rules: [Y, b], group-by: u", "type: event_count, rules: a, group-by: n, condition: {gte: 2}"},
+		"0 b ann, 1 a bob 1, 2 a ann 1, 3 b bob, 4 b ann", "4 X u=ann 2",
+	},
+	{
+		[]string{"type: event_count, rules: a, group-by: u, condition: {eq: 1}", "type: value_count, rules: X, condition: {field: u, gte: 2}"},
+		"0 a ann, 1 a bob", "999 Y  2",
+	},
+}
+
+// play gives the events of a case to analyse, and lists the alerts. closeWindows is called before
+// each event, and at second 999.
+func play(t *testing.T, events string, analyse func(*event.Event) []Finding, closeWindows func(time.Time) []Finding) string {
+	t.Helper()
+	var alerts []string
+	note := func(second int, findings []Finding) {
+		for _, f := range findings {
+			text := fmt.Sprint(second, " ", f.Verdict.Description)
+			if n := len(f.Event.Dynamic); f.Rule.Correlation != nil {
+				text += " " + f.Event.Dynamic[n-2].Value + " " + f.Event.Dynamic[n-1].Value
+			}
+			if !f.Rule.NoLog {
+				alerts = append(alerts, text)
+			}
+		}
+	}
+	for i, line := range strings.Split(events, ", ") {
+		var second int
+		var kind, user, number string
+		_, _ = fmt.Sscan(line, &second, &kind, &user, &number)
+		e, at := new(event.Event), testStart.Add(time.Duration(second)*time.Second)
+		mustSucceed(t, e.Parse(fmt.Sprintf(`1:[%03d] (h) any->/x:{"k":%q,"u":%q,"n":%q}`, i+1, kind, user, number), at, "vm"))
+		note(second, closeWindows(at))
+		note(second, analyse(e))
+	}
+	note(999, closeWindows(testStart.Add(999*time.Second)))
+	return strings.Join(alerts, ", ")
+}
+
+func newSigmaEngine(t *testing.T, rules *ruleset.Ruleset, o Options) *Engine {
+	t.Helper()
+	e, err := New(rules, o)
+	mustSucceed(t, err)
+	return e
+}
+
+// A correlation gives the same alerts if the rules are reloaded or the node restarts before each
+// event, and if each event comes from another node.
+func TestSigma_Correlations(t *testing.T) {
+	for _, c := range correlationCases {
+		rules := sigmaRuleset(t, c.correlations...)
+		compare := func(how, got string) {
+			if got != c.want {
+				t.Errorf("%s, %s:\n got %q\nwant %q", c.correlations, how, got, c.want)
+			}
+		}
+		e := newSigmaEngine(t, rules, Options{})
+		w := e.Worker()
+		compare("with reloads", play(t, c.events, w.Sigma, func(now time.Time) []Finding {
+			e.Use(sigmaRuleset(t, c.correlations...))
+			w.Update()
+			return w.CloseWindows(now, 0)
+		}))
+
+		for _, snapshots := range []bool{false, true} {
+			var saved [][]byte
+			var memory *Memory
+			compare(fmt.Sprint("with restarts; snapshots: ", snapshots), play(t, c.events, func(e *event.Event) []Finding { return w.Sigma(e) }, func(now time.Time) []Finding {
+				if memory != nil && snapshots {
+					saved = [][]byte{memory.Snapshot()}
+				} else if memory != nil {
+					saved = append(saved, slices.Clone(w.Changes()))
+				}
+				e = newSigmaEngine(t, rules, Options{})
+				w = e.Worker()
+				memory = e.Memory([]*Worker{w}, nil)
+				mustSucceed(t, memory.Restore(func(apply func([]byte) error) error { return apply(slices.Concat(saved...)) }))
+				if saved == nil {
+					saved = [][]byte{memory.Snapshot()}
+				}
+				return w.CloseWindows(now, 0)
+			}))
+		}
+
+		master := newSigmaEngine(t, rules, Options{}).Correlator()
+		compare("over the cluster", play(t, c.events, func(e *event.Event) (atMaster []Finding) {
+			own := newSigmaEngine(t, rules, Options{Share: func(record []byte) {
+				_, _, err := master.Count(record, 0)
+				mustSucceed(t, err)
+				atMaster = master.Findings()
+			}}).Worker().Sigma(e)
+			return append(own, atMaster...)
+		}, func(now time.Time) []Finding { return master.CloseWindows(now, 0) }))
+	}
+}
+
+func TestSigma_CountsItselfIfTheMasterDoesNot(t *testing.T) {
+	c := correlationCases[0]
+	w := newSigmaEngine(t, sigmaRuleset(t, c.correlations...), Options{Share: func([]byte) { t.Error("shared") }, IsShared: func() bool { return false }}).Worker()
+	if got := play(t, c.events, w.Sigma, func(time.Time) []Finding { return nil }); got != c.want {
+		t.Errorf("got %q, want %q", got, c.want)
+	}
+}

@@ -1,0 +1,180 @@
+package sigma_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module/winevent"
+	"testudo/internal/analysis/rules/engine"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/installation/home"
+	"testudo/internal/testkit/check"
+)
+
+// windows returns an agent's message for a Windows event. data has names and values in turn.
+func windows(channel string, id int, data ...string) string {
+	xml := fmt.Sprintf("<Event><System><Provider Name='P'/><EventID>%d</EventID><Channel>%s</Channel><Computer>pc</Computer></System><EventData>", id, channel)
+	for pair := range slices.Chunk(data, 2) {
+		xml += strings.Replace("<Data Name='"+pair[0]+"'>"+pair[1]+"</Data>", " Name=''", "", 1)
+	}
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(map[string]string{"Message": "The rendered text.", "Event": xml + "</EventData></Event>"})
+	return "f:EventChannel:" + strings.TrimSpace(text.String())
+}
+
+const (
+	sysmon = "Microsoft-Windows-Sysmon/Operational"
+	audit  = `1:/var/log/audit/audit.log:node=h type=SYSCALL msg=audit(1.5:7): syscall=59 a0=55d ppid=1 pid=2 auid=1000 uid=33 exe="/usr/bin/sh"` + "\x1d" +
+		`SYSCALL=execve UID="www-data" node=h type=EXECVE msg=audit(1.5:7): argc=3 a0="sh" a1="-c" a2_len=5 a2[0]=6964 ` +
+		`type=EXECVE msg=audit(1.5:7):  a2[1]=203E78 type=CWD msg=audit(1.5:7): cwd="/srv" ` +
+		`type=PATH msg=audit(1.5:7): item=0 name="/etc" nametype=PARENT type=PATH msg=audit(1.5:7): item=1 name=6120622E7368 nametype=CREATE`
+	access = `1:/var/log/nginx/access.log:192.0.2.7 - ann [01/Mar/2026:10:00:00 +0000] "GET /a/b.php?q=\x22x HTTP/1.1" 200 512 "http://r/" "Tool \"1\""`
+)
+
+// sourceCases has a message, a logsource, and selections. Those that begin with "!" must not match.
+var sourceCases = [][]string{
+	{
+		windows(sysmon, 1, "Image", `C:\a.exe`, "CommandLine", `a "b" 2&gt;&amp;1 `, "ID", "-", "Empty", ""), "product: windows, category: process_creation",
+		`{Image: 'c:\a.exe', CommandLine: 'a "b" 2>&1 ', ID: '-', Empty: '', Missing: null}`, "!{Empty: null}",
+		"{EventID: 1, Channel|endswith: /Operational, ComputerName: pc, Provider_Name: P}", "[a.exe]", "![win.eventdata]",
+	},
+	{windows(sysmon, 11, "Image", "a"), "product: windows, category: process_creation", "!{Image: a}"},
+	{windows("Application", 1, "Channel", sysmon, "Image", "a"), "product: windows, category: process_creation", "!{Image: a}"},
+	{windows("Security", 4688, "NewProcessName", "a", "ParentProcessName", "b"), "product: windows, category: process_creation", "{Image: a, ParentImage: b}"},
+	{windows("Security", 4688, "NewProcessName", "a"), "product: windows, service: security", "{NewProcessName: a}", "!{Image: a}", "[rendered text]"},
+	{windows(sysmon, 12, "EventType", "DeleteKey"), "product: windows, category: registry_add", "!{EventID: 12}"},
+	{windows(sysmon, 12, "EventType", "DeleteKey"), "product: windows, category: registry_delete", "{EventID: 12}"},
+	{windows("System", 104, "Channel", "Setup"), "product: windows, service: system", "{Channel: Setup}", "!{Channel: System}"},
+	{windows("Windows PowerShell", 400, "", "one", "", "two"), "product: windows, category: ps_classic_start", "{Data: two}"},
+	{windows("Microsoft-Windows-Windows Defender/Operational", 1116, "Threat Name", "X"), "category: antivirus", "{Signature: x}"},
+	{
+		windows("Microsoft-Windows-PowerShell/Operational", 4104, "ScriptBlockText", strings.Repeat(`"\`, 12000)+"Invoke-X"), "product: windows, category: ps_script",
+		"{ScriptBlockText|endswith: Invoke-X}",
+	},
+	{
+		`1:x:{"win":{"system":{"eventID":"1","channel":"` + sysmon + `","providerName":"P"},"eventdata":{"commandLine":"C:\\\\new \\\"a\\\" &gt;"}}}`,
+		"product: windows, category: process_creation", `{CommandLine: 'C:\new "a" >', Provider_Name: P}`,
+	},
+	{
+		audit, "product: linux, service: auditd", "{type: EXECVE, a0: sh, a2: 'id >x'}", "{type: PATH, name: a b.sh, nametype: CREATE}",
+		"{type: SYSCALL, SYSCALL: execve}", "!{type: PATH, name: /etc, nametype: CREATE}", "!{type: EXECVE, a0: 55d}", "['id >x']",
+	},
+	{"1:x:type=SERVICE_STOP msg=audit(1.5:8): pid=1 msg='unit=ufw res=success'", "product: linux, service: auditd", "{type: SERVICE_STOP, unit: ufw, res: success}"},
+	{audit, "product: linux, category: process_creation", "{Image: /usr/bin/sh, CommandLine: 'sh -c id >x', User: www-data, CurrentDirectory: /srv, ParentImage: null}"},
+	{audit, "product: linux, category: file_event", "{TargetFilename: /srv/a b.sh}", "!{TargetFilename: /etc}"},
+	{
+		"1:x:type=SYSCALL msg=audit(1.5:9): exe=\"/bin/nc\"\x1dSYSCALL=connect type=SOCKADDR msg=audit(1.5:9): saddr=02\x1dSADDR={ saddr_fam=inet laddr=192.0.2.1 lport=4444 }",
+		"product: linux, category: network_connection", "{Image: /bin/nc, DestinationIp: 192.0.2.1, DestinationPort: 4444, Initiated: true}",
+	},
+	{
+		`1:x:Mar  1 10:00:00 h sysmon: <Event><System><EventID>1</EventID></System><EventData><Data Name="CommandLine">a &amp;&amp; b</Data><Data Name="User"/></EventData></Event>`,
+		"product: linux, category: process_creation", "{CommandLine: 'a && b', User: ''}",
+	},
+	{"1:x:Mar  1 10:00:00 h sshd[1]: fatal: bad string", "product: linux, service: sshd", "[bad string]"},
+	{"1:x:Mar  1 10:00:00 h sshd[1]: fatal: bad string", "product: linux, service: cron", "![bad string]"},
+	{"1:x:Mar  1 10:00:00 h sudo: ann : TTY=pts/0 ; PWD=/ ; USER=#-1 ; COMMAND=/bin/id", "product: linux, service: sudo", "{USER: '#-*'}"},
+	{
+		access, "category: webserver", `{c-ip: 192.0.2.7, cs-username: ann, cs-method: GET, sc-status: 200, sc-bytes: 512, cs-referer: 'http://r/', cs-user-agent: 'Tool "1"'}`,
+		`{cs-uri-stem: /a/b.php, c-uri-extension: php, cs-uri-query: 'q="x', cs-uri-query|startswith: /a/}`,
+	},
+	{access, "category: proxy", "!{cs-method: GET}"},
+	{
+		"1:x:1700000000.123    92 192.0.2.7 TCP_MISS/200 507 GET http://h.example:81/a.exe - HIER_DIRECT/198.51.100.1 text/html", "category: proxy",
+		"{cs-host: h.example, c-uri-extension: exe, sc-status: 200, dst_ip: 198.51.100.1, cs-method: GET}",
+	},
+	{"1:x:2026/03/01 10:00:00 [alert] 1#1: worker exited on signal 6", "service: nginx", "[signal 6]"},
+	{
+		`1:Wazuh-AWS:{"integration":"aws","aws":{"source":"cloudtrail","eventName":"StopLogging","recipientAccountId":123456789012}}`, "product: aws, service: cloudtrail",
+		"{eventName: StopLogging, recipientAccountId: 123456789012}",
+	},
+	{`1:x:{"eventSource":"s3","eventName":"X","awsRegion":"r"}`, "product: aws, service: cloudtrail", "{eventName: X}"},
+	{`1:x:{"aws":{"source":"guardduty","eventName":"X"}}`, "product: aws, service: cloudtrail", "!{eventName: X}"},
+	{`1:Azure:{"azure_tag":"azure-log-analytics","Type":"AzureActivity","OperationNameValue":"A/WRITE"}`, "product: azure, service: activitylogs", "{operationName: a/write}"},
+	{`1:x:{"integration":"ms-graph","ms-graph":{"relationship":"signIns","status":{"errorCode":50053}}}`, "product: azure, service: signinlogs", "{ResultType: 50053}"},
+	{`1:x:{"category":"AuditLogs","properties":{"activityDisplayName":"Add user","result":"success"}}`, "product: azure, service: auditlogs", "{properties.message: Add user, Status: Success}"},
+	{`1:x:{"integration":"gcp","gcp":{"protoPayload":{"methodName":"m"}}}`, "product: gcp, service: gcp.audit", "{gcp.audit.method_name: m}"},
+	{`1:office365:{"integration":"office365","office365":{"Parameters":[{"Name":"ForwardTo"}]}}`, "product: m365, service: audit", "{Parameters|contains: ForwardTo}"},
+	{`1:github:{"integration":"github","github":{"action":"repo.destroy"}}`, "product: github, service: audit", "{action: repo.destroy}"},
+	{`1:x:{"eventType":"e","published":"p","target":[{"displayName":"a"},{"displayName":"b"}]}`, "product: okta, service: okta", "{target.displayName: b}"},
+	{`1:x:{"apiVersion":"audit.k8s.io/v1","verb":"create"}`, "product: kubernetes, category: application, service: audit", "{verb: create}"},
+	{`1:[001] (z) any->/zeek/rdp.log:{"id.orig_h":"192.0.2.7"}`, "product: zeek, service: rdp", "{id.orig_h|cidr: 192.0.2.0/24, Computer: z}"},
+	{`1:x:{"id.orig_h":"192.0.2.7","trans_id":1,"qtype_name":"TXT"}`, "category: dns", "{record_type: TXT}"},
+	{`1:/var/log/shop.json:{"data":{"who":"ann"}}`, "product: shop", "{User: ann}"},
+	{`1:/var/log/other.json:{"data":{"who":"ann"}}`, "product: shop", "!{User: ann}"},
+}
+
+const shopSource = "sources: [{logsource: {product: shop}, format: json, when: {_location|endswith: shop.json}, root: data, fields: {User: [name, who]}}]\n"
+
+// sourceWorker returns a worker with the shipped decoders, and a Sigma rule for each selection
+// of sourceCases. Its title is the case's index and the selection.
+func sourceWorker(t testing.TB) *engine.Worker {
+	dir := t.TempDir()
+	_, err := home.Init(dir, home.Spec{Role: "master", Name: "m"}, false)
+	check.Must(t, err)
+	source, err := ruleset.Read(dir, ruleset.Settings{})
+	check.Must(t, err)
+	text := shopSource
+	for i, c := range sourceCases {
+		for _, selection := range c[2:] {
+			text += fmt.Sprintf("---\ntitle: %q\nlogsource: {%s}\ndetection: {s: %s, condition: s}\n", fmt.Sprint(i, selection), c[1], strings.TrimPrefix(selection, "!"))
+		}
+	}
+	source.Sigma = []ruleset.File{{Name: "a.yml", Text: []byte(text)}}
+	rules, problems, err := source.Compile()
+	if err != nil || len(problems) > 0 {
+		t.Fatal(err, problems)
+	}
+	e, err := engine.New(rules, engine.Options{})
+	check.Must(t, err)
+	return e.Worker()
+}
+
+func matching(t testing.TB, w *engine.Worker, message string) (titles []string) {
+	e := new(event.Event)
+	if e.Parse(message, time.Now(), "manager") != nil {
+		return nil
+	}
+	if e.Kind != 'f' {
+		w.Process(e)
+	} else if toRules, _ := winevent.New().Decode(t.Context(), e); !toRules {
+		return nil
+	}
+	for _, f := range w.Sigma(e) {
+		titles = append(titles, f.Rule.Description)
+	}
+	return titles
+}
+
+func TestSources(t *testing.T) {
+	w := sourceWorker(t)
+	for i, c := range sourceCases {
+		titles := matching(t, w, c[0])
+		for _, selection := range c[2:] {
+			if slices.Contains(titles, fmt.Sprint(i, selection)) == strings.HasPrefix(selection, "!") {
+				t.Errorf("%.300s\nas {%s} fails %s", c[0], c[1], selection)
+			}
+		}
+	}
+}
+
+// FuzzSources checks that no event makes a reader panic, or leaves something for the next event.
+func FuzzSources(f *testing.F) {
+	for _, c := range sourceCases {
+		f.Add(c[0][:min(len(c[0]), 1000)])
+	}
+	w := sourceWorker(f)
+	want := matching(f, w, audit)
+	f.Fuzz(func(t *testing.T, message string) {
+		matching(t, w, message)
+		if got := matching(t, w, audit); !slices.Equal(got, want) {
+			t.Errorf("the next event matches %q", got)
+		}
+	})
+}
