@@ -102,6 +102,7 @@ func (s *Store) Add(h *Hit) (o Outcome, ok bool) {
 	}
 	w, at := s.put(t, h)
 	defer s.resize(t, w, w.size())
+	span += int64(tie) // so that keeping the order of hits pushes none out
 	keep := span
 	if len(w.entries) <= maxLateEntries {
 		keep += int64(s.lateness())

@@ -35,6 +35,8 @@ type evidence struct {
 }
 
 const (
+	// tie is the difference below which two hits count in the order of their arrival.
+	tie = time.Millisecond
 	// maxRecent is the number of hits whose evidence a sliding window keeps.
 	maxRecent = 11
 	// steps is the number of hits that a window keeps apart. After that, it merges those that
@@ -53,7 +55,7 @@ func (w *window) size() int64 {
 func (w *window) add(r *Rule, h *Hit) int64 {
 	e := entry{time: h.Time, value: h.Value, count: h.Count, sum: h.Sum}
 	if e.count > 0 {
-		if behind := w.newest - e.time; behind >= 0 && behind < int64(time.Millisecond) && len(w.entries) > 0 {
+		if behind := w.newest - e.time; behind >= 0 && behind < int64(tie) && len(w.entries) > 0 {
 			e.time = w.newest + 1 // clocks are coarse, so keep the order of arrival
 		}
 		w.newest = max(w.newest, e.time)
