@@ -16,6 +16,11 @@ var plugins = map[string]plugin{
 	"SonicWall_Decoder":  (*decoding).readSonicWall,
 	"SymantecWS_Decoder": (*decoding).readSymantec,
 	"OSSECAlert_Decoder": (*decoding).readAlert,
+
+	// Wazuh lacks these.
+	"CEF_Decoder":            (*decoding).readCEF,
+	"KeyValue_Decoder":       (*decoding).readPairs,
+	"KeyValuePrefix_Decoder": (*decoding).readUnknownPairs,
 }
 
 // setType changes the event's decoder type, which selects the category of rules that

@@ -31,6 +31,8 @@ type Worker struct {
 	json     cjson.Parser
 	current  decoding
 	recorder *recorder // nil except during Explain
+
+	pairNames map[[2]string]string // cache of prefixed
 }
 
 // Worker returns a new worker.
