@@ -42,8 +42,22 @@ func needsRuleset(dir string, shipped []starterFile, finished bool) bool {
 // isShipped reports whether name, a path relative to the installation directory, is a
 // file of Testudo's ruleset, from this version or any other.
 func isShipped(name string) bool {
+	return HasShippedName(name) && slices.Contains(rulesetDirs(), path.Dir(name)) && (path.Ext(name) == ".xml" || path.Ext(name) == ".ini")
+}
+
+// HasShippedName reports whether a file, in any directory, is named like those of Testudo's
+// ruleset.
+func HasShippedName(name string) bool {
 	named, _ := path.Match(`[0-9][0-9][0-9][0-9]-testudo[\-_]*`, path.Base(name)) // ignore the error: the pattern is valid
-	return named && slices.Contains(rulesetDirs(), path.Dir(name)) && (path.Ext(name) == ".xml" || path.Ext(name) == ".ini")
+	return named
+}
+
+// IsOptional reports whether name is one of the shipped files 0460 to 0499. They cover products
+// for which operators often have decoders and rules already, and give way to those. No other file
+// depends on them, except that a rule file may need the decoder file of the same name.
+func IsOptional(name string) bool {
+	base := path.Base(name)
+	return HasShippedName(name) && base >= "0460" && base < "0500"
 }
 
 // hasOriginalRuleset reports whether Wazuh 4.7.5's own ruleset is installed in dir. It

@@ -32,7 +32,8 @@ type checker struct {
 // rejected, it skips the checks that need the whole rule tree.
 func Check(source *ruleset.Source, o Options) []*Finding {
 	c := &checker{Options: o, shapes: make(map[patternKey]*shape)}
-	c.parse(source)
+	used, _ := source.WithoutDisplaced() // c.load reports the warnings
+	c.parse(used)
 	loaded := c.load(*source)
 	for _, f := range c.files {
 		c.checkVariables(f)

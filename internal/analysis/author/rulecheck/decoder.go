@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/pattern/match"
+	decoders "testudo/internal/analysis/rules/decoder"
 )
 
 // decoder is a decoder as written in its file.
@@ -78,7 +79,9 @@ func (c *checker) checkDecoders() {
 			c.report(shadowedDecoder, d.place(), "Decoder %s never gets a log: decoder %s at %s comes first and takes them all.", d.name, winner.name, winner.place()).
 				advise("Write rules for decoder %s, or load this one before it: files load in the order of their names.", winner.name).causedBy(winner.place())
 		}
-		tops = append(tops, d)
+		if !decoders.IsDeferred(d.Element) {
+			tops = append(tops, d)
+		}
 		c.checkChildren(d)
 	}
 }

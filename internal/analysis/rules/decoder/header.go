@@ -38,6 +38,11 @@ func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner
 		return true // only the time stamp and the host differ
 	}
 	before, _ := w.find(e, e.HasProgram, e.Program, e.Log, found)
+	// A decoder of a later turn must not hide the new header from an ordinary decoder.
+	toBeat := catchAll
+	if before != nil && before.turn != inOrder {
+		toBeat, before = before.turn, nil
+	}
 	// If a decoder already matches, keep the old header. The exception is a shipped decoder
 	// on a line that is certainly syslog, because that decoder may have matched text that
 	// an attacker chose.
@@ -48,7 +53,7 @@ func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner
 	if before == nil && h.IsCertain {
 		return true
 	}
-	if after, _ := w.find(e, h.HasProgram, h.Program, h.Log, found); after != nil {
+	if after, _ := w.find(e, h.HasProgram, h.Program, h.Log, found); after != nil && after.turn < toBeat {
 		return true
 	}
 	scanner.Scan(e.Log, found)

@@ -100,6 +100,8 @@ func (l *Loader) Set() *Set {
 			&rulexml.Problem{Text: "the ruleset needs two kinds of decoders, one with program_name and one without; 'testudo init --force' adds both to a home without decoders", OwnText: true})
 		return nil
 	}
+	sortByTurn(s.named)
+	sortByTurn(s.unnamed)
 	s.choices = newChoices(s.unnamed)
 	for _, top := range append(s.named[:len(s.named):len(s.named)], s.unnamed...) {
 		for _, child := range top.children {
@@ -137,5 +139,6 @@ func (f *file) decoder(e *rulexml.Element) error {
 	if err != nil {
 		return err
 	}
+	n.turn = turnOf(e)
 	return f.insert(n, d.parent.present)
 }

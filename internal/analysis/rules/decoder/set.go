@@ -41,6 +41,7 @@ type node struct {
 	name string // the name attribute in the decoder file
 	file string
 	line int
+	turn turn
 
 	ownName bool // <use_own_name>: alerts show this decoder's name, not its parent's
 

@@ -74,7 +74,8 @@ func Load(home string, s Settings) (*Ruleset, []*Problem, error) {
 
 // Compile builds a ruleset from the files. It returns the same results as Load.
 func (s *Source) Compile() (*Ruleset, []*Problem, error) {
-	l := loading{source: s}
+	s, displaced := s.WithoutDisplaced()
+	l := loading{source: s, problems: displaced}
 	r, err := l.load()
 	return r, l.problems, err
 }
