@@ -109,11 +109,15 @@ func TestShipped_TechniquesHaveNames(t *testing.T) {
 
 // TestShipped_IDsMeanTheSameAsInTheOriginal runs the test cases for Testudo's rules
 // against Wazuh 4.7.5's ruleset. If a case expects a rule id that Wazuh also has,
-// Wazuh's ruleset must fire that id too. Known exceptions are listed in
-// testdata/differences-*.txt.
+// Wazuh's ruleset must fire that id too, or a parent that never fires in Testudo's. Known
+// exceptions are listed in testdata/differences-*.txt.
 func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 	theirs := original(t)
-	w, _ := shipped(t)
+	w, ours := shipped(t)
+	silent := make(map[string]bool)
+	for _, r := range ours.Rules.Rules {
+		silent["rule "+strconv.Itoa(r.ID)] = r.NoAlert
+	}
 	known := make(map[string]bool)
 	for _, r := range ruletest.Untested(theirs.Rules, nil) {
 		known["rule "+strconv.Itoa(r.ID)] = true
@@ -125,7 +129,7 @@ func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 			if !known[f.Expected] {
 				continue
 			}
-			if !listed[name] {
+			if got, _, _ := strings.Cut(f.Got, " ("); !listed[name] && !silent[got] {
 				t.Errorf("%s: expected %s, 4.7.5 gives %s", name, f.Expected, f.Got)
 			}
 			delete(listed, name)

@@ -53,10 +53,16 @@ func shippedWorker(t *testing.T) *engine.Worker {
 // process analyses a log and returns its event with the decoded fields.
 func process(t *testing.T, worker *engine.Worker, log string) *event.Event {
 	t.Helper()
+	e := parsed(t, log)
+	worker.Process(e)
+	return e
+}
+
+func parsed(t *testing.T, log string) *event.Event {
+	t.Helper()
 	var e event.Event
 	if err := e.Parse("1:[001] (web) any->app.log:"+log, time.Unix(0, 0), "m"); err != nil {
 		t.Fatal(err)
 	}
-	worker.Process(&e)
 	return &e
 }

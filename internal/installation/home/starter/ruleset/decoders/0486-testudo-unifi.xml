@@ -1,0 +1,49 @@
+<!-- UniFi's activity log is in CEF. Some versions put a second time stamp before
+     it, or a host name with blanks. -->
+<decoder name="unifi" status="fallback">
+  <program_name>^CEF$</program_name>
+  <prematch type="pcre2">^\d\|Ubiquiti\|</prematch>
+  <plugin_decoder>CEF_Decoder</plugin_decoder>
+</decoder>
+
+<decoder name="unifi" status="fallback">
+  <program_name />
+  <prematch type="pcre2">^(?:[\w.:+-]+ +){0,2}CEF: ?\d\|Ubiquiti\|</prematch>
+  <plugin_decoder>CEF_Decoder</plugin_decoder>
+</decoder>
+
+<decoder name="unifi" status="fallback">
+  <prematch type="pcre2">^(?:[\w.:+-]+ +){0,3}?CEF: ?\d\|Ubiquiti\|</prematch>
+  <plugin_decoder>CEF_Decoder</plugin_decoder>
+</decoder>
+
+<!-- Packets of a gateway, which repeats its host name and names no program. The
+     label is CHAIN-ACTION-RULE, with the action A (accept), D (drop), R (reject),
+     B (block) or RET (return). -->
+<decoder name="unifi-firewall" status="fallback">
+  <prematch type="pcre2">^(?:[\w.-]+ )?(?:\[ *[\d.]+\] )?\[[\w-]+\] ?(?:DESCR="[^"]*" )?IN=\S* OUT=</prematch>
+</decoder>
+
+<decoder name="unifi-firewall-fields">
+  <parent>unifi-firewall</parent>
+  <regex type="pcre2">\[([\w-]+?)-([A-Z]+)-(\w+)[\w-]*\]</regex>
+  <order>chain, action, id</order>
+</decoder>
+
+<decoder name="unifi-firewall-fields">
+  <parent>unifi-firewall</parent>
+  <regex type="pcre2">DESCR="([^"]*)"</regex>
+  <order>rule_name</order>
+</decoder>
+
+<decoder name="unifi-firewall-fields">
+  <parent>unifi-firewall</parent>
+  <regex type="pcre2">IN=(\S*) OUT=.*? SRC=(\S+) DST=(\S+) .*?PROTO=(\S+)</regex>
+  <order>interface, srcip, dstip, protocol</order>
+</decoder>
+
+<decoder name="unifi-firewall-fields">
+  <parent>unifi-firewall</parent>
+  <regex type="pcre2">^(?:[^\[]*\[[^\]]*\]){1,2}(?: DESCR="[^"]*")?[^\[]* SPT=(\d+) DPT=(\d+)</regex>
+  <order>srcport, dstport</order>
+</decoder>

@@ -1,0 +1,12 @@
+<!--
+  The parent of the rules for devices and JSON sources, in the files from 0470 on.
+
+  With accuracy="0" it is tried after all its siblings, and with noalert="1" it keeps
+  no event for itself. So your own rules for these logs come first, wherever they hang.
+-->
+<group name="unclaimed,">
+  <rule id="98800" level="1" accuracy="0" noalert="1">
+    <if_sid>1, 1002</if_sid>
+    <description>A log that no other rule has taken.</description>
+  </rule>
+</group>

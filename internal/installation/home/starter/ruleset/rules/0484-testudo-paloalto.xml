@@ -1,0 +1,114 @@
+<!-- Palo Alto Networks PAN-OS. -->
+<group name="paloalto,">
+  <rule id="64500" level="0" noalert="1">
+    <if_sid>98800</if_sid>
+    <decoded_as>paloalto</decoded_as>
+    <description>Palo Alto: message.</description>
+  </rule>
+
+  <rule id="64505" level="0" noalert="1">
+    <if_sid>64500</if_sid>
+    <field name="type">^TRAFFIC$</field>
+    <description>Palo Alto: session.</description>
+  </rule>
+
+  <rule id="64508" level="2">
+    <if_sid>64505</if_sid>
+    <action type="osmatch">^deny|^drop|^reset</action>
+    <description>Palo Alto: blocked a connection from $(srcip).</description>
+    <group>firewall_drop,nist_800_53_SC.7,</group>
+  </rule>
+
+  <rule id="98870" level="10" frequency="18" timeframe="45" ignore="240">
+    <if_matched_sid>64508</if_matched_sid>
+    <same_srcip />
+    <description>Palo Alto: blocked many connections from $(srcip).</description>
+    <mitre><id>T1595.001</id></mitre>
+    <group>multiple_drops,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <!-- Visited URLs and files are threat logs too, of lower severity. -->
+  <rule id="98871" level="6">
+    <if_sid>64500</if_sid>
+    <field name="type">^THREAT$</field>
+    <field name="severity">^medium$|^high$|^critical$</field>
+    <description>Palo Alto: threat $(signature) from $(srcip): $(action).</description>
+    <group>ids,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98872" level="10">
+    <if_sid>98871</if_sid>
+    <field name="severity">^high$|^critical$</field>
+    <action type="osmatch">^alert$|^allow$</action>
+    <description>Palo Alto: let the threat $(signature) from $(srcip) pass.</description>
+    <group>attack,ids,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98873" level="5">
+    <if_sid>64500</if_sid>
+    <field name="type">^SYSTEM$</field>
+    <field name="event_id">^auth-fail$</field>
+    <description>Palo Alto: failed login of $(dstuser) from $(srcip).</description>
+    <mitre><id>T1110.001</id></mitre>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98874" level="10" frequency="8" timeframe="120">
+    <if_matched_sid>98873</if_matched_sid>
+    <same_srcip />
+    <description>Palo Alto: many failed logins from $(srcip).</description>
+    <mitre><id>T1110</id></mitre>
+    <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98875" level="3">
+    <if_sid>64500</if_sid>
+    <field name="type">^SYSTEM$</field>
+    <field name="event_id">^auth-success$</field>
+    <field name="description">authenticated for user </field>
+    <description>Palo Alto: $(dstuser) logged in from $(srcip).</description>
+    <group>authentication_success,pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98876" level="5">
+    <if_sid>64500</if_sid>
+    <field name="type">^GLOBALPROTECT$</field>
+    <field name="event_id">-auth$</field>
+    <status>^failure$</status>
+    <description>Palo Alto: failed VPN login of $(dstuser) from $(srcip).</description>
+    <mitre><id>T1110.001</id></mitre>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98877" level="10" frequency="8" timeframe="120">
+    <if_matched_sid>98876</if_matched_sid>
+    <same_srcip />
+    <description>Palo Alto: many failed VPN logins from $(srcip).</description>
+    <mitre><id>T1110</id></mitre>
+    <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98878" level="3">
+    <if_sid>64500</if_sid>
+    <field name="type">^GLOBALPROTECT$</field>
+    <field name="event_id">^gateway-auth$|^gw-auth$</field>
+    <status>^success$</status>
+    <description>Palo Alto: VPN login of $(dstuser) from $(srcip).</description>
+    <group>authentication_success,pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98879" level="7">
+    <if_sid>64500</if_sid>
+    <field name="type">^CONFIG$</field>
+    <description>Palo Alto: $(srcuser) changed the configuration: $(action) $(configuration_path)</description>
+    <group>config_changed,nist_800_53_CM.3,</group>
+  </rule>
+
+  <rule id="98880" level="9">
+    <if_sid>64500</if_sid>
+    <field name="type">^SYSTEM$</field>
+    <field name="severity">^critical$</field>
+    <description>Palo Alto: $(description)</description>
+    <group>system_error,</group>
+  </rule>
+</group>

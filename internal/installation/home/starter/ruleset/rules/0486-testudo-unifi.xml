@@ -1,0 +1,58 @@
+<!-- UniFi consoles and gateways. -->
+<group name="unifi,">
+  <rule id="98900" level="0" noalert="1">
+    <if_sid>98800</if_sid>
+    <decoded_as>unifi</decoded_as>
+    <description>UniFi: activity.</description>
+  </rule>
+
+  <rule id="98901" level="3">
+    <if_sid>98900</if_sid>
+    <field name="cef.name">^Admin Accessed|^Network Accessed</field>
+    <description>UniFi: $(cef.ext.UNIFIadmin) logged in from $(srcip).</description>
+    <group>authentication_success,pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98902" level="7">
+    <if_sid>98900</if_sid>
+    <field name="cef.name">^Config |^Admin Made Config</field>
+    <description>UniFi: $(cef.ext.msg)</description>
+    <group>config_changed,nist_800_53_CM.3,</group>
+  </rule>
+
+  <rule id="98903" level="8">
+    <if_sid>98900</if_sid>
+    <field name="cef.name">^Threat Detected|^Honeypot</field>
+    <description>UniFi: $(cef.name) from $(srcip): $(cef.ext.UNIFIipsSignature)</description>
+    <group>ids,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98904" level="6">
+    <if_sid>98903</if_sid>
+    <field name="cef.name">Blocked$</field>
+    <description>UniFi: stopped a threat from $(srcip): $(cef.ext.UNIFIipsSignature)</description>
+    <group>ids,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="98905" level="0" noalert="1">
+    <if_sid>98800</if_sid>
+    <decoded_as>unifi-firewall</decoded_as>
+    <description>UniFi: packet.</description>
+  </rule>
+
+  <!-- Some gateways log as the kernel, whose decoder takes the whole label for the action. -->
+  <rule id="98906" level="2" accuracy="0">
+    <if_sid>98905, 4100</if_sid>
+    <action type="pcre2">^[DRB]$|^\w+-[DRB]-\d</action>
+    <description>UniFi: blocked a connection from $(srcip).</description>
+    <group>firewall_drop,nist_800_53_SC.7,</group>
+  </rule>
+
+  <rule id="98907" level="10" frequency="18" timeframe="45" ignore="240">
+    <if_matched_sid>98906</if_matched_sid>
+    <same_srcip />
+    <description>UniFi: blocked many connections from $(srcip).</description>
+    <mitre><id>T1595.001</id></mitre>
+    <group>multiple_drops,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+</group>
