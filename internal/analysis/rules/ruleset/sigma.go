@@ -131,6 +131,21 @@ func (l *loading) sigma(lists map[string]*list.List) (set *sigma.Set, used []str
 	return set, used
 }
 
+// CompileSigma compiles only the Sigma files, which need no decoder and no XML rule.
+func (s *Source) CompileSigma() *sigma.Set {
+	l := loading{source: s}
+	lists, _ := l.lists() // a broken list leaves the placeholders unresolved
+	set, _ := l.sigma(lists)
+	return set
+}
+
+// ReplaceSigma puts files in the place of the Sigma files in or at name, a path relative to home.
+func (s *Source) ReplaceSigma(home, name string, files ...File) {
+	s.Sigma = slices.DeleteFunc(slices.Clone(s.Sigma), func(f File) bool { return strings.HasPrefix(HomePath(home, f.Name)+"/", name+"/") })
+	s.Sigma = append(s.Sigma, files...)
+	slices.SortFunc(s.Sigma, func(a, b File) int { return CompareSigma(a.Name, b.Name) })
+}
+
 // KeepGoodSigma replaces each Sigma file that set has found broken by its text in good, if that
 // differs. It returns a warning for each.
 func (s *Source) KeepGoodSigma(set *sigma.Set, good *Source) (kept []*Problem) {

@@ -113,7 +113,7 @@ func (l *loader) addCorrelation(d *document) error {
 	if err != nil {
 		return err
 	}
-	r.Correlation, r.Groups = c, r.Groups+"sigma_correlation,"
+	r.Correlation = c
 	l.activate(r)
 	identity := fmt.Sprint(r.Key, c.Kind, c.Slides())
 	for i, input := range c.Inputs {

@@ -59,6 +59,9 @@ func (l *loader) leaveOut(d *document, err error) {
 		o = mistake(d.Node, "%v", err)
 	}
 	o.File, o.Title, o.UUID = d.file, textOf(d.Node, "title"), textOf(d.Node, "id")
+	if d.isRule() {
+		o.Rule = d.describe()
+	}
 	l.LeftOut = append(l.LeftOut, o)
 }
 

@@ -1,11 +1,7 @@
 package sigma
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -31,6 +27,8 @@ type Rule struct {
 	// raise alerts, and this rule has NoLog and NoAR.
 	Feeds []Feed
 
+	Counted []string // the ids and names in a correlation's "rules", as written
+
 	condition *node
 	needs     []field // the fields that the correlations above the rule read
 }
@@ -48,38 +46,22 @@ const (
 	idCount = 900_000_000
 )
 
-var technique = regexp.MustCompile(`(?i)^attack\.(t\d{4}(?:\.\d{3})?)$`)
-
 // newRule reads the parts that detections and correlations have in common.
 func (l *loader) newRule(d *document) (*Rule, error) {
 	if err := checkKeys(d.Node, "a rule"); err != nil {
 		return nil, err
 	}
-	about := &event.SigmaRule{
-		UUID: strings.ToLower(textOf(d.Node, "id")), Title: textOf(d.Node, "title"), Author: textOf(d.Node, "author"),
-		Level: cmp.Or(strings.ToLower(textOf(d.Node, "level")), "medium"), Status: strings.ToLower(textOf(d.Node, "status")),
-		Description: textOf(d.Node, "description"), Tags: textsOf(d.Node, "tags"), FalsePositives: textsOf(d.Node, "falsepositives"),
-	}
-	r := &Rule{Name: textOf(d.Node, "name"), File: d.file, Line: d.Line}
-	about.Title = cmp.Or(about.Title, r.Name)
-	level := slices.Index(Levels, about.Level)
+	r := d.describe()
+	about := r.Sigma
 	switch same := l.known[about.UUID]; {
 	case about.Title == "":
 		return nil, mistake(d.Node, "it has no 'title'; add one")
-	case level < 0:
+	case !slices.Contains(Levels, about.Level):
 		return nil, mistake(member(d.Node, "level"), "%.64q is no level; use one of %s", about.Level, strings.Join(Levels, ", "))
 	case about.Status == "deprecated" || about.Status == "unsupported":
 		return nil, mistake(member(d.Node, "status"), "its status is %s; change that to use it anyway", about.Status).because(Retired)
 	case same != nil:
 		return nil, mistake(member(d.Node, "id"), "the rule in %s:%d has the same id and replaces it; give one of them a new id to keep both", same[0].File, same[0].Line).because(Replaced)
-	}
-	sum := sha256.Sum256([]byte(cmp.Or(about.UUID, r.Name+"\n"+about.Title)))
-	r.Key = binary.BigEndian.Uint64(sum[:])
-	r.Rule = event.Rule{ID: FirstID + int(r.Key%idCount), Level: alertLevels[level], Description: about.Title, Groups: "sigma,", Sigma: about}
-	for _, tag := range about.Tags {
-		if parts := technique.FindStringSubmatch(tag); parts != nil {
-			r.Mitre = append(r.Mitre, event.Technique{ID: strings.ToUpper(parts[1])})
-		}
 	}
 	return r, nil
 }
@@ -135,18 +117,12 @@ func (l *loader) addRule(d *document) error {
 	if at == nil {
 		return mistake(d.Node, "it has no 'logsource'; add one")
 	}
-	r.Logsource = logsourceOf(at, textOf(d.Node, "taxonomy"))
 	if r.condition, err = l.detection(member(d.Node, "detection"), "timeframe"); err != nil {
 		return err
 	}
 	g := l.group(r.Logsource)
 	if g == nil {
 		return mistake(at, "no source delivers the logsource %s; add one in a mapping file", r.Logsource).because(Unmapped)
-	}
-	for _, name := range []string{r.Logsource.Product, r.Logsource.Category, r.Logsource.Service} {
-		if name != "" && !strings.Contains(r.Groups, ","+name+",") {
-			r.Groups += strings.Join(strings.Fields(name), "_") + ","
-		}
 	}
 	g.rules = append(g.rules, r)
 	l.activate(r)

@@ -43,6 +43,7 @@ type Omission struct {
 	UUID   string `json:"id,omitempty"`
 	Cause  Cause  `json:"cause"`
 	Reason string `json:"reason"` // what is wrong, and what to do
+	Rule   *Rule  `json:"-"`      // the attributes of a detection or correlation; else nil
 }
 
 // Cause classifies omissions.
