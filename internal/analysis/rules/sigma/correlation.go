@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
 	"go.yaml.in/yaml/v3"
 
 	"testudo/internal/analysis/rules/correlate"
@@ -120,7 +119,7 @@ func (l *loader) addCorrelation(d *document) error {
 		input.Feeds = append(input.Feeds, feeds[i])
 		identity += fmt.Sprint(input.Key, feeds[i].GroupBy, feeds[i].Fields)
 	}
-	c.ID, c.Identity = r.ID, xxhash.Sum64String(identity)
+	c.ID, c.Identity = r.ID, hashOf(identity)
 	return nil
 }
 

@@ -30,8 +30,7 @@ func (d *document) describe() *Rule {
 		Description: textOf(d.Node, "description"), Tags: textsOf(d.Node, "tags"), FalsePositives: textsOf(d.Node, "falsepositives"),
 	}
 	r := &Rule{Name: textOf(d.Node, "name"), File: d.file, Line: d.Line}
-	sum := sha256.Sum256([]byte(cmp.Or(about.UUID, r.Name+"\n"+about.Title)))
-	r.Key = binary.BigEndian.Uint64(sum[:])
+	r.Key = hashOf(cmp.Or(about.UUID, r.Name+"\n"+about.Title))
 	r.Rule = event.Rule{ID: FirstID + int(r.Key%idCount), Description: about.Title, Groups: "sigma,", Sigma: about}
 	if level := slices.Index(Levels, about.Level); level >= 0 {
 		r.Level = alertLevels[level]
@@ -52,6 +51,12 @@ func (d *document) describe() *Rule {
 		}
 	}
 	return r
+}
+
+// hashOf returns a hash that is the same on all nodes and in all releases.
+func hashOf(text string) uint64 {
+	sum := sha256.Sum256([]byte(text))
+	return binary.BigEndian.Uint64(sum[:])
 }
 
 // Outline is what a file contains, as far as that is known without compiling it.
