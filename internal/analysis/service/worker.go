@@ -37,14 +37,8 @@ type worker struct {
 	batch   spool.Batch
 }
 
-const (
-	// maxBatch bounds the events of a batch, and so how long a new event waits for its turn.
-	maxBatch = 512
-	// gatherTime is how long a worker waits after waking up, so that more messages can
-	// arrive. Without this pause it would wake up every few messages, and the wake-ups
-	// would cost as much as the analysis.
-	gatherTime = time.Millisecond
-)
+// maxBatch bounds the events of a batch, and so how long a new event waits for its turn.
+const maxBatch = 512
 
 // thisNode is the sender of the node's own events.
 var thisNode = []byte(event.NodeID)
@@ -90,11 +84,14 @@ func (w *worker) run() {
 		if !isFed {
 			return
 		}
+		if s.idleWorkers.Add(1) == int32(len(s.workers)) {
+			s.output.Journal().NoteIdle()
+		}
 		select {
 		case <-s.spool.Arrived(w.index):
-			time.Sleep(gatherTime)
 		case <-w.fed.Done():
 		}
+		s.idleWorkers.Add(-1)
 	}
 }
 

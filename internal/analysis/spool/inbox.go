@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -143,7 +144,7 @@ func (s *Spool) StoreReceived(pacing, ctx context.Context, report func(message [
 		return s.createInbox()
 	}
 	fault := guard(func() {
-		in := s.inbox()
+		in, arrival := s.inbox(), int64(0)
 		for i := range in.headers {
 			size := &in.headers[i].size
 			if *size > MaxDatagram+1 {
@@ -155,8 +156,9 @@ func (s *Spool) StoreReceived(pacing, ctx context.Context, report func(message [
 			}
 			if i == 0 {
 				_ = s.Pace(pacing, message) // when the node stops, the rest is stored without waiting
+				arrival = time.Now().UnixNano()
 			}
-			if err := s.add(ctx, message, origin{sequence: &in.storing[i], size: size}); err != nil {
+			if err := s.add(ctx, message, origin{arrival: arrival, sequence: &in.storing[i], size: size}); err != nil {
 				report(message, err)
 				*size = isFree
 			}
@@ -170,6 +172,8 @@ func (s *Spool) StoreReceived(pacing, ctx context.Context, report func(message [
 
 // origin says where a message comes from, so that a crash can't add it twice. It may be empty.
 type origin struct {
+	arrival int64 // Unix nanoseconds; 0 means now
+
 	source   string // see AddAt
 	position []byte
 
@@ -183,11 +187,12 @@ func (s *Spool) storeFrom(from *origin, lane int, records []record) bool {
 	if from.sequence == nil {
 		return s.store(lane, records)
 	}
-	atomic.StoreUint64(from.sequence, s.next)
+	// A killed process has made its stores in the order of the program, so they needn't be atomic.
+	*from.sequence = s.next
 	ok := s.store(lane, records)
 	if ok {
-		atomic.StoreUint32(from.size, isFree)
+		*from.size = isFree
 	}
-	atomic.StoreUint64(from.sequence, 0)
+	*from.sequence = 0
 	return ok
 }

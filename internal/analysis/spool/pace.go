@@ -94,6 +94,7 @@ func (s *Spool) wait(ctx context.Context, resumed <-chan struct{}) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	s.wakeWorkers()
 	room := s.room.Next()
 	s.mu.Unlock()
 	defer s.mu.Lock()

@@ -25,6 +25,7 @@ type sender struct {
 	name    string
 	queue   *queue
 	entries []entry
+	few     [8]entry // storage for the first entries
 	bytes   int
 	since   uint32 // Unix time from which it has had waiting events
 
@@ -38,6 +39,7 @@ type queue struct {
 	turns   []*sender // in the order of their next turns
 	waiting int       // events
 	arrived chan struct{}
+	work    int // see announce
 
 	isRunning, hasTaken bool // set by each Take; see Unthrottle and unthrottleStalled
 }
@@ -46,13 +48,16 @@ type queue struct {
 // has no waiting events.
 func (s *Spool) enqueue(from *sender, name []byte, e entry) *sender {
 	if from == nil {
-		from = &sender{name: string(name), queue: &s.queues[s.o.Worker(name)], since: e.second}
+		if last := len(s.spareSenders) - 1; last >= 0 {
+			from, s.spareSenders = s.spareSenders[last], s.spareSenders[:last]
+		} else {
+			from = new(sender)
+		}
+		*from = sender{name: string(name), queue: &s.queues[s.o.Worker(name)], since: e.second, entries: from.few[:0]}
 		s.senders[from.name], from.queue.turns = from, append(from.queue.turns, from)
 	}
 	from.entries, from.bytes = append(from.entries, e), from.bytes+int(e.size)
-	if from.queue.waiting++; from.queue.waiting == 1 {
-		wakeup.Notify(from.queue.arrived)
-	}
+	from.queue.waiting++
 	return from
 }
 
@@ -62,9 +67,6 @@ func (s *Spool) Waiting(worker int) int {
 	defer s.mu.Unlock()
 	return s.queues[worker].waiting
 }
-
-// Arrived returns a channel that is signalled when a worker had no waiting events and gets one.
-func (s *Spool) Arrived(worker int) <-chan struct{} { return s.queues[worker].arrived }
 
 // Event is an event that a worker has taken.
 type Event struct {
@@ -97,18 +99,22 @@ func (s *Spool) Take(worker, limit int, b *Batch) int {
 	bytes, isAll := s.pick(&s.queues[worker], limit, b)
 	text.Grow(bytes)
 	b.Events = b.Events[:0]
-	for _, t := range b.taken {
-		var r record
-		ok, start := false, text.Len()
-		err := guard(func() {
-			if r, ok = parseRecord(t.data[:t.offset+t.size], int(t.offset)); ok {
+	for rest := b.taken; len(rest) > 0; {
+		_ = guard(func() { // a fault, like a wrong checksum, leaves the damaged event first in rest
+			for ; len(rest) > 0; rest = rest[1:] {
+				t, start := &rest[0], text.Len()
+				r, ok := parseRecord(t.data[:t.offset+t.size], int(t.offset))
+				if !ok {
+					return
+				}
 				text.Write(r.text)
+				r.ticket.segment = t.segment
+				b.Events = append(b.Events, Event{r.ticket, int64(r.stamp), text.String()[start:]})
 			}
 		})
-		if r.ticket.segment = t.segment; ok && err == nil {
-			b.Events = append(b.Events, Event{r.ticket, int64(r.stamp), text.String()[start:]})
-		} else {
-			s.skipDamaged(t.entry)
+		if len(rest) > 0 {
+			s.skipDamaged(rest[0].entry)
+			rest = rest[1:]
 		}
 	}
 	clear(b.taken)
@@ -138,10 +144,19 @@ func (s *Spool) pick(q *queue, limit int, b *Batch) (bytes int, isAll bool) {
 		if q.turns[0], q.turns = nil, q.turns[1:]; len(from.entries) > 0 {
 			q.turns = append(q.turns, from)
 		} else {
-			delete(s.senders, from.name)
+			s.removeSender(from)
 		}
 	}
 	return bytes - len(b.taken)*recordHeader, q.waiting == 0
+}
+
+// maxSpareSenders bounds the senders that are kept for reuse. Most exist for a few events only.
+const maxSpareSenders = 1024
+
+func (s *Spool) removeSender(from *sender) {
+	if delete(s.senders, from.name); len(s.spareSenders) < maxSpareSenders {
+		from.entries, s.spareSenders = nil, append(s.spareSenders, from)
+	}
 }
 
 // skipDamaged gives up an event that was damaged while it waited.

@@ -74,7 +74,9 @@ type Spool struct {
 	room      wakeup.Broadcast
 	damaged   uint64 // bytes that were skipped because of damage
 
-	hasNewFiles bool // the directory has changed since the last sync
+	waker        waker
+	spareSenders []*sender
+	hasNewFiles  bool // the directory has changed since the last sync
 
 	failures, damages, syncFailures logging.Recurring
 	losses                          status.Losses
@@ -103,7 +105,10 @@ func (s *Spool) AddAt(ctx context.Context, message []byte, source string, positi
 }
 
 func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
-	now, name := time.Now().UnixNano(), s.o.Sender(message)
+	now, name := o.arrival, s.o.Sender(message)
+	if now == 0 {
+		now = time.Now().UnixNano()
+	}
 	records := []record{newRecord(eventRecord, uint64(now), message), {}}[:1]
 	if o.source != "" {
 		records = append(records, newRecord(positionRecord, 0, noteText(o.source, o.position)))
@@ -120,7 +125,9 @@ func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 		}
 		if s.storeFrom(&o, lane, records) {
 			s.stored++
-			s.enqueue(from, name, records[0].entry()).charge(now)
+			from = s.enqueue(from, name, records[0].entry())
+			from.charge(now)
+			s.announce(from.queue, len(message), now)
 			if o.source != "" {
 				s.setPosition(records[1].note())
 			}
@@ -209,7 +216,9 @@ func (s *Spool) Close() error {
 	_ = s.mark.file.Close() // it may be nil, and every write has been checked
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.isClosed = true
+	if s.isClosed = true; s.waker.isArmed {
+		s.waker.timer.Stop()
+	}
 	s.room.Notify()
 	for i, g := range s.segments {
 		if g != nil {

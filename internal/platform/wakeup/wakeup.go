@@ -13,6 +13,14 @@ func Notify(c chan<- struct{}) {
 	}
 }
 
+// Clear discards a pending wake-up. Call it before reading the state.
+func Clear(c <-chan struct{}) {
+	select {
+	case <-c:
+	default:
+	}
+}
+
 // Broadcast wakes any number of goroutines, like a [sync.Cond]. The zero value is ready
 // to use.
 //

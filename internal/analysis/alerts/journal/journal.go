@@ -61,7 +61,7 @@ const (
 	defaultBuffer    = 4 << 20
 	defaultDropAfter = 30 * time.Second
 
-	flushInterval = 10 * time.Millisecond // pause between writes to a file
+	flushInterval = 10 * time.Millisecond // how long records wait for more, unless the workers are idle
 	flushSize     = 256 << 10             // buffered bytes that trigger a folder's write without waiting for flushInterval
 	retryInterval = time.Second           // pause after a failed write
 )
@@ -86,6 +86,7 @@ type Journal struct {
 
 	wake    chan struct{} // tells the writer that there is data to write
 	hurry   chan struct{} // tells the writer that a folder's buffer has reached flushSize
+	idle    chan struct{} // tells the writer that no more data is about to come
 	stop    chan struct{}
 	done    sync.WaitGroup
 	closing sync.Once
@@ -120,6 +121,7 @@ func Open(o Options, now time.Time) (*Journal, error) {
 		o:     o,
 		wake:  make(chan struct{}, 1),
 		hurry: make(chan struct{}, 1),
+		idle:  make(chan struct{}, 1),
 		stop:  make(chan struct{}),
 	}
 	j.folders = []*folder{{name: "alerts"}, {name: "archives"}, {name: "firewall"}}
@@ -217,6 +219,9 @@ func (j *Journal) Append(b *Batch) {
 		wakeup.Notify(j.hurry)
 	}
 }
+
+// NoteIdle says that no further Append is about to follow, so the buffered records needn't wait.
+func (j *Journal) NoteIdle() { wakeup.Notify(j.idle) }
 
 // reportLoss logs and reports that a folder has started dropping records.
 func (j *Journal) reportLoss(f *folder) {

@@ -452,3 +452,23 @@ func TestAppend_ResumesWhenWritable(t *testing.T) {
 		}
 	})
 }
+
+func TestNoteIdle_WritesAtOnceUnlessItJustHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := open(t, Options{Dir: t.TempDir(), Use: AlertsLog}, evening)
+		defer closeJournal(t, j)
+		for i, step := range []struct {
+			pause   time.Duration
+			written uint64
+		}{{0, 1}, {0, 1}, {2 * flushInterval, 3}} {
+			time.Sleep(step.pause)
+			var b Batch
+			alert(&b, "text")
+			j.Append(&b)
+			j.NoteIdle()
+			if synctest.Wait(); j.Stats().Alerts != step.written {
+				t.Errorf("step %d: %d alerts are written, want %d", i, j.Stats().Alerts, step.written)
+			}
+		}
+	})
+}

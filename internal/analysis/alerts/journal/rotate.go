@@ -19,7 +19,7 @@ import (
 func (j *Journal) Rotate(now time.Time) {
 	var reports []func()
 	j.io.Lock()
-	deleted := j.deleted()
+	deleted := j.deleted(func(*file) bool { return true })
 	j.mu.Lock()
 	// Rotate all files under one lock, so that they switch at the same record: the ids in
 	// alerts.json contain offsets into alerts.log.
@@ -48,16 +48,26 @@ func (j *Journal) Rotate(now time.Time) {
 }
 
 // deleted reports, for each file, whether the file or its link has been deleted or
-// replaced. The caller holds j.io.
-func (j *Journal) deleted() []bool {
+// replaced. It looks up only the names of suspect files. The caller holds j.io.
+func (j *Journal) deleted(isSuspect func(*file) bool) []bool {
 	deleted := make([]bool, len(j.files))
 	for i, f := range j.files {
+		if !isSuspect(f) {
+			continue
+		}
 		for _, path := range []string{f.path, filepath.Join(j.o.Dir, f.folder.name, f.link)} {
 			named, err := os.Stat(path)
 			deleted[i] = deleted[i] || errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(named, f.id)
 		}
 	}
 	return deleted
+}
+
+// hasLostLink reports whether the open file has fewer than its two names. That is cheap enough
+// to ask before each write. A renamed file loses no records, and Rotate finds it.
+func (f *file) hasLostLink() bool {
+	var info syscall.Stat_t
+	return syscall.Fstat(int(f.open.Fd()), &info) != nil || info.Nlink < 2
 }
 
 // reopen recreates a deleted file or link. An incomplete write continues in the old file if

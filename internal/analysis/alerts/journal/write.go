@@ -5,28 +5,36 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"testudo/internal/platform/wakeup"
 )
 
 // run writes buffered data until the journal is closed.
 func (j *Journal) run() {
+	var flushed time.Time
 	for {
 		select {
 		case <-j.wake:
 		case <-j.stop:
 			return
 		}
-		for waiting := true; waiting; {
-			var ok bool
-			pause := flushInterval
-			if waiting, ok = j.flush(); !ok {
-				pause = retryInterval
+		for waiting, ok := true, true; waiting; waiting, ok = j.flush() {
+			pause, idle := flushInterval, j.idle
+			if !ok {
+				pause, idle = retryInterval, nil
+			} else if time.Since(flushed) < flushInterval { // busy workers are often idle for a moment
+				idle = nil
 			}
 			select {
 			case <-time.After(pause):
+			case <-idle:
 			case <-j.hurry:
 			case <-j.stop:
 				return
 			}
+			flushed = time.Now()
+			wakeup.Clear(j.wake) // the flush answers all signals so far
+			wakeup.Clear(j.idle)
 		}
 	}
 }
@@ -37,7 +45,7 @@ func (j *Journal) run() {
 func (j *Journal) flush() (waiting, ok bool) {
 	j.io.Lock()
 	defer j.io.Unlock()
-	deleted := j.deleted()
+	deleted := j.deleted((*file).hasLostLink)
 	j.mu.Lock()
 	for i, f := range j.files {
 		if deleted[i] {

@@ -1,0 +1,74 @@
+package spool
+
+import (
+	"time"
+
+	"testudo/internal/platform/wakeup"
+)
+
+// This file decides when the workers wake up. A wake-up and the commit that follows it cost as
+// much as the analysis of dozens of events, so a busy node lets events gather.
+
+const (
+	// The workers are woken once per wakeInterval on average, and an event waits at most that
+	// long. After a quiet time, spareWakeUps may follow each other at once.
+	wakeInterval = 20 * time.Millisecond
+	spareWakeUps = 10
+
+	// A worker doesn't wait once it has enoughWork. An event counts as its size plus eventWork.
+	enoughWork, eventWork = 128 << 10, 1 << 10
+)
+
+// waker is the state of the wake-ups. Spool.mu guards it.
+type waker struct {
+	due     int64       // Unix nanoseconds from which the next wake-up is allowed
+	timer   *time.Timer // calls endGathering; nil until it is needed
+	isArmed bool
+}
+
+// Arrived returns a channel that is signalled at most wakeInterval after a worker had no waiting
+// events and got one.
+func (s *Spool) Arrived(worker int) <-chan struct{} { return s.queues[worker].arrived }
+
+// announce wakes the worker of q for the event that it has just got, now or later. The caller
+// holds s.mu.
+func (s *Spool) announce(q *queue, size int, now int64) {
+	if q.waiting == 1 {
+		q.work = 0
+	}
+	if q.work < enoughWork {
+		if q.work += size + eventWork; q.work >= enoughWork {
+			wakeup.Notify(q.arrived)
+		}
+	}
+	w := &s.waker
+	if q.waiting > 1 || w.isArmed {
+		return
+	}
+	delay := min(max(time.Duration(w.due-now), -spareWakeUps*wakeInterval), wakeInterval)
+	w.due, w.isArmed = now+int64(delay+wakeInterval), delay > 0
+	switch {
+	case !w.isArmed:
+		wakeup.Notify(q.arrived)
+	case w.timer == nil:
+		w.timer = time.AfterFunc(delay, s.endGathering)
+	default:
+		w.timer.Reset(delay)
+	}
+}
+
+func (s *Spool) endGathering() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.waker.isArmed = false
+	s.wakeWorkers()
+}
+
+// wakeWorkers wakes the workers that have waiting events. The caller holds s.mu.
+func (s *Spool) wakeWorkers() {
+	for i := range s.queues {
+		if q := &s.queues[i]; q.waiting > 0 {
+			wakeup.Notify(q.arrived)
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package spool
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestArrived_BoundsWakeUpsAndDelay(t *testing.T) {
+	const events = 1000
+	for _, tc := range []struct {
+		name, message string
+		gap, maxDelay time.Duration
+		maxWakeUps    int
+	}{
+		{"quiet", "a 1", wakeInterval, 0, events},
+		{"busy", "a 1", wakeInterval / 20, wakeInterval, events/20 + spareWakeUps + 1},
+		{"enough work", "a " + strings.Repeat("x", enoughWork/2), wakeInterval / 20, wakeInterval / 20, events},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t, 64<<20)
+				var b Batch
+				wakeUps, taken := 0, 0
+				work := func() {
+					<-r.Arrived(0)
+					wakeUps++
+					r.Take(0, events, &b)
+					for _, e := range b.Events {
+						if delay := time.Since(time.Unix(0, e.Received)); delay > tc.maxDelay {
+							t.Errorf("an event has waited for %v", delay)
+						}
+						if taken++; r.Commit([]Ticket{e.Ticket}, nil, nil) != nil {
+							t.Error("the commit has failed")
+						}
+					}
+				}
+				go func() {
+					for range events {
+						r.add(tc.message)
+						time.Sleep(tc.gap)
+					}
+				}()
+				for taken < events {
+					work()
+				}
+				if time.Sleep(tc.gap); wakeUps > tc.maxWakeUps {
+					t.Errorf("%d wake-ups, want at most %d", wakeUps, tc.maxWakeUps)
+				}
+			})
+		})
+	}
+}
