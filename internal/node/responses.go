@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/web/guard"
 	"testudo/internal/node/report"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 )
 
@@ -74,13 +75,11 @@ const failuresInterval = time.Second
 func (s *service) warnOfFailures(b *base, condition, text string, count func() uint64) {
 	s.run(condition, func(ctx context.Context) error {
 		losses := status.Losses{Health: b.health, Name: condition}
-		ticker := time.NewTicker(failuresInterval)
-		defer ticker.Stop()
 		for {
 			select {
 			case <-ctx.Done():
 				return nil
-			case now := <-ticker.C:
+			case now := <-lifecycle.Tick(failuresInterval):
 				losses.Update(now, count(), func() (detail, remedy string) {
 					return fmt.Sprintf("%s (%d since the start).", text, count()), "The log says why."
 				})

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/sqlitedb"
@@ -137,8 +138,7 @@ const managerStarted = "1:" + location + "Manager started."
 func (m *Monitor) Run(ctx context.Context) error {
 	start := time.NewTimer(startDelay)
 	defer start.Stop()
-	report, remove := time.NewTicker(reportInterval), time.NewTicker(removeInterval)
-	defer report.Stop()
+	remove := time.NewTicker(removeInterval)
 	defer remove.Stop()
 	for looked := time.Now(); ; {
 		var err error
@@ -147,7 +147,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 			return nil
 		case <-start.C:
 			err = m.c.Events.Submit(ctx, []byte(managerStarted))
-		case now := <-report.C:
+		case now := <-lifecycle.Tick(reportInterval):
 			m.noteRole(now)
 			err = m.report(ctx, now)
 		case <-remove.C:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -28,8 +29,6 @@ func (s *Service) memoryBytes() int64 {
 // watchMemory raises a health condition whenever frequency rules run out of memory and
 // have to evict events. It runs until ctx ends.
 func (s *Service) watchMemory(ctx context.Context) error {
-	ticks := time.NewTicker(time.Second)
-	defer ticks.Stop()
 	var failures logging.Recurring
 	var calm <-chan time.Time
 	reported := make(map[int]uint64) // evictions reported so far, by index in MemoryUsage
@@ -40,7 +39,7 @@ func (s *Service) watchMemory(ctx context.Context) error {
 		case <-calm:
 			s.c.Health.Clear(memoryFull)
 			failures.Recovered(s.log, "The memory of frequency rules is no longer full.")
-		case <-ticks.C:
+		case <-lifecycle.Tick(time.Second):
 		}
 		for i, u := range s.engine.MemoryUsage() {
 			if u.Evicted == reported[i] {

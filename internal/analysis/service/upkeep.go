@@ -17,7 +17,7 @@ import (
 
 // maintain syncs the output files and maintains the spool until ctx ends.
 func (s *Service) maintain(ctx context.Context) {
-	for lifecycle.Sleep(ctx, time.Second) {
+	for lifecycle.WaitTick(ctx, time.Second) {
 		if s.Running() {
 			if err := s.output.Journal().Sync(); err != nil {
 				s.diskFailures.Fail(s.log, slog.LevelError, "Can't write log files to disk; a power failure would lose their records.", slog.Any("err", err))
@@ -47,7 +47,7 @@ func (s *Service) restoreMemory() (correlator *engine.Correlator, err error) {
 // compactMemory replaces the saved changes of the rules' memory with a snapshot whenever they
 // have grown large, until ctx ends.
 func (s *Service) compactMemory(ctx context.Context) error {
-	for lifecycle.Sleep(ctx, time.Second) {
+	for lifecycle.WaitTick(ctx, time.Second) {
 		if s.engine.HasCorrelations() && !s.IsStalled() {
 			s.closeWindows(ctx)
 		}
@@ -86,13 +86,11 @@ func (s *Service) setStalled(isStalled bool) {
 
 // watchOutput keeps IsStalled up to date until ctx ends.
 func (s *Service) watchOutput(ctx context.Context) error {
-	ticks := time.NewTicker(time.Second) // a write that hangs isn't reported
-	defer ticks.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticks.C:
+		case <-lifecycle.Tick(time.Second): // a write that hangs isn't reported
 		case <-s.reported:
 		}
 		s.setStalled(s.output.Journal().Failure() != nil)
@@ -119,7 +117,7 @@ const (
 // watchFloods names the senders that send more than the node analyses, until ctx ends.
 func (s *Service) watchFloods(ctx context.Context) error {
 	var lines logging.Recurring
-	for lifecycle.Sleep(ctx, time.Second) {
+	for lifecycle.WaitTick(ctx, time.Second) {
 		now := time.Now()
 		text := describeFloods(s.measureBacklog(now), now)
 		if text == "" || s.IsStalled() {

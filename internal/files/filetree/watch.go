@@ -10,6 +10,7 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -125,8 +126,6 @@ func (t *Tree) newWatch() (*watch, error) {
 func (w *watch) run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	<-timer.C
-	retry := time.NewTicker(retryLinks)
-	defer retry.Stop()
 	waiting := false
 	start := func() {
 		if w.markChanged(); w.moved || w.aliased {
@@ -151,7 +150,7 @@ func (w *watch) run(ctx context.Context) {
 			w.log.Warn("File system events were lost; renewing all watches.", "error", err)
 			w.moved = true
 			start()
-		case <-retry.C:
+		case <-lifecycle.Tick(retryLinks):
 			if w.linkMended() {
 				w.moved = true
 				start()

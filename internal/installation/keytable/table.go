@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -140,15 +141,14 @@ func (t *Table) refresh() State {
 
 // Run notices other programs' changes until ctx ends.
 func (t *Table) Run(ctx context.Context) error {
-	check, verify := time.NewTicker(checkInterval), time.NewTicker(verifyInterval)
-	defer check.Stop()
+	verify := time.NewTicker(verifyInterval)
 	defer verify.Stop()
 	for {
 		chore := (*File).Announce
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-check.C:
+		case <-lifecycle.Tick(checkInterval):
 		case <-verify.C:
 			chore = (*File).Forget
 		}

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -60,13 +61,11 @@ func New(cfg Config) *Keeper {
 // Run checks and restores the files every second until ctx ends. Its only error is a
 // *TakenError.
 func (k *Keeper) Run(ctx context.Context) error {
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case now := <-tick.C:
+		case now := <-lifecycle.Tick(interval):
 			if err := k.round(ctx, now); err != nil {
 				return err
 			}

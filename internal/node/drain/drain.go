@@ -159,7 +159,7 @@ func (k *Keeper) observeLocked() balance.State {
 
 // Run keeps the saved count current until ctx ends.
 func (k *Keeper) Run(ctx context.Context) error {
-	for lifecycle.Sleep(ctx, countInterval) {
+	for lifecycle.WaitTick(ctx, countInterval) {
 		k.mu.Lock()
 		if k.unsaved != nil {
 			k.saveLocked()

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	notAdmitted       = "voter-not-admitted" // name of a health condition
-	candidateInterval = 100 * time.Millisecond
+	notAdmitted       = "voter-not-admitted"   // name of a health condition
+	candidateInterval = 100 * time.Millisecond // between two steps of an admission
 )
 
 // admission is the state of AdmitCandidates for one node.
@@ -64,7 +64,7 @@ func (c *Controller) AdmitCandidates(ctx context.Context) error {
 	)
 	var lines logging.Recurring
 	a := admitter{Controller: c}
-	for lifecycle.Sleep(ctx, candidateInterval) {
+	for lifecycle.WaitTick(ctx, a.interval()) {
 		var overdue error
 		switch register := c.cfg.Authority(); {
 		case register != nil:
@@ -82,6 +82,14 @@ func (c *Controller) AdmitCandidates(ctx context.Context) error {
 		lines.Fail(c.cfg.Log, slog.LevelWarn, problem+". "+remedy, slog.Any("error", overdue))
 	}
 	return nil
+}
+
+// interval returns the time between two rounds, which is longer while no candidate waits.
+func (a *admitter) interval() time.Duration {
+	if len(a.waiting) == 0 {
+		return checkInterval
+	}
+	return candidateInterval
 }
 
 // admitAll takes the next step for each candidate. It returns an error if a candidate has been

@@ -72,7 +72,7 @@ func (w *fitnessWatch) noteMasterFault(kind string, now time.Time) {
 func (c *Controller) WatchFitness(ctx context.Context) error {
 	c.running.Store(true)
 	var w fitnessWatch
-	for lifecycle.Sleep(ctx, checkInterval) {
+	for lifecycle.WaitTick(ctx, checkInterval) {
 		c.checkFitness(ctx, &w, time.Now())
 	}
 	return nil

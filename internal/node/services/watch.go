@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/upkeep"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 )
 
@@ -73,18 +74,12 @@ func (w *Watch) Use(plan Plan, provided []config.Service) {
 
 // Run calls Look every second, until that fails or ctx ends.
 func (w *Watch) Run(ctx context.Context) error {
-	ticker := time.NewTicker(watchInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-			if err := w.Look(ctx); err != nil {
-				return err
-			}
+	for lifecycle.WaitTick(ctx, watchInterval) {
+		if err := w.Look(ctx); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // Look checks the daemons once. Its only error is an *upkeep.TakenError.

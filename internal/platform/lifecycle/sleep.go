@@ -16,3 +16,13 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 		return true
 	}
 }
+
+// Tick returns a channel that receives at the next multiple of d on the clock. Use it for
+// frequent chores: their ticks coincide, so the process wakes once for all of them. A wake-up
+// costs more than most chores.
+func Tick(d time.Duration) <-chan time.Time { return time.After(untilTick(d)) }
+
+// WaitTick pauses until the next [Tick]. It returns false if ctx ends first.
+func WaitTick(ctx context.Context, d time.Duration) bool { return Sleep(ctx, untilTick(d)) }
+
+func untilTick(d time.Duration) time.Duration { return d - time.Duration(time.Now().UnixNano())%d }

@@ -28,3 +28,20 @@ func TestSleep(t *testing.T) {
 		})
 	}
 }
+
+func TestTick_CoincidesWheneverItStarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now() // a whole second
+		time.Sleep(30 * time.Millisecond)
+		slow := Tick(time.Second)
+		for i := range 4 {
+			time.Sleep(70 * time.Millisecond)
+			if want := time.Duration(i+1) * 250 * time.Millisecond; !WaitTick(t.Context(), 250*time.Millisecond) || time.Since(began) != want {
+				t.Errorf("woke after %v, want %v", time.Since(began), want)
+			}
+		}
+		if at := <-slow; at.Sub(began) != time.Second {
+			t.Errorf("ticked after %v, want 1s", at.Sub(began))
+		}
+	})
+}

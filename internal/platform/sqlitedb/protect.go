@@ -1,6 +1,7 @@
 package sqlitedb
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -24,6 +26,8 @@ const checkInterval = 250 * time.Millisecond
 type Protection struct {
 	Log    *slog.Logger
 	Health *status.Board // gets a health condition while rebuilding fails; may be nil
+
+	Interval time.Duration // between two checks of an idle database; 0 means 250 ms
 
 	// Refill is called during a rebuild if data may have been lost because a file was
 	// overwritten in place. It should write the lost data to the new database at path,
@@ -48,7 +52,7 @@ type protector struct {
 
 // Protect lets the database survive when another program deletes, replaces or
 // overwrites its files, or deletes their directory. The files are checked before each
-// read and write, at Close and every 250 ms, and are rebuilt from the write connection
+// read and write, at Close and at intervals, and are rebuilt from the write connection
 // if necessary. While the rebuild fails, writes return ErrVanished.
 //
 // Call it once, and only in the process that owns the database.
@@ -63,7 +67,7 @@ func (db *DB) Protect(ctx context.Context, o Protection) error {
 			return err
 		}
 		db.protector.Store(p)
-		db.watching.Go(db.watch)
+		db.watching.Go(func() { db.watch(cmp.Or(o.Interval, checkInterval)) })
 		return nil
 	})
 }
@@ -102,16 +106,9 @@ func (p *protector) adopt(path string, c *Conn) error {
 	return nil
 }
 
-func (db *DB) watch() {
-	tick := time.NewTicker(checkInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-db.closing.Done():
-			return
-		case <-tick.C:
-			_ = db.checkFiles(db.closing) // ignore the error: db.repair has logged it
-		}
+func (db *DB) watch(interval time.Duration) {
+	for lifecycle.WaitTick(db.closing, interval) {
+		_ = db.checkFiles(db.closing) // ignore the error: db.repair has logged it
 	}
 }
 

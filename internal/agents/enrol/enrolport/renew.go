@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -101,13 +102,11 @@ func (s *Server) readPassword(n *credentials) error {
 
 // renew reloads changed files until ctx ends.
 func (s *Server) renew(ctx context.Context) {
-	tick := time.NewTicker(renewEvery)
-	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-lifecycle.Tick(renewEvery):
 			s.reloadChanged()
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -124,15 +125,13 @@ func (l *Local) Ahead() bool {
 // Run restores the keys added by Learn whenever client.keys is replaced, until ctx
 // ends. It checks the file every second, and whenever the table changes.
 func (l *Local) Run(ctx context.Context) error {
-	ticker := time.NewTicker(checkInterval)
-	defer ticker.Stop()
 	_, changed := l.table.State()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-changed:
-		case <-ticker.C:
+		case <-lifecycle.Tick(checkInterval):
 		}
 		_, changed = l.table.State()
 		l.check()

@@ -24,7 +24,7 @@ func KeepEdits(root confine.Dir, o Options, arrived func() bool) (task func(cont
 	before := o.Table.Refresh().Text
 	size := before.Summary().Size // later lines are from enrolments at this node
 	return func(ctx context.Context) error {
-		for before != nil && lifecycle.Sleep(ctx, replacedPoll) {
+		for before != nil && lifecycle.WaitTick(ctx, replacedPoll) {
 			done := arrived()
 			if now := o.Table.Refresh().Text; now != before {
 				o.saveIfEdited(root, before.Filter(func(l keytable.Line) bool { return l.At < size }, nil), now)

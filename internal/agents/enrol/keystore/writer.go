@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/removal"
+	"testudo/internal/platform/lifecycle"
 )
 
 // maxTries limits the attempts to write a batch while other programs keep replacing the
@@ -30,9 +31,7 @@ func (s *Store) Run(ctx context.Context) error {
 func (s *Store) writeLoop(ctx context.Context) {
 	var checks <-chan time.Time
 	if s.o.CheckInterval > 0 {
-		ticker := time.NewTicker(s.o.CheckInterval)
-		defer ticker.Stop()
-		checks = ticker.C
+		checks = lifecycle.Tick(s.o.CheckInterval)
 	}
 	for {
 		select {
@@ -41,6 +40,7 @@ func (s *Store) writeLoop(ctx context.Context) {
 		case <-s.ops.Closing():
 			return
 		case <-checks:
+			checks = lifecycle.Tick(s.o.CheckInterval)
 			s.refresh(ctx)
 			s.commitDeliveries(ctx)
 			s.continueTimes()

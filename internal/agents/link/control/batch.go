@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"testudo/internal/platform/lifecycle"
 )
 
 // batchInterval is how often the times of repeated keep-alives, whose content hasn't
@@ -35,14 +37,12 @@ func (b *batch[T]) take() []T {
 // hasn't changed. It also queues the postponed writes in h.deferred, and forgets agents
 // that have been silent for longer than forgetAfter.
 func (h *Handler) writeBatches(ctx context.Context, ending <-chan struct{}) {
-	ticks := time.NewTicker(batchInterval)
-	defer ticks.Stop()
 	forgotten := time.Now()
 	for ended := false; !ended; {
 		select {
 		case <-ending:
 			ended = true
-		case now := <-ticks.C:
+		case now := <-lifecycle.Tick(batchInterval):
 			if now.Sub(forgotten) > forgetAfter/4 {
 				forgotten = now
 				h.forget(now)

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -101,7 +102,7 @@ func (n *counters) accept(s *sender, m envelope.Message) error {
 
 // run saves counters until stop is closed. It then flushes pending saves and writes the
 // exact counter of outgoing messages, without the margin of counterReserve.
-func (n *counters) run(ticks <-chan time.Time, stop <-chan struct{}) {
+func (n *counters) run(stop <-chan struct{}) {
 	var reserved uint32
 	reserve := func() {
 		if now := n.latest().Global; now+counterReserve/2 >= reserved {
@@ -116,7 +117,7 @@ func (n *counters) run(ticks <-chan time.Time, stop <-chan struct{}) {
 			n.saveChanged()
 			n.save(senderCounter, n.latest())
 			return
-		case <-ticks:
+		case <-lifecycle.Tick(time.Second):
 			reserve()
 			n.saveChanged()
 		}

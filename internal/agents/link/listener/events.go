@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -93,14 +94,9 @@ type submitWindow struct {
 	end context.CancelFunc
 }
 
-// rotateWindows cancels and replaces the submitWindow on every tick until l.life ends.
-func (l *Listener) rotateWindows(ticks <-chan time.Time) {
-	for {
-		select {
-		case <-l.life.Done():
-			return
-		case <-ticks:
-		}
+// rotateWindows cancels and replaces the submitWindow every submitTimeout until l.life ends.
+func (l *Listener) rotateWindows() {
+	for lifecycle.WaitTick(l.life, submitTimeout) {
 		l.window.Swap(l.newWindow()).end()
 	}
 }

@@ -211,14 +211,11 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	l.log.Info(fmt.Sprintf("Started (pid: %d). Listening on port %d/%s (secure).", os.Getpid(), l.Addr().Port(), l.protocols()))
 	var helpers sync.WaitGroup
 	stopped := make(chan struct{})
-	turns, second, keys, examine := time.NewTicker(submitTimeout), time.NewTicker(time.Second), time.NewTicker(l.c.KeyInterval), time.NewTicker(healthInterval)
-	defer turns.Stop()
-	defer second.Stop()
-	defer keys.Stop()
+	examine := time.NewTicker(healthInterval)
 	defer examine.Stop()
-	helpers.Go(func() { l.rotateWindows(turns.C) })
-	helpers.Go(func() { l.counters.run(second.C, stopped) })
-	helpers.Go(func() { l.housekeep(keys.C, stopped) })
+	helpers.Go(l.rotateWindows)
+	helpers.Go(func() { l.counters.run(stopped) })
+	helpers.Go(func() { l.housekeep(stopped) })
 	helpers.Go(func() { l.watchHealth(examine.C, stopped) })
 	if l.udp != nil {
 		l.tasks.Go(l.udp.read)
@@ -237,15 +234,16 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	return nil
 }
 
-// housekeep runs until stop is closed. It follows the changes of the keys. On every tick it
-// checks client.keys, and closes connections that haven't authenticated in time.
-func (l *Listener) housekeep(ticks <-chan time.Time, stop <-chan struct{}) {
-	for {
+// housekeep runs until stop is closed. It follows the changes of the keys. Every KeyInterval
+// it checks client.keys, and closes connections that haven't authenticated in time.
+func (l *Listener) housekeep(stop <-chan struct{}) {
+	for tick := lifecycle.Tick(l.c.KeyInterval); ; {
 		select {
 		case <-stop:
 			return
 		case <-l.keys.follow():
-		case now := <-ticks:
+		case now := <-tick:
+			tick = lifecycle.Tick(l.c.KeyInterval)
 			l.keys.refresh()
 			l.pending.closeIdle(now.Add(-l.c.AuthTimeout))
 		}

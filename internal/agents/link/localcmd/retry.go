@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
 )
 
 // pendingMessage is a message to retry because the agent's send queue was full, for
@@ -84,13 +85,11 @@ func (q *retryQueue) retry(send func(pendingMessage) (done bool)) {
 
 // runRetries retries queued messages every retryInterval until ctx ends.
 func (s *Server) runRetries(ctx context.Context) {
-	ticks := time.NewTicker(retryInterval)
-	defer ticks.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case now := <-ticks.C:
+		case now := <-lifecycle.Tick(retryInterval):
 			s.retries.retry(func(l pendingMessage) bool {
 				err := s.c.Sender.Send(l.id, l.message)
 				if errors.Is(err, listener.ErrQueueFull) && now.Before(l.until) {

@@ -131,13 +131,11 @@ func (p *Pusher) Run(ctx context.Context) error {
 	var senders sync.WaitGroup
 	defer senders.Wait()
 	senders.Go(func() { p.dispatch(ctx, &senders) })
-	ticks := time.NewTicker(p.c.Interval)
-	defer ticks.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticks.C:
+		case <-lifecycle.Tick(p.c.Interval):
 			p.sums.refresh()
 		}
 	}

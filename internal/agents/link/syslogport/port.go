@@ -21,6 +21,7 @@ import (
 	"testudo/internal/agents/link/eventqueue"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
@@ -226,13 +227,11 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 
 // watchHealth updates the health condition every healthInterval until ctx ends.
 func (p *Port) watchHealth(ctx context.Context) {
-	ticks := time.NewTicker(healthInterval)
-	defer ticks.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case now := <-ticks.C:
+		case now := <-lifecycle.Tick(healthInterval):
 			p.updateHealth(now)
 		}
 	}

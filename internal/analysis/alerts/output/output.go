@@ -16,6 +16,7 @@ import (
 	"testudo/internal/analysis/alerts/journal"
 	"testudo/internal/analysis/alerts/statistics"
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/lifecycle"
 )
 
 // Options configures an Output. The comments name the corresponding settings in
@@ -108,19 +109,13 @@ func (o *Output) Use(next Options) error {
 // Run writes the hourly statistics and rotates the files until ctx ends. It checks once
 // a second, using the arrival time of the latest event as its clock.
 func (o *Output) Run(ctx context.Context) error {
-	second := time.NewTicker(time.Second)
-	defer second.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-second.C:
-		}
+	for lifecycle.WaitTick(ctx, time.Second) {
 		if last := o.lastArrival(); !last.IsZero() {
 			o.statistics.Advance(last, o.rules)
 		}
 		o.journal.Rotate(o.rotationTime())
 	}
+	return nil
 }
 
 // quietDelay is how long after midnight the files are rotated if no new event arrives to

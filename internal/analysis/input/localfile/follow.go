@@ -72,7 +72,7 @@ func (f *follower) run(ctx context.Context, s *sender) {
 		}
 		f.c.endInterval(f.now)
 		if !more {
-			lifecycle.Sleep(ctx, pollTime+time.Duration(len(f.Files))*pollTime/1000)
+			lifecycle.WaitTick(ctx, pollTime*time.Duration(1+len(f.Files)/1000))
 		}
 	}
 	if f.isDirty {

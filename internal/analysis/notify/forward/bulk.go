@@ -71,7 +71,7 @@ func (f *Forwarder) runBulk(ctx, sending context.Context) error {
 			return nil
 		}
 		if f.atEnd {
-			lifecycle.Sleep(ctx, pollInterval)
+			lifecycle.WaitTick(ctx, pollInterval)
 		}
 	}
 	return ctx.Err()

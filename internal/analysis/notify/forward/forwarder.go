@@ -111,7 +111,7 @@ func (f *Forwarder) run(ctx context.Context) {
 		}
 		if first == nil && f.atEnd {
 			f.held = false
-			lifecycle.Sleep(ctx, pollInterval)
+			lifecycle.WaitTick(ctx, pollInterval)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func (s *Store) IsReplicated() bool { return s.cfg.Ledger != nil }
 // Watch polls the files until ctx ends, and commits other programs' changes to the ledger.
 // Read does the same, but only runs when the API gets requests. Watch needs a ledger.
 func (s *Store) Watch(ctx context.Context) {
-	for lifecycle.Sleep(ctx, watchInterval) {
+	for lifecycle.WaitTick(ctx, watchInterval) {
 		_ = s.Sync(ctx) // the Store logs its own failures
 	}
 }

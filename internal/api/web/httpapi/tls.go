@@ -140,7 +140,7 @@ func (f *tlsFiles) reload() error {
 
 // watch reloads changed files until ctx ends.
 func (f *tlsFiles) watch(ctx context.Context) {
-	for lifecycle.Sleep(ctx, f.cfg.Limits.CheckTime) {
+	for lifecycle.WaitTick(ctx, f.cfg.Limits.CheckTime) {
 		if err := f.reload(); err != nil {
 			f.cfg.Health.Raise(certificateUnusable, status.Warning,
 				fmt.Sprintf("The API keeps its old certificate, and wouldn't start with the new files: %v.", err), RenewalAdvice)

@@ -24,7 +24,7 @@ const (
 // Run renews the certificates of the nodes that are present, until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
 	var failures logging.Recurring
-	for lifecycle.Sleep(ctx, min(upkeepInterval, m.cfg.Lifetime/10)) {
+	for lifecycle.WaitTick(ctx, min(upkeepInterval, m.cfg.Lifetime/10)) {
 		switch err := m.renew(ctx); {
 		case err == nil:
 			m.cfg.Health.Clear(notRenewed)

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/release"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
@@ -177,11 +178,9 @@ func (m *Master) followWorkers(ctx context.Context) {
 	if !m.cfg.Chooser.Choice().IsInitial() {
 		settled = settled.Add(m.cfg.Settle)
 	}
-	tick := time.NewTicker(min(riseEvery, m.cfg.Settle))
-	defer tick.Stop()
 	for ctx.Err() == nil {
 		select {
-		case <-tick.C:
+		case <-lifecycle.Tick(min(riseEvery, m.cfg.Settle)):
 		case <-ctx.Done(): // on shutdown, run once more to save the list of followers
 		}
 		m.rise.raising.Lock()
