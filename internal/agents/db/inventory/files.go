@@ -100,7 +100,7 @@ func (s *Store) openExisting(ctx context.Context, f *file) (db *sqlitedb.DB, err
 		if needsReindex && f.version == found { // skip this after an upgrade, which has already replaced the indexes
 			s.reindex(ctx, db, found)
 		}
-		err = db.Protect(ctx, sqlitedb.Protection{Log: s.o.Log, Health: s.o.Health, Refill: s.refill})
+		err = db.Protect(ctx, sqlitedb.Protection{Log: s.o.Log, Health: s.o.Health, Interval: idleCheck, Refill: s.refill})
 	}
 	if err != nil {
 		return nil, errors.Join(err, db.Close())

@@ -3,6 +3,7 @@ package inventory
 import (
 	"time"
 
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -13,14 +14,17 @@ const (
 
 	// The delay before a command is committed is delayPerFile times the number of files
 	// with uncommitted commands, clamped to minDelay and maxDelay. Writing a file costs
-	// about 2 ms of CPU time, so a fixed delay of a second would take two cores for a
-	// thousand agents.
-	delayPerFile = 20 * time.Millisecond
+	// about 2 ms of CPU time, as much as a hundred events. This allows five commits a second
+	// until the delay has reached maxDelay.
+	delayPerFile = 200 * time.Millisecond
 	minDelay     = time.Second
 	maxDelay     = 10 * time.Second
 
 	// tick is how often the scheduler looks for commands that have become due.
-	tick = 100 * time.Millisecond
+	tick = 250 * time.Millisecond
+
+	// idleCheck is how often an unused open file is checked for tampering. Hundreds can be open.
+	idleCheck = 5 * time.Second
 
 	// sampleSize limits how many files the scheduler compares to choose one.
 	sampleSize = 256
@@ -45,7 +49,7 @@ func (s *Store) schedule() {
 	for s.closing.Err() == nil {
 		var next <-chan time.Time
 		if s.startWriters() {
-			next = time.After(tick)
+			next = lifecycle.Tick(tick)
 		}
 		select {
 		case <-next:
