@@ -135,7 +135,7 @@ func (m *Master) hasSameSettings(set Set) bool {
 func (m *Master) Run(ctx context.Context) error {
 	for {
 		select {
-		case <-time.After(m.sync(ctx)):
+		case <-nextPoll(m.sync(ctx)):
 		case <-m.wake:
 		case <-ctx.Done():
 			return nil
@@ -146,6 +146,9 @@ func (m *Master) Run(ctx context.Context) error {
 // Rescan checks the files now. If they have changed, it waits until they have settled and are
 // accepted or held back.
 func (m *Master) Rescan(ctx context.Context) {
+	m.mu.Lock()
+	m.watch.scannedAt, m.ownWatch.scannedAt = time.Time{}, time.Time{}
+	m.mu.Unlock()
 	for m.sync(ctx) == settleTime {
 		if !lifecycle.Sleep(ctx, settleTime) {
 			return
@@ -162,7 +165,7 @@ func (m *Master) sync(ctx context.Context) (pause time.Duration) {
 		m.reviewOwn()
 		return m.ownWatch.pause(idlePoll)
 	}
-	isDue, overruled := m.watch.isDue(&m.home), false
+	isDue, overruled := m.watch.isDue(&m.home, masterScan), false
 	if isSoft(m.held) && !isDue && !m.watch.isSettling() {
 		overruled, _ = m.cfg.TakeDecision(ctx) // the synchronisation of files reports the error
 	}

@@ -88,7 +88,12 @@ func (h *home) isLinkToOwn(file string) bool {
 // list returns the paths of the fixed files, of overrides.yaml, of the given credentials, and of
 // the files in ruleset/.
 func (h *home) list(credentials []string) ([]string, error) {
-	return h.walk(rulesetDir, slices.Concat(fixedFiles, []string{layout.Overrides}, credentials))
+	return h.walk(rulesetDir, namedFiles(credentials))
+}
+
+// namedFiles returns the files outside the ruleset.
+func namedFiles(credentials []string) []string {
+	return slices.Concat(fixedFiles, []string{layout.Overrides}, credentials)
 }
 
 // walk appends the files below dir, except hidden files and editors' temporary files. Like package

@@ -3,9 +3,13 @@ package settings
 import (
 	"fmt"
 	"os"
+	"path"
+	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/files/filetree"
+	"testudo/internal/platform/lifecycle"
 )
 
 const (
@@ -14,6 +18,10 @@ const (
 	settleTime  = 100 * time.Millisecond // changed files are read once they have been still for this long
 	maxSettling = 2 * time.Second        // or once they have kept changing for this long
 	retryTime   = 5 * time.Second        // between attempts at files that can't be used
+
+	// The ruleset has hundreds of files, so only a scan checks each of them.
+	masterScan = 500 * time.Millisecond
+	idleScan   = 5 * time.Second
 )
 
 // watch finds changes of the node's files by polling, which also sees through links and mounts.
@@ -23,13 +31,16 @@ type watch struct {
 	seenAt      time.Time // when seen last changed
 	changedAt   time.Time // when a change was first seen; zero if none waits
 	retryAt     time.Time // zero unless the last attempt failed
+
+	dirs      []string  // the directories of the ruleset
+	outline   string    // the stamp of dirs and of the files outside the ruleset
+	scannedAt time.Time // when all files were last checked; zero makes the next check do that
 }
 
 // isDue reports whether the files have changed and settled, or a retry is due. The first call
 // doesn't wait.
-func (w *watch) isDue(h *home) bool {
-	files, err := h.list(w.credentials)
-	if now := fmt.Sprint(h.stamp(files), err); now != w.seen {
+func (w *watch) isDue(h *home, scanInterval time.Duration) bool {
+	if now := w.look(h, scanInterval); now != w.seen {
 		if !w.isSettling() {
 			w.changedAt = time.Now()
 		}
@@ -46,6 +57,23 @@ func (w *watch) isDue(h *home) bool {
 	return isDue
 }
 
+// look returns the stamp of the files. Between two scans it misses only a file of the ruleset that is
+// overwritten in place.
+func (w *watch) look(h *home, scanInterval time.Duration) string {
+	outline := h.stamp(slices.Concat(namedFiles(w.credentials), w.dirs))
+	if outline == w.outline && !w.isSettling() && time.Since(w.scannedAt) < scanInterval {
+		return w.seen
+	}
+	files, err := h.list(w.credentials)
+	w.dirs, w.outline, w.scannedAt = []string{rulesetDir}, outline, time.Now()
+	for _, file := range files {
+		if dir := path.Dir(file); strings.HasPrefix(dir, rulesetDir) && !slices.Contains(w.dirs, dir) {
+			w.dirs = append(w.dirs, dir)
+		}
+	}
+	return fmt.Sprint(h.stamp(files), err)
+}
+
 // isSettling reports whether isDue has seen a change that it hasn't reported yet.
 func (w *watch) isSettling() bool { return !w.changedAt.IsZero() }
 
@@ -55,6 +83,14 @@ func (w *watch) pause(usual time.Duration) time.Duration {
 		return settleTime
 	}
 	return usual
+}
+
+// nextPoll returns a channel that receives after a result of pause. A routine poll may come sooner.
+func nextPoll(pause time.Duration) <-chan time.Time {
+	if pause == settleTime {
+		return time.After(pause)
+	}
+	return lifecycle.Tick(pause)
 }
 
 // scheduleRetry makes isDue true again after retryTime if err isn't nil, and otherwise cancels the

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -77,13 +76,16 @@ func (w *Worker) Run(ctx context.Context) error {
 			wakeup.Notify(w.ask)
 		}
 		if w.follows {
-			if w.watch.isDue(&w.home) {
+			if w.watch.isDue(&w.home, idleScan) {
 				w.sync(ctx)
 			}
 			pause = w.watch.pause(idlePoll)
 		}
 		w.mu.Unlock()
-		lifecycle.Sleep(ctx, pause)
+		select {
+		case <-nextPoll(pause):
+		case <-ctx.Done():
+		}
 	}
 	return nil
 }
