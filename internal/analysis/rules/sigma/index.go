@@ -3,14 +3,21 @@ package sigma
 import (
 	"math"
 	"slices"
+	"sync"
 
 	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/platform/fold"
 )
 
 // group holds the rules of one logsource.
 type group struct {
-	rules    []*Rule
-	always   []int32       // the rules without a trigger, by Rule.Index
+	rules []*Rule
+	index
+}
+
+// index finds the conditions that can hold for a record. It knows them by their numbers.
+type index struct {
+	always   []int32       // those without a trigger
 	triggers []*fieldIndex // the fields that are scanned in every record
 }
 
@@ -21,6 +28,7 @@ type fieldIndex struct {
 	whole   map[string]*term
 	parts   []*term // by their numbers in scanner
 	scanner *match.Scanner
+	foreign []*term // too short for the scanner, but no ASCII text has them
 }
 
 // term is a text at a position, with all that follows if a field has it.
@@ -28,7 +36,7 @@ type term struct {
 	text     string
 	position position
 	marks    []int32 // of the tests that it makes true, or that it is a hint for
-	rules    []int32 // those that it triggers, by Rule.Index
+	triggers []int32 // the numbers of the conditions that it triggers
 }
 
 // minIndexed is the length from which the scanner finds a text at no extra cost.
@@ -38,9 +46,9 @@ func areIndexable(texts []string) bool {
 	return texts != nil && !slices.ContainsFunc(texts, func(text string) bool { return len(text) < minIndexed })
 }
 
-// indexer builds the index of a group.
+// indexer builds one index.
 type indexer struct {
-	marks  *int32 // the number of marks that all groups have taken
+	marks  *int32 // the number of marks that all indexes have taken
 	fields map[int32]*fieldIndex
 	terms  map[termKey]*term
 	ofTest map[*node][]*term
@@ -52,36 +60,57 @@ type termKey struct {
 	text     string
 }
 
-// index moves the values of the rules' tests into indexes. It then chooses triggers for each
-// rule: terms of which every matching record has one.
-func (g *group) index(marks *int32) {
-	x := indexer{marks, map[int32]*fieldIndex{}, map[termKey]*term{}, map[*node][]*term{}}
-	for _, r := range g.rules {
-		x.add(r.condition)
+// indexAll builds the index of each group, and of each format's sources. A rule's number is its
+// Index, and the sources follow.
+func (l *loader) indexAll() {
+	var building sync.WaitGroup
+	defer building.Wait()
+	for _, g := range l.groups {
+		g.index = l.newIndex(&building, len(g.rules), func(i int) (*node, int) { return g.rules[i].condition, g.rules[i].Index })
 	}
-	for _, r := range g.rules {
-		tests, cost := x.triggers(r.condition)
-		if math.IsInf(cost, 1) {
-			g.always = append(g.always, int32(r.Index))
-		}
-		for _, test := range tests {
-			for _, t := range x.ofTest[test] {
-				t.rules = append(t.rules, int32(r.Index))
-			}
-			if test.index != nil && !slices.Contains(g.triggers, test.index) {
-				g.triggers = append(g.triggers, test.index)
-			}
-		}
+	for f, sources := range l.sources {
+		l.routes[f] = l.newIndex(&building, len(sources), func(i int) (*node, int) { return sources[i].when, len(l.Rules) + i })
+	}
+}
+
+// newIndex moves the values of the conditions' tests into an index. It then chooses triggers for
+// each condition: terms of which every matching record has one. The index is complete when
+// building is done.
+func (l *loader) newIndex(building *sync.WaitGroup, count int, condition func(i int) (_ *node, number int)) (result index) {
+	x := indexer{&l.marks, map[int32]*fieldIndex{}, map[termKey]*term{}, map[*node][]*term{}}
+	for i := range count {
+		n, _ := condition(i)
+		x.add(n)
 	}
 	for _, f := range x.fields {
 		if f.parts != nil {
-			texts := make([]string, len(f.parts))
-			for i, t := range f.parts {
-				texts[i] = t.text
-			}
-			f.scanner = match.NewScanner(texts)
+			building.Go(f.buildScanner)
 		}
 	}
+	for i := range count {
+		n, number := condition(i)
+		tests, cost := x.triggers(n)
+		if math.IsInf(cost, 1) {
+			result.always = append(result.always, int32(number))
+		}
+		for _, test := range tests {
+			for _, t := range x.ofTest[test] {
+				t.triggers = append(t.triggers, int32(number))
+			}
+			if test.index != nil && !slices.Contains(result.triggers, test.index) {
+				result.triggers = append(result.triggers, test.index)
+			}
+		}
+	}
+	return result
+}
+
+func (f *fieldIndex) buildScanner() {
+	texts := make([]string, len(f.parts))
+	for i, t := range f.parts {
+		texts[i] = t.text
+	}
+	f.scanner = match.NewScanner(texts)
 }
 
 func (x *indexer) take(n int32) int32 {
@@ -104,7 +133,7 @@ func (x *indexer) add(n *node) {
 	n.mark = x.take(2)
 	n.direct = slices.DeleteFunc(n.direct, func(v *value) bool {
 		switch {
-		case v.check == nil && (v.position == whole || len(v.text) >= minIndexed):
+		case v.check == nil && (v.position == whole || len(v.text) >= minIndexed || !fold.IsASCII(v.text)):
 			x.addTerm(n, v.position, v.text, n.mark)
 		case areIndexable(v.hints):
 			n.hinted = append(n.hinted, v)
@@ -129,9 +158,12 @@ func (x *indexer) addTerm(test *node, p position, text string, mark int32) {
 	t := x.terms[key]
 	if t == nil {
 		t = &term{text: text, position: p}
-		if x.terms[key] = t; p == whole {
+		switch x.terms[key] = t; {
+		case p == whole:
 			f.whole[text] = t
-		} else {
+		case len(text) < minIndexed:
+			f.foreign = append(f.foreign, t)
+		default:
 			f.parts = append(f.parts, t)
 		}
 	}

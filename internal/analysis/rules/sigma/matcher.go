@@ -27,8 +27,9 @@ type Matcher struct {
 	// A mark is set if it equals stamp, which changes for each record and source.
 	stamp      uint32
 	marks      []uint32 // see node.mark and fieldIndex.mark
-	triggered  []uint32 // a mark for each rule
+	triggered  []uint32 // a mark for each condition of an index
 	candidates []int32
+	takers     []*source // those whose "when" holds for the record
 
 	found  match.Set
 	path   []byte // of the current member of a JSON document
@@ -42,7 +43,7 @@ type Matcher struct {
 func (s *Set) Matcher() *Matcher {
 	return &Matcher{
 		set: s, record: record{numbers: s.names.numbers, values: make([][]text, len(s.names.keys))},
-		marks: make([]uint32, s.tests), triggered: make([]uint32, len(s.Rules)),
+		marks: make([]uint32, s.marks), triggered: make([]uint32, len(s.Rules)+len(slices.Concat(s.sources[:]...))),
 	}
 }
 
@@ -81,20 +82,38 @@ func (m *Matcher) wants(f format) bool {
 
 // offer applies the rules of each source that takes the current record.
 func (m *Matcher) offer(f format) {
-	for _, s := range m.set.sources[f] {
-		if m.source = nil; !m.holds(s.when) {
-			continue
+	m.use(nil)
+	m.takers = m.takers[:0]
+	for _, number := range m.find(&m.set.routes[f]) {
+		if s := m.set.sources[f][int(number)-len(m.set.Rules)]; m.holds(s.when) {
+			m.takers = append(m.takers, s)
 		}
-		if m.stamp++; m.stamp == 0 {
-			clear(m.marks)
-			clear(m.triggered)
-			m.stamp++
-		}
-		m.source = s
+	}
+	for _, s := range m.takers {
+		m.use(s)
 		for _, g := range s.groups {
 			m.apply(g)
 		}
 	}
+}
+
+// use switches to the fields of a source, and clears all marks.
+func (m *Matcher) use(s *source) {
+	m.source = s
+	if m.stamp++; m.stamp == 0 {
+		clear(m.marks)
+		clear(m.triggered)
+		m.stamp++
+	}
+}
+
+// find returns the numbers of the conditions that can hold for the record.
+func (m *Matcher) find(x *index) []int32 {
+	m.candidates = append(m.candidates[:0], x.always...)
+	for _, f := range x.triggers {
+		m.scan(f)
+	}
+	return m.candidates
 }
 
 func (m *Matcher) apply(g *group) {
@@ -102,12 +121,8 @@ func (m *Matcher) apply(g *group) {
 		m.inquiry.look(m, g)
 		return
 	}
-	m.candidates = append(m.candidates[:0], g.always...)
-	for _, f := range g.triggers {
-		m.scan(f)
-	}
-	for _, index := range m.candidates {
-		r := m.set.Rules[index]
+	for _, number := range m.find(&g.index) {
+		r := m.set.Rules[number]
 		m.gaveUp = false
 		if m.holds(r.condition) && !slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r }) {
 			m.matches = append(m.matches, Match{r, m.fields(r.needs)})
@@ -119,8 +134,8 @@ func (m *Matcher) apply(g *group) {
 	}
 }
 
-// scan sets the marks of the terms that a field has, and adds the rules that they trigger to
-// the candidates.
+// scan sets the marks of the terms that a field has, and adds the conditions that they trigger
+// to the candidates.
 func (m *Matcher) scan(f *fieldIndex) {
 	m.marks[f.mark] = m.stamp
 	texts := m.texts(f.field)
@@ -133,6 +148,13 @@ func (m *Matcher) scan(f *fieldIndex) {
 			m.key = fold.Append(m.key[:0], folded)
 			if t := f.whole[string(m.key)]; t != nil {
 				m.take(t)
+			}
+		}
+		if f.foreign != nil && !fold.IsASCII(folded) {
+			for _, t := range f.foreign {
+				if t.position.has(folded, t.text) {
+					m.take(t)
+				}
 			}
 		}
 		if f.scanner != nil && len(folded) >= minIndexed {
@@ -150,9 +172,9 @@ func (m *Matcher) take(t *term) {
 	for _, mark := range t.marks {
 		m.marks[mark] = m.stamp
 	}
-	for _, rule := range t.rules {
-		if m.triggered[rule] != m.stamp {
-			m.triggered[rule], m.candidates = m.stamp, append(m.candidates, rule)
+	for _, number := range t.triggers {
+		if m.triggered[number] != m.stamp {
+			m.triggered[number], m.candidates = m.stamp, append(m.candidates, number)
 		}
 	}
 }

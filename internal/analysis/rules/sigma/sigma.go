@@ -32,7 +32,8 @@ type Set struct {
 
 	names   names
 	sources [formatCount][]*source // only those that have rules
-	tests   int32                  // the marks that the indexes need; see node.mark
+	routes  [formatCount]index     // of the sources' "when"
+	marks   int32                  // the marks that the indexes need; see node.mark
 }
 
 // Omission is a file or a document that can't be used.
@@ -102,10 +103,8 @@ func Load(files []File, lists Lists) *Set {
 	l.each(documents[ofRule], l.addRule)
 	l.each(documents[ofFilter], l.addFilter)
 	l.addCorrelations(documents[ofCorrelation])
-	for _, g := range l.groups {
-		g.index(&l.tests)
-	}
 	l.bindSources()
+	l.indexAll()
 	slices.SortStableFunc(l.LeftOut, func(a, b *Omission) int { return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line) })
 	return l.Set
 }
