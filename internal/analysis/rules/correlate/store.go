@@ -164,20 +164,20 @@ func (s *Store) evict() {
 	}
 }
 
-// Close judges the windows that have ended before the given time, in the order of their ends.
+// Close judges the windows that ended more than delay before now, in the order of their ends.
 // It also drops the sliding windows that can no longer count.
-func (s *Store) Close(before time.Time) (outcomes []Outcome) {
+func (s *Store) Close(now time.Time, delay time.Duration) (outcomes []Outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, t := range s.tables {
-		start := before.Add(-t.rule.Span).UnixNano()
-		for t.order.Len() > 0 {
-			w := t.order.Front().Value.(*window)
-			if t.rule.Slides() && w.newest < start-int64(s.lateness()) {
+		start := now.Add(-delay - t.rule.Span).UnixNano()
+		for place := t.order.Front(); place != nil; {
+			w := place.Value.(*window)
+			if place = place.Next(); t.rule.Slides() && w.newest < start-int64(s.lateness()) {
 				s.drop(t, w)
 			} else if !t.rule.Slides() && w.oldest < start {
 				outcomes = append(outcomes, s.close(t, w))
-			} else {
+			} else if w.newest <= now.UnixNano() { // a window from the future mustn't hold up the others
 				break
 			}
 		}

@@ -47,7 +47,7 @@ func TestStore_AgreesWithAList(t *testing.T) {
 				hits = nil
 			}
 		}
-		if s.Close(time.Unix(0, 0).Add(2*time.Hour + now)); s.Usage().Bytes != 0 {
+		if s.Close(time.Unix(0, 0).Add(2*time.Hour+now), 0); s.Usage().Bytes != 0 {
 			t.Errorf("%d bytes are left", s.Usage().Bytes)
 		}
 	})
@@ -84,6 +84,16 @@ func TestStore_ABusyGroupStaysSmall(t *testing.T) {
 		if o, fired := s.Add(hitAt(41*time.Second, 0, 2)); !fired || size > 128<<10 || len(o.Alerts[0].Evidence) != maxRecent {
 			t.Errorf("kind %d: %+v after %d bytes", r.Kind, o, size)
 		}
+	}
+}
+
+// The windows from before the clock was set back don't keep later ones open.
+func TestStore_ClockSetBack(t *testing.T) {
+	s := newStore(1<<20, &Rule{Identity: 1, Span: time.Minute, Limits: []Limit{{"eq", 1}}})
+	s.Add(hitAt(24*time.Hour, 1, 0))
+	s.Add(hitAt(0, 2, 0))
+	if closed := s.Close(time.Unix(0, 0).Add(2*time.Hour), 0); len(closed) != 1 || closed[0].Group != 2 || len(closed[0].Alerts) != 1 {
+		t.Errorf("closed: %+v", closed)
 	}
 }
 

@@ -79,12 +79,13 @@ func (w *Worker) note(r *sigma.Rule, e *event.Event, earlier []string) {
 
 // correlate counts an event for the correlations of the rules that it has matched.
 func (w *Worker) correlate(e *event.Event, at int64, matches []sigmaMatch) {
-	var done []*sigma.Rule // correlations that count an event once, even if it matches two of their rules
+	var done []*sigma.Rule // the rules so far, and the correlations that have counted the event
 	for _, m := range matches {
 		r := w.rules.sigma.byKey[m.Key]
-		if r == nil { // the sending node has other rules
+		if r == nil || slices.Contains(done, r) { // the sending node has other rules, or repeats one
 			continue
 		}
+		done = append(done, r)
 		for i := range r.Feeds {
 			feed := &r.Feeds[i]
 			c := feed.To.Correlation
@@ -192,7 +193,7 @@ func (w *Worker) closed(o *correlate.Outcome, now time.Time) {
 // result is valid until the next event.
 func (w *Worker) CloseWindows(now time.Time, delay time.Duration) []Finding {
 	w.findings = w.findings[:0]
-	for _, o := range w.engine.windows.Close(now.Add(-delay - w.engine.backlog())) {
+	for _, o := range w.engine.windows.Close(now, delay+w.engine.backlog()) {
 		w.closed(&o, now)
 	}
 	return w.findings
