@@ -1,7 +1,10 @@
 package jsontext
 
 import (
+	"encoding/binary"
 	"math"
+	"math/bits"
+	"slices"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -15,13 +18,53 @@ func AppendRaw[T Text](dst []byte, s T) []byte {
 
 // AppendRawContent is AppendRaw without the enclosing quotes.
 func AppendRawContent[T Text](dst []byte, s T) []byte {
-	for {
-		n := PlainPrefix(s)
-		dst = append(dst, s[:n]...)
-		if n == len(s) {
-			return dst
+	dst, _ = appendEscaped(dst, s)
+	return dst
+}
+
+// appendEscaped is AppendRawContent. It also reports whether s has bytes beyond ASCII.
+//
+// It copies eight bytes at a time while it tests them, so a text costs no further call. The
+// buffer always has room for the rest of s.
+func appendEscaped[T Text](dst []byte, s T) (_ []byte, isWide bool) {
+	var seen uint64
+	read, written := 0, len(dst)
+	if cap(dst)-written < len(s) {
+		dst = slices.Grow(dst, len(s))
+	}
+	for dst = dst[:cap(dst)]; ; {
+		for ; read+8 <= len(s); read, written = read+8, written+8 {
+			w := load(s[read : read+8])
+			binary.LittleEndian.PutUint64(dst[written:written+8], w)
+			seen |= w
+			if hits := markSpecial(w) &^ w & highs; hits != 0 {
+				n := bits.TrailingZeros64(hits) / 8
+				read, written = read+n, written+n
+				goto escape
+			}
 		}
-		dst, s = appendEscape(dst, rune(s[n])), s[n+1:]
+		if len(s) >= 8 { // the last eight bytes overlap those already copied
+			if w := load(s[len(s)-8:]); markSpecial(w)&^w&highs == 0 {
+				written += len(s) - read
+				binary.LittleEndian.PutUint64(dst[written-8:written], w)
+				return dst[:written], (seen|w)&highs != 0
+			}
+		}
+		for ; read < len(s) && !special[s[read]]; read, written = read+1, written+1 {
+			dst[written], seen = s[read], seen|uint64(s[read])
+		}
+		if read == len(s) {
+			return dst[:written], seen&highs != 0
+		}
+	escape:
+		c := s[read]
+		if read++; escapeLetters[c] != 0 && len(dst)-written >= len(s)-read+2 {
+			dst[written], dst[written+1] = '\\', escapeLetters[c]
+			written += 2
+			continue
+		}
+		dst = slices.Grow(appendEscape(dst[:written], rune(c)), len(s)-read)
+		written, dst = len(dst), dst[:cap(dst)]
 	}
 }
 
@@ -112,7 +155,7 @@ func decodeRune[T Text](s T) (r rune, size int) {
 }
 
 // escapeLetters maps a character to the letter of its two-character escape.
-var escapeLetters = [...]byte{'"': '"', '\\': '\\', '\b': 'b', '\f': 'f', '\n': 'n', '\r': 'r', '\t': 't'}
+var escapeLetters = [256]byte{'"': '"', '\\': '\\', '\b': 'b', '\f': 'f', '\n': 'n', '\r': 'r', '\t': 't'}
 
 // appendEscape appends the shortest escape of r.
 func appendEscape(dst []byte, r rune) []byte {

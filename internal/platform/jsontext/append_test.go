@@ -84,6 +84,7 @@ func TestPlainPrefix_EveryByteAtEveryOffset(t *testing.T) {
 // encoding/json decodes all three forms to the same string.
 func FuzzAppend(f *testing.F) {
 	f.Add("a plain text of some length")
+	f.Add(`C:\Windows\System32\cmd.exe /c "whoami"` + "\r\n\x01 and the last \xff")
 	f.Add("\"\\\x00\n\x7f<ä🐢\u2029\ufffd\xff\xed\xa0\x80")
 	f.Fuzz(func(t *testing.T, in string) {
 		var want strings.Builder
@@ -101,6 +102,10 @@ func FuzzAppend(f *testing.F) {
 		}
 		if got, want := AppendValid(nil, in), RepairUTF8(bytes.Clone(raw), 0); !bytes.Equal(got, want) || !utf8.Valid(got) || !json.Valid(got) {
 			t.Fatalf("AppendValid gives %q, RepairUTF8 %q", got, want)
+		}
+		if short, rest := UnescapeShort(nil, string(raw[1:])); !strings.HasPrefix(in, string(short)) || rest != `"` && !strings.HasPrefix(rest, `\u00`) ||
+			string(AppendRawContent(nil, short))+rest != string(raw[1:]) {
+			t.Fatalf("UnescapeShort makes %q and %q of %s", short, rest, raw)
 		}
 		if bytes.ContainsFunc(ascii, func(r rune) bool { return r < ' ' || r > '~' }) {
 			t.Fatalf("%q is not printable ASCII", ascii)

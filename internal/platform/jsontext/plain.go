@@ -75,8 +75,10 @@ func asciiPrefix[T Text](s T) int {
 // a quote, a backslash or a control character. Only the lowest such bit is reliable,
 // because a borrow in the subtraction can also set it in higher bytes. The result is
 // meaningless for non-ASCII bytes and in all other bits.
+//
+// Flipping bit 1 swaps the quote with the blank, so one test finds quotes and control characters.
 func markSpecial(w uint64) uint64 {
-	return (w - ones*' ') | ((w ^ ones*'"') - ones) | ((w ^ ones*'\\') - ones)
+	return ((w ^ ones*2) - ones*(' '+1)) | ((w ^ ones*'\\') - ones)
 }
 
 // load returns the first eight bytes of b as a little-endian word.

@@ -13,18 +13,11 @@ func AppendValid(dst []byte, s string) []byte {
 
 // AppendValidContent is AppendValid without the enclosing quotes.
 func AppendValidContent(dst []byte, s string) []byte {
-	for {
-		n := asciiPrefix(s)
-		if dst = append(dst, s[:n]...); n == len(s) {
-			return dst
-		}
-		if s = s[n:]; s[0] < del {
-			dst, s = appendEscape(dst, rune(s[0])), s[1:]
-			continue
-		}
-		n = PlainPrefix(s)
-		dst, s = RepairUTF8(append(dst, s[:n]...), len(dst)), s[n:]
+	text, isWide := appendEscaped(dst, s)
+	if isWide {
+		return RepairUTF8(text, len(dst))
 	}
+	return text
 }
 
 // RepairUTF8 replaces the invalid bytes of the JSON in text[from:] as AppendValid does,

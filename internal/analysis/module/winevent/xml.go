@@ -30,7 +30,7 @@ var errUnclosed = errors.New("it ends within an element")
 func (d *document) parse(xml string) error {
 	d.elements, d.attributes, d.open, d.joined = d.elements[:0], d.attributes[:0], d.open[:0], d.joined[:0]
 	for {
-		text, rest, err := d.text(xml)
+		text, rest, err := d.text(d.leaves(xml))
 		switch {
 		case err != nil:
 		case rest == "" && len(d.open) == 0:
@@ -47,6 +47,38 @@ func (d *document) parse(xml string) error {
 			return err
 		}
 	}
+}
+
+// leaves is the fast path of parse. It reads elements for as long as they have the form
+// <Data Name='NAME'>TEXT</Data> or <NAME>TEXT</NAME>, and returns the rest.
+func (d *document) leaves(xml string) string {
+	const namedData = "<Data Name='"
+	for len(xml) > len(namedData) && xml[0] == '<' && xml[1] != '!' {
+		name, dataName, rest := "Data", "", xml[len(namedData):]
+		isNamed := xml[:len(namedData)] == namedData
+		if !isNamed {
+			name, rest = cutName(xml[1:])
+		} else if n := strings.IndexByte(rest, '\''); n >= 0 {
+			dataName, rest = rest[:n], rest[n+1:]
+		} else {
+			break
+		}
+		if name == "" || rest == "" || rest[0] != '>' {
+			break
+		}
+		n := strings.IndexByte(rest, '<')
+		end := n + len("</>") + len(name)
+		if n < 0 || end > len(rest) || rest[n+1] != '/' || rest[end-1] != '>' || rest[n+2:end-1] != name {
+			break
+		}
+		from := int32(len(d.attributes))
+		if isNamed {
+			d.attributes = append(d.attributes, attribute{"Name", dataName})
+		}
+		d.elements = append(d.elements, element{name: name, text: rest[1:n], end: int32(len(d.elements)) + 1, from: from, to: int32(len(d.attributes))})
+		xml = rest[end:]
+	}
+	return xml
 }
 
 // text reads up to the next tag, with which rest begins.
@@ -125,13 +157,8 @@ func skipBlanks(xml string) string {
 // startTag reads a start tag whose '<' has been read, and adds its element.
 func (d *document) startTag(xml string) (rest string, err error) {
 	at, from := int32(len(d.elements)), int32(len(d.attributes))
-	name, ok := "Data", true
-	if rest, isUsual := strings.CutPrefix(xml, "Data Name='"); isUsual { // fast path for most elements
-		xml, ok = d.attributeValue("Name", rest, "'")
-	} else {
-		name, xml = cutName(xml)
-	}
-	for ok && name != "" {
+	name, xml := cutName(xml)
+	for ok := name != ""; ok; {
 		xml = skipBlanks(xml)
 		if isOpen := strings.HasPrefix(xml, ">"); isOpen || strings.HasPrefix(xml, "/>") {
 			d.elements = append(d.elements, element{name: name, end: at + 1, from: from, to: int32(len(d.attributes))})
@@ -154,21 +181,13 @@ func (d *document) attribute(xml string) (rest string, ok bool) {
 	}
 	xml = skipBlanks(xml[1:])
 	for _, quote := range [...]string{"'", `\"`} {
-		if strings.HasPrefix(xml, quote) {
-			return d.attributeValue(name, xml[len(quote):], quote)
+		if quoted, ok := strings.CutPrefix(xml, quote); ok {
+			value, rest, closed := strings.Cut(quoted, quote)
+			d.attributes = append(d.attributes, attribute{name, value})
+			return rest, closed
 		}
 	}
 	return "", false
-}
-
-// attributeValue reads up to the closing quote, and adds the attribute.
-func (d *document) attributeValue(name, xml, quote string) (rest string, ok bool) {
-	n := strings.Index(xml, quote)
-	if n < 0 {
-		return "", false
-	}
-	d.attributes = append(d.attributes, attribute{name, xml[:n]})
-	return xml[n+len(quote):], true
 }
 
 func (d *document) attributesOf(e *element) []attribute { return d.attributes[e.from:e.to] }
