@@ -1,5 +1,5 @@
 // Package cjson reads and writes JSON exactly like cJSON, the C library that Wazuh
-// uses, except that a Parser and Value.Field never round a number.
+// uses. The exception is that a Parser and Value.Field never round a number.
 package cjson
 
 import (
@@ -155,11 +155,13 @@ func (p *Parser) quoted() (string, bool) {
 		return rest[:end], true
 	}
 	escaped := false
-	for ; end < len(rest) && rest[end] != '"'; end++ {
+	for end < len(rest) && rest[end] != '"' {
 		if rest[end] == '\\' {
 			end++
 			escaped = true
 		}
+		end = min(end+1, len(rest))
+		end += jsontext.PlainPrefix(rest[end:])
 	}
 	if end >= len(rest) {
 		return "", false
@@ -168,9 +170,12 @@ func (p *Parser) quoted() (string, bool) {
 	if !escaped {
 		return rest[:end], true
 	}
-	raw := rest[:end]
+	var raw string
+	if p.plain, raw = jsontext.UnescapeShort(p.plain[:0], rest[:end]); raw == "" {
+		return string(p.plain), true
+	}
 	const length = len(`\u0000`)
-	for p.plain, raw = jsontext.Unescape(p.plain[:0], raw); raw != ""; p.plain, raw = jsontext.Unescape(p.plain, raw) {
+	for p.plain, raw = jsontext.Unescape(p.plain, raw); raw != ""; p.plain, raw = jsontext.Unescape(p.plain, raw) {
 		switch {
 		case len(raw) >= length && raw[:2] == `\u` && !isHex(raw[2:length]):
 			// If the four characters after \u aren't all hexadecimal digits, cJSON

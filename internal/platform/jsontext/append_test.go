@@ -80,6 +80,38 @@ func TestPlainPrefix_EveryByteAtEveryOffset(t *testing.T) {
 	}
 }
 
+// TestAppendValid_EveryLengthAndOffset covers each way in which a text's bytes are copied, with
+// and without spare room in the buffer.
+func TestAppendValid_EveryLengthAndOffset(t *testing.T) {
+	const plain = "abcdefghijklmnopqrstuvwxyz"
+	for in, out := range map[string]string{"": "", `"`: `\"`, `\\`: `\\\\`, "\x01": `\u0001`, "ä": "ä", "\xff": `\\xff`} {
+		for length := range len(plain) {
+			for offset := range length + 1 {
+				text, want := plain[:offset]+in+plain[offset:length], plain[:offset]+out+plain[offset:length]
+				for _, room := range []int{0, len(text), 64} {
+					if got := AppendValidContent(make([]byte, 0, room), text); string(got) != want {
+						t.Fatalf("%q: got %q", text, got)
+					}
+				}
+			}
+		}
+	}
+}
+
+func BenchmarkAppendValid(b *testing.B) {
+	for name, text := range map[string]string{
+		"word": "Medium", "path": `C:\\Windows\\System32\\WindowsPowerShell\\v1.0\\powershell.exe`, "long": strings.Repeat("Get-Item -Path $x; ", 400),
+	} {
+		b.Run(name, func(b *testing.B) {
+			var dst []byte
+			b.SetBytes(int64(len(text)))
+			for b.Loop() {
+				dst = AppendValid(dst[:0], text)
+			}
+		})
+	}
+}
+
 // FuzzAppend checks that AppendUTF8 writes the same bytes as encoding/json, and that
 // encoding/json decodes all three forms to the same string.
 func FuzzAppend(f *testing.F) {

@@ -74,8 +74,8 @@ func (w *Worker) ignored(r *rule.Rule) bool {
 	return false
 }
 
-// maxDescribed limits the bytes of the fields' values in one description. The description then
-// still fits into a keyword field of OpenSearch.
+// maxDescribed limits the bytes of the fields' values in one description. A usual description
+// then still fits into a keyword field of OpenSearch.
 const maxDescribed = 16 << 10
 
 // describe returns the rule's description with the event's fields substituted. Values beyond
