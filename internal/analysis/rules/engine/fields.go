@@ -73,7 +73,7 @@ func (t *texts) lacks(s rule.Subject) bool {
 }
 
 // literals returns the literals in a field of the event, or nil if the field is
-// missing.
+// missing. Some condition on the field must have literals.
 func (w *Worker) literals(s rule.Subject) *match.Set {
 	if s == rule.Log {
 		if !w.scanned {
@@ -85,7 +85,7 @@ func (w *Worker) literals(s rule.Subject) *match.Set {
 	if l.sequence != w.texts.sequence {
 		text, ok := w.text(s)
 		if ok {
-			w.rules.fields.Scan(text, &l.literals)
+			w.rules.scanners[s].Scan(text, &l.literals)
 		}
 		l.sequence, l.ok = w.texts.sequence, ok
 	}

@@ -18,9 +18,8 @@ type rules struct {
 	tree     *rule.Tree
 	roots    []*node
 	byID     map[int]*rule.Rule
-	scanner  *match.Scanner // searches the log for the fixed strings in patterns
-	fields   *match.Scanner // like scanner, but for event fields other than the log
-	tallies  []*tally       // indexed by rule.Rule.Index
+	scanners []*match.Scanner // by rule.Subject; they search for the fixed strings in patterns
+	tallies  []*tally         // indexed by rule.Rule.Index
 	removed  []removed
 	sigma    sigmaRules
 
@@ -66,8 +65,7 @@ func compile(from *ruleset.Ruleset) *rules {
 		tree:     from.Rules,
 		roots:    newNodes(from.Rules.Roots),
 		byID:     make(map[int]*rule.Rule, len(from.Rules.Rules)),
-		scanner:  from.Scanner,
-		fields:   from.FieldScanner,
+		scanners: from.Scanners,
 		tallies:  make([]*tally, len(from.Rules.Rules)),
 		sigma:    newSigmaRules(from.Sigma),
 	}

@@ -78,7 +78,7 @@ func (w *Worker) Update() {
 // copies any strings that it keeps, so the caller may reuse the event's buffer
 // afterwards.
 func (w *Worker) Process(e *event.Event) event.Verdict {
-	w.decoders.DecodeLine(e, w.rules.scanner, &w.found)
+	w.decoders.DecodeLine(e, w.rules.scanners[rule.Log], &w.found)
 	w.scanned = true
 	w.accumulate(e)
 	if w.engine.options.DropFirewall && IsIncompleteFirewall(e) {
@@ -117,7 +117,7 @@ func (w *Worker) Evaluate(e *event.Event) event.Verdict {
 
 // scan finds the literals in the current event's log.
 func (w *Worker) scan(log string) {
-	w.rules.scanner.Scan(log, &w.found)
+	w.rules.scanners[rule.Log].Scan(log, &w.found)
 	w.scanned = true
 }
 

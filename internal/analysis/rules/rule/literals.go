@@ -30,15 +30,11 @@ func (l *Loader) chooseLiterals(rules []*Rule) {
 }
 
 func (l *Loader) setLiterals(c *Condition, texts []string) {
-	number := l.options.Literal
-	if c.Subject != Log {
-		number = l.options.FieldLiteral
-	}
-	if number == nil {
+	if l.options.Literal == nil {
 		return
 	}
 	for _, text := range texts {
-		c.Literals = append(c.Literals, number(text))
+		c.Literals = append(c.Literals, l.options.Literal(c.Subject, text))
 	}
 	// An OS_Match pattern without anchors or negation is just a list of substrings.
 	c.Decisive = c.Literals != nil && c.Pattern.Language() == match.OSMatch && !strings.ContainsAny(c.Pattern.String(), "!^$")

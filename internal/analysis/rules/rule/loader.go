@@ -19,11 +19,10 @@ type Options struct {
 	MaxFields  int                    // maximum <field> conditions per rule (decoder_order_size); 0 means 256
 	JoinGroups bool                   // drop the line breaks in a rule's <group>
 
-	// Literal is called with each fixed string that the log must contain for a pattern
-	// to match. It returns the number by which a match.Scanner will report that string.
-	// FieldLiteral does the same for patterns on fields other than the log. If they are
-	// nil, the Literals field of the rules' conditions stays empty.
-	Literal, FieldLiteral func(text string) int
+	// Literal is called with each fixed string that a subject must contain for a pattern
+	// to match. It returns the number by which that subject's match.Scanner will report the
+	// string. If it is nil, the Literals field of the rules' conditions stays empty.
+	Literal func(s Subject, text string) int
 }
 
 // Loader builds a tree from rule files. A rule's parents must already be loaded, so the

@@ -57,8 +57,10 @@ type Ruleset struct {
 	Rules    *rule.Tree
 	Sigma    *sigma.Set
 
-	Scanner      *match.Scanner // searches a log for the fixed strings in decoder and rule patterns
-	FieldScanner *match.Scanner // like Scanner, for rule patterns on fields other than the log
+	// Scanners has, for each rule.Subject, a scanner for the fixed strings in its patterns; nil if
+	// there are none. That of rule.Log always exists, and also has the decoders' strings. One
+	// scanner for all fields would test each text against the strings of all other fields.
+	Scanners []*match.Scanner
 }
 
 // Load reads and compiles the ruleset of the installation in directory home. It can
@@ -85,13 +87,32 @@ type loading struct {
 	source   *Source
 	problems rulexml.Problems
 
-	literals, fieldLiterals literals
+	literals []literals // by rule.Subject
 }
 
 // literals assigns a number to each fixed string that the scanner searches for.
 type literals struct {
 	texts   []string
 	numbers map[string]int
+}
+
+// number returns the number of a fixed string in the scanner of a subject.
+func (l *loading) number(s rule.Subject, text string) int {
+	for len(l.literals) <= int(s) {
+		l.literals = append(l.literals, literals{})
+	}
+	return l.literals[s].number(text)
+}
+
+func (l *loading) scanners() []*match.Scanner {
+	scanners := make([]*match.Scanner, max(len(l.literals), int(rule.Log)+1))
+	scanners[rule.Log] = match.NewScanner(nil)
+	for s, literals := range l.literals {
+		if len(literals.texts) > 0 {
+			scanners[s] = match.NewScanner(literals.texts)
+		}
+	}
+	return scanners
 }
 
 func (l *literals) number(text string) int {
@@ -126,8 +147,7 @@ func (l *loading) load() (*Ruleset, error) {
 	}
 	set, placeholders := l.sigma(lists)
 	rules.Lists = append(rules.Lists, placeholders...)
-	return &Ruleset{Decoders: decoders, Rules: rules, Sigma: set,
-		Scanner: match.NewScanner(l.literals.texts), FieldScanner: match.NewScanner(l.fieldLiterals.texts)}, nil
+	return &Ruleset{Decoders: decoders, Rules: rules, Sigma: set, Scanners: l.scanners()}, nil
 }
 
 // lists reads the CDB lists. Rules can name a list with or without .cdb.
@@ -152,7 +172,8 @@ func (l *loading) lists() (map[string]*list.List, error) {
 // decoders reads the decoder files.
 func (l *loading) decoders() (*decoder.Set, error) {
 	s := l.source
-	loader := decoder.NewLoader(decoder.Options{MaxFields: s.DecoderOrderSize, UserAlias: s.Dialect.UserAlias, Literal: l.literals.number})
+	inLog := func(text string) int { return l.number(rule.Log, text) }
+	loader := decoder.NewLoader(decoder.Options{MaxFields: s.DecoderOrderSize, UserAlias: s.Dialect.UserAlias, Literal: inLog})
 	if err := l.readAll("decoder", s.Decoders, loader); err != nil {
 		return nil, err
 	}
@@ -170,7 +191,7 @@ func (l *loading) rules(decoders *decoder.Set, lists map[string]*list.List) (*ru
 	loader := rule.NewLoader(rule.Options{
 		HasDecoder: decoders.Has, Lists: lists,
 		Timeframe: s.DefaultTimeframe, MaxFields: s.DecoderOrderSize, JoinGroups: s.Dialect.JoinGroups,
-		Literal: l.literals.number, FieldLiteral: l.fieldLiterals.number,
+		Literal: l.number,
 	})
 	if err := l.readAll("rule", s.Rules, loader); err != nil {
 		return nil, err
