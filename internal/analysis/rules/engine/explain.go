@@ -2,10 +2,12 @@ package engine
 
 import (
 	"slices"
+	"time"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/sigma"
 )
 
 // Explanation records the decoders and rules that were tried on one event.
@@ -36,10 +38,15 @@ type recorder struct {
 }
 
 // Explain is like Process but also records its steps. It tries the rules without the
-// indexes, which is slower but gives the same verdict.
+// indexes, which is slower but gives the same verdict. For a decoded Windows event it is like
+// Evaluate.
 func (w *Worker) Explain(e *event.Event) (v event.Verdict, x *Explanation) {
 	var decoders []decoder.Step
-	x = w.recorded(func() { decoders = w.decoders.Explain(e, func() { v = w.Process(e) }) })
+	if e.Windows != nil {
+		x = w.recorded(func() { v = w.Evaluate(e) })
+	} else {
+		x = w.recorded(func() { decoders = w.decoders.Explain(e, func() { v = w.Process(e) }) })
+	}
 	if x.Decoders = decoders; !v.Dropped {
 		x.Category = w.category()
 	}
@@ -103,6 +110,31 @@ func (w *Worker) Unmet(r *rule.Rule) (unmet []*rule.Condition) {
 		}
 	}
 	return unmet
+}
+
+// SkipTo is CloseWindows for a clock that jumps, as in a test. It judges each window at its own
+// end, so that the correlations above it count the result in time. The caller owns the findings.
+func (w *Worker) SkipTo(now time.Time) (findings []Finding) {
+	for {
+		end, ok := w.engine.windows.NextEnd()
+		if !ok || !end.Before(now) {
+			return findings
+		}
+		findings = append(findings, w.CloseWindows(end.Add(1+w.engine.backlog()), 0)...)
+	}
+}
+
+// Measure returns what a correlation has measured so far for the group of the last event e. It
+// returns false if none of the correlation's detections has put e into a window.
+func (w *Worker) Measure(e *event.Event, correlation *sigma.Rule) (float64, bool) {
+	for _, m := range w.matcher.Match(e) {
+		for i := range m.Rule.Feeds {
+			if hit, ok := w.hitOf(&m.Rule.Feeds[i], m.Fields); ok && m.Rule.Feeds[i].To == correlation {
+				return w.engine.windows.Measure(hit.Key)
+			}
+		}
+	}
+	return 0, false
 }
 
 // IsIncompleteFirewall reports whether Options.DropFirewall would drop a decoded event.

@@ -101,11 +101,25 @@ func (l *loader) find(reference *yaml.Node) (*Rule, error) {
 // Find returns the rule that has the given number, UUID or name, or nil.
 func (s *Set) Find(reference string) *Rule {
 	for _, r := range s.Rules {
-		if reference != "" && (r.Name == reference || strings.EqualFold(r.Sigma.UUID, reference) || fmt.Sprint(r.ID) == reference) {
+		if r.isCalled(reference) {
 			return r
 		}
 	}
 	return nil
+}
+
+// FindLeftOut is like Find for the rules that are left out.
+func (s *Set) FindLeftOut(reference string) *Omission {
+	for _, o := range s.LeftOut {
+		if o.Rule != nil && o.Rule.isCalled(reference) {
+			return o
+		}
+	}
+	return nil
+}
+
+func (r *Rule) isCalled(reference string) bool {
+	return reference != "" && (r.Name == reference || strings.EqualFold(r.Sigma.UUID, reference) || fmt.Sprint(r.ID) == reference)
 }
 
 func (l *loader) addRule(d *document) error {
