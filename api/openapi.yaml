@@ -2636,7 +2636,7 @@ paths:
       operationId: endLogtestSession
       tags: [Logtest]
       summary: End a test session
-      description: Frees the session's state before it expires.
+      description: Frees the session's state before it expires. The answer has the Sigma correlations that fire at the end of their windows.
       parameters:
         - name: token
           in: path
@@ -9362,8 +9362,14 @@ components:
           description: The decoded event with the rule that matched, in the form of an alert.
           type: object
         alert:
-          description: Whether the event would raise an alert.
+          description: Whether the event would raise an alert, of an XML rule or a Sigma rule.
           type: boolean
+        sigma:
+          description: >-
+            The Sigma rules that match, each with `id`, `level`, `title`, `uuid`, `author`, `file`,
+            `line`, `alert`, `alert_reason` and, if it raises one, the alert as `output`.
+          type: array
+          items: {type: object}
         codemsg: {type: integer}
 
     MitreObject:

@@ -495,7 +495,7 @@ type LogEntry struct {
 
 // Logtest The result of a test event.
 type Logtest struct {
-	// Alert Whether the event would raise an alert.
+	// Alert Whether the event would raise an alert, of an XML rule or a Sigma rule.
 	Alert   bool `json:"alert,omitempty,omitzero"`
 	Codemsg int  `json:"codemsg,omitempty,omitzero"`
 
@@ -504,6 +504,9 @@ type Logtest struct {
 
 	// Output The decoded event with the rule that matched, in the form of an alert.
 	Output map[string]any `json:"output,omitempty,omitzero"`
+
+	// Sigma The Sigma rules that match, each with `id`, `level`, `title`, `uuid`, `author`, `file`, `line`, `alert`, `alert_reason` and, if it raises one, the alert as `output`.
+	Sigma []map[string]any `json:"sigma,omitempty,omitzero"`
 
 	// Token Continues the session in a later request.
 	Token string `json:"token,omitempty,omitzero"`
@@ -5307,7 +5310,7 @@ func (c *Client) RunLogtest(ctx context.Context, params *RunLogtestParams, body 
 
 // EndLogtestSession calls DELETE /logtest/sessions/{token}: end a test session.
 //
-// Frees the session's state before it expires.
+// Frees the session's state before it expires. The answer has the Sigma correlations that fire at the end of their windows.
 func (c *Client) EndLogtestSession(ctx context.Context, token string, params *EndLogtestSessionParams) (*LogtestAnswer, error) {
 	return call[LogtestAnswer](ctx, c, request{method: "DELETE", path: "/logtest/sessions/{token}", pathValues: []string{token}, params: params})
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,18 +12,19 @@ import (
 	"golang.org/x/term"
 
 	"testudo/internal/analysis/author/logtest"
+	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/platform/textfile"
 )
 
 // logtestCmd shows which decoder and rule match a log line (docs/writing-rules.md#try-a-log-line).
 type logtestCmd struct {
 	homeFlag
-	Line     string `arg:"" optional:"" help:"The log line. If neither it nor --file is given, lines come from standard input or a prompt."`
+	Line     string `arg:"" optional:"" help:"The log line or Windows event. If neither it nor --file is given, lines come from standard input or a prompt."`
 	File     string `short:"f" placeholder:"FILE" help:"Analyse every line of this file; - is standard input."`
 	Location string `default:"/var/log/test" placeholder:"FILE" help:"Name of the log file that the line is from. Default: /var/log/test."`
 	Explain  bool   `short:"e" help:"Show which decoders and rules were tried, which condition failed, and why the rule won."`
 	All      bool   `help:"Like --explain, but show every failed match instead of only the closest."`
-	Rule     *int   `placeholder:"ID" help:"Explain why this rule did or didn't fire."`
+	Rule     string `placeholder:"ID" help:"Explain why this rule did or didn't fire. A Sigma rule can also be given by its UUID or name."`
 	Source   string `enum:"auto,node,files" default:"auto" help:"Ruleset to use: node (the running node's), files (load it from disk), or auto (files if no node answers)."`
 	JSON     bool   `name:"json" help:"Print the answers as JSON, one per line."`
 }
@@ -47,7 +49,10 @@ func (c *logtestCmd) Run(e *env) error {
 	defer s.reset()
 	switch {
 	case c.Line != "":
-		return s.try(c.Line, 0)
+		if err := s.try(c.Line, 0); err != nil {
+			return err
+		}
+		return s.finish()
 	case c.File == "" && term.IsTerminal(int(in.Fd())):
 		return s.prompt(in)
 	}
@@ -59,22 +64,42 @@ func (c *logtestCmd) Run(e *env) error {
 func (s *logtestSession) tryAll(in io.Reader) (result error) {
 	input := s.interruptible(in)
 	defer input.Close()
-	number := 0
+	number, first := 0, 0
 	for line, err := range textfile.Lines(input, logtest.MaxLine+1) {
 		if err = errors.Join(err, s.ctx.Err()); err != nil {
 			return err
 		}
-		if number++; strings.TrimSpace(line) == "" {
+		if number++; s.partial == "" {
+			first = number
+		}
+		if line = s.gather(line); strings.TrimSpace(line) == "" {
 			continue
 		}
-		if err := s.try(line, number); errors.Is(err, errLineRefused) {
-			s.note("line %d: %v", number, err)
+		if err := s.try(line, first); errors.Is(err, errLineRefused) {
+			s.note("line %d: %v", first, err)
 			result = codeError(exitFailed)
 		} else if err != nil {
 			return err
 		}
 	}
-	return result
+	if s.partial != "" {
+		s.note("line %d: the Windows event wasn't analysed: it has no </Event>", first)
+		result = codeError(exitFailed)
+	}
+	return cmp.Or(s.finish(), result)
+}
+
+// gather joins the lines of a Windows event's XML, and returns "" until it has the last one. It
+// returns any other line unchanged.
+func (s *logtestSession) gather(line string) string {
+	if s.partial == "" && !winevent.BeginsXML(line) {
+		return line
+	}
+	text := s.partial + line
+	if s.partial = ""; !strings.Contains(line, "</Event>") && len(text) <= logtest.MaxLine {
+		s.partial, text = text+"\n", ""
+	}
+	return text
 }
 
 // interruptible wraps in so that a pending read fails when the program gets SIGINT or

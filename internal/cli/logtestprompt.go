@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -18,7 +17,7 @@ const promptHelp = `  :explain        show or hide the matching steps
   :all            like :explain, with every failed match
   :rule [ID]      explain why this rule does or doesn't fire; no ID stops it
   :location FILE  set the file that the lines are from
-  :reset          forget the earlier lines
+  :reset          judge the open windows of correlations, and forget the earlier lines
   :quit           exit (also Ctrl-D or Ctrl-C)
 `
 
@@ -79,13 +78,16 @@ func (s *logtestSession) promptLoop(readLine func() (string, error)) error {
 		line, err := readLine()
 		switch {
 		case errors.Is(err, io.EOF), strings.TrimSpace(line) == ":quit":
-			return nil
+			return s.finish()
 		case err != nil && !errors.Is(err, term.ErrPasteIndicator):
 			return err
 		case strings.TrimSpace(line) == "", s.command(line):
 			continue
 		case utf8.RuneCountInString(line) == maxTyped:
 			s.note("The prompt takes %d characters, so this line may be cut; use --file for longer ones.", maxTyped)
+		}
+		if line = s.gather(line); line == "" {
+			continue
 		}
 		if now := s.stamp(); !now.Equal(loaded) {
 			loaded = now
@@ -112,7 +114,6 @@ func (s *logtestSession) command(line string) bool {
 		return false
 	}
 	argument = strings.TrimSpace(argument)
-	id, err := strconv.Atoi(argument)
 	switch {
 	case name == ":explain" && (s.Explain || s.All), name == ":all" && s.All:
 		s.Explain, s.All = false, false
@@ -121,16 +122,18 @@ func (s *logtestSession) command(line string) bool {
 		s.Explain, s.All = true, name == ":all"
 		s.note("Steps are shown.")
 	case name == ":rule" && argument == "":
-		s.Rule = nil
+		s.Rule = ""
 		s.note("No longer explaining a rule.")
-	case name == ":rule" && err == nil:
-		s.Rule = &id
-		s.note("Each answer explains why rule %d does or doesn't fire.", id)
+	case name == ":rule":
+		s.Rule = argument
+		s.note("Each answer explains why rule %s does or doesn't fire.", argument)
 	case name == ":location" && argument != "":
 		s.Location = argument
 		s.note("Lines are from %s.", argument)
 	case name == ":reset":
-		s.reset()
+		if err := s.finish(); err != nil {
+			s.note("%s", oneLine(err.Error()))
+		}
 		s.note("The earlier lines are forgotten.")
 	default:
 		fmt.Fprint(s.err, promptHelp)

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -27,8 +28,9 @@ var errLineRefused = errors.New("the line wasn't analysed")
 type logtestSession struct {
 	env
 	logtestCmd
-	dir    string
-	client *logtest.Client
+	dir     string
+	client  *logtest.Client
+	partial string // the first lines of a Windows event; see gather
 }
 
 // open starts a session with the running node or with the ruleset files, and prints
@@ -91,6 +93,19 @@ func (s *logtestSession) settings() (logtest.Settings, error) {
 // reset ends the server's session, so that the next line starts a new one.
 func (s *logtestSession) reset() { s.client.Reset(s.ctx) }
 
+// finish is like reset, but prints the correlations that fire at the end of their windows.
+func (s *logtestSession) finish() error {
+	s.partial = ""
+	a, err := s.client.End(s.ctx)
+	switch {
+	case err != nil || a.Data.Sigma == nil:
+		return err
+	case s.JSON:
+		return s.print(a.JSON + "\n")
+	}
+	return s.print(printableLines(append([]string{"", "end of the input"}, s.sigmaLines(a)...)))
+}
+
 // try analyses a log line and prints the result. number is the line number in the input
 // file, or 0.
 func (s *logtestSession) try(line string, number int) error {
@@ -118,7 +133,10 @@ func (s *logtestSession) try(line string, number int) error {
 // ask sends a line to the logtest server. It falls back to the ruleset files if an
 // explanation is requested and the server can't provide one.
 func (s *logtestSession) ask(line string) (*logtest.Answer, error) {
-	q := explain.Question{Steps: s.Explain || s.All, Rule: s.Rule}
+	q := explain.Question{Steps: s.Explain || s.All, Sigma: s.Rule}
+	if id, err := strconv.Atoi(s.Rule); err == nil {
+		q.Rule, q.Sigma = &id, ""
+	}
 	a, err := s.client.Try(s.ctx, s.Location, line, q)
 	if err != nil || a.Error != 0 || a.Data.Explanation != nil || q == (explain.Question{}) {
 		return a, err

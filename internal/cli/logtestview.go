@@ -30,7 +30,7 @@ func (s *logtestSession) noteWarnings(a *logtest.Answer) {
 }
 
 // text formats the result for one log line: the matching steps, the decoder with its
-// fields, the rule that fired, and the explanation that --rule asks for. If the line
+// fields, the rules that fired, and the explanation that --rule asks for. If the line
 // came from a file, a heading shows its line number.
 func (s *logtestSession) text(a *logtest.Answer, line string, number int) string {
 	report := &explain.Report{Alert: a.Data.Alert}
@@ -42,18 +42,22 @@ func (s *logtestSession) text(a *logtest.Answer, line string, number int) string
 		lines = append(lines, "")
 	}
 	if number > 0 {
-		lines = append(lines, fmt.Sprintf("line %-3d %.160s", number, line))
+		lines = append(lines, fmt.Sprintf("line %-3d %.160s", number, strings.ReplaceAll(line, "\n", " ")))
 	}
 	if steps := report.StepLines(s.All); steps != nil {
 		lines = append(append(lines, steps...), "")
 	}
-	lines = append(lines, resultLines(a.Data.Output, report)...)
+	lines = slices.Concat(lines, resultLines(a.Data.Output, report), s.sigmaLines(a))
 	if report.Rule != nil {
 		lines = append(lines, "")
 		for _, answer := range report.Rule.Lines() {
 			lines = append(lines, s.hints.complete(answer))
 		}
 	}
+	return printableLines(lines)
+}
+
+func printableLines(lines []string) string {
 	for i := range lines {
 		lines[i] = printable(lines[i])
 	}
@@ -84,12 +88,33 @@ func resultLines(out *logtest.Output, report *explain.Report) []string {
 	if rule.ID == "" {
 		return lines
 	}
-	alert := "alert    no"
-	if report.Alert {
-		alert = "alert    yes"
+	return append(lines, alertLine(report.Alert, report.AlertReason, report.Reason != "")) // Reason is set only with --explain or --rule
+}
+
+func alertLine(alerts bool, reason string, withReason bool) string {
+	line := "alert    no"
+	if alerts {
+		line = "alert    yes"
 	}
-	if report.Reason != "" { // Reason is set only with --explain or --rule
-		alert += ": " + report.AlertReason
+	if withReason {
+		line += ": " + reason
 	}
-	return append(lines, alert)
+	return line
+}
+
+// sigmaLines formats each Sigma rule that has matched, and says whether it raises an alert.
+func (s *logtestSession) sigmaLines(a *logtest.Answer) (lines []string) {
+	for _, m := range a.Data.Sigma {
+		lines = append(lines, fmt.Sprintf("sigma    %d, level %d: %s  (%s)", m.ID, m.Level, m.Title, m.Place))
+		for _, detail := range [][2]string{{"id", m.UUID}, {"author", m.Author}, {"measured", m.Measured}} {
+			if detail[1] != "" {
+				lines = append(lines, "  "+detail[0]+": "+detail[1])
+			}
+		}
+		for _, reason := range m.Reasons {
+			lines = append(lines, "why      "+reason)
+		}
+		lines = append(lines, alertLine(m.Alert, m.AlertReason, !m.Alert || s.Explain || s.All))
+	}
+	return lines
 }

@@ -12,7 +12,8 @@ import (
 
 // RuleAnswer says why one rule fired or didn't.
 type RuleAnswer struct {
-	ID int `json:"id"`
+	ID    int    `json:"id"`              // 0 for a Sigma rule that isn't active
+	Sigma string `json:"sigma,omitempty"` // a Sigma rule's title, or the reference if there is no such rule
 	Place
 	Fired   bool     `json:"fired"`
 	Reasons []string `json:"reasons"`

@@ -5,22 +5,25 @@ package explain
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigma"
 )
 
 // Question selects the optional parts of a Report.
 type Question struct {
-	Steps bool `json:"steps,omitempty"` // list the decoders and rules that were tried
-	Rule  *int `json:"rule,omitempty"`  // id of a rule: explain why it fired or didn't
+	Steps bool   `json:"steps,omitempty"` // list the decoders and rules that were tried
+	Sigma string `json:"sigma,omitempty"` // like Rule, for the UUID or name of a Sigma rule
+	Rule  *int   `json:"rule,omitempty"`  // id of a rule: explain why it fired or didn't
 }
 
 // Report explains the verdict on one event.
 type Report struct {
-	Alert       bool   `json:"alert"` // a node would write an alert; unlike Wazuh's logtest, this considers no_log and log_alert
+	Alert       bool   `json:"alert"` // a node would write an alert for the XML rule; unlike Wazuh's logtest, this considers no_log and log_alert
 	AlertReason string `json:"alert_reason"`
 
 	GaveUp []string `json:"gave_up,omitempty"` // see event.Event.GaveUp
@@ -30,6 +33,9 @@ type Report struct {
 	Decoders    []DecoderStep `json:"decoders,omitempty"`
 	Rules       []RuleStep    `json:"rules,omitempty"`
 	Omitted     int           `json:"omitted,omitempty"` // number of steps dropped because of maxStepBytes
+
+	Logsources []Logsource  `json:"logsources,omitzero"` // nil without Sigma rules
+	Sigma      []SigmaMatch `json:"-"`                   // the test socket sends them even without an explanation
 
 	Rule *RuleAnswer `json:"rule,omitempty"`
 }
@@ -41,6 +47,7 @@ type Predecoding struct {
 	Program   *string `json:"program_name,omitempty"`
 	Location  string  `json:"location"`
 	Log       string  `json:"log"`
+	Windows   bool    `json:"windows,omitempty"` // an event of the Windows event channel, on which no decoder is tried
 }
 
 // Place is where a decoder or rule is defined.
@@ -54,12 +61,14 @@ func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
 // Explainer explains the events of one test session.
 type Explainer struct {
 	Worker   *engine.Worker
-	Tree     *rule.Tree         // the rules that Worker applies
+	Tree     *rule.Tree // the rules that Worker applies
+	Sigma    *sigma.Set
 	Problems []*ruleset.Problem // warnings from loading the ruleset
 
 	IsAlert      func(*event.Rule) bool
-	LogLevel     int  // minimum rule level for writing an alert (log_alert_level)
-	DropFirewall bool // engine.Options.DropFirewall of the node; test sessions ignore it
+	Render       func(*event.Event, *event.Verdict) []byte // returns the JSON of an alert
+	LogLevel     int                                       // minimum rule level for writing an alert (log_alert_level)
+	DropFirewall bool                                      // engine.Options.DropFirewall of the node; test sessions ignore it
 }
 
 // inquiry is the state of explaining one event.
@@ -71,27 +80,37 @@ type inquiry struct {
 	size   int // JSON size of the report's steps, in bytes
 }
 
-// Process analyses an event like engine.Worker.Process. It also returns a report with
-// the explanations that q asks for.
+// Process analyses an event as a node does. A Windows event must be decoded already. The report
+// has the matches of Sigma rules, and the explanations that q asks for.
 func (x *Explainer) Process(e *event.Event, q Question) (v event.Verdict, report *Report) {
 	t := &inquiry{Explainer: x, event: e}
-	if q == (Question{}) {
-		v = x.Worker.Process(e)
-	} else {
+	t.report.Sigma = x.CloseWindows(e.Received)
+	switch {
+	case q != Question{}:
 		v, t.Explanation = x.Worker.Explain(e)
 		t.report.Reason = t.reason(&v)
+	case e.Windows != nil:
+		v = x.Worker.Evaluate(e)
+	default:
+		v = x.Worker.Process(e)
 	}
+	t.addSigma(q.Steps)
 	t.report.GaveUp = e.GaveUp
 	t.report.Alert, t.report.AlertReason = t.alert(&v)
 	if q.Steps {
-		t.report.Predecoding = &Predecoding{Timestamp: e.Stamp, Hostname: e.Hostname, Location: e.Location, Log: e.Log}
+		t.report.Predecoding = &Predecoding{Timestamp: e.Stamp, Hostname: e.Hostname, Location: e.Location, Log: e.Log, Windows: e.Windows != nil}
 		if e.HasProgram {
 			t.report.Predecoding.Program = new(e.Program)
 		}
 		t.addDecoders()
 		t.addRules(t.Roots, 0)
 	}
-	if q.Rule != nil {
+	switch {
+	case q.Sigma != "":
+		t.report.Rule = t.answerSigma(q.Sigma)
+	case q.Rule != nil && *q.Rule >= sigma.FirstID:
+		t.report.Rule = t.answerSigma(strconv.Itoa(*q.Rule))
+	case q.Rule != nil:
 		t.report.Rule = t.answer(*q.Rule, &v)
 	}
 	return v, &t.report
@@ -115,18 +134,27 @@ func (t *inquiry) alert(v *event.Verdict) (alert bool, reason string) {
 		return false, "no rule fired"
 	case v.Ignored:
 		return false, fmt.Sprintf("the rule has ignore=\"%d\" and fired within that time; a node gives the event to its parent", t.find(r.ID).Ignore)
+	}
+	return t.ruleAlerts(r)
+}
+
+// ruleAlerts reports whether a node writes an alert when a rule fires, and why.
+func (x *Explainer) ruleAlerts(r *event.Rule) (alert bool, reason string) {
+	switch {
 	case r.Level == 0:
 		reason = "the rule has level 0"
+	case r.NoLog && r.Sigma != nil:
+		reason = "a correlation counts the rule, and has no 'generate: true'"
 	case r.NoLog:
 		reason = "the rule has the option no_log"
-	case r.Level >= t.LogLevel:
-		reason = fmt.Sprintf("level %d reaches log_alert_level %d", r.Level, t.LogLevel)
+	case r.Level >= x.LogLevel:
+		reason = fmt.Sprintf("level %d reaches log_alert_level %d", r.Level, x.LogLevel)
 	case r.AlwaysLog:
 		reason = "the rule has the option log_alert"
 	default:
-		reason = fmt.Sprintf("level %d is below log_alert_level %d", r.Level, t.LogLevel)
+		reason = fmt.Sprintf("level %d is below log_alert_level %d", r.Level, x.LogLevel)
 	}
-	return t.IsAlert(r), reason
+	return x.IsAlert(r), reason
 }
 
 // reason explains why the verdict's rule fired, or why none did.

@@ -46,10 +46,22 @@ func (r *Report) StepLines(all bool) []string {
 	for _, s := range r.Rules {
 		rules.add(&treeStep{Step: s.Step, title: fmt.Sprintf("%d, level %d: %s", s.ID, s.Level, s.Description)})
 	}
-	lines = decoders.appendChildren(append(lines, "decoders"), "  ", all)
+	if lines = append(lines, "decoders"); p.Windows {
+		lines = []string{"decoders", "  none is tried on a Windows event"}
+	}
+	lines = decoders.appendChildren(lines, "  ", all)
 	lines = rules.appendChildren(append(lines, "rules"), "  ", all)
 	if r.Omitted > 0 {
 		lines = append(lines, fmt.Sprintf("%d more steps don't fit into an answer; ask about one rule with --rule", r.Omitted))
+	}
+	if r.Logsources != nil {
+		lines = append(lines, "Sigma logsources")
+		if len(r.Logsources) == 0 {
+			lines = append(lines, "  none for which there are rules")
+		}
+	}
+	for _, s := range r.Logsources {
+		lines = append(lines, fmt.Sprintf("  %s, rules: %d", s.Logsource, s.Rules))
 	}
 	return lines
 }
@@ -119,9 +131,13 @@ func (r *treeStep) appendChildren(lines []string, indent string, all bool) []str
 
 // Lines formats the answer as human-readable lines.
 func (a *RuleAnswer) Lines() []string {
-	title := fmt.Sprintf("rule %d didn't fire", a.ID)
+	name := fmt.Sprintf("rule %d", a.ID)
+	if a.Sigma != "" {
+		name = "Sigma rule " + quote(a.Sigma)
+	}
+	title := name + " didn't fire"
 	if a.Fired {
-		title = fmt.Sprintf("rule %d fired", a.ID)
+		title = name + " fired"
 	}
 	if a.File != "" {
 		title += "  (" + a.String() + ")"

@@ -49,7 +49,8 @@ type Answer struct {
 		Token       string
 		Messages    []string
 		Alert       bool
-		Output      *Output      // nil if the line wasn't analysed
+		Output      *Output // nil if the line wasn't analysed
+		Sigma       []explain.SigmaMatch
 		Explanation *Explanation // nil if the server is Wazuh
 	}
 }
@@ -77,7 +78,11 @@ func (c *Client) Try(ctx context.Context, location, line string, q explain.Quest
 	if c.token != "" {
 		request = jsontext.AppendRaw(append(request, `,"token":`...), c.token)
 	}
-	text, err := c.call(ctx, append(request, "}}"...))
+	return c.ask(ctx, append(request, "}}"...))
+}
+
+func (c *Client) ask(ctx context.Context, request []byte) (*Answer, error) {
+	text, err := c.call(ctx, request)
 	if err != nil {
 		return nil, fmt.Errorf("ask the test socket: %w", err)
 	}
@@ -92,14 +97,18 @@ func (c *Client) Try(ctx context.Context, location, line string, q explain.Quest
 	return a, nil
 }
 
-// Reset ends the session, even if ctx is already cancelled.
-func (c *Client) Reset(ctx context.Context) {
+// End ends the session. The answer has the correlations that fire at the end of their windows.
+func (c *Client) End(ctx context.Context) (*Answer, error) {
 	if c.token == "" {
-		return
+		return new(Answer), nil
 	}
+	defer func() { c.token = "" }()
+	return c.ask(ctx, fmt.Appendf(nil, `{"command":"remove_session","parameters":{"token":%s}}`, jsontext.AppendRaw(nil, c.token)))
+}
+
+// Reset is End without an answer. It works even if ctx is already cancelled.
+func (c *Client) Reset(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
-	request := fmt.Appendf(nil, `{"command":"remove_session","parameters":{"token":%s}}`, jsontext.AppendRaw(nil, c.token))
-	_, _ = c.call(ctx, request) // ignore errors: an unused session times out anyway
-	c.token = ""
+	_, _ = c.End(ctx) // ignore errors: an unused session times out anyway
 }

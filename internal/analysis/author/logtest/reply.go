@@ -26,7 +26,8 @@ type data struct {
 	Alert      *bool           `json:"alert,omitempty"`
 	Code       *int            `json:"codemsg,omitempty"` // 0 normally, 1 with warnings, -1 with errors
 
-	Explanation *Explanation `json:"explanation,omitempty"`
+	Sigma       []explain.SigmaMatch `json:"sigma,omitempty"`
+	Explanation *Explanation         `json:"explanation,omitempty"`
 }
 
 // Explanation is added to a reply when the request has the explain option.
@@ -45,6 +46,13 @@ func (d *data) note(level string, code int, format string, args ...any) {
 	d.Messages = append(d.Messages, level+fmt.Sprintf(format, args...))
 	if d.Code == nil || *d.Code == 0 || code < 0 {
 		d.Code = &code
+	}
+}
+
+// addSigma adds the matches of Sigma rules. Their alerts count like that of the XML rule.
+func (d *data) addSigma(matches []explain.SigmaMatch) {
+	if d.Sigma = matches; slices.ContainsFunc(matches, func(m explain.SigmaMatch) bool { return m.Alert }) {
+		d.Alert = new(true)
 	}
 }
 

@@ -151,7 +151,8 @@ func (s *Server) removal(parameters fields, d *data) error {
 	if len(token) != tokenLength {
 		return refuse(codeBadToken, "(7309): '%s' is not a valid token", token)
 	}
-	if s.sessions.remove(token) {
+	if ended := s.sessions.remove(token); ended != nil {
+		d.addSigma(ended.closeWindows())
 		d.info("(7206): The session '%s' was closed successfully", token)
 	} else {
 		d.fail("(7004): No session found for token '%s'", token)
@@ -162,6 +163,7 @@ func (s *Server) removal(parameters fields, d *data) error {
 // lineRequest holds the parameters of a log_processing request.
 type lineRequest struct {
 	location, text string
+	format         string
 	token          string // "" if missing or invalid
 	options        fields
 	question       explain.Question
@@ -174,6 +176,7 @@ func parseLineRequest(parameters fields, d *data) (t lineRequest, err error) {
 		}
 	}
 	t.location, _ = parameters.text("location")
+	t.format, _ = parameters.text("log_format")
 	if parameters["event"] == nil {
 		return t, refuse(codeBadField, "(7313): 'event' JSON field not found")
 	}
@@ -253,13 +256,17 @@ func (s *Server) processing(parameters fields, d *data) error {
 	default:
 		d.warn("(7006): 'rules_debug' field must be a boolean. The parameter will be ignored")
 	}
-	r, err := current.process(&t, s.c.Host, s.c.Position(), trace)
+	r, err := current.process(&t, s.c.Host, trace)
 	if err != nil {
 		d.fail("%v", err)
 		d.fail("(7312): Failed to process the event")
 		return nil
 	}
+	if r.undecoded != nil {
+		d.warn("The Windows event has no fields, because %v. Copy it from <Event to </Event>.", r.undecoded)
+	}
 	d.Output, d.Alert = r.output, &r.alert
+	d.addSigma(r.report.Sigma)
 	if d.Explanation != nil {
 		d.Explanation.Report = r.report
 	}

@@ -1,17 +1,19 @@
 package logtest
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
 )
@@ -24,7 +26,6 @@ type session struct {
 	mu        sync.Mutex // held while an event is processed
 	engine    *engine.Engine
 	worker    *engine.Worker
-	renderer  *alert.Renderer
 	explainer explain.Explainer
 	logLevel  int
 	event     event.Event
@@ -66,15 +67,15 @@ func (s *sessions) add(added *session, limit int) {
 	s.byToken[added.token] = added
 }
 
-// remove ends a session. It returns false for an unknown token.
-func (s *sessions) remove(token string) bool {
+// remove ends a session and returns it. It returns nil for an unknown token.
+func (s *sessions) remove(token string) *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	found := s.byToken[token]
 	if found != nil {
 		s.end(found)
 	}
-	return found != nil
+	return found
 }
 
 // endIdle ends the sessions that were last used before the given time.
@@ -113,10 +114,15 @@ func (s *Server) open() (*session, []*ruleset.Problem, error) {
 	shown.LogLevel, shown.MailLevel = settings.LogLevel, settings.MailLevel
 	token := make([]byte, 4)
 	_, _ = rand.Read(token) // never fails
-	opened := &session{token: hex.EncodeToString(token), engine: e, worker: e.Worker(), renderer: alert.New(shown), logLevel: settings.LogLevel}
+	renderer := alert.New(shown)
+	opened := &session{token: hex.EncodeToString(token), engine: e, worker: e.Worker(), logLevel: settings.LogLevel}
 	opened.explainer = explain.Explainer{
-		Worker: opened.worker, Tree: rules.Rules, Problems: problems,
-		IsAlert: opened.renderer.IsAlert, LogLevel: settings.LogLevel, DropFirewall: s.c.Engine.DropFirewall,
+		Worker: opened.worker, Tree: rules.Rules, Sigma: rules.Sigma, Problems: problems,
+		IsAlert: renderer.IsAlert, LogLevel: settings.LogLevel, DropFirewall: s.c.Engine.DropFirewall,
+		Render: func(e *event.Event, v *event.Verdict) []byte {
+			output, gap := renderer.AppendJSON(nil, e, v, nil, alert.Logtest)
+			return alert.InsertPosition(output, gap, s.c.Position())
+		},
 	}
 	s.sessions.add(opened, s.c.MaxSessions)
 	return opened, problems, nil
@@ -130,21 +136,53 @@ type result struct {
 	alert  bool   // whether the line would raise an alert
 	rule   *event.Rule
 	report *explain.Report
+
+	undecoded error // why a Windows event has no fields
+}
+
+// DefaultLocation is the location of a line whose file the user hasn't named.
+const DefaultLocation = "/var/log/test"
+
+// message returns the line as the analysis would receive it. A Windows event comes from the
+// event channel, unless the user says that it is from a log file.
+func (l *lineRequest) message() (message string, isWindows bool) {
+	agent, file := "", l.location
+	if name, rest, ok := strings.Cut(file, "->"); ok && file[0] == '[' {
+		agent, file = name+"->", rest
+	}
+	isFile := strings.ContainsAny(file, `/\`) && file != DefaultLocation && l.format != "eventchannel"
+	if text, ok := winevent.FromPasted(l.text); ok && !isFile {
+		return "f:" + event.EscapeLocation(agent+winevent.Location) + ":" + text, true
+	}
+	return "1:" + event.EscapeLocation(l.location) + ":" + l.text, false
 }
 
 // process analyses a log line in the session.
-func (t *session) process(line *lineRequest, host string, position int64, trace func(string)) (result, error) {
+func (t *session) process(line *lineRequest, host string, trace func(string)) (result, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e := &t.event
-	if err := e.Parse("1:"+event.EscapeLocation(line.location)+":"+line.text, time.Now(), host); err != nil {
+	message, isWindows := line.message()
+	if err := e.Parse(message, time.Now(), host); err != nil {
 		return result{}, fmt.Errorf("%w: %w", errNotParsed, err)
+	}
+	var undecoded error
+	if isWindows { // a new decoder, because the result points into its buffers
+		var toRules bool
+		if toRules, undecoded = winevent.New().Decode(context.Background(), e); !toRules {
+			return result{}, fmt.Errorf("the Windows event is incomplete: %w", undecoded)
+		}
 	}
 	t.worker.Trace = trace
 	v, report := t.explainer.Process(e, line.question)
-	output, gap := t.renderer.AppendJSON(nil, e, &v, nil, alert.Logtest)
-	output = alert.InsertPosition(output, gap, position)
 	// As in Wazuh's logtest, the options log_alert and no_log are ignored here.
 	alerts := v.Rule != nil && v.Rule.Level > 0 && v.Rule.Level >= t.logLevel && !v.Ignored
-	return result{slices.Clip(output), alerts, v.Rule, report}, nil
+	return result{t.explainer.Render(e, &v), alerts, v.Rule, report, undecoded}, nil
+}
+
+// closeWindows judges all windows of correlations as if no further event came.
+func (t *session) closeWindows() []explain.SigmaMatch {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.explainer.CloseWindows(time.Now().AddDate(100, 0, 0))
 }
