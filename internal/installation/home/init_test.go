@@ -71,7 +71,7 @@ func TestInit_CompleteHome(t *testing.T) {
 		"var/": 0o750, "var/multigroups/": 0o770, "var/run/": 0o770,
 		"etc/client.keys": 0o640, "etc/ossec.conf": 0o660, "etc/testudo.yaml": 0o660,
 		"etc/internal_options.conf": 0o640, "etc/local_internal_options.conf": 0o640,
-		ExampleDecoders: 0o660, ExampleRules: 0o660, "etc/shared/default/agent.conf": 0o660,
+		ExampleDecoders: 0o660, ExampleRules: 0o660, ExampleSigma: 0o660, exampleSigmaTests: 0o660, "etc/shared/default/agent.conf": 0o660,
 		"etc/shared/default/rootkit_files.txt": 0o660, "etc/shared/default/rootkit_trojans.txt": 0o660, "etc/testudo-version.json": 0o640,
 		"etc/shared/default/win_applications_rcl.txt": 0o660, "etc/shared/default/win_malware_rcl.txt": 0o660,
 		"etc/sslmanager.cert": 0o640, "etc/sslmanager.key": 0o640,

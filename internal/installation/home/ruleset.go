@@ -19,6 +19,22 @@ const (
 	ExampleRules    = "etc/rules/example_rules.xml"
 )
 
+// Paths of the example Sigma rules and their tests. They lie outside the ruleset until the
+// operator moves them, because the first Sigma rule for a kind of event makes a node read all such
+// events a second time.
+const (
+	ExampleSigma      = "etc/example_sigma.yml"
+	exampleSigmaTests = "etc/example_sigma.ini"
+)
+
+// examples returns the example files of a new installation.
+func examples() (files []starterFile) {
+	for _, name := range []string{ExampleDecoders, ExampleRules, ExampleSigma, exampleSigmaTests} {
+		files = append(files, starterFile{name, 0o660, true, nil})
+	}
+	return files
+}
+
 // rulesetDirs returns the directories of the shipped decoders and rules.
 func rulesetDirs() []string { return []string{layout.ShippedDecodersDir, layout.ShippedRulesDir} }
 

@@ -185,7 +185,7 @@ func (s Spec) files() ([]starterFile, error) {
 		{config.ConfPath, 0o660, false, conf},
 	}
 	if s.Role != "" { // add the examples only to a new installation; in an existing one they could hide the operator's rules
-		files = slices.Insert(files, 0, starterFile{ExampleDecoders, 0o660, true, nil}, starterFile{ExampleRules, 0o660, true, nil})
+		files = slices.Insert(files, 0, examples()...)
 	}
 	for _, name := range RootcheckLists() {
 		files = slices.Insert(files, len(files)-3, starterFile{path.Join(DefaultGroupDir, name), 0o660, true, nil})

@@ -28,9 +28,9 @@ func CheckUnused(dir string) error {
 	auth := config.Default(dir).Auth
 	known := map[string]bool{
 		auth.Certificate: true, auth.CertificateKey: true, layout.EnrolPassword: true, release.FirstPath: true,
-		ExampleDecoders: true, ExampleRules: true, layout.Overrides: true,
+		layout.Overrides: true,
 	}
-	for _, f := range files {
+	for _, f := range append(files, examples()...) {
 		known[f.path] = f.path != config.ConfPath
 	}
 	for _, d := range skeleton() {
