@@ -11,7 +11,7 @@ import (
 // rulesetCheckCmd finds mistakes in rules and decoders.
 type rulesetCheckCmd struct {
 	rulesetFlags
-	All    bool             `help:"Report on all files, including those in the home's ruleset/ directory."`
+	All    bool             `help:"Report on all files, including those in the home's ruleset/ directory and imported Sigma rules."`
 	Strict bool             `help:"Fail on warnings too."`
 	Ignore []rulecheck.Name `placeholder:"NAME" help:"Ignore the findings with these names."`
 }
@@ -42,12 +42,12 @@ func (c *rulesetCheckCmd) Run(e *env) error {
 	}
 	selected := func(file string) bool { return c.All || w.Selected(file) }
 	report := &findingsReport{Loads: true, Findings: []*rulecheck.Finding{}}
-	for _, f := range slices.Concat(w.Source.Decoders, w.Source.Lists, w.Source.Rules) {
+	for _, f := range slices.Concat(w.Source.Decoders, w.Source.Lists, w.Source.Rules, w.Source.Sigma) {
 		if selected(f.Name) {
 			report.Files++
 		}
 	}
-	for _, f := range rulecheck.Check(w.Source, rulecheck.Options{RemoteSyslog: len(cfg.Remote.Syslog) > 0}) {
+	for _, f := range rulecheck.Check(w.Source, rulecheck.Options{RemoteSyslog: len(cfg.Remote.Syslog) > 0, Overrides: w.Overrides}) {
 		switch {
 		case slices.Contains(c.Ignore, f.Name) && !f.Fatal:
 		case f.Concerns(selected):

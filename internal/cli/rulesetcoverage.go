@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/author/ruletest"
-	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/home"
 )
 
 // rulesetCoverageCmd lists the rules that have no test.
 type rulesetCoverageCmd struct {
 	rulesetFlags
-	All bool    `help:"Report on all rules, including those in the home's ruleset/ directory."`
+	All bool    `help:"Report on all rules, including those in the home's ruleset/ directory and imported Sigma rules."`
 	Min float64 `default:"100" placeholder:"PERCENT" help:"Fail if a smaller share of the rules is tested. Default: 100."`
 }
 
@@ -36,6 +36,7 @@ type untestedRule struct {
 	Rule        int    `json:"rule"`
 	Level       int    `json:"level"`
 	Description string `json:"description"`
+	Sigma       string `json:"sigma,omitempty"` // UUID of a Sigma rule
 }
 
 // Run reports the selected rules that have no test. It runs all test files, because any
@@ -48,15 +49,15 @@ func (c *rulesetCoverageCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	tests, err := runRuleTests(e.ctx, w.Source, &cfg.Analysis, w.Tests)
+	tests, err := runRuleTests(e.ctx, w, &cfg.Analysis, w.Tests)
 	if err != nil {
 		return err
 	}
 	report := &coverageReport{Untested: []untestedRule{}, FailedCases: tests.Failed, Errors: tests.Errors, loaded: tests.rules != nil}
 	if report.loaded {
-		report.count(tests.rules.Rules, tests.Cases, func(file string) bool {
-			if len(c.Paths) == 0 && filepath.Base(file) == filepath.Base(home.ExampleRules) {
-				return false // skip the example rules: they ship without tests, so that users can delete them
+		report.count(tests.rules, tests.Cases, func(file string) bool {
+			if name := filepath.Base(file); len(c.Paths) == 0 && (name == filepath.Base(home.ExampleRules) || name == filepath.Base(home.ExampleSigma)) {
+				return false // skip the example rules: they are installed without tests, so that users can delete them
 			}
 			return c.All || w.Selected(file)
 		})
@@ -65,18 +66,29 @@ func (c *rulesetCoverageCmd) Run(e *env) error {
 	return c.report(e, report, report.OK)
 }
 
-func (c *coverageReport) count(tree *rule.Tree, results []ruletest.Result, selected func(file string) bool) {
-	for _, r := range tree.Rules {
+func (c *coverageReport) count(rules *ruleset.Ruleset, results []ruletest.Result, selected func(file string) bool) {
+	for _, r := range rules.Rules.Rules {
 		if selected(r.File) {
 			c.Rules++
 		}
 	}
-	for _, r := range ruletest.Untested(tree, results) {
+	for _, r := range rules.Sigma.Rules {
 		if selected(r.File) {
-			c.Untested = append(c.Untested, untestedRule{r.File, r.Line, r.ID, r.Level, r.Description})
+			c.Rules++
+		}
+	}
+	add := func(r untestedRule) {
+		if selected(r.File) {
+			c.Untested = append(c.Untested, r)
 		} else {
 			c.Hidden++
 		}
+	}
+	for _, r := range ruletest.Untested(rules.Rules, results) {
+		add(untestedRule{r.File, r.Line, r.ID, r.Level, r.Description, ""})
+	}
+	for _, r := range ruletest.UntestedSigma(rules.Sigma, results) {
+		add(untestedRule{r.File, r.Line, r.ID, r.Level, r.Description, r.Sigma.UUID})
 	}
 	c.Tested = c.Rules - len(c.Untested)
 }

@@ -9,7 +9,9 @@ import (
 
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/analysis/author/ruletest"
+	"testudo/internal/analysis/author/workspace"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/installation/config"
 )
 
@@ -39,20 +41,20 @@ func (c *rulesetTestCmd) Run(e *env) error {
 		return err
 	}
 	files := slices.DeleteFunc(w.Tests, func(name string) bool { return len(c.Paths) > 0 && !w.Selected(name) })
-	report, err := runRuleTests(e.ctx, w.Source, &cfg.Analysis, files)
+	report, err := runRuleTests(e.ctx, w, &cfg.Analysis, files)
 	if err != nil {
 		return err
 	}
 	if len(report.Cases)+len(report.Errors) == 0 {
-		report.Errors = append(report.Errors, ruletest.Mistake{Text: "There are no tests. Write them into NAME.ini beside NAME.xml."})
+		report.Errors = append(report.Errors, ruletest.Mistake{Text: "There are no tests. Write them into NAME.ini beside NAME.xml or NAME.yml."})
 	}
 	report.OK, report.verbose = report.Failed+len(report.Errors) == 0, c.Verbose
 	return c.report(e, report, report.OK)
 }
 
 // runRuleTests compiles a ruleset and runs test files with it.
-func runRuleTests(ctx context.Context, source *ruleset.Source, a *config.Analysis, files []string) (*testReport, error) {
-	rules, problems, err := source.Compile()
+func runRuleTests(ctx context.Context, w *workspace.Workspace, a *config.Analysis, files []string) (*testReport, error) {
+	rules, problems, err := w.Source.Compile()
 	report := &testReport{rules: rules, Errors: []ruletest.Mistake{}, Cases: []ruletest.Result{}}
 	for _, p := range problems {
 		if !p.Warning || p.Unreadable {
@@ -64,6 +66,11 @@ func runRuleTests(ctx context.Context, source *ruleset.Source, a *config.Analysi
 	}
 	if err != nil {
 		return nil, err
+	}
+	for _, o := range rules.Sigma.LeftOut { // they don't refuse the ruleset, but a case that expects no match would pass
+		if (o.Cause == sigma.BrokenFile || o.Cause == sigma.Mistake) && w.Selected(o.File) {
+			report.Errors = append(report.Errors, ruletest.Mistake{File: o.File, Line: o.Line, Text: o.Error()})
+		}
 	}
 	cases, mistakes := ruletest.ReadFiles(files)
 	report.Errors = append(report.Errors, mistakes...)

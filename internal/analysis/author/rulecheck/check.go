@@ -16,6 +16,9 @@ import (
 // Options describes the node, for checks that depend on its configuration.
 type Options struct {
 	RemoteSyslog bool // the node receives remote syslog, whose senders all count as agent 000
+
+	// Overrides reports whether a Sigma file is meant to replace the rules of another. It may be nil.
+	Overrides func(file, other string) bool
 }
 
 // checker is the state of Check.
@@ -34,7 +37,7 @@ func Check(source *ruleset.Source, o Options) []*Finding {
 	c := &checker{Options: o, shapes: make(map[patternKey]*shape)}
 	used, _ := source.WithoutDisplaced() // c.load reports the warnings
 	c.parse(used)
-	loaded := c.load(*source)
+	loaded := c.load(c.checkSigma(*source))
 	for _, f := range c.files {
 		c.checkVariables(f)
 	}

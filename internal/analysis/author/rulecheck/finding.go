@@ -27,6 +27,8 @@ const (
 	countsLevelZero    Name = "counts-level-zero"
 	countsNothing      Name = "counts-nothing"
 	frequencyLevelZero Name = "frequency-level-zero"
+	brokenSigmaFile    Name = "broken-sigma-file"
+	sigmaMistake       Name = "sigma-mistake"
 )
 
 // Findings that are warnings: the ruleset works, but probably not as intended.
@@ -48,17 +50,22 @@ const (
 	extraParents       Name = "extra-parents"
 	misreadValue       Name = "misread-value"
 	noEffect           Name = "no-effect"
+	unmappedSource     Name = "unmapped-source"
+	unknownPlaceholder Name = "unresolved-placeholder"
+	retiredRule        Name = "retired-rule"
+	replacedRule       Name = "replaced-rule"
 )
 
 var (
 	errorNames = []Name{
 		loadError, skippedRule, duplicateID, unknownParent, unknownList, foreignVariable, shadowedRule, contradiction,
 		missingField, hiddenDecoderName, shadowedDecoder, neverMatches, countsLevelZero, countsNothing, frequencyLevelZero,
+		brokenSigmaFile, sigmaMistake,
 	}
 	warningNames = []Name{
 		loadWarning, missingFrequency, competingFrequency, multipliedCount, uncountedEvents, mixedAgents,
 		takesWholeLine, splitSiblings, orderMismatch, alwaysMatches, costlyPattern, oddCharacter, wrongSyntax,
-		joinedElements, extraParents, misreadValue, noEffect,
+		joinedElements, extraParents, misreadValue, noEffect, unmappedSource, unknownPlaceholder, retiredRule, replacedRule,
 	}
 )
 
@@ -94,6 +101,7 @@ type Finding struct {
 	Severity string `json:"severity"`
 	Rule     int    `json:"rule,omitempty"`
 	Decoder  string `json:"decoder,omitempty"`
+	Sigma    string `json:"sigma,omitempty"` // UUID of a Sigma rule
 	Text     string `json:"text"`
 	Advice   string `json:"advice"`
 

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/sigma"
 )
 
 // Case is one test: logs to feed to a fresh engine, and expectations about the last
@@ -21,6 +22,7 @@ type Case struct {
 	Name string
 
 	logs     []log
+	end      time.Time // the clock after the last wait
 	expected []expectation
 	original bool // the case is in Wazuh 4.7.5's test format and runs like a logtest session
 	inverted bool // written as "log N fail": passes only if an expectation isn't met
@@ -51,7 +53,7 @@ const none = "none"
 // expectation is a line such as "rule = 5710" or "not field srcip = 192.0.2.7".
 type expectation struct {
 	line   int
-	key    string // rule, level, decoder, group, description or field
+	key    string // rule, sigma, level, decoder, group, description or field
 	field  string // field name, if key is "field"
 	value  string
 	negate bool
@@ -112,6 +114,8 @@ func (x *expectation) actual(e *event.Event, v *event.Verdict) (value string, pr
 		return none, false
 	case x.key == "rule":
 		return strconv.Itoa(v.Rule.ID), true
+	case x.key == "level" && v.Rule.Sigma != nil && slices.Contains(sigma.Levels, x.value):
+		return v.Rule.Sigma.Level, true
 	case x.key == "level":
 		return strconv.Itoa(v.Rule.Level), true
 	case x.key == "group":

@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/builtin"
+	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/installation/config"
 )
 
@@ -19,10 +20,13 @@ type source struct {
 // source with the key "module".
 var logLines = source{'1', "/var/log/test"}
 
+// eventChannel is the source of Windows events.
+var eventChannel = source{'f', winevent.Location}
+
 // sources holds the allowed values of the key "module".
 var sources = map[string]source{
 	none: logLines, "syscheck": {'8', "syscheck"}, "syscollector": {'d', "syscollector"}, "sca": {'p', "sca"}, "rootcheck": {'9', "rootcheck"},
-	"ciscat": {'e', "wodle_cis-cat"}, "eventchannel": {'f', "EventChannel"}, "hostinfo": {'3', "/var/log/nmap"},
+	"ciscat": {'e', "wodle_cis-cat"}, "eventchannel": eventChannel, "hostinfo": {'3', "/var/log/nmap"},
 }
 
 // Database is the agent database of one test case.

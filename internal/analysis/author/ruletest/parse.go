@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/module/winevent"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/platform/textfile"
 )
 
@@ -57,11 +59,12 @@ type parser struct {
 // case for each "log LABEL pass" or "log LABEL fail" key.
 type section struct {
 	Case
-	cases   []Case
-	last    int // index in cases of the case to which a log was last added
-	next    log // settings for the next log
-	pending int // line number of a setting still waiting for a log to apply to; 0 if none
-	broken  bool
+	cases     []Case
+	last      int  // index in cases of the case to which a log was last added
+	next      log  // settings for the next log
+	pending   int  // line number of a setting still waiting for a log to apply to; 0 if none
+	onlyClock bool // the pending settings only move the clock
+	broken    bool
 }
 
 func (p *parser) fail(line int, err error) {
@@ -102,12 +105,12 @@ func (p *parser) endSection() {
 	case len(s.cases) == 0:
 		p.fail(s.Line, errors.New("the case has no log; add log = TEXT"))
 	case len(s.expected) == 0:
-		p.fail(s.Line, errors.New("the case expects nothing; add rule = ID"))
-	case s.pending != 0:
+		p.fail(s.Line, errors.New("the case expects nothing; add rule = ID or sigma = ID"))
+	case s.pending != 0 && (!s.onlyClock || !slices.ContainsFunc(s.expected, func(x expectation) bool { return x.key == sigmaKey })):
 		p.fail(s.pending, errors.New("this line applies to the logs after it, and there are none; move it up"))
 	default:
 		for _, c := range s.cases {
-			c.expected = s.expected
+			c.expected, c.end = s.expected, s.next.at
 			p.cases = append(p.cases, c)
 		}
 	}
@@ -123,7 +126,7 @@ func (s *section) set(line int, words []string, value string) error {
 	case "repeat":
 		return s.repeat(value)
 	case "module", "location", "agent", "wait", "time":
-		s.pending = line
+		s.pending, s.onlyClock = line, (s.pending == 0 || s.onlyClock) && (key == "wait" || key == "time")
 		return s.next.set(key, value)
 	}
 	return s.expect(line, words, value)
@@ -145,7 +148,13 @@ func (s *section) addLog(line int, key, text string) error {
 		s.last, s.cases = len(s.cases), append(s.cases, c)
 	}
 	s.next.text, s.pending = text, 0
-	s.cases[s.last].logs = append(s.cases[s.last].logs, s.next)
+	l := s.next
+	if message, ok := winevent.FromPasted(text); ok && l.kind == eventChannel.kind {
+		l.text = message
+	} else if ok && l.source == logLines && !c.original {
+		l.source, l.text = eventChannel, message
+	}
+	s.cases[s.last].logs = append(s.cases[s.last].logs, l)
 	return nil
 }
 
@@ -224,16 +233,21 @@ func (s *section) expect(line int, words []string, value string) error {
 	switch {
 	case strings.HasPrefix(x.key, "field "):
 		x.key, x.field = "field", strings.Join(words[1:], " ")
-	case isNone && (x.key == "rule" || x.key == "level" || x.key == "decoder"):
+	case isNone && (x.key == "rule" || x.key == "level" || x.key == "decoder" || x.key == sigmaKey):
 		x.value = none
+	case x.key == sigmaKey:
+	case x.key == "level" && slices.Contains(sigma.Levels, strings.ToLower(value)):
+		x.value = strings.ToLower(value)
 	case x.key == "rule" || x.key == "level":
 		number, err := strconv.ParseUint(value, 10, 31)
 		if err != nil {
-			return fmt.Errorf("%s must be a number or none, not %.40q", x.key, value)
+			return fmt.Errorf("%s must be a number or none, not %.40q%s", x.key, value, sigmaHints[x.key])
 		}
-		x.value = strconv.FormatUint(number, 10)
+		if x.value = strconv.FormatUint(number, 10); x.key == "rule" && number >= sigma.FirstID {
+			x.key = sigmaKey
+		}
 	case x.key != "decoder" && x.key != "group" && x.key != "description":
-		return fmt.Errorf("unknown key %.40q; the keys are log, repeat, module, location, agent, wait, time, rule, level, decoder, group, description and field NAME", x.key)
+		return fmt.Errorf("unknown key %.40q; the keys are log, repeat, module, location, agent, wait, time, rule, sigma, level, decoder, group, description and field NAME", x.key)
 	}
 	s.expected = append(s.expected, x)
 	return nil

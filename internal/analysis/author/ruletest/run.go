@@ -107,10 +107,10 @@ func (c *Case) run(ctx context.Context, rules *ruleset.Ruleset, o Options) (Resu
 		r.Status, r.Failures = Failed, []Failure{{c.Line, "valid messages", err.Error()}}
 		return r, nil // a malformed message fails only its own case
 	}
-	if r.Status, r.Failures = Passed, c.failures(rules.Rules, last.event, &last.verdict); r.Failures != nil {
+	if r.Status, r.Failures = Passed, c.failures(rules, &last); r.Failures != nil {
 		r.Status = Failed
 	} else if !c.inverted {
-		r.tested = testedRules(&last.verdict, last.roots)
+		r.tested = append(testedRules(&last.verdict, last.roots), c.testedSigma(rules.Sigma, &last)...)
 	}
 	return r, nil
 }
@@ -120,13 +120,20 @@ type outcome struct {
 	event   *event.Event
 	verdict event.Verdict
 	roots   []*engine.Step
+
+	// findings has the log's matches of Sigma rules, and those of the windows that end in the
+	// pauses before and after it.
+	findings []engine.Finding
+	counted  map[int]bool // the Sigma rules without alerts that have matched any log of the case
 }
 
 // feed processes all logs of the case, and returns the outcome of the last.
 func (c *Case) feed(ctx context.Context, w *engine.Worker, modules module.Decoder) (last outcome, err error) {
+	counted := map[int]bool{}
 	for i, l := range c.logs {
 		for n := range l.count {
-			last = outcome{event: new(event.Event)}
+			last = outcome{event: new(event.Event), counted: counted}
+			last.add(w.SkipTo(l.at))
 			if err := last.event.Parse(l.message(), l.at, host); err != nil {
 				return last, err
 			}
@@ -139,26 +146,36 @@ func (c *Case) feed(ctx context.Context, w *engine.Worker, modules module.Decode
 			}
 			switch {
 			case !toRules:
+				continue
 			case i < len(c.logs)-1 || n < l.count-1:
 				analyse(last.event)
 			default:
 				last.roots = w.Steps(func() { last.verdict = analyse(last.event) })
 			}
+			last.add(w.Sigma(last.event))
 		}
 	}
+	last.add(w.SkipTo(c.end))
 	return last, nil
 }
 
 // failures compares the last event with the expectations.
-func (c *Case) failures(tree *rule.Tree, e *event.Event, v *event.Verdict) (failures []Failure) {
+func (c *Case) failures(rules *ruleset.Ruleset, last *outcome) (failures []Failure) {
 	all := make([]string, len(c.expected))
 	for i, x := range c.expected {
+		e, v := c.subject(i, rules.Sigma, last)
+		if v == nil {
+			continue
+		}
 		met, got := x.check(e, v)
+		if x.key == sigmaKey {
+			met, got = x.checkSigma(rules.Sigma, last)
+		}
 		if v.Dropped && x.key == "rule" {
 			got += " (a firewall event without action, protocol, addresses and ports is dropped)"
 		}
 		isExpected := func(r *rule.Rule) bool { return strconv.Itoa(r.ID) == x.value }
-		if !met && x.key == "rule" && x.value != none && !slices.ContainsFunc(tree.Rules, isExpected) {
+		if !met && x.key == "rule" && x.value != none && !slices.ContainsFunc(rules.Rules.Rules, isExpected) {
 			got += "; rule " + x.value + " isn't loaded, see 'testudo ruleset check'"
 		}
 		if all[i] = got; !met {

@@ -21,11 +21,24 @@ const (
 <rule id="11" level="9" frequency="3" timeframe="60"><if_matched_sid>10</if_matched_sid><description>often</description></rule>
 <rule id="12" level="5"><if_sid>10</if_sid><weekday>sat</weekday><time>02:00-04:00</time><description>late</description></rule>
 </group>`
+	testSigma = `{title: Guest, name: guest, level: high, logsource: {product: linux}, detection: {a: [guest], condition: a}}
+---
+{name: ping, logsource: {product: linux}, detection: {a: [ping], condition: a}}
+---
+{name: few, correlation: {type: event_count, rules: [ping], group-by: [Computer], timespan: 1m, condition: {lt: 3}}}
+---
+{name: both, correlation: {type: temporal, rules: [few, guest], timespan: 5m, generate: true}}
+---
+{name: old, status: deprecated, logsource: {product: linux}, detection: {a: [old], condition: a}}
+---
+{name: logon, logsource: {product: windows}, detection: {a: {EventID: 4624}, condition: a}}`
+	cron = "log = Mar  3 08:15:02 hall cron[1]: "
 )
 
 func runText(t *testing.T, text string) (*ruleset.Ruleset, []Result) {
 	t.Helper()
 	source := ruleset.Source{Decoders: []ruleset.File{{Text: []byte(testDecoders)}}, Rules: []ruleset.File{{Text: []byte(testRules)}}}
+	source.Sigma = []ruleset.File{{Name: "s.yml", Text: []byte(testSigma)}}
 	rules, problems, err := source.Compile()
 	cases, mistakes := Parse("t.ini", []byte("[a]\n"+strings.ReplaceAll(text, "; ", "\n")))
 	if err != nil || mistakes != nil {
@@ -55,6 +68,21 @@ func TestRun(t *testing.T) {
 		{"module = hostinfo; log = Host: a, 22; log = Host: a, 23; decoder = hostinfo_modified", "passed[]"},
 		{"module = hostinfo; log = Host: a, 22; module = none; log = app; rule = 10", "passed[]"},
 		{"module = hostinfo; log = nothing; rule = none", `failed[{1 valid messages expected "Host: ADDRESS, PORTS"}]`},
+
+		// Sigma rules.
+		{cron + "guest; level = high; sigma = guest; level = 12; group = sigma; rule = none; decoder = cron; not sigma = ping", "passed[]"},
+		{"log = app; sigma = none; level = 3", "passed[]"},
+		{cron + "ping; sigma = none; sigma = guest; level = 12", "failed[{3 sigma none sigma ping (ping)} {4 sigma guest sigma ping (ping)}]"},
+		{cron + "ping; repeat = 2; wait = 61s; sigma = few; field sigma.measure = 2", "passed[]"},
+		{cron + "ping; repeat = 3; wait = 61s; not sigma = few", "passed[]"},
+		{cron + "ping; agent = 2; " + cron + "ping; repeat = 3; wait = 2m; log = app; sigma = few; field sigma.group = Computer=hall; rule = 10; level = 3", "passed[]"},
+		{cron + "ping; " + cron + "guest; wait = 24h; sigma = both", "passed[]"},
+		{cron + "ping; wait = 1m; sigma = few", "failed[{4 sigma few sigma ping (ping); the rule is judged when its window has ended, such as after wait = 61s}]"},
+		{"log = app; not sigma = old", "failed[{3 not sigma old sigma none; the rule is left out: s.yml:9: its status is deprecated; change that to use it anyway}]"},
+		{"log = app; not rule = 100000000", "failed[{3 not sigma 100000000 sigma none; no Sigma rule has this number, id or name, see 'testudo ruleset check'}]"},
+		{`log = {"Message":"a \"b\"","Event":"<Event><System><EventID>4624</EventID></System></Event>"}; sigma = logon`, "passed[]"},
+		{"module = eventchannel; log = <Event><System><EventID>4624</EventID></System></Event>; sigma = logon", "passed[]"},
+		{"location = /log; log = <Event><System><EventID>4624</EventID></System></Event>; sigma = none", "passed[]"},
 
 		// Wazuh 4.7.5's test format.
 		{"log 1 pass = fw; rule = 2", "passed[]"},
@@ -86,6 +114,23 @@ func TestUntested(t *testing.T) {
 		}
 		if fmt.Sprint(ids) != want {
 			t.Errorf("%s: got %v, want %s", text, ids, want)
+		}
+	}
+}
+
+func TestUntestedSigma(t *testing.T) {
+	for text, want := range map[string]string{
+		cron + "guest; not sigma = ping":      "[guest ping logon few both]",
+		cron + "guest; sigma = guest":         "[ping logon few both]",
+		cron + "ping; wait = 2m; sigma = few": "[guest logon both]",
+	} {
+		rules, results := runText(t, text)
+		var names []string
+		for _, r := range UntestedSigma(rules.Sigma, results) {
+			names = append(names, r.Name)
+		}
+		if fmt.Sprint(names) != want {
+			t.Errorf("%s: got %v, want %s", text, names, want)
 		}
 	}
 }

@@ -23,6 +23,11 @@ func (w *Workspace) addDraft(path string) error {
 	if err != nil {
 		return err
 	}
+	if ruleset.IsSigma(path) { // Open sorts them, because a directory may have thousands
+		w.Source.Sigma = append(w.withoutNamesake(w.Source.Sigma, path), ruleset.File{Name: path, Text: text})
+		w.names[resolve(path)], w.selected[path], w.places[path] = path, true, layout.RulesDir+"/"+filepath.Base(path)
+		return nil
+	}
 	if !hasExt(path, xmlExt) && !bytes.Contains(text, []byte("<")) {
 		return fmt.Errorf("%s isn't a rule, decoder or test file; if it is a new list, name it in <ruleset> of ossec.conf first", path)
 	}
@@ -44,7 +49,7 @@ func (w *Workspace) addDraft(path string) error {
 // unless the draft has tests of its own.
 func (w *Workspace) withoutNamesake(files []ruleset.File, draft string) []ruleset.File {
 	for i, f := range slices.Backward(files) {
-		if filepath.Base(f.Name) != filepath.Base(draft) || w.selected[f.Name] {
+		if filepath.Base(f.Name) != filepath.Base(draft) || w.selected[f.Name] || w.isImported(f.Name) {
 			continue
 		}
 		if test, ok := beside(f.Name, testExt); ok {

@@ -22,6 +22,19 @@ func beside(path, ext string) (string, bool) {
 	return "", false
 }
 
+// ruleFiles returns the rule or decoder files beside a test file. Any other file stands for itself.
+func ruleFiles(path string) (files []string) {
+	if !hasExt(path, testExt) {
+		return []string{path}
+	}
+	for _, ext := range []string{xmlExt, ".yml", ".yaml"} {
+		if file, ok := beside(path, ext); ok {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
 func absolute(path string) string {
 	if full, err := filepath.Abs(path); err == nil {
 		return full

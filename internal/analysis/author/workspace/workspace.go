@@ -29,6 +29,7 @@ type Workspace struct {
 	home     string
 	dirs     []string          // the configured rule and decoder directories, with symlinks resolved
 	names    map[string]string // maps resolved paths to the names in Source and Tests
+	places   map[string]string // for each Sigma file, its path in the home; for a draft, the one that it would get
 	selected map[string]bool   // set of selected file names; nil if Open was given no paths
 }
 
@@ -41,7 +42,7 @@ func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &Workspace{Source: source, home: home, names: make(map[string]string)}
+	w := &Workspace{Source: source, home: home, names: make(map[string]string), places: make(map[string]string)}
 	for _, dir := range slices.Concat(s.DecoderDirs, s.RuleDirs) {
 		w.dirs = append(w.dirs, resolve(ruleset.InHome(w.home, dir.Path)))
 	}
@@ -51,6 +52,10 @@ func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 			files[i].Name = shorten(ruleset.InHome(w.home, files[i].Name))
 			w.names[resolve(files[i].Name)] = files[i].Name
 		}
+	}
+	for i, f := range source.Sigma {
+		name := shorten(ruleset.InHome(w.home, f.Name))
+		source.Sigma[i].Name, w.names[resolve(name)], w.places[name] = name, name, ruleset.HomePath(home, f.Name)
 	}
 	if err := w.findInstalledTests(); err != nil {
 		return nil, err
@@ -63,22 +68,23 @@ func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 			return nil, err
 		}
 	}
+	slices.SortStableFunc(source.Sigma, func(a, b ruleset.File) int { return ruleset.CompareSigma(w.places[a.Name], w.places[b.Name]) })
 	return w, nil
 }
 
 // Selected reports whether a file is selected. If Open was given no paths, all files
-// are selected except the stock files below ruleset/.
+// are selected except the stock files below ruleset/ and the imported Sigma rules.
 func (w *Workspace) Selected(name string) bool {
 	if w.selected != nil {
 		return w.selected[name]
 	}
-	return !strings.HasPrefix(absolute(name), absolute(ruleset.InHome(w.home, "ruleset"))+"/")
+	return !w.isImported(name) && !strings.HasPrefix(absolute(name), absolute(ruleset.InHome(w.home, "ruleset"))+"/")
 }
 
 // findInstalledTests adds the test files next to installed files and in the configured
 // directories.
 func (w *Workspace) findInstalledTests() error {
-	for _, f := range slices.Concat(w.Source.Decoders, w.Source.Rules) {
+	for _, f := range slices.Concat(w.Source.Decoders, w.Source.Rules, w.Source.Sigma) {
 		if test, ok := beside(f.Name, testExt); ok {
 			w.addTest(test)
 		}
@@ -103,8 +109,14 @@ func (w *Workspace) isLeftOut(path string) bool {
 	if strings.HasPrefix(filepath.Base(path), ".") {
 		return true
 	}
-	xml, ok := beside(path, xmlExt)
-	return ok && w.names[resolve(xml)] == "" && slices.Contains(w.dirs, resolve(filepath.Dir(path)))
+	files, dir := ruleFiles(path), resolve(filepath.Dir(path))
+	isExcluded := func(file string) bool {
+		covers := func(listed string) bool {
+			return dir == listed && hasExt(file, xmlExt) || ruleset.IsSigma(file) && strings.HasPrefix(dir+"/", listed+"/")
+		}
+		return w.names[resolve(file)] == "" && slices.ContainsFunc(w.dirs, covers)
+	}
+	return files != nil && !slices.ContainsFunc(files, func(file string) bool { return !isExcluded(file) })
 }
 
 // addTest adds a test file unless it is already known, and returns its name.
@@ -135,19 +147,19 @@ func (w *Workspace) selectPath(path string) error {
 			return fs.SkipDir
 		case entry.IsDir() || w.isLeftOut(file):
 			return nil
-		case hasExt(file, xmlExt) || hasExt(file, testExt) || w.list(file) != nil || w.names[resolve(file)] != "":
+		case hasExt(file, xmlExt) || hasExt(file, testExt) || w.list(file) != nil || w.names[resolve(file)] != "" || looksLikeSigma(file):
 			found = true
 			return w.selectFile(file)
 		}
 		return nil
 	})
 	if err == nil && !found {
-		return fmt.Errorf("%s has no rule, decoder or test files (*%s, *%s)", path, xmlExt, testExt)
+		return fmt.Errorf("%s has no rule, decoder or test files (*%s, *.yml, *%s)", path, xmlExt, testExt)
 	}
 	return err
 }
 
-// selectFile selects a file. Selecting NAME.xml also selects NAME.ini, and vice versa.
+// selectFile selects a file. Selecting NAME.xml or NAME.yml also selects NAME.ini, and vice versa.
 func (w *Workspace) selectFile(path string) (err error) {
 	if list := w.list(path); list != nil {
 		w.selected[list.Name], list.Err = true, nil
@@ -157,15 +169,12 @@ func (w *Workspace) selectFile(path string) (err error) {
 	if test, ok := beside(path, testExt); ok {
 		w.selected[w.addTest(test)] = true
 	}
-	if hasExt(path, testExt) {
-		var ok bool
-		if path, ok = beside(path, xmlExt); !ok {
-			return nil
+	for _, file := range ruleFiles(path) {
+		if name := w.names[resolve(file)]; name != "" {
+			w.selected[name] = true
+		} else if err := w.addDraft(file); err != nil {
+			return err
 		}
 	}
-	if name := w.names[resolve(path)]; name != "" {
-		w.selected[name] = true
-		return nil
-	}
-	return w.addDraft(path)
+	return nil
 }
