@@ -69,13 +69,7 @@ func (s *Service) countSighting(record []byte, skew time.Duration) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w; compare the versions of the nodes", err)
 	}
-	c.output.Finish(nil, c.correlator.Changes())
-	findings := c.correlator.Findings()
-	for _, f := range findings {
-		f.Event.Received = time.Now()
-	}
-	_, responding := s.addFindings(c.output, spool.Ticket{}, findings)
-	if s.respondTo(context.Background(), c.output, responding, true); v.Rule != nil {
+	if s.writeCorrelated(context.Background(), c.correlator.Findings()); v.Rule != nil {
 		e.Received = time.Now()
 		responds := s.prepareResponse(spool.Ticket{}, e, &v)
 		c.output.WriteAlert(e, &v)

@@ -47,9 +47,18 @@ func (s *Service) closeWindows(ctx context.Context) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.correlator.Update()
-	findings := c.correlator.CloseWindows(time.Now(), closeDelay)
-	c.output.Finish(nil, c.correlator.Changes())
-	_, responding := s.addFindings(c.output, spool.Ticket{}, findings)
+	s.writeCorrelated(ctx, c.correlator.CloseWindows(time.Now(), closeDelay))
 	c.output.Flush()
+}
+
+// writeCorrelated adds the correlator's changes and findings to its batch, and responds. The
+// caller holds s.cluster.mu.
+func (s *Service) writeCorrelated(ctx context.Context, findings []engine.Finding) {
+	c := &s.cluster
+	c.output.Finish(nil, c.correlator.Changes())
+	for _, f := range findings {
+		f.Event.Received = time.Now()
+	}
+	_, responding := s.addFindings(c.output, spool.Ticket{}, findings)
 	s.respondTo(ctx, c.output, responding, s.c.CountsCluster)
 }

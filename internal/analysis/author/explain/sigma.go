@@ -37,7 +37,7 @@ type Logsource struct {
 
 // CloseWindows judges the windows of correlations that end before the given time.
 func (x *Explainer) CloseWindows(before time.Time) (matches []SigmaMatch) {
-	for _, f := range x.Worker.SkipTo(before) {
+	for _, f := range x.Worker.CloseWindows(before, 0) {
 		m := x.sigmaMatch(&f)
 		m.Measured += ", at the end of a window"
 		matches = append(matches, m)

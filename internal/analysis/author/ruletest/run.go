@@ -133,7 +133,7 @@ func (c *Case) feed(ctx context.Context, w *engine.Worker, modules module.Decode
 	for i, l := range c.logs {
 		for n := range l.count {
 			last = outcome{event: new(event.Event), counted: counted}
-			last.add(w.SkipTo(l.at))
+			last.add(w.CloseWindows(l.at, 0))
 			if err := last.event.Parse(l.message(), l.at, host); err != nil {
 				return last, err
 			}
@@ -155,7 +155,7 @@ func (c *Case) feed(ctx context.Context, w *engine.Worker, modules module.Decode
 			last.add(w.Sigma(last.event))
 		}
 	}
-	last.add(w.SkipTo(c.end))
+	last.add(w.CloseWindows(c.end, 0))
 	return last, nil
 }
 

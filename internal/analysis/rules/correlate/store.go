@@ -164,26 +164,37 @@ func (s *Store) evict() {
 	}
 }
 
-// Close judges the windows that ended more than delay before now, in the order of their ends.
-// It also drops the sliding windows that can no longer count.
-func (s *Store) Close(now time.Time, delay time.Duration) (outcomes []Outcome) {
+// CloseNext judges the window that has ended first, provided that was more than delay before
+// now. If there is none, it drops the sliding windows that can no longer count, and returns false.
+func (s *Store) CloseNext(now time.Time, delay time.Duration) (Outcome, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	var due *table
+	end := now.Add(-delay).UnixNano()
 	for _, t := range s.tables {
-		start := now.Add(-delay - t.rule.Span).UnixNano()
-		for place := t.order.Front(); place != nil; {
-			w := place.Value.(*window)
-			if place = place.Next(); t.rule.Slides() && w.newest < start-int64(s.lateness()) {
-				s.drop(t, w)
-			} else if !t.rule.Slides() && w.oldest < start {
-				outcomes = append(outcomes, s.close(t, w))
-			} else if w.newest <= now.UnixNano() { // a window from the future mustn't hold up the others
-				break
-			}
+		if w := t.front(now); w != nil && !t.rule.Slides() && w.oldest+int64(t.rule.Span) < end {
+			due, end = t, w.oldest+int64(t.rule.Span)
 		}
 	}
-	slices.SortStableFunc(outcomes, func(a, b Outcome) int { return cmp.Compare(a.To, b.To) })
-	return outcomes
+	if due != nil {
+		return s.close(due, due.front(now)), true
+	}
+	for _, t := range s.tables {
+		for w := t.front(now); w != nil && t.rule.Slides() && w.newest < end-int64(t.rule.Span+s.lateness()); w = t.front(now) {
+			s.drop(t, w)
+		}
+	}
+	return Outcome{}, false
+}
+
+// front returns the next window to expire, or nil. It skips those from before the clock was set back.
+func (t *table) front(now time.Time) *window {
+	for place := t.order.Front(); place != nil; place = place.Next() {
+		if w := place.Value.(*window); w.oldest <= now.UnixNano() {
+			return w
+		}
+	}
+	return nil
 }
 
 // close judges and drops a window that doesn't slide.
@@ -248,6 +259,18 @@ func (s *Store) Forget(o *Outcome) {
 	} else if w.oldest <= o.To {
 		s.drop(t, w)
 	}
+}
+
+// Measure returns what the last timespan of a window adds up to, or false if it isn't open.
+func (s *Store) Measure(k Key) (float64, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.tables[k.Rule]
+	if t == nil || t.windows[k.Group] == nil {
+		return 0, false
+	}
+	w := t.windows[k.Group]
+	return w.measure(t.rule, w.newest-int64(t.rule.Span), w.newest), true
 }
 
 // Usage returns how full the store is.

@@ -47,7 +47,7 @@ func TestStore_AgreesWithAList(t *testing.T) {
 				hits = nil
 			}
 		}
-		if s.Close(time.Unix(0, 0).Add(2*time.Hour+now), 0); s.Usage().Bytes != 0 {
+		if s.CloseNext(time.Unix(0, 0).Add(2*time.Hour+now), 0); s.Usage().Bytes != 0 {
 			t.Errorf("%d bytes are left", s.Usage().Bytes)
 		}
 	})
@@ -92,7 +92,7 @@ func TestStore_ClockSetBack(t *testing.T) {
 	s := newStore(1<<20, &Rule{Identity: 1, Span: time.Minute, Limits: []Limit{{"eq", 1}}})
 	s.Add(hitAt(24*time.Hour, 1, 0))
 	s.Add(hitAt(0, 2, 0))
-	if closed := s.Close(time.Unix(0, 0).Add(2*time.Hour), 0); len(closed) != 1 || closed[0].Group != 2 || len(closed[0].Alerts) != 1 {
+	if closed, _ := s.CloseNext(time.Unix(0, 0).Add(2*time.Hour), 0); closed.Group != 2 || len(closed.Alerts) != 1 {
 		t.Errorf("closed: %+v", closed)
 	}
 }

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"slices"
-	"time"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/decoder"
@@ -110,18 +109,6 @@ func (w *Worker) Unmet(r *rule.Rule) (unmet []*rule.Condition) {
 		}
 	}
 	return unmet
-}
-
-// SkipTo is CloseWindows for a clock that jumps, as in a test. It judges each window at its own
-// end, so that the correlations above it count the result in time. The caller owns the findings.
-func (w *Worker) SkipTo(now time.Time) (findings []Finding) {
-	for {
-		end, ok := w.engine.windows.NextEnd()
-		if !ok || !end.Before(now) {
-			return findings
-		}
-		findings = append(findings, w.CloseWindows(end.Add(1+w.engine.backlog()), 0)...)
-	}
 }
 
 // Measure returns what a correlation has measured so far for the group of the last event e. It

@@ -189,14 +189,17 @@ func (w *Worker) closed(o *correlate.Outcome, now time.Time) {
 	}
 }
 
-// CloseWindows judges the windows of correlations that ended more than delay before now. The
-// result is valid until the next event.
+// CloseWindows judges the windows of correlations that ended more than delay before now. It
+// takes them in the order of their ends, so that the correlations above them count each result in
+// time. A finding's event has the time of that end.
 func (w *Worker) CloseWindows(now time.Time, delay time.Duration) []Finding {
-	w.findings = w.findings[:0]
-	for _, o := range w.engine.windows.Close(now, delay+w.engine.backlog()) {
-		w.closed(&o, now)
+	for w.findings = nil; ; {
+		o, ok := w.engine.windows.CloseNext(now, delay+w.engine.backlog())
+		if !ok {
+			return slices.Clone(w.findings)
+		}
+		w.closed(&o, time.Unix(0, o.To))
 	}
-	return w.findings
 }
 
 // HasCorrelations reports whether the current ruleset has Sigma correlations.

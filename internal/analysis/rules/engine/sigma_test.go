@@ -64,6 +64,10 @@ var correlationCases = []struct {
 		[]string{"type: event_count, rules: a, group-by: u, condition: {eq: 1}", "type: value_count, rules: X, condition: {field: u, gte: 2}"},
 		"0 a ann, 1 a bob", "999 Y  2",
 	},
+	{ // b has long expired when the window of X is judged
+		[]string{"type: event_count, rules: a, condition: {eq: 1}", "type: temporal, rules: [X, b]", "type: event_count, rules: Y, condition: {lt: 5}"},
+		"0 a ann, 30 b ann", "999 Z  1",
+	},
 }
 
 // play gives the events of a case to analyse, and lists the alerts. closeWindows is called before
