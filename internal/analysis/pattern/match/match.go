@@ -47,7 +47,7 @@ func (l Language) String() string {
 // maxPattern is the maximum length of a pattern in bytes.
 const maxPattern = pcre.MaxPattern
 
-// ErrTooLong is returned by Compile for patterns of more than 4 MiB.
+// ErrTooLong is returned by Compile for patterns of more than 1 MiB.
 var ErrTooLong = pcre.ErrTooLong
 
 // Pattern is a compiled pattern. It is safe for concurrent use.

@@ -34,10 +34,37 @@ const (
 
 // entry is a key of a literal.
 type entry struct {
-	key, mask uint32 // mask has the bytes that the key consists of
-	id        int32
-	offset    int32 // of the key in the literal
+	window, mask uint64 // the literal around the key (see windowAt), and the bytes that lie inside it
+	id           int32
+	offset       int32 // of the key in the literal
 }
+
+func newEntry(literal string, id, offset int) entry {
+	e := entry{window: windowAt(literal, offset), id: int32(id), offset: int32(offset)}
+	for i := max(offset-windowBefore, 0); i < min(offset-windowBefore+8, len(literal)); i++ {
+		e.mask |= 0xff << (8 * (i - offset + windowBefore))
+	}
+	e.window &= e.mask
+	return e
+}
+
+// windowBefore is the number of bytes that a window has before the key.
+const windowBefore = 2
+
+// windowAt returns the eight bytes around the key at an index of text, with their case
+// bits set. Comparing them rules out most literals that only share the key.
+func windowAt(text string, at int) (window uint64) {
+	if from := at - windowBefore; from >= 0 && from+8 <= len(text) {
+		return uint64(keyOf(text[from:])) | uint64(keyOf(text[from+4:]))<<32
+	}
+	for i := max(at-windowBefore, 0); i < min(at-windowBefore+8, len(text)); i++ {
+		window |= uint64(text[i]|0x20) << (8 * (i - at + windowBefore))
+	}
+	return window
+}
+
+// keyIn returns the key in a window.
+func keyIn(window uint64) uint32 { return uint32(window >> (8 * windowBefore)) }
 
 // NewScanner returns a Scanner for the literals, which may be in any case. A literal's
 // number is its index in the slice. Duplicates are allowed.
@@ -51,15 +78,15 @@ func NewScanner(literals []string) *Scanner {
 	entries := make([]entry, 0, 2*len(literals))
 	for id, l := range s.literals {
 		if len(l) >= keySize {
-			entries = append(entries, users.choose(l, id, 0), users.choose(l, id, 1))
+			entries = append(entries, newEntry(l, id, users.choose(l, 0)), newEntry(l, id, users.choose(l, 1)))
 		}
 	}
 	s.fill(entries)
 	return s
 }
 
-// keyCounts tells how often each key occurs in the literals. It is indexed by a hash, so a
-// count may be too high.
+// keyCounts tells how often the first three bytes of each key occur in the literals. It is
+// indexed by a hash, so a count may be too high.
 type keyCounts []uint16
 
 func countKeys(literals []string) keyCounts {
@@ -78,21 +105,19 @@ func countKeys(literals []string) keyCounts {
 	return users
 }
 
-func (k keyCounts) of(key uint32) *uint16 { return &k[int(key*hashFactor>>12)&(len(k)-1)] }
+func (k keyCounts) of(key uint32) *uint16 { return &k[int(key<<8*hashFactor>>12)&(len(k)-1)] }
 
-// choose picks a literal's key at an even (0) or odd (1) offset: the one that occurs in the
-// fewest literals. Words that are common in literals are also common in logs, so they
+// choose returns the even (0) or odd (1) offset of a literal's key: the one that occurs in
+// the fewest literals. Words that are common in literals are also common in logs, so they
 // would make poor keys. Among equal candidates it picks the rarest characters.
-func (k keyCounts) choose(literal string, id, parity int) entry {
-	best := entry{key: keyOf(literal) >> 8, mask: math.MaxUint32 >> 8, id: int32(id), offset: 1}
-	lowest := math.MaxInt
+func (k keyCounts) choose(literal string, parity int) (offset int) {
+	offset, lowest := parity, math.MaxInt
 	for i := parity; i+keySize <= len(literal); i += 2 {
-		key := keyOf(literal[i:])
-		if cost := int(*k.of(key))<<8 - fold.Rarity(literal[i:i+keySize]); cost < lowest {
-			best, lowest = entry{key, math.MaxUint32, int32(id), int32(i)}, cost
+		if cost := int(*k.of(keyOf(literal[i:])))<<8 - fold.Rarity(literal[i:i+keySize]); cost < lowest {
+			offset, lowest = i, cost
 		}
 	}
-	return best
+	return offset
 }
 
 // fill builds the filter, and sorts the entries into their buckets.
@@ -103,9 +128,9 @@ func (s *Scanner) fill(entries []entry) {
 	}
 	s.filter, s.buckets, s.entries = make([]uint32, size), make([]uint32, size+1), make([]entry, len(entries))
 	for _, e := range entries {
-		word := hashOf(e.key) & (size - 1)
+		word := hashOf(keyIn(e.window)) & (size - 1)
 		s.buckets[word]++
-		if s.filter[word] |= 1 << (e.key >> 24 % 32); e.mask != math.MaxUint32 {
+		if s.filter[word] |= 1 << (keyIn(e.window) >> 24 % 32); keyIn(e.mask) != math.MaxUint32 {
 			s.filter[word] = math.MaxUint32
 		}
 	}
@@ -113,7 +138,7 @@ func (s *Scanner) fill(entries []entry) {
 		s.buckets[word+1] += s.buckets[word]
 	}
 	for _, e := range entries { // each bucket fills from its end
-		next := &s.buckets[hashOf(e.key)&(size-1)]
+		next := &s.buckets[hashOf(keyIn(e.window))&(size-1)]
 		*next--
 		s.entries[*next] = e
 	}
@@ -149,17 +174,16 @@ func (s *Scanner) Scan(text string, found *Set) {
 	for at+stride+2 <= len(text) {
 		hits, length := probe(s.filter, text[at:])
 		for at += length; hits != 0; hits &= hits - 1 {
-			pos := at - 2 - 2*bits.TrailingZeros64(hits)
-			s.check(text, pos, keyOf(text[pos:]), found)
+			s.check(text, at-2-2*bits.TrailingZeros64(hits), found)
 		}
 	}
 	for ; at+keySize <= len(text); at += 2 {
 		if passes(s.filter, text[at:]) != 0 {
-			s.check(text, at, keyOf(text[at:]), found)
+			s.check(text, at, found)
 		}
 	}
-	if at > 0 && at+keySize-1 == len(text) {
-		s.check(text, at, keyOf(text[at-1:])>>8, found)
+	if at+keySize-1 == len(text) {
+		s.check(text, at, found)
 	}
 }
 
@@ -185,14 +209,21 @@ func probe(filter []uint32, text string) (hits uint64, length int) {
 	return hits, length
 }
 
-// check adds to found the literals with this key that really occur in text. The key
-// starts at index at of text.
-func (s *Scanner) check(text string, at int, key uint32, found *Set) {
-	word := hashOf(key) & (len(s.filter) - 1)
-	for _, e := range s.entries[s.buckets[word]:s.buckets[word+1]] {
-		from := at - int(e.offset)
-		if key&e.mask == e.key && from >= 0 && !found.Has(int(e.id)) && fold.HasPrefix(text[from:], s.literals[e.id]) {
-			found.add(e.id)
+// check adds to found the literals that really occur in text with their key at this index.
+func (s *Scanner) check(text string, at int, found *Set) {
+	window := windowAt(text, at)
+	word := hashOf(keyIn(window)) & (len(s.filter) - 1)
+	entries := s.entries[s.buckets[word]:s.buckets[word+1]]
+	for i := range entries {
+		if e := &entries[i]; window&e.mask == e.window && !found.Has(int(e.id)) {
+			s.confirm(text, at-int(e.offset), e.id, found)
 		}
+	}
+}
+
+// confirm adds a literal to found if it starts at this index of text.
+func (s *Scanner) confirm(text string, from int, id int32, found *Set) {
+	if from >= 0 && fold.HasPrefix(text[from:], s.literals[id]) {
+		found.add(id)
 	}
 }

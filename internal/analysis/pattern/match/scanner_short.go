@@ -57,23 +57,13 @@ func newShortLiterals(literals []string) *shortLiterals {
 	return s
 }
 
-// bytesPerSearch is how many bytes the loop in scan reads in the time that a search for one
-// byte, with vector instructions, takes to start.
-const bytesPerSearch = 8
-
 // scan adds the literals that occur in text to found.
 func (s *shortLiterals) scan(text string, found *Set) {
 	for _, id := range s.empty {
 		found.add(id)
 	}
-	if s.single && len(text) >= bytesPerSearch*len(s.groups) {
-		for _, group := range s.groups {
-			for i := range group {
-				if group[i].In(text) {
-					found.add(group[i].id)
-				}
-			}
-		}
+	if s.single {
+		s.scanBytes(text, found)
 		return
 	}
 	missing := uint64(math.MaxUint64) // groups with a literal that hasn't been found
@@ -85,6 +75,28 @@ func (s *shortLiterals) scan(text string, found *Set) {
 		for ; hits != 0; hits &= hits - 1 {
 			if i := bits.TrailingZeros64(hits); checkGroup(s.groups[i], text[at:], found) {
 				missing &^= 1 << i
+			}
+		}
+	}
+}
+
+// bytesPerSearch is how many bytes a loop reads in the time that a search for one byte,
+// with vector instructions, takes to start.
+const bytesPerSearch = 16
+
+// scanBytes is scan for literals of one byte.
+func (s *shortLiterals) scanBytes(text string, found *Set) {
+	groups := uint64(1)<<len(s.groups) - 1
+	if len(text) < bytesPerSearch*len(s.groups) {
+		groups = 0
+		for _, c := range []byte(text) {
+			groups |= s.masks[c][0]
+		}
+	}
+	for ; groups != 0; groups &= groups - 1 {
+		for _, l := range s.groups[bits.TrailingZeros64(groups)] {
+			if l.In(text) {
+				found.add(l.id)
 			}
 		}
 	}

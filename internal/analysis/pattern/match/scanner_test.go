@@ -33,6 +33,17 @@ func TestScanner(t *testing.T) {
 	}
 }
 
+func TestScanner_SingleBytes(t *testing.T) {
+	s := NewScanner([]string{"%", "Z", "@", "word"})
+	var found Set
+	for _, filler := range []int{0, 1000} {
+		s.Scan(strings.Repeat("`", filler)+"z%", &found)
+		if got := slices.Sorted(slices.Values(found.Members())); !slices.Equal(got, []int32{0, 1}) {
+			t.Errorf("after %d bytes: found %d", filler, got)
+		}
+	}
+}
+
 func TestScanner_AgreesWithContains(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		literals := rapid.SliceOfN(someText(7), 0, 300).Draw(t, "literals")

@@ -110,6 +110,9 @@ func (p *parser) class() (*node, error) {
 			var s span
 			s, err = p.classRange()
 			chars = append(chars, s)
+			if p.flags.ignoreCase && s.to > 0xff {
+				p.spans += min(int(s.to-s.from), len(casedRunes())) // folding adds a range for each letter
+			}
 			p.noteLineEnd(s.from)
 			p.noteLineEnd(s.to)
 		}
@@ -158,7 +161,7 @@ func bracketed(text string) (kind byte, name string, ok bool) {
 		return 0, "", false
 	}
 	kind = text[1]
-	name, _, closed := strings.Cut(text[2:], "]")
+	name, _, closed := strings.Cut(text[2:min(len(text), 256)], "]") // names are short
 	name, ok = strings.CutSuffix(name, string(kind))
 	return kind, name, closed && ok && !strings.Contains(name, `\`) && !strings.Contains(name, text[:2])
 }

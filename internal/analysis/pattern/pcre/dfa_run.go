@@ -84,24 +84,22 @@ const (
 // skipBlock moves the cursor over a block in which no match ends. It returns false, and
 // leaves the cursor alone, if a match does end there or the cache is full.
 //
-// The state at the start of a lane isn't known until the lane before is done, so each lane
-// starts idle. It then misses the matches that are under way, and crossLane catches up on
-// those.
+// The state at the start of a lane isn't known until the lane before is done. So all lanes
+// start with the state of the first as a guess, and crossLane corrects the results.
 func (d *dfa) skipBlock(c *cache, at *cursor, text string) bool {
-	starts := [4]state{at.state, d.idleAt(text, at.pos+lane), d.idleAt(text, at.pos+2*lane), d.idleAt(text, at.pos+3*lane)}
-	ends := runLanes(*c.table.Load(), &d.class, text[at.pos:], starts)
+	ends := runLanes(*c.table.Load(), &d.class, at.state, text[at.pos:])
 	s, idle := at.state, at.idle
 	for i, end := range ends {
 		pos := at.pos + i*lane
 		if end == rowUnknown {
-			again := cursor{state: starts[i], pos: pos}
+			again := cursor{state: at.state, pos: pos}
 			d.walk(c, &again, text[:pos+lane])
 			end = again.state
 		}
 		if s < rowBusy*d.width {
 			idle = pos
 		}
-		if s = d.crossLane(c, text[pos:pos+lane], s, starts[i], end); d.isFinal(s) {
+		if s = d.crossLane(c, text[pos:pos+lane], s, at.state, end); d.isFinal(s) {
 			return false
 		}
 	}
@@ -131,9 +129,9 @@ func (d *dfa) crossLane(c *cache, text string, s, guess, end state) state {
 }
 
 // runLanes returns the states to which the four lanes at the start of text lead.
-func runLanes(table []atomic.Uint32, class *[256]uint8, text string, starts [4]state) [4]state {
+func runLanes(table []atomic.Uint32, class *[256]uint8, start state, text string) [4]state {
 	text = text[:block]
-	a, b, c, d := starts[0], starts[1], starts[2], starts[3]
+	a, b, c, d := start, start, start, start
 	for i := range lane {
 		a = table[a+state(class[text[i]])].Load()
 		b = table[b+state(class[text[i+lane]])].Load()

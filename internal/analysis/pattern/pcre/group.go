@@ -119,6 +119,12 @@ func (p *parser) namedCapture(end byte) (*node, error) {
 func (p *parser) capture(name string) (*node, error) {
 	p.groups++
 	group := p.groups
+	switch {
+	case group > maxGroups:
+		return nil, fmt.Errorf("more than %d groups capture; write (?:...)", maxGroups)
+	case len(p.names[name]) == maxSameName:
+		return nil, unsupported("more than %d groups are named %s; rename some", maxSameName, name)
+	}
 	if others := p.names[name]; name != "" && !slices.Contains(others, group) {
 		if others != nil && !p.flags.sharedNames {
 			return nil, fmt.Errorf("two groups are named %s; rename one, or write (?J) before them", name)

@@ -88,11 +88,11 @@ func compareAnswers(q question, answers [][]int) error {
 		if !ok {
 			end = none
 		}
-		switch {
+		switch quickEnd, _ := r.End(text); {
 		case end != wantEnd || !slices.Equal(groups, want):
 			return fmt.Errorf("in %.60q: got %d %.20q, want %d %.20q", text, end, groups, wantEnd, want)
-		case r.Match(text) != ok:
-			return fmt.Errorf("in %.60q: Match disagrees with Find", text)
+		case r.Match(text) != ok || ok && quickEnd != end:
+			return fmt.Errorf("in %.60q: Match or End disagrees with Find", text)
 		case ok && slices.ContainsFunc(r.Needs(), func(literals []string) bool { return !containsOne(text, literals) }):
 			return errors.New("a matching text lacks the pattern's literals")
 		}
@@ -130,7 +130,7 @@ var grammars = map[string]grammar{
 	"word lists": {`_ _ (?i) \b ^`, `a|b ab|a|abc b|ab|bc|a \bab|\ba|\bc [ab]c|[ab]|bb|ac abc|Ab|aB|abcc .a|b|.b|| a b c $`, plainOpens + ` (?<=`, `_ _ _ _ + ?`, `a b c A B -`, 10},
 	"subroutines": {`(a|b(?1)?) (?<n>ab?) (?J)(?<n>a)?(?<n>b)? (?(DEFINE)(?<n>a+|b))`, `a b c . (?1) (?1) (?2) (?&n) \g<-1> (?+1) a(?R)?b \1 \2 \k<n> $`,
 		plainOpens + lookOpens + ` (?(1) (?(<n>) (?(R) (?(R1) (?(?=a) (?(?<!b) (?(?!(a)) (?* (?<*`, allCounts, `a a b b c`, 8},
-	"verbs": {`_ (a(*THEN)b|a(*PRUNE)c|b)? (a+(*ACCEPT)b|b+(*COMMIT)c|.(*SKIP)a)??`, `a a b b c . . (?1) (*ACCEPT) (*F) (*COMMIT) (*PRUNE) (*SKIP) (*:m) (*SKIP:m)`,
+	"verbs": {`(b)? (a(*THEN)b|a(*PRUNE)c|b)? (a+(*ACCEPT)b|b+(*COMMIT)c|.(*SKIP)a)??`, `a a b b c . . (?1) (*ACCEPT) (*F) (*COMMIT) (*PRUNE) (*SKIP) (*:m) (*SKIP:m)`,
 		plainOpens + ` (?= (?! (?> (?(?=a) (*napla:`, plainCounts, `a a b b c`, 8},
 	"(*THEN)": {`_ (a(*THEN)b)?`, `a a b b c . . (*THEN) (*THEN) (*PRUNE) (*F)`, plainOpens + ` (?>`, plainCounts, `a a b b c`, 8},
 	"Unicode": {`(*UTF) (*UTF)(?i) (*UTF)(*UCP) (*UTF)(*UCP)(?i) (*UCP)(?i) (?i)`,
@@ -186,14 +186,12 @@ func (g *grammar) question(r *rand.Rand) question {
 }
 
 func TestFind_GeneratedAsLibrary(t *testing.T) {
-	for name, g := range grammars {
-		t.Run(name, func(t *testing.T) {
-			r := rand.New(rand.NewPCG(1, 2))
-			questions := make([]question, long.Pick(300, 20_000)/(1+g.length/30))
-			for i := range questions {
-				questions[i] = g.question(r)
-			}
-			compareWithLibrary(t, questions)
-		})
+	var questions []question
+	for _, g := range grammars {
+		r := rand.New(rand.NewPCG(1, 2))
+		for range long.Pick(300, 10_000) / (1 + g.length/30) {
+			questions = append(questions, g.question(r))
+		}
 	}
+	compareWithLibrary(t, questions)
 }

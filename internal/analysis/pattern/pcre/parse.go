@@ -6,8 +6,12 @@ import (
 	"strings"
 )
 
-// maxDepth is the maximum nesting depth of groups.
-const maxDepth = 250
+// Limits on the groups of a pattern.
+const (
+	maxDepth    = 250 // of nesting
+	maxGroups   = 65535
+	maxSameName = 255
+)
 
 // flags are the options that (?imsxnJU) sets.
 type flags struct {

@@ -54,7 +54,7 @@ type Regexp struct {
 const GaveUp = math.MinInt32
 
 // MaxPattern is the maximum length of a pattern in bytes.
-const MaxPattern = 4 << 20
+const MaxPattern = 1 << 20
 
 // ErrTooLong is returned by Compile for a pattern of more than [MaxPattern] bytes.
 var ErrTooLong = fmt.Errorf("the pattern is longer than %d MiB; split it, or use a list", MaxPattern>>20)
@@ -154,7 +154,7 @@ func (r *Regexp) Match(text string) bool {
 // Try is like Match, but also returns the number of backtracking steps that the search
 // took, and whether it gave up. After giving up, matched says nothing about the text.
 func (r *Regexp) Try(text string) (matched bool, steps int, gaveUp bool) {
-	w := r.firstWindow(text)
+	w := r.firstWindow(text, false)
 	if w.from < 0 || w.matches {
 		return w.matches, 0, false
 	}
@@ -168,9 +168,9 @@ func (r *Regexp) Try(text string) (matched bool, steps int, gaveUp bool) {
 // End returns the index of the last character of the first match in text. For an empty
 // match it is the index before the match, so it can be -1.
 func (r *Regexp) End(text string) (end int, ok bool) {
-	w := r.firstWindow(text)
+	w := r.firstWindow(text, false)
 	if w.from < 0 {
-		return 0, false
+		return -1, false
 	}
 	m := r.matcher(text, false)
 	end, ok = m.search(w)
@@ -182,9 +182,9 @@ func (r *Regexp) End(text string) (end int, ok bool) {
 // group that took part in the match. Earlier groups that didn't take part are empty
 // strings.
 func (r *Regexp) Find(text string, groups []string) (end int, found []string, ok bool) {
-	w := r.firstWindow(text)
+	w := r.firstWindow(text, true) // decoders capture from logs that they have recognised
 	if w.from < 0 {
-		return 0, groups, false
+		return -1, groups, false
 	}
 	m := r.matcher(text, true)
 	end, ok = m.search(w)
@@ -251,8 +251,9 @@ type window struct {
 const shortText = 256
 
 // firstWindow returns the first positions where a match could start. It rules out most
-// non-matching texts.
-func (r *Regexp) firstWindow(text string) window {
+// non-matching texts. If the caller expects a match, the DFA waits until the first start
+// has failed.
+func (r *Regexp) firstWindow(text string, expected bool) window {
 	if !r.required.In(text) || r.utf && !utf8.ValidString(text) {
 		return window{from: -1}
 	}
@@ -260,12 +261,12 @@ func (r *Regexp) firstWindow(text string) window {
 	switch {
 	case r.hasPrefix:
 		start = r.prefix.Index(text)
-	case !r.anchored:
+	case !r.anchored && !expected:
 		return r.nextWindow(text, 0)
-	case r.starts != nil && !r.canStart(text, 0):
+	case r.anchored && r.starts != nil && !r.canStart(text, 0):
 		start = -1
 	}
-	if start < 0 || len(text)-start <= shortText {
+	if start < 0 || expected || len(text)-start <= shortText {
 		return window{from: start, to: start}
 	}
 	return r.nextWindow(text, start)

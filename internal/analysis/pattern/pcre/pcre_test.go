@@ -268,6 +268,9 @@ func TestCompile_Refuses(t *testing.T) {
 		"(*UTF)" + strings.Repeat(`\pL`, 4000): "ranges together",
 		`(?<=a+)b`:                             "a look-behind must match texts of a fixed length",
 		`\N{U+202E}`:                           "needs (*UTF)",
+		strings.Repeat("()", 70_000):           "more than 65535 groups",
+		"(?J)" + strings.Repeat("(?<n>)", 300): "more than 255 groups are named n",
+		strings.Repeat("a", MaxPattern+1):      "longer than 1 MiB",
 		strings.Repeat("(", 300):               "groups are nested more than 250 deep",
 	} {
 		if _, err := Compile(pattern); err == nil || !strings.Contains(err.Error(), want) {
@@ -317,7 +320,7 @@ func TestFind_AsStandardLibrary(t *testing.T) {
 			for _, steps := range []int{0, freeSteps} { // without and with memoising
 				m := r.matcher(text, true)
 				m.steps = steps
-				end, ok := m.search(r.firstWindow(text))
+				end, ok := m.search(r.firstWindow(text, false))
 				groups := []string(nil)
 				if ok {
 					groups = m.appendGroups(nil)
