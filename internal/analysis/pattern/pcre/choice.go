@@ -4,7 +4,7 @@ import "slices"
 
 // branches compiles count alternatives, each with a call of compile.
 func (c *compiler) branches(count int, compile func(i int)) {
-	var ends []int32
+	ends := make([]int32, 0, count-1)
 	for i := range count - 1 {
 		split := c.emit(instruction{op: opSplit})
 		compile(i)

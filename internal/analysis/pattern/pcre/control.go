@@ -92,7 +92,7 @@ func (c *compiler) control(n *node) bool {
 	case kindIfCaptured, kindIfCalled:
 		c.ifGroup(n)
 	case kindBackreference:
-		var ends []int32
+		ends := make([]int32, 0, len(n.groups))
 		for _, group := range n.groups { // the first group that has been captured
 			c.emit(instruction{op: opIfCaptured, slot: int32(group-1) * 2, to: c.here() + 2})
 			next := c.emit(instruction{op: opJump})

@@ -32,7 +32,7 @@ var newlines = map[string]newline{
 func (p *parser) readSettings() error {
 	p.newline, p.lineBreak = newlines["LF"], `(?>\r\n|\v)`
 	for start := p.at; p.accept("(*"); start = p.at {
-		if name, closed := p.until(')'); !closed || !p.settings.apply(name) {
+		if name, closed := p.until(')'); !closed || !p.apply(name) {
 			p.at = start
 			break
 		}
