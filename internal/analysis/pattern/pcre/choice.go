@@ -2,6 +2,10 @@ package pcre
 
 import "slices"
 
+// wideTrie is the number of branches in one place from which the DFA gets a program of its
+// own. It doesn't care which alternative wins, so it can share more, as in .*one|.*two.
+const wideTrie = 32
+
 // branches compiles count alternatives, each with a call of compile.
 func (c *compiler) branches(count int, compile func(i int)) {
 	ends := make([]int32, 0, count-1)
@@ -52,7 +56,7 @@ func (c *compiler) trie(alternatives [][]*node) {
 	shared := len(first)
 	for _, other := range alternatives[1:] {
 		n := 0
-		for n < min(shared, len(other)) && isSameStep(first[n], other[n]) {
+		for n < min(shared, len(other)) && c.isSameStep(first[n], other[n]) {
 			n++
 		}
 		shared = n
@@ -62,8 +66,9 @@ func (c *compiler) trie(alternatives [][]*node) {
 	}
 	var forks []fork
 	for _, items := range alternatives {
-		forks = addToFork(forks, items[shared:])
+		forks = c.addToFork(forks, items[shared:])
 	}
+	c.widest = max(c.widest, len(forks))
 	c.branches(len(forks), func(i int) { c.trie(forks[i].alternatives) })
 }
 
@@ -79,26 +84,27 @@ const maxForksPassed = 256
 // addToFork adds an alternative to the fork with the same first item, or to a new one. An
 // earlier alternative wins over a later one, so it only passes forks that can't match at
 // the same byte.
-func addToFork(forks []fork, items []*node) []fork {
+func (c *compiler) addToFork(forks []fork, items []*node) []fork {
 	starts := allBytes
 	if len(items) > 0 && (items[0].kind == kindChar || items[0].kind == kindSet) {
 		starts = items[0].characters().set
 	}
 	for i := len(forks) - 1; i >= max(len(forks)-maxForksPassed, 0) && len(items) > 0; i-- {
 		f := &forks[i]
-		if other := f.alternatives[0]; len(other) > 0 && isSameStep(other[0], items[0]) {
+		if other := f.alternatives[0]; len(other) > 0 && c.isSameStep(other[0], items[0]) {
 			f.alternatives = append(f.alternatives, items)
 			return forks
 		}
-		if f.starts.overlaps(starts) {
+		if !c.unordered && f.starts.overlaps(starts) {
 			break
 		}
 	}
 	return append(forks, fork{[][]*node{items}, starts})
 }
 
-// isSameStep reports whether two nodes are equal, and can match in only one way.
-func isSameStep(a, b *node) bool {
+// isSameStep reports whether alternatives can share two nodes: they must be equal and,
+// unless the order of matches is free, match in only one way.
+func (c *compiler) isSameStep(a, b *node) bool {
 	switch a.kind {
 	case kindChar:
 		return a == b
@@ -108,6 +114,12 @@ func isSameStep(a, b *node) bool {
 		return b.kind == kindAssertion && a.assertion == b.assertion
 	case kindBack:
 		return b.kind == kindBack && a.min == b.min
+	case kindRepeat:
+		if !c.unordered || b.kind != kindRepeat || a.min != b.min || a.max != b.max || a.greed != b.greed {
+			return false
+		}
+		a, b = a.subs[0].characters(), b.subs[0].characters()
+		return a != nil && b != nil && c.isSameStep(a, b)
 	}
 	return false
 }

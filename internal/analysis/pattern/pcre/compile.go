@@ -83,13 +83,16 @@ type compiler struct {
 	inLoop  int32 // the value that emit stores in instruction.loop
 	scope   scope
 
+	unordered bool // the program only has to match the same texts; which match wins is free
+	widest    int  // highest number of branches in one place of a trie
+
 	references map[int]instruction // cache of compiler.backreference, by group
 }
 
 // compileProgram returns the program of a parsed pattern.
-func compileProgram(p *parser, root *node) (*compiler, error) {
+func compileProgram(p *parser, root *node, unordered bool) (*compiler, error) {
 	c := &compiler{parser: p, limit: baseProgram + 2*len(p.pattern), slots: int32(p.groups) * 2, inLoop: -1, references: map[int]instruction{}}
-	if p.stateful {
+	if c.unordered = unordered; p.stateful {
 		c.statefulProgram(root)
 	} else {
 		c.compile(root)

@@ -56,8 +56,9 @@ type cache struct {
 	nfa    nfa
 }
 
-func newDFA(r *Regexp) *dfa {
-	d := &dfa{program: r.program, anchored: r.anchored, limit: min(baseCache+cachePerByte*r.size, maxCache)}
+// newDFA returns the DFA for the program of a pattern that is size bytes long.
+func newDFA(program []instruction, anchored bool, size int) *dfa {
+	d := &dfa{program: program, anchored: anchored, limit: min(baseCache+cachePerByte*size, maxCache)}
 	sets := map[set]bool{singleton('\n', false): true}
 	for i := range d.program {
 		switch in := &d.program[i]; {

@@ -63,6 +63,23 @@ func TestEnd_AtEveryPlaceInABlock(t *testing.T) {
 	}
 }
 
+// Alternatives that start with a repetition must not fill the cache.
+func TestMatch_ListWithWildcards(t *testing.T) {
+	alternatives := make([]string, 1000)
+	for i := range alternatives {
+		alternatives[i] = fmt.Sprintf([]string{`.*item%d\b.*`, `\s+count = %d;`, `^.+name%d$`, `item%dx`}[i%4], 1000+i)
+	}
+	r := mustCompile(t, "(?i)"+strings.Join(alternatives, "|"))
+	for text, want := range map[string]bool{"": false, "Item1996": true, "Item1997": false, "  count = 1001;": true, "-Name1002": true} {
+		if matched, steps, _ := r.Try(scriptBlock()[:150] + text); matched != want || steps > 0 {
+			t.Errorf("%q: matches: %t, after %d steps", text, matched, steps)
+		}
+	}
+	if c := r.dfa().cache.Load(); c.bytes > 64<<10 {
+		t.Errorf("the cache has %d bytes", c.bytes)
+	}
+}
+
 // The pattern has two million states. Several goroutines fill the cache, and see it start
 // anew.
 func TestDFA_CacheIsBounded(t *testing.T) {

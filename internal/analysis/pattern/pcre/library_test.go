@@ -127,7 +127,8 @@ var grammars = map[string]grammar{
 	"look-around": {`_ (a|b)? (.)`, plainAtoms + ` \1 \1 \2 \K \g-1`, plainOpens + lookOpens, allCounts, `a a b b c A - \n`, 12},
 	"long texts": {`_ _ (?m)`, plainAtoms + ` 1 1 ca1 [ab]{9} [^1]{70} [^1]{300,} .{0,90}1 1.{0,40}1`, plainOpens + ` (?= (?<!`, plainCounts,
 		strings.Repeat(`aaa bbb ab - `, 40) + `c 1 \n`, 900},
-	"word lists": {`_ _ (?i) \b ^`, `a|b ab|a|abc b|ab|bc|a \bab|\ba|\bc [ab]c|[ab]|bb|ac abc|Ab|aB|abcc .a|b|.b|| a b c $`, plainOpens + ` (?<=`, `_ _ _ _ + ?`, `a b c A B -`, 10},
+	"word lists": {`_ _ (?i) \b ^`, `a|b ab|a|abc b|ab|bc|a \bab|\ba|\bc [ab]c|[ab]|bb|ac abc|Ab|aB|abcc .a|b|.b|| a b c $ ` +
+		strings.Repeat(`.*ab|a+c|.*?B|a+b|ca|.+-|`, 6) + `c`, plainOpens + ` (?<=`, `_ _ _ _ + ?`, `a b c A B -`, 10},
 	"subroutines": {`(a|b(?1)?) (?<n>ab?) (?J)(?<n>a)?(?<n>b)? (?(DEFINE)(?<n>a+|b))`, `a b c . (?1) (?1) (?2) (?&n) \g<-1> (?+1) a(?R)?b \1 \2 \k<n> $`,
 		plainOpens + lookOpens + ` (?(1) (?(<n>) (?(R) (?(R1) (?(?=a) (?(?<!b) (?(?!(a)) (?* (?<*`, allCounts, `a a b b c`, 8},
 	"verbs": {`(b)? (a(*THEN)b|a(*PRUNE)c|b)? (a+(*ACCEPT)b|b+(*COMMIT)c|.(*SKIP)a)??`, `a a b b c . . (?1) (*ACCEPT) (*F) (*COMMIT) (*PRUNE) (*SKIP) (*:m) (*SKIP:m)`,

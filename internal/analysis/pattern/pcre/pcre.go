@@ -34,7 +34,6 @@ type Regexp struct {
 	needs     [][]string
 	groups    int
 	slots     int
-	size      int // length of the pattern
 	pool      sync.Pool
 	dfa       func() *dfa // builds the DFA on first use
 
@@ -69,16 +68,22 @@ func Compile(pattern string) (*Regexp, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := compileProgram(p, root)
+	c, err := compileProgram(p, root, false)
 	if err != nil {
 		return nil, err
 	}
 	r := &Regexp{
-		program: c.program, groups: p.groups, slots: int(c.slots), size: len(pattern),
+		program: c.program, groups: p.groups, slots: int(c.slots),
 		utf: p.utf, foldsUnicode: p.utf || p.ucp, stateful: p.stateful, hasVerbs: p.hasVerbs,
 		firstReferenced: firstReferenced(c.program),
 	}
-	r.dfa = sync.OnceValue(func() *dfa { return newDFA(r) })
+	forDFA := r.program
+	if c.widest >= wideTrie {
+		if free, err := compileProgram(p, root, true); err == nil && free.widest < c.widest {
+			forDFA = free.program
+		}
+	}
+	r.dfa = sync.OnceValue(func() *dfa { return newDFA(forDFA, r.anchored, len(pattern)) })
 	r.pure = r.firstReferenced == c.here() && !r.stateful
 	r.regular = !r.utf && !slices.ContainsFunc(r.program, func(in instruction) bool { return !in.isRegular() })
 	if !p.hasAccept { // (*ACCEPT) can skip any part of the pattern
