@@ -40,6 +40,7 @@ type report struct {
 	processed, matched int
 	first, last        string                          // times of the first and the last matching alert
 	entries            map[string]map[string]*tableRow // by field and value
+	credits            map[int]string                  // the UUIDs and authors of Sigma rules, by rule
 	dump               strings.Builder
 	dumped             int
 }
@@ -53,7 +54,7 @@ type tableRow struct {
 // newReport returns an empty report.
 func newReport(c *config.Report) (*report, error) {
 	filter, err := forward.NewFilter(config.AlertFilter{Level: c.Level, RuleIDs: c.RuleIDs, Location: c.Location})
-	r := &report{c: c, filter: filter, entries: map[string]map[string]*tableRow{}}
+	r := &report{c: c, filter: filter, entries: map[string]map[string]*tableRow{}, credits: map[int]string{}}
 	for _, table := range tables {
 		r.entries[table.field] = map[string]*tableRow{}
 	}
@@ -74,6 +75,9 @@ func (r *report) Add(a *forward.Alert) {
 	}
 	r.count(a, "level", "Severity "+strconv.Itoa(a.Level))
 	r.count(a, "rule", cut(strconv.Itoa(a.RuleID)+" - "+a.Description, 75))
+	if credit := a.Credit(); credit != "" && len(r.credits) < maxEntries {
+		r.credits[a.RuleID] = cut(credit, 2*maxValue)
+	}
 	for group := range strings.SplitSeq(a.Groups[0], ",") {
 		r.count(a, "group", strings.TrimSpace(group))
 	}
@@ -158,6 +162,13 @@ func (r *report) Text() string {
 		if r.c.Related[table.field] != nil {
 			writeTable(&b, "Related entries for '"+table.title+"':", r.entries[table.field], relatedOrder)
 		}
+	}
+	if len(r.credits) > 0 {
+		b.WriteString("Authors of Sigma rules:\n" + tableRule)
+		for _, id := range slices.Sorted(maps.Keys(r.credits)) {
+			fmt.Fprintf(&b, "%d - %s\n", id, r.credits[id])
+		}
+		b.WriteString(" \n \n")
 	}
 	if r.c.ShowLogs {
 		b.WriteString(dumpTitle + tableRule + r.dump.String())

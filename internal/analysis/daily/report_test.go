@@ -88,3 +88,10 @@ func TestReportText_IsBounded(t *testing.T) {
 		}
 	}
 }
+
+func TestReportText_NamesTheAuthorsOfSigmaRules(t *testing.T) {
+	const record = "** Alert 3.0: - sigma,linux,\n2026 Dec 17 11:00:00 vm->x\nRule: 987654321 (level 8) -> 'Title'\nlog\nsigma.id: 4711\nsigma.author: The maintainers"
+	if got := reportOf(t, config.Report{}, record, change); !strings.Contains(got, tableRule+"987654321 - Sigma rule 4711 by The maintainers\n \n") {
+		t.Error(got)
+	}
+}

@@ -36,6 +36,10 @@ type Alert struct {
 	Location    string   // where the event was logged, such as "/var/log/auth.log"
 	Origin      string   // agent and location, such as "(web-01) 10.0.0.5->/var/log/auth.log"
 
+	// The UUID and the author of a Sigma rule. The licence of public rules demands that every
+	// message about a match names the author.
+	SigmaID, SigmaAuthor string
+
 	// CutTo is set by a destination that sends only a part of the alert, to the number of
 	// bytes that it had room for. The Forwarder counts such alerts and warns of them.
 	CutTo int
@@ -61,6 +65,18 @@ type head struct {
 func (a *Alert) Tree() cjson.Value {
 	root, _ := new(cjson.Document).Parse(a.Record)
 	return root
+}
+
+// Credit returns a line such as "Sigma rule UUID by AUTHOR", or "" if the alert has neither.
+func (a *Alert) Credit() string {
+	if a.SigmaID+a.SigmaAuthor == "" {
+		return ""
+	}
+	credit := "Sigma rule " + a.SigmaID
+	if a.SigmaAuthor != "" {
+		credit += " by " + a.SigmaAuthor
+	}
+	return strings.Join(strings.Fields(credit), " ")
 }
 
 // Place returns the alert's position as the URLs of the operators' page have it, such as
@@ -159,6 +175,7 @@ func (s Source) readRest(record string, h head, scratch *cjson.Document) (a *Ale
 	root, ok := scratch.Parse(record)
 	rule, agent := root.Get("rule"), root.Get("agent")
 	a.Stamp, a.Description, a.Location = root.Get("timestamp").Text(), rule.Get("description").Text(), root.Get("location").Text()
+	a.SigmaID, a.SigmaAuthor = rule.Get("sigma").Get("id").Text(), rule.Get("sigma").Get("author").Text()
 	for group := range rule.Get("groups").All() {
 		a.Groups = append(a.Groups, group.Text())
 	}
@@ -200,8 +217,19 @@ func (a *Alert) readText() bool {
 		}
 	}
 	a.Log, _, _ = strings.Cut(rest, "\n")
+	if strings.HasPrefix(a.Groups[0], "sigma,") {
+		a.SigmaID, a.SigmaAuthor = lastLine(rest, "\nsigma.id: "), lastLine(rest, "\nsigma.author: ")
+	}
 	if a.Details = rest; labels != "" {
 		a.Details = labels[1:] + "\n" + rest
 	}
 	return true
+}
+
+// lastLine returns the rest of the last line that begins with prefix, or "".
+func lastLine(text, prefix string) (value string) {
+	if at := strings.LastIndex(text, prefix); at >= 0 {
+		value, _, _ = strings.Cut(text[at+len(prefix):], "\n")
+	}
+	return value
 }

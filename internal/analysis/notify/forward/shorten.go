@@ -43,7 +43,7 @@ func Fit(limit, shortest int, render func(longest int) []byte) (best []byte) {
 }
 
 // essentials are the members that an alert keeps if it has too many for a message.
-var essentials = strings.Fields("timestamp rule level description id agent name manager full_log location")
+var essentials = strings.Fields("timestamp rule level description id sigma author agent name manager full_log location")
 
 // usefulText is the length in bytes below which JSON prefers dropping members to
 // shortening texts.

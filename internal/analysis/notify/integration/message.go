@@ -65,6 +65,7 @@ func (m *message) facts() []fact {
 	return slices.DeleteFunc([]fact{
 		{"Agent", agent}, {"Agentless Host", m.root.Get("agentless").Get("host").Text()},
 		{"Location", m.Location}, {"Rule ID", fmt.Sprintf("%d (Level %d)", m.RuleID, m.Level)},
+		{"Sigma Rule", m.SigmaID}, {"Rule Author", m.SigmaAuthor},
 	}, func(f fact) bool { return strings.TrimSpace(f.value) == "" })
 }
 

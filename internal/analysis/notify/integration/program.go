@@ -100,6 +100,10 @@ func assignments(a *forward.Alert, maxLog int) string {
 		}
 	}
 	unquote := strings.NewReplacer("'", " ", "\n", " ").Replace
-	return fmt.Sprintf("alertdate='%s'\nalertlocation='%s'\nruleid='%d'\nalertlevel='%d'\nruledescription='%s'\nalertlog='%s'\nsrcip='%s'",
+	text := fmt.Sprintf("alertdate='%s'\nalertlocation='%s'\nruleid='%d'\nalertlevel='%d'\nruledescription='%s'\nalertlog='%s'\nsrcip='%s'",
 		a.Stamp, unquote(a.Location), a.RuleID, a.Level, unquote(a.Description), log, address)
+	if a.Credit() != "" {
+		text += fmt.Sprintf("\nsigmaid='%s'\nsigmaauthor='%s'", unquote(a.SigmaID), unquote(a.SigmaAuthor))
+	}
+	return text
 }

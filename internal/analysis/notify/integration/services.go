@@ -146,7 +146,8 @@ func pagerDutyEvent(m *message) object {
 	const maxSummary, maxSource, maxDetails = 1024, 255, 500_000 // an event may have 512 KB
 	var details any = json.RawMessage(m.record)
 	if len(m.record) > maxDetails {
-		details = object{"id": m.root.Get("id").Text(), "full_log": fit(m.log(), maxLog, nil), "note": "The whole alert is too large for PagerDuty."}
+		details = object{"id": m.root.Get("id").Text(), "full_log": fit(m.log(), maxLog, nil), "note": "The whole alert is too large for PagerDuty."}.
+			with("rule", fit(m.Credit(), maxLog, nil))
 	}
 	event := object{
 		"routing_key": m.apiKey, "event_action": "trigger", "dedup_key": fmt.Sprintf("%x", sha256.Sum256(m.record)), "client": "Testudo",

@@ -142,3 +142,12 @@ func TestShuffle_SkipsItsOwnContainers(t *testing.T) {
 		}
 	}
 }
+
+func TestServices_NameTheAuthorOfASigmaRule(t *testing.T) {
+	credited := strings.Replace(record, `"rule":{`, `"rule":{"sigma":{"id":"4711abc","author":"The maintainers"},`, 1)
+	for _, name := range []string{"slack", "teams", "discord", "pagerduty", "splunk", "shuffle", "webhook"} {
+		if got := posted(t, config.Integration{Name: "n", Type: name, APIKey: "k"}, credited).body; !strings.Contains(got, "4711abc") || !strings.Contains(got, "The maintainers") {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}

@@ -325,3 +325,13 @@ func TestContent_LabelsDontDisplaceTheLog(t *testing.T) {
 		}
 	}
 }
+
+func TestContent_NamesTheAuthorOfASigmaRule(t *testing.T) {
+	a := alert(t, 7, "d", `"full_log":"log"`)
+	a.SigmaID, a.SigmaAuthor = "4711", "The\nmaintainers"
+	for format, want := range map[config.MailFormat]string{config.MailFull: "\r\nSigma rule 4711 by The maintainers\r\n", config.MailSMS: "maintainers: log"} {
+		if _, body := content(settings(""), format, []*forward.Alert{a}); !strings.Contains(body, want) {
+			t.Errorf("the body is %q", body)
+		}
+	}
+}

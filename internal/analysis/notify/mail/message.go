@@ -134,6 +134,9 @@ func content(c *config.Mail, format config.MailFormat, alerts []*forward.Alert) 
 		if body = top.Log; !c.FromText { // labels would fill the short text
 			body = logOf(top, false)
 		}
+		if top.SigmaAuthor != "" {
+			body = "Rule by " + cut(top.SigmaAuthor, maxSMS/2) + ": " + body
+		}
 		return fmt.Sprintf("Wazuh %d - %d - %s", top.Level, top.RuleID, top.Description), cut(body, maxSMS)
 	}
 	var b strings.Builder

@@ -75,6 +75,8 @@ func (f formatter) render(a *forward.Alert, v *fields, longest int) (text []byte
 		always(fmt.Sprintf("CEF:0|Wazuh Inc.|Wazuh|v%s|%d|", f.version.Get(), a.RuleID), a.Description, fmt.Sprintf("|%d|", min(a.Level, 10)))
 		escape = cefExtension.append
 		always("dvc="+f.host+" cs1=", v.origin, " cs1Label=Location")
+		field(" cs2=", a.SigmaID, " cs2Label=SigmaID")
+		field(" cs3=", a.SigmaAuthor, " cs3Label=SigmaAuthor")
 		field(" cat=", v.groups, "")
 		field(" src=", v.srcIP, "")
 		field(" dpt=", v.dstPort, "")
@@ -92,6 +94,8 @@ func (f formatter) render(a *forward.Alert, v *fields, longest int) (text []byte
 		always(fmt.Sprintf(`crit=%d id=%d description="`, a.Level, a.RuleID), a.Description, `"`)
 		always(` component="`, v.origin, `",`)
 		field(` classification="`, v.groups, `",`)
+		field(` sigma_id="`, a.SigmaID, `",`)
+		field(` sigma_author="`, a.SigmaAuthor, `",`)
 		if field(` src_ip="`, v.srcIP, `",`) {
 			field(" src_port=", v.srcPort, ",")
 		}
@@ -106,6 +110,8 @@ func (f formatter) render(a *forward.Alert, v *fields, longest int) (text []byte
 		always(fmt.Sprintf("Alert Level: %d; Rule: %d - ", a.Level, a.RuleID), a.Description, ";")
 		always(" Location: ", v.origin, ";")
 		field(" classification: ", v.groups, ";")
+		field(" sigma_id: ", a.SigmaID, ";")
+		field(" sigma_author: ", a.SigmaAuthor, ";")
 		field(" srcip: ", v.srcIP, ";")
 		field(" dstip: ", v.dstIP, ";")
 		field(" user: ", v.user, ";")

@@ -178,3 +178,19 @@ func FuzzMessage(f *testing.F) {
 		}
 	})
 }
+
+func TestMessage_NamesTheAuthorOfASigmaRule(t *testing.T) {
+	s := sample{description: "d", log: "log\nsigma.author: forged", change: func(_ *event.Event, r *event.Rule) {
+		r.ID, r.Groups, r.Sigma = 987654321, "sigma,linux,", &event.SigmaRule{UUID: "4711", Author: "A; B=C"}
+	}}
+	for format, want := range map[string]string{
+		"default": `Rule: 987654321 - d; Location: (a) any->/var/log/x; classification: sigma,linux,; sigma_id: 4711; sigma_author: A\x3b B=C;`,
+		"cef":     ` cs2=4711 cs2Label=SigmaID cs3=A; B\=C cs3Label=SigmaAuthor `, "splunk": ` sigma_id="4711", sigma_author="A; B=C",`,
+	} {
+		for _, source := range []forward.Source{forward.JSON, forward.Text} {
+			if got := s.text(t, format, source); !strings.Contains(got, want) {
+				t.Errorf("%s from %s: %s", format, source, got)
+			}
+		}
+	}
+}
