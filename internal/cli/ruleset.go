@@ -15,6 +15,7 @@ type rulesetCmd struct {
 	Test     rulesetTestCmd     `cmd:"" help:"Run the test files (NAME.ini) beside rules and decoders."`
 	Coverage rulesetCoverageCmd `cmd:"" help:"List the rules that have no test."`
 	Install  rulesetInstallCmd  `cmd:"" help:"Install or update Testudo's bundled rules and decoders."`
+	Import   rulesetImportCmd   `cmd:"" help:"Install or update a release of Sigma rules."`
 	Mitre    rulesetMitreCmd    `cmd:"" help:"Make the ATT&CK database from MITRE's STIX bundle."`
 }
 

@@ -19,6 +19,7 @@ const (
 // The ruleset, and the files that are sent to agents.
 const (
 	RulesDir           = "etc/rules"
+	SigmaDir           = "etc/rules/sigma" // a directory for each release that "testudo ruleset import" installs
 	DecodersDir        = "etc/decoders"
 	ListsDir           = "etc/lists"
 	ShippedRulesDir    = "ruleset/rules"

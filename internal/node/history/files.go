@@ -96,18 +96,10 @@ func (f *Files) write(name string, content []byte) error {
 		}
 		return nil
 	}
-	if err := f.makeDir(path.Dir(name)); err != nil {
+	if err := atomicfile.MakeDirs(f.Home, path.Dir(name), 0o770, f.UID, f.GID); err != nil {
 		return err
 	}
 	return atomicfile.Write(f.Home, name, content, atomicfile.Options{Mode: item.Mode, UID: f.UID, GID: f.GID, Sync: true})
-}
-
-// makeDir creates the missing directories of dir as the synchronisation does on a worker.
-func (f *Files) makeDir(dir string) error {
-	if _, err := f.Home.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == "." {
-		return err
-	}
-	return errors.Join(f.makeDir(path.Dir(dir)), f.Home.Mkdir(dir, 0o770), f.Home.Chown(dir, f.UID, f.GID), f.Home.Chmod(dir, 0o770))
 }
 
 // groupOf returns the group that a file belongs to, or "".

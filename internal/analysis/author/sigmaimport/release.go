@@ -1,0 +1,214 @@
+// Package sigmaimport installs a release of Sigma rules below etc/rules/sigma, or updates the
+// installed one (docs/reference/files.md#imported-sigma-rules).
+package sigmaimport
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/files/manifest"
+)
+
+// Limits of a release. SigmaHQ's has about 4,000 rule files with 8 MB.
+const (
+	maxFiles    = 50_000
+	maxBytes    = 256 << 20
+	maxMembers  = 500_000 // of any kind
+	maxUnpacked = 4 << 30 // of a tar archive, whose other members must be unpacked too
+	maxDepth    = 16
+)
+
+// skippedDirs hold YAML that isn't meant for use.
+var skippedDirs = []string{"deprecated", "unsupported", "tests", "regression_data", "__MACOSX"}
+
+var (
+	licenceName = regexp.MustCompile(`(?i)^(licen[cs]e|copying)([._-][^/]*)?$`)
+	// rulesDir matches the folders that a release has side by side. If an archive has only one
+	// of them, that isn't its top folder.
+	rulesDir = regexp.MustCompile(`^rules(-[a-z-]+)?$`)
+)
+
+// Release holds the YAML files and licences of a directory or an archive.
+type Release struct {
+	files map[string][]byte // by path, without an archive's top folder
+	links int               // skipped links and special files with the name of a YAML file
+
+	members, bytes int
+	tops           map[string]bool // the first elements of the members' paths; "" for a file
+}
+
+func newRelease() *Release { return &Release{files: map[string][]byte{}, tops: map[string]bool{}} }
+
+// Read reads a directory, or a ZIP or tar archive, which may be compressed with gzip.
+func Read(source string) (*Release, error) {
+	info, err := os.Stat(source)
+	if err != nil {
+		return nil, fmt.Errorf("%w; give a directory or a downloaded archive", err)
+	}
+	r := newRelease()
+	if info.IsDir() {
+		err = r.readDir(os.DirFS(source))
+	} else if err = r.readArchive(source, info.Size()); err == nil {
+		r.dropTopFolder()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", source, err)
+	}
+	return r, nil
+}
+
+func isSkipped(element string) bool {
+	return element != "." && (element[0] == '.' || slices.Contains(skippedDirs, element))
+}
+
+func (r *Release) readDir(dir fs.FS) error {
+	return fs.WalkDir(dir, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && isSkipped(path.Base(name)):
+			return fs.SkipDir
+		}
+		return r.add(name, entry.Type(), func() (io.ReadCloser, error) { return dir.Open(name) })
+	})
+}
+
+func (r *Release) readArchive(name string, size int64) error {
+	file, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	in := bufio.NewReader(file)
+	head, _ := in.Peek(512) // a shorter file is no tar archive
+	switch {
+	case bytes.HasPrefix(head, []byte("PK")):
+		return r.readZIP(file, size)
+	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
+		unpacked, err := gzip.NewReader(in)
+		if err != nil {
+			return damaged(err)
+		}
+		return r.readTar(unpacked)
+	case bytes.Contains(head, []byte("ustar")):
+		return r.readTar(in)
+	}
+	return errors.New("it is no directory, ZIP or tar archive; to install a single rule, copy its file to etc/rules")
+}
+
+func damaged(err error) error {
+	return fmt.Errorf("the archive is damaged (%w); download it again", err)
+}
+
+func (r *Release) readZIP(file io.ReaderAt, size int64) error {
+	archive, err := zip.NewReader(file, size)
+	if err != nil {
+		return damaged(err)
+	}
+	for _, member := range archive.File {
+		// Some Windows programs separate with backslashes.
+		if err := r.add(strings.ReplaceAll(member.Name, `\`, "/"), member.Mode(), member.Open); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Release) readTar(unpacked io.Reader) error {
+	in := &io.LimitedReader{R: unpacked, N: maxUnpacked}
+	archive := tar.NewReader(in)
+	for {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			_, err = io.Copy(io.Discard, in) // gzip verifies its checksum at the end
+		}
+		switch {
+		case in.N == 0:
+			return tooLarge(fmt.Sprint(maxUnpacked>>30, " GiB"))
+		case err != nil:
+			return damaged(err)
+		case header == nil:
+			return nil
+		case header.Typeflag == tar.TypeXGlobalHeader:
+			continue
+		}
+		mode := header.FileInfo().Mode()
+		if header.Typeflag == tar.TypeLink {
+			mode = fs.ModeSymlink
+		}
+		if err := r.add(header.Name, mode, func() (io.ReadCloser, error) { return io.NopCloser(archive), nil }); err != nil {
+			return err
+		}
+	}
+}
+
+func tooLarge(limit string) error {
+	return fmt.Errorf("it has more than %s; give a directory that holds only the rules", limit)
+}
+
+// add reads a member if it is a YAML file or a licence.
+func (r *Release) add(name string, mode fs.FileMode, open func() (io.ReadCloser, error)) error {
+	if name = path.Clean(name); strings.HasPrefix(name, "/") || strings.HasPrefix(name+"/", "../") {
+		return fmt.Errorf("the path %.200q leads out of the archive; get the release from its authors", name)
+	}
+	if r.members++; r.members > maxMembers {
+		return tooLarge(fmt.Sprint(maxMembers, " entries"))
+	}
+	elements := strings.Split(name, "/")
+	if mode.IsDir() || slices.ContainsFunc(elements, isSkipped) {
+		return nil
+	}
+	r.tops[strings.Join(elements[:min(len(elements)-1, 1)], "")] = true
+	switch {
+	case !ruleset.IsSigma(name) && (len(elements) > 2 || !licenceName.MatchString(path.Base(name))):
+		return nil
+	case !mode.IsRegular():
+		r.links++
+		return nil
+	case len(r.files) == maxFiles:
+		return tooLarge(fmt.Sprint(maxFiles, " YAML files"))
+	case len(elements) > maxDepth || manifest.CheckPath(name) != nil:
+		return fmt.Errorf("the path %.200q is too long or has unusual characters; unpack the release and rename the file", name)
+	}
+	content, err := open()
+	if err == nil {
+		r.files[name], err = io.ReadAll(io.LimitReader(content, sigma.MaxFileBytes+1)) // a larger file is reported as broken
+		err = errors.Join(err, content.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("can't read %q: %w", name, err)
+	}
+	if r.bytes += len(r.files[name]); r.bytes > maxBytes {
+		return tooLarge(fmt.Sprint(maxBytes>>20, " MiB of YAML"))
+	}
+	return nil
+}
+
+// dropTopFolder removes the folder that holds all of an archive, because its name changes with
+// each release.
+func (r *Release) dropTopFolder() {
+	for top := range r.tops {
+		if len(r.tops) > 1 || top == "" || rulesDir.MatchString(top) {
+			return
+		}
+		files := make(map[string][]byte, len(r.files))
+		for name, text := range r.files {
+			files[name[len(top)+1:]] = text
+		}
+		r.files = files
+	}
+}
