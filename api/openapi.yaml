@@ -3606,7 +3606,9 @@ paths:
       operationId: listRules
       tags: [Rules]
       summary: List rules
-      description: Lists the rules in the rule files of the node that answers, by ID.
+      description: >-
+        Lists the XML and Sigma rules in the rule files of the node that answers, by ID. A Sigma rule
+        that is left out is disabled.
       parameters:
         - name: rule_ids
           in: query
@@ -3779,8 +3781,8 @@ paths:
       tags: [Rules]
       summary: List rule files
       description: >-
-        Lists the files in the configured rule directories. A file is disabled if `ossec.conf`
-        excludes it.
+        Lists the files in the configured rule directories, and the Sigma files below them. A file is
+        disabled if `ossec.conf` excludes it.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -3789,7 +3791,7 @@ paths:
         - $ref: "#/components/parameters/sort"
         - $ref: "#/components/parameters/search"
         - $ref: "#/components/parameters/relative_dirname"
-        - $ref: "#/components/parameters/xml_filenames"
+        - $ref: "#/components/parameters/rule_filenames"
         - $ref: "#/components/parameters/file_status"
         - $ref: "#/components/parameters/q"
         - $ref: "#/components/parameters/select"
@@ -3829,9 +3831,9 @@ paths:
       summary: Get a rule file
       description: >-
         Returns the file as one item, with an `@` before the names of attributes, or as XML with
-        `raw=true`.
+        `raw=true`. A Sigma file has one item for each document, and its raw form is `text/plain`.
       parameters:
-        - $ref: "#/components/parameters/xml_filename"
+        - $ref: "#/components/parameters/rule_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/raw"
@@ -3858,16 +3860,17 @@ paths:
       summary: Upload a rule file
       description: >-
         Stores the file on the master, in `etc/rules` by default, if the ruleset loads with it. The
-        master sends it to the workers. The stock ruleset can't be changed.
+        master sends it to the workers. The stock ruleset can't be changed. A Sigma file must have no
+        mistake; it can go into any directory below a configured one, which is created if necessary.
       parameters:
-        - $ref: "#/components/parameters/xml_filename"
+        - $ref: "#/components/parameters/rule_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/overwrite"
         - $ref: "#/components/parameters/directory"
         - $ref: "#/components/parameters/wait_for_sync"
       requestBody:
-        description: The rules, as XML in UTF-8.
+        description: The rules, as XML or Sigma in UTF-8.
         required: true
         content:
           application/octet-stream:
@@ -3903,7 +3906,7 @@ paths:
         Deletes the file on the master, from `etc/rules` by default. The workers then delete their
         copies.
       parameters:
-        - $ref: "#/components/parameters/xml_filename"
+        - $ref: "#/components/parameters/rule_filename"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
         - $ref: "#/components/parameters/directory"
@@ -7718,6 +7721,18 @@ components:
         Answer only when every node has the change. The answer then has `data.nodes`, with the
         outcome for each node. Wazuh doesn't have this parameter.
       schema: {type: boolean, default: false}
+    rule_filename:
+      name: filename
+      in: path
+      description: The name of the file, without a directory, such as `local_rules.xml` or `whoami.yml`.
+      required: true
+      schema: {type: string, format: rule_filename_path}
+    rule_filenames:
+      name: filename
+      in: query
+      description: Only the files with these names.
+      explode: false
+      schema: {type: array, items: {type: string, format: rule_filename}}
     xml_filename:
       name: filename
       in: path
@@ -8828,6 +8843,8 @@ components:
                           affected_items: {type: array, items: {type: object}}
         application/xml:
           schema: {type: string}
+        text/plain:
+          schema: {type: string}
 
     ListFileAnswer:
       description: The list as one item or, with `raw=true`, as text.
@@ -9315,7 +9332,10 @@ components:
         tsc: {type: array, items: {type: string}}
         mitre: {type: array, items: {type: string}}
         details:
-          description: The rule's conditions and options, by element name.
+          description: >-
+            The rule's conditions and options, by element name. A Sigma rule has `sigma`, with the
+            members of an alert's `rule.sigma`, and `line`. It may have `name`, `logsource`, `counts`
+            (the rules of a correlation) and `left_out` (why it isn't in use).
           type: object
 
     Decoder:
@@ -10100,6 +10120,8 @@ x-formats:
   password: Any text. The operation checks its strength.
   path: "Letters, digits and `_ . / \\ : -`, without `..` next to a separator."
   range: A number, or two numbers below 100 joined by `-`.
+  rule_filename: One or more `rule_filename_path`, separated by commas.
+  rule_filename_path: An `xml_filename_path`, or letters, digits and `_ . -` with the ending `.yml` or `.yaml`.
   search: Any text without `; | & ^ * >`.
   sort: Letters, digits, white space and `_ , . + -`.
   timeframe: A number with an optional unit `d`, `h`, `m` or `s`. The default unit is seconds.

@@ -775,7 +775,7 @@ type Route struct {
 type Rule struct {
 	Description string `json:"description,omitempty,omitzero"`
 
-	// Details The rule's conditions and options, by element name.
+	// Details The rule's conditions and options, by element name. A Sigma rule has `sigma`, with the members of an alert's `rule.sigma`, and `line`. It may have `name`, `logsource`, `counts` (the rules of a correlation) and `left_out` (why it isn't in use).
 	Details         map[string]any `json:"details,omitempty,omitzero"`
 	Filename        string         `json:"filename,omitempty,omitzero"`
 	Gdpr            []string       `json:"gdpr,omitempty,omitzero"`
@@ -5531,14 +5531,14 @@ func (c *Client) GetRootcheckLastScan(ctx context.Context, agentID string, param
 
 // ListRules calls GET /rules: list rules.
 //
-// Lists the rules in the rule files of the node that answers, by ID.
+// Lists the XML and Sigma rules in the rule files of the node that answers, by ID. A Sigma rule that is left out is disabled.
 func (c *Client) ListRules(ctx context.Context, params *ListRulesParams) (*RulesAnswer, error) {
 	return call[RulesAnswer](ctx, c, request{method: "GET", path: "/rules", params: params})
 }
 
 // ListRuleFiles calls GET /rules/files: list rule files.
 //
-// Lists the files in the configured rule directories. A file is disabled if `ossec.conf` excludes it.
+// Lists the files in the configured rule directories, and the Sigma files below them. A file is disabled if `ossec.conf` excludes it.
 func (c *Client) ListRuleFiles(ctx context.Context, params *ListRuleFilesParams) (*FilesAnswer, error) {
 	return call[FilesAnswer](ctx, c, request{method: "GET", path: "/rules/files", params: params})
 }
@@ -5552,14 +5552,14 @@ func (c *Client) DeleteRuleFile(ctx context.Context, filename string, params *De
 
 // GetRuleFile calls GET /rules/files/{filename}: get a rule file.
 //
-// Returns the file as one item, with an `@` before the names of attributes, or as XML with `raw=true`.
+// Returns the file as one item, with an `@` before the names of attributes, or as XML with `raw=true`. A Sigma file has one item for each document, and its raw form is `text/plain`.
 func (c *Client) GetRuleFile(ctx context.Context, filename string, params *GetRuleFileParams) (*XMLFileAnswer, error) {
 	return call[XMLFileAnswer](ctx, c, request{method: "GET", path: "/rules/files/{filename}", pathValues: []string{filename}, params: params})
 }
 
 // PutRuleFile calls PUT /rules/files/{filename}: upload a rule file.
 //
-// Stores the file on the master, in `etc/rules` by default, if the ruleset loads with it. The master sends it to the workers. The stock ruleset can't be changed.
+// Stores the file on the master, in `etc/rules` by default, if the ruleset loads with it. The master sends it to the workers. The stock ruleset can't be changed. A Sigma file must have no mistake; it can go into any directory below a configured one, which is created if necessary.
 func (c *Client) PutRuleFile(ctx context.Context, filename string, params *PutRuleFileParams, body []byte) (*ChangesAnswer, error) {
 	return call[ChangesAnswer](ctx, c, request{method: "PUT", path: "/rules/files/{filename}", pathValues: []string{filename}, params: params, contentType: "application/octet-stream", body: body})
 }

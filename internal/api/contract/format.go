@@ -3,6 +3,7 @@ package contract
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -49,6 +50,10 @@ func (f Format) Check(value, home string) bool {
 		return isXMLName(value)
 	case "xml_filename":
 		return isXMLNameList(value)
+	case "rule_filename_path":
+		return isRuleName(value)
+	case "rule_filename":
+		return !slices.ContainsFunc(strings.Split(value, ","), func(name string) bool { return !isRuleName(name) })
 	case "path":
 		return isPath(value)
 	case "active_response_command":
@@ -101,6 +106,10 @@ func isGroupName(s string) bool { return s != "." && s != ".." && isASCII(s, "_.
 func isXMLName(s string) bool {
 	stem, ok := strings.CutSuffix(s, ".xml")
 	return ok && isWord(stem, "-")
+}
+
+func isRuleName(s string) bool {
+	return isXMLName(s) || (strings.HasSuffix(s, ".yml") || strings.HasSuffix(s, ".yaml")) && isWord(s, ".-") && s[0] != '.'
 }
 
 func isXMLNameList(s string) bool {

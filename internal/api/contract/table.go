@@ -2428,7 +2428,7 @@ var operations = []*Operation{
 			{Name: "sort", In: "query", Schema: Schema{Type: "string", Format: "sort"}},
 			{Name: "search", In: "query", Schema: Schema{Type: "string", Format: "search"}},
 			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},
-			{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "xml_filename"}}},
+			{Name: "filename", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "rule_filename"}}},
 			{Name: "status", In: "query", Schema: Schema{Type: "string", Enum: []string{"enabled", "disabled", "all"}, MinItems: 1}},
 			{Name: "q", In: "query", Schema: Schema{Type: "string"}},
 			{Name: "select", In: "query", Schema: Schema{Type: "array", Items: &Schema{Type: "string", Format: "names"}}},
@@ -2458,7 +2458,7 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "rule_filename_path"}},
 			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "raw", In: "query", Schema: Schema{Type: "boolean"}},
@@ -2480,7 +2480,7 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "rule_filename_path"}},
 			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "overwrite", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
@@ -2504,7 +2504,7 @@ var operations = []*Operation{
 		Path:   "/rules/files/{filename}",
 		Tag:    "Rules",
 		Params: []Param{
-			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "xml_filename_path"}},
+			{Name: "filename", In: "path", Required: true, Schema: Schema{Type: "string", Format: "rule_filename_path"}},
 			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
 			{Name: "relative_dirname", In: "query", Schema: Schema{Type: "string", Format: "get_dirnames_path"}},

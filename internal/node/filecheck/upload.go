@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/installation/config"
 )
 
@@ -18,20 +19,38 @@ const maxSkipped = 3
 
 // Upload returns an error if the ruleset wouldn't load with the given content in a decoder
 // or rule file. The file need not exist yet; its name is relative to the home. Existing
-// errors in other files are ignored.
+// errors in other files are ignored. For a Sigma file, it returns the first mistake.
 func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) error {
 	c := New(cfg, false)
 	if !c.Select()(name) {
 		return nil // the file isn't part of the configured ruleset
 	}
 	if c.kindOf(name) == ruleset.Sigma {
-		return checkSigma(content)
+		return c.sigmaMistake(ruleset.File{Name: name, Text: content})
 	}
 	if roots, _ := rulexml.Parse(name, content); hasUnsupportedPattern(roots) && !cfg.Runs(config.AnalysisService) {
 		return nil // we can't compile this pattern, but the external wazuh-analysisd may accept it
 	}
 	_, err := c.loadsWith(map[string][]byte{name: append([]byte{}, content...)}, func(string) bool { return isDecoder })
 	return err
+}
+
+// sigmaMistake returns the first mistake in a Sigma file. A rule that only lacks a source or a
+// placeholder's list has none.
+func (c *Checker) sigmaMistake(f ruleset.File) error {
+	set := (&ruleset.Source{Sigma: []ruleset.File{f}}).CompileSigma()
+	if len(set.LeftOut) > 0 { // the file may need the rules, mappings or lists of others
+		if source, err := ruleset.Read(c.cfg.Home, c.settings); err == nil {
+			source.ReplaceSigma(c.cfg.Home, f.Name, f)
+			set = source.CompileSigma()
+		}
+	}
+	for _, o := range set.LeftOut {
+		if o.File == f.Name && (o.Cause == sigma.BrokenFile || o.Cause == sigma.Mistake) {
+			return lineError(o.Line, o.Reason)
+		}
+	}
+	return nil
 }
 
 // Edits returns an error if a master would hold back one of the files, or if the ruleset

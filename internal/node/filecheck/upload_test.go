@@ -40,3 +40,18 @@ func TestUpload(t *testing.T) {
 		})
 	}
 }
+
+func TestUpload_Sigma(t *testing.T) {
+	const detection = "title: A\nname: a\nlogsource: {product: windows, service: security}\ndetection: {s: {User: x}, condition: s}"
+	const correlation = "title: B\ncorrelation: {type: event_count, rules: [%s], timespan: 1m, condition: {gte: 2}}"
+	cfg := newChecker(t).cfg
+	put(t, cfg.Home, "etc/rules/a.yml", detection)
+	for content, want := range map[string]string{
+		strings.Replace(detection, "windows", "toaster", 1): "<nil>", strings.Replace(detection, "User", "User|near", 1): "line 4",
+		fmt.Sprintf(correlation, "a"): "<nil>", fmt.Sprintf(correlation, "unknown"): "line 2: no active Sigma rule",
+	} {
+		if got := fmt.Sprint(Upload(cfg, "etc/rules/own/b.yml", false, []byte(content))); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %s, want %s", content, got, want)
+		}
+	}
+}

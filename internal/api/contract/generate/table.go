@@ -79,6 +79,7 @@ func (g *generator) operation(method, template string, n *yaml.Node) string {
 	for contentType := range entries(get(g.resolve(get(get(n, "responses"), "200")), "content")) {
 		if contentType != "application/json" {
 			l.text("RawType", contentType)
+			break // the server chooses any other by the file's name
 		}
 	}
 	declared = items(get(n, "x-calls"))

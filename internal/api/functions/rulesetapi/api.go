@@ -32,7 +32,7 @@ type Config struct {
 	// MiB.
 	FileBytes int64
 	// Files limits the number of files, separately for rules, decoders and lists. The
-	// default is 10,000.
+	// default is 10,000. There may be ten times as many Sigma files.
 	Files int
 }
 
@@ -42,6 +42,7 @@ type API struct {
 	disk     disk // the installation directory
 	conf     confFile
 	rules    *fileCache[rule]
+	sigma    sigmaCache
 	decoders *fileCache[decoder]
 	lists    *fileCache[list]
 
@@ -62,6 +63,7 @@ func New(cfg Config) *API {
 	a := &API{cfg: cfg, disk: disk{cfg.Home, time.Now}}
 	limits := cacheLimits{total: cfg.CacheBytes, file: cfg.FileBytes}
 	a.rules = newFileCache(limits, parseRules, orderRules)
+	a.sigma.files = newFileCache(limits, keepText, nil)
 	a.decoders = newFileCache(limits, parseDecoders, orderDecoders)
 	a.lists = newFileCache(limits, readList, nil)
 	return a

@@ -111,6 +111,17 @@ func (s *fileCache[T]) decodeFunc() func(json.RawMessage) (any, error) {
 	return s.decoded.decode
 }
 
+// forgetDecoded drops the remembered results of decodeFunc.
+func (s *fileCache[T]) forgetDecoded() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.decoded = newDecodeCache()
+}
+
+// maxOpenDirs bounds the descriptors of openDirs. A release of Sigma rules has hundreds of
+// directories.
+const maxOpenDirs = 16
+
 // openDirs keeps directories open during one fileCache.load, so that each file's stat
 // call doesn't have to resolve the whole path.
 type openDirs struct {
@@ -124,6 +135,7 @@ func (d *openDirs) close() {
 			root.Close()
 		}
 	}
+	clear(d.open)
 }
 
 // stampOf returns the metadata that shows whether f has changed. If f is a symbolic
@@ -131,6 +143,9 @@ func (d *openDirs) close() {
 func (d *openDirs) stampOf(f file) (stamp, error) {
 	root, ok := d.open[f.dir]
 	if !ok {
+		if len(d.open) == maxOpenDirs {
+			d.close()
+		}
 		root, _ = d.home.root.OpenRoot(f.dir)
 		d.open[f.dir] = root
 	}

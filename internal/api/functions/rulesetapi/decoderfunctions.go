@@ -42,7 +42,7 @@ func (a *API) getDecoders(ctx context.Context, c *dapi.Call, args decodersArgs) 
 	r := &result.Affected{
 		AllMsg: "All selected decoders were returned", SomeMsg: "Some decoders were not returned", NoneMsg: "No decoder was returned",
 	}
-	decoders, err := permitted(ctx, a, c, decoderKind, r, a.decoders, args.matches, func(d *decoder) file { return d.file })
+	decoders, err := permitted(ctx, a, c, decoderKind, r, a.decoders.load, args.matches, func(d *decoder) file { return d.file })
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/home"
@@ -76,7 +78,10 @@ func (c *confFile) read(d disk) ([]*ossecxml.Element, error) {
 func reason(err error) string {
 	var syntax *ossecxml.SyntaxError
 	var damage *textfile.Error
+	var broken *sigma.Omission
 	switch {
+	case errors.As(err, &broken):
+		return fmt.Sprintf("line %d: %s", broken.Line, broken.Reason)
 	case errors.As(err, &damage):
 		return damage.Error()
 	case errors.As(err, &syntax):
@@ -156,7 +161,7 @@ func (a *API) files(k *kind) ([]file, error) {
 		}
 		seen[name] = true
 		f := file{dir: path.Dir(name), name: path.Base(name)}
-		f.disabled = slices.Contains(p.excluded, f.name) || slices.Contains(p.excluded, name) || home.Superseded(a.cfg.Home.Name(), name)
+		f.disabled = slices.ContainsFunc(p.excluded, func(entry string) bool { return ruleset.Excludes(entry, name) }) || home.Superseded(a.cfg.Home.Name(), name)
 		list = append(list, f)
 	}
 	for _, dir := range p.folders {
@@ -177,6 +182,11 @@ func (a *API) files(k *kind) ([]file, error) {
 	}
 	if len(list) > a.cfg.Files {
 		return nil, tooManyFiles("<ruleset>", a.cfg.Files)
+	}
+	if k == ruleKind {
+		if err := a.eachSigmaFile(p.folders, add); err != nil {
+			return nil, err
+		}
 	}
 	slices.SortFunc(list, func(a, b file) int { return cmp.Or(compareText(a.name, b.name), compareText(a.dir, b.dir)) })
 	return list, nil

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/rbac"
@@ -108,15 +110,18 @@ func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named str
 	return kept, nil
 }
 
+// loadFunc is like fileCache.load.
+type loadFunc[T any] func(context.Context, disk, []file) (items []T, broken []*parsedFile[T], err error)
+
 // permitted returns the rules or decoders in the files that the user may read. They are
 // shared and must not be modified. A file that cannot be loaded is recorded in r as a
 // failed item, unless the optional "chosen" callback rejects it.
-func permitted[T any](ctx context.Context, a *API, c *dapi.Call, k *kind, r *result.Affected, s *fileCache[T], chosen func(file) bool, fileOf func(*T) file) ([]T, error) {
+func permitted[T any](ctx context.Context, a *API, c *dapi.Call, k *kind, r *result.Affected, load loadFunc[T], chosen func(file) bool, fileOf func(*T) file) ([]T, error) {
 	files, err := a.files(k)
 	if err != nil {
 		return nil, err
 	}
-	all, broken, err := s.load(ctx, a.disk, files)
+	all, broken, err := load(ctx, a.disk, files)
 	if err != nil {
 		return nil, err
 	}
@@ -217,6 +222,9 @@ func (a *API) getFile(c *dapi.Call, k *kind, r *result.Affected, args getFileArg
 	if err != nil {
 		return nil, err
 	}
+	if ruleset.IsSigma(name) { // prefer the copy that replaces an imported rule
+		slices.SortFunc(files, inLoadOrder)
+	}
 	at := slices.IndexFunc(files, func(f file) bool {
 		return f.name == name && (args.Directory == "" || strings.TrimRight(args.Directory, "/") == f.dir)
 	})
@@ -232,13 +240,27 @@ func (a *API) getFile(c *dapi.Call, k *kind, r *result.Affected, args getFileArg
 	if args.Raw {
 		return rawText(text)
 	}
+	if r.Items, err = fileToJSON(name, text); err != nil {
+		r.Fail(k.fault(files[at], err), fault.TextID(name))
+	}
+	r.Total = len(r.Items)
+	return r, nil
+}
+
+// fileToJSON returns one item for an XML file, and one for each document of a Sigma file.
+func fileToJSON(name string, text []byte) ([]json.RawMessage, error) {
+	if ruleset.IsSigma(name) {
+		documents, broken := sigma.JSON(sigma.File{Text: text})
+		if broken != nil {
+			return nil, broken
+		}
+		return documents, nil
+	}
 	roots, err := parseXML(text)
 	if err != nil {
-		r.Fail(k.fault(files[at], err), fault.TextID(name))
-		return r, nil
+		return nil, err
 	}
-	r.Items, r.Total = []json.RawMessage{elementsToJSON(roots)}, 1
-	return r, nil
+	return []json.RawMessage{elementsToJSON(roots)}, nil
 }
 
 // rawText returns a result that contains a file's text, converted to UTF-8 if the file

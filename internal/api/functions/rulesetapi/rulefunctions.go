@@ -120,7 +120,7 @@ func (a *rulesArgs) levels() (low, high int, err error) {
 
 // permittedRules returns the rules in the files that the user may read, sorted by ID.
 func (a *API) permittedRules(ctx context.Context, c *dapi.Call, r *result.Affected, chosen func(file) bool) ([]rule, error) {
-	return permitted(ctx, a, c, ruleKind, r, a.rules, chosen, func(rl *rule) file { return rl.file })
+	return permitted(ctx, a, c, ruleKind, r, a.loadRules, chosen, func(rl *rule) file { return rl.file })
 }
 
 func (a *API) getRules(ctx context.Context, c *dapi.Call, args rulesArgs) (result.Result, error) {
@@ -154,7 +154,7 @@ func (a *API) getRules(ctx context.Context, c *dapi.Call, args rulesArgs) (resul
 			continue
 		}
 		delete(missing, rl.id)
-		if rl.level >= low && rl.level <= high && args.matches(rl.file) && rl.meets(args.Group, &required) {
+		if rl.level >= low && rl.level <= high && args.matches(rl.shownFile()) && rl.meets(args.Group, &required) {
 			items = append(items, rl.json)
 		}
 	}

@@ -16,9 +16,17 @@ type rule struct {
 	file         file
 	id           int64
 	level        int
+	isLeftOut    bool // a Sigma rule that can't be used
 	groups       []string
 	requirements [len(requirements)][]string
 	json         json.RawMessage
+}
+
+// shownFile returns the rule's file with the rule's status.
+func (r *rule) shownFile() file {
+	f := r.file
+	f.disabled = f.disabled || r.isLeftOut
+	return f
 }
 
 // requirements are the compliance standards that rules refer to through groups such as
@@ -122,7 +130,7 @@ func readRule(f file, e *ossecxml.Element, outer []string, variables map[string]
 		}
 	}
 	r.addGroups(append(groups, outer...))
-	r.json = r.encode(&d, description.String())
+	r.json = r.encode(d.append(nil), description.String())
 	return r, nil
 }
 
@@ -181,10 +189,10 @@ func splitList(text string) (list []string) {
 }
 
 // encode returns the rule as the JSON item of an API reply.
-func (r *rule) encode(d *details, description string) json.RawMessage {
+func (r *rule) encode(details []byte, description string) json.RawMessage {
 	dst := appendFile([]byte{'{'}, r.file, false)
-	dst = fmt.Appendf(dst, `, "id": %d, "level": %d, "status": "%s", "details": `, r.id, r.level, r.file.status())
-	dst = d.append(dst)
+	dst = fmt.Appendf(dst, `, "id": %d, "level": %d, "status": "%s", "details": `, r.id, r.level, r.shownFile().status())
+	dst = append(dst, details...)
 	for _, i := range requirementOrder {
 		dst = append(append(dst, `, "`...), requirements[i]...)
 		dst = appendTexts(append(dst, `": `...), r.requirements[i])

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/rules/rulexml"
+	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/installation/fault"
 )
 
@@ -22,7 +23,7 @@ const nameChars = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz012345678
 func (k *kind) checkName(name string) error {
 	stem, extraChars := name, ""
 	if k != listKind {
-		if !isXML(name) {
+		if !isXML(name) && !k.isSigma(name) {
 			return fault.New(fault.InvalidFileType, clip(name))
 		}
 		stem, extraChars = strings.TrimSuffix(name, path.Ext(name)), "."
@@ -54,8 +55,8 @@ func clip(text string) string {
 
 // writableDir checks that files may be written to dir, and returns dir relative to
 // k.userDir. The directory must be k.userDir or lie below it. For rules and decoders,
-// it must also be listed in ossec.conf.
-func (a *API) writableDir(k *kind, dir string) (within string, err error) {
+// it must also be listed in ossec.conf. For a Sigma file, a parent may be listed instead.
+func (a *API) writableDir(k *kind, dir, name string) (within string, err error) {
 	if dir == k.userDir && k == listKind {
 		return ".", nil
 	}
@@ -63,10 +64,11 @@ func (a *API) writableDir(k *kind, dir string) (within string, err error) {
 	if err != nil {
 		return "", err
 	}
+	isListed := func(folder string) bool { return folder == dir || k.isSigma(name) && isSigmaDir(folder, dir) }
 	switch {
 	case dir == k.defaultDir || strings.HasPrefix(dir, k.defaultDir+"/"):
 		return "", fault.New(k.folderShipped, clip(dir))
-	case !slices.Contains(k.locationsIn(section).folders, dir):
+	case !slices.ContainsFunc(k.locationsIn(section).folders, isListed):
 		return "", fault.New(k.folderUnknown, clip(dir))
 	case dir == k.userDir:
 		return ".", nil
@@ -79,7 +81,7 @@ func (a *API) writableDir(k *kind, dir string) (within string, err error) {
 }
 
 // checkContent rejects an upload that is empty, is larger than limit or doesn't parse.
-func (k *kind) checkContent(content string, limit int64, isExternal bool) error {
+func (k *kind) checkContent(name, content string, limit int64, isExternal bool) error {
 	if strings.TrimSpace(content) == "" {
 		return fault.New(fault.EmptyFile, nil)
 	}
@@ -93,6 +95,12 @@ func (k *kind) checkContent(content string, limit int64, isExternal bool) error 
 			return fault.New(fault.EmptyFile, nil)
 		case err != nil:
 			return fault.New(fault.ListFormat, err.Error())
+		}
+		return nil
+	}
+	if k.isSigma(name) {
+		if broken := sigma.Check(sigma.File{Text: []byte(content)}); broken != nil {
+			return fault.New(fault.ConfigRejected, reason(broken))
 		}
 		return nil
 	}

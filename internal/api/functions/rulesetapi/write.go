@@ -32,7 +32,7 @@ type deleteArgs struct {
 }
 
 // fileMode matches the mode of the files that Wazuh's API writes.
-const fileMode = 0o660
+const fileMode, dirMode = 0o660, 0o770
 
 // target is a file to write or delete.
 type target struct {
@@ -46,7 +46,7 @@ func (a *API) resolveTarget(k *kind, dir, name string) (target, error) {
 	if err := k.checkName(name); err != nil {
 		return target{}, err
 	}
-	within, err := a.writableDir(k, dir)
+	within, err := a.writableDir(k, dir, name)
 	if err != nil {
 		return target{}, err
 	}
@@ -54,9 +54,12 @@ func (a *API) resolveTarget(k *kind, dir, name string) (target, error) {
 }
 
 // openUserDir opens t.kind.userDir, which confines all writes. It fails if the
-// directory of t does not exist.
+// directory of t does not exist, unless t is a Sigma file.
 func (a *API) openUserDir(t target) (*os.Root, error) {
 	root, err := a.cfg.Home.OpenRoot(t.kind.userDir)
+	if err == nil && t.kind.isSigma(t.name) {
+		return root, nil
+	}
 	if err == nil {
 		var info fs.FileInfo
 		if info, err = root.Stat(path.Dir(t.relPath)); err == nil && info.IsDir() {
@@ -115,7 +118,7 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 	if err != nil {
 		return err
 	}
-	if err := k.checkContent(args.Content, a.cfg.FileBytes, a.cfg.ExternalAnalysis); err != nil {
+	if err := k.checkContent(t.name, args.Content, a.cfg.FileBytes, a.cfg.ExternalAnalysis); err != nil {
 		return err
 	}
 	a.writing.Lock()
@@ -154,6 +157,9 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 		if uid, gid, ok := a.cfg.Identity(); ok {
 			o.UID, o.GID = uid, gid
 		}
+	}
+	if err := atomicfile.MakeDirs(root, path.Dir(t.relPath), dirMode, o.UID, o.GID); err != nil {
+		return t.writeError(err)
 	}
 	if err := atomicfile.Write(a.cfg.Home, path.Join(k.userDir, t.relPath), []byte(args.Content), o); err != nil {
 		return t.writeError(err)

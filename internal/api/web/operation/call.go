@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
@@ -106,7 +107,11 @@ func (r *Runner) answer(q *request, last reply) (a *Answer, err error) {
 		return nil, last.err
 	}
 	if file, ok := last.Result.(*result.Plain); ok && q.op.RawType != "" {
-		a, err = renderFile(q.op.RawType, file)
+		contentType := q.op.RawType
+		if name := q.params.text("filename"); strings.HasSuffix(name, ".yml") || strings.HasSuffix(name, ".yaml") {
+			contentType = "text/plain"
+		}
+		a, err = renderFile(contentType, file)
 	} else {
 		a, err = r.render(last.Result, q.params.flag("pretty"))
 	}
