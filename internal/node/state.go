@@ -87,7 +87,7 @@ func (n *Node) vitals() survey.Vitals {
 	}
 	if n.analysis.analyser != nil {
 		state := n.analysis.analyser.Ruleset()
-		v.Ruleset = &survey.Ruleset{Rules: state.Rules, Loaded: state.Loaded}
+		v.Ruleset = &survey.Ruleset{Rules: state.Rules, Sigma: state.Sigma, SigmaLeftOut: state.LeftOut, Loaded: state.Loaded}
 		if p := state.Fault; p != nil {
 			v.Ruleset.Fault = &survey.Fault{Line: p.Line, Reason: p.Message()}
 			if p.File != "" {

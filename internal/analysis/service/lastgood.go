@@ -21,9 +21,15 @@ const brokenRuleset = "ruleset-broken"
 // RulesetState describes the ruleset in use.
 type RulesetState struct {
 	Rules    int              // nodes in the rule tree; 0 until a ruleset is loaded
+	Sigma    int              // active Sigma rules
+	LeftOut  int              // Sigma rules and files that can't be used
 	Loaded   time.Time        // when it was loaded
 	Warnings int              // number of warnings about skipped rules and values
 	Fault    *ruleset.Problem // first error in the current files; nil if they are usable
+}
+
+func stateOf(r *ruleset.Ruleset, warnings int) *RulesetState {
+	return &RulesetState{Rules: r.Rules.Nodes, Sigma: len(r.Sigma.Rules), LeftOut: len(r.Sigma.LeftOut), Loaded: time.Now(), Warnings: warnings}
 }
 
 // faults returns the problems that make a ruleset unusable, or nil.
@@ -83,7 +89,7 @@ func (l *loader) fallBack(faults []*ruleset.Problem) *ruleset.Ruleset {
 	}
 	switch {
 	case err == nil:
-		l.state.Store(&RulesetState{Rules: rules.Rules.Nodes, Loaded: time.Now()})
+		l.state.Store(stateOf(rules, 0))
 	case !errors.Is(err, fs.ErrNotExist):
 		l.saveFailures.Fail(l.log, slog.LevelWarn, "The saved ruleset can't be used; the next good one replaces it", slog.Any("error", err))
 	}
@@ -147,7 +153,7 @@ func (l *loader) accept(c *candidate) {
 	}
 	l.broken, l.warned, l.unsaved = "", warned, c.source
 	l.c.Health.Clear(brokenRuleset)
-	l.state.Store(&RulesetState{Rules: c.rules.Rules.Nodes, Loaded: time.Now(), Warnings: len(warned)})
+	l.state.Store(stateOf(c.rules, len(warned)))
 }
 
 // save writes the last good ruleset to disk, unless it has already been saved.

@@ -88,6 +88,19 @@ func (h *Handler) addRelated(r *request, page *alertPage) (err error) {
 	return err
 }
 
+// SigmaFacts returns the attributes of the alert's Sigma rule that the header doesn't show.
+func (p *alertPage) SigmaFacts() (facts []alertapi.Field) {
+	titles := map[string]string{"id": "UUID", "level": "Level", "status": "Status", "description": "Description", "tags": "Tags", "falsepositives": "False positives"}
+	for _, f := range p.Alert.Sigma {
+		if last := len(facts) - 1; last >= 0 && facts[last].Name == titles[f.Name] {
+			facts[last].Value += " · " + f.Value
+		} else if titles[f.Name] != "" {
+			facts = append(facts, alertapi.Field{Name: titles[f.Name], Value: f.Value})
+		}
+	}
+	return facts
+}
+
 // ruleFacts is a rule as currently defined in its file.
 type ruleFacts struct {
 	File    string
@@ -107,6 +120,9 @@ func (h *Handler) ruleFacts(r *request, id int) *ruleFacts {
 	}
 	rule := found.Data.Items[len(found.Data.Items)-1] // a later definition overwrites an earlier one
 	facts := &ruleFacts{File: rule.Folder + "/" + rule.Filename}
+	if rule.Details["sigma"] != nil { // the alert itself has the rule's attributes
+		return facts
+	}
 	for _, name := range slices.Sorted(maps.Keys(rule.Details)) {
 		facts.Options = append(facts.Options, alertapi.Field{Name: name, Value: describeOption(rule.Details[name])})
 	}

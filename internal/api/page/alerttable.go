@@ -74,6 +74,9 @@ func (l *alertList) TableRows() template.HTML {
 		}
 		fmt.Fprintf(&out, `><td class="muted">%s</td><td>%s</td>`+"\n", timeElement(a.Time), levelElement(a.Level))
 		fmt.Fprintf(&out, `<td class="what"><a href="%s/%s%s">%s</a>`, alertsPath, place, filters, escape(alertTitle(a)))
+		if a.Author != "" {
+			fmt.Fprintf(&out, ` <span class="muted small">rule by %s</span>`, escape(a.Author))
+		}
 		if l.ShowAgent {
 			fmt.Fprintf(&out, ` <span class="phone">%s</span>`, escape(agentName(a)))
 		}

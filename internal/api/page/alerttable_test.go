@@ -16,7 +16,7 @@ func TestRowsOfAlertsEscapeEveryText(t *testing.T) {
 		t.Fatal(err)
 	}
 	render := func(text string) string {
-		row := alertapi.Row{Node: text, Description: text, Hint: text, AgentName: text, Groups: slices.Repeat([]string{text}, 128)}
+		row := alertapi.Row{Node: text, Description: text, Author: text, Hint: text, AgentName: text, Groups: slices.Repeat([]string{text}, 128)}
 		list := &alertList{Filter: f, Rows: []alertapi.Row{row}, ShowAgent: true, ShowRuleAndGroups: true}
 		return string(list.TableRows())
 	}

@@ -18,7 +18,7 @@ import (
 type fileRow struct {
 	survey.File
 	Name    string
-	Kind    string // "Rules", "Decoders", "List" or "Tests"; empty for a file of a group
+	Kind    string // such as "Rules" or "List"; empty for a file of a group
 	Status  state
 	Comment string
 	Lacking []string // connected nodes that have lacked the file for too long
@@ -106,11 +106,15 @@ func (c *cluster) summarise(what string, rows []fileRow, files survey.Files) fil
 			shown := slices.ContainsFunc(row.Excerpt, func(l survey.Line) bool { return l.Number == f.Line })
 			s.Broken = append(s.Broken, brokenFile{row.File, faultTitle(f), shown})
 		}
+		files := 1
+		for _, lag := range row.Behind {
+			files = max(files, lag.Files)
+		}
 		if len(row.Lacking) > 0 {
-			behind++
+			behind += files
 			lacking = append(lacking, row.Lacking...)
 		} else if row.Status.Tone == off {
-			moving++
+			moving += files
 		}
 	}
 	lacking = slices.Compact(slices.Sorted(slices.Values(lacking)))

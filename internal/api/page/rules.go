@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/fault"
 	"testudo/internal/installation/layout"
@@ -73,6 +74,8 @@ func (h *Handler) rules(r *request) (content, error) {
 			row := c.fileRow(f, strings.TrimPrefix(f.Path, kind.dir), files.Local)
 			if row.Kind = kind.name; strings.HasSuffix(f.Path, ".ini") {
 				row.Kind = "Tests"
+			} else if strings.HasSuffix(f.Path, "/") || kind.dir == layout.RulesDir+"/" && ruleset.IsSigma(f.Path) {
+				row.Kind = "Sigma"
 			}
 			data.Files = append(data.Files, row)
 		}

@@ -26,6 +26,8 @@ type Analysis struct {
 // Events holds the counters of the embedded analysis service since it started.
 type Events struct {
 	Rules    int        `json:"rules"`
+	Sigma    int        `json:"sigma_rules"`
+	LeftOut  int        `json:"sigma_rules_left_out"`
 	Loaded   *time.Time `json:"rules_loaded,omitempty"`
 	Received uint64     `json:"received"`
 	Analysed uint64     `json:"analysed"`
@@ -42,7 +44,7 @@ func AnalysisOf(a *service.Service, unsent, sightings map[string]uint64) *Analys
 	f := &c.Files
 	return &Analysis{Service: config.Embedded, Running: c.Running, stats: c, ruleset: ruleset, unsent: unsent, sightings: sightings, Events: &Events{
 		Rules: c.Rules, Loaded: OptionalTime(ruleset.Loaded), Received: c.Received, Analysed: c.Analysed, Alerts: f.Alerts,
-		Lost: f.DroppedArchives + f.DroppedFirewall, Waiting: c.Spool.Waiting,
+		Lost: f.DroppedArchives + f.DroppedFirewall, Waiting: c.Spool.Waiting, Sigma: ruleset.Sigma, LeftOut: ruleset.LeftOut,
 	}}
 }
 
@@ -51,7 +53,11 @@ func (a *Analysis) Explain() why.Finding {
 	if !a.Running {
 		return note("No events are analysed until the ruleset is loaded.")
 	}
-	return note("Events are analysed with %d rules: %d events and %d alerts since the start.", a.Events.Rules, a.Events.Received, a.Events.Alerts)
+	rules := strconv.Itoa(a.Events.Rules) + " rules"
+	if a.Events.Sigma > 0 {
+		rules += " and " + strconv.Itoa(a.Events.Sigma) + " Sigma rules"
+	}
+	return note("Events are analysed with %s: %d events and %d alerts since the start.", rules, a.Events.Received, a.Events.Alerts)
 }
 
 // Measure implements status.Measurer.
@@ -77,7 +83,9 @@ func (a *Analysis) Measure(m status.Samples) {
 	m.Counter("events_limited_seconds_total", "Time in which the limit of events a second (<eps>) held the analysis back.", s.Limited.Seconds())
 
 	m.Counter("pattern_searches_abandoned_total", "Searches of a decoder or rule that reached their limit and counted as no match.", float64(s.GaveUp))
-	m.Gauge("rules", "Rules in use.", float64(s.Rules))
+	m.Gauge("rules", "XML rules in use.", float64(s.Rules))
+	m.Gauge("sigma_rules", "Sigma rules in use, with correlations.", float64(a.ruleset.Sigma))
+	m.Gauge("sigma_rules_left_out", "Sigma rules and files that aren't in use.", float64(a.ruleset.LeftOut))
 	m.Gauge("ruleset_warnings", "Warnings about the ruleset in use, such as rules that are left out.", float64(a.ruleset.Warnings))
 	m.Gauge("ruleset_broken", "1 while the files of the ruleset have an error and the last good ruleset stays in use, else 0.",
 		status.Bool(a.ruleset.Fault != nil))

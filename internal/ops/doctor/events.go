@@ -70,7 +70,11 @@ func (x *exam) analysis(ctx context.Context) {
 		}
 		return
 	}
-	x.fine("The ruleset is valid: %d rules.", len(rules.Rules.Rules))
+	if set := rules.Sigma; len(set.Rules)+len(set.LeftOut) > 0 {
+		x.fine("The ruleset is valid: %d rules and %d Sigma rules; %d more are left out.", len(rules.Rules.Rules), len(set.Rules), len(set.LeftOut))
+	} else {
+		x.fine("The ruleset is valid: %d rules.", len(rules.Rules.Rules))
+	}
 	if x.answers() {
 		if err := x.dial(ctx, "unix", filepath.Join(x.Home, layout.AnalysisSocket)); err != nil {
 			x.fail("See logs/cluster.log, then restart the node.", "The node is running, but its analysis doesn't answer at %s: %s.", layout.AnalysisSocket, dialReason(err))

@@ -103,8 +103,9 @@ type Row struct {
 	Level       int       `json:"level"`
 	Rule        int       `json:"rule"`
 	Description string    `json:"description"`
-	Hint        string    `json:"hint"`  // the most informative value, such as a path or an address
-	Agent       agent.ID  `json:"agent"` // 0 for a manager or a device without an agent
+	Author      string    `json:"author,omitempty"` // of a Sigma rule
+	Hint        string    `json:"hint"`             // the most informative value, such as a path or an address
+	Agent       agent.ID  `json:"agent"`            // 0 for a manager or a device without an agent
 	AgentName   string    `json:"agent_name"`
 	Groups      []string  `json:"groups"` // the agent's groups at present
 }
@@ -115,8 +116,9 @@ type Alert struct {
 	Log      string  `json:"log"`
 	Earlier  string  `json:"earlier"` // the previous logs that made a frequency rule fire
 	Location string  `json:"location"`
-	Fields   []Field `json:"fields"` // the decoded fields; at most maxShownFields
-	JSON     string  `json:"json"`   // the line of alerts.json
+	Fields   []Field `json:"fields"`          // the decoded fields; at most maxShownFields
+	JSON     string  `json:"json"`            // the line of alerts.json
+	Sigma    []Field `json:"sigma,omitempty"` // the members of rule.sigma; a list has a Field for each element
 }
 
 // Counts holds numbers of alerts by level.

@@ -152,6 +152,8 @@ func readRow(line []byte, e entry, at Position) Row {
 		switch string(path) {
 		case "rule.description":
 			row.Description = shorten(value, maxDescription)
+		case "rule.sigma.author":
+			row.Author = shorten(value, maxDescription)
 		case "agent.name", "agentless.host":
 			row.AgentName = shorten(value, maxDescription)
 		}
@@ -183,6 +185,8 @@ func readAlert(line []byte, e entry, at Position) *Alert {
 			a.Earlier = string(value)
 		case name == "location":
 			a.Location = string(value)
+		case len(a.Sigma) < maxShownFields && strings.HasPrefix(name, "rule.sigma."):
+			a.Sigma = append(a.Sigma, Field{strings.TrimPrefix(name, "rule.sigma."), string(value)})
 		case len(a.Fields) < maxShownFields && len(name) <= MaxText && (strings.HasPrefix(name, "data.") || strings.HasPrefix(name, "syscheck.")):
 			a.Fields = append(a.Fields, Field{name, string(value)})
 		}

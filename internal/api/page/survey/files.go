@@ -13,8 +13,10 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/call/redact"
 	"testudo/internal/cluster/exchange/filestate"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 )
 
@@ -40,7 +42,8 @@ type Files struct {
 	Local bool `json:"local"`
 }
 
-// File is the state of one file in the cluster.
+// File is the state of one file in the cluster, or of all files of an imported release of Sigma
+// rules. Then Path is the release's directory with a final slash, and Size is 0.
 type File struct {
 	Path    string    `json:"path"`
 	Size    int64     `json:"size"`
@@ -48,6 +51,8 @@ type File struct {
 	Behind  []Lag     `json:"behind,omitempty"`
 	Fault   *Fault    `json:"fault,omitempty"`
 	Excerpt []Line    `json:"excerpt,omitempty"` // the lines around Fault.Line
+
+	Files int `json:"files,omitempty"` // of a release, on the master
 }
 
 // Lag records that a node's copy of a file differs from the master's.
@@ -55,6 +60,22 @@ type Lag struct {
 	Node   string    `json:"node"`
 	Since  time.Time `json:"since"`
 	Reason string    `json:"reason,omitempty"` // why the file can't be updated; empty if it can
+	Files  int       `json:"files,omitempty"`  // how many files of a release differ
+}
+
+// addLag records that a node's copy differs. A release has one Lag for each node, with the
+// earliest time and the first reason.
+func (f *File) addLag(r filestate.Row) {
+	if len(f.Behind) == 0 || f.Behind[len(f.Behind)-1].Node != r.Node {
+		f.Behind = append(f.Behind, Lag{Node: r.Node, Since: r.Since})
+	}
+	lag := &f.Behind[len(f.Behind)-1]
+	if lag.Reason = cmp.Or(lag.Reason, r.Reason); r.Since.Before(lag.Since) {
+		lag.Since = r.Since
+	}
+	if f.Path != r.File {
+		lag.Files++
+	}
 }
 
 // Fault is an error in a file.
@@ -122,7 +143,12 @@ type fileSet struct {
 
 var errFull = errors.New("too many files")
 
+// add returns the entry of a file. The files of a release share one, except those with a fault.
 func (set *fileSet) add(name string) (*File, error) {
+	below, isImported := strings.CutPrefix(name, layout.SigmaDir+"/")
+	if release, _, ok := strings.Cut(below, "/"); isImported && ok && set.files[name] == nil {
+		name = layout.SigmaDir + "/" + release + "/"
+	}
 	if set.files[name] == nil {
 		if len(set.files) == maxFiles {
 			set.truncated = true
@@ -141,7 +167,7 @@ func (s *Service) readFiles(ctx context.Context, q FileQuery) (Files, error) {
 	answer := Files{Truncated: set.truncated, Local: s.cfg.Master == nil}
 	for _, name := range slices.Sorted(maps.Keys(set.files)) {
 		f := set.files[name]
-		if info, err := s.cfg.Home.Stat(name); err == nil {
+		if info, err := s.cfg.Home.Stat(name); err == nil && !info.IsDir() {
 			f.Size, f.Changed = info.Size(), info.ModTime()
 		}
 		if f.Fault != nil {
@@ -178,7 +204,7 @@ func (s *Service) collect(ctx context.Context, q FileQuery, set *fileSet) error 
 			}
 			f, err := set.add(r.File)
 			if err == nil {
-				f.Behind = append(f.Behind, Lag{Node: node, Since: r.Since, Reason: r.Reason})
+				f.addLag(r)
 			}
 			return err
 		})
@@ -190,7 +216,12 @@ func (s *Service) collect(ctx context.Context, q FileQuery, set *fileSet) error 
 		return nil
 	}
 	return s.walk(ctx, s.cfg.Node, q.Prefixes, func(r filestate.Row) error {
-		_, err := set.add(r.File)
+		f, err := set.add(r.File)
+		if err == nil && f.Path != r.File {
+			if f.Files++; r.Since.After(f.Changed) {
+				f.Changed = r.Since
+			}
+		}
 		return err
 	})
 }
@@ -204,10 +235,10 @@ func (s *Service) walk(ctx context.Context, node string, prefixes []string, each
 	return nil
 }
 
-// excerpt returns the lines around an error. It shows only XML files, so it never reveals
+// excerpt returns the lines around an error. It shows only XML and Sigma files, so it never reveals
 // agent keys, and it masks credentials.
 func (s *Service) excerpt(fault *Fault) (lines []Line) {
-	if fault.Line == 0 || path.Ext(fault.Path) != ".xml" && path.Base(fault.Path) != "agent.conf" {
+	if fault.Line == 0 || path.Ext(fault.Path) != ".xml" && !ruleset.IsSigma(fault.Path) && path.Base(fault.Path) != "agent.conf" {
 		return nil
 	}
 	file, err := s.cfg.Home.Open(fault.Path)

@@ -204,7 +204,12 @@ func TestFiles(t *testing.T) {
 	for i := range maxFiles + 1 {
 		rows = append(rows, filestate.Row{File: fmt.Sprintf("etc/shared/big/%04d", i), State: filestate.Synchronized})
 	}
-	states.Set("m", nil, slices.Values(rows))
+	var imported []filestate.Row
+	for i := range maxFiles + 1 {
+		imported = append(imported, filestate.Row{File: fmt.Sprintf("etc/rules/sigma/public/rules/%d.yml", i), State: filestate.Synchronized})
+	}
+	states.Set("m", nil, slices.Values(slices.Concat(rows[:1], imported, rows[1:])))
+	states.Set("w2", nil, slices.Values([]filestate.Row{{File: imported[0].File, State: filestate.Pending}, {File: imported[1].File, State: filestate.Failed, Reason: "full"}}))
 	states.Set("w1", nil, slices.Values([]filestate.Row{
 		{File: "etc/rules/bad.xml", State: filestate.Failed, Reason: "held back: wrong"},
 		{File: "etc/rules/late.xml", State: filestate.Failed, Reason: "disk full"},
@@ -226,6 +231,7 @@ func TestFiles(t *testing.T) {
 			Excerpt: []Line{{2, "2"}, {3, "3"}, {4, "4"}, {5, "5"}, {6, "6"}, {7, "7"}, {8, "8"}},
 		},
 		late,
+		{Path: "etc/rules/sigma/public/", Files: maxFiles + 1, Behind: []Lag{{Node: "w2", Reason: "full", Files: 2}}},
 	}
 	ignoreTimes := cmpopts.IgnoreTypes(time.Time{})
 	if diff := cmp.Diff(want, query("", "etc/rules/", "etc/client").List, ignoreTimes); diff != "" {

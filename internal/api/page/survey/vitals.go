@@ -50,6 +50,9 @@ type Ruleset struct {
 	Rules  int       `json:"rules"` // 0 if no ruleset could be loaded
 	Loaded time.Time `json:"loaded,omitzero"`
 	Fault  *Fault    `json:"fault,omitempty"` // why the current files aren't in use
+
+	Sigma        int `json:"sigma,omitempty"` // active Sigma rules, which Rules doesn't include
+	SigmaLeftOut int `json:"sigma_left_out,omitempty"`
 }
 
 func (s *Service) vitals() *Vitals {
