@@ -188,15 +188,14 @@ func TestImport_Choice(t *testing.T) {
 }
 
 func TestImport_Update(t *testing.T) {
-	home := newHome(t, tree{"etc/rules/sigma/public/same.ini": "tests", "etc/rules/sigma/.importing/9.tmp": "left by a crash"})
+	home := newHome(t, tree{"etc/rules/sigma/public/same.ini": "tests", "etc/rules/sigma/public/rules/.git/a.yml": "hidden", outerStaging + "/new/a.yml": "left by a crash"})
 	release := tree{"same.yml": rule("a", "low", "test"), "changed.yml": rule("b", "low", "test"), "old/er/gone.yml": rule("c", "low", "test"), "breaks.yml": rule("d", "low", "test")}
 	must(install(t, Options{Home: home}, release.dir(t)))
-	same := must(home.Stat(layout.SigmaDir + "/public/same.yml"))
 
 	delete(release, "old/er/gone.yml")
 	release["changed.yml"], release["added.yml"] = rule("b", "high", "test"), rule("e", "low", "test")
 	want := maps.Clone(release)
-	release["breaks.yml"], want["same.ini"] = "detection: a: b", "tests"
+	release["breaks.yml"], want["same.ini"], want["rules/.git/a.yml"] = "detection: a: b", "tests", "hidden"
 	r := must(install(t, Options{Home: home}, release.dir(t)))
 	if got := fmt.Sprint(r.Added, r.Changed, r.Removed, r.Active); got != "[added.yml] [changed.yml] [old/er/gone.yml] 4" || !maps.Equal(installed(home), want) {
 		t.Errorf("got %s and the files %q", got, installed(home))
@@ -204,8 +203,10 @@ func TestImport_Update(t *testing.T) {
 	if notes := removal.Notes(home); len(notes) != 1 || notes[0].Path != layout.SigmaDir+"/public/old/er/gone.yml" {
 		t.Errorf("the announced removals are %v", notes)
 	}
-	if _, err := home.Stat(layout.SigmaDir + "/public/old"); err == nil || !os.SameFile(same, must(home.Stat(layout.SigmaDir+"/public/same.yml"))) {
-		t.Error("an empty directory is left, or an unchanged file was written")
+	for _, dir := range []string{layout.SigmaDir + "/public/old", innerStaging, outerStaging} {
+		if _, err := home.Stat(dir); err == nil {
+			t.Errorf("%s is left", dir)
+		}
 	}
 
 	packed, other := release.tarGz(), tree{"other.yml": rule("x", "low", "test")}.dir(t)

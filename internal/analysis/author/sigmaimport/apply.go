@@ -1,0 +1,148 @@
+package sigmaimport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/removal"
+	"testudo/internal/platform/atomicfile"
+)
+
+const (
+	fileMode = 0o660
+	dirMode  = 0o770
+
+	// The new directory is written below outerStaging, which isn't synchronised. If etc/rules is on
+	// another file system, it is written below innerStaging, which nodes don't load.
+	outerStaging = "etc/.sigma-import"
+	innerStaging = layout.SigmaDir + "/.import"
+)
+
+// Apply writes a new directory and exchanges it for the installed one, so that a running node sees
+// the whole change at once. The files get the owner uid and gid; -1 keeps that of the process.
+// Apply calls begin just before the exchange, and begin's result after it.
+func (u *Update) Apply(ctx context.Context, uid, gid int, begin func(context.Context) (done func(paths ...string))) error {
+	if len(u.Added)+len(u.Changed)+len(u.Removed) == 0 {
+		return nil
+	}
+	if err := atomicfile.MakeDirs(u.home, layout.SigmaDir, dirMode, uid, gid); err != nil {
+		return err
+	}
+	parent, err := u.home.Open(layout.SigmaDir)
+	if err != nil {
+		return err
+	}
+	defer parent.Close()
+	if errors.Is(unix.Flock(int(parent.Fd()), unix.LOCK_EX|unix.LOCK_NB), unix.EWOULDBLOCK) {
+		return errors.New("another import is running; repeat this one after it")
+	}
+	staging := innerStaging
+	if err := errors.Join(u.home.RemoveAll(staging), u.home.RemoveAll(outerStaging), atomicfile.MakeDirs(u.home, staging, dirMode, uid, gid)); err != nil {
+		return err
+	}
+	if u.home.Rename(staging, outerStaging) == nil {
+		staging = outerStaging
+	}
+	defer func() { _ = u.home.RemoveAll(staging) }() // on failure, the next import tries again
+	if err := u.write(ctx, staging+"/new", uid, gid); err != nil {
+		return err
+	}
+	if err := unix.Syncfs(int(parent.Fd())); err != nil {
+		return err
+	}
+	for _, name := range u.Removed {
+		removal.Announce(u.home, u.Dir+"/"+name)
+	}
+	done := begin(ctx)
+	old, err := u.exchange(parent, staging)
+	if done(u.Dir); err == nil && old != "" {
+		err = u.carryOver(old, uid, gid)
+	}
+	return errors.Join(err, parent.Sync())
+}
+
+// write writes all files below dir.
+func (u *Update) write(ctx context.Context, dir string, uid, gid int) error {
+	byDir := map[string][]string{}
+	for name := range u.files {
+		byDir[path.Dir(name)] = append(byDir[path.Dir(name)], name)
+	}
+	for below, names := range byDir {
+		if err := errors.Join(ctx.Err(), atomicfile.MakeDirs(u.home, path.Join(dir, below), dirMode, uid, gid)); err != nil {
+			return err
+		}
+		if err := u.writeFiles(path.Join(dir, below), names, uid, gid); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (u *Update) writeFiles(dir string, names []string, uid, gid int) error {
+	root, err := u.home.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	for _, name := range names {
+		file, err := root.OpenFile(path.Base(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+		if err != nil {
+			return err
+		}
+		_, err = file.Write(u.files[name])
+		if err := errors.Join(err, file.Chown(uid, gid), file.Chmod(fileMode), file.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// exchange puts the new directory in place. It returns where the old one is now, or "" if there
+// was none. parent is layout.SigmaDir.
+func (u *Update) exchange(parent *os.File, staging string) (old string, _ error) {
+	if _, err := u.home.Lstat(u.Dir); errors.Is(err, fs.ErrNotExist) {
+		return "", u.home.Rename(staging+"/new", u.Dir)
+	}
+	from, err := u.home.Open(staging)
+	if err != nil {
+		return "", err
+	}
+	defer from.Close()
+	if unix.Renameat2(int(from.Fd()), "new", int(parent.Fd()), path.Base(u.Dir), unix.RENAME_EXCHANGE) == nil {
+		return staging + "/new", nil
+	}
+	// Some file systems, such as NFS, can't exchange.
+	if err := u.home.Rename(u.Dir, staging+"/old"); err != nil {
+		return "", err
+	}
+	if err := u.home.Rename(staging+"/new", u.Dir); err != nil {
+		return "", errors.Join(err, u.home.Rename(staging+"/old", u.Dir))
+	}
+	return staging + "/old", nil
+}
+
+// carryOver moves the operator's own files, such as tests, from the old directory to the new one.
+func (u *Update) carryOver(old string, uid, gid int) error {
+	return fs.WalkDir(u.home.FS(), old, func(from string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		name := from[len(old)+1:]
+		if _, isRemoved := slices.BinarySearch(u.Removed, name); isRemoved || u.files[name] != nil {
+			return nil
+		}
+		to := u.Dir + "/" + name
+		if err := errors.Join(atomicfile.MakeDirs(u.home, path.Dir(to), dirMode, uid, gid), u.home.Rename(from, to)); err != nil {
+			return fmt.Errorf("the rules are installed, but %s and perhaps more of your own files there are lost: %w", to, err)
+		}
+		return nil
+	})
+}
