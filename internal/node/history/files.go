@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"testudo/internal/agents/groups"
 	"testudo/internal/cluster/exchange/integrity"
 	"testudo/internal/files/manifest"
@@ -76,7 +78,22 @@ func (f *Files) Install(_ context.Context, edits Edits) error {
 			return err
 		}
 	}
+	if slices.ContainsFunc(slices.Collect(maps.Keys(edits)), isImported) {
+		return f.syncImported()
+	}
 	return nil
+}
+
+// isImported reports whether a file belongs to a release of Sigma rules. A release has too many
+// files to sync each of them to disk by itself.
+func isImported(name string) bool { return isBelow(name, []string{layout.SigmaDir}) }
+
+func (f *Files) syncImported() error {
+	dir, err := f.Home.Open(layout.RulesDir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(unix.Syncfs(int(dir.Fd())), dir.Close())
 }
 
 func (f *Files) write(name string, content []byte) error {
@@ -99,7 +116,7 @@ func (f *Files) write(name string, content []byte) error {
 	if err := atomicfile.MakeDirs(f.Home, path.Dir(name), 0o770, f.UID, f.GID); err != nil {
 		return err
 	}
-	return atomicfile.Write(f.Home, name, content, atomicfile.Options{Mode: item.Mode, UID: f.UID, GID: f.GID, Sync: true})
+	return atomicfile.Write(f.Home, name, content, atomicfile.Options{Mode: item.Mode, UID: f.UID, GID: f.GID, Sync: !isImported(name)})
 }
 
 // groupOf returns the group that a file belongs to, or "".
