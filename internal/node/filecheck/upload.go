@@ -39,7 +39,10 @@ func Upload(cfg *config.Config, name string, isDecoder bool, content []byte) err
 // placeholder's list has none.
 func (c *Checker) sigmaMistake(f ruleset.File) error {
 	set := (&ruleset.Source{Sigma: []ruleset.File{f}}).CompileSigma()
-	if len(set.LeftOut) > 0 { // the file may need the rules, mappings or lists of others
+	needsOthers := func(o *sigma.Omission) bool {
+		return o.Cause == sigma.Placeholder || o.Rule != nil && o.Rule.Counted != nil
+	}
+	if slices.ContainsFunc(set.LeftOut, needsOthers) { // compiling a whole release takes a second
 		if source, err := ruleset.Read(c.cfg.Home, c.settings); err == nil {
 			source.ReplaceSigma(c.cfg.Home, f.Name, f)
 			set = source.CompileSigma()
