@@ -77,12 +77,13 @@ func TestFormat_AllAreKnown(t *testing.T) {
 
 func TestFormat_Refuses(t *testing.T) {
 	for format, values := range map[Format][]string{
-		"colour":            {"red"},
-		"names":             {"a\n", "a\x00"},
-		"search":            {"\xff"},
-		"alphanumeric":      {"\xff", "a/b"},
-		"xml_filename_path": {"../a.xml", "a.xml\n"},
-		"path":              {"..", `a\..\b`},
+		"colour":             {"red"},
+		"names":              {"a\n", "a\x00"},
+		"search":             {"\xff"},
+		"alphanumeric":       {"\xff", "a/b"},
+		"rule_filename_path": {"../a.yml", ".a.yml", "a.yml\n", "a.txt"},
+		"xml_filename_path":  {"../a.xml", "a.xml\n"},
+		"path":               {"..", `a\..\b`},
 	} {
 		for _, value := range values {
 			if format.Check(value, "/") {

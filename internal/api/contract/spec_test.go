@@ -89,6 +89,9 @@ func TestTable_MatchesWazuh(t *testing.T) {
 		cmpopts.IgnoreSliceElements(func(value string) bool {
 			return value == "anti_tampering" || value == "vulnerability-detection" || value == "indexer"
 		}),
+		cmp.Comparer(func(a, b Format) bool { // the names of rule files may also be those of Sigma files
+			return strings.Replace(string(a), "rule_", "xml_", 1) == strings.Replace(string(b), "rule_", "xml_", 1)
+		}),
 		cmpopts.SortSlices(func(a, b Member) bool { return a.Name < b.Name }),
 		cmpopts.SortSlices(func(a, b Argument) bool { return a.Name < b.Name }),
 	}

@@ -31,7 +31,7 @@ const (
 func textFlaws(s contract.Schema, long int) []flaw {
 	tooLong := strings.Repeat("7", long)
 	switch s.Format {
-	case "xml_filename", "xml_filename_path":
+	case "rule_filename", "rule_filename_path", "xml_filename", "xml_filename_path":
 		tooLong += ".xml"
 	case "get_dirnames_path":
 		tooLong = "etc/rules/" + tooLong

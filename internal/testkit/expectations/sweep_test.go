@@ -19,7 +19,7 @@ import (
 var samples = map[string]string{
 	"agent_id": "002", "agents_list": "002", "group_id": "group2", "groups_list": "group2", "node_id": "worker2", "nodes_list": "worker2",
 	"file_name": "agent.conf", "date": apitest.StatisticsDay, "endpoint": "GET /agents", "older_than": "1d",
-	"xml_filename": "a.xml", "xml_filename_path": "local_rules.xml",
+	"rule_filename": "a.xml", "rule_filename_path": "local_rules.xml", "xml_filename": "a.xml", "xml_filename_path": "local_rules.xml",
 	"get_dirnames_path": "etc/rules", "hash": strings.Repeat("a", 64), "wpk_path": installed + "a.wpk",
 	"wazuh_version": "4.2.4", "date-time": "2024-03-01T08:00:00Z", "wpk_repo": "127.0.0.1:0",
 }

@@ -206,7 +206,7 @@ func TestFiles(t *testing.T) {
 	}
 	var imported []filestate.Row
 	for i := range maxFiles + 1 {
-		imported = append(imported, filestate.Row{File: fmt.Sprintf("etc/rules/sigma/public/rules/%d.yml", i), State: filestate.Synchronized})
+		imported = append(imported, filestate.Row{File: fmt.Sprintf("etc/rules/sigma/public/rules/%04d.yml", i), State: filestate.Synchronized})
 	}
 	states.Set("m", nil, slices.Values(slices.Concat(rows[:1], imported, rows[1:])))
 	states.Set("w2", nil, slices.Values([]filestate.Row{{File: imported[0].File, State: filestate.Pending}, {File: imported[1].File, State: filestate.Failed, Reason: "full"}}))
