@@ -32,7 +32,7 @@ func TestTemplate_EscapesForTheContentType(t *testing.T) {
 
 func TestTemplate_Mistakes(t *testing.T) {
 	for _, test := range [][3]string{
-		{"application/json", "{\n\"a\": \"{{rule.id}}\",\n\"b\": \"{{rule.descripton}}\"}", `2 alerts have no field "rule.descripton"`},
+		{"application/json", "{\n\"a\": \"{{rule.id}} {{rule.sigma.author}}\",\n\"b\": \"{{rule.descripton}}\"}", `2 alerts have no field "rule.descripton"`},
 		{"application/json", "{\n\"a\": \"{{srcip}}\"}", "1 alerts have no field"},
 		{"application/json", "{\n\"a\": \"{{rule.id}\"}", "1 {{ must begin"},
 		{"application/json", "{\n\"a\": {{id}}\n\"b\": 1}", "2 this isn't valid JSON"},
