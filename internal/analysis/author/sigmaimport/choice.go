@@ -44,7 +44,7 @@ func (c Choice) counter(r *sigma.Rule, n *NotChosen) *int {
 type selection struct {
 	files     map[string][]byte // by path in the release
 	isUsable  bool              // the files have a rule, a filter or a mapping
-	broken    []*sigma.Omission // Sigma files that aren't valid YAML
+	broken    []*sigma.Omission // Sigma files of which no part can be used
 	notChosen NotChosen
 }
 

@@ -167,7 +167,8 @@ func TestImport_Choice(t *testing.T) {
 		"unmapped.yml": strings.Replace(rule("unmapped", "high", "test"), "windows", "toaster", 1),
 		"mistake.yml":  rule("mistake", "huge", "test"), "replaced.yml": rule("replaced", "high", "test"),
 	}
-	release := tree{"low.yml": rule("low", "low", "stable"), "new.yml": rule("new", "high", "experimental"), "broken.yml": "detection: a: b"}
+	release := tree{"low.yml": rule("low", "low", "stable"), "new.yml": rule("new", "high", "experimental"), "broken.yml": "detection: a: b",
+		"collection.yml": "action: global\n---\n" + rule("part", "high", "test")}
 	maps.Copy(release, want)
 	home := newHome(t, tree{"etc/rules/own.yml": rule("replaced", "low", "test")})
 	r := must(install(t, Options{Home: home, Choice: Choice{Level: "high", Statuses: []string{"stable", "test"}}}, release.dir(t)))

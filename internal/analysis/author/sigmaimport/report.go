@@ -86,7 +86,7 @@ var causes = []struct {
 	{sigma.Replaced, "are replaced by a rule with the same id in another file"},
 	{sigma.Retired, "are deprecated or unsupported, but share a file with a chosen rule or are counted by one"},
 	{sigma.Mistake, "have a mistake; correct a copy in etc/rules"},
-	{sigma.BrokenFile, "files are broken and aren't installed; their installed versions stay"},
+	{sigma.BrokenFile, "files can't be used and aren't installed; earlier versions of them stay"},
 }
 
 // String returns the report for a terminal.

@@ -71,6 +71,9 @@ func Describe(f File) (o Outline) {
 	var roots []*yaml.Node
 	roots, o.Broken = parse(f)
 	for _, root := range roots {
+		if member(root, "action") != nil {
+			return Outline{Broken: &Omission{File: f.Name, Line: root.Line, Cause: BrokenFile, Reason: isCollection}}
+		}
 		if d := (&document{root, f.Name}); d.isRule() {
 			o.Rules = append(o.Rules, d.describe())
 		}

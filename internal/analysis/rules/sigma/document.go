@@ -65,6 +65,8 @@ func (l *loader) leaveOut(d *document, err error) {
 	l.LeftOut = append(l.LeftOut, o)
 }
 
+const isCollection = "'action' belongs to the rule collections of Sigma 1; write each rule as a complete document"
+
 // parseAll parses the files in parallel, and returns their documents by kind.
 func (l *loader) parseAll(files []File) (documents [kindCount][]*document) {
 	roots, broken := make([][]*yaml.Node, len(files)), make([]*Omission, len(files))
@@ -86,7 +88,7 @@ func (l *loader) parseAll(files []File) (documents [kindCount][]*document) {
 			kind := slices.IndexFunc(kindKeys[:], func(key string) bool { return member(root, key) != nil })
 			switch {
 			case slices.ContainsFunc(roots[i][:1], func(first *yaml.Node) bool { return member(first, "action") != nil }) || member(root, "action") != nil:
-				l.leaveOut(d, mistake(root, "'action' belongs to the rule collections of Sigma 1; write each rule as a complete document"))
+				l.leaveOut(d, mistake(root, isCollection))
 			case kind < 0:
 				l.leaveOut(d, mistake(root, "it has none of the keys %s; correct the key, or move the file out of the ruleset", strings.Join(kindKeys[:], ", ")))
 			default:
