@@ -78,8 +78,8 @@ func (w *Worker) fits(r *rule.Rule, c *rule.Condition, text string) bool {
 // search reports whether text matches a pattern of rule r. If the matcher gives up, search
 // records that in the event.
 func (w *Worker) search(r *rule.Rule, p *match.Pattern, text string) bool {
-	end, ok := p.End(text)
-	if end == match.GaveUp {
+	ok, gaveUp := p.Try(text)
+	if gaveUp {
 		w.event.BuildText() // the report gives its length
 		w.event.NoteGaveUp("rule " + strconv.Itoa(r.ID))
 	}

@@ -193,9 +193,9 @@ func patternValue(pattern string, isFolded bool) (*value, error) {
 		if !utf8.ValidString(subject) {
 			subject = strings.ToValidUTF8(subject, string(utf8.RuneError))
 		}
-		end, ok := re.End(subject)
-		m.gaveUp = m.gaveUp || end == pcre.GaveUp
-		return ok
+		matched, _, gaveUp := re.Try(subject)
+		m.gaveUp = m.gaveUp || gaveUp
+		return matched && !gaveUp
 	}}
 	for _, hints := range re.Needs() {
 		if v.hints == nil && fold.IsASCII(strings.Join(hints, "")) && areIndexable(hints) {
