@@ -7,12 +7,14 @@ import (
 
 // IsASCII reports whether text has only ASCII characters.
 func IsASCII[Text string | []byte](text Text) bool {
-	for i := range len(text) {
-		if text[i] >= utf8.RuneSelf {
-			return false
-		}
+	var bits byte
+	for ; len(text) >= 8 && bits < utf8.RuneSelf; text = text[8:] {
+		bits = text[0] | text[1] | text[2] | text[3] | text[4] | text[5] | text[6] | text[7]
 	}
-	return true
+	for i := range min(len(text), 8) {
+		bits |= text[i]
+	}
+	return bits < utf8.RuneSelf
 }
 
 // Rune maps all cases of a letter, in any script, to the same lower-case letter. Unlike

@@ -13,15 +13,18 @@ type node struct {
 	op       operator
 	isShared bool // the node is a filter's, so it belongs to no single group
 	children []*node
-	name     string // of a selection, or the key of a test, for explanations
-	line     int
 
 	// A test holds if one of the field's values has one of the test's values.
 	field  int32
+	mark   int32       // the index sets Matcher.marks[mark] for a match, and the next one for a hint
+	index  *fieldIndex // finds most values; may be nil
 	direct []*value    // the values that are always tried
 	hinted []*value    // those that are tried only if the index has found one of their texts
-	index  *fieldIndex // finds the remaining values; nil if there are none
-	mark   int32       // the index sets Matcher.marks[mark] for a match, and the next one for a hint
+
+	// For explanations.
+	selection string // the name of the selection or filter that the node stands for
+	key       string // of a test
+	line      int
 }
 
 type operator uint8
@@ -176,7 +179,7 @@ func (p *conditionParser) named(name string) (*node, error) {
 		if err != nil {
 			return nil, err
 		}
-		p.compiled[name] = &node{op: opAnd, children: []*node{n}, name: name, line: definition.Line}
+		n.selection, p.compiled[name] = name, n
 	}
 	return p.compiled[name], p.spend(p.at, valueBytes)
 }

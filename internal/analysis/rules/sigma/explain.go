@@ -65,13 +65,13 @@ func (q *inquiry) look(m *Matcher, g *group) {
 
 // explain adds the tests that give n its result. within names the selection or filter around n.
 func (q *inquiry) explain(m *Matcher, n *node, result bool, within string) {
-	switch n.op {
+	switch within = cmp.Or(within, n.selection); n.op {
 	case opNot:
 		q.explain(m, n.children[0], !result, within)
 	case opAnd, opOr:
 		for _, child := range n.children {
 			if m.holds(child) == result && len(q.reasons) < maxReasons {
-				if q.explain(m, child, result, cmp.Or(within, n.name)); result == (n.op == opOr) {
+				if q.explain(m, child, result, within); result == (n.op == opOr) {
 					return // this child alone decides
 				}
 			}
@@ -86,7 +86,7 @@ func (q *inquiry) explain(m *Matcher, n *node, result bool, within string) {
 		} else if ok {
 			found = fmt.Sprintf("the value is %.*q", maxShown, value)
 		}
-		if reason := fmt.Sprintf("%s, line %d: %s %s; %s", within, n.line, cmp.Or(n.name, "a keyword"), verdict, found); !slices.Contains(q.reasons, reason) {
+		if reason := fmt.Sprintf("%s, line %d: %s %s; %s", within, n.line, cmp.Or(n.key, "a keyword"), verdict, found); !slices.Contains(q.reasons, reason) {
 			q.reasons = append(q.reasons, reason)
 		}
 	}

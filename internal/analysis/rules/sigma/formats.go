@@ -4,6 +4,7 @@ import (
 	"html"
 	"path"
 	"strings"
+	"unsafe"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/platform/jsontext"
@@ -57,6 +58,7 @@ func (m *Matcher) read() {
 
 func (m *Matcher) readWindows(values []event.DynamicField) {
 	isSysmon := false
+	m.joinedValues = m.joinedValues[:0]
 	for _, v := range values {
 		if v.Name == "Channel" && len(m.values[channelField]) == 0 {
 			m.put(channelField, v.Value)
@@ -65,9 +67,11 @@ func (m *Matcher) readWindows(values []event.DynamicField) {
 			m.add(v.Name, v.Value)
 		}
 		if !isSysmon || v.Name != "Message" { // Sysmon's message only repeats the values
-			m.put(keywordsField, v.Value)
+			m.joinedValues = append(append(m.joinedValues, v.Value...), '\n')
 		}
 	}
+	// One text is scanned several times faster than many short ones.
+	m.put(keywordsField, unsafe.String(unsafe.SliceData(m.joinedValues), len(m.joinedValues))) //nolint:gosec // the record is cleared before the buffer changes
 	// A second Channel, such as that of a cleared log, hides the one that the event came from.
 	if name, ok := m.numbers["channel"]; ok && len(m.values[name]) == 0 && len(m.values[channelField]) > 0 {
 		m.put(name, m.values[channelField][0].raw)

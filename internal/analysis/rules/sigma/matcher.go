@@ -25,16 +25,17 @@ type Matcher struct {
 	matches []Match
 
 	// A mark is set if it equals stamp, which changes for each record and source.
-	stamp      uint32
-	marks      []uint32 // see node.mark and fieldIndex.mark
-	triggered  []uint32 // a mark for each condition of an index
+	stamp      uint8
+	marks      []uint8 // see node.mark and fieldIndex.mark
+	triggered  []uint8 // a mark for each condition of an index
 	candidates []int32
 	takers     []*source // those whose "when" holds for the record
 
-	found  match.Set
-	path   []byte // of the current member of a JSON document
-	audit  []auditField
-	gaveUp bool // a pattern has reached its limit
+	found        match.Set
+	path         []byte // of the current member of a JSON document
+	audit        []auditField
+	joinedValues []byte // of a Windows event, for keywords
+	gaveUp       bool   // a pattern has reached its limit
 
 	inquiry *inquiry // nil outside of Explain
 }
@@ -43,7 +44,7 @@ type Matcher struct {
 func (s *Set) Matcher() *Matcher {
 	return &Matcher{
 		set: s, record: record{numbers: s.names.numbers, values: make([][]text, len(s.names.keys))},
-		marks: make([]uint32, s.marks), triggered: make([]uint32, len(s.Rules)+len(slices.Concat(s.sources[:]...))),
+		marks: make([]uint8, s.marks), triggered: make([]uint8, len(s.Rules)+len(slices.Concat(s.sources[:]...))),
 	}
 }
 

@@ -96,7 +96,8 @@ func BenchmarkLoad(b *testing.B) {
 	}
 }
 
-// The difference between the two results is what Sigma adds to a recorded Sysmon event.
+// The difference between the results with and without rules is what Sigma adds to a Sysmon event.
+// The recorded events are attacks, so they come close to many rules.
 func BenchmarkSysmon(b *testing.B) {
 	cases := slices.DeleteFunc(recording.Lines[recorded](b, "data/sigma/cases.jsonl"), func(c recorded) bool { return !strings.Contains(c.Event, "Sysmon/Operational") })
 	for name, set := range map[string]*sigma.Set{"without": sigma.Load(nil, noLists), "with": publicSet(b)} {

@@ -99,6 +99,9 @@ func (t *text) fold() string {
 // foldCase returns text with all letters beyond ASCII in one case. The comparisons themselves
 // ignore the case of ASCII letters, so most texts needn't be copied.
 func foldCase(text string) string {
+	if fold.IsASCII(text) {
+		return text
+	}
 	var folded strings.Builder
 	copied := 0
 	for i := 0; i < len(text); {

@@ -166,10 +166,10 @@ func (l *loader) addFilter(d *document) error {
 			l.warn(d.file, reference.Line, "The Sigma filter has no effect on %.100q, because there isn't exactly one active detection with that id or name. Correct or remove the line.", reference.Value)
 		}
 	}
-	if condition.op == opNot {
+	if condition.op == opNot && condition.selection == "" {
 		l.warn(d.file, member(filter, "condition").Line, "The Sigma filter's condition says which events are dropped, so with 'not' its rules fire only on the selection. Remove the 'not' to drop the selection.")
 	}
-	unless := &node{op: opNot, children: []*node{{op: opAnd, children: []*node{condition}, name: fmt.Sprintf("the filter in %s:%d", d.file, d.Line)}}, isShared: true}
+	unless := &node{op: opNot, children: []*node{{op: opAnd, children: []*node{condition}, selection: fmt.Sprintf("the filter in %s:%d", d.file, d.Line)}}, isShared: true}
 	for _, r := range rules {
 		r.condition = &node{op: opAnd, children: []*node{r.condition, unless}}
 	}

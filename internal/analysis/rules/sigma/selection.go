@@ -111,7 +111,7 @@ func (l *loader) test(key, values *yaml.Node) (*node, error) {
 	} else if m.position == whole && m.kind == "" {
 		m.position = anywhere
 	}
-	newNode := func(op operator) *node { return &node{op: op, field: field, name: key.Value, line: key.Line} }
+	newNode := func(op operator) *node { return &node{op: op, field: field, key: key.Value, line: key.Line} }
 	var nodes []*node
 	var test *node
 	for _, item := range items(values) {
