@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 
@@ -127,6 +128,9 @@ func (w *worker) finish() {
 
 func (w *worker) analyse(ctx context.Context, stored spool.Event) {
 	message, received := stored.Message, time.Unix(0, stored.Received)
+	if message != "" && kinds[message[0]].isModule && kinds[message[0]].from != fromEventChannel {
+		message = strings.Clone(message) // these decoders may queue parts of it for the database
+	}
 	w.memo.Begin(stored.Ticket)
 	defer func() {
 		if v := recover(); v != nil { // a panic is a bug, but it should cost only this one event

@@ -273,3 +273,25 @@ func TestService_SpreadsDevices(t *testing.T) {
 		}
 	}
 }
+
+// The events of a batch share a buffer that the next batch overwrites. What the rules remember
+// mustn't change with it.
+func TestService_EarlierEventsOutliveTheirBatch(t *testing.T) {
+	c := newConfig(newHome(t))
+	writeFile(t, c.Home, "ruleset/rules/0002-test.xml",
+		`<group name="g,"><rule id="102" level="9" frequency="4" timeframe="3600"><if_matched_sid>100</if_matched_sid><description>Many</description></rule></group>`)
+	writeFile(t, c.Home, sigmaFile, "name: a\nlogsource: {product: linux}\ndetection: {s: [user=], condition: s}\n---\n"+
+		"title: Many\ncorrelation: {type: value_count, rules: a, timespan: 1h, condition: {field: dstuser, gte: 4}}")
+	s, stop := start(t, c)
+	for i, user := range []string{"ann", "bob", "cyd", "dan"} {
+		if err := s.Submit(t.Context(), []byte(userEvent+user)); err != nil {
+			t.Fatal(err)
+		}
+		until(func() bool { return s.totals().received == uint64(i+1) })
+	}
+	stop()
+	const earlier = `"previous_output":"Dec 18 21:00:00 h app: user=cyd\nDec 18 21:00:00 h app: user=bob\nDec 18 21:00:00 h app: user=ann"`
+	if countAlerts(t, c.Home, earlier) != 2 {
+		t.Errorf("alerts: %q", readLines(t, c.Home, "logs/alerts/alerts.json"))
+	}
+}

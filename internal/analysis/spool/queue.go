@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unsafe"
 
 	"testudo/internal/platform/wakeup"
 )
@@ -71,8 +72,8 @@ func (s *Spool) Waiting(worker int) int {
 // Event is an event that a worker has taken.
 type Event struct {
 	Ticket   Ticket
-	Received int64 // Unix nanoseconds
-	Message  string
+	Received int64  // Unix nanoseconds
+	Message  string // valid until its batch is used again
 }
 
 // Batch holds the events that a worker has taken, in the order of their arrival. If more are
@@ -80,6 +81,7 @@ type Event struct {
 type Batch struct {
 	Events []Event
 	taken  []taken
+	text   []byte // of all events; a new one for each batch would keep the garbage collector busy
 }
 
 // taken is an entry with the data of its segment.
@@ -95,21 +97,19 @@ const maxBatchBytes = 512 << 10
 // each sender gets an equal share. The events stay in the spool until Commit gets their tickets.
 // It returns how many it has taken, including damaged ones that b lacks.
 func (s *Spool) Take(worker, limit int, b *Batch) int {
-	var text strings.Builder
 	bytes, isAll := s.pick(&s.queues[worker], limit, b)
-	text.Grow(bytes)
-	b.Events = b.Events[:0]
+	b.Events, b.text = b.Events[:0], slices.Grow(b.text[:0], bytes)
 	for rest := b.taken; len(rest) > 0; {
 		_ = guard(func() { // a fault, like a wrong checksum, leaves the damaged event first in rest
 			for ; len(rest) > 0; rest = rest[1:] {
-				t, start := &rest[0], text.Len()
+				t, start := &rest[0], len(b.text)
 				r, ok := parseRecord(t.data[:t.offset+t.size], int(t.offset))
 				if !ok {
 					return
 				}
-				text.Write(r.text)
-				r.ticket.segment = t.segment
-				b.Events = append(b.Events, Event{r.ticket, int64(r.stamp), text.String()[start:]})
+				b.text, r.ticket.segment = append(b.text, r.text...), t.segment
+				message := unsafe.String(unsafe.SliceData(b.text[start:]), len(r.text)) //nolint:gosec // see Event.Message
+				b.Events = append(b.Events, Event{r.ticket, int64(r.stamp), message})
 			}
 		})
 		if len(rest) > 0 {

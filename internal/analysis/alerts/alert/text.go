@@ -56,10 +56,10 @@ func (r *Renderer) AppendText(dst []byte, e *event.Event, v *event.Verdict, labe
 	} else {
 		dst = appendFieldLines(dst, e.Dynamic)
 	}
-	dst = append(dst, t.logCredit...)
 	for _, text := range v.Earlier {
 		dst = append(append(dst, text...), '\n')
 	}
+	dst = append(dst, t.logCredit...) // last, so that no log can forge it
 	return append(indentLines(dst, gap, "\n** Alert "), '\n'), gap
 }
 

@@ -82,7 +82,7 @@ func (w *Worker) prefixed(prefix, key string) string {
 		if w.pairNames == nil || len(w.pairNames) >= maxNames {
 			w.pairNames = make(map[[2]string]string)
 		}
-		name = prefix + key
+		name = strings.Clone(prefix + key) // without a prefix, it would be a part of the event
 		w.pairNames[[2]string{prefix, name[len(prefix):]}] = name
 	}
 	return name
