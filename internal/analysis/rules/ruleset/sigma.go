@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/rules/list"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/installation/layout"
 )
 
 // IsSigma reports whether a file has the name of a Sigma file.
@@ -120,7 +121,9 @@ func (l *loading) sigma(lists map[string]*list.List) (set *sigma.Set, used []str
 		case sigma.BrokenFile, sigma.Mistake:
 			l.problems = append(l.problems, o.Problem())
 		default:
-			waiting = append(waiting, o.Problem())
+			if !strings.HasPrefix(o.File, layout.SigmaDir+"/") { // the import has reported those
+				waiting = append(waiting, o.Problem())
+			}
 		}
 	}
 	if len(waiting) >= maxListed {

@@ -26,8 +26,9 @@ func TestSigma_Files(t *testing.T) {
 		"etc/rules/listed.yml": sigmaRule("listed", "windows", "f|expand: '%Admins%'"), "etc/lists/admins": "root:\n", "etc/rules/broken.yml": "a: b\n\tc",
 	}
 	for i := range maxListed {
-		files[fmt.Sprint("etc/rules/sigma/", i, ".yml")] = sigmaRule(fmt.Sprint(i), "macos", "f: a")
+		files[fmt.Sprint("etc/rules/mac/", i, ".yml")] = sigmaRule(fmt.Sprint(i), "macos", "f: a")
 	}
+	files["etc/rules/sigma/a/imported.yml"] = sigmaRule("imported", "macos", "f: a")
 	home := newHome(t, files)
 	s := Settings{
 		RuleDirs: []Dir{{Path: "etc/rules"}, {Path: "etc/rules/sigma/a"}}, RuleIncludes: []string{"elsewhere/c.yml"},

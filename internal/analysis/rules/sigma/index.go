@@ -26,8 +26,10 @@ type fieldIndex struct {
 	field   int32
 	mark    int32 // set in Matcher.marks once the field has been scanned
 	whole   map[string]*term
-	parts   []*term // by their numbers in scanner
 	scanner *match.Scanner
+	packed  []packedTerm // by their numbers in scanner
+	numbers []int32
+	parts   []*term // the terms for the scanner, until it is built
 	foreign []*term // too short for the scanner, but no ASCII text has them
 }
 
@@ -37,6 +39,13 @@ type term struct {
 	position position
 	marks    []int32 // of the tests that it makes true, or that it is a hint for
 	triggers []int32 // the numbers of the conditions that it triggers
+}
+
+// packedTerm is a term that takes few cache lines. Its lists are in fieldIndex.numbers.
+type packedTerm struct {
+	text                 string
+	marks, triggers, end int32
+	position             position
 }
 
 // minIndexed is the length from which the scanner finds a text at no extra cost.
@@ -68,6 +77,12 @@ func (l *loader) indexAll() {
 	for _, g := range l.groups {
 		g.index = l.newIndex(&building, len(g.rules), func(i int) (*node, int) { return g.rules[i].condition, g.rules[i].Index })
 	}
+	l.starts = make([]int32, len(l.Rules))
+	for i, r := range l.Rules {
+		if r.condition != nil {
+			l.starts[i] = l.addSteps(r.condition, accept, reject, map[*node]bool{})
+		}
+	}
 	for f, sources := range l.sources {
 		l.routes[f] = l.newIndex(&building, len(sources), func(i int) (*node, int) { return sources[i].when, len(l.Rules) + i })
 	}
@@ -81,11 +96,6 @@ func (l *loader) newIndex(building *sync.WaitGroup, count int, condition func(i 
 	for i := range count {
 		n, _ := condition(i)
 		x.add(n)
-	}
-	for _, f := range x.fields {
-		if f.parts != nil {
-			building.Go(f.buildScanner)
-		}
 	}
 	for i := range count {
 		n, number := condition(i)
@@ -102,14 +112,24 @@ func (l *loader) newIndex(building *sync.WaitGroup, count int, condition func(i 
 			}
 		}
 	}
+	for _, f := range x.fields {
+		if f.parts != nil {
+			building.Go(f.buildScanner)
+		}
+	}
 	return result
 }
 
+// buildScanner moves the parts to their packed form, and builds the scanner for them.
 func (f *fieldIndex) buildScanner() {
 	texts := make([]string, len(f.parts))
 	for i, t := range f.parts {
 		texts[i] = t.text
+		marks := int32(len(f.numbers))
+		f.numbers = append(append(f.numbers, t.marks...), t.triggers...)
+		f.packed = append(f.packed, packedTerm{t.text, marks, marks + int32(len(t.marks)), int32(len(f.numbers)), t.position})
 	}
+	f.parts = nil
 	f.scanner = match.NewScanner(texts)
 }
 

@@ -125,7 +125,7 @@ func (m *Matcher) apply(g *group) {
 	for _, number := range m.find(&g.index) {
 		r := m.set.Rules[number]
 		m.gaveUp = false
-		if m.holds(r.condition) && !slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r }) {
+		if m.run(m.set.starts[number]) && !slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r }) {
 			m.matches = append(m.matches, Match{r, m.fields(r.needs)})
 		}
 		if m.gaveUp {
@@ -148,32 +148,32 @@ func (m *Matcher) scan(f *fieldIndex) {
 		if len(f.whole) > 0 {
 			m.key = fold.Append(m.key[:0], folded)
 			if t := f.whole[string(m.key)]; t != nil {
-				m.take(t)
+				m.take(t.marks, t.triggers)
 			}
 		}
 		if f.foreign != nil && !fold.IsASCII(folded) {
 			for _, t := range f.foreign {
 				if t.position.has(folded, t.text) {
-					m.take(t)
+					m.take(t.marks, t.triggers)
 				}
 			}
 		}
 		if f.scanner != nil && len(folded) >= minIndexed {
 			f.scanner.Scan(folded, &m.found)
 			for _, number := range m.found.Members() {
-				if t := f.parts[number]; t.position == anywhere || t.position.has(folded, t.text) {
-					m.take(t)
+				if t := &f.packed[number]; t.position == anywhere || t.position.has(folded, t.text) {
+					m.take(f.numbers[t.marks:t.triggers], f.numbers[t.triggers:t.end])
 				}
 			}
 		}
 	}
 }
 
-func (m *Matcher) take(t *term) {
-	for _, mark := range t.marks {
+func (m *Matcher) take(marks, triggers []int32) {
+	for _, mark := range marks {
 		m.marks[mark] = m.stamp
 	}
-	for _, number := range t.triggers {
+	for _, number := range triggers {
 		if m.triggered[number] != m.stamp {
 			m.triggered[number], m.candidates = m.stamp, append(m.candidates, number)
 		}

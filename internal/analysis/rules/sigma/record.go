@@ -80,6 +80,15 @@ type record struct {
 	values  [][]text // by the name's number
 	present []int32  // the names that have values
 	key     []byte
+	recent  [1 << recentBits]recentName // by a hash of the name; events repeat their names
+}
+
+const recentBits = 9
+
+// recentName caches the result of record.number.
+type recentName struct {
+	name   []byte
+	number int32 // 0 if no rule uses the name
 }
 
 // text is one value of a record.
@@ -143,9 +152,12 @@ func (r *record) clear() {
 
 // number returns the number of a name, or false if no rule uses the name.
 func (r *record) number(name string) (int32, bool) {
-	r.key = appendKey(r.key[:0], name)
-	number, ok := r.numbers[string(r.key)]
-	return number, ok
+	recent := &r.recent[fold.Hash(name)>>(64-recentBits)]
+	if string(recent.name) != name {
+		r.key = appendKey(r.key[:0], name)
+		*recent = recentName{append(recent.name[:0], name...), r.numbers[string(r.key)]}
+	}
+	return recent.number, recent.number != 0
 }
 
 // add adds a value, unless no rule uses its name.

@@ -32,8 +32,10 @@ type Set struct {
 
 	names   names
 	sources [formatCount][]*source // only those that have rules
-	routes  [formatCount]index     // of the sources' "when"
-	marks   int32                  // the marks that the indexes need; see node.mark
+	steps   []step
+	starts  []int32            // the first step of each detection, by Rule.Index
+	routes  [formatCount]index // of the sources' "when"
+	marks   int32              // the marks that the indexes need; see node.mark
 }
 
 // Omission is a file or a document that can't be used.
