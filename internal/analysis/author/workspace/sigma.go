@@ -14,7 +14,7 @@ import (
 // isImported reports whether a file belongs to a collection of Sigma rules that "testudo ruleset
 // import" has installed.
 func (w *Workspace) isImported(name string) bool {
-	return strings.HasPrefix(path.Dir(w.places[name]), layout.RulesDir+"/sigma/")
+	return strings.HasPrefix(path.Dir(w.places[name]), layout.SigmaDir+"/")
 }
 
 // Overrides reports whether a Sigma file is meant to replace the rules of another that have the
