@@ -23,6 +23,8 @@ const (
 	// pollInterval is the time between two checks of the files. It bounds the delay for
 	// a change that Config.Watch misses.
 	pollInterval = 5 * time.Second
+	// filesPerPoll is the number of files for which the checks are another pollInterval apart.
+	filesPerPoll = 1000
 )
 
 // loader loads the ruleset and reloads it whenever its files change.
@@ -113,7 +115,7 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 			}
 			return rules
 		}
-		wait := pollInterval
+		wait := pollInterval * time.Duration(1+l.seen.rules.Len()/filesPerPoll)
 		if changing {
 			wait = max(l.quiet-time.Since(l.seenAt), l.quiet/4)
 		} else {

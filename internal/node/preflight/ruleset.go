@@ -83,6 +83,18 @@ func Techniques(rules *ruleset.Ruleset, home string) (names mitre.Names, problem
 			seen[t] = true
 		}
 	}
+	var unknown []string // one warning for all, because public Sigma rules follow the newest ATT&CK
+	for _, r := range rules.Sigma.Rules {
+		for _, t := range r.Mitre {
+			if _, _, known := names.Technique(t.ID); !known && !seen[t] {
+				seen[t], unknown = true, append(unknown, t.ID)
+			}
+		}
+	}
+	if unknown != nil {
+		warn(filepath.Join(home, layout.RulesDir), 0, "alerts of Sigma rules have the ids of %d unknown techniques without a name, such as %s; "+
+			"get newer techniques with 'testudo ruleset mitre FILE' on the master", len(unknown), slices.Min(unknown))
+	}
 	return names, problems
 }
 

@@ -45,6 +45,9 @@ func NewFileStamp(path string) FileStamp {
 	return FileStamp{path, info}
 }
 
+// Len returns the number of files.
+func (s Stamp) Len() int { return len(s.files) }
+
 // Equal reports whether the settings and files are the same in both stamps.
 func (s Stamp) Equal(other Stamp) bool {
 	return s.dialect == other.dialect && slices.EqualFunc(s.files, other.files, FileStamp.Equal) && reflect.DeepEqual(s.settings, other.settings)

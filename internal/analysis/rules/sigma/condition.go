@@ -50,7 +50,7 @@ func negate(n *node) *node { return &node{op: opNot, children: []*node{n}} }
 
 // detection compiles the selections and the condition of a rule or a filter. other is a key
 // that is neither.
-func (l *loader) detection(section *yaml.Node, other string) (*node, error) {
+func (l *loader) detection(file string, section *yaml.Node, other string) (*node, error) {
 	if err := checkKeys(section, "the detection"); err != nil {
 		return nil, err
 	}
@@ -77,6 +77,11 @@ func (l *loader) detection(section *yaml.Node, other string) (*node, error) {
 	}
 	if alternatives == nil {
 		return nil, mistake(section, "there is no 'condition' beside the selections; add one")
+	}
+	for _, name := range p.selections {
+		if p.compiled[name] == nil {
+			l.warn(file, p.definitions[name].Line, "The Sigma selection %.64q has no effect, because the condition doesn't use it. Add it there, or remove it.", name)
+		}
 	}
 	return join(opOr, alternatives), nil
 }

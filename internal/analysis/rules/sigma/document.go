@@ -82,15 +82,20 @@ func (l *loader) parseAll(files []File) (documents [kindCount][]*document) {
 	for i, f := range files {
 		if broken[i] != nil {
 			l.LeftOut = append(l.LeftOut, broken[i])
+		} else if roots[i] == nil {
+			l.warn(f.Name, 1, "The Sigma file has no rule. Restore its content, or delete it.")
 		}
 		for _, root := range roots[i] {
 			d := &document{root, f.Name}
-			kind := slices.IndexFunc(kindKeys[:], func(key string) bool { return member(root, key) != nil })
+			has := func(key string) bool { return member(root, key) != nil }
+			kind := slices.IndexFunc(kindKeys[:], has)
 			switch {
-			case slices.ContainsFunc(roots[i][:1], func(first *yaml.Node) bool { return member(first, "action") != nil }) || member(root, "action") != nil:
+			case member(roots[i][0], "action") != nil || has("action"):
 				l.leaveOut(d, mistake(root, isCollection))
 			case kind < 0:
 				l.leaveOut(d, mistake(root, "it has none of the keys %s; correct the key, or move the file out of the ruleset", strings.Join(kindKeys[:], ", ")))
+			case slices.ContainsFunc(kindKeys[kind+1:], has):
+				l.leaveOut(d, mistake(root, "it has more than one of the keys %s; separate the documents with a line '---'", strings.Join(kindKeys[:], ", ")))
 			default:
 				documents[kind] = append(documents[kind], d)
 			}

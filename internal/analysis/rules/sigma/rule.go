@@ -131,12 +131,17 @@ func (l *loader) addRule(d *document) error {
 	if at == nil {
 		return mistake(d.Node, "it has no 'logsource'; add one")
 	}
-	if r.condition, err = l.detection(member(d.Node, "detection"), "timeframe"); err != nil {
+	if r.condition, err = l.detection(d.file, member(d.Node, "detection"), "timeframe"); err != nil {
 		return err
 	}
 	g := l.group(r.Logsource)
 	if g == nil {
 		return mistake(at, "no source delivers the logsource %s; add one in a mapping file", r.Logsource).because(Unmapped)
+	}
+	for key := range pairs(at) {
+		if !slices.Contains([]string{"product", "category", "service", "definition", "description"}, key.Value) {
+			l.warn(d.file, key.Line, "The key %.64q of the Sigma rule's logsource has no effect. Only product, category and service select events.", key.Value)
+		}
 	}
 	g.rules = append(g.rules, r)
 	l.activate(r)
@@ -146,7 +151,7 @@ func (l *loader) addRule(d *document) error {
 // addFilter adds "and not" the filter's condition to the rules that it names.
 func (l *loader) addFilter(d *document) error {
 	filter := member(d.Node, "filter")
-	condition, err := l.detection(filter, "rules")
+	condition, err := l.detection(d.file, filter, "rules")
 	if err != nil {
 		return err
 	}

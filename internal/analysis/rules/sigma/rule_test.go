@@ -162,6 +162,7 @@ func TestLeftOut(t *testing.T) {
 		"name: CI\non: push":                   "1 mistake: none of the keys",
 		"action: global\n" + condition("s"):    "1 mistake: collections of Sigma 1",
 		"detection: {s: {f: a}, condition: s}": "1 mistake: no 'title'",
+		condition("s") + "correlation: {}":     "1 mistake: more than one of the keys",
 		"title: T\ndetection: {}":              "1 mistake: no 'logsource'",
 		condition("s") + "level: severe":       `6 mistake: "severe" is no level`,
 		condition("s") + "status: deprecated":  "6 retired: its status is deprecated",
@@ -227,6 +228,19 @@ func TestRule_Attributes(t *testing.T) {
 	twins := loadText(strings.Repeat(ruleWith("s: {f: a}\ncondition: s")+"---\n", 2))
 	if len(twins.Warnings) != 1 || len(titles(twins.Matcher(), `{"f":"a"}`)) != 2 || twins.Rules[0].Key == twins.Rules[1].Key {
 		t.Errorf("rules with the same number: %v", twins.Warnings)
+	}
+}
+
+func TestWarnings(t *testing.T) {
+	rule := ruleWith("s: {f: a}\ncondition: s")
+	for text, want := range map[string]string{
+		"# nothing\n":               "a.yml:1: The Sigma file has no rule",
+		rule + "  filter: {g: b}\n": `a.yml:6: The Sigma selection "filter" has no effect`,
+		strings.Replace(rule, "test}", "test, catgory: c}", 1): `a.yml:2: The key "catgory"`,
+	} {
+		if got := loadText(text).Warnings; len(got) != 1 || !strings.HasPrefix(got[0].Error(), want) {
+			t.Errorf("%s\n got %v\nwant %s", text, got, want)
+		}
 	}
 }
 
