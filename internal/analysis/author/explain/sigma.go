@@ -125,7 +125,7 @@ func (t *inquiry) answerSigma(reference string) *RuleAnswer {
 // counting says what a correlation counts, and what the event has added.
 func (t *inquiry) counting(r *sigma.Rule) []string {
 	c := r.Correlation
-	var limits []string
+	limits := make([]string, 0, len(c.Limits))
 	for _, l := range c.Limits {
 		limits = append(limits, fmt.Sprint(l.Operator, " ", l.Number))
 	}

@@ -67,13 +67,13 @@ func (c *Case) subject(index int, set *sigma.Set, last *outcome) (*event.Event, 
 // checkSigma is check for the key "sigma". An inactive rule fails even with "not", so that a
 // misspelt name doesn't pass.
 func (x *expectation) checkSigma(set *sigma.Set, last *outcome) (met bool, got string) {
-	var names []string
+	names := make([]string, 0, len(last.findings))
 	for _, f := range last.findings {
 		names = append(names, fmt.Sprintf("%s (%s)", cmp.Or(f.Rule.Name, f.Rule.Sigma.UUID, strconv.Itoa(f.Rule.ID)), f.Rule.Sigma.Title))
 	}
 	got = x.show(cmp.Or(strings.Join(names, ", "), none))
 	if x.value == none {
-		return (names == nil) != x.negate, got
+		return (len(names) == 0) != x.negate, got
 	}
 	r := set.Find(x.value)
 	if r == nil {

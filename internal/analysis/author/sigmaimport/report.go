@@ -136,10 +136,11 @@ func (r *Report) String() string {
 func detailsOf(cause sigma.Cause, list []LeftOut) (details []string) {
 	counts := map[string]int{}
 	for _, o := range list {
+		if cause == sigma.Unmapped {
+			counts[o.Logsource]++
+		}
 		if cause == sigma.Mistake || cause == sigma.BrokenFile {
 			details = append(details, fmt.Sprintf("%s:%d: %s", o.File, o.Line, o.Reason))
-		} else if cause == sigma.Unmapped {
-			counts[o.Logsource]++
 		}
 	}
 	for _, logsource := range slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) }) {

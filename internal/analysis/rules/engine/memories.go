@@ -85,9 +85,9 @@ func (e *Engine) SetBacklog(age time.Duration) { e.memories.backlog.Store(int64(
 func (e *Engine) MemoryUsage() []frequency.Usage {
 	e.memories.allMu.Lock()
 	defer e.memories.allMu.Unlock()
-	usage := make([]frequency.Usage, len(e.memories.all))
-	for i, m := range e.memories.all {
-		usage[i] = m.Usage()
+	usage := make([]frequency.Usage, 0, len(e.memories.all)+1)
+	for _, m := range e.memories.all {
+		usage = append(usage, m.Usage())
 	}
 	return append(usage, e.windows.Usage())
 }

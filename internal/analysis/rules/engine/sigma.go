@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -157,18 +156,17 @@ func fieldOf(fields []event.DynamicField, name string) (string, bool) {
 // e is the correlation's last event.
 func (w *Worker) fire(feed *sigma.Feed, e *event.Event, at int64, fields []event.DynamicField, measure float64, earlier []string) {
 	r := feed.To
-	var group []event.DynamicField // first, so that an alias hides a field of its name
-	var shown []string
+	group, shown := make([]event.DynamicField, len(feed.GroupBy)), make([]string, len(feed.GroupBy))
 	for i, name := range r.Correlation.GroupBy {
 		value, _ := fieldOf(fields, feed.GroupBy[i])
-		group, shown = append(group, event.DynamicField{Name: name, Value: value}), append(shown, fmt.Sprintf("%s=%s", name, value))
+		group[i], shown[i] = event.DynamicField{Name: name, Value: value}, name+"="+value
 	}
 	described := *e
 	described.Dynamic = append(slices.Clip(e.Dynamic),
 		event.DynamicField{Name: "sigma.group", Value: strings.Join(shown, ", ")},
 		event.DynamicField{Name: "sigma.measure", Value: strconv.FormatFloat(measure, 'f', -1, 64)})
 	w.note(r, &described, earlier)
-	w.correlate(e, at, []sigmaMatch{{r.Key, append(group, fields...)}})
+	w.correlate(e, at, []sigmaMatch{{r.Key, slices.Concat(group, fields)}}) // an alias hides a field of its name
 }
 
 // closed raises the alerts of a window that doesn't slide.

@@ -45,7 +45,7 @@ func (a *API) eachSigmaFile(folders []string, add func(string)) error {
 				}
 				add(name)
 			}
-			return nil
+			return nil //nolint:nilerr // the analysis reports an unreadable directory
 		})
 		if err != nil {
 			return err
