@@ -26,6 +26,9 @@ type clusterCounter struct {
 	correlator *engine.Correlator // nil while the analysis isn't running
 	output     *output.Worker
 	failures   logging.Recurring
+
+	lag      time.Duration // the age of the oldest event that has recently arrived
+	lagUntil time.Time     // how long that counts as recent
 }
 
 func (c *clusterCounter) use(correlator *engine.Correlator, out *output.Worker) {
@@ -68,6 +71,9 @@ func (s *Service) countSighting(record []byte, skew time.Duration) (err error) {
 	e, v, err := c.correlator.Count(record, skew)
 	if err != nil {
 		return fmt.Errorf("%w; compare the versions of the nodes", err)
+	}
+	if age, now := time.Since(e.Received), time.Now(); age >= c.lag || now.After(c.lagUntil) {
+		c.lag, c.lagUntil = min(age, engine.NodeLateness), now.Add(lagTime)
 	}
 	if s.writeCorrelated(context.Background(), c.correlator.Findings()); v.Rule != nil {
 		e.Received = time.Now()

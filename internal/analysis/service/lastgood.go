@@ -54,7 +54,7 @@ func (l *loader) losesRules(unread *ruleset.Problem) bool {
 		return !l.warned[unread.Error()]
 	}
 	saved, err := ruleset.ReadSaved(l.c.Home)
-	return err == nil && slices.ContainsFunc(slices.Concat(saved.Decoders, saved.Lists, saved.Rules, saved.Sigma),
+	return err == nil && slices.ContainsFunc(slices.Concat(saved.Decoders, saved.Lists, saved.Rules),
 		func(f ruleset.File) bool { return f.Name == unread.File })
 }
 

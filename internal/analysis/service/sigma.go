@@ -37,9 +37,13 @@ func (s *Service) respondTo(ctx context.Context, out *output.Worker, findings []
 	}
 }
 
-// closeDelay is how long the window of a correlation waits after its end for events that are
-// still on their way to it.
-const closeDelay = time.Second
+const (
+	// closeDelay is how long the window of a correlation waits after its end for events that are
+	// still on their way to it.
+	closeDelay = time.Second
+	// lagTime is how long windows wait for the rest of a backlog that another node is sending.
+	lagTime = 5 * time.Second
+)
 
 // closeWindows raises the alerts of the correlations whose windows have ended.
 func (s *Service) closeWindows(ctx context.Context) {
@@ -47,7 +51,11 @@ func (s *Service) closeWindows(ctx context.Context) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.correlator.Update()
-	s.writeCorrelated(ctx, c.correlator.CloseWindows(time.Now(), closeDelay))
+	now, delay := time.Now(), closeDelay
+	if now.Before(c.lagUntil) {
+		delay += max(c.lag, 0)
+	}
+	s.writeCorrelated(ctx, c.correlator.CloseWindows(now, delay))
 	c.output.Flush()
 }
 

@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"testudo/internal/testkit/check"
 )
@@ -69,4 +71,25 @@ func TestSigma_BrokenFile(t *testing.T) {
 		}
 	}
 	log.Want(t, sigmaFile+":2: The last good version of the Sigma file stays in use")
+}
+
+// A window doesn't close between two parts of a node's backlog.
+func TestSigma_WindowsWaitForABacklog(t *testing.T) {
+	worker, master := newConfig(newHome(t)), newConfig(newHome(t))
+	var record []byte
+	worker.Share, master.CountsCluster = func(shared []byte) { record = slices.Clone(shared) }, true
+	for _, home := range []string{worker.Home, master.Home} {
+		writeFile(t, home, sigmaFile, strings.Replace(sigmaRules, "timespan: 1s", "timespan: 1m", 1))
+	}
+	s, stop := start(t, worker)
+	check.Must(t, s.Submit(t.Context(), []byte(userEvent+"root")))
+	stop()
+	s, stop = start(t, master)
+	for range 2 {
+		check.Must(t, s.CountSightings([][]byte{record}, -5*time.Minute))
+		s.closeWindows(t.Context())
+	}
+	if stop(); countAlerts(t, master.Home, "Only once") != 0 {
+		t.Error("two events have counted as one each")
+	}
 }

@@ -20,6 +20,7 @@ type Key struct {
 // Hit is an event that a correlation counts.
 type Hit struct {
 	Key
+	Order int   // set by [Store.Add]; hits and outcomes must be restored in this order
 	Time  int64 // Unix nanoseconds
 	Count int   // 1, except in the results of [Store.All]
 
@@ -35,6 +36,7 @@ type Hit struct {
 // the rule has fired or the window has closed.
 type Outcome struct {
 	Key
+	Order    int // see Hit.Order
 	From, To int64
 	Alerts   []Alert
 }
@@ -49,9 +51,10 @@ type Alert struct {
 type Store struct {
 	lateness func() time.Duration
 
-	mu     sync.Mutex
-	tables map[uint64]*table // by Rule.Identity
-	usage  frequency.Usage
+	mu      sync.Mutex
+	tables  map[uint64]*table // by Rule.Identity
+	usage   frequency.Usage
+	changes int // the last Order
 }
 
 // table holds the windows of one rule.
@@ -96,6 +99,8 @@ func (s *Store) Add(h *Hit) (o Outcome, ok bool) {
 	if !t.rule.Slides() {
 		if w := t.windows[h.Group]; w != nil && h.Time > w.oldest+span {
 			o, ok = s.close(t, w), true
+		} else if w != nil && h.Time < w.newest-span { // it is late, and belongs to an earlier window
+			h.Group = frequency.Mix(h.Group, uint64((w.oldest-h.Time)/span))
 		}
 		s.put(t, h)
 		return o, ok
@@ -110,7 +115,7 @@ func (s *Store) Add(h *Hit) (o Outcome, ok bool) {
 	w.forget(math.MinInt64, min(w.newest-keep, at-span)-1)
 	for _, to := range slices.Compact([]int64{at, min(w.newest, at+span)}) { // two only for a late hit
 		if measure := w.measure(t.rule, to-span, to); t.rule.holds(measure) {
-			o = Outcome{h.Key, to - span, to, []Alert{{measure, w.evidence(to-span, to)}}}
+			o = Outcome{h.Key, s.nextOrder(), to - span, to, []Alert{{measure, w.evidence(to-span, to)}}}
 			w.forget(o.From, o.To)
 			return o, true
 		}
@@ -127,9 +132,14 @@ func (s *Store) put(t *table, h *Hit) (w *window, at int64) {
 	} else if before = w.size(); t.rule.Slides() {
 		t.order.MoveToBack(w.place)
 	}
-	at = w.add(t.rule, h)
+	h.Order, at = s.nextOrder(), w.add(t.rule, h)
 	s.resize(t, w, before)
 	return w, at
+}
+
+func (s *Store) nextOrder() int {
+	s.changes++
+	return s.changes
 }
 
 // resize accounts for a window whose size was before, and drops the window if it is empty.
@@ -201,7 +211,7 @@ func (t *table) front(now time.Time) *window {
 func (s *Store) close(t *table, w *window) Outcome {
 	defer s.drop(t, w)
 	r := t.rule
-	o := Outcome{Key: Key{r.Identity, w.group}, From: math.MinInt64, To: max(w.newest, w.oldest+int64(r.Span))}
+	o := Outcome{Key: Key{r.Identity, w.group}, Order: s.nextOrder(), From: math.MinInt64, To: max(w.newest, w.oldest+int64(r.Span))}
 	measure := w.measure(r, o.From, o.To)
 	if r.Kind != Share {
 		if r.holds(measure) {

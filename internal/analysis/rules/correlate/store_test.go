@@ -71,6 +71,20 @@ func TestStore_LateHits(t *testing.T) {
 	}
 }
 
+func TestStore_LateHitsGetTheirOwnWindows(t *testing.T) {
+	s := newStore(1<<20, &Rule{Identity: 1, Span: time.Minute, Limits: []Limit{{"lt", 9}}})
+	for _, second := range []time.Duration{500, 0, 10, 200, 490} {
+		s.Add(hitAt(second*time.Second, 0, 0))
+	}
+	var counts []float64
+	for o, ok := s.CloseNext(time.Unix(1e6, 0), 0); ok; o, ok = s.CloseNext(time.Unix(1e6, 0), 0) {
+		counts = append(counts, o.Alerts[0].Measure)
+	}
+	if !slices.Equal(counts, []float64{2, 2, 1}) {
+		t.Errorf("the windows have %v hits", counts)
+	}
+}
+
 func TestStore_ABusyGroupStaysSmall(t *testing.T) {
 	const hits = 20_000
 	for _, r := range []*Rule{atLeast(Events, hits), atLeast(Sequence, 3)} {

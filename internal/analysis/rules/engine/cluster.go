@@ -71,7 +71,7 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 	e.Received = e.Received.Add(skew)
 	w.begin(e)
 	w.findings = w.findings[:0]
-	w.correlate(e, e.Received.UnixNano(), s.Sigma)
+	w.correlate(newCounting(e, e.Received.UnixNano()), s.Sigma)
 	if fired := c.fire(s.Counts); fired != nil {
 		w.parent = nil // if the rule is suppressed, don't fall back to its parent: the sending node has handled that
 		if v := w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1)); v.Rule != nil {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -97,7 +98,7 @@ func (c *changes) accumulated(store int, a *decoder.Accumulated) {
 }
 
 func (c *changes) hit(h *correlate.Hit) {
-	if c.begin(hitChange, int(h.Time), h.Count) {
+	if c.begin(hitChange, h.Order, int(h.Time), h.Count) {
 		for _, bits := range []uint64{h.Rule, h.Group, h.Value, math.Float64bits(h.Sum)} {
 			c.hash(bits)
 		}
@@ -106,7 +107,7 @@ func (c *changes) hit(h *correlate.Hit) {
 }
 
 func (c *changes) outcome(o *correlate.Outcome) {
-	if c.begin(outcomeChange, int(o.From), int(o.To)) {
+	if c.begin(outcomeChange, o.Order, int(o.From), int(o.To)) {
 		c.hash(o.Rule)
 		c.hash(o.Group)
 	}
@@ -187,7 +188,12 @@ func (m *Memory) Restore(load func(apply func(records []byte) error) error) erro
 	backlog := &m.engine.memories.backlog
 	defer backlog.Store(backlog.Swap(math.MaxInt32)) // expire nothing, because the records aren't in the order of time
 	r := restorer{Memory: m, marks: map[int]*atomic.Int32{}}
-	return load(r.apply)
+	err := load(r.apply)
+	slices.SortStableFunc(r.shared, func(a, b sharedChange) int { return cmp.Compare(a.order, b.order) })
+	for _, change := range r.shared {
+		change.apply()
+	}
+	return err
 }
 
 type restorer struct {
@@ -196,6 +202,13 @@ type restorer struct {
 	rules  map[uint64]*frequency.Rule // by Identity
 	marks  map[int]*atomic.Int32      // by the event's id
 	places []frequency.Place
+	shared []sharedChange
+}
+
+// sharedChange is a change of the correlations' windows. Workers commit these in any order.
+type sharedChange struct {
+	order int
+	apply func()
 }
 
 var errChange = errors.New("unknown record")
@@ -219,12 +232,14 @@ func (r *restorer) apply(records []byte) error {
 		case accumulatedChange:
 			r.accumulated()
 		case hitChange:
-			r.engine.windows.Restore(&correlate.Hit{
-				Time: int64(r.number()), Count: r.number(), Key: correlate.Key{Rule: r.hash(), Group: r.hash()},
+			h := &correlate.Hit{
+				Order: r.number(), Time: int64(r.number()), Count: r.number(), Key: correlate.Key{Rule: r.hash(), Group: r.hash()},
 				Value: r.hash(), Sum: math.Float64frombits(r.hash()), Evidence: r.text(),
-			})
+			}
+			r.shared = append(r.shared, sharedChange{h.Order, func() { r.engine.windows.Restore(h) }})
 		case outcomeChange:
-			r.engine.windows.Forget(&correlate.Outcome{From: int64(r.number()), To: int64(r.number()), Key: correlate.Key{Rule: r.hash(), Group: r.hash()}})
+			o := &correlate.Outcome{Order: r.number(), From: int64(r.number()), To: int64(r.number()), Key: correlate.Key{Rule: r.hash(), Group: r.hash()}}
+			r.shared = append(r.shared, sharedChange{o.Order, func() { r.engine.windows.Forget(o) }})
 		default:
 			return errChange
 		}

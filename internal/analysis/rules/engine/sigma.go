@@ -63,7 +63,7 @@ func (w *Worker) Sigma(e *event.Event) []Finding {
 		w.event, w.counter.sighting.Sigma = e, counted
 		w.share()
 	} else {
-		w.correlate(e, e.Received.UnixNano(), counted)
+		w.correlate(newCounting(e, e.Received.UnixNano()), counted)
 	}
 	return w.findings
 }
@@ -76,36 +76,49 @@ func (w *Worker) note(r *sigma.Rule, e *event.Event, earlier []string) {
 	w.findings = append(w.findings, Finding{r, e, event.Verdict{Rule: &r.Rule, Description: r.Description, Fired: int(fired), Earlier: earlier}})
 }
 
+// counting is the state of counting one event for correlations.
+type counting struct {
+	event *event.Event
+	at    int64
+	done  map[correlate.Hit]bool // a window counts the event once, however many rules lead to it
+}
+
+func newCounting(e *event.Event, at int64) counting { return counting{e, at, map[correlate.Hit]bool{}} }
+
 // correlate counts an event for the correlations of the rules that it has matched.
-func (w *Worker) correlate(e *event.Event, at int64, matches []sigmaMatch) {
-	var done []*sigma.Rule // the rules so far, and the correlations that have counted the event
+func (w *Worker) correlate(k counting, matches []sigmaMatch) {
+	type pending struct {
+		feed  *sigma.Feed
+		match sigmaMatch
+		hit   correlate.Hit
+	}
+	var all []pending
 	for _, m := range matches {
 		r := w.rules.sigma.byKey[m.Key]
-		if r == nil || slices.Contains(done, r) { // the sending node has other rules, or repeats one
-			continue
+		for i := 0; r != nil && i < len(r.Feeds); i++ { // r is nil if the sending node has other rules
+			hit, ok := w.hitOf(&r.Feeds[i], m.Fields)
+			if key := (correlate.Hit{Key: hit.Key, Value: hit.Value}); ok && !k.done[key] {
+				k.done[key], all = true, append(all, pending{&r.Feeds[i], m, hit})
+			}
 		}
-		done = append(done, r)
-		for i := range r.Feeds {
-			feed := &r.Feeds[i]
-			c := feed.To.Correlation
-			hit, ok := w.hitOf(feed, m.Fields)
-			if !ok || c.Kind != correlate.Inputs && c.Kind != correlate.Sequence && slices.Contains(done, feed.To) {
-				continue
-			}
-			done, hit.Time = append(done, feed.To), at
-			if c.Slides() {
-				hit.Evidence = strings.Clone(e.Full)
-			} else { // the alert comes later, and needs the whole event
-				hit.Evidence = string((&sighting{Event: e, Sigma: []sigmaMatch{m}}).appendTo(nil))
-			}
-			outcome, ended := w.engine.windows.Add(&hit)
-			if ended && !c.Slides() {
-				w.closed(&outcome, e.Received)
-			}
-			if w.changes.hit(&hit); ended && c.Slides() {
-				w.changes.outcome(&outcome)
-				w.fire(feed, e, at, m.Fields, outcome.Alerts[0].Measure, outcome.Alerts[0].Evidence[min(1, len(outcome.Alerts[0].Evidence)):])
-			}
+	}
+	// Later steps of a sequence come first, so that one event can't take two in a row.
+	slices.SortStableFunc(all, func(a, b pending) int { return b.feed.Input - a.feed.Input })
+	for _, p := range all {
+		slides := p.feed.To.Correlation.Slides()
+		if p.hit.Time = k.at; slides {
+			p.hit.Evidence = strings.Clone(k.event.Full)
+		} else { // the alert comes later, and needs the whole event
+			p.hit.Evidence = string((&sighting{Event: k.event, Sigma: []sigmaMatch{p.match}}).appendTo(nil))
+		}
+		outcome, ended := w.engine.windows.Add(&p.hit)
+		switch w.changes.hit(&p.hit); {
+		case ended && slides:
+			w.changes.outcome(&outcome)
+			a := outcome.Alerts[0]
+			w.fire(k, p.feed, p.match.Fields, a.Measure, a.Evidence[min(1, len(a.Evidence)):])
+		case ended:
+			w.closed(&outcome, k.event.Received)
 		}
 	}
 }
@@ -153,9 +166,8 @@ func fieldOf(fields []event.DynamicField, name string) (string, bool) {
 }
 
 // fire notes the finding of the correlation that feed leads to, and counts it for those above.
-// e is the correlation's last event.
-func (w *Worker) fire(feed *sigma.Feed, e *event.Event, at int64, fields []event.DynamicField, measure float64, earlier []string) {
-	r := feed.To
+func (w *Worker) fire(k counting, feed *sigma.Feed, fields []event.DynamicField, measure float64, earlier []string) {
+	r, e := feed.To, k.event
 	group, shown := make([]event.DynamicField, len(feed.GroupBy)), make([]string, len(feed.GroupBy))
 	for i, name := range r.Correlation.GroupBy {
 		value, _ := fieldOf(fields, feed.GroupBy[i])
@@ -166,7 +178,7 @@ func (w *Worker) fire(feed *sigma.Feed, e *event.Event, at int64, fields []event
 		event.DynamicField{Name: "sigma.group", Value: strings.Join(shown, ", ")},
 		event.DynamicField{Name: "sigma.measure", Value: strconv.FormatFloat(measure, 'f', -1, 64)})
 	w.note(r, &described, earlier)
-	w.correlate(e, at, []sigmaMatch{{r.Key, slices.Concat(group, fields)}}) // an alias hides a field of its name
+	w.correlate(k, []sigmaMatch{{r.Key, slices.Concat(group, fields)}}) // an alias hides a field of its name
 }
 
 // closed raises the alerts of a window that doesn't slide.
@@ -183,7 +195,7 @@ func (w *Worker) closed(o *correlate.Outcome, now time.Time) {
 		}
 		feeds := w.rules.sigma.byKey[s.Sigma[0].Key].Feeds
 		s.Event.Received = now
-		w.fire(&feeds[slices.IndexFunc(feeds, func(f sigma.Feed) bool { return f.To == r })], s.Event, o.To, s.Sigma[0].Fields, a.Measure, nil)
+		w.fire(newCounting(s.Event, o.To), &feeds[slices.IndexFunc(feeds, func(f sigma.Feed) bool { return f.To == r })], s.Sigma[0].Fields, a.Measure, nil)
 	}
 }
 

@@ -52,6 +52,9 @@ var correlationCases = []struct {
 	{[]string{"type: temporal, rules: [a, b, c], condition: {gte: 2}"}, "0 c ann, 1 c ann, 2 a ann", "2 X  2"},
 	{[]string{"type: temporal_ordered, rules: [a, b, c]"}, "0 b x, 0 c x, 0 a x, 1 c x, 2 b x, 2 c x", "2 X  3"},
 	{[]string{"type: temporal, rules: [a, b], group-by: who, aliases: {who: {a: u, b: n}}"}, "0 a ann bob, 1 b ann bob, 2 b cy ann", "2 X who=ann 2"},
+	{[]string{"type: temporal_ordered, rules: [a, b]"}, "0 ab x, 1 ab x", "1 X  2"},
+	{[]string{"type: temporal_ordered, rules: [a, a]"}, "0 a x, 1 a x", "1 X  2"},
+	{[]string{"type: event_count, rules: [a, b], group-by: w, aliases: {w: {a: u, b: n}}, condition: {gte: 2}"}, "0 ab ann bob, 1 ab cy bob", "1 X w=bob 2"},
 	{[]string{"type: value_sum, rules: a, group-by: u, condition: {field: n, gt: 100}"}, "0 a ann 60, 1 a ann many, 2 a ann 40, 3 a ann 0.5", "3 X u=ann 100.5"},
 	{[]string{"type: value_avg, rules: a, group-by: u, condition: {field: n, gt: 50}"}, "0 a ann 90, 1 a ann 0, 2 a bob 40, 3 a bob 70", "999 X u=bob 55"},
 	{[]string{"type: value_percentile, rules: a, condition: {field: n, percentile: 50, gte: 3}"}, "0 a x 9, 1 a x 1, 2 a x 3, 3 a x 3, 4 a x 100", "999 X  3"},
@@ -161,5 +164,31 @@ func TestSigma_CountsItselfIfTheMasterDoesNot(t *testing.T) {
 	w := newSigmaEngine(t, sigmaRuleset(t, c.correlations...), Options{Share: func([]byte) { t.Error("shared") }, IsShared: func() bool { return false }}).Worker()
 	if got := play(t, c.events, w.Sigma, func(time.Time) []Finding { return nil }); got != c.want {
 		t.Errorf("got %q, want %q", got, c.want)
+	}
+}
+
+// Events that have raised an alert don't count again after a restart, in whatever order the
+// workers have committed them.
+func TestSigma_RestoresInTheOrderOfCounting(t *testing.T) {
+	rules, none := sigmaRuleset(t, "type: event_count, rules: a, condition: {gte: 3}"), func(time.Time) []Finding { return nil }
+	e := newSigmaEngine(t, rules, Options{})
+	first, second := e.Worker(), e.Worker()
+	saved := e.Memory([]*Worker{first, second}, nil).Snapshot()
+	got := play(t, "0 a x, 1 a x", first.Sigma, none) + play(t, "2 a x", second.Sigma, none)
+	saved = slices.Concat(saved, second.Changes(), first.Changes())
+	e = newSigmaEngine(t, rules, Options{})
+	w := e.Worker()
+	mustSucceed(t, e.Memory([]*Worker{w}, nil).Restore(func(apply func([]byte) error) error { return apply(saved) }))
+	if got += ", " + play(t, "3 a x, 4 a x, 5 a x", w.Sigma, none); got != "2 X  3, 5 X  3" {
+		t.Errorf("got %q", got)
+	}
+}
+
+// An event passes each correlation once, however many paths lead there.
+func TestSigma_ChainsDoNotMultiplyAlerts(t *testing.T) {
+	chain := []string{"type: event_count, rules: a, condition: {gte: 1}", "type: event_count, rules: [a, X], condition: {gte: 1}", "type: event_count, rules: [X, Y], condition: {gte: 1}"}
+	w := newSigmaEngine(t, sigmaRuleset(t, chain...), Options{}).Worker()
+	if got := play(t, "0 a x", w.Sigma, func(time.Time) []Finding { return nil }); got != "0 Z  1" {
+		t.Errorf("got %q", got)
 	}
 }

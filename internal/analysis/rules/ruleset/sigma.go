@@ -1,7 +1,6 @@
 package ruleset
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -94,13 +93,9 @@ const maxListed = 6
 
 // sigma compiles the Sigma files. It also returns the lists that their placeholders use.
 func (l *loading) sigma(lists map[string]*list.List) (set *sigma.Set, used []string) {
-	var files []sigma.File
-	for _, f := range l.source.Sigma {
-		if f.Err != nil {
-			l.problems = append(l.problems, f.unreadable())
-		} else {
-			files = append(files, sigma.File{Name: f.Name, Text: f.Text})
-		}
+	files := make([]sigma.File, len(l.source.Sigma))
+	for i, f := range l.source.Sigma {
+		files[i] = sigma.File(f)
 	}
 	set = sigma.Load(files, func(placeholder string) ([]string, bool) {
 		for _, f := range l.source.Lists {
@@ -150,7 +145,7 @@ func (s *Source) ReplaceSigma(home, name string, files ...File) {
 }
 
 // KeepGoodSigma replaces each Sigma file that set has found broken by its text in good, if that
-// differs. It returns a warning for each.
+// isn't broken too. It returns a warning for each.
 func (s *Source) KeepGoodSigma(set *sigma.Set, good *Source) (kept []*Problem) {
 	for _, o := range set.LeftOut {
 		if o.Cause != sigma.BrokenFile {
@@ -158,8 +153,8 @@ func (s *Source) KeepGoodSigma(set *sigma.Set, good *Source) (kept []*Problem) {
 		}
 		isIt := func(f File) bool { return f.Name == o.File }
 		at, old := slices.IndexFunc(s.Sigma, isIt), slices.IndexFunc(good.Sigma, isIt)
-		if at >= 0 && old >= 0 && !bytes.Equal(s.Sigma[at].Text, good.Sigma[old].Text) && sigma.Check(sigma.File{Text: good.Sigma[old].Text}) == nil {
-			s.Sigma[at].Text = good.Sigma[old].Text
+		if at >= 0 && old >= 0 && !errors.Is(s.Sigma[at].Err, fs.ErrNotExist) && sigma.Check(sigma.File{Text: good.Sigma[old].Text}) == nil {
+			s.Sigma[at] = good.Sigma[old]
 			kept = append(kept, &Problem{File: o.File, Line: o.Line, Warning: true, OwnText: true, Text: "The last good version of the Sigma file stays in use: " + o.Reason + "."})
 		}
 	}

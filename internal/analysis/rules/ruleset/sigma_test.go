@@ -30,6 +30,7 @@ func TestSigma_Files(t *testing.T) {
 	}
 	files["etc/rules/sigma/a/imported.yml"] = sigmaRule("imported", "macos", "f: a")
 	home := newHome(t, files)
+	check.Must(t, os.Symlink("circle.yml", filepath.Join(home, "etc/rules/circle.yml")))
 	s := Settings{
 		RuleDirs: []Dir{{Path: "etc/rules"}, {Path: "etc/rules/sigma/a"}}, RuleIncludes: []string{"elsewhere/c.yml"},
 		RuleExcludes: []string{"off.yml", "etc/rules/sigma/noisy/"}, Lists: []string{"etc/lists/admins"},
@@ -43,7 +44,8 @@ func TestSigma_Files(t *testing.T) {
 	if want := []string{"elsewhere/c.yml", "etc/rules/listed.yml", "etc/rules/z.YAML", "etc/rules/sigma/a/b.yml"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if len(problems) != 2 || !strings.HasPrefix(problems[0].Error(), "etc/rules/broken.yml:2: ") || !strings.HasPrefix(problems[1].Error(), "6 Sigma rules are left out") {
+	if len(problems) != 3 || problems[1].Unreadable || !strings.Contains(problems[1].Text, "can't be read") ||
+		!strings.HasPrefix(problems[0].Error(), "etc/rules/broken.yml:2: ") || !strings.HasPrefix(problems[2].Error(), "6 Sigma rules are left out") {
 		t.Errorf("problems: %v", problems)
 	}
 	if !slices.Contains(rules.Rules.Lists, "etc/lists/admins") {

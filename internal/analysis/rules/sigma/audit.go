@@ -13,6 +13,10 @@ type auditField struct {
 	record      string // the record's type
 }
 
+// maxSearchedRecords is the number of records for which keywords search the whole event. In
+// later ones they search only the record, so that the time doesn't grow with the square.
+const maxSearchedRecords = 32
+
 // readAudit offers each record of an audit event, and then the event as a whole. An agent joins
 // the records of one event in one line.
 func (m *Matcher) readAudit() {
@@ -21,12 +25,14 @@ func (m *Matcher) readAudit() {
 		return
 	}
 	m.audit = parseAudit(m.audit[:0], log)
-	for rest := m.audit; len(rest) > 0 && m.wants(auditRecordFormat); {
+	for rest, count := m.audit, 0; len(rest) > 0 && m.wants(auditRecordFormat); count++ {
 		end := 1 + slices.IndexFunc(rest[1:], func(f auditField) bool { return f.name == "type" })
 		if end == 0 {
 			end = len(rest)
 		}
-		m.put(keywordsField, m.event.Full)
+		if count < maxSearchedRecords {
+			m.put(keywordsField, m.event.Full)
+		}
 		for _, f := range rest[:end] {
 			m.add(f.name, f.value)
 			m.put(keywordsField, f.value)

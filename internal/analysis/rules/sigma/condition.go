@@ -54,7 +54,7 @@ func (l *loader) detection(file string, section *yaml.Node, other string) (*node
 	if err := checkKeys(section, "the detection"); err != nil {
 		return nil, err
 	}
-	p := conditionParser{loader: l, definitions: map[string]*yaml.Node{}, compiled: map[string]*node{}}
+	p := conditionParser{loader: l, definitions: map[string]*yaml.Node{}, compiled: map[string]*node{}, sizes: map[string]int{}}
 	for key, definition := range pairs(section) {
 		if key.Value != "condition" && key.Value != other {
 			p.selections, p.definitions[key.Value] = append(p.selections, key.Value), definition
@@ -93,6 +93,7 @@ type conditionParser struct {
 	selections  []string
 	definitions map[string]*yaml.Node
 	compiled    map[string]*node
+	sizes       map[string]int // what each has taken of the budget
 
 	at    *yaml.Node // the condition
 	words []string   // its unread part
@@ -180,11 +181,12 @@ func (p *conditionParser) named(name string) (*node, error) {
 		return nil, mistake(p.at, "the condition names %.64q, but the selections are %.200s; correct the name", name, strings.Join(slices.Sorted(slices.Values(p.selections)), ", "))
 	}
 	if p.compiled[name] == nil {
+		before := p.budget
 		n, err := p.selection(definition)
-		if err != nil {
-			return nil, err
+		if err == nil {
+			n.selection, p.compiled[name], p.sizes[name] = name, n, before-p.budget
 		}
-		n.selection, p.compiled[name] = name, n
+		return n, err
 	}
-	return p.compiled[name], p.spend(p.at, valueBytes)
+	return p.compiled[name], p.spend(p.at, valueBytes+p.sizes[name]) // each use costs as much as a copy
 }

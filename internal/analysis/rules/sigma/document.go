@@ -117,6 +117,9 @@ func parse(f File) (roots []*yaml.Node, _ *Omission) {
 	broken := func(line int, reason string) ([]*yaml.Node, *Omission) {
 		return nil, &Omission{File: f.Name, Line: max(line, 1), Cause: BrokenFile, Reason: reason}
 	}
+	if f.Err != nil {
+		return broken(1, fmt.Sprintf("it can't be read (%v); correct its owner and mode, or remove it", cmp.Or(errors.Unwrap(f.Err), f.Err)))
+	}
 	if len(f.Text) > MaxFileBytes {
 		return broken(1, fmt.Sprintf("it is larger than %d MiB; split it", MaxFileBytes>>20))
 	}

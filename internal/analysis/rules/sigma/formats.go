@@ -36,15 +36,15 @@ func (m *Matcher) read() {
 	}
 	e.BuildText()
 	if strings.HasPrefix(strings.TrimLeft(e.Log, " \t"), "{") {
-		if values := forwardedWindows(e); values != nil {
-			if m.wants(windowsFormat) {
-				m.readWindows(values)
-			}
+		values := forwardedWindows(e)
+		if values != nil && m.wants(windowsFormat) {
+			m.readWindows(values)
+		}
+		if values != nil && !e.HasProgram {
 			return
 		}
 		if m.wants(jsonFormat) && m.readJSON() {
 			m.offer(jsonFormat)
-			return
 		}
 	}
 	if m.wants(logFormat) {
@@ -66,8 +66,11 @@ func (m *Matcher) readWindows(values []event.DynamicField) {
 		} else {
 			m.add(v.Name, v.Value)
 		}
-		if !isSysmon || v.Name != "Message" { // Sysmon's message only repeats the values
-			m.joinedValues = append(append(m.joinedValues, v.Value...), '\n')
+		if isSysmon && v.Name == "Message" { // it only repeats the values
+			continue
+		}
+		if m.joinedValues = append(append(m.joinedValues, v.Value...), '\n'); m.set.hasAnchoredKeywords {
+			m.put(keywordsField, v.Value)
 		}
 	}
 	// One text is scanned several times faster than many short ones.

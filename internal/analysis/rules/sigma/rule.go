@@ -68,14 +68,12 @@ func (l *loader) newRule(d *document) (*Rule, error) {
 
 // activate adds a complete rule to the set.
 func (l *loader) activate(r *Rule) {
-	if other := l.byID[r.ID]; other != nil {
+	if others := l.byID[r.ID]; others != nil {
 		l.warn(r.File, r.Line, "The Sigma rule %.100q has the same number, %d, as the one in %s:%d. Both are active; give one of them a new 'id' to tell their alerts apart.",
-			r.Description, r.ID, other.File, other.Line)
-		for slices.ContainsFunc(l.Rules, func(other *Rule) bool { return other.Key == r.Key }) {
-			r.Key++
-		}
+			r.Description, r.ID, others[0].File, others[0].Line)
+		r.Key += uint64(len(others))
 	}
-	r.Index, l.byID[r.ID], l.Rules = len(l.Rules), r, append(l.Rules, r)
+	r.Index, l.byID[r.ID], l.Rules = len(l.Rules), append(l.byID[r.ID], r), append(l.Rules, r)
 	for _, name := range slices.Compact([]string{r.Sigma.UUID, r.Name}) {
 		if name != "" {
 			l.known[name] = append(l.known[name], r)

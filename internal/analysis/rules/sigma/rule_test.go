@@ -21,7 +21,7 @@ func testLists(name string) ([]string, bool) {
 }
 
 func loadText(text string) *Set {
-	return Load([]File{{"a.yml", []byte(text)}, {"sources.yml", []byte(testSources)}}, testLists)
+	return Load([]File{{Name: "a.yml", Text: []byte(text)}, {Name: "sources.yml", Text: []byte(testSources)}}, testLists)
 }
 
 // ruleWith returns a rule for JSON events. Its detection starts in line 4.
@@ -228,6 +228,15 @@ func TestRule_Attributes(t *testing.T) {
 	twins := loadText(strings.Repeat(ruleWith("s: {f: a}\ncondition: s")+"---\n", 2))
 	if len(twins.Warnings) != 1 || len(titles(twins.Matcher(), `{"f":"a"}`)) != 2 || twins.Rules[0].Key == twins.Rules[1].Key {
 		t.Errorf("rules with the same number: %v", twins.Warnings)
+	}
+}
+
+// A rule whose values exceed the limit doesn't take the room of the others.
+func TestLeftOut_TooManyValues(t *testing.T) {
+	many := "[" + strings.Repeat("x,", 3000) + "]"
+	set := loadText(ruleWith("s: {f: "+many+"}\ncondition: s"+strings.Repeat(" or s", 3000)) + "---\n" + ruleWith("s: {f: "+many+"}\ncondition: s"))
+	if len(set.Rules) != 1 || len(set.LeftOut) != 1 || !strings.Contains(set.LeftOut[0].Reason, "more than 256 MiB") {
+		t.Errorf("%d rules are active; left out: %v", len(set.Rules), set.LeftOut)
 	}
 }
 

@@ -111,11 +111,14 @@ func (l *loader) test(key, values *yaml.Node) (*node, error) {
 	} else if m.position == whole && m.kind == "" {
 		m.position = anywhere
 	}
+	l.hasAnchoredKeywords = l.hasAnchoredKeywords || field == keywordsField && m.position != anywhere
 	newNode := func(op operator) *node { return &node{op: op, field: field, key: key.Value, line: key.Line} }
 	var nodes []*node
 	var test *node
 	for _, item := range items(values) {
-		switch {
+		switch err := l.spend(item, valueBytes); {
+		case err != nil:
+			return nil, err
 		case item.Kind != yaml.ScalarNode:
 			return nil, mistake(item, "a value of %.100q is a list or a map; check the indentation, or put it in single quotes", key.Value)
 		case m.kind == "exists" && strings.EqualFold(item.Value, "true"):

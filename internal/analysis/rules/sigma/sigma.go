@@ -19,6 +19,7 @@ import (
 type File struct {
 	Name string
 	Text []byte
+	Err  error // why it can't be read
 }
 
 // Lists returns the values of a placeholder, or false if there is no list of that name.
@@ -29,6 +30,8 @@ type Set struct {
 	Rules    []*Rule          // the active rules and correlations
 	LeftOut  []*Omission      // in the order of files and lines
 	Warnings rulexml.Problems // about active rules
+
+	hasAnchoredKeywords bool // some keyword may care where a value begins or ends
 
 	names   names
 	sources [formatCount][]*source // only those that have rules
@@ -54,7 +57,7 @@ type Cause string
 
 // The causes of omissions.
 const (
-	BrokenFile  Cause = "broken-file" // the file isn't YAML, or exceeds a limit
+	BrokenFile  Cause = "broken-file" // the file can't be read, isn't YAML, or exceeds a limit
 	Mistake     Cause = "mistake"
 	Unmapped    Cause = "unmapped-source"
 	Placeholder Cause = "unresolved-placeholder"
@@ -81,21 +84,22 @@ func (o *Omission) Problem() *rulexml.Problem {
 // loader holds the state of one call of Load.
 type loader struct {
 	*Set
-	lists  Lists
-	budget int // bytes that values may still take; see maxValueBytes
+	lists   Lists
+	budget  int // bytes that values may still take; see maxValueBytes
+	refunds int // bytes that documents which are left out may still give back; it bounds the time
 
 	mappings []*source
 	groups   map[Logsource]*group
 	known    map[string][]*Rule // the active rules, by UUID in lower case and by name
-	byID     map[int]*Rule
+	byID     map[int][]*Rule
 }
 
 // Load compiles files. Whatever can't be used is listed in LeftOut, so there is no error. If two
 // rules have the same UUID, the one in the earlier file counts.
 func Load(files []File, lists Lists) *Set {
 	l := &loader{
-		Set: &Set{names: newNames()}, lists: lists, budget: maxValueBytes,
-		groups: map[Logsource]*group{}, known: map[string][]*Rule{}, byID: map[int]*Rule{},
+		Set: &Set{names: newNames()}, lists: lists, budget: maxValueBytes, refunds: 8 * maxValueBytes,
+		groups: map[Logsource]*group{}, known: map[string][]*Rule{}, byID: map[int][]*Rule{},
 	}
 	if len(files) == 0 {
 		return l.Set
@@ -113,8 +117,11 @@ func Load(files []File, lists Lists) *Set {
 
 func (l *loader) each(documents []*document, add func(*document) error) {
 	for _, d := range documents {
+		before := l.budget
 		if err := add(d); err != nil {
 			l.leaveOut(d, err)
+			refund := min(before-l.budget, l.refunds)
+			l.budget, l.refunds = l.budget+refund, l.refunds-refund
 		}
 	}
 }

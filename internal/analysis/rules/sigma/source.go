@@ -60,7 +60,7 @@ type source struct {
 //go:embed sources.yml
 var builtInText []byte
 
-var builtInSources = File{"built-in sources", builtInText}
+var builtInSources = File{Name: "built-in sources", Text: builtInText}
 
 // commonFields has the fields that all sources map unless they do it themselves.
 var commonFields = map[string][]string{

@@ -52,7 +52,7 @@ var sourceCases = [][]string{
 	{windows(sysmon, 12, "EventType", "DeleteKey"), "product: windows, category: registry_add", "!{EventID: 12}"},
 	{windows(sysmon, 12, "EventType", "DeleteKey"), "product: windows, category: registry_delete", "{EventID: 12}"},
 	{windows("System", 104, "Channel", "Setup"), "product: windows, service: system", "{Channel: Setup}", "!{Channel: System}"},
-	{windows("Windows PowerShell", 400, "", "one", "", "two"), "product: windows, category: ps_classic_start", "{Data: two}"},
+	{windows("Windows PowerShell", 400, "", "one", "", "two"), "product: windows, category: ps_classic_start", "{Data: two}", "{'|startswith': tw}"},
 	{windows("Microsoft-Windows-Windows Defender/Operational", 1116, "Threat Name", "X"), "category: antivirus", "{Signature: x}"},
 	{
 		windows("Microsoft-Windows-PowerShell/Operational", 4104, "ScriptBlockText", strings.Repeat(`"\`, 12000)+"Invoke-X"), "product: windows, category: ps_script",
@@ -78,6 +78,7 @@ var sourceCases = [][]string{
 		"product: linux, category: process_creation", "{CommandLine: 'a && b', User: ''}",
 	},
 	{"1:x:Mar  1 10:00:00 h sshd[1]: fatal: bad string", "product: linux, service: sshd", "[bad string]"},
+	{`1:x:Mar  1 10:00:00 h bash[1]: {"eventType":1,"published":1} ; evil.sh`, "product: linux", "[evil.sh]"},
 	{"1:x:Mar  1 10:00:00 h sshd[1]: fatal: bad string", "product: linux, service: cron", "![bad string]"},
 	{"1:x:Mar  1 10:00:00 h sudo: ann : TTY=pts/0 ; PWD=/ ; USER=#-1 ; COMMAND=/bin/id", "product: linux, service: sudo", "{USER: '#-*'}"},
 	{

@@ -142,6 +142,9 @@ func (l *loader) expand(item *yaml.Node, isPattern bool) ([]string, error) {
 		}
 		texts, end = longer, at[1]
 	}
+	if err := l.spend(item, len(texts)*len(item.Value[end:])); err != nil {
+		return nil, err
+	}
 	for i := range texts {
 		texts[i] += item.Value[end:]
 	}

@@ -54,8 +54,9 @@ func (p position) hasExactly(text, part string) bool {
 
 // value is one value of a test.
 type value struct {
-	text     string // in lower case
-	position position
+	text      string // in lower case
+	position  position
+	isPattern bool
 
 	check func(m *Matcher, t *text) bool // if not nil, it takes the place of text and position
 	hints []string                       // in lower case; check can hold only if the field has one of them
@@ -70,9 +71,11 @@ func (v *value) matches(m *Matcher, t *text) bool {
 
 const (
 	// maxValueBytes bounds the values of all rules, which placeholders, windash and aliases
-	// can multiply. Each value counts valueBytes more than its length.
+	// can multiply. Each value counts valueBytes more than its length, or
+	// patternBytes if it needs a regular expression.
 	maxValueBytes = 256 << 20
 	valueBytes    = 128
+	patternBytes  = 4 << 10
 	// maxVariants bounds the values that one written value can turn into.
 	maxVariants = 1 << 20
 )
@@ -115,7 +118,11 @@ func (l *loader) values(item *yaml.Node, m *modifiers) (values []*value, err err
 		if err != nil {
 			return nil, mistake(item, "the value %.100q can't be used: %v", text, err)
 		}
-		if err := l.spend(item, valueBytes+len(text)); err != nil {
+		size := valueBytes
+		if v.isPattern {
+			size = patternBytes
+		}
+		if err := l.spend(item, size+len(text)); err != nil {
 			return nil, err
 		}
 		values = append(values, v)
@@ -185,7 +192,7 @@ func patternValue(pattern string, isFolded bool) (*value, error) {
 		}
 		return nil, err
 	}
-	v := &value{check: func(m *Matcher, t *text) bool {
+	v := &value{isPattern: true, check: func(m *Matcher, t *text) bool {
 		subject := t.raw
 		if isFolded {
 			subject = t.fold()
