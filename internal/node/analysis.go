@@ -76,6 +76,7 @@ func newAnalysis(b *base, files *files, db *database, sightings *sightingQueue, 
 	}
 	if sightings != nil {
 		c.Share, c.IsShared, c.CountsCluster = sightings.share, sightings.isCounted, true
+		s.onClose(always(func() { sightings.close(log) }))
 	}
 	if cfg.Cluster.Hidden != "yes" {
 		c.Cluster = &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"log/slog"
 	"sync"
 	"time"
 
@@ -40,6 +41,13 @@ func (q *sightingQueue) share(record []byte) {
 
 // isCounted reports whether the master counts what share passes on.
 func (q *sightingQueue) isCounted() bool { return !q.isWorker() || !q.queue.IsRefused() }
+
+// close logs the events that the master hasn't confirmed. Call it when the role has ended.
+func (q *sightingQueue) close(log *slog.Logger) {
+	if unsent := len(q.queue.Drain()); unsent > 0 {
+		log.Warn("The node stops before the master has got some of its events; rules that count over all nodes miss them.", slog.Int("events", unsent))
+	}
+}
 
 // masterEnd returns the exchange that receives the workers' events, or nil if q is nil.
 // Events that this node couldn't send while it was a worker are first passed to the

@@ -3,10 +3,12 @@ package sigma
 import (
 	"html"
 	"path"
+	"slices"
 	"strings"
 	"unsafe"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/platform/fold"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -169,6 +171,9 @@ func (m *Matcher) readValue(s *jsontext.Scanner[string], depth int) {
 	}
 }
 
+// accepting lists the beginnings of other words for the action that rules call accept.
+var accepting = []string{"allow", "built", "pass", "permit"}
+
 // readLog reads the fields that the decoders have found, and those that they leave out of the
 // logs of web servers and proxies.
 func (m *Matcher) readLog() {
@@ -181,6 +186,12 @@ func (m *Matcher) readLog() {
 	}
 	for _, f := range e.Dynamic {
 		m.add(f.Name, f.Value)
+	}
+	if action, ok := e.Static.Get(event.Action); ok && e.Static.Has(event.DstIP) {
+		m.add("firewall.action", action)
+		if slices.ContainsFunc(accepting, func(word string) bool { return fold.HasPrefix(action, word) }) {
+			m.add("firewall.action", "accept")
+		}
 	}
 	if url, ok := e.Static.Get(event.URL); ok && e.Decoder != nil && e.Decoder.Type == "web-log" {
 		m.readAccess(url)

@@ -184,6 +184,7 @@ func TestLeftOut(t *testing.T) {
 		selection("f|windash: '" + strings.Repeat(" -a", 20) + "'"):     "5 mistake: too many values",
 		selection("f|expand: '" + strings.Repeat("%admins%", 20) + "'"): "5 mistake: use ",
 		selection("f|expand: '%servers%'"):                              "5 unresolved-placeholder: etc/lists/servers",
+		selection(`f|expand: 'C:\%admins%'`):                            "5 mistake: two backslashes",
 		ruleWith("s: {f: a}"):                                           "4 mistake: no 'condition'",
 		condition("t"):                                                  `5 mistake: names "t", but the selections are s`,
 		condition("s s"):                                                `5 mistake: has "s" where`,

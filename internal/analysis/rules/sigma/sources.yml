@@ -161,14 +161,17 @@ sources:
   - {logsource: {category: proxy}, format: log, when: {http.host|exists: true}, fields: *web}
   - {logsource: {service: apache}, format: log, when: {_decoder: apache-errorlog}}
   - {logsource: {service: nginx}, format: log, when: {_decoder: nginx-errorlog}}
-  - {logsource: {category: firewall}, format: log, when: {_type: firewall}, fields: {src_ip: srcip, dst_ip: dstip, src_port: srcport, dst_port: dstport}}
+  - logsource: {category: firewall}
+    format: log
+    when: [_type: firewall, {action|exists: true, srcip|exists: true, dstip|exists: true}]
+    fields: {src_ip: srcip, dst_ip: dstip, src_port: srcport, dst_port: dstport, action: [firewall.action, action]}
   - {logsource: {product: fortigate, service: event}, format: log, when: {cfgpath|exists: true}}
 
   # Clouds, as the modules of agents deliver them and as the services export them
   - logsource: {product: aws, service: cloudtrail}
     format: json
-    when: [aws.source: cloudtrail, {eventSource|exists: true, eventName|exists: true, awsRegion|exists: true}]
-    root: aws
+    when: [aws.source: cloudtrail, {eventSource|exists: true, eventName|exists: true, awsRegion|exists: true}, detail-type|endswith: via CloudTrail]
+    root: [aws, detail]
     fields: {src_ip: sourceIPAddress}
   - logsource: {product: azure, service: activitylogs}
     format: json
@@ -244,16 +247,16 @@ sources:
 
   # Sensors. Zeek's logs must be JSON.
   - {logsource: {product: opencanary, category: application}, format: json, when: {logtype|exists: true, node_id|exists: true}}
-  - {logsource: {category: dns}, format: json, when: &dns [_path: dns, _location|endswith: /dns.log, {id.orig_h|exists: true, trans_id|exists: true}], fields: {record_type: qtype_name, answer: answers}}
+  - {logsource: {category: dns}, format: json, when: &dns [_path: dns, {id.orig_h|exists: true, _location|endswith: [/dns.log, _dns.log]}, {id.orig_h|exists: true, trans_id|exists: true}], fields: {record_type: qtype_name, answer: answers}}
   - {logsource: {product: zeek, service: dns}, format: json, when: *dns}
-  - {logsource: {product: zeek, service: http}, format: json, when: [_path: http, {id.orig_h|exists: true, request_body_len|exists: true, uri|exists: true}, _location|endswith: /http.log], fields: {c-uri: uri, c-useragent: user_agent}}
-  - {logsource: {product: zeek, service: conn}, format: json, when: [_path: conn, _location|endswith: /conn.log]}
-  - {logsource: {product: zeek, service: dce_rpc}, format: json, when: [_path: dce_rpc, _location|endswith: /dce_rpc.log]}
-  - {logsource: {product: zeek, service: files}, format: json, when: [_path: files, _location|endswith: /files.log]}
-  - {logsource: {product: zeek, service: kerberos}, format: json, when: [_path: kerberos, _location|endswith: /kerberos.log]}
-  - {logsource: {product: zeek, service: rdp}, format: json, when: [_path: rdp, _location|endswith: /rdp.log]}
-  - {logsource: {product: zeek, service: smb_files}, format: json, when: [_path: smb_files, _location|endswith: /smb_files.log]}
-  - {logsource: {product: zeek, service: smb_mapping}, format: json, when: [_path: smb_mapping, _location|endswith: /smb_mapping.log]}
-  - {logsource: {product: zeek, service: ssh}, format: json, when: [_path: ssh, _location|endswith: /ssh.log]}
-  - {logsource: {product: zeek, service: ssl}, format: json, when: [_path: ssl, _location|endswith: /ssl.log]}
-  - {logsource: {product: zeek, service: x509}, format: json, when: [_path: x509, _location|endswith: /x509.log]}
+  - {logsource: {product: zeek, service: http}, format: json, when: [_path: http, {id.orig_h|exists: true, request_body_len|exists: true, uri|exists: true}, {id.orig_h|exists: true, _location|endswith: [/http.log, _http.log]}], fields: {c-uri: uri, c-useragent: user_agent}}
+  - {logsource: {product: zeek, service: conn}, format: json, when: [_path: conn, {id.orig_h|exists: true, _location|endswith: [/conn.log, _conn.log]}]}
+  - {logsource: {product: zeek, service: dce_rpc}, format: json, when: [_path: dce_rpc, {id.orig_h|exists: true, _location|endswith: [/dce_rpc.log, _dce_rpc.log]}]}
+  - {logsource: {product: zeek, service: files}, format: json, when: [_path: files, {fuid|exists: true, _location|endswith: [/files.log, _files.log]}]}
+  - {logsource: {product: zeek, service: kerberos}, format: json, when: [_path: kerberos, {id.orig_h|exists: true, _location|endswith: [/kerberos.log, _kerberos.log]}]}
+  - {logsource: {product: zeek, service: rdp}, format: json, when: [_path: rdp, {id.orig_h|exists: true, _location|endswith: [/rdp.log, _rdp.log]}]}
+  - {logsource: {product: zeek, service: smb_files}, format: json, when: [_path: smb_files, {id.orig_h|exists: true, _location|endswith: [/smb_files.log, _smb_files.log]}]}
+  - {logsource: {product: zeek, service: smb_mapping}, format: json, when: [_path: smb_mapping, {id.orig_h|exists: true, _location|endswith: [/smb_mapping.log, _smb_mapping.log]}]}
+  - {logsource: {product: zeek, service: ssh}, format: json, when: [_path: ssh, {id.orig_h|exists: true, _location|endswith: [/ssh.log, _ssh.log]}]}
+  - {logsource: {product: zeek, service: ssl}, format: json, when: [_path: ssl, {id.orig_h|exists: true, _location|endswith: [/ssl.log, _ssl.log]}]}
+  - {logsource: {product: zeek, service: x509}, format: json, when: [_path: x509, {certificate.serial|exists: true, _location|endswith: [/x509.log, _x509.log]}]}

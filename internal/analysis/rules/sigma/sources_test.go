@@ -105,8 +105,15 @@ var sourceCases = [][]string{
 	{`1:github:{"integration":"github","github":{"action":"repo.destroy"}}`, "product: github, service: audit", "{action: repo.destroy}"},
 	{`1:x:{"eventType":"e","published":"p","target":[{"displayName":"a"},{"displayName":"b"}]}`, "product: okta, service: okta", "{target.displayName: b}"},
 	{`1:x:{"apiVersion":"audit.k8s.io/v1","verb":"create"}`, "product: kubernetes, category: application, service: audit", "{verb: create}"},
-	{`1:[001] (z) any->/zeek/rdp.log:{"id.orig_h":"192.0.2.7"}`, "product: zeek, service: rdp", "{id.orig_h|cidr: 192.0.2.0/24, Computer: z}"},
+	{`1:[001] (z) any->/zeek/rdp.log:{"ts":1,"id.orig_h":"192.0.2.7"}`, "product: zeek, service: rdp", "{id.orig_h|cidr: 192.0.2.0/24, Computer: z}"},
 	{`1:x:{"id.orig_h":"192.0.2.7","trans_id":1,"qtype_name":"TXT"}`, "category: dns", "{record_type: TXT}"},
+	{`1:/myapp/rdp.log:{"ts":1,"msg":"started"}`, "product: zeek, service: rdp", "!{id.orig_h: null}"},
+	{`1:x:{"detail-type":"AWS API Call via CloudTrail","detail":{"eventName":"X"}}`, "product: aws, service: cloudtrail", "{eventName: X}"},
+	{
+		"1:x:Mar  1 10:00:00 fw filterlog[1]: 5,,,1,igb0,match,pass,in,4,0x0,,64,1,0,DF,6,tcp,60,203.0.113.5,192.0.2.1,5555,23,0,S,1,,1,,mss", "category: firewall",
+		"{dst_port: 23, src_ip: 203.0.113.5, action|all: [pass, accept]}",
+	},
+	{"1:x:CEF:0|Acme|FW|1.0|100|blocked|1|src=192.0.2.1 dst=192.0.2.2 dpt=23 act=deny", "category: firewall", "{dst_port: 23}", "!{action: accept}"},
 	{`1:/var/log/shop.json:{"data":{"who":"ann"}}`, "product: shop", "{User: ann}"},
 	{`1:/var/log/other.json:{"data":{"who":"ann"}}`, "product: shop", "!{User: ann}"},
 }

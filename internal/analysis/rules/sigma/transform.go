@@ -115,6 +115,11 @@ func (l *loader) expand(item *yaml.Node, isPattern bool) ([]string, error) {
 	for _, at := range placeholder.FindAllStringIndex(item.Value, -1) {
 		found := item.Value[at[0]:at[1]]
 		values := []string{strings.Replace(found, `\%`, "%", 1)}
+		if name, _, isClosed := strings.Cut(item.Value[at[1]:], "%"); isClosed && found == `\%` {
+			if _, isList := l.lists(name); isList {
+				return nil, mistake(item, `the backslash before %%%.100s%% makes it plain text; write two backslashes there`, name)
+			}
+		}
 		if found[0] == '%' {
 			name := strings.Trim(found, "%")
 			listed, ok := l.lists(name)
