@@ -95,13 +95,11 @@ func (v *variables) replace(text string) (string, error) {
 	if len(v.defined) == 0 || len(text) <= 2 || strings.IndexByte(text, '$') < 0 {
 		return text, nil
 	}
-	var out strings.Builder
+	var parts []string // joined only once their size is known to be within the limit
 	for {
 		before, rest, found := strings.Cut(text, "$")
-		out.WriteString(before)
-		if !found {
-			v.replaced += out.Len()
-			return out.String(), nil
+		if v.replaced += len(before); !found {
+			return strings.Join(append(parts, before), ""), nil
 		}
 		name := rest
 		if end := strings.IndexAny(rest, "$.|, "); end >= 0 {
@@ -111,13 +109,13 @@ func (v *variables) replace(text string) (string, error) {
 		value, known := v.value(name)
 		switch {
 		case known:
-			out.WriteString(value)
 		case name == "" || name[0] == '(':
-			out.WriteString("$" + name)
+			value = "$" + name
 		default:
 			return "", v.unknown(name)
 		}
-		if v.replaced+out.Len() > maxReplaced {
+		parts = append(parts, before, value)
+		if v.replaced += len(value); v.replaced > maxReplaced {
 			return "", v.fail("Split the file, or use a list.", "Texts with variables need more than %d MiB", maxReplaced>>20)
 		}
 	}
