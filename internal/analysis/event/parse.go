@@ -108,3 +108,16 @@ func EscapeLocation(location string) string {
 	}
 	return strings.NewReplacer("|", "||", ":", "|:").Replace(location)
 }
+
+// CutUnescaped is like strings.Cut, but skips each character that follows a backslash.
+func CutUnescaped(text string, separator byte) (before, after string, found bool) {
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case separator:
+			return text[:i], text[i+1:], true
+		case '\\':
+			i++
+		}
+	}
+	return text, "", false
+}

@@ -29,7 +29,7 @@ type record struct {
 // decodeLegacy decodes a message of an agent before version 3.11. Such an agent reports
 // every file after each start, so the decoder compares the report with the database.
 func (d *Decoder) decodeLegacy(ctx context.Context, e *event.Event) (toRules bool, err error) {
-	state, rest, ok := cutUnescaped(e.Log, ' ')
+	state, rest, ok := event.CutUnescaped(e.Log, ' ')
 	if !ok {
 		return false, d.decodeScanMark(ctx, e)
 	}
@@ -77,7 +77,7 @@ func (d *Decoder) readReport(state, rest string) (r report, ok bool) {
 	if hasDiff {
 		d.fields.Set(event.FIMDiff, diff)
 	}
-	text, audit, hasAudit := cutUnescaped(state, '!')
+	text, audit, hasAudit := event.CutUnescaped(state, '!')
 	if hasAudit && !d.readLegacyAudit(audit, &r) {
 		return r, false
 	}
@@ -108,7 +108,7 @@ func (d *Decoder) readLegacyAudit(rest string, r *report) bool {
 			return field == event.FIMTags || field == event.FIMSymbolicPath
 		}
 		var value string
-		value, rest, more = cutUnescaped(rest, ':')
+		value, rest, more = event.CutUnescaped(rest, ':')
 		switch field {
 		case event.FIMUserName, event.FIMProcessName, event.FIMSymbolicPath:
 			if value != "" {

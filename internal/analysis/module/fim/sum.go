@@ -3,6 +3,8 @@ package fim
 import (
 	"strconv"
 	"strings"
+
+	"testudo/internal/analysis/event"
 )
 
 // The colon-separated parts of a sum (see type sum). Later agent versions added parts, so a
@@ -33,7 +35,7 @@ type sum struct {
 // parseSum parses a sum. It returns false if the number of parts is invalid.
 func parseSum(text string) (s sum, ok bool) {
 	size, rest, _ := strings.Cut(text, ":")
-	perm, rest, _ := cutUnescaped(rest, ':')
+	perm, rest, _ := event.CutUnescaped(rest, ':')
 	others := strings.SplitN(rest, ":", partCount-partUID)
 	s.parts[partSize], s.parts[partPerm] = size, spellPermissions(unescape(perm))
 	s.count = partUID + copy(s.parts[partUID:], others)
@@ -70,19 +72,6 @@ func toNumber(text string) int64 {
 }
 
 func startsWithDigit(text string) bool { return text != "" && '0' <= text[0] && text[0] <= '9' }
-
-// cutUnescaped is like strings.Cut, but skips each character that follows a backslash.
-func cutUnescaped(text string, separator byte) (before, after string, found bool) {
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case separator:
-			return text[:i], text[i+1:], true
-		case '\\':
-			i++
-		}
-	}
-	return text, "", false
-}
 
 var (
 	escape   = strings.NewReplacer(" ", `\ `, "!", `\!`, ":", `\:`).Replace

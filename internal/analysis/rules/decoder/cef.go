@@ -21,7 +21,7 @@ func (d *decoding) readCEF() {
 		return
 	}
 	for _, name := range cefHeader {
-		value, after, found := cutUnescaped(rest, '|')
+		value, after, found := event.CutUnescaped(rest, '|')
 		if (!found || name == "cef.severity") && startsWithPair(value) {
 			break // the header is short, as that of UniFi OS
 		}

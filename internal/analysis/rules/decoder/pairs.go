@@ -169,21 +169,8 @@ func cutQuoted(text string) (value, rest string, isQuoted bool) {
 	if text == "" || text[0] != '"' && text[0] != '\'' {
 		return "", text, false
 	}
-	value, rest, _ = cutUnescaped(text[1:], text[0])
+	value, rest, _ = event.CutUnescaped(text[1:], text[0])
 	return unescape(value, quoteEscapes), rest, true
-}
-
-// cutUnescaped is like strings.Cut, but a backslash protects the next character.
-func cutUnescaped(text string, separator byte) (before, after string, found bool) {
-	for i := 0; i < len(text); i++ {
-		switch text[i] {
-		case separator:
-			return text[:i], text[i+1:], true
-		case '\\':
-			i++
-		}
-	}
-	return text, "", false
 }
 
 func unescape(value string, escapes *strings.Replacer) string {

@@ -230,16 +230,11 @@ var accessEscapes = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `\x22`, `"`, `\x5C
 
 // cutQuoted returns the text up to the next quote that isn't escaped, and the text after it.
 func cutQuoted(text string) (value, rest string) {
-	end := 0
-	for ; end < len(text) && text[end] != '"'; end++ {
-		if text[end] == '\\' {
-			end++
-		}
-	}
-	if value = text[:min(end, len(text))]; strings.Contains(value, `\`) {
+	value, rest, _ = event.CutUnescaped(text, '"')
+	if strings.Contains(value, `\`) {
 		value = accessEscapes.Replace(value)
 	}
-	return value, text[min(end+1, len(text)):]
+	return value, rest
 }
 
 // readSquid reads Squid's own format: TIME ELAPSED CLIENT RESULT/STATUS BYTES METHOD URL USER ROUTE/SERVER TYPE.
