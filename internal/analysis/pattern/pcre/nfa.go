@@ -9,7 +9,7 @@ import (
 // This file runs all paths through a program side by side, one byte at a time. The DFA
 // caches the results. Instructions that no automaton can execute are relaxed: look-arounds
 // and conditions always hold, and a back-reference or a call matches any text that it
-// possibly could. The automaton then finds every match, and some that are none.
+// possibly could. The automaton then finds every match, but also false positives.
 
 // thread is a path that waits for a byte.
 type thread struct {

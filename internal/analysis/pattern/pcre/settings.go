@@ -79,7 +79,7 @@ func (p *parser) macro(pattern string) *node {
 	if p.macros[pattern] == nil {
 		inner := &parser{pattern: pattern, settings: p.settings, macros: p.macros}
 		alternatives, _ := inner.alternatives(false)
-		_ = inner.resolve()
+		_ = inner.resolve() // macros are this package's own patterns, so they are valid
 		p.macros[pattern] = wrap(kindSequence, choice(alternatives...))
 	}
 	return p.macros[pattern]

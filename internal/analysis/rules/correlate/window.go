@@ -39,8 +39,8 @@ const (
 	tie = time.Millisecond
 	// maxRecent is the number of hits whose evidence a sliding window keeps.
 	maxRecent = 11
-	// steps is the number of hits that a window keeps apart. After that, it merges those that
-	// are less than a step apart: the timespan divided by steps.
+	// steps is the number of hits that a window stores separately. A later hit is merged with an
+	// earlier one in the same time bucket, whose width is the timespan divided by steps.
 	steps = 512
 	// maxLateEntries is the size above which a sliding window keeps nothing for late hits.
 	maxLateEntries = 4 * steps

@@ -36,7 +36,7 @@ func titles(m *Matcher, log string) (found []string) {
 	return found
 }
 
-// checkDetection checks a detection against events. Those that begin with "!" must not match.
+// checkDetection checks a detection against events. An event that begins with "!" must not match.
 func checkDetection(t *testing.T, detection string, logs []string) {
 	t.Helper()
 	set := loadText(ruleWith(detection))

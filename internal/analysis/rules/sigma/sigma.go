@@ -34,7 +34,7 @@ type Set struct {
 	hasAnchoredKeywords bool // some keyword may care where a value begins or ends
 
 	names   names
-	sources [formatCount][]*source // only those that have rules
+	sources [formatCount][]*source // without the sources that no rule uses
 	steps   []step
 	starts  []int32            // the first step of each detection, by Rule.Index
 	routes  [formatCount]index // of the sources' "when"

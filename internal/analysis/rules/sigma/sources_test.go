@@ -38,7 +38,7 @@ const (
 	access = `1:/var/log/nginx/access.log:192.0.2.7 - ann [01/Mar/2026:10:00:00 +0000] "GET /a/b.php?q=\x22x HTTP/1.1" 200 512 "http://r/" "Tool \"1\""`
 )
 
-// sourceCases has a message, a logsource, and selections. Those that begin with "!" must not match.
+// sourceCases has a message, a logsource, and selections. A selection after "!" must not match.
 var sourceCases = [][]string{
 	{
 		windows(sysmon, 1, "Image", `C:\a.exe`, "CommandLine", `a "b" 2&gt;&amp;1 `, "ID", "-", "Empty", ""), "product: windows, category: process_creation",
