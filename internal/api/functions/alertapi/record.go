@@ -138,10 +138,17 @@ func walk(in *jsontext.Scanner[[]byte], path []byte, depth int, f func(path, val
 	}
 }
 
+const winData = "data.win.eventdata."
+
 // hints lists the fields from which a row's hint is taken, the most informative first. A
 // value that already appears in the description is skipped.
 var hints = []struct{ field, prefix string }{
-	{"syscheck.path", ""}, {"data.url", ""}, {"data.srcip", "from "}, {"data.dstuser", "user "}, {"full_log", ""},
+	{"data.sigma.group", ""}, {"syscheck.path", ""}, {"data.url", ""}, {"data.srcip", "from "}, {"data.dstuser", "user "},
+	// The log of a Windows event begins with its provider, which is the same for most alerts.
+	{winData + "commandLine", ""}, {winData + "scriptBlockText", ""}, {winData + "targetObject", ""}, {winData + "targetFilename", ""},
+	{winData + "imageLoaded", ""}, {winData + "queryName", ""}, {winData + "image", ""}, {winData + "sourceImage", ""},
+	{winData + "ipAddress", "from "}, {winData + "targetUserName", "user "}, {"data.win.system.message", ""},
+	{"full_log", ""},
 }
 
 // readRow returns the summary of the alert in line, whose entry is e.

@@ -1,0 +1,20 @@
+package alertapi
+
+import "testing"
+
+func TestHintNamesTheSubjectOfTheEvent(t *testing.T) {
+	const system = `"system":{"providerName":"Sysmon","message":"Text"}`
+	for data, want := range map[string]string{
+		`"win":{` + system + `,"eventdata":{"image":"a.exe","commandLine":"a -x"}}`:         "a -x",
+		`"win":{` + system + `,"eventdata":{"image":"a.exe","targetObject":"HKLM"}}`:        "HKLM",
+		`"win":{` + system + `,"eventdata":{"targetUserName":"u","ipAddress":"192.0.2.1"}}`: "from 192.0.2.1",
+		`"win":{` + system + `}`:                         "Text",
+		`"srcip":"192.0.2.1","sigma":{"group":"User=u"}`: "User=u",
+		`"other":"1"`: "log",
+	} {
+		line := `{"rule":{"description":"Title"},"full_log":"log","data":{` + data + `}}`
+		if got := readRow([]byte(line), entry{}, Position{}).Hint; got != want {
+			t.Errorf("%s: got %q, want %q", data, got, want)
+		}
+	}
+}
