@@ -14,6 +14,7 @@ import (
 func TestService_NamesWhatItDropsOrCuts(t *testing.T) {
 	home := newHome(t)
 	writeFile(t, home, "ruleset/decoders/0002-more.xml", `<decoder name="object"><prematch>^{"</prematch><plugin_decoder>JSON_Decoder</plugin_decoder></decoder>
+<decoder name="proxy"><prematch>^20070717,</prematch><plugin_decoder>SymantecWS_Decoder</plugin_decoder></decoder>
 <decoder name="wall"><type>firewall</type><prematch>^wall </prematch><regex>^wall (\w+)</regex><order>action</order></decoder>`)
 	c := newConfig(home)
 	var log bytes.Buffer
@@ -24,7 +25,7 @@ func TestService_NamesWhatItDropsOrCuts(t *testing.T) {
 		"too many fields":           "{" + many + `"last":1}`,
 		"JSON too deep":             `{"a":` + strings.Repeat("[", 1000) + strings.Repeat("]", 1000) + "}",
 		"invalid JSON":              `{"a":"cut off`,
-		"value cut":                 `{"a":"seen\u0000unseen"}`,
+		"value cut":                 "20070717,73614,60=" + strings.Repeat("x", 2000),
 		"zero byte":                 "seen\x00unseen",
 		"incomplete firewall event": "wall drop",
 	}

@@ -1,5 +1,6 @@
 // Package cjson reads and writes JSON exactly like cJSON, the C library that Wazuh
-// uses. The exception is that a Parser and Value.Field never round a number.
+// uses. The exceptions are that a Parser and Value.Field never round a number, and
+// [Parser.WholeStrings].
 package cjson
 
 import (
@@ -19,6 +20,11 @@ const maxNesting = 1000
 // BenchmarkDecode/json in package decoder would take a third longer.
 type Parser struct {
 	Printed []byte // output of Print and PrintFormatted
+
+	// WholeStrings keeps the strings that cJSON truncates or refuses. Half a surrogate pair
+	// becomes U+FFFD, and a \u before four characters that aren't hexadecimal stays as
+	// written. NUL characters become spaces, or are dropped at the end of a string.
+	WholeStrings bool
 
 	text  string
 	pos   int
@@ -146,7 +152,7 @@ func (p *Parser) number() string {
 }
 
 // quoted reads the string at the current position. If the string has escapes, it is
-// truncated at the first NUL character, as in C.
+// truncated at the first NUL character, as in C, unless p.WholeStrings is set.
 func (p *Parser) quoted() (string, bool) {
 	rest := p.text[p.pos+1:]
 	end := jsontext.PlainPrefix(rest)
@@ -176,8 +182,14 @@ func (p *Parser) quoted() (string, bool) {
 	}
 	const length = len(`\u0000`)
 	for p.plain, raw = jsontext.Unescape(p.plain, raw); raw != ""; p.plain, raw = jsontext.Unescape(p.plain, raw) {
-		switch {
-		case len(raw) >= length && raw[:2] == `\u` && !isHex(raw[2:length]):
+		switch isUnicode := len(raw) >= length && raw[:2] == `\u`; {
+		case isUnicode && p.WholeStrings:
+			text := raw[:length]
+			if isHex(text[2:]) { // Unescape decodes all but half a surrogate pair
+				text = "\uFFFD"
+			}
+			p.plain, raw = append(p.plain, text...), raw[length:]
+		case isUnicode && !isHex(raw[2:length]):
 			// If the four characters after \u aren't all hexadecimal digits, cJSON
 			// reads the escape as a NUL character.
 			p.plain, raw = append(p.plain, 0), raw[length:]
@@ -187,6 +199,9 @@ func (p *Parser) quoted() (string, bool) {
 		default:
 			return "", false
 		}
+	}
+	if p.WholeStrings {
+		return strings.ReplaceAll(string(bytes.TrimRight(p.plain, "\x00")), "\x00", " "), true
 	}
 	plain, lost, _ := bytes.Cut(p.plain, []byte{0})
 	p.cutString = p.cutString || len(bytes.Trim(lost, "\x00")) > 0

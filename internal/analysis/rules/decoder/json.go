@@ -36,12 +36,10 @@ func (d *decoding) readJSON() {
 	}
 	static, dynamic, budget := d.event.Static, len(d.event.Dynamic), d.budget
 	d.json.Reset(input)
+	d.json.WholeStrings = true
 	r := jsonReader{decoding: d, Parser: &d.json}
 	isObject, cut := r.Peek() == '{', d.event.Cut
 	if r.value(d.paths.start()) {
-		if r.HasCutString() {
-			d.event.Cut |= event.CutValue
-		}
 		return
 	}
 	switch {
