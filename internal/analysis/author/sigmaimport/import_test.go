@@ -132,6 +132,7 @@ func TestImport_Sources(t *testing.T) {
 	want := tree{"rules/windows/a.yml": rule("a", "low", "test"), "rules/b.yaml": rule("b", "high", "stable"), "LICENSE": "Terms"}
 	repository := tree{
 		".github/c.yml": rule("c", "low", "test"), "deprecated/d.yml": rule("d", "low", "test"), "tests/e.yml": rule("e", "low", "test"),
+		"deprecated/tests/f.yml": "", "deprecated/README.md": "", "rules/unsupported/g.yaml": "", "__MACOSX/tests/h.yml": "",
 		"rules/old.yml": rule("old", "low", "deprecated"), "chart.yaml": "sources: [here]\nfilter: x", "template.yml": "a: b: c", "README.md": "Text",
 	}
 	maps.Copy(repository, want)
@@ -145,6 +146,10 @@ func TestImport_Sources(t *testing.T) {
 		r := must(install(t, Options{Home: home}, source))
 		if got := installed(home); !maps.Equal(got, want) || r.Active != 2 || r.NotChosen != (NotChosen{Retired: 1}) || len(r.LeftOut) > 0 || (len(r.Warnings) > 0) != (name == "tar") {
 			t.Errorf("%s: installed %q, with the report\n%s", name, slices.Sorted(maps.Keys(got)), r)
+		}
+		if !maps.Equal(r.Skipped, map[string]int{"deprecated": 2, "unsupported": 1, "tests": 1}) ||
+			!strings.Contains(r.String(), " 2 YAML files are skipped because they are in a folder named deprecated\n") {
+			t.Errorf("%s: skipped %v, with the report\n%s", name, r.Skipped, r)
 		}
 		for name, mode := range map[string]fs.FileMode{"": dirMode, "/public/rules/windows": dirMode, "/public/rules/b.yaml": fileMode} {
 			if info := must(home.Stat(layout.SigmaDir + name)); info.Mode().Perm() != mode || os.Geteuid() == 0 && info.Sys().(*syscall.Stat_t).Uid != 4711 {

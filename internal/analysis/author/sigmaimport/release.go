@@ -33,7 +33,7 @@ const (
 )
 
 // skippedDirs hold YAML that isn't meant for use.
-var skippedDirs = []string{"deprecated", "unsupported", "tests", "regression_data", "__MACOSX"}
+var skippedDirs = []string{"deprecated", "unsupported", "tests", "regression_data"}
 
 var (
 	licenceName = regexp.MustCompile(`(?i)^(licen[cs]e|copying)([._-][^/]*)?$`)
@@ -44,14 +44,17 @@ var (
 
 // Release holds the YAML files and licences of a directory or an archive.
 type Release struct {
-	files map[string][]byte // by path, without an archive's top folder
-	links int               // skipped links and special files with the name of a YAML file
+	files   map[string][]byte // by path, without an archive's top folder
+	links   int               // skipped links and special files with the name of a YAML file
+	skipped map[string]int    // the number of YAML files in each of skippedDirs
 
 	members, bytes int
 	tops           map[string]bool // the first elements of the members' paths; "" for a file
 }
 
-func newRelease() *Release { return &Release{files: map[string][]byte{}, tops: map[string]bool{}} }
+func newRelease() *Release {
+	return &Release{files: map[string][]byte{}, skipped: map[string]int{}, tops: map[string]bool{}}
+}
 
 // Read reads a directory, or a ZIP or tar archive, which may be compressed with gzip.
 func Read(source string) (*Release, error) {
@@ -71,16 +74,20 @@ func Read(source string) (*Release, error) {
 	return r, nil
 }
 
-func isSkipped(element string) bool {
-	return element != "." && (element[0] == '.' || slices.Contains(skippedDirs, element))
+func isHidden(element string) bool {
+	return element != "." && (element[0] == '.' || element == "__MACOSX")
 }
+
+func isSkipped(element string) bool { return slices.Contains(skippedDirs, element) }
 
 func (r *Release) readDir(dir fs.FS) error {
 	return fs.WalkDir(dir, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
+		case err != nil && slices.ContainsFunc(strings.Split(name, "/"), isSkipped):
+			return nil // its files would only be counted
 		case err != nil:
 			return err
-		case entry.IsDir() && isSkipped(path.Base(name)):
+		case entry.IsDir() && isHidden(path.Base(name)):
 			return fs.SkipDir
 		}
 		return r.add(name, entry.Type(), func() (io.ReadCloser, error) { return dir.Open(name) })
@@ -169,7 +176,13 @@ func (r *Release) add(name string, mode fs.FileMode, open func() (io.ReadCloser,
 		return tooLarge(fmt.Sprint(maxMembers, " entries"))
 	}
 	elements := strings.Split(name, "/")
-	if mode.IsDir() || slices.ContainsFunc(elements, isSkipped) {
+	if mode.IsDir() || slices.ContainsFunc(elements, isHidden) {
+		return nil
+	}
+	if i := slices.IndexFunc(elements, isSkipped); i >= 0 {
+		if ruleset.IsSigma(name) {
+			r.skipped[elements[i]]++
+		}
 		return nil
 	}
 	r.tops[strings.Join(elements[:min(len(elements)-1, 1)], "")] = true

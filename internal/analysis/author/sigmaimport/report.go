@@ -110,6 +110,9 @@ func (r *Report) String() string {
 	line(r.NotChosen.Level, "aren't installed because of --level")
 	line(r.NotChosen.Status, "aren't installed because of --status")
 	line(r.NotChosen.Retired, "aren't installed because they are deprecated or unsupported")
+	for _, dir := range skippedDirs {
+		line(r.Skipped[dir], "YAML files are skipped because they are in a folder named "+dir)
+	}
 	line(r.Excluded, "files aren't selected by <ruleset> in ossec.conf")
 	for _, c := range causes {
 		list := slices.DeleteFunc(slices.Clone(r.LeftOut), func(o LeftOut) bool { return o.Cause != c.cause })

@@ -32,6 +32,8 @@ type Update struct {
 	Changed []string `json:"changed"`
 	Removed []string `json:"removed"`
 
+	Skipped map[string]int `json:"skipped_files"` // YAML files of the release, by the name of the skipped folder
+
 	home  confine.Dir
 	links int
 	*selection
@@ -42,7 +44,7 @@ type Update struct {
 func (r *Release) Plan(o Options) (*Update, error) {
 	u := &Update{
 		Dir: path.Join(layout.SigmaDir, o.Name), Added: []string{}, Changed: []string{}, Removed: []string{},
-		home: o.Home, links: r.links, selection: r.choose(o.Choice),
+		home: o.Home, links: r.links, Skipped: r.skipped, selection: r.choose(o.Choice),
 	}
 	switch n := u.notChosen; {
 	case u.isUsable:
