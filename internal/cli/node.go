@@ -20,7 +20,7 @@ type nodeCmd struct {
 	Verbose bool   `short:"v" help:"With -t: print each setting and the line that sets it."`
 	JSON    bool   `name:"json" help:"With -t: write JSON."`
 	Debug   int    `short:"d" type:"counter" help:"Log more; -dd even more. The option wazuh_clusterd.debug takes precedence."`
-	Daemon  bool   `help:"Run in the background. The command returns once the node is up or has failed to start."`
+	Daemon  bool   `help:"Run in the background. The command returns once the node accepts events, has logged why it can't, or has failed to start."`
 	Root    bool   `short:"r" help:"Stay root. By default a node started as root switches to the user wazuh, if it exists."`
 	Quiet   bool   `short:"q" help:"Don't copy the log to standard error."`
 }

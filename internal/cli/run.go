@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -38,6 +39,7 @@ type runner struct {
 	level   slog.LevelVar
 	metrics *status.Registry
 
+	detached  bool  // detach has run, which a rebuilt node doesn't repeat
 	restarted bool  // the node has been asked to restart
 	failure   error // why the node couldn't start with its files, if cfg holds its last good settings
 }
@@ -212,15 +214,18 @@ func (r *runner) runNode(ctx context.Context, built *node.Node, hangup <-chan os
 	tasks.Add("node", built.Run)
 	tasks.Add("reload", r.reload(built, hangup))
 	tasks.Add("signal", r.logSignal)
+	if r.daemon != nil {
+		tasks.Add("daemon", r.reportStart(built), lifecycle.OptionalEnd)
+	}
 	return tasks.Run(ctx)
 }
 
-// detach finishes starting as a daemon and tells the waiting parent process that it can
-// exit.
+// detach prepares a daemon for the exit of its parent process.
 func (r *runner) detach() error {
-	if r.daemon == nil {
+	if r.daemon == nil || r.detached {
 		return nil
 	}
+	r.detached = true
 	if err := os.Chdir("/"); err != nil { // so that the old working directory can be unmounted
 		return fmt.Errorf("become a daemon: %w", err)
 	}
@@ -229,8 +234,28 @@ func (r *runner) detach() error {
 			fmt.Fprintln(r.err, p)
 		}
 	}
-	r.daemon.up()
 	return nil
+}
+
+// maxStartWait bounds the parent's wait for the analysis, which doesn't load rules while a
+// program keeps writing their files.
+const maxStartWait = time.Minute
+
+// reportStart returns a task that tells the daemon's parent process to exit once the node has
+// tried to start its analysis. If the node ends before that, the parent keeps waiting for the
+// error or the rebuilt node.
+func (r *runner) reportStart(built *node.Node) func(ctx context.Context) error {
+	return func(ctx context.Context) error {
+		select {
+		case <-built.AnalysisTried():
+		case <-time.After(maxStartWait):
+			fmt.Fprintln(r.err, "The node is running, but hasn't loaded its rules yet; see its log.")
+		case <-ctx.Done():
+			return nil
+		}
+		r.daemon.up()
+		return nil
+	}
 }
 
 // reload returns a task that reopens the log and applies the settings on each SIGHUP.

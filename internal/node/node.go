@@ -270,6 +270,17 @@ func (n *Node) HasStarted() bool {
 	return started
 }
 
+// AnalysisTried returns a channel that is closed once the running node accepts events, or has
+// found that it can't for now. It is closed from the start if the analysis is external.
+func (n *Node) AnalysisTried() <-chan struct{} {
+	if n.analysis.analyser != nil {
+		return n.analysis.analyser.Tried()
+	}
+	closed := make(chan struct{})
+	close(closed)
+	return closed
+}
+
 // Run runs the node until ctx ends or one of its tasks fails.
 func (n *Node) Run(ctx context.Context) error {
 	if err := sdnotify.Ready(); err != nil {

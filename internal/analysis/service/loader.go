@@ -36,6 +36,7 @@ type loader struct {
 	asked   chan *reload  // hands the pending reload to each caller of reloadRuleset
 	reload  *reload
 	stale   atomic.Bool // the settings may have changed although ossec.conf hasn't
+	onIdle  func()      // called when settled files yield no new ruleset
 
 	settings  ruleset.Settings
 	confStamp ruleset.FileStamp // state of ossec.conf when the settings above were read from it
@@ -77,7 +78,7 @@ type candidate struct {
 func newLoader(c *Config, log *slog.Logger) *loader {
 	l := &loader{
 		c: c, log: log.With(logging.Task("Ruleset")), quiet: settleTime, settings: RulesetSettings(c.Settings),
-		changed: make(chan struct{}, 1), asked: make(chan *reload), reload: newReload(),
+		changed: make(chan struct{}, 1), asked: make(chan *reload), reload: newReload(), onIdle: func() {},
 	}
 	l.state.Store(&RulesetState{})
 	l.seen = l.stamp()
@@ -120,6 +121,7 @@ func (l *loader) next(ctx context.Context) *ruleset.Ruleset {
 			wait = max(l.quiet-time.Since(l.seenAt), l.quiet/4)
 		} else {
 			l.finishReload()
+			l.onIdle()
 		}
 		select {
 		case l.asked <- l.reload:

@@ -139,6 +139,8 @@ type Service struct {
 
 	listening   atomic.Bool // set once the three socket fields above are initialised
 	ready       chan struct{}
+	tried       chan struct{}
+	markTried   func() // closes tried; may be called repeatedly
 	running     atomic.Bool
 	isStalled   atomic.Bool
 	idleWorkers atomic.Int32     // workers that wait for events
@@ -149,6 +151,10 @@ type Service struct {
 
 // Ready returns a channel that is closed once the sockets exist.
 func (s *Service) Ready() <-chan struct{} { return s.ready }
+
+// Tried returns a channel that is closed once the sockets exist, or Run has found no usable
+// ruleset or can't open its files. Run keeps trying in these cases.
+func (s *Service) Tried() <-chan struct{} { return s.tried }
 
 // New opens the spool, and returns a Service that takes events at once. Run loads the
 // ruleset. The caller must call Close.
@@ -183,7 +189,10 @@ func New(c Config) (*Service, error) {
 			counter: counter{agents: make(map[string]*agentCounts)},
 		})
 	}
+	s.tried = make(chan struct{})
+	s.markTried = sync.OnceFunc(func() { close(s.tried) })
 	s.loader = newLoader(&s.c, s.log)
+	s.loader.onIdle = s.markTried
 	s.limit = newLimiter(c.Settings.EPS.Maximum, c.Settings.EPS.Timeframe)
 	return s, nil
 }
@@ -271,6 +280,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 		workers.Go(w.run)
 	}
 	close(s.ready)
+	s.markTried()
 	tasks := s.tasks()
 	failed := make(chan error, len(tasks))
 	for _, task := range tasks {

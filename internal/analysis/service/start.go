@@ -32,6 +32,7 @@ func (s *Service) waitForFiles(ctx context.Context, rules *ruleset.Ruleset) bool
 		s.startFailures.Fail(s.log, slog.LevelError, "No events are analysed, since a file or socket can't be opened; retrying", slog.Any("err", err))
 		s.c.Health.Raise(notStarted, status.Critical, "No events are analysed: "+err.Error(),
 			"Free disk space, make the file writable for the node's account, or stop the program that uses the socket. The analysis then starts automatically; events wait until then.")
+		s.markTried()
 		select {
 		case <-retry.C:
 		case <-ctx.Done():
