@@ -45,21 +45,19 @@ func (c *Client) Writing(ctx context.Context) (done func(paths ...string)) {
 	}
 }
 
-// maxNamed is how many files of an entry the table names.
-const maxNamed = 3
+// An entry's row names at most maxNamed files, and only as many as fit in maxNamesWidth bytes.
+const (
+	maxNamed      = 3
+	maxNamesWidth = 80
+)
 
 // HistoryText formats the answer to history.OpList.
 func HistoryText(r history.Report, width int) string {
 	rows := make([][]string, len(r.Entries))
+	shortened := false
 	for i, e := range r.Entries {
-		var files []string
-		for _, f := range e.Files[:min(len(e.Files), maxNamed)] {
-			files = append(files, fileText(f))
-		}
-		if more := len(e.Files) - maxNamed; more > 0 {
-			files = append(files, fmt.Sprintf("and %d more", more))
-		}
-		text := strings.Join(files, ", ")
+		text, more := filesText(e.Files)
+		shortened = shortened || more > 0 && e.By.Kind != history.ByStart
 		if e.By.Kind == history.ByStart {
 			text = "the history begins"
 		} else if e.Note != "" {
@@ -68,12 +66,30 @@ func HistoryText(r history.Report, width int) string {
 		rows[i] = []string{strconv.Itoa(e.Number), e.Time.Local().Format(time.DateTime), authorText(e.By), text}
 	}
 	text := screen.Table([]screen.Column{{Title: "entry", Right: true}, {Title: "when"}, {Title: "by"}, {Title: "what"}}, rows, width)
+	if shortened {
+		text += "--json names all files of each entry.\n"
+	}
 	if r.Older > 0 {
 		text += fmt.Sprintf("%d older entries aren't shown; --limit 0 shows all.\n", r.Older)
 	} else if r.Dropped > 0 {
 		text += fmt.Sprintf("Entries before %d are gone (history.entries and history.bytes in etc/testudo.yaml).\n", r.Dropped+1)
 	}
 	return text + notesText(r)
+}
+
+// filesText names the first files, at least one, and returns how many it leaves out.
+func filesText(files []history.File) (text string, more int) {
+	for i, f := range files {
+		switch next := fileText(f); {
+		case i == 0:
+			text = next
+		case i < maxNamed && len(text)+len(next) <= maxNamesWidth:
+			text += ", " + next
+		default:
+			return fmt.Sprintf("%s, and %d more", text, len(files)-i), len(files) - i
+		}
+	}
+	return text, 0
 }
 
 func fileText(f history.File) string {

@@ -1,0 +1,29 @@
+package ctl
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"testudo/internal/node/history"
+)
+
+func TestHistoryText_ShortensRows(t *testing.T) {
+	long := "etc/rules/sigma/public/rules/windows/process_creation/a_download_with_a_program.yml"
+	for _, test := range []struct {
+		path  string
+		files int
+		want  string
+	}{
+		{"a", 3, "added a, added a, added a"},
+		{"a", 4, "added a, added a, added a, and 1 more"},
+		{long, 1, "added " + long},
+		{long, 3780, "added " + long + ", and 3779 more"},
+	} {
+		entry := history.Entry{By: history.Author{Kind: history.ByEdit}, Files: slices.Repeat([]history.File{{Action: "added", Path: test.path}}, test.files)}
+		got := HistoryText(history.Report{Entries: []history.Entry{entry}}, 0)
+		if !strings.Contains(got, "  "+test.want+"\n") || strings.Contains(got, "--json names all files") != strings.HasSuffix(test.want, "more") {
+			t.Errorf("want the row %q in\n%s", test.want, got)
+		}
+	}
+}
