@@ -210,6 +210,9 @@ func newLabels(b *base, cfg *config.Config, db *database) *enrich.LabelCache {
 	set := &cfg.Analysis
 	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log.With(logging.Tag("Analysis"))}
 	o.Groups = cfg.Indexer.SuffixFrom == config.SuffixFromGroup
+	if db.store != nil {
+		o.Epoch = db.store.LabelsEpoch
+	}
 	for _, l := range set.Labels {
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}

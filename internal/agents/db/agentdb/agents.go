@@ -79,6 +79,7 @@ func (s *Store) DeleteRemovedAgent(ctx context.Context, id agent.ID) error {
 }
 
 func (t *tx) deleteAgent(id agent.ID) error {
+	t.labelsChanged = true
 	if err := t.exec("DELETE FROM agent WHERE id = ?1", int64(id)); err != nil {
 		return err
 	}

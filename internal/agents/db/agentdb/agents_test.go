@@ -134,6 +134,32 @@ func TestUpdateData_Manager(t *testing.T) {
 	}
 }
 
+func TestLabelsEpoch_GrowsOnlyWithChanges(t *testing.T) {
+	s, ctx := start(t), t.Context()
+	insert(t, s, 2)
+	report := func(labels string) func() error {
+		return func() error { return s.UpdateData(ctx, with(fullData(1), func(d *Data) { d.Labels = &labels })) }
+	}
+	for _, step := range []struct {
+		name  string
+		do    func() error
+		grows bool
+	}{
+		{"first labels", report("a:1"), true},
+		{"keep-alive", report("a:1"), false},
+		{"no labels", report(""), true},
+		{"report of a worker", func() error {
+			return s.SetSyncInfo(ctx, []byte(`[{"id":2,"name":"a","connection_status":"active","group_config_status":"synced","labels":[{"id":2,"key":"k","value":"v"}]}]`))
+		}, true},
+		{"removal", func() error { return s.DeleteAgent(ctx, 2) }, true},
+	} {
+		before := s.LabelsEpoch()
+		if err := step.do(); err != nil || s.LabelsEpoch() > before != step.grows {
+			t.Errorf("%s: the epoch went from %d to %d; error %v", step.name, before, s.LabelsEpoch(), err)
+		}
+	}
+}
+
 func TestUpdateData_Labels(t *testing.T) {
 	tests := []struct {
 		name   string

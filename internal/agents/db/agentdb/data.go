@@ -139,7 +139,7 @@ func bindText(st *sqlitedb.Stmt, param int, text *string) {
 
 // replaceLabels replaces all of an agent's labels with the KEY:VALUE lines in text.
 func (t *tx) replaceLabels(id agent.ID, text string) error {
-	if err := t.exec("DELETE FROM labels WHERE id = ?1", int64(id)); err != nil {
+	if err := t.deleteLabels(id); err != nil {
 		return err
 	}
 	for line := range strings.SplitSeq(text, "\n") {
@@ -152,6 +152,12 @@ func (t *tx) replaceLabels(id agent.ID, text string) error {
 		}
 	}
 	return nil
+}
+
+// deleteLabels deletes all of an agent's labels. Each change of labels starts with it.
+func (t *tx) deleteLabels(id agent.ID) error {
+	t.labelsChanged = true
+	return t.exec("DELETE FROM labels WHERE id = ?1", int64(id))
 }
 
 func (t *tx) addLabel(id int64, key, value string) error {

@@ -194,6 +194,9 @@ func (s *Store) publish(t *tx) {
 	if t.groupsChanged {
 		s.groupsEpoch.Add(1)
 	}
+	if t.labelsChanged || t.reload {
+		s.labelsEpoch.Add(1)
+	}
 	if t.reload {
 		s.reloadAfterWrite(t.c, false)
 		s.infoSignal.notify()

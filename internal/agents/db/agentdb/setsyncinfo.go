@@ -321,7 +321,7 @@ func (t *tx) setLabels(id agent.ID, r *infoRow) error {
 	if c := t.edit(id); c != nil {
 		c.clearFingerprints()
 	}
-	if err := t.exec("DELETE FROM labels WHERE id = ?1", int64(id)); err != nil {
+	if err := t.deleteLabels(id); err != nil {
 		return err
 	}
 	for i := range r.labels {

@@ -96,6 +96,7 @@ type Store struct {
 
 	roster                   *roster
 	groupsEpoch              atomic.Uint64 // grows whenever the groups of an agent may have changed
+	labelsEpoch              atomic.Uint64 // see LabelsEpoch
 	groupsAdded, groupsTried atomic.Uint64 // calls of InsertGroup: all, and those before the last StoreWaiting
 	journal                  *journal
 	hashCache                hashCache // the last result of GroupsHash

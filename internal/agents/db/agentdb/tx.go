@@ -25,7 +25,8 @@ type tx struct {
 	waiting        map[agent.ID]string   // changes to memberships.waiting; "" deletes
 	lists          map[string]*groupList // the results of storableList
 	groupsChanged  bool                  // the global group hash may have changed
-	reload         bool                  // reload all in-memory records after the commit
+	labelsChanged  bool
+	reload         bool // reload all in-memory records after the commit
 
 	lease     ledger.Lease    // nil unless this is an elected master
 	termOver  bool            // this node's term as elected master has ended; see Store.Follow
@@ -45,7 +46,7 @@ func (t *tx) reset() {
 	clear(t.records)
 	t.waiting, t.lists = nil, nil
 	t.records = t.records[:0]
-	t.groupsChanged, t.reload = false, false
+	t.groupsChanged, t.labelsChanged, t.reload = false, false, false
 	t.lease, t.termOver = t.s.lease()
 	t.groupRows = nil
 	t.journal.reset(t.s.journal.lastNumber)

@@ -19,6 +19,10 @@ type LabelOptions struct {
 	ShowHidden bool          // analysisd.show_hidden_labels
 	Groups     bool          // add the agent's groups, by which the indexer selects an index
 	Log        *slog.Logger  // nil disables logging
+
+	// Epoch returns a number that changes whenever labels or groups do. While it stays the same,
+	// cached labels outlive MaxAge. It is nil if the database can't tell.
+	Epoch func() uint64
 }
 
 const (
@@ -51,6 +55,7 @@ type LabelCache struct {
 type cachedLabels struct {
 	labels *alert.Labels
 	read   time.Time
+	epoch  uint64 // from before the labels were read
 }
 
 // NewLabelCache returns an empty cache. Without a database only agent 000 has labels.
@@ -62,8 +67,8 @@ func NewLabelCache(db Database, o LabelOptions) *LabelCache {
 }
 
 // Labels returns the labels of an agent, or nil if it has none. now is the event's
-// arrival time. Labels older than LabelOptions.MaxAge are read again; if that fails, the old
-// ones are returned.
+// arrival time. Labels older than LabelOptions.MaxAge are read again if they may have changed;
+// if that fails, the old ones are returned.
 func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 	if agent == "000" {
 		return c.own
@@ -71,10 +76,14 @@ func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 	if c.db == nil || len(agent) > maxID {
 		return nil
 	}
+	var epoch uint64
+	if c.o.Epoch != nil {
+		epoch = c.o.Epoch()
+	}
 	found, known := c.agents.Load(agent)
 	var old *cachedLabels
 	if known {
-		if old = found.(*cachedLabels); now.Sub(old.read).Abs() <= c.o.MaxAge {
+		if old = found.(*cachedLabels); c.o.Epoch != nil && epoch == old.epoch || now.Sub(old.read).Abs() <= c.o.MaxAge {
 			return old.labels
 		}
 	} else {
@@ -110,7 +119,7 @@ func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 		c.count.Store(1)
 	}
 	// Clone the id so that the cache doesn't retain the whole event.
-	c.agents.Store(strings.Clone(agent), &cachedLabels{labels: labels, read: now})
+	c.agents.Store(strings.Clone(agent), &cachedLabels{labels: labels, read: now, epoch: epoch})
 	return labels
 }
 

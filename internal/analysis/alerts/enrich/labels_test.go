@@ -56,6 +56,21 @@ func TestLabels_Own(t *testing.T) {
 	}
 }
 
+func TestLabels_ReadsAgainOnlyAfterAChange(t *testing.T) {
+	db, epoch := &fakeDatabase{answer: `[]`}, uint64(0)
+	c := NewLabelCache(db, LabelOptions{MaxAge: 10 * time.Second, Epoch: func() uint64 { return epoch }})
+	for _, step := range []struct {
+		second   int64
+		epoch    uint64
+		requests int
+	}{{100, 0, 1}, {200, 0, 1}, {201, 1, 2}, {205, 2, 2}, {212, 2, 3}, {300, 2, 3}} {
+		epoch = step.epoch
+		if c.Labels("001", time.Unix(step.second, 0)); len(db.requests) != step.requests {
+			t.Errorf("second %d: %d requests, want %d", step.second, len(db.requests), step.requests)
+		}
+	}
+}
+
 func TestLabels_Age(t *testing.T) { synctest.Test(t, testAge) }
 
 func testAge(t *testing.T) {
