@@ -151,10 +151,18 @@ func TestStore_ClosesIdleFiles(t *testing.T) {
 			_, err := s.Query(t.Context(), id, "sca query 1")
 			check.Must(t, err)
 		}
-		busy := s.Status().OpenFiles
 		advance(2 * minDelay)
-		if idle := s.Status().OpenFiles; busy != 6 || idle != 2 {
-			t.Errorf("%d files were open, and then %d", busy, idle)
+		committed := s.Status()
+		advance(restTime)
+		if idle := s.Status().OpenFiles; committed.Committed != 6 || committed.OpenFiles != 6 || idle != 2 {
+			t.Errorf("after the commits: %+v; %d files are open a minute later", committed, idle)
+		}
+		for id := range agent.ID(11) {
+			_, err := s.Query(t.Context(), id, "sca query 1")
+			check.Must(t, err)
+		}
+		if advance(maxDelay); s.Status().OpenFiles != 2 {
+			t.Errorf("with more agents than files may be open, %d stay open", s.Status().OpenFiles)
 		}
 	})
 }

@@ -3,6 +3,7 @@ package inventory
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"testudo/internal/platform/descriptors"
 )
@@ -21,6 +22,10 @@ const (
 	// files. Real memory use is higher: the allocator rounds each page up to twice its
 	// size.
 	cachePerFile = 64 << 10
+
+	// restTime is how long a file may go without a command before it counts as idle, if all files
+	// can be open at once. Opening one costs about as much as a commit.
+	restTime = time.Minute
 )
 
 // openLimit returns the effective value of o.MaxOpen.
@@ -106,7 +111,7 @@ func (s *Store) trimLocked(maxIdle int) {
 }
 
 // candidates describes the open files that aren't locked. An active file has a
-// transaction, or will soon get one; the others are idle.
+// transaction, or is likely to get one soon; the others are idle.
 type candidates struct {
 	idle                                 int
 	oldestIdle, anyActive, largestActive *file
@@ -117,10 +122,14 @@ func (s *Store) candidatesLocked() (c candidates) {
 	// are sending than files may be open, treat it as idle: keeping it open would cost much
 	// memory and save little.
 	keepPending := len(s.pending) <= s.o.MaxOpen
+	recent := time.Now()
+	if len(s.files) <= s.o.MaxOpen {
+		recent = recent.Add(-restTime)
+	}
 	for f := range s.open {
 		switch {
 		case f.locked:
-		case f.tx == nil && (f.bytes == 0 || !keepPending):
+		case f.tx == nil && (f.bytes == 0 && !f.oldest.After(recent) || !keepPending):
 			if c.idle++; c.oldestIdle == nil || f.used < c.oldestIdle.used {
 				c.oldestIdle = f
 			}

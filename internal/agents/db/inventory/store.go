@@ -120,7 +120,7 @@ type file struct {
 	used       uint64    // Store.clock at the last use
 	queue      []command // commands that the holder of the lock hasn't taken yet
 	bytes      int       // memory used by the commands in the queue and taken fields
-	oldest     time.Time // arrival of the oldest uncommitted command
+	oldest     time.Time // arrival of the oldest uncommitted command; after a commit, of the oldest in it
 	cacheBytes int       // memory of the open transaction
 	failure    failure
 	results    *cachedResults // nil unless the results of policy checks are cached

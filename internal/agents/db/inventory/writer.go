@@ -59,8 +59,8 @@ func (s *Store) schedule() {
 	}
 }
 
-// startWriters starts writing the files that are due. It reports whether anything is
-// left to check later.
+// startWriters starts writing the files that are due, or closes idle files if nothing is to be
+// written. It reports whether anything is left to check later.
 func (s *Store) startWriters() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,7 +77,10 @@ func (s *Store) startWriters() bool {
 		s.running.Go(func() { s.writeInBackground(f, discard) })
 	}
 	s.expireConditionLocked(now)
-	return len(s.pending) > 0 || !s.lastFailure.IsZero()
+	if len(s.pending) == 0 {
+		s.trimLocked(s.o.MaxIdle)
+	}
+	return len(s.pending) > 0 || len(s.open) > s.o.MaxIdle || !s.lastFailure.IsZero()
 }
 
 // needsRoomLocked reports whether f should be written to free memory.
