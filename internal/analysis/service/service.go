@@ -137,16 +137,15 @@ type Service struct {
 	control *unixsock.Listener  // answers commands such as "getstats" and "getconfig"
 	tests   *unixsock.Listener  // logtest socket; nil if it is disabled
 
-	listening   atomic.Bool // set once the three socket fields above are initialised
-	ready       chan struct{}
-	tried       chan struct{}
-	markTried   func() // closes tried; may be called repeatedly
-	running     atomic.Bool
-	isStalled   atomic.Bool
-	idleWorkers atomic.Int32     // workers that wait for events
-	backlogAge  atomic.Int64     // see Statistics.Backlog
-	reported    chan struct{}    // wakes watchOutput
-	behind      status.Stopwatch // time that senders spend waiting for room in the spool, or workers for log file writes
+	listening  atomic.Bool // set once the three socket fields above are initialised
+	ready      chan struct{}
+	tried      chan struct{}
+	markTried  func() // closes tried; may be called repeatedly
+	running    atomic.Bool
+	isStalled  atomic.Bool
+	backlogAge atomic.Int64     // see Statistics.Backlog
+	reported   chan struct{}    // wakes watchOutput
+	behind     status.Stopwatch // time that senders spend waiting for room in the spool, or workers for log file writes
 }
 
 // Ready returns a channel that is closed once the sockets exist.

@@ -85,14 +85,13 @@ func (w *worker) run() {
 		if !isFed {
 			return
 		}
-		if s.idleWorkers.Add(1) == int32(len(s.workers)) {
+		if s.spool.Rest(w.index) {
 			s.output.Journal().NoteIdle()
 		}
 		select {
 		case <-s.spool.Arrived(w.index):
 		case <-w.fed.Done():
 		}
-		s.idleWorkers.Add(-1)
 	}
 }
 

@@ -40,7 +40,8 @@ type queue struct {
 	turns   []*sender // in the order of their next turns
 	waiting int       // events
 	arrived chan struct{}
-	work    int // see announce
+	work    int  // see announce
+	isAwake bool // woken since the last Rest
 
 	isRunning, hasTaken bool // set by each Take; see Unthrottle and unthrottleStalled
 }

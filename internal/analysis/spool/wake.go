@@ -1,6 +1,7 @@
 package spool
 
 import (
+	"slices"
 	"time"
 
 	"testudo/internal/platform/wakeup"
@@ -12,7 +13,7 @@ import (
 const (
 	// The workers are woken once per wakeInterval on average, and an event waits at most that
 	// long. After a quiet time, spareWakeUps may follow each other at once.
-	wakeInterval = 20 * time.Millisecond
+	wakeInterval = 35 * time.Millisecond
 	spareWakeUps = 10
 
 	// A worker doesn't wait once it has enoughWork. An event counts as its size plus eventWork.
@@ -30,6 +31,20 @@ type waker struct {
 // events and got one.
 func (s *Spool) Arrived(worker int) <-chan struct{} { return s.queues[worker].arrived }
 
+// Rest notes that a worker is about to wait for Arrived. It reports whether all workers now wait,
+// so that no more output is about to come.
+func (s *Spool) Rest(worker int) (isLast bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.queues[worker].isAwake = false
+	return !slices.ContainsFunc(s.queues, func(q queue) bool { return q.isAwake })
+}
+
+func (q *queue) wake() {
+	q.isAwake = true
+	wakeup.Notify(q.arrived)
+}
+
 // announce wakes the worker of q for the event that it has just got, now or later. The caller
 // holds s.mu.
 func (s *Spool) announce(q *queue, size int, now int64) {
@@ -38,7 +53,7 @@ func (s *Spool) announce(q *queue, size int, now int64) {
 	}
 	if q.work < enoughWork {
 		if q.work += size + eventWork; q.work >= enoughWork {
-			wakeup.Notify(q.arrived)
+			q.wake()
 		}
 	}
 	w := &s.waker
@@ -49,7 +64,7 @@ func (s *Spool) announce(q *queue, size int, now int64) {
 	w.due, w.isArmed = now+int64(delay+wakeInterval), delay > 0
 	switch {
 	case !w.isArmed:
-		wakeup.Notify(q.arrived)
+		q.wake()
 	case w.timer == nil:
 		w.timer = time.AfterFunc(delay, s.endGathering)
 	default:
@@ -68,7 +83,7 @@ func (s *Spool) endGathering() {
 func (s *Spool) wakeWorkers() {
 	for i := range s.queues {
 		if q := &s.queues[i]; q.waiting > 0 {
-			wakeup.Notify(q.arrived)
+			q.wake()
 		}
 	}
 }

@@ -52,3 +52,14 @@ func TestArrived_BoundsWakeUpsAndDelay(t *testing.T) {
 		})
 	}
 }
+
+func TestRest_WaitsForWorkersThatWereWoken(t *testing.T) {
+	s := &Spool{queues: make([]queue, 2)}
+	for i := range s.queues {
+		s.queues[i].waiting = 1
+	}
+	s.wakeWorkers()
+	if first, second := s.Rest(0), s.Rest(1); first || !second {
+		t.Errorf("the first worker is the last: %v; the second: %v", first, second)
+	}
+}
