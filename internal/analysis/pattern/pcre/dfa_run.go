@@ -19,11 +19,12 @@ func (d *dfa) find(text string, start int) (from, to int, sure bool) {
 	c := d.cache.Load()
 	body := strings.TrimSuffix(text, "\n")
 	at := cursor{d.idleAt(text, start), start, start}
-	if !d.anchored && len(body)-start >= firstStretch+block {
+	if !d.anchored && len(body)-start >= firstStretch+lanes*minLane {
 		d.walk(c, &at, body[:start+firstStretch])
-		for !d.isFinal(at.state) && len(body)-at.pos >= block {
-			if !d.skipBlock(c, &at, body) {
-				d.walk(c, &at, body[:at.pos+block])
+		for !d.isFinal(at.state) && len(body)-at.pos >= lanes*minLane {
+			lane := min((len(body)-at.pos)/lanes, maxLane)
+			if !d.skipBlock(c, &at, body, lane) {
+				d.walk(c, &at, body[:at.pos+lanes*lane])
 			}
 		}
 	}
@@ -74,11 +75,11 @@ func (d *dfa) walkKnown(table []atomic.Uint32, at *cursor, text string) {
 }
 
 // Each look-up in the table waits for the one before, which leaves the processor mostly
-// idle. So a long text is read in blocks of four lanes, whose look-ups overlap.
+// idle. So a text is read in blocks of four lanes, whose look-ups overlap.
 const (
-	lane         = 128
-	block        = 4 * lane
-	firstStretch = 32 // bytes that are read first, in case the text matches at once
+	lanes            = 4
+	minLane, maxLane = 12, 128 // bytes
+	firstStretch = 16 // bytes that are read first, in case the text matches at once
 )
 
 // skipBlock moves the cursor over a block in which no match ends. It returns false, and
@@ -86,8 +87,8 @@ const (
 //
 // The state at the start of a lane isn't known until the lane before is done. So all lanes
 // start with the state of the first as a guess, and crossLane corrects the results.
-func (d *dfa) skipBlock(c *cache, at *cursor, text string) bool {
-	ends := runLanes(*c.table.Load(), &d.class, at.state, text[at.pos:])
+func (d *dfa) skipBlock(c *cache, at *cursor, text string, lane int) bool {
+	ends := runLanes(*c.table.Load(), &d.class, at.state, text[at.pos:], lane)
 	s, idle := at.state, at.idle
 	for i, end := range ends {
 		pos := at.pos + i*lane
@@ -103,7 +104,7 @@ func (d *dfa) skipBlock(c *cache, at *cursor, text string) bool {
 			return false
 		}
 	}
-	*at = cursor{s, at.pos + block, idle}
+	*at = cursor{s, at.pos + lanes*lane, idle}
 	return true
 }
 
@@ -129,14 +130,14 @@ func (d *dfa) crossLane(c *cache, text string, s, guess, end state) state {
 }
 
 // runLanes returns the states to which the four lanes at the start of text lead.
-func runLanes(table []atomic.Uint32, class *[256]uint8, start state, text string) [4]state {
-	text = text[:block]
+func runLanes(table []atomic.Uint32, class *[256]uint8, start state, text string, lane int) [lanes]state {
+	first, second, third, fourth := text[:lane], text[lane:][:lane], text[2*lane:][:lane], text[3*lane:][:lane]
 	a, b, c, d := start, start, start, start
 	for i := range lane {
-		a = table[a+state(class[text[i]])].Load()
-		b = table[b+state(class[text[i+lane]])].Load()
-		c = table[c+state(class[text[i+2*lane]])].Load()
-		d = table[d+state(class[text[i+3*lane]])].Load()
+		a = table[a+state(class[first[i]])].Load()
+		b = table[b+state(class[second[i]])].Load()
+		c = table[c+state(class[third[i]])].Load()
+		d = table[d+state(class[fourth[i]])].Load()
 	}
-	return [4]state{a, b, c, d}
+	return [lanes]state{a, b, c, d}
 }

@@ -50,10 +50,15 @@ func TestMatch_RejectsWithoutBacktracking(t *testing.T) {
 
 // A match must be found wherever it crosses the lanes of a block.
 func TestEnd_AtEveryPlaceInABlock(t *testing.T) {
-	filler := scriptBlock()[:3*block]
+	for _, length := range []int{lanes * minLane, 151, 3 * lanes * maxLane} {
+		testEveryPlace(t, scriptBlock()[:length])
+	}
+}
+
+func testEveryPlace(t *testing.T, filler string) {
 	for pattern, text := range suspicious {
 		r := mustCompile(t, pattern)
-		for at := range firstStretch + block + lane {
+		for at := range min(len(filler)+1, firstStretch+(lanes+1)*maxLane) {
 			long := filler[:at] + " " + text + " " + filler[at:]
 			want, _ := r.matcher(long, false).search(everywhere)
 			if end, ok := r.End(long); !ok || end != want-1 {
