@@ -175,6 +175,9 @@ func (f *Fields) Get(field Field) (string, bool) {
 // Has reports whether a field is present.
 func (f *Fields) Has(field Field) bool { return f.present&(1<<field) != 0 }
 
+// Present returns the fields that are present, as the bits 1<<field.
+func (f *Fields) Present() uint16 { return f.present }
+
 // IsEmpty reports whether no field is present.
 func (f *Fields) IsEmpty() bool { return f.present == 0 }
 

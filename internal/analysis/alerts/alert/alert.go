@@ -42,6 +42,7 @@ type Renderer struct {
 	cluster []byte   // `,"cluster":{...}`, empty without a cluster
 	custom  []customPart
 	second  atomic.Pointer[moment]
+	layouts layouts
 }
 
 // New returns a Renderer.

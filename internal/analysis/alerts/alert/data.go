@@ -10,7 +10,7 @@ import (
 )
 
 // appendData appends `,"data":{...}`, or nothing if the event has no fields.
-func appendData(dst []byte, e *event.Event) []byte {
+func (r *Renderer) appendData(dst []byte, e *event.Event) []byte {
 	start := len(dst)
 	dst = append(dst, `,"data":{`...)
 	members := len(dst)
@@ -26,7 +26,7 @@ func appendData(dst []byte, e *event.Event) []byte {
 		dst = jsontext.AppendValid(dst, value)
 	}
 	if len(e.Dynamic) > 0 && !e.IsFIM() { // appendSyscheck writes the fields of FIM events
-		dst = appendNested(dst, e.Dynamic, &e.Static)
+		dst = r.layouts.of(e.Dynamic, &e.Static).append(dst, e.Dynamic)
 	}
 	if len(dst) == members {
 		return dst[:start]
@@ -63,15 +63,13 @@ type memberName struct {
 	name   string
 }
 
-// appendNested appends fields as members of the unclosed JSON object at the end of dst.
-// Dots in names create nested objects. If two names are equal, ignoring case, only the
-// first field is written. That includes the names in static, the fields that the caller has
-// already written.
+// addAll adds fields to an empty tree. Dots in names create nested objects. If two names are
+// equal, ignoring case, only the first field is added. That includes the names in static, the
+// fields that the caller writes itself.
 //
 // Fields with an empty value are omitted, unless static is nil, as it is for agent labels.
-func appendNested(dst []byte, fields []event.DynamicField, static *event.Fields) []byte {
-	var few [64]node
-	t := append(tree(few[:0]), node{field: isObject})
+func (t tree) addAll(fields []event.DynamicField, static *event.Fields) tree {
+	t = append(t, node{field: isObject})
 	in := inserter{static: static}
 	if len(fields) > maxSearched {
 		t, in.byName = slices.Grow(t, len(fields)), make(map[memberName]int32, len(fields))
@@ -81,7 +79,7 @@ func appendNested(dst []byte, fields []event.DynamicField, static *event.Fields)
 			t = in.insert(t, fields[i].Name, int32(i))
 		}
 	}
-	return t.append(dst, t[0].first, fields)
+	return t
 }
 
 // inserter adds fields to a tree.
@@ -152,24 +150,6 @@ func (t tree) link(object, i int32) {
 		t[o.last].next = i
 	}
 	o.last = i
-}
-
-// append appends node i and its later siblings. The recursion depth is at most
-// maxLevels.
-func (t tree) append(dst []byte, i int32, fields []event.DynamicField) []byte {
-	for ; i != 0; i = t[i].next {
-		if dst[len(dst)-1] != '{' {
-			dst = append(dst, ',')
-		}
-		n := &t[i]
-		dst = append(jsontext.AppendValid(dst, n.name), ':')
-		if n.field == isObject {
-			dst = append(t.append(append(dst, '{'), n.first, fields), '}')
-		} else {
-			dst = appendValue(dst, fields[n.field].Value)
-		}
-	}
-	return dst
 }
 
 func hasStatic(static *event.Fields, name string) bool {

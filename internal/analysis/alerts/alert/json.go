@@ -67,7 +67,7 @@ func (r *Renderer) AppendJSON(dst []byte, e *event.Event, v *event.Verdict, labe
 	if v.HasPrevious {
 		dst = appendMember(dst, `,"previous_log":`, v.Previous)
 	}
-	dst = appendData(dst, e)
+	dst = r.appendData(dst, e)
 	if hasSender && !early {
 		dst = appendPredecoder(dst, e, sender, hasSender)
 	}

@@ -48,7 +48,7 @@ func NewLabels(labels []Label, showHidden bool) *Labels {
 		l.text = append(l.text, '\n')
 	}
 	if member {
-		l.json = append(appendNested([]byte(`,"labels":{`), shown, nil), '}')
+		l.json = append(newLayout(shown, nil).append([]byte(`,"labels":{`), shown), '}')
 	}
 	return l
 }
