@@ -21,6 +21,7 @@ import (
 	"testudo/internal/platform/garbage"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
 )
 
@@ -214,9 +215,7 @@ func (r *runner) runNode(ctx context.Context, built *node.Node, hangup <-chan os
 	tasks.Add("node", built.Run)
 	tasks.Add("reload", r.reload(built, hangup))
 	tasks.Add("signal", r.logSignal)
-	if r.daemon != nil {
-		tasks.Add("daemon", r.reportStart(built), lifecycle.OptionalEnd)
-	}
+	tasks.Add("start", r.reportStart(built), lifecycle.OptionalEnd)
 	return tasks.Run(ctx)
 }
 
@@ -237,13 +236,13 @@ func (r *runner) detach() error {
 	return nil
 }
 
-// maxStartWait bounds the parent's wait for the analysis, which doesn't load rules while a
+// maxStartWait bounds the wait for the analysis, which doesn't load rules while a
 // program keeps writing their files.
 const maxStartWait = time.Minute
 
-// reportStart returns a task that tells the daemon's parent process to exit once the node has
-// tried to start its analysis. If the node ends before that, the parent keeps waiting for the
-// error or the rebuilt node.
+// reportStart returns a task that notifies systemd, or the daemon's parent process, once the node
+// has tried to start its analysis. If the node ends before that, they keep waiting for the error
+// or the rebuilt node.
 func (r *runner) reportStart(built *node.Node) func(ctx context.Context) error {
 	return func(ctx context.Context) error {
 		select {
@@ -253,7 +252,12 @@ func (r *runner) reportStart(built *node.Node) func(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		r.daemon.up()
+		if err := sdnotify.Ready(); err != nil {
+			r.log.Logger().Debug("Can't notify systemd of readiness", "error", err)
+		}
+		if r.daemon != nil {
+			r.daemon.up()
+		}
 		return nil
 	}
 }

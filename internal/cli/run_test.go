@@ -49,3 +49,28 @@ func TestServe_KeepsExternalServicesAfterSteppingAside(t *testing.T) {
 		}
 	}
 }
+
+func TestServe_NotifiesSystemdOnceItAcceptsEvents(t *testing.T) {
+	dir := filepath.Join(shortdir.New(t), "m")
+	var out strings.Builder
+	if Main(strings.Fields("testudo init --role master --name m --no-local-logs --bind 127.0.0.1 --enrol-port 0 --agent-port 0 --api-port 0 --metrics off --home "+dir), Streams{&out, &out}) != exitDone {
+		t.Fatal(out.String())
+	}
+	cfg, _ := config.Load(config.LoadOptions{Home: dir})
+	cfg.Cluster.Port = 0
+	systemd, err := net.ListenPacket("unixgram", filepath.Join(dir, "notify"))
+	check.Must(t, err)
+	defer systemd.Close()
+	t.Setenv("NOTIFY_SOCKET", systemd.LocalAddr().String())
+	ctx, stop := context.WithCancel(t.Context())
+	socketErr := make(chan error, 1)
+	go func() {
+		_, _, _ = systemd.ReadFrom(make([]byte, 64))
+		_, err := os.Stat(filepath.Join(dir, layout.EventSocket))
+		socketErr <- err
+		stop()
+	}()
+	r := &runner{env: &env{ctx: ctx}, cfg: cfg, owner: owner{-1, -1}}
+	check.Must(t, r.openLog())
+	check.Must(t, r.serve(nil), r.log.Close(), <-socketErr)
+}

@@ -283,9 +283,6 @@ func (n *Node) AnalysisTried() <-chan struct{} {
 
 // Run runs the node until ctx ends or one of its tasks fails.
 func (n *Node) Run(ctx context.Context) error {
-	if err := sdnotify.Ready(); err != nil {
-		n.log.Debug("Can't notify systemd of readiness", "error", err)
-	}
 	err := n.group.Run(ctx)
 	_, restarting := n.restarts.Progress()
 	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn && !restarting {
