@@ -19,6 +19,9 @@ type dfa struct {
 	width    state      // number of columns
 	limit    int        // maximum size of a cache, in bytes
 	cache    atomic.Pointer[cache]
+
+	alphabet set // the bytes that the program can consume
+	run      int // see measureRun
 }
 
 // state is the index of a state's row in the table.
@@ -59,11 +62,11 @@ type cache struct {
 // newDFA returns the DFA for the program of a pattern that is size bytes long.
 func newDFA(program []instruction, anchored bool, size int) *dfa {
 	d := &dfa{program: program, anchored: anchored, limit: min(baseCache+cachePerByte*size, maxCache)}
-	sets := map[set]bool{singleton('\n', false): true}
+	sets := map[set]bool{}
 	for i := range d.program {
 		switch in := &d.program[i]; {
 		case in.op == opAssert:
-			d.asserts, sets[wordSet] = true, true
+			d.asserts = true
 		case in.op == opText || in.op == opFoldedText:
 			for _, c := range []byte(in.text) {
 				sets[singleton(c, in.op == opFoldedText)] = true
@@ -76,9 +79,14 @@ func newDFA(program []instruction, anchored bool, size int) *dfa {
 	}
 	for s := range sets {
 		d.splitClasses(&s)
+		d.alphabet.addAll(s)
+	}
+	if d.splitClasses(new(singleton('\n', false))); d.asserts {
+		d.splitClasses(&wordSet)
 	}
 	d.symbols = append(d.symbols, finalLineFeed, endOfText)
 	d.width = state(len(d.symbols))
+	d.run = d.measureRun()
 	d.cache.Store(d.newCache())
 	return d
 }

@@ -16,6 +16,11 @@ type cursor struct {
 // returns from == -1. Otherwise no match starts before from, and find has seen the end of
 // one at "to". If the cache is full, sure is false and "to" is the end of the text.
 func (d *dfa) find(text string, start int) (from, to int, sure bool) {
+	if d.run > 0 {
+		if start = d.firstRun(text, start); start < 0 {
+			return -1, 0, true
+		}
+	}
 	c := d.cache.Load()
 	body := strings.TrimSuffix(text, "\n")
 	at := cursor{d.idleAt(text, start), start, start}
