@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"maps"
 	"math/bits"
 	"net/netip"
 	"slices"
@@ -76,6 +77,15 @@ func newIndex(children []*rule.Node) *index {
 				addPosition(&x.decoders, k.text, int32(i))
 			} else {
 				x.subject(k.subject).add(k, int32(i))
+			}
+		}
+	}
+	for i := range x.subjects {
+		// A pattern finds its own literal faster than a scan of the field finds those of all rules.
+		// The log is usually scanned anyway.
+		if s := &x.subjects[i]; s.subject != rule.Log && len(s.literals) == 1 {
+			if children := slices.Collect(maps.Values(s.literals))[0]; len(children) == 1 {
+				s.present, s.literals = append(s.present, children...), nil
 			}
 		}
 	}
