@@ -84,7 +84,7 @@ func (d *dfa) walkKnown(table []atomic.Uint32, at *cursor, text string) {
 const (
 	lanes            = 4
 	minLane, maxLane = 12, 128 // bytes
-	firstStretch = 16 // bytes that are read first, in case the text matches at once
+	firstStretch     = 16      // bytes that are read first, in case the text matches at once
 )
 
 // skipBlock moves the cursor over a block in which no match ends. It returns false, and
