@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"maps"
 	"math/bits"
 	"net/netip"
 	"slices"
@@ -13,6 +12,10 @@ import (
 
 // minIndexed is the minimum number of children for which a node gets an index.
 const minIndexed = 6
+
+// longField is the length from which a pattern finds its one literal in a field faster than a
+// scan finds those of all rules.
+const longField = 1 << 10
 
 // node is one position of a rule in the rule tree. A rule with several parents has
 // several nodes.
@@ -77,15 +80,6 @@ func newIndex(children []*rule.Node) *index {
 				addPosition(&x.decoders, k.text, int32(i))
 			} else {
 				x.subject(k.subject).add(k, int32(i))
-			}
-		}
-	}
-	for i := range x.subjects {
-		// A pattern finds its own literal faster than a scan of the field finds those of all rules.
-		// The log is usually scanned anyway.
-		if s := &x.subjects[i]; s.subject != rule.Log && len(s.literals) == 1 {
-			if children := slices.Collect(maps.Values(s.literals))[0]; len(children) == 1 {
-				s.present, s.literals = append(s.present, children...), nil
 			}
 		}
 	}
@@ -182,7 +176,11 @@ func (w *Worker) findByText(s *subjectIndex, text string, candidates bitmap) {
 		w.scratch = fold.Append(w.scratch[:0], strings.TrimSuffix(text, "\n"))
 		candidates.add(s.values[string(w.scratch)]...)
 	}
-	if s.literals != nil {
+	if len(s.literals) == 1 && len(text) > longField && !w.isScanned(s.subject) {
+		for _, children := range s.literals {
+			candidates.add(children...)
+		}
+	} else if s.literals != nil {
 		for _, literal := range w.literals(s.subject).Members() {
 			candidates.add(s.literals[literal]...)
 		}

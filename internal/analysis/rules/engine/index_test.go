@@ -99,6 +99,12 @@ func TestIndex_OwnRulesAgreeWithPlainWalk(t *testing.T) {
 	indexed, plain, onDemand := session(t, rules), session(t, rules), session(t, rules)
 	plain.noIndex = true
 	fired := make([]bool, len(customRuleKinds))
+	for _, message := range messages {
+		if before, after, ok := strings.Cut(message, `":"a `); ok { // most of these fields have one rule
+			long := before + `":"` + strings.Repeat("a ", longField)
+			messages = append(messages, long+after, long+`"}`)
+		}
+	}
 	var e event.Event
 	for _, message := range append(messages, mixed(t, eventmix.Logs+","+eventmix.JSON, 500)...) {
 		got, want := firedID(t, indexed, &e, message, testStart), firedID(t, plain, &e, message, testStart)
