@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/moduletest"
@@ -69,5 +70,21 @@ func TestDecode_Replay(t *testing.T) {
 				t.Errorf("got %s, want %s", got, want)
 			}
 		})
+	}
+}
+
+func TestDecode_NotesTextLostAfterNUL(t *testing.T) {
+	for _, kind := range "58defpu" {
+		for value, want := range map[string]event.Cut{`a\u0000b`: event.CutValue, `a\u0000`: 0} {
+			place := "syscollector"
+			if kind == 'e' {
+				place = "wodle_cis-cat"
+			}
+			e, node := moduletest.Parse(t, fmt.Sprintf(`%c:[001] (web) any->%s:{"name":"%s"}`, kind, place, value)), moduletest.Node{}
+			_, _ = New(Options{Env: node.Env(), Settings: new(config.Analysis)}).Worker().Decode(t.Context(), e) // the message lacks all else
+			if e.Cut != want {
+				t.Errorf("kind %c, value %s: cut %v, want %v", kind, value, e.Cut, want)
+			}
+		}
 	}
 }

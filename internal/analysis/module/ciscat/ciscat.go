@@ -36,7 +36,7 @@ func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err
 	if err := module.CheckPlace(e, "wodle_cis-cat"); err != nil {
 		return false, err
 	}
-	message, ok := d.document.Parse(e.Log)
+	message, ok := module.ParseLog(e, &d.document)
 	if !ok {
 		return false, errors.New("the message isn't valid JSON")
 	}

@@ -101,7 +101,7 @@ func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err
 }
 
 func (d *Decoder) parse(e *event.Event) (message, error) {
-	root, ok := d.document.Parse(e.Log)
+	root, ok := module.ParseLog(e, &d.document)
 	if !ok {
 		return message{}, errJSON
 	}

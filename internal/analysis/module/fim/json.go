@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/fold"
 )
@@ -24,7 +25,7 @@ var (
 
 // decodeJSON decodes {"type":TYPE,"data":{...}}.
 func (d *Decoder) decodeJSON(ctx context.Context, e *event.Event) (toRules bool, err error) {
-	root, ok := d.document.Parse(e.Log)
+	root, ok := module.ParseLog(e, &d.document)
 	if !ok {
 		return false, errJSON
 	}

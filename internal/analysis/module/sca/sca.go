@@ -39,7 +39,7 @@ func New(env module.Env) *Decoder {
 // that has no "type". Only a new or changed result adds fields to the event.
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
 	e.Decoder = identity
-	message, ok := d.document.Parse(e.Log)
+	message, ok := module.ParseLog(e, &d.document)
 	if !ok {
 		return true, errors.New("malformed configuration assessment JSON event")
 	}

@@ -31,7 +31,7 @@ func New(env module.Env) *Decoder { return &Decoder{sender: env.Sender} }
 // Decode adds the agent's id to the report's parameters and sends it on. It removes any
 // ids that the agent has put there, so an agent can report only about itself.
 func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err error) {
-	root, _ := d.doc.Parse(e.Log)
+	root, _ := module.ParseLog(e, &d.doc)
 	parameters := root.Get("parameters")
 	if !parameters.IsObject() {
 		return false, errors.New(`expected JSON with an object "parameters"`)

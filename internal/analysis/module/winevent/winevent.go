@@ -97,15 +97,12 @@ func (d *Decoder) splitUsual(log string) bool {
 // splitAny fills d.message from the event's log. It returns false if that is no JSON object
 // with a member "Event".
 func (d *Decoder) splitAny(e *event.Event) bool {
-	root, _ := d.doc.Parse(e.Log)
+	root, _ := module.ParseLog(e, &d.doc)
 	xml, text := root.Get("Event"), root.Get("Message")
 	d.buffer = xml.Append(d.buffer[:0])
 	d.message = message{xml: d.buffer.since(0), text: text.Text(), hasText: text.IsString()}
 	if text.Exists() {
 		d.message.field = messageField(text)
-	}
-	if xml.Exists() && d.doc.HasCutString() {
-		e.Cut |= event.CutValue
 	}
 	return xml.Exists()
 }
