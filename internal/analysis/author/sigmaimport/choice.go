@@ -46,6 +46,7 @@ type selection struct {
 	isUsable  bool              // the files have a rule, a filter or a mapping
 	broken    []*sigma.Omission // Sigma files of which no part can be used
 	notChosen NotChosen
+	foreign   int // YAML files that aren't Sigma
 }
 
 // sigmaKey tells a broken Sigma file from other broken YAML, such as a template.
@@ -86,6 +87,8 @@ func (r *Release) choose(c Choice) *selection {
 			s.broken = append(s.broken, o.Broken)
 		case o.HasSupport || slices.ContainsFunc(o.Rules, func(rule *sigma.Rule) bool { return c.counter(rule, &s.notChosen) == nil }):
 			s.isUsable, pending = true, append(pending, i)
+		case len(o.Rules) == 0:
+			s.foreign++
 		}
 	}
 	delete(byReference, "")

@@ -148,6 +148,7 @@ func TestImport_Sources(t *testing.T) {
 			t.Errorf("%s: installed %q, with the report\n%s", name, slices.Sorted(maps.Keys(got)), r)
 		}
 		if !maps.Equal(r.Skipped, map[string]int{"deprecated": 2, "unsupported": 1, "tests": 1}) ||
+			!strings.Contains(r.String(), " 2 YAML files are skipped because they aren't Sigma\n") ||
 			!strings.Contains(r.String(), " 2 YAML files are skipped because they are in a folder named deprecated\n") {
 			t.Errorf("%s: skipped %v, with the report\n%s", name, r.Skipped, r)
 		}

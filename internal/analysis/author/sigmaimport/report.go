@@ -18,6 +18,7 @@ type Report struct {
 	DryRun    bool      `json:"dry_run"`
 	Active    int       `json:"active"`
 	Excluded  int       `json:"excluded_files"` // files that <ruleset> doesn't select
+	Foreign   int       `json:"foreign_files"`  // YAML files that aren't Sigma
 	NotChosen NotChosen `json:"not_chosen"`
 	LeftOut   []LeftOut `json:"left_out"`
 	Warnings  []string  `json:"warnings"`
@@ -35,7 +36,7 @@ func (u *Update) Report(home string, settings ruleset.Settings) (*Report, error)
 	if err != nil {
 		return nil, err
 	}
-	r := &Report{Update: u, NotChosen: u.notChosen, LeftOut: []LeftOut{}, Warnings: []string{}}
+	r := &Report{Update: u, NotChosen: u.notChosen, Foreign: u.foreign, LeftOut: []LeftOut{}, Warnings: []string{}}
 	var files []ruleset.File
 	kindOf := settings.Kinds(home)
 	for name, text := range u.files {
@@ -113,6 +114,7 @@ func (r *Report) String() string {
 	for _, dir := range skippedDirs {
 		line(r.Skipped[dir], "YAML files are skipped because they are in a folder named "+dir)
 	}
+	line(r.Foreign, "YAML files are skipped because they aren't Sigma")
 	line(r.Excluded, "files aren't selected by <ruleset> in ossec.conf")
 	for _, c := range causes {
 		list := slices.DeleteFunc(slices.Clone(r.LeftOut), func(o LeftOut) bool { return o.Cause != c.cause })
