@@ -271,7 +271,7 @@ func (n *Node) HasStarted() bool {
 }
 
 // AnalysisTried returns a channel that is closed once the running node accepts events, or has
-// found that it can't for now. It is closed from the start if the analysis is external.
+// logged why it can't. It is closed from the start if the analysis is external.
 func (n *Node) AnalysisTried() <-chan struct{} {
 	if n.analysis.analyser != nil {
 		return n.analysis.analyser.Tried()

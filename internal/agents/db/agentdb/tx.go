@@ -25,8 +25,8 @@ type tx struct {
 	waiting        map[agent.ID]string   // changes to memberships.waiting; "" deletes
 	lists          map[string]*groupList // the results of storableList
 	groupsChanged  bool                  // the global group hash may have changed
-	labelsChanged  bool
-	reload         bool // reload all in-memory records after the commit
+	labelsChanged  bool                  // see Store.LabelsEpoch
+	reload         bool                  // reload all in-memory records after the commit
 
 	lease     ledger.Lease    // nil unless this is an elected master
 	termOver  bool            // this node's term as elected master has ended; see Store.Follow
