@@ -59,7 +59,7 @@ type httpAPI struct {
 }
 
 // newHTTPAPI opens the port of the HTTP API.
-func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch) *httpAPI {
+func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch, events *analysis) *httpAPI {
 	s, cfg := &httpAPI{service: service{stage: stageHTTP}}, b.cfg
 	if audit.trail == nil {
 		return s
@@ -71,8 +71,13 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 		Nodes: roles.nodeNames, TestudoMaster: roles.masterIsTestudo, IsMaster: b.isMaster.Load,
 		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(), Release: b.releases.presented,
 	})
+	var rules page.Analysis
+	if events.analyser != nil {
+		rules = events.analyser
+	}
 	pages := page.New(page.Config{
-		Node: name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
+		Analysis: rules,
+		Node:     name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
 		MastersSecret: tokens.PageSecret, Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.taskLog("API"),
 		Alerts: alertapi.NewCluster(alertapi.ClusterConfig{Node: name, Calls: calls, Alone: !cfg.DistributedAPI, WazuhMaster: roles.masterIsWazuh}),
 	})

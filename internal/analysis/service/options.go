@@ -104,13 +104,27 @@ func (s *Service) reportFolder(folder string, err error) {
 
 // serveTests serves the logtest socket until ctx ends.
 func (s *Service) serveTests(ctx context.Context) error {
+	return logtest.New(s.testConfig()).Serve(ctx, s.tests)
+}
+
+// Trial returns a private test session on the ruleset in use. The node keeps nothing of it. It
+// returns nil if the analysis isn't running, or if <rule_test> is disabled.
+func (s *Service) Trial() *logtest.Client {
+	if !s.Running() || !s.settings.Load().RuleTest.Enabled {
+		return nil
+	}
+	c := s.testConfig()
+	c.Rules, c.Settings = s.Rules(), func() (logtest.Settings, error) { return TestSettings(s.settings.Load()), nil }
+	return logtest.New(c).Client()
+}
+
+func (s *Service) testConfig() logtest.Config {
 	test := &s.settings.Load().RuleTest
-	server := logtest.New(logtest.Config{
+	return logtest.Config{
 		Home: s.c.Home, Threads: test.Threads, MaxSessions: test.MaxSessions, Timeout: test.SessionTimeout,
 		Settings: s.testSettings, Position: s.output.Journal().Position,
 		Alert: s.alertOptions(s.settings.Load()), Engine: s.engineOptions(), Host: s.shortHost, Log: s.log, Descriptors: s.c.Descriptors, Metrics: s.c.Metrics,
-	})
-	return server.Serve(ctx, s.tests)
+	}
 }
 
 // testSettings returns the settings for a new logtest session. It reads ossec.conf

@@ -10,6 +10,9 @@ import (
 // Ruleset returns the state of the ruleset in use.
 func (s *Service) Ruleset() RulesetState { return *s.loader.state.Load() }
 
+// Rules returns the ruleset in use, or nil before the first has loaded.
+func (s *Service) Rules() *ruleset.Ruleset { return s.rules.Load() }
+
 // followRules switches to each newly loaded ruleset until ctx ends.
 func (s *Service) followRules(ctx context.Context) error {
 	for {

@@ -19,6 +19,7 @@ var templateFunctions = template.FuncMap{
 	"duration": duration,
 	"static":   staticAddress,
 	"nodePath": nodePath,
+	"rulePath": rulePath,
 	"rate":     rate,
 	"percent":  percent,
 

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/author/logtest"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/access/audit"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/functions/alertapi"
@@ -38,6 +40,12 @@ type Operations interface {
 	Do(ctx context.Context, who auth.Identity, method, target string, body []byte, v any) error
 }
 
+// Analysis is the node's analysis of events. service.Service implements it.
+type Analysis interface {
+	Rules() *ruleset.Ruleset // nil before the first has loaded
+	Trial() *logtest.Client  // nil if logs can't be tried
+}
+
 // Config configures a Handler.
 type Config struct {
 	Node    string // the name of this node
@@ -50,6 +58,8 @@ type Config struct {
 	// MastersSecret returns a secret that takes the place of Secret for new cookies, or "".
 	// Joined nodes need it, because they lack the cluster's key. It may be nil.
 	MastersSecret func(context.Context) (string, error)
+
+	Analysis Analysis // nil if another program analyses events
 
 	Survey Survey
 	Auth   Auth

@@ -27,21 +27,37 @@ type Condition struct {
 // failure explains why the event doesn't meet a rule's condition. It returns the
 // explanation both as data and as text.
 func (t *inquiry) failure(c *rule.Condition) (*Condition, string) {
-	e := t.event
-	d := &Condition{Pattern: c.Text, Negate: c.Negate}
-	var value, demand string
-	present := true
 	switch c.Test {
 	case rule.Diff:
 		return &Condition{Test: "check_diff"}, "check_diff: this is the host's first log for the rule, or the same as its last"
 	case rule.FirstSeen:
-		if e.Decoder == nil || e.Decoder.FTS == nil {
+		if d := t.event.Decoder; d == nil || d.FTS == nil {
 			return &Condition{Test: "if_fts", Missing: true}, "if_fts: the event has no decoder with <fts>"
 		}
 		return &Condition{Test: "if_fts"}, "if_fts: the values of the decoder's <fts> fields were seen before"
 	case rule.Compiled:
-		d.Test = "compiled_rule"
-		return d, "compiled_rule " + c.Text + " doesn't accept the event"
+		return &Condition{Test: "compiled_rule", Pattern: c.Text, Negate: c.Negate}, "compiled_rule " + c.Text + " doesn't accept the event"
+	}
+	d, demand := t.requirement(c)
+	text := d.Field + " must " + demand
+	switch {
+	case d.Missing && strings.HasPrefix(demand, "not "):
+		return d, text + ", but is missing, which fails a negated condition too"
+	case d.Missing:
+		return d, text + ", but is missing"
+	case c.Subject == rule.Log: // don't repeat the whole log in every step
+		return d, text
+	}
+	return d, text + ", but is " + quote(*d.Value)
+}
+
+// requirement describes a condition that tests one value of the event. The result demand is
+// a phrase that completes the sentence "FIELD must ...".
+func (t *inquiry) requirement(c *rule.Condition) (d *Condition, demand string) {
+	e := t.event
+	d = &Condition{Pattern: c.Text, Negate: c.Negate}
+	value, present := "", true
+	switch c.Test {
 	case rule.DecodedAs:
 		d.Test, d.Field, demand = "decoded_as", "decoder", "be "+quote(c.Text)
 		if present = e.Decoder != nil; present {
@@ -62,18 +78,10 @@ func (t *inquiry) failure(c *rule.Condition) (*Condition, string) {
 	if c.Negate {
 		demand = "not " + demand
 	}
-	text := d.Field + " must " + demand
-	if d.Missing = !present; d.Missing {
-		if strings.HasPrefix(demand, "not ") {
-			return d, text + ", but is missing, which fails a negated condition too"
-		}
-		return d, text + ", but is missing"
+	if d.Missing = !present; present {
+		d.Value = new(clip(value))
 	}
-	d.Value = new(clip(value))
-	if c.Subject == rule.Log { // don't repeat the whole log in every step
-		return d, text
-	}
-	return d, text + ", but is " + quote(*d.Value)
+	return d, demand
 }
 
 // fieldTest describes a condition on a field. The result demand is a phrase that completes

@@ -125,18 +125,7 @@ func (t *inquiry) answerSigma(reference string) *RuleAnswer {
 // counting says what a correlation counts, and what the event has added.
 func (t *inquiry) counting(r *sigma.Rule) []string {
 	c := r.Correlation
-	limits := make([]string, 0, len(c.Limits))
-	for _, l := range c.Limits {
-		limits = append(limits, fmt.Sprint(l.Operator, " ", l.Number))
-	}
-	needs := fmt.Sprintf("it needs %s %s within %.0f s", c.Type, strings.Join(limits, " and "), c.Span.Seconds())
-	if len(c.GroupBy) > 0 {
-		needs += ", with the same " + strings.Join(c.GroupBy, ", ")
-	}
-	if !c.Slides() {
-		needs += "; that is judged at the end of the window"
-	}
-	reasons := []string{needs}
+	reasons := []string{threshold(c)}
 	for _, input := range c.Inputs {
 		result := "didn't fire"
 		if t.hasFired(input) {
@@ -151,4 +140,20 @@ func (t *inquiry) counting(r *sigma.Rule) []string {
 		reasons = append(reasons, fmt.Sprint("so far it has measured ", measure))
 	}
 	return reasons
+}
+
+// threshold says when a correlation fires.
+func threshold(c *sigma.Correlation) string {
+	limits := make([]string, 0, len(c.Limits))
+	for _, l := range c.Limits {
+		limits = append(limits, fmt.Sprint(l.Operator, " ", l.Number))
+	}
+	needs := fmt.Sprintf("it needs %s %s within %.0f s", c.Type, strings.Join(limits, " and "), c.Span.Seconds())
+	if len(c.GroupBy) > 0 {
+		needs += ", with the same " + strings.Join(c.GroupBy, ", ")
+	}
+	if !c.Slides() {
+		needs += "; that is judged at the end of the window"
+	}
+	return needs
 }

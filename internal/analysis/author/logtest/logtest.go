@@ -30,6 +30,8 @@ type Config struct {
 
 	// Settings reads ossec.conf for a new session.
 	Settings func() (Settings, error)
+	// Rules, if set, is the ruleset of all sessions, in place of the files.
+	Rules *ruleset.Ruleset
 	// Position returns the file offset of the last alert. The offset is used as the last
 	// part of an alert id.
 	Position func() int64

@@ -100,9 +100,11 @@ func (s *Server) open() (*session, []*ruleset.Problem, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	rules, problems, err := s.rulesets.load(s.c.Home, settings.Ruleset)
-	if err != nil {
-		return nil, problems, err
+	rules, problems := s.c.Rules, []*ruleset.Problem(nil)
+	if rules == nil {
+		if rules, problems, err = s.rulesets.load(s.c.Home, settings.Ruleset); err != nil {
+			return nil, problems, err
+		}
 	}
 	options := s.c.Engine
 	options.Home, options.DropFirewall, options.TestSession = "", false, true

@@ -33,7 +33,10 @@ var builtIn = []string{
 
 // Has reports whether rules may refer to a decoder by this name. That includes built-in
 // decoders, and children that appear in alerts under their parent's name.
-func (s *Set) Has(name string) bool { return s.names[name] || slices.Contains(builtIn, name) }
+func (s *Set) Has(name string) bool { return s.names[name] || IsBuiltIn(name) }
+
+// IsBuiltIn reports whether name is the decoder of a module's messages.
+func IsBuiltIn(name string) bool { return slices.Contains(builtIn, name) }
 
 // node is a decoder in the tree.
 type node struct {

@@ -96,6 +96,19 @@ func (w *Worker) record(r *rule.Rule, held int, matched bool) {
 	}
 }
 
+// Decode decodes a parsed log line as Process does, but applies no rules.
+func (w *Worker) Decode(e *event.Event) {
+	w.decoders.DecodeLine(e, w.rules.scanners[rule.Log], &w.found)
+}
+
+// Examine makes a decoded event the last event for Value and Unmet, without applying the rules
+// to it. It returns the category of the root rules that apply.
+func (w *Worker) Examine(e *event.Event) (category string) {
+	w.scanned = false
+	w.begin(e)
+	return w.category()
+}
+
 // Value returns a field of the last event as conditions see it, and whether the field
 // is present.
 func (w *Worker) Value(s rule.Subject) (string, bool) { return w.text(s) }
