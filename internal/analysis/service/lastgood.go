@@ -20,7 +20,7 @@ const brokenRuleset = "ruleset-broken"
 
 // RulesetState describes the ruleset in use.
 type RulesetState struct {
-	Rules    int              // nodes in the rule tree; 0 until a ruleset is loaded
+	Rules    int              // XML rules, each counted once; 0 until a ruleset is loaded
 	Sigma    int              // active Sigma rules
 	LeftOut  int              // Sigma rules and files that can't be used
 	Loaded   time.Time        // when it was loaded
@@ -29,7 +29,7 @@ type RulesetState struct {
 }
 
 func stateOf(r *ruleset.Ruleset, warnings int) *RulesetState {
-	return &RulesetState{Rules: r.Rules.Nodes, Sigma: len(r.Sigma.Rules), LeftOut: len(r.Sigma.LeftOut), Loaded: time.Now(), Warnings: warnings}
+	return &RulesetState{Rules: len(r.Rules.Rules), Sigma: len(r.Sigma.Rules), LeftOut: len(r.Sigma.LeftOut), Loaded: time.Now(), Warnings: warnings}
 }
 
 // faults returns the problems that make a ruleset unusable, or nil.
