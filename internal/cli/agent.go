@@ -11,10 +11,12 @@ import (
 
 // agentsCmd groups the subcommands of "testudo agents".
 type agentsCmd struct {
-	List   agentsListCmd  `cmd:"" default:"withargs" help:"List the agents with their states, nodes and groups."`
-	Setup  agentSetupCmd  `cmd:"" help:"Print the commands that install and connect an agent."`
-	Groups agentGroupsCmd `cmd:"" help:"Show or change the groups of an agent."`
-	Data   agentDataCmd   `cmd:"" help:"Show the files, inventory and policy results of an agent."`
+	List    agentsListCmd   `cmd:"" default:"withargs" help:"List the agents with their states, nodes and groups."`
+	Show    agentShowCmd    `cmd:"" help:"Show an agent's state, groups and system, and what it has reported."`
+	Restart agentRestartCmd `cmd:"" help:"Restart agents."`
+	Setup   agentSetupCmd   `cmd:"" help:"Print the commands that install and connect an agent."`
+	Groups  agentGroupsCmd  `cmd:"" help:"Show or change the groups of an agent."`
+	Data    agentDataCmd    `cmd:"" help:"Show the files, inventory and policy results of an agent."`
 	keyVerbs
 }
 

@@ -8,10 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"testudo/internal/agents/enrol/keyadmin"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
 	"testudo/internal/platform/screen"
 )
 
@@ -93,9 +90,9 @@ type dataReport struct {
 	Items []result.Object `json:"items"`
 }
 
-// print writes the report. It doesn't use writeJSON, which would add the alias "role" for a
-// network interface's "type".
-func (r dataReport) print(e *env) error {
+// printAgentJSON writes a report that has texts from an agent. It doesn't use writeJSON, which
+// would add the alias "role" for a network interface's "type".
+func printAgentJSON(e *env, r any) error {
 	var text strings.Builder
 	enc := json.NewEncoder(&text)
 	enc.SetIndent("", "  ")
@@ -118,8 +115,8 @@ func (c *agentDataCmd) Run(e *env) error {
 	if err != nil {
 		return err
 	}
-	key := agent.Key{ID: agent.Manager, Text: agent.Manager.String(), Name: "master"} // the default is the manager, agent 000, which isn't in client.keys
-	if c.Agent != key.Text || c.By == keyadmin.ByName {
+	key := managerKey
+	if !c.namesManager(c.Agent) {
 		if key, err = c.find(dir, c.Agent); err != nil {
 			return err
 		}
@@ -129,16 +126,11 @@ func (c *agentDataCmd) Run(e *env) error {
 		kind = policyChecks
 	}
 	items, total, err := client.AgentData(e.ctx, kind.module, kind.function, c.arguments(kind, key.ID.String()))
-	// Treat an agent without a database as having no data. The API reports that case as
-	// error 2007 with the class "bad request".
-	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.DatabaseRead && f.Class == fault.ClassBadRequest {
-		err = nil
-	}
 	switch {
-	case err != nil:
+	case err != nil && !hasNoDatabase(err):
 		return withRemedy(err, dir)
 	case c.JSON:
-		return dataReport{key.Text, key.Name, total, append([]result.Object{}, items...)}.print(e)
+		return printAgentJSON(e, dataReport{key.Text, key.Name, total, append([]result.Object{}, items...)})
 	case total == 0 && c.Search+c.Query+c.Policy == "":
 		return e.print(printable(fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)) + "\n")
 	case total == 0:

@@ -6,10 +6,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 
 	"testudo/api/client"
 	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/ops/ctl"
 )
@@ -119,6 +121,49 @@ func (c Cluster) eachAgent(ctx context.Context, from string, visit func(*client.
 		}
 		params.Q = "id>" + page[len(page)-1].ID
 	}
+}
+
+// Items returns the items of a GET operation, and their number on all pages. target is a path
+// with its query.
+func (c Cluster) Items(ctx context.Context, target string) (items []result.Object, total int, err error) {
+	body, err := c.API.Do(ctx, http.MethodGet, target, "", nil)
+	if err != nil {
+		return nil, 0, err
+	}
+	var answer struct {
+		Data struct {
+			Items  []json.RawMessage   `json:"affected_items"`
+			Total  int                 `json:"total_affected_items"`
+			Failed []client.FailedItem `json:"failed_items"`
+		}
+	}
+	err = json.Unmarshal(body, &answer)
+	items = make([]result.Object, len(answer.Data.Items))
+	for i := 0; i < len(items) && err == nil; i++ {
+		items[i], err = result.SplitObject(answer.Data.Items[i])
+	}
+	if err != nil {
+		return nil, 0, fmt.Errorf("read the answer to GET %s: %w", target, err)
+	}
+	return items, answer.Data.Total, client.Failure(answer.Data.Failed)
+}
+
+// RestartAgents is like [ctl.Client.RestartAgents]. ids must not be empty, which would mean all.
+func (c Cluster) RestartAgents(ctx context.Context, ids []string) (map[string]error, error) {
+	answer, err := c.API.RestartAgents(ctx, &client.RestartAgentsParams{AgentsList: ids})
+	if err != nil {
+		return nil, err
+	}
+	outcomes := map[string]error{}
+	for _, id := range answer.Data.AffectedItems {
+		outcomes[id] = nil
+	}
+	for _, f := range answer.Data.FailedItems {
+		for _, id := range f.ID {
+			outcomes[fmt.Sprint(id)] = &client.Error{Status: http.StatusOK, Code: f.Error.Code, Message: f.Error.Message, Remediation: f.Error.Remediation}
+		}
+	}
+	return outcomes, nil
 }
 
 // Groups returns the named groups, or all groups if names is nil, sorted by name.

@@ -13,7 +13,16 @@ import (
 // (docs/internals/module-functions.md), on the node that the agent reports to. It returns
 // the items, with dates as strings, and the number of matches without the limit.
 func (c *Client) AgentData(ctx context.Context, module, function string, args map[string]any) (items []result.Object, total int, err error) {
-	affected, err := c.call(ctx, module, function, "distributed_master", args)
+	return c.items(ctx, module, function, "distributed_master", args)
+}
+
+// AgentFacts returns the master's row of an agent, as an item like those of AgentData.
+func (c *Client) AgentFacts(ctx context.Context, id string) (items []result.Object, total int, err error) {
+	return c.items(ctx, "wazuh.agent", "get_agents", "local_master", arguments{"agent_list": []string{id}})
+}
+
+func (c *Client) items(ctx context.Context, module, function, requestType string, args arguments) (items []result.Object, total int, err error) {
+	affected, err := c.call(ctx, module, function, requestType, args)
 	if err != nil {
 		return nil, 0, err
 	}

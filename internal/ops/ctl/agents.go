@@ -3,7 +3,9 @@ package ctl
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"testudo/internal/agents/db/agentreader"
@@ -112,6 +114,29 @@ func (c *Client) Groups(ctx context.Context, id string) ([]string, error) {
 		return nil, fault.New(fault.UnknownAgent, nil)
 	}
 	return agents[0].Groups, nil
+}
+
+// RestartAgents sends agents the command to restart. The result has nil for each agent that was
+// sent it, and the reason for each that wasn't.
+func (c *Client) RestartAgents(ctx context.Context, ids []string) (map[string]error, error) {
+	answer, err := c.run(ctx, "wazuh.agent", "restart_agents", "distributed_master", arguments{"agent_list": ids})
+	if err != nil {
+		return nil, err
+	}
+	affected, ok := answer.(*result.Affected)
+	if !ok {
+		return nil, errors.New("the answer to restart_agents has no list of items")
+	}
+	outcomes := map[string]error{}
+	for _, item := range affected.Items {
+		outcomes[strings.Trim(string(item), `"`)] = nil
+	}
+	for _, f := range affected.Failed {
+		for _, id := range f.IDs {
+			outcomes[id.String()] = f.Err
+		}
+	}
+	return outcomes, nil
 }
 
 // CheckGroup returns fault.GroupAbsent if the master has no directory for a group.
