@@ -76,8 +76,8 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 		rules = events.analyser
 	}
 	pages := page.New(page.Config{
-		Analysis: rules,
-		Node:     name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
+		Analysis: rules, Settings: b.current,
+		Node: name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
 		MastersSecret: tokens.PageSecret, Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.taskLog("API"),
 		Alerts: alertapi.NewCluster(alertapi.ClusterConfig{Node: name, Calls: calls, Alone: !cfg.DistributedAPI, WazuhMaster: roles.masterIsWazuh}),
 	})

@@ -33,21 +33,30 @@ func (r *request) agentID() (agent.ID, error) {
 	return id, nil
 }
 
-func (h *Handler) agent(r *request) (content, error) {
+// findAgent returns the agent that the request's path names.
+func (h *Handler) findAgent(r *request) (agentItem, error) {
 	id, err := r.agentID()
 	if err != nil {
-		return content{}, err
+		return agentItem{}, err
 	}
 	var found affected[agentItem]
 	switch err := h.get(r, "/agents?agents_list="+id.String(), &found); {
 	case fault.Has(err, fault.PermissionDenied):
-		return content{}, denied("this agent", agentRead)
+		return agentItem{}, denied("this agent", agentRead)
 	case err != nil:
-		return content{}, err
+		return agentItem{}, err
 	case len(found.Data.Items) == 0:
-		return content{}, errNoAgent
+		return agentItem{}, errNoAgent
 	}
-	p := &agentPage{agentItem: found.Data.Items[0], Done: r.URL.Query().Get("done")}
+	return found.Data.Items[0], nil
+}
+
+func (h *Handler) agent(r *request) (content, error) {
+	a, err := h.findAgent(r)
+	if err != nil {
+		return content{}, err
+	}
+	p := &agentPage{agentItem: a, Done: r.URL.Query().Get("done")}
 	if p.Alerts, err = h.briefAlerts(r, url.Values{"agent": {p.ID}}); err != nil {
 		return content{}, err
 	}

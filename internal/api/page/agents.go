@@ -18,9 +18,8 @@ import (
 )
 
 const (
-	agentsPath    = prefix + "agents"
-	agentsPerPage = 40
-	agentRead     = "agent:read"
+	agentsPath = prefix + "agents"
+	agentRead  = "agent:read"
 )
 
 // affected is the answer of an operation that lists items.
@@ -98,10 +97,9 @@ var (
 
 // agentsPage is the data of agents.html.
 type agentsPage struct {
-	Query  url.Values // non-empty filter and sort parameters, without the page number
+	pager
 	Agents []agentItem
-	Total  int
-	Page   int
+	MayAdd bool
 
 	States, Configs, Groups, Nodes, Versions []option
 	Similar                                  []agentItem // agents with similar names, if the search found none
@@ -111,17 +109,15 @@ func (h *Handler) agents(r *request) (content, error) {
 	if !r.who.Permissions.AllowsAny(agentRead) {
 		return content{}, denied("agents", agentRead)
 	}
-	p := &agentsPage{Query: filled(r.URL.Query(), "q", "state", "config", "group", "node", "version", "sort")}
-	page, _ := strconv.ParseInt(strings.NewReplacer(",", "", " ", "").Replace(r.URL.Query().Get("page")), 10, 24) // invalid input gives the first page, and an overflow the last
-	p.Page = max(int(page), 1)
+	p := &agentsPage{pager: newPager(r, "q", "state", "config", "group", "node", "version", "sort"), MayAdd: r.mayAddAgents()}
 	if _, ok := sortFields[strings.TrimPrefix(p.order(), "-")]; !ok {
 		return content{}, badFilter("The list can be sorted by name, state, seen, node or id.")
 	}
 	if err := h.findAgents(r, p); err != nil {
 		return content{}, err
 	}
-	if p.Total > 0 && p.Page > p.Pages() {
-		return content{redirect: p.With("page", strconv.Itoa(p.Pages()))}, nil
+	if last := p.overrun(); last != "" {
+		return content{redirect: last}, nil
 	}
 	if p.Total == 0 {
 		p.Similar = h.similarAgents(r, p.Text())
@@ -146,8 +142,8 @@ func (h *Handler) findAgents(r *request, p *agentsPage) error {
 		skipped = 0
 	}
 	query.Set("select", "name,status,lastKeepAlive,group_config_status,group,node_name,ip,version")
-	query.Set("limit", strconv.Itoa(agentsPerPage))
-	query.Set("offset", strconv.Itoa((p.Page-1)*agentsPerPage+skipped))
+	query.Set("limit", strconv.Itoa(perPage))
+	query.Set("offset", strconv.Itoa(p.offset()+skipped))
 	var found affected[agentItem]
 	err := h.get(r, "/agents?"+query.Encode(), &found)
 	p.Agents, p.Total = found.Data.Items, max(found.Data.Total-skipped, 0)
@@ -266,39 +262,16 @@ func (h *Handler) nodesAndVersions(r *request) (nodes, versions []string) {
 	return distinct(nodes), distinct(versions)
 }
 
-// Text returns the text that was searched for.
-func (p *agentsPage) Text() string { return strings.TrimSpace(p.Query.Get("q")) }
-
 func (p *agentsPage) order() string { return cmp.Or(p.Query.Get("sort"), "id") }
-
-// With returns the URL of the first page with one parameter changed.
-func (p *agentsPage) With(name, value string) string {
-	return address(agentsPath, p.Query, name, value)
-}
 
 // IsFiltered reports whether the list may leave out agents.
 func (p *agentsPage) IsFiltered() bool {
 	return len(filled(p.Query, "q", "state", "config", "group", "node", "version")) > 0
 }
 
-// Pages returns the number of pages.
-func (p *agentsPage) Pages() int { return (p.Total + agentsPerPage - 1) / agentsPerPage }
-
-// Turn returns the URL of the previous or next page, or "" if there is none.
-func (p *agentsPage) Turn(by int) string {
-	if page := p.Page + by; page >= 1 && page <= p.Pages() {
-		return p.With("page", strconv.Itoa(page))
-	}
-	return ""
-}
-
 // Summary returns the list's caption: the range of agents on this page, and the sort order.
 func (p *agentsPage) Summary() string {
-	first := (p.Page-1)*agentsPerPage + 1
-	part := fmt.Sprintf("Agents %s to %s of %s", number(first), number(first+len(p.Agents)-1), number(p.Total))
-	if p.Pages() == 1 {
-		part = count(p.Total, "agent", "agents")
-	}
+	part := p.Range("agent", "agents")
 	field, descending := strings.CutPrefix(p.order(), "-")
 	part += ", sorted by " + cmp.Or(map[string]string{"id": "ID", "seen": "last keep-alive"}[field], field)
 	if descending {

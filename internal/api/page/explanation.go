@@ -41,6 +41,9 @@ func (h *Handler) explainAlert(r *request, alertJSON string) *explanation {
 	if err != nil {
 		return &explanation{Warning: "This alert can’t be explained: " + err.Error() + "."}
 	}
+	if c.Event.ForwardedRule != 0 {
+		return &explanation{Basis: "Another manager raised this alert and forwarded it, so no rule was tried here."}
+	}
 	if c.Chain == nil {
 		return &explanation{Warning: fmt.Sprintf("Rule %d is no longer loaded on %s, so its conditions are unknown.", c.Rule.ID, h.cfg.Node)}
 	}

@@ -20,6 +20,8 @@ var templateFunctions = template.FuncMap{
 	"static":   staticAddress,
 	"nodePath": nodePath,
 	"rulePath": rulePath,
+	"level":    levelElement,
+	"ruleTabs": ruleTabs,
 	"rate":     rate,
 	"percent":  percent,
 

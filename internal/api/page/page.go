@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/page/survey"
+	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 )
 
@@ -59,7 +60,8 @@ type Config struct {
 	// Joined nodes need it, because they lack the cluster's key. It may be nil.
 	MastersSecret func(context.Context) (string, error)
 
-	Analysis Analysis // nil if another program analyses events
+	Analysis Analysis              // nil if another program analyses events
+	Settings func() *config.Config // returns the settings in force
 
 	Survey Survey
 	Auth   Auth
@@ -134,6 +136,7 @@ type view struct {
 	// sharesUpdates lets users with the same permissions share the view's rendered updates.
 	// Such a view must not redirect, and its data-live parts must not contain a POST form.
 	sharesUpdates bool
+	maxForm       int64 // replaces the default limit of a POST's body
 	// serve returns the content. An error is shown as a page of its own; see explain.
 	serve func(*request) (content, error)
 }

@@ -8,6 +8,10 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/nodes/{name}", section: "Nodes", withoutMaster: true, sharesUpdates: true, serve: h.node},
 		{pattern: "GET /page/groups", section: "Groups", sharesUpdates: true, serve: h.groups},
 		{pattern: "GET /page/rules", section: "Rules", sharesUpdates: true, serve: h.rules},
+		{pattern: "GET /page/rules/search", section: "Rules", serve: h.searchRules},
+		{pattern: "GET /page/rules/try", section: "Rules", serve: h.tryLogs},
+		{pattern: "POST /page/rules/try", section: "Rules", maxForm: maxTrialForm, serve: h.tryLogs},
+		{pattern: "GET /page/rules/{id}", section: "Rules", serve: h.rule},
 		{pattern: "POST /page/signout/everywhere", serve: h.signOutEverywhere},
 
 		{pattern: "GET /page/alerts", section: "Alerts", sharesUpdates: true, serve: h.alerts},
@@ -16,6 +20,10 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/agents/{id}", section: "Agents", serve: h.agent},
 		{pattern: "POST /page/agents/{id}/restart", section: "Agents", serve: h.restartAgent},
 		{pattern: "POST /page/agents/{id}/move", section: "Agents", serve: h.moveAgent},
+		{pattern: "GET /page/agents/add", section: "Agents", serve: h.addAgent},
+		{pattern: "GET /page/agents/{id}/system", section: "Agents", serve: h.agentSystem},
+		{pattern: "GET /page/agents/{id}/{report}", section: "Agents", serve: h.agentReport},
+		{pattern: "GET /page/agents/{id}/policies/{policy}", section: "Agents", serve: h.agentChecks},
 
 		{pattern: "GET /page/", serve: notFound},
 	}

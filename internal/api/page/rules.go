@@ -38,6 +38,11 @@ type rulesData struct {
 	Nodes   []rulesetRow
 }
 
+// HasSigma reports whether any node has Sigma rules, in use or left out.
+func (d rulesData) HasSigma() bool {
+	return slices.ContainsFunc(d.Nodes, func(n rulesetRow) bool { return n.Ruleset != nil && n.Ruleset.Sigma+n.Ruleset.SigmaLeftOut > 0 })
+}
+
 // rulesetRow tells which ruleset a node uses.
 type rulesetRow struct {
 	Node    string

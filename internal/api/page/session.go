@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/json"
@@ -108,7 +109,12 @@ func (h *Handler) authenticate(w http.ResponseWriter, plain *http.Request, v vie
 		return nil, false
 	}
 	r := &request{Request: plain.WithContext(dapi.WithToken(plain.Context(), s.Token)), session: s}
-	if r.Method == http.MethodPost && !checkForm(w, r.Request, s.CSRF) {
+	limit := cmp.Or(v.maxForm, maxForm)
+	if v.maxForm > 0 && r.ContentLength > limit { // only these forms take free text
+		h.showProblem(w, r, v, &problem{http.StatusRequestEntityTooLarge, "The form has too much text.", "Go back and shorten it. The limit is " + size(limit) + "."})
+		return nil, false
+	}
+	if r.Method == http.MethodPost && !checkForm(w, r.Request, s.CSRF, limit) {
 		h.showProblem(w, r, v, errStaleForm)
 		return nil, false
 	}
@@ -152,11 +158,11 @@ func (h *Handler) renew(w http.ResponseWriter, r *request) {
 // checkForm parses the form of a POST and reports whether it passes the CSRF checks. The
 // Sec-Fetch-Site header must not indicate another origin, and the field "csrf" must equal
 // want.
-func checkForm(w http.ResponseWriter, r *http.Request, want string) bool {
+func checkForm(w http.ResponseWriter, r *http.Request, want string, limit int64) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
 		return false
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
+	r.Body = http.MaxBytesReader(w, r.Body, limit)
 	if r.ParseForm() != nil || want == "" {
 		return false
 	}

@@ -79,7 +79,7 @@ func (h *Handler) renderSignIn(w http.ResponseWriter, r *http.Request, status in
 }
 
 func (h *Handler) signIn(w http.ResponseWriter, r *http.Request) {
-	genuine := checkForm(w, r, cookieValue(r, signInCookie))
+	genuine := checkForm(w, r, cookieValue(r, signInCookie), maxForm)
 	form := signInForm{Next: r.PostForm.Get("next")}
 	if !genuine {
 		form.Failure = "The form was out of date, or your browser refuses cookies. Try again."
@@ -124,7 +124,7 @@ func (h *Handler) signOut(w http.ResponseWriter, r *http.Request) {
 	switch s, ok := h.readSession(r); {
 	case !ok: // a cross-site POST arrives without the cookie, and must not delete it
 		http.Redirect(w, r, signedOutPath, http.StatusSeeOther)
-	case !checkForm(w, r, s.CSRF):
+	case !checkForm(w, r, s.CSRF, maxForm):
 		h.showProblem(w, &request{Request: r, session: s}, view{}, errStaleForm)
 	default:
 		endSession(w, r)

@@ -72,9 +72,7 @@ func readRecorded(line string) (*Recorded, error) {
 	if a.Rule.ID == 0 {
 		return nil, errors.New("the alert names no rule")
 	}
-	eachValue(a.Data, func(path, value string, isList bool) {
-		a.Fields = append(a.Fields, Field{"data." + path, path, value, isList})
-	})
+	a.Fields = DataFields(a.Data)
 	eachValue(a.Syscheck, func(path, value string, isList bool) {
 		name := strings.TrimSuffix(path, "_after")
 		if other, ok := fileFields[name]; ok {
@@ -89,6 +87,14 @@ func readRecorded(line string) (*Recorded, error) {
 		}
 	})
 	return a, nil
+}
+
+// DataFields returns the fields in the member "data" of an alert.
+func DataFields(data json.RawMessage) (fields []Field) {
+	eachValue(data, func(path, value string, isList bool) {
+		fields = append(fields, Field{"data." + path, path, value, isList})
+	})
+	return fields
 }
 
 // eachValue calls f for each value in a valid JSON object and the objects in it.

@@ -32,6 +32,9 @@ type Rule struct {
 	draft *draft // the rule as parsed, kept for Tree.Config
 }
 
+// IsTriedLast reports whether the rule has accuracy="0", which puts it after its siblings.
+func (r *Rule) IsTriedLast() bool { return r.draft.accuracy == 0 }
+
 // Node is one occurrence of a rule in the tree.
 type Node struct {
 	Rule     *Rule

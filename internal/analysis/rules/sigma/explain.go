@@ -3,6 +3,7 @@ package sigma
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"testudo/internal/analysis/event"
@@ -14,6 +15,9 @@ type inquiry struct {
 	rule    *Rule
 	matched bool
 	reasons []string
+
+	wanted []field              // see Set.Values
+	values []event.DynamicField // of the record that matches
 }
 
 // Bounds of an explanation.
@@ -32,6 +36,26 @@ func (m *Matcher) Explain(e *event.Event, r *Rule) (matched bool, reasons []stri
 		return false, []string{fmt.Sprintf("no source delivers this event as the logsource %s", r.Logsource)}
 	}
 	return q.matched, q.reasons[:min(len(q.reasons), maxReasons)]
+}
+
+// Values reports whether a detection matches a decoded event. If so, it returns those of the named
+// fields that the event has, as a filter for that rule would see them.
+func (s *Set) Values(e *event.Event, r *Rule, fields []string) (values []event.DynamicField, matched bool) {
+	// A record keeps only the names that rules use, so match with a copy that has these too.
+	wider := *s
+	wider.names, wider.sources = names{slices.Clone(s.names.keys), maps.Clone(s.names.numbers)}, [formatCount][]*source{}
+	l, q := &loader{Set: &wider}, &inquiry{rule: r}
+	for _, name := range fields {
+		q.wanted = append(q.wanted, field{name, l.names.add(name)})
+	}
+	for _, own := range slices.Concat(s.sources[:]...) {
+		l.mappings = append(l.mappings, new(*own))
+	}
+	l.bindSources()
+	m := wider.Matcher()
+	m.event, m.inquiry = e, q
+	m.read()
+	return q.values, q.matched
 }
 
 // Logsources returns the logsources as which a decoded event is delivered, and the number of rules of each.
@@ -53,7 +77,7 @@ func (q *inquiry) look(m *Matcher, g *group) {
 		return
 	}
 	if q.matched = m.holds(q.rule.condition); q.matched {
-		q.reasons = nil // those of earlier records
+		q.reasons, q.values = nil, m.fields(q.wanted) // drop the reasons of earlier records
 	}
 	q.explain(m, q.rule.condition, q.matched, "")
 	for _, f := range q.rule.needs {

@@ -28,6 +28,7 @@ type Rule struct {
 	Feeds []Feed
 
 	Counted []string // the ids and names in a correlation's "rules", as written
+	Filters []string // the file of each filter that applies to a detection
 
 	condition *node
 	needs     []field // the fields that the correlations above the rule read
@@ -175,6 +176,7 @@ func (l *loader) addFilter(d *document) error {
 	unless := &node{op: opNot, children: []*node{{op: opAnd, children: []*node{condition}, selection: fmt.Sprintf("the filter in %s:%d", d.file, d.Line)}}, isShared: true}
 	for _, r := range rules {
 		r.condition = &node{op: opAnd, children: []*node{r.condition, unless}}
+		r.Filters = append(r.Filters, d.file)
 	}
 	return nil
 }

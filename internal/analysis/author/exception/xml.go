@@ -1,0 +1,188 @@
+package exception
+
+import (
+	"fmt"
+	"net/netip"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/author/explain"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/rule"
+)
+
+const (
+	// filePrefix sorts late, because rule files are loaded by name and a parent must come first.
+	filePrefix = "zz_silenced_"
+	// The ids of exceptions lie above those that people usually choose.
+	firstID, lastID = 900001, 999999
+	// maxPattern is the longest text of an element that Wazuh nodes also take.
+	maxPattern = 2047
+)
+
+// ruleForm has level 1 with no_log rather than level 0. Level 0 is tried before all other
+// children, so it would also hide the more serious alerts below the silenced rule.
+const ruleForm = `<group name="silenced,">
+  <rule id="%d" level="1">
+    <if_sid>%d</if_sid>
+%s    <options>no_log</options>
+    <options>no_ar</options>
+    <description>%s</description>
+  </rule>
+</group>
+`
+
+// NextID returns the lowest id for an exception that is above the given one and that no loaded
+// rule has, or 0 if none is left.
+func (x *Exception) NextID(after int) int {
+	taken := map[int]bool{}
+	for _, r := range x.rules.Rules.Rules {
+		taken[r.ID] = true
+	}
+	for id := max(after+1, firstID); id <= lastID; id++ {
+		if !taken[id] {
+			return id
+		}
+	}
+	return 0
+}
+
+// entities makes a text harmless in a rule file. A backslash could escape the next tag, and "$("
+// would name a field.
+var entities = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `\`, "&#92;", "$", "&#36;")
+
+// ruleFile names the file after the id. So if two users take the same id, the second upload fails.
+func (x *Exception) ruleFile(title, conditions string, id int) File {
+	return File{fmt.Sprint(filePrefix, id, ".xml"), fmt.Sprintf(ruleForm, id, x.cause.XML.ID, conditions, entities.Replace(title))}
+}
+
+func (x *Exception) prepareRule() error {
+	c := x.cause
+	if name := path.Base(c.XML.File); name >= filePrefix {
+		return fmt.Errorf("an exception would be loaded before its rule in %s; give that file a name that sorts before %s", name, filePrefix)
+	}
+	x.addOrigin()
+	for _, f := range c.Fields {
+		v := fieldValue(f)
+		if v.Unusable == "" {
+			v.condition, v.Unusable = fieldCondition(c.Event, f)
+		}
+		x.Values = append(x.Values, v)
+	}
+	for i := range x.Values {
+		if v := &x.Values[i]; len(v.condition) > maxPattern {
+			v.Unusable = "it is too long for a rule"
+		}
+	}
+	for _, r := range x.rules.Rules.Rules {
+		x.Counts = x.Counts || r.Counts != nil && slices.ContainsFunc(c.Chain, func(l explain.Link) bool { return l.ID == r.ID })
+	}
+	for _, by := range c.XML.CountedBy {
+		if !by.Counts.Regex { // such a rule counts the exception's events too
+			x.affect(&by.Counts.Rule.Rule, by.Counts.Rule.File)
+		}
+	}
+	x.affectLateChildren(x.rules.Rules.Roots, false)
+	return nil
+}
+
+func (x *Exception) affect(r *event.Rule, file string) {
+	if r.ID != x.cause.Rule.ID && !slices.Contains(x.Affected, Affected{r, file}) {
+		x.Affected = append(x.Affected, Affected{r, file})
+	}
+}
+
+// affectLateChildren adds those children of the silenced rule that are tried after the exception.
+func (x *Exception) affectLateChildren(nodes []*rule.Node, areChildren bool) {
+	for _, n := range nodes {
+		if areChildren && n.Rule.IsTriedLast() {
+			x.affect(&n.Rule.Rule, n.Rule.File)
+		}
+		x.affectLateChildren(n.Children, n.Rule == x.cause.XML)
+	}
+}
+
+// addOrigin adds the agent, or the place from which a node itself got the event. An agent is
+// recognised by the location, because any log can claim a host name.
+func (x *Exception) addOrigin() {
+	a, e := x.cause.Recorded, x.cause.Event
+	if e.AgentID != event.NodeID {
+		x.Values = append(x.Values, Value{
+			Key: "agent", Text: a.Agent.Name, Terms: []Term{{"agent.name", a.Agent.Name}},
+			condition: element("location", "", "^"+literal("("+a.Agent.Name+")")),
+		})
+		return
+	}
+	v := locationValue(a)
+	if d := a.Agentless; d != nil {
+		v.Text, v.Terms = e.Location, []Term{{"agentless.script", d.Script}, {"agentless.user", d.User}, {"agentless.host", d.Host}, {"location", a.Location}}
+	}
+	v.condition = element("location", "", exactly(e.Location))
+	x.Values = append(x.Values, v)
+	if host := a.Predecoder.Hostname; host != "" && host == e.Hostname {
+		x.Values = append(x.Values, Value{
+			Key: "predecoder.hostname", Text: host, Terms: []Term{{"predecoder.hostname", host}}, condition: element("hostname", "", exactly(host)),
+		})
+	}
+}
+
+// fieldCondition returns the element that tests a field for its value, or why there is none.
+func fieldCondition(e *event.Event, f explain.Field) (condition, unusable string) {
+	const changed = "the decoders no longer give it"
+	static, isStatic := event.FieldByName(f.Name)
+	if !isStatic {
+		lower := strings.ToLower(f.Name)
+		if _, reserved := event.FieldByName(lower); reserved || slices.Contains([]string{"user", "srcgeoip", "dstgeoip"}, lower) {
+			return "", "rules can't test a field of this name"
+		}
+		i := slices.IndexFunc(e.Dynamic, func(d event.DynamicField) bool { return strings.EqualFold(d.Name, f.Name) })
+		if i < 0 || e.Dynamic[i].Value != f.Value {
+			return "", changed
+		}
+		return element("field", ` name="`+f.Name+`"`, exactly(f.Value)), ""
+	}
+	switch value, _ := e.Static.Get(static); {
+	case value != f.Value:
+		return "", changed
+	case static == event.SrcIP || static == event.DstIP:
+		if address, err := netip.ParseAddr(value); err != nil || address.Zone() != "" {
+			return "", "rules can test it only if it is an IP address"
+		}
+		return fmt.Sprintf("    <%s>%s</%[1]s>\n", f.Name, value), ""
+	case static == event.SrcUser && e.Static.Has(event.DstUser):
+		return "", "rules see only dstuser if an event has both users"
+	case static == event.SrcUser || static == event.DstUser:
+		return element("user", "", exactly(value)), ""
+	}
+	return element(f.Name, "", exactly(f.Value)), ""
+}
+
+func element(name, attributes, pattern string) string {
+	return fmt.Sprintf("    <%s%s type=\"pcre2\">%s</%[1]s>\n", name, attributes, pattern)
+}
+
+// exactly returns a pattern for one value. It ends with \z, because $ allows a further line feed.
+func exactly(value string) string { return "^" + literal(value) + `\z` }
+
+// escapedByte matches the text that alerts show for a byte that isn't UTF-8.
+var escapedByte = regexp.MustCompile(`\\x[89a-f][0-9a-f]`)
+
+// literal returns a PCRE2 pattern for the texts that alerts show as value. The pattern has no
+// character with a meaning in a rule file.
+func literal(value string) string {
+	var pattern strings.Builder
+	for i := 0; i < len(value); i++ {
+		switch c := value[i]; {
+		case c == '\\' && escapedByte.MatchString(value[i:min(i+4, len(value))]):
+			fmt.Fprintf(&pattern, `(?:%s|\%[1]s)`, value[i:i+4])
+			i += 3
+		case c < ' ' || c > '~' || strings.IndexByte("<>&$", c) >= 0:
+			fmt.Fprintf(&pattern, `\x%02x`, c)
+		default:
+			pattern.WriteString(regexp.QuoteMeta(value[i : i+1]))
+		}
+	}
+	return pattern.String()
+}
