@@ -9,9 +9,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
+	"time"
 
 	"github.com/klauspost/compress/gzip"
 
+	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/openfile"
 )
 
@@ -41,7 +44,7 @@ func (w *worker) compress(ctx context.Context, s series, name string) error {
 		return err
 	}
 	defer file.Close()
-	if err := w.write(name+".gz", gzipped(w.pacer.reader(ctx, file))); err != nil {
+	if err := w.write(name+".gz", blockgzip.Compress(w.pacer.reader(ctx, file))); err != nil {
 		return err
 	}
 	after, err := os.Stat(w.path(name))
@@ -57,23 +60,45 @@ func (w *worker) compress(ctx context.Context, s series, name string) error {
 	return w.remove(name)
 }
 
-// gzipped returns a reader of the compressed form of r.
-func gzipped(r io.Reader) io.Reader {
-	const chunk = 256 << 10
-	var out bytes.Buffer
-	z, atEnd := gzip.NewWriter(&out), false
-	return readerFunc(func(buffer []byte) (int, error) {
-		for out.Len() == 0 && !atEnd {
-			_, err := io.CopyN(z, r, chunk)
-			if atEnd = errors.Is(err, io.EOF); atEnd {
-				err = z.Close()
+// cutIntoBlocks compresses the large JSON files of days again that were compressed as a whole,
+// because a search can only index a file that has blocks. It begins with the newest day. A file
+// that fails stays as it is.
+func (w *worker) cutIntoBlocks(ctx context.Context, days []*day) {
+	for _, d := range slices.Backward(days) {
+		for _, name := range d.names() {
+			if d.ext != "json" || ctx.Err() != nil {
+				return
 			}
-			if err != nil {
-				return 0, err
+			err := w.recompress(ctx, name+".gz")
+			if err != nil && !errors.Is(err, fs.ErrNotExist) && ctx.Err() == nil {
+				w.Log.Warn("Can't compress an old file again in blocks. It stays as it is, and searching it is slow.", "path", name+".gz", "err", err)
+			}
+			if isDiskFull(err) {
+				return
 			}
 		}
-		return out.Read(buffer)
-	})
+	}
+}
+
+// recompress replaces a file only if its own checksum is right. The text, and so the day's
+// checksums, stay the same, and so does the time of the last change.
+func (w *worker) recompress(ctx context.Context, name string) error {
+	file, info, err := openfile.Regular(os.OpenFile, w.path(name))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if !blockgzip.NeedsBlocks(file, info.Size()) {
+		return nil
+	}
+	text, err := gzip.NewReader(file)
+	if err != nil {
+		return err
+	}
+	if err := w.write(name, blockgzip.Compress(w.pacer.reader(ctx, text))); err != nil {
+		return err
+	}
+	return errors.Join(os.Chmod(w.path(name), info.Mode()), os.Chtimes(w.path(name), time.Time{}, info.ModTime()))
 }
 
 // resolveConflicts handles files that exist both as NAME and as NAME.gz, so that

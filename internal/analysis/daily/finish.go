@@ -48,6 +48,11 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 	for _, days := range finished {
 		failed.add(w.finishSeries(ctx, days))
 	}
+	for _, days := range finished {
+		if w.Settings.Compress && failed.first == nil {
+			w.cutIntoBlocks(ctx, days)
+		}
+	}
 	failed.add(waiting)
 	return failed.first
 }
