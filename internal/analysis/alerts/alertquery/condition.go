@@ -1,0 +1,125 @@
+package alertquery
+
+import (
+	"math"
+	"net/netip"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"testudo/internal/installation/agent"
+)
+
+const numberPattern = `(-?\d{1,300}(?:\.\d+)?)`
+
+var (
+	boundForm   = regexp.MustCompile(`^([<>]=?)` + numberPattern + `$`)
+	rangeForm   = regexp.MustCompile(`^` + numberPattern + `\.\.` + numberPattern + `$`)
+	networkForm = regexp.MustCompile(`^(\d+(\.\d+){3}|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:.]*)/\d+$`)
+	badRange    = regexp.MustCompile(`^([<>\[{]|[\d-]+\.\.|\.\.\d)`)
+)
+
+// condition consumes a value, and returns the condition that the field has it.
+func (p *parser) condition(field name) *Expr {
+	isExact := field.text != "" && strings.HasPrefix(p.text[p.at:], "=")
+	if isExact {
+		p.at++
+	}
+	v := p.value()
+	text := strings.Join(v.parts, "*")
+	if p.conditions++; p.conditions > maxConditions {
+		return p.fail(v.start, v.end, "A query may have at most %d conditions.", maxConditions)
+	}
+	e := Expr{Op: Pattern, Parts: v.parts}
+	switch isPlain := !v.isQuoted && len(v.parts) == 1; {
+	case text == "" && (!v.isQuoted || field.text == ""):
+		return p.fail(v.start, v.end, "A value is missing here.")
+	case field.text == groupAlias || field.text == nodeAlias:
+		if len(v.parts) > 1 || text == "" {
+			return p.fail(v.start, v.end, "Write the whole name of a %s.", field.text)
+		}
+		return &Expr{Op: map[string]Op{groupAlias: InGroup, nodeAlias: OnNode}[field.text], Parts: v.parts}
+	case isExact:
+		e = Expr{Op: Exact, Parts: []string{text}}
+	case isPlain && networkForm.MatchString(text):
+		prefix, err := netip.ParsePrefix(text)
+		if err != nil {
+			return p.fail(v.start, v.end, "This isn't a network such as 10.0.0.0/8 or 2001:db8::/32.%s", useQuotes)
+		}
+		e = Expr{Op: Network, Prefix: prefix.Masked()}
+	case field.text != "" && badRange.MatchString(p.text[v.start:v.end]) || field.text != "" && isPlain && rangeForm.MatchString(text):
+		e = p.numberRange(field, v)
+	}
+	if field.text == "" {
+		field.paths = []string{""}
+	}
+	if _, err := agent.ParseID(text); field.text == agentAlias && (err == nil || e.Op == Range) {
+		field.paths = []string{AgentID} // an agent chooses its name, so it must not pose as another's ID
+	}
+	alternatives := make([]*Expr, len(field.paths))
+	for i, path := range field.paths {
+		alternatives[i] = p.forField(e, path, v)
+	}
+	return combine(Or, alternatives)
+}
+
+func (p *parser) numberRange(field name, v value) Expr {
+	e, text := Expr{Op: Range, Min: math.Inf(-1), Max: math.Inf(1)}, p.text[v.start:v.end]
+	number := func(digits string) float64 { n, _ := strconv.ParseFloat(digits, 64); return n } // the patterns admit only numbers
+	bound, both := boundForm.FindStringSubmatch(text), rangeForm.FindStringSubmatch(text)
+	switch {
+	case field.text == "timestamp":
+		p.fail(v.start, v.end, "Choose the period beside the query, with since and until.")
+	case both != nil:
+		if e.Min, e.Max = number(both[1]), number(both[2]); e.Min > e.Max {
+			p.fail(v.start, v.end, "Write the lower number first.")
+		}
+	case bound == nil:
+		p.fail(v.start, v.end, "Write a range with numbers, such as 7..11, >=7 or <12.%s", useQuotes)
+	case bound[1] == ">=":
+		e.Min = number(bound[2])
+	case bound[1] == ">":
+		e.Min = math.Nextafter(number(bound[2]), e.Max)
+	case bound[1] == "<=":
+		e.Max = number(bound[2])
+	default:
+		e.Max = math.Nextafter(number(bound[2]), e.Min)
+	}
+	return e
+}
+
+// forField returns a copy of e for the field with this path.
+func (p *parser) forField(e Expr, path string, v value) *Expr {
+	if e.Field = path; e.Op != Pattern && e.Op != Exact {
+		return &e
+	}
+	if len(e.Parts) == 1 && (path == AgentID || path == RuleID || path == RuleLevel) {
+		n, err := agent.ParseID(e.Parts[0])
+		if err != nil {
+			return p.fail(v.start, v.end, "%s is a whole number.", path)
+		}
+		if e.Parts = []string{strconv.Itoa(int(n))}; path == AgentID {
+			e.Parts[0] = n.String()
+		}
+	}
+	if e.Op == Exact {
+		return &e
+	}
+	parts := make([]string, len(e.Parts))
+	for i, part := range e.Parts {
+		parts[i] = string(Normalise(nil, []byte(part)))
+	}
+	if e.Parts = parts; IsText(path) && !e.IsEmptyText() {
+		e.Op = Words
+	}
+	return &e
+}
+
+// IsEmptyText reports whether e asks for a value without any text.
+func (e *Expr) IsEmptyText() bool { return len(e.Parts) == 1 && e.Parts[0] == "" }
+
+// IsAnyValue reports whether e only asks that its field exists, as in data.url:*. Such a field
+// may also be an object that holds a value.
+func (e *Expr) IsAnyValue() bool {
+	return (e.Op == Words || e.Op == Pattern) && len(e.Parts) > 1 && strings.Join(e.Parts, "") == ""
+}

@@ -1,0 +1,86 @@
+package alertquery
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"testudo/internal/platform/spelling"
+)
+
+// The fields that an index holds as columns.
+const (
+	RuleID    = "rule.id"
+	RuleLevel = "rule.level"
+	AgentID   = "agent.id"
+	AgentName = "agent.name"
+)
+
+// Short names that need more than a path.
+const (
+	agentAlias = "agent"
+	groupAlias = "group"
+	nodeAlias  = "node"
+)
+
+// aliases lists the short names of fields. A condition holds if it holds for any of the paths.
+var aliases = map[string][]string{
+	"level": {RuleLevel}, "rule": {RuleID}, "mitre": {"rule.mitre.id"}, agentAlias: {AgentName},
+	"srcip": {"data.srcip", "data.win.eventdata.ipAddress"},
+	"user":  {"data.dstuser", "data.srcuser", "data.win.eventdata.targetUserName"},
+}
+
+// members lists what an alert can hold at its top level. An object is listed with its
+// members, or with "*" if decoders and rules choose their names.
+var members = map[string][]string{
+	"timestamp": nil, "id": nil, "location": nil, "full_log": nil, "previous_output": nil, "previous_log": nil,
+	"agent": {"id", "name", "ip", "labels", "groups"}, "manager": {"name"}, "cluster": {"name", "node"},
+	"predecoder": {"timestamp", "hostname", "program_name"}, "decoder": {"name", "parent", "accumulate", "fts", "ftscomment"},
+	"rule": {"*"}, "data": {"*"}, "syscheck": {"*"}, "agentless": {"*"},
+}
+
+// IsText reports whether a field holds running text, in which field:value looks for words.
+func IsText(field string) bool {
+	return field == "" || field == "full_log" || field == "previous_output" || field == "previous_log" || field == "rule.description"
+}
+
+// IsSearched reports whether a word without a field is looked for in this field. Counters
+// and the time aren't, because they would match almost any number.
+func IsSearched(field string) bool {
+	return field != "timestamp" && field != "id" && field != "rule.firedtimes"
+}
+
+// Paths returns the fields that a name or a short name stands for. The error is worded for
+// users, and suggests a name.
+func Paths(name string) ([]string, error) {
+	if paths := aliases[name]; paths != nil {
+		return paths, nil
+	}
+	top, below, isNested := strings.Cut(name, ".")
+	known, exists := members[top]
+	member, _, _ := strings.Cut(below, ".")
+	switch {
+	case exists && known == nil && !isNested, member != "" && (slices.Contains(known, "*") || slices.Contains(known, member)):
+		return []string{name}, nil
+	case known != nil && known[0] == "*":
+		return nil, fmt.Errorf("%s is a group of fields; name one, as in %s.NAME", top, top)
+	case known != nil:
+		return nil, fmt.Errorf("alerts have no field %q; %s has %s", name, top, strings.Join(known, ", "))
+	}
+	return nil, fmt.Errorf("alerts have no field %q; did you mean %s?", name, suggest(name))
+}
+
+// suggest returns the name that the writer of an unknown one most likely meant.
+func suggest(name string) string {
+	top, _, _ := strings.Cut(name, ".")
+	names := []string{groupAlias, nodeAlias}
+	for _, table := range []map[string][]string{aliases, members} {
+		for known := range table {
+			names = append(names, known)
+		}
+	}
+	if near := spelling.Closest(top, names); len(near) > 0 && len(top) > 2 {
+		return near[0] + name[len(top):]
+	}
+	return "data." + name
+}

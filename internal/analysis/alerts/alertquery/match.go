@@ -1,0 +1,146 @@
+package alertquery
+
+import "slices"
+
+// Truth is what is known about a condition. "And" is the minimum, and "or" the maximum.
+type Truth uint8
+
+// The values of Truth.
+const (
+	No Truth = iota
+	Maybe
+	Yes
+)
+
+// Known converts a bool to No or Yes.
+func Known(holds bool) Truth {
+	if holds {
+		return Yes
+	}
+	return No
+}
+
+// Matcher tests the rows of a table of alerts in two steps: first all rows, with what an index
+// knows, and then the lines of those that remain in doubt. It isn't safe for concurrent use.
+type Matcher struct {
+	Tests []Test // the query's conditions
+
+	root   node
+	row    []Truth // for each test, in the line that is being matched
+	known  []*node // for each test
+	walker Walker
+}
+
+// node is an Expr, with its truth for each row.
+type node struct {
+	op   Op
+	args []node
+	test int
+	rows []Truth
+}
+
+// NewMatcher returns a Matcher for a query.
+func NewMatcher(query *Expr) *Matcher {
+	m := &Matcher{}
+	m.compile(&m.root, query)
+	m.row = make([]Truth, len(m.Tests))
+	return m
+}
+
+func (m *Matcher) compile(n *node, e *Expr) {
+	*n = node{op: e.Op, args: make([]node, len(e.Args)), test: len(m.Tests)}
+	if e.Op > Not {
+		m.Tests, m.known = append(m.Tests, newTest(e)), append(m.known, n)
+	}
+	for i, arg := range e.Args {
+		m.compile(&n.args[i], arg)
+	}
+}
+
+// Rows returns the query's truth for each of count rows. fill must set what is known about a
+// test for each row, and must decide InGroup and OnNode. The result is valid until the next call.
+func (m *Matcher) Rows(count int, fill func(test int, rows []Truth)) []Truth {
+	return m.root.fill(count, fill)
+}
+
+func (n *node) fill(count int, fill func(test int, rows []Truth)) []Truth {
+	n.rows = slices.Grow(n.rows[:0], count)[:count]
+	if n.op > Not {
+		fill(n.test, n.rows)
+		return n.rows
+	}
+	Fill(n.rows, Known(n.op != Or))
+	for i := range n.args {
+		for row, t := range n.args[i].fill(count, fill) {
+			n.rows[row] = n.op.apply(n.rows[row], t)
+		}
+	}
+	return n.rows
+}
+
+// Fill sets all rows to t.
+func Fill(rows []Truth, t Truth) {
+	if len(rows) > 0 {
+		rows[0] = t
+	}
+	for n := 1; n < len(rows); n *= 2 {
+		copy(rows[n:], rows[:n])
+	}
+}
+
+// apply adds the truth of a further argument to that of the earlier ones.
+func (op Op) apply(sofar, t Truth) Truth {
+	switch op {
+	case And:
+		return min(sofar, t)
+	case Or:
+		return max(sofar, t)
+	}
+	return Yes - t
+}
+
+func (n *node) truth(tests []Truth) Truth {
+	if n.op > Not {
+		return tests[n.test]
+	}
+	t := Known(n.op != Or)
+	for i := range n.args {
+		t = n.op.apply(t, n.args[i].truth(tests))
+	}
+	return t
+}
+
+// Line decides a row for which Rows has returned Maybe.
+func (m *Matcher) Line(row int, line []byte) bool {
+	m.walker.Fields = m.walker.Fields[:0]
+	for i := range m.Tests {
+		t := &m.Tests[i]
+		if m.row[i] = m.known[i].rows[row]; m.row[i] != Maybe {
+			continue
+		}
+		if t.needle != nil && !t.needle.In(view(line)) {
+			m.row[i] = No
+		} else {
+			m.walker.Fields = append(m.walker.Fields, t.Field) // the empty field is the start of every path
+		}
+	}
+	if m.root.truth(m.row) == Maybe {
+		m.walker.Walk(line, m.visit)
+	}
+	for i, t := range m.row {
+		m.row[i] = Known(t == Yes)
+	}
+	return m.root.truth(m.row) == Yes
+}
+
+// visit tests a value, and reports whether the query is still in doubt.
+func (m *Matcher) visit(path, value []byte) bool {
+	for i := range m.Tests {
+		if t := &m.Tests[i]; m.row[i] == Maybe && t.concerns(view(path)) && t.Passes(value) {
+			if m.row[i] = Yes; m.root.truth(m.row) != Maybe {
+				return false
+			}
+		}
+	}
+	return true
+}
