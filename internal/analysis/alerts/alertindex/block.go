@@ -1,0 +1,143 @@
+package alertindex
+
+import (
+	"encoding/binary"
+	"math/bits"
+
+	"testudo/internal/installation/agent"
+)
+
+// Block is the table of a block's lines. Each row refers to a kind and to a source, which few
+// rows introduce and many share.
+//
+// Its stored form is the columns in the order of Block.columns, the names, and the filter.
+type Block struct {
+	oldest                     int64
+	time, kind, source, offset column // by row; offset has a further entry for the end
+	rule, level                column // by kind
+	agent, nameEnd             column // by source
+	names                      []byte
+	filter                     []byte
+}
+
+// Damaged is the kind of a line that isn't a record.
+const Damaged = 0
+
+func (b *Block) columns() [8]*column {
+	return [...]*column{&b.time, &b.kind, &b.source, &b.offset, &b.rule, &b.level, &b.agent, &b.nameEnd}
+}
+
+// Rows returns the number of lines.
+func (b *Block) Rows() int { return b.time.count }
+
+// Time returns the time of a row, in milliseconds.
+func (b *Block) Time(row int) int64 { return b.oldest + int64(b.time.at(row)) }
+
+// Kind returns the number of a row's rule and level, or Damaged.
+func (b *Block) Kind(row int) int { return int(b.kind.at(row)) }
+
+// Source returns the number of a row's agent.
+func (b *Block) Source(row int) int { return int(b.source.at(row)) }
+
+// Offset returns where a row's line begins in the block's text.
+func (b *Block) Offset(row int) int { return int(b.offset.at(row)) }
+
+// Kinds returns the number of kinds, including Damaged.
+func (b *Block) Kinds() int { return b.rule.count }
+
+// Rule returns the rule and the level of a kind. Each is Absent if its records lack it.
+func (b *Block) Rule(kind int) (rule, level int) {
+	return int(b.rule.at(kind)) + Absent, int(b.level.at(kind)) + Absent
+}
+
+// Sources returns the number of sources.
+func (b *Block) Sources() int { return b.agent.count }
+
+// Agent returns the agent of a source.
+func (b *Block) Agent(source int) agent.ID { return agent.ID(b.agent.at(source)) }
+
+// Name returns the name of a source's agent.
+func (b *Block) Name(source int) []byte {
+	return b.names[b.nameEnd.at(source):b.nameEnd.at(source+1)]
+}
+
+// The filter is a Bloom filter of the hashes of the block's words. It is wrong about one absent
+// word in a thousand.
+const (
+	bitsPerWord = 16
+	probes      = 6
+	minFilter   = 8 // column.at reads beyond the last column
+)
+
+// eachProbe calls f with the bits of a word, until it returns false.
+func eachProbe(filter []byte, word uint64, f func(index int, bit byte) bool) bool {
+	high, low := bits.Mul64(word, 0x9e3779b97f4a7c15)
+	position, step := high^low, low*0xff51afd7ed558ccd|1
+	for range probes {
+		at, _ := bits.Mul64(position, uint64(len(filter))*8)
+		if !f(int(at/8), 1<<(at%8)) {
+			return false
+		}
+		position += step
+	}
+	return true
+}
+
+// MayHave reports false if the block lacks one of the words, which come from alertquery.
+func (b *Block) MayHave(words []uint64) bool {
+	for _, word := range words {
+		if !eachProbe(b.filter, word, func(i int, bit byte) bool { return b.filter[i]&bit != 0 }) {
+			return false
+		}
+	}
+	return true
+}
+
+// column is a list of numbers that all take as many bytes as the greatest needs.
+type column struct {
+	data         []byte
+	count, width int
+	mask         uint64
+}
+
+func (c *column) at(i int) uint64 { return binary.LittleEndian.Uint64(c.data[i*c.width:]) & c.mask }
+
+const columnHead = 5 // the count and the width
+
+func appendColumn(dst []byte, values []uint64) []byte {
+	var all uint64
+	for _, v := range values {
+		all |= v
+	}
+	width := (bits.Len64(all) + 7) / 8
+	dst = append(binary.LittleEndian.AppendUint32(dst, uint32(len(values))), byte(width))
+	for _, v := range values {
+		dst = binary.LittleEndian.AppendUint64(dst, v)[:len(dst)+width]
+	}
+	return dst
+}
+
+// parse points b at a body, and reports whether the sizes of its parts fit together. The body's
+// checksum vouches for the numbers in the columns.
+func (b *Block) parse(body []byte, oldest int64) bool {
+	for _, c := range b.columns() {
+		if len(body) < columnHead {
+			return false
+		}
+		count, width := int(binary.LittleEndian.Uint32(body)), int(body[4])
+		if body = body[columnHead:]; width > 8 || count > maxLine+1 || count*width+minFilter > len(body) {
+			return false
+		}
+		*c, body = column{body, count, width, 1<<(8*width) - 1}, body[count*width:]
+	}
+	rows := b.time.count
+	if b.kind.count != rows || b.source.count != rows || b.offset.count != rows+1 || b.level.count != b.rule.count || b.nameEnd.count != b.agent.count+1 {
+		return false
+	}
+	names := b.nameEnd.at(b.agent.count)
+	if names > uint64(len(body)-minFilter) {
+		return false
+	}
+	b.oldest, b.names, b.filter = oldest, body[:names], body[names:]
+	return true
+}

@@ -1,0 +1,150 @@
+package alertindex
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"math/bits"
+
+	"github.com/cespare/xxhash/v2"
+
+	"testudo/internal/analysis/alerts/alertquery"
+)
+
+// Build returns the table of the block whose text r has read last, and sets the times of its
+// extent. The table is valid until r is used for another block.
+func (r *Reader) Build(e *Extent) *Block {
+	b := &r.builder
+	b.reset()
+	e.Oldest, e.Newest = math.MaxInt64, math.MinInt64
+	offset, visit := 0, b.addWords
+	for line := range bytes.Lines(r.text) {
+		if isRecord := b.record.Read(&b.walker, line, visit); isRecord {
+			e.Oldest, e.Newest = min(e.Oldest, b.record.Time), max(e.Newest, b.record.Time)
+			b.addRow(uint64(b.record.Time), b.kindOf(&b.record), b.sourceOf(&b.record), offset)
+		} else if len(b.kind) == 0 || b.kind[len(b.kind)-1] != Damaged { // a run of damaged lines is one row
+			b.addRow(0, Damaged, 0, offset)
+		}
+		offset += len(line)
+	}
+	b.offset = append(b.offset, uint64(offset))
+	for row, kind := range b.kind {
+		if kind != Damaged {
+			b.time[row] -= uint64(e.Oldest)
+		}
+	}
+	r.body = b.appendBody(r.body[:0])
+	r.block.parse(r.body, e.Oldest)
+	return &r.block
+}
+
+// builder collects the columns of a Block.
+type builder struct {
+	time, kind, source, offset  []uint64
+	rule, level, agent, nameEnd []uint64
+	names                       []byte
+
+	kinds   map[[2]int]uint64
+	sources map[string]uint64 // by ID and name
+	words   hashSet
+	values  hashSet // those whose words are known; most values repeat
+
+	record Record
+	walker alertquery.Walker
+	key    []byte
+	hashes []uint64
+}
+
+func (b *builder) reset() {
+	b.time, b.kind, b.source, b.offset = b.time[:0], b.kind[:0], b.source[:0], b.offset[:0]
+	b.rule, b.level = append(b.rule[:0], 0), append(b.level[:0], 0)                                // for Damaged
+	b.agent, b.nameEnd, b.names = append(b.agent[:0], 0), append(b.nameEnd[:0], 0, 0), b.names[:0] // likewise
+	if b.kinds == nil {
+		b.kinds, b.sources = map[[2]int]uint64{}, map[string]uint64{}
+	}
+	clear(b.kinds)
+	clear(b.sources)
+	b.words.reset()
+	b.values.reset()
+}
+
+func (b *builder) addRow(time, kind, source uint64, offset int) {
+	b.time, b.kind = append(b.time, time), append(b.kind, kind)
+	b.source, b.offset = append(b.source, source), append(b.offset, uint64(offset))
+}
+
+func (b *builder) kindOf(rec *Record) uint64 {
+	key := [2]int{rec.Rule, rec.Level}
+	kind, ok := b.kinds[key]
+	if !ok {
+		kind = uint64(len(b.rule))
+		b.kinds[key], b.rule, b.level = kind, append(b.rule, uint64(rec.Rule-Absent)), append(b.level, uint64(rec.Level-Absent))
+	}
+	return kind
+}
+
+func (b *builder) sourceOf(rec *Record) uint64 {
+	b.key = append(binary.LittleEndian.AppendUint32(b.key[:0], uint32(rec.Agent)), rec.Name...)
+	source, ok := b.sources[string(b.key)]
+	if !ok {
+		source, b.names = uint64(len(b.agent)), append(b.names, rec.Name...)
+		b.sources[string(b.key)], b.agent, b.nameEnd = source, append(b.agent, uint64(rec.Agent)), append(b.nameEnd, uint64(len(b.names)))
+	}
+	return source
+}
+
+func (b *builder) addWords(path, value []byte) {
+	if !alertquery.IsSearched(string(path)) || !b.values.add(xxhash.Sum64(value)) {
+		return
+	}
+	b.hashes = alertquery.AppendWords(b.hashes[:0], value)
+	for _, word := range b.hashes {
+		b.words.add(word)
+	}
+}
+
+func (b *builder) appendBody(body []byte) []byte {
+	for _, values := range [...][]uint64{b.time, b.kind, b.source, b.offset, b.rule, b.level, b.agent, b.nameEnd} {
+		body = appendColumn(body, values)
+	}
+	body = append(body, b.names...)
+	start := len(body)
+	body = append(body, make([]byte, max(len(b.words.members)*bitsPerWord/8, minFilter))...)
+	filter := body[start:]
+	for _, word := range b.words.members {
+		eachProbe(filter, word, func(i int, bit byte) bool { filter[i] |= bit; return true })
+	}
+	return body
+}
+
+// hashSet is a set of hashes. It halves the cost of a map (BenchmarkBuild).
+type hashSet struct {
+	slots   []uint32 // 1 more than an index of members; 0 is free
+	members []uint64
+}
+
+func (s *hashSet) reset() {
+	if s.members = s.members[:0]; len(s.slots) == 0 {
+		s.slots = make([]uint32, 1<<10)
+	}
+	clear(s.slots)
+}
+
+// add reports whether hash is new.
+func (s *hashSet) add(hash uint64) bool {
+	i, _ := bits.Mul64(hash*0x9e3779b97f4a7c15, uint64(len(s.slots)))
+	for ; s.slots[i] != 0; i = (i + 1) & uint64(len(s.slots)-1) {
+		if s.members[s.slots[i]-1] == hash {
+			return false
+		}
+	}
+	s.members = append(s.members, hash)
+	if s.slots[i] = uint32(len(s.members)); 3*len(s.members) > len(s.slots) {
+		members := s.members
+		s.slots, s.members = make([]uint32, 2*len(s.slots)), members[:0]
+		for _, member := range members {
+			s.add(member)
+		}
+	}
+	return true
+}

@@ -1,0 +1,135 @@
+package alertindex
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"os"
+
+	"testudo/internal/platform/openfile"
+)
+
+// An index is a head, followed by a record for each block:
+//
+//	head    magic, identity
+//	record  fields (see Extent.fields), their checksum, body (see Block)
+//
+// Numbers are little-endian. An index of another version is built again.
+const (
+	magic      = "testudo-index 1\n"
+	fieldCount = 10
+	recordHead = 8*fieldCount + 4
+	maxBody    = 64 << 20
+)
+
+func (d Dir) indexPath(id FileID, isCompressed bool) string {
+	return d.path(d.String() + "/" + indexDir + "/" + indexName(id, isCompressed))
+}
+
+func indexName(id FileID, isCompressed bool) string {
+	if isCompressed {
+		return fmt.Sprintf("%d-%d.gz.index", id.Day, id.Number)
+	}
+	return fmt.Sprintf("%d-%d.index", id.Day, id.Number)
+}
+
+func (f *File) head() []byte {
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64([]byte(magic), f.identity[0]), f.identity[1])
+}
+
+func (e *Extent) fields() [fieldCount]int64 {
+	return [...]int64{
+		e.Start, int64(e.Size), e.Oldest, e.Newest, e.packed.Offset, int64(e.packed.Size),
+		int64(e.textSum), int64(e.endSum), int64(e.bodySize), int64(e.bodySum),
+	}
+}
+
+func appendRecord(dst []byte, e *Extent, body []byte) []byte {
+	e.bodySize, e.bodySum = len(body), sum(body)
+	start := len(dst)
+	for _, field := range e.fields() {
+		dst = binary.LittleEndian.AppendUint64(dst, uint64(field))
+	}
+	return append(binary.LittleEndian.AppendUint32(dst, sum(dst[start:])), body...)
+}
+
+func parseRecordHead(head *[recordHead]byte) (e Extent, ok bool) {
+	field := func(i int) int64 { return int64(binary.LittleEndian.Uint64(head[8*i:])) }
+	e = Extent{
+		Start: field(0), Size: int(field(1)), Oldest: field(2), Newest: field(3),
+		textSum: uint32(field(6)), endSum: uint32(field(7)), bodySize: int(field(8)), bodySum: uint32(field(9)),
+	}
+	e.packed.Offset, e.packed.Size = field(4), int(field(5))
+	return e, sum(head[:8*fieldCount]) == binary.LittleEndian.Uint32(head[8*fieldCount:]) &&
+		0 < e.Size && e.Size <= maxLine && 0 < e.bodySize && e.bodySize <= maxBody && e.packed.Size >= 0
+}
+
+// ReadIndex fills in f.Blocks. They stay empty if the index is missing or belongs to another
+// file, and end early if the rest of it is damaged.
+func (f *File) ReadIndex() {
+	head, isWhole := f.readIndex(f.dir.indexPath(f.ID, f.Compressed))
+	switch {
+	case !bytes.Equal(head, f.head()), f.Compressed && !isWhole, !f.Compressed && !f.endsAsIndexed():
+		f.Blocks, f.indexEnd = nil, 0
+	}
+}
+
+// endMark follows the last record in the index of a compressed file.
+const endMark = "end\n"
+
+// readIndex reads the index at path, whatever file it belongs to.
+func (f *File) readIndex(path string) (head []byte, isWhole bool) {
+	index, info, err := openfile.Regular(os.OpenFile, path)
+	if err != nil {
+		return nil, false
+	}
+	head = f.head()
+	if _, err := index.ReadAt(head, 0); err != nil || !bytes.HasPrefix(head, []byte(magic)) {
+		_ = index.Close() // it was only read
+		return nil, false
+	}
+	f.index, f.indexEnd = index, int64(len(head))
+	for fields := new([recordHead]byte); ; {
+		n, _ := index.ReadAt(fields[:], f.indexEnd) // an error ends the index
+		e, ok := parseRecordHead(fields)
+		if e.bodyAt = f.indexEnd + recordHead; n < recordHead || !ok || e.Start != f.Indexed() || e.bodyAt+int64(e.bodySize) > info.Size() {
+			return head, string(fields[:n]) == endMark
+		}
+		f.Blocks, f.indexEnd = append(f.Blocks, e), e.bodyAt+int64(e.bodySize)
+	}
+}
+
+// endsAsIndexed reports whether a plain file still has the end of its last indexed block. After
+// a power cut it may be shorter, or may have other records there.
+func (f *File) endsAsIndexed() bool {
+	if len(f.Blocks) == 0 {
+		return true
+	}
+	last := &f.Blocks[len(f.Blocks)-1]
+	end := make([]byte, min(last.Size, endBytes))
+	_, err := f.data.ReadAt(end, last.End()-int64(len(end)))
+	return err == nil && sum(end) == last.endSum
+}
+
+func (f *File) dropIndex() {
+	_ = os.Remove(f.dir.indexPath(f.ID, f.Compressed)) // if this fails, the next reader notices the damage again
+}
+
+func (r *Reader) readBody(f *File, e *Extent) bool {
+	r.body = resize(r.body, e.bodySize)
+	_, err := f.index.ReadAt(r.body, e.bodyAt)
+	return err == nil && sum(r.body) == e.bodySum && r.block.parse(r.body, e.Oldest)
+}
+
+// Load returns the table of one of f.Blocks, which is valid until r is used for another block.
+// If its record is damaged, Load reads the text instead, and deletes the index.
+func (r *Reader) Load(f *File, e Extent) (*Block, error) {
+	if r.readBody(f, &e) {
+		return &r.block, nil
+	}
+	f.dropIndex()
+	if err := r.ReadText(f, &e); err != nil {
+		return nil, err
+	}
+	return r.Build(&e), nil
+}
