@@ -19,7 +19,6 @@ import (
 	"testudo/internal/api/page/survey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/layout"
 	"testudo/internal/node/filecheck"
 	"testudo/internal/platform/atomicfile"
 )
@@ -43,6 +42,7 @@ type apiFunctions struct {
 type nodeState interface {
 	isStarting(daemon string) bool
 	receivedEvents() uint64
+	isAnalysisBehind() bool
 	vitals() survey.Vitals
 	restarter() func()
 	storeConf(ctx context.Context, text []byte, write func() error) error
@@ -60,8 +60,7 @@ func newFunctions(b *base, files *files, db *database, tokens *auth.Service, sta
 		// Requests about vulnerabilities are refused, unless an executor may be able to answer them.
 		moduleapi.NoScanner{Agents: changes, Off: cfg.Testudo.Executor.Program != ""},
 	}
-	isOff := func() bool { return analyses && !b.current().Analysis.JSONAlerts }
-	s.alerts = alertapi.NewStore(alertapi.StoreConfig{Dir: b.path(layout.AlertsDir), Agents: agents, Off: isOff})
+	s.addAlertStore(b, agents, state.isAnalysisBehind)
 	if set := cfg.Testudo.Executor; set.Program != "" { // docs/internals/executor.md
 		pool := executor.New(executor.Config{
 			Program: set.Program, Home: cfg.Home, Processes: set.Processes, IdleTime: set.IdleTime,

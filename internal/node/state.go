@@ -73,6 +73,9 @@ func (n *Node) restarter() func() { return n.execd.restart }
 // receivedEvents returns how many events the embedded analysis has received.
 func (n *Node) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
 
+// isAnalysisBehind reports whether the embedded analysis needs the processors.
+func (n *Node) isAnalysisBehind() bool { return n.analysis.analyser.IsBehind() }
+
 // vitals returns the data about this node that the operators' page shows.
 func (n *Node) vitals() survey.Vitals {
 	v := survey.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}

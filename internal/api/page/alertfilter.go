@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertapi"
 )
 
@@ -38,9 +39,18 @@ var periods = []period{
 // lastDay is the default period.
 var lastDay = periods[1]
 
+// condition requires that an alert has, or doesn't have, a field with exactly this value.
+type condition struct {
+	alertapi.Field
+	Not bool
+}
+
 // alertFilter holds the filters in the URL of a list of alerts.
 type alertFilter struct {
-	alertapi.Filter
+	Level, Rule        int
+	Agent, Group, Text string
+	Fields             []condition
+
 	Period period
 	cursor string     // from alertapi.Result.Older; empty on the first page
 	values url.Values // the parameters that aren't empty, without the cursor
@@ -67,7 +77,7 @@ func parseAlertFilter(query url.Values) (*alertFilter, error) {
 	for _, parameter := range []string{"only", "without"} {
 		for _, text := range f.values[parameter] {
 			name, value, _ := strings.Cut(text, "=")
-			f.Fields = append(f.Fields, alertapi.Condition{Field: alertapi.Field{Name: name, Value: value}, Not: parameter == "without"})
+			f.Fields = append(f.Fields, condition{Field: alertapi.Field{Name: name, Value: value}, Not: parameter == "without"})
 		}
 	}
 	q := f.query(alertsPerPage)
@@ -109,7 +119,25 @@ func address(path string, query url.Values, name, value string) string {
 }
 
 func (f *alertFilter) query(rows int) alertapi.Query {
-	return alertapi.Query{Filter: f.Filter, Span: f.Period.span, Step: f.Period.step, Rows: rows}
+	terms := []string{alertquery.Parts(f.Text)}
+	if f.Rule != 0 {
+		terms = append(terms, "rule:"+strconv.Itoa(f.Rule))
+	}
+	if f.Agent != "" {
+		terms = append(terms, "agent:"+alertquery.Quote(f.Agent))
+	}
+	if f.Group != "" {
+		terms = append(terms, "group:"+alertquery.Quote(f.Group))
+	}
+	for _, c := range f.Fields {
+		if c.Not {
+			terms = append(terms, "not")
+		}
+		terms = append(terms, alertquery.Term(c.Name, c.Value))
+	}
+	return alertapi.Query{
+		Text: alertquery.All(terms...), Level: f.Level, Since: f.Period.Value, Bars: int(f.Period.span/f.Period.step) + 1, Rows: rows, Cursor: f.cursor,
+	}
 }
 
 // With returns the URL of the newest alerts with one filter changed.
@@ -131,7 +159,7 @@ func (f *alertFilter) IsNarrow() bool {
 // Adding returns the URL of the list with one more condition. parameter is "only" or
 // "without". The result is empty if the field can't be a filter.
 func (f *alertFilter) Adding(parameter string, field alertapi.Field) string {
-	if len(f.Fields) == alertapi.MaxFields || len(field.Value) > alertapi.MaxText || strings.Contains(field.Name, "=") {
+	if len(field.Value) > alertapi.MaxText || strings.Contains(field.Name, "=") {
 		return ""
 	}
 	values, text := maps.Clone(f.values), field.Name+"="+field.Value
@@ -146,7 +174,7 @@ func (f *alertFilter) Adding(parameter string, field alertapi.Field) string {
 
 // fieldFilter is a condition on a field, as the form shows it.
 type fieldFilter struct {
-	alertapi.Condition
+	condition
 	Parameter, Text string // the condition's query parameter and value
 	Remove          string // URL of the list without this condition
 }

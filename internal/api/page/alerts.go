@@ -33,7 +33,7 @@ type alertList struct {
 
 // findAlerts searches the cluster for alerts of the agents that the user may read.
 func (h *Handler) findAlerts(r *request, f *alertFilter, rows int) (*alertList, error) {
-	found, err := h.cfg.Alerts.Search(r.Context(), r.searcher(), f.query(rows), f.cursor)
+	found, err := h.cfg.Alerts.Finish(r.Context(), r.searcher(), f.query(rows), nil)
 	if errors.Is(err, alertapi.ErrCursor) {
 		return nil, &problem{http.StatusBadRequest, "The link to older alerts is damaged.", "Start again from the newest alerts."}
 	}

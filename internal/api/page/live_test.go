@@ -47,11 +47,11 @@ func TestListSaysWhatItLeavesOut(t *testing.T) {
 	}{
 		{alertapi.Result{Counts: alertapi.Counts{Medium: 900}}, rows, []string{"900 alerts", "faster than this list updates"}},
 		{
-			alertapi.Result{Counts: alertapi.Counts{High: 1}, Cuts: []alertapi.Cut{{Node: "w1", Since: time.Now()}}}, rows,
+			alertapi.Result{Counts: alertapi.Counts{High: 1}, Gaps: []alertapi.Gap{{Node: "a"}}}, rows,
 			[]string{"At least 1 alert", "w1</span> has too many alerts", "Some alerts weren’t searched"},
 		},
 		{
-			alertapi.Result{Cuts: []alertapi.Cut{{Node: "w1"}}, Older: "20260514-0-0~w1"}, nil,
+			alertapi.Result{Gaps: []alertapi.Gap{{Node: "a"}}, Older: "20260514-0-0~w1"}, nil,
 			[]string{"No alerts found", "among those that were searched", "Search older alerts"},
 		},
 		{alertapi.Result{Gaps: []alertapi.Gap{{Reason: "Why."}}}, nil, []string{"The alerts of the other nodes are missing. Why."}},

@@ -63,7 +63,12 @@ func (c *cache[V]) find(key string) (r *cached[V], isNew bool) {
 		}
 	}
 	r = &cached[V]{done: make(chan struct{}), err: errAbandoned}
-	putBounded(c.results, key, r, c.limit)
+	for other := range c.results { // drop any others to make room
+		if len(c.results) >= c.limit {
+			delete(c.results, other)
+		}
+	}
+	c.results[key] = r
 	return r, true
 }
 
@@ -83,10 +88,4 @@ func (c *cache[V]) fill(ctx context.Context, r *cached[V], compute func(context.
 	}
 	r.value, r.err = value, err
 	return value, err
-}
-
-func (c *cache[V]) clear() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	clear(c.results)
 }

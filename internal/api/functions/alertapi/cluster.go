@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
@@ -60,52 +61,94 @@ func NewCluster(cfg ClusterConfig) *Cluster {
 	}
 }
 
-// Search returns the newest alerts that match q. A cursor from Result.Older continues an
-// earlier search. Nodes that fail are listed in Result.Gaps; Search itself fails only if
-// q or the cursor is invalid, or ctx ends.
-func (c *Cluster) Search(ctx context.Context, who User, q Query, cursor string) (*Result, error) {
+// errUnfinished keeps a Result that isn't done out of the cache.
+var errUnfinished = errors.New("the search isn't done")
+
+// Search returns the alerts that match q. It returns after about a second even if the nodes
+// aren't done; see Query.Now. Nodes that fail are listed in Result.Gaps. Search itself fails only
+// if q is invalid, or ctx ends.
+func (c *Cluster) Search(ctx context.Context, who User, q Query) (found *Result, err error) {
 	if err := q.Validate(); err != nil {
-		return nil, err
-	}
-	before, err := parseCursor(cursor)
-	if err != nil {
 		return nil, err
 	}
 	if who.Permissions, err = Narrow(who.Permissions); err != nil {
 		return nil, err
 	}
-	key := fmt.Sprintf("%s %#v %s", who.Permissions.JSON(), q, cursor)
-	return c.results.get(ctx, key, func(ctx context.Context) (*Result, error) {
-		return c.search(ctx, who, request{Query: q, Now: time.Now().UTC()}, before), nil
+	key, err := json.Marshal([]any{who.Permissions.JSON(), q})
+	if err != nil {
+		return nil, err
+	}
+	found, err = c.results.get(ctx, string(key), func(ctx context.Context) (*Result, error) {
+		q.Now = orNow(q.Now)
+		found := c.search(ctx, who, &request{Query: q})
+		if !found.Done {
+			return found, errUnfinished
+		}
+		return found, nil
 	})
+	if errors.Is(err, errUnfinished) {
+		err = nil
+	}
+	return found, err
 }
 
-func (c *Cluster) search(ctx context.Context, who User, r request, before map[string]Position) *Result {
-	nodes, unknown := c.listNodes(ctx, who)
-	parts := make([]part, 0, len(nodes))
-	for _, n := range nodes {
-		if at, ok := before[n.Name]; ok || before == nil {
-			parts = append(parts, part{node: n, before: at})
-			delete(before, n.Name)
+// Finish is like Search, but repeats it until it is done. It passes the results in between to
+// progress, which may be nil.
+func (c *Cluster) Finish(ctx context.Context, who User, q Query, progress func(*Result)) (*Result, error) {
+	for {
+		found, err := c.Search(ctx, who, q)
+		if err != nil || found.Done {
+			return found, err
+		}
+		if q.Now = found.Now; progress != nil {
+			progress(found)
 		}
 	}
-	for name, at := range before { // these nodes are in the cursor, but have left the cluster since the previous page
-		parts = append(parts, part{node: Node{Name: name}, before: at})
+}
+
+func (c *Cluster) search(ctx context.Context, who User, r *request) *Result {
+	nodes, unknown := c.listNodes(ctx, who)
+	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	if first, last := since, r.Now; r.Bars > 0 || r.Groups > 0 {
+		if !until.IsZero() {
+			last = until.Add(-time.Millisecond)
+		}
+		if first.IsZero() { // the charts begin with the oldest alert
+			ends := &request{Query: Query{Archives: r.Archives, Now: r.Now}}
+			found, _ := merge(ends, c.askAll(ctx, who, nodes, ends), nil)
+			if !found.Done {
+				return &Result{Now: r.Now}
+			}
+			first = cmp.Or(found.Oldest, last)
+		}
+		r.setAxes(slices.MinFunc([]time.Time{first, last}, time.Time.Compare), last)
 	}
+	parts := c.askAll(ctx, who, nodes, r)
+	found, more := merge(r, parts, unknown)
+	if r.Wanted = more; found.Done && !more.isEmpty() {
+		var answered []Node
+		parts = slices.DeleteFunc(parts, func(p part) bool { // don't wait for a silent node again
+			if p.err == nil {
+				answered = append(answered, p.node)
+			}
+			return p.err == nil
+		})
+		found, _ = merge(r, append(parts, c.askAll(ctx, who, answered, r)...), unknown)
+	}
+	return found
+}
+
+func (c *Cluster) askAll(ctx context.Context, who User, nodes []Node, r *request) []part {
+	parts := make([]part, len(nodes))
 	var wg sync.WaitGroup
-	for i := range parts {
+	for i, n := range nodes {
 		wg.Go(func() {
-			p, own := &parts[i], r
-			own.Before = p.before
-			p.reply, p.err = ask[reply](ctx, c, who, p.node, searchFunction, "request", own)
+			parts[i].node = n
+			parts[i].reply, parts[i].err = ask[reply](ctx, c, who, n, findFunction, "request", r)
 		})
 	}
 	wg.Wait()
-	merged := merge(&r, parts)
-	if unknown != nil {
-		merged.Gaps = append(merged.Gaps, Gap{Reason: unknown.Error()})
-	}
-	return merged
+	return parts
 }
 
 // Alert returns one alert of a node. The error is ErrNoAlert, or a message for users about

@@ -12,23 +12,24 @@ import (
 	"time"
 
 	"testudo/internal/installation/fault"
+	"testudo/internal/testkit/check"
 )
 
 func TestMergesNodesByTime(t *testing.T) {
-	w := newWorld(t, Limits{}, "master", "worker")
+	w := newWorld(t, "master", "worker")
 	w.nodes[0].raise(daysAgo(0), testAlert{name: "a", age: 4 * time.Hour}, testAlert{name: "c", age: 2 * time.Hour})
 	w.nodes[1].raise(daysAgo(0), testAlert{name: "b", age: 3 * time.Hour}, testAlert{name: "d", age: time.Hour})
-	r := w.find(admin, Filter{}, 3, "")
+	r := w.find(admin, "", 3, "")
 	wantNames(t, r, "d c b")
 	if r.Counts.Total() != 4 || r.Rows[0].Node != "worker" || r.Rows[1].Node != "master" {
 		t.Errorf("got %+v", r)
 	}
 	w.nodes[1].raise(daysAgo(0), testAlert{name: "e"})
-	wantNames(t, w.find(admin, Filter{}, 3, r.Older), "a")
+	wantNames(t, w.find(admin, "", 3, r.Older), "a")
 }
 
 func TestPagesShowEveryAlertOnce(t *testing.T) {
-	w := newWorld(t, Limits{BlockBytes: 1024, Alerts: 12}, "a", "b", "c")
+	w := newWorld(t, "a", "b", "c")
 	var want []string
 	for i, n := range w.nodes {
 		for day := range 2 {
@@ -43,7 +44,7 @@ func TestPagesShowEveryAlertOnce(t *testing.T) {
 	}
 	slices.Sort(want)
 	for _, rows := range []int{1, 7, 100} {
-		if got := slices.Sorted(slices.Values(w.allPages(Filter{}, rows))); !slices.Equal(got, want) {
+		if got := slices.Sorted(slices.Values(w.allPages(admin, Query{Rows: rows}))); !slices.Equal(got, want) {
 			t.Errorf("pages of %d rows show\n%v, want\n%v", rows, got, want)
 		}
 	}
@@ -51,32 +52,32 @@ func TestPagesShowEveryAlertOnce(t *testing.T) {
 
 func TestMissingNodesAreNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Limits{}, "master", "away", "busy", "old", "slow")
+		w := newWorld(t, "master", "away", "busy", "old", "slow")
 		w.nodes[0].raise(daysAgo(0), numbered("a", 3, 0)...)
 		w.nodes[1].Connected = false
 		w.nodes[2].failure = fault.New(fault.Unspecified, "no room")
 		w.nodes[3].Testudo = false
 		w.nodes[4].silent = true
-		r := w.find(admin, Filter{}, 2, "")
+		r := w.find(admin, "", 2, "")
 		wantNames(t, r, "a2 a1")
-		for _, page := range []*Result{r, w.find(admin, Filter{}, 2, r.Older)} {
+		for _, page := range []*Result{r, w.find(admin, "", 2, r.Older)} {
 			for i, want := range []string{"away: It isn’t connected", "busy: It answers", "old: It runs Wazuh", "slow: It doesn’t answer in time"} {
 				if len(page.Gaps) != 4 || !strings.HasPrefix(page.Gaps[i].Node+": "+page.Gaps[i].Reason, want) {
 					t.Fatalf("the gaps %+v lack %q", page.Gaps, want)
 				}
 			}
 		}
-		if _, err := w.Alert(t.Context(), admin, "away", daysAgo(0).at(0)); err == nil || errors.Is(err, ErrNoAlert) {
+		if _, err := w.Alert(t.Context(), admin, "away", at(daysAgo(0), 0)); err == nil || errors.Is(err, ErrNoAlert) {
 			t.Errorf("an alert of an absent node gives %v", err)
 		}
 	})
 }
 
 func TestWorkerOfWazuhShowsItsOwnAlerts(t *testing.T) {
-	w := newWorld(t, Limits{}, "worker", "other")
+	w := newWorld(t, "worker", "other")
 	w.cfg.WazuhMaster = func() bool { return true }
 	w.nodes[0].raise(daysAgo(0), testAlert{name: "own"})
-	r := w.find(admin, Filter{}, 10, "")
+	r := w.find(admin, "", 10, "")
 	wantNames(t, r, "own")
 	if len(r.Gaps) != 1 || r.Gaps[0].Node != "" || w.searches != 1 {
 		t.Errorf("got the gaps %+v after %d searches", r.Gaps, w.searches)
@@ -85,13 +86,13 @@ func TestWorkerOfWazuhShowsItsOwnAlerts(t *testing.T) {
 
 func TestOpenPagesShareOneSearch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, Limits{}, "master")
+		w := newWorld(t, "master")
 		ask := func(who User, want int) {
 			t.Helper()
 			var pages sync.WaitGroup
 			for range 200 {
 				pages.Go(func() {
-					if _, err := w.Search(t.Context(), who, Query{Span: time.Hour}, ""); err != nil {
+					if _, err := w.Search(t.Context(), who, Query{Since: "1h", Rows: 1}); err != nil {
 						t.Error(err)
 					}
 				})
@@ -124,21 +125,50 @@ func TestCallerWhoLeavesDoesNotFailOthers(t *testing.T) {
 }
 
 func TestBadQueries(t *testing.T) {
-	w := newWorld(t, Limits{}, "master")
-	for name, q := range map[string]Query{
-		"no period":   {},
-		"many rows":   {Span: time.Hour, Rows: maxRows + 1},
-		"many bars":   {Span: time.Hour, Step: time.Second},
-		"long text":   {Span: time.Hour, Filter: Filter{Text: strings.Repeat("x", MaxText+1)}},
-		"many fields": {Span: time.Hour, Filter: Filter{Fields: make([]Condition, MaxFields+1)}},
+	w := newWorld(t, "master")
+	for want, q := range map[string]Query{
+		"number of alerts":       {Rows: MaxRows + 1},
+		"number of intervals":    {Bars: MaxBars + 1},
+		"number of groups":       {Groups: -1},
+		"at character 3":         {Text: "a (b"},
+		"isn't a time":           {Since: "yesterday"},
+		"ends before it begins":  {Since: "1h", Until: "2h"},
+		"did you mean data.url?": {Top: []string{"url"}},
 	} {
-		if _, err := w.Search(t.Context(), admin, q, ""); err == nil {
-			t.Errorf("%s: the query is accepted", name)
+		if _, err := w.Search(t.Context(), admin, q); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%+v gives %v, want %q", q, err, want)
 		}
 	}
-	for _, cursor := range []string{"x", "20260514-0-1", "20260514-0--1~master", "../../etc-0-0~master"} {
-		if _, err := w.Search(t.Context(), admin, Query{Span: time.Hour}, cursor); !errors.Is(err, ErrCursor) {
+	for _, cursor := range []string{"x", "1~20260514-0-1", "1~20260514-0--1~master", "1~../../etc-0-0~master"} {
+		if _, err := w.Search(t.Context(), admin, Query{Cursor: cursor}); !errors.Is(err, ErrCursor) {
 			t.Errorf("the cursor %q gives %v", cursor, err)
 		}
+		if _, err := w.Follow(t.Context(), admin, Query{}, cursor); !errors.Is(err, ErrCursor) {
+			t.Errorf("following from %q gives %v", cursor, err)
+		}
+	}
+}
+
+func TestOlderNodesCanStillSearch(t *testing.T) {
+	w := newWorld(t, "master")
+	w.nodes[0].raise(daysAgo(0),
+		testAlert{name: "a", level: 7, agent: 1, log: "Failed password"}, testAlert{name: "b", age: time.Minute, level: 7, agent: 1, log: "Failed password"},
+		testAlert{name: "low", level: 3, agent: 1, log: "Failed password"}, testAlert{name: "other", level: 7, agent: 2, log: "Failed password"},
+		testAlert{name: "excluded", level: 7, agent: 1, log: "Failed password", data: `{"srcip":"192.0.2.7"}`},
+	)
+	request := map[string]any{
+		"level": 7, "group": "odd", "text": "ed pass", "fields": []any{map[string]any{"name": "data.srcip", "value": "192.0.2.7", "not": true}},
+		"span": time.Hour, "step": time.Minute, "rows": 1, "now": time.Now(),
+	}
+	for _, want := range []string{"b 2 1 61", "a 1 0 61"} { // in the order of the file
+		r, err := ask[struct {
+			reply
+			Next Position
+		}](t.Context(), w.Cluster, admin, w.nodes[0].Node, searchFunction, "request", request)
+		check.Must(t, err)
+		if got := fmt.Sprint(r.Rows[0].Description, " ", r.Counts.Medium, r.AnyLevel.Low, len(r.Bars)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		request["before"] = r.Next
 	}
 }

@@ -1,11 +1,11 @@
-// Package alertapi searches the alerts of all nodes for the operators' web page
-// (docs/page.md#search-alerts).
+// Package alertapi searches the alerts of all nodes, for the page, the commands and the API
+// (docs/internals/search.md).
 //
 // Alerts stay in the files of the node that raised them. Every node has a Store, which
 // searches these files, and offers it to other nodes as functions of the distributed API
 // (functions.go). A Cluster asks all nodes and merges their answers.
 //
-// Nothing runs in the background. A search reads the alerts that were written since the
-// previous search, and adds them to an index in memory that all searches share
-// (block.go). The index is freed when nobody has searched for a while.
+// A search is a job on each node. A request starts it or joins it, and returns after a second
+// with what the job has found so far. The job pauses when nobody asks any more, so the asking
+// node keeps no state, and a search is cancelled by not repeating it.
 package alertapi

@@ -11,7 +11,9 @@ import (
 // Names of the functions of the distributed API. Only Testudo nodes have them.
 const (
 	module         = "testudo.alerts"
-	searchFunction = "search"
+	findFunction   = "find"
+	followFunction = "follow"
+	searchFunction = "search" // see legacy.go
 	alertFunction  = "get_alert"
 	nodesFunction  = "get_nodes"
 
@@ -25,8 +27,8 @@ type Node struct {
 	Testudo   bool   `json:"testudo"` // false for a Wazuh node
 }
 
-type searchArgs struct {
-	Request request `json:"request" required:"true"`
+type requestArgs[T any] struct {
+	Request T `json:"request" required:"true"`
 }
 
 type alertArgs struct {
@@ -48,21 +50,38 @@ type Functions struct {
 func (f Functions) Functions() []dapi.Function {
 	needs := []dapi.Permission{{Action: agentRead, Resource: "agent:id"}}
 	return []dapi.Function{
+		dapi.Typed(dapi.Function{Module: module, Name: findFunction, Type: dapi.DistributedMaster, Needs: needs}, f.find),
+		dapi.Typed(dapi.Function{Module: module, Name: followFunction, Type: dapi.DistributedMaster, Needs: needs}, f.follow),
 		dapi.Typed(dapi.Function{Module: module, Name: searchFunction, Type: dapi.DistributedMaster, Needs: needs}, f.search),
 		dapi.Typed(dapi.Function{Module: module, Name: alertFunction, Type: dapi.DistributedMaster, Needs: needs}, f.alert),
 		dapi.Typed(dapi.Function{Module: module, Name: nodesFunction, Type: dapi.LocalMaster}, f.nodes),
 	}
 }
 
-func (f Functions) search(ctx context.Context, c *dapi.Call, args searchArgs) (result.Result, error) {
-	if err := args.Request.Validate(); err != nil {
-		return nil, &dapi.ArgumentError{Function: module + "." + searchFunction, Reason: err.Error()}
+func invalid(function string, err error) error {
+	return &dapi.ArgumentError{Function: module + "." + function, Reason: err.Error()}
+}
+
+func (f Functions) find(ctx context.Context, c *dapi.Call, args requestArgs[request]) (result.Result, error) {
+	if err := args.Request.validate(); err != nil {
+		return nil, invalid(findFunction, err)
 	}
-	r, err := f.Store.search(ctx, c.Permissions, &args.Request)
+	r, err := f.Store.search(ctx, c.User, c.Permissions, &args.Request, pollTime)
 	if err != nil {
 		return nil, err
 	}
 	return result.NewPlain(answer[*reply]{r})
+}
+
+func (f Functions) follow(ctx context.Context, c *dapi.Call, args requestArgs[followRequest]) (result.Result, error) {
+	if err := args.Request.Validate(); err != nil {
+		return nil, invalid(followFunction, err)
+	}
+	r, err := f.Store.follow(ctx, c.Permissions, &args.Request)
+	if err != nil {
+		return nil, err
+	}
+	return result.NewPlain(answer[*followReply]{r})
 }
 
 func (f Functions) alert(ctx context.Context, c *dapi.Call, args alertArgs) (result.Result, error) {

@@ -2,96 +2,74 @@ package alertapi
 
 import (
 	"cmp"
-	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"testudo/internal/analysis/alerts/alertquery"
 )
 
-const maxCursorNodes = 1024
-
-// Result holds the alerts of all nodes that match a Query.
-type Result struct {
-	Rows     []Row  // the newest first
-	Counts   Counts // counts of all matches in the searched alerts, including those in Rows
-	AnyLevel Counts // like Counts, but ignoring Filter.Level
-	Bars     []Bar
-	FirstBar time.Time // start of Bars[0]
-	Older    string    // cursor for the next page of older alerts; empty if there are none
-	Cuts     []Cut
-	Gaps     []Gap
-}
-
-// Complete reports whether every alert of the period was searched.
-func (r *Result) Complete() bool { return len(r.Cuts) == 0 && len(r.Gaps) == 0 }
-
-// Cut names a node that has too many alerts for one search. A search with the cursor
-// Result.Older reaches the rest.
-type Cut struct {
-	Node  string
-	Since time.Time // older alerts weren't searched; zero if unknown
-}
-
-// Gap names a node whose alerts are missing.
-type Gap struct {
-	Node    string // empty means all other nodes
-	Partial bool   // only some of the node's alerts are missing
-	Reason  string // one or two sentences
-}
-
-// part holds one node's start position and reply in a search.
+// part is one node's answer.
 type part struct {
-	node   Node
-	before Position
+	node Node
 	reply
-	err   error
-	taken int // number of this node's rows merged into the result
+	err error
 }
 
-// merge combines the answers of the nodes. It keeps the order of each node's rows, even
-// where their timestamps are out of order, so that one position per node is enough to
-// continue.
-func merge(r *request, parts []part) *Result {
-	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.node.Name, b.node.Name) })
-	start, bars := r.firstBar()
-	out := &Result{Bars: make([]Bar, bars), FirstBar: start}
-	for len(out.Rows) < r.Rows {
-		var newest *part
-		for i := range parts {
-			p := &parts[i]
-			if p.taken < len(p.Rows) && (newest == nil || p.Rows[p.taken].Time.After(newest.Rows[newest.taken].Time)) {
-				newest = p
-			}
-		}
-		if newest == nil {
-			break
-		}
-		row := newest.Rows[newest.taken]
-		row.Node = newest.node.Name
-		out.Rows = append(out.Rows, row)
-		newest.taken++
+// merge combines the answers of the nodes. unknown says why other nodes couldn't be asked; it
+// may be nil. merge also returns what the nodes must add to make the groups and values exact.
+func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
+	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(a.node.Name, b.node.Name) })
+	out = &Result{Done: true, Progress: 1, Now: r.Now, Bars: make([]Bar, r.Chart.Count)}
+	out.Since, out.Until, _ = alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
+	if r.Chart.Count > 0 {
+		out.FirstBar, out.Step = time.UnixMilli(r.Chart.Start).UTC(), time.Duration(r.Chart.Step)*time.Millisecond
 	}
-	var cursor []string
-	more := false
+	var groups []nodeGroups
+	tops := make([][]nodeTop, len(r.Top))
 	for i := range parts {
 		p := &parts[i]
+		if p.err != nil {
+			out.Gaps = append(out.Gaps, Gap{Node: p.node.Name, Reason: p.err.Error()})
+			continue
+		}
+		p.nameRows()
 		out.add(p)
-		if next, ok := p.next(); ok {
-			cursor = append(cursor, next.String()+"~"+p.node.Name)
-			more = more || p.err == nil
+		groups = append(groups, p.Groups)
+		for field, top := range p.Top[:min(len(p.Top), len(tops))] {
+			tops[field] = append(tops[field], top)
 		}
 	}
-	if more {
-		out.Older = strings.Join(cursor, " ")
+	if unknown != nil {
+		out.Gaps = append(out.Gaps, Gap{Reason: unknown.Error()})
 	}
-	return out
+	out.mergeRows(r.Rows, parts)
+	for i, field := range r.Top {
+		top, values := mergeTop(field, r.Values, tops[i])
+		out.Top, more.Values = append(out.Top, top), append(more.Values, values)
+	}
+	if r.Groups > 0 {
+		out.Groups, out.MoreGroups, more.Groups = mergeGroups(r, groups, unknown == nil && len(groups) == len(parts))
+	}
+	return out, more
+}
+
+// nameRows gives the rows the name of their node.
+func (p *part) nameRows() {
+	for i := range p.Rows {
+		p.Rows[i].Node = p.node.Name
+	}
+	for i := range p.Groups.List {
+		p.Groups.List[i].Latest.Node = p.node.Name
+	}
 }
 
 // add merges one node's counts and problems into r.
 func (r *Result) add(p *part) {
-	if p.err != nil {
-		r.Gaps = append(r.Gaps, Gap{Node: p.node.Name, Reason: p.err.Error()})
-		return
+	r.Done, r.Progress, r.Took = r.Done && p.Done, min(r.Progress, p.Progress), max(r.Took, p.Took)
+	if !p.Oldest.IsZero() && (r.Oldest.IsZero() || p.Oldest.Before(r.Oldest)) {
+		r.Oldest = p.Oldest
 	}
 	r.Counts.add(p.Counts)
 	r.AnyLevel.add(p.AnyLevel)
@@ -99,45 +77,35 @@ func (r *Result) add(p *part) {
 		r.Bars[i].All += p.Bars[i].All
 		r.Bars[i].High += p.Bars[i].High
 	}
-	if p.Cut {
-		r.Cuts = append(r.Cuts, Cut{p.node.Name, p.Reached})
+	problems := p.Problems
+	if p.Pruned && !r.Since.IsZero() && r.Since.Before(p.Oldest) {
+		problems = append(problems, fmt.Sprintf("Its files before %s were deleted.", p.Oldest.UTC().Format("2006-01-02 15:04 UTC")))
 	}
-	if len(p.Problems) > 0 {
-		r.Gaps = append(r.Gaps, Gap{Node: p.node.Name, Partial: true, Reason: strings.Join(p.Problems, " ")})
+	if len(problems) > 0 {
+		r.Gaps = append(r.Gaps, Gap{Node: p.node.Name, Partial: true, Reason: strings.Join(problems, " ")})
+	}
+	if p.Groups.Forgotten {
+		r.Notes = append(r.Notes, p.node.Name+" has too many groups to count them all, so some counts may be too low. Narrow the search.")
 	}
 }
 
-// next returns the position at which the following page starts on this node, or false if
-// nothing is left. For a node that failed, it returns the unchanged position, so that the
-// following page retries it.
-func (p *part) next() (Position, bool) {
-	switch {
-	case p.err != nil:
-		return p.before, true
-	case p.taken < len(p.Rows):
-		at := p.Rows[p.taken].Position
-		at.Offset++
-		return at, true
-	}
-	return p.Next, p.Next != Position{}
-}
-
-// ErrCursor is returned for an invalid cursor. Valid cursors come from Result.Older.
-var ErrCursor = errors.New("the link to older alerts is damaged")
-
-// parseCursor returns the position of each node in a cursor, or nil for an empty cursor.
-func parseCursor(cursor string) (map[string]Position, error) {
-	if cursor == "" {
-		return nil, nil
-	}
-	positions := map[string]Position{}
-	for item := range strings.SplitSeq(cursor, " ") {
-		text, node, _ := strings.Cut(item, "~")
-		at, err := ParsePosition(text)
-		if err != nil || node == "" || len(positions) == maxCursorNodes {
-			return nil, ErrCursor
+// mergeRows takes the first rows of all nodes. It stops where a node has further rows that it
+// hasn't sent, because they may come next.
+func (r *Result) mergeRows(limit int, parts []part) {
+	var horizon *Row
+	for _, p := range parts {
+		r.Rows = append(r.Rows, p.Rows...)
+		if n := len(p.Rows); p.More && n > 0 && (horizon == nil || compareRows(&p.Rows[n-1], horizon) < 0) {
+			horizon = &p.Rows[n-1]
 		}
-		positions[node] = at
 	}
-	return positions, nil
+	slices.SortFunc(r.Rows, func(a, b Row) int { return compareRows(&a, &b) })
+	n := min(limit, len(r.Rows))
+	for n > 0 && horizon != nil && compareRows(&r.Rows[n-1], horizon) > 0 {
+		n--
+	}
+	if r.Done && n > 0 && (horizon != nil || n < len(r.Rows)) {
+		r.Older = cursorAfter(&r.Rows[n-1])
+	}
+	r.Rows = r.Rows[:n:n]
 }

@@ -12,9 +12,9 @@ func TestHintNamesTheSubjectOfTheEvent(t *testing.T) {
 		`"srcip":"192.0.2.1","sigma":{"group":"User=u"}`: "User=u",
 		`"other":"1"`: "log",
 	} {
-		line := `{"rule":{"description":"Title"},"full_log":"log","data":{` + data + `}}`
-		if got := readRow([]byte(line), entry{}, Position{}).Hint; got != want {
-			t.Errorf("%s: got %q, want %q", data, got, want)
+		line := `{"timestamp":"2026-05-14T10:00:00.000+0000","rule":{"description":"Title"},"full_log":"log","data":{` + data + `}}`
+		if got, _ := new(lineReader).row([]byte(line), Position{}, false); got.Hint != want {
+			t.Errorf("%s: got %q, want %q", data, got.Hint, want)
 		}
 	}
 }

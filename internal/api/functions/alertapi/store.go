@@ -1,22 +1,18 @@
 package alertapi
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"maps"
 	"slices"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
 )
-
-// idleTime is how long a Store keeps its index after the last search.
-const idleTime = 2 * time.Minute
 
 // Agents tells whose alerts a user may see. It is implemented by agentapi.API.
 type Agents interface {
@@ -27,67 +23,61 @@ type Agents interface {
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
 }
 
-// Limits bounds the work of one search on one node. A search checks them after each block.
-type Limits struct {
-	BlockBytes int64 // bytes of a file that are indexed at a time; 0 means 8 MiB
-	ReadBytes  int64 // bytes read from files; 0 means 64 MiB
-	Alerts     int   // alerts examined; 0 means 300,000. The index holds up to 1.5 times as many
-}
-
-// StoreConfig configures a Store.
+// StoreConfig configures a Store. Its functions may be nil, and so may Pacer.
 type StoreConfig struct {
-	Dir    string      // logs/alerts
-	Off    func() bool // reports whether ossec.conf turns alerts.json off; may be nil
-	Agents Agents
-	Limits Limits
+	Home, Node string
+	Agents     Agents
+	Pacer      *alertindex.Pacer
+
+	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
+	RetentionDays func(archives bool) int  // 0 if nothing is deleted
 }
 
-// Store searches the alerts of this node. It is safe for concurrent use, and runs one
-// search at a time, so that searches never take more than one processor.
+// Store searches the alerts and the archives of this node. It is safe for concurrent use.
 type Store struct {
-	cfg     StoreConfig
-	visible cache[func(agent.ID) bool]
-
-	// decompressed caches, by position, the alerts that users have opened from compressed
-	// files. Decompressing up to an alert can take a second, and the browser requests the
-	// alert again at every refresh.
-	decompressed cache[[]byte]
-
-	// slowTurn keeps slow jobs from starving fast ones. A slow job must take it before
-	// Store.turn, so at most one slow job competes for Store.turn. Slow jobs are searches
-	// for a text or a field, and decompression.
-	slowTurn mutex
-
-	turn     mutex // guards the fields below
-	blocks   map[blockID]*block
-	searches uint64
-	idle     *time.Timer // frees the blocks; nil before the first search
+	cfg       StoreConfig
+	jobs      jobs
+	visible   cache[func(agent.ID) bool]
+	histories cache[*history]
+	onJob     func(*job) // lets tests slow a job down; may be nil
 }
 
 // NewStore returns a Store. It reads nothing before the first search.
 func NewStore(cfg StoreConfig) *Store {
-	l := &cfg.Limits
-	l.BlockBytes, l.ReadBytes, l.Alerts = cmp.Or(l.BlockBytes, 8<<20), cmp.Or(l.ReadBytes, 64<<20), cmp.Or(l.Alerts, 300_000)
-	return &Store{
-		cfg: cfg, turn: make(mutex, 1), slowTurn: make(mutex, 1), blocks: map[blockID]*block{},
-		visible:      cache[func(agent.ID) bool]{keep: 10 * time.Second, limit: 32},
-		decompressed: cache[[]byte]{keep: idleTime, limit: 32},
+	if cfg.Pacer == nil {
+		cfg.Pacer = &alertindex.Pacer{}
 	}
+	if cfg.RetentionDays == nil {
+		cfg.RetentionDays = func(bool) int { return 0 }
+	}
+	s := &Store{
+		cfg: cfg, jobs: jobs{byKey: map[string]*job{}},
+		visible:   cache[func(agent.ID) bool]{keep: 10 * time.Second, limit: 32},
+		histories: cache[*history]{keep: time.Hour, limit: 4},
+	}
+	s.jobs.ctx, s.jobs.cancel = context.WithCancel(context.Background())
+	return s
 }
 
-// mutex is a lock whose wait can be cancelled. Create it with a capacity of one.
-type mutex chan struct{}
-
-func (m mutex) lock(ctx context.Context) error {
-	select {
-	case m <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+// Close ends all searches.
+func (s *Store) Close() error {
+	s.jobs.close()
+	return nil
 }
 
-func (m mutex) unlock() { <-m }
+func (s *Store) dir(archives bool) alertindex.Dir {
+	return alertindex.Dir{Home: s.cfg.Home, Archives: archives}
+}
+
+func (s *Store) checkOutput(p *problems, d alertindex.Dir) {
+	switch {
+	case s.cfg.IsOff == nil || !s.cfg.IsOff(d.Archives):
+	case d.Archives:
+		p.report("It doesn’t write archives.json. Set logall_json to yes in its ossec.conf.")
+	default:
+		p.report("It doesn’t write alerts.json. Set jsonout_output to yes in its ossec.conf.")
+	}
+}
 
 // visibleTo caches Agents.Visible, which is slow with many agents.
 func (s *Store) visibleTo(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error) {
@@ -96,137 +86,74 @@ func (s *Store) visibleTo(ctx context.Context, p rbac.Permissions, group string)
 	})
 }
 
-// search answers a request with the alerts that p permits.
-func (s *Store) search(ctx context.Context, p rbac.Permissions, r *request) (*reply, error) {
-	visible, err := s.visibleTo(ctx, p, r.Group)
-	if err != nil {
-		return nil, err
-	}
-	search := newSearch(s, r, visible)
-	if err := s.inTurn(ctx, search.matcher != nil, search.run); err != nil {
-		return nil, err
-	}
-	return &search.reply, s.addGroups(ctx, search.Rows)
-}
-
-// inTurn runs f while it holds s.turn. It fails if ctx ends before f can start.
-func (s *Store) inTurn(ctx context.Context, slow bool, f func()) error {
-	if slow {
-		if err := s.slowTurn.lock(ctx); err != nil {
-			return err
+// readRows returns the whole rows for rows that have only a hit's facts. It leaves out those that
+// it can't read. Unless isPatient is set, it doesn't try compressed files without an index.
+func (s *Store) readRows(ctx context.Context, p *problems, hits []*Row, withJSON, isPatient bool) map[Position]*Row {
+	slices.SortFunc(hits, func(a, b *Row) int { return a.Position.compare(b.Position) })
+	rows := map[Position]*Row{}
+	var r lineReader
+	for len(hits) > 0 {
+		at, n := hits[0].Position, 1
+		for n < len(hits) && hits[n].Position.file() == at.file() {
+			n++
 		}
-		defer s.slowTurn.unlock()
-	}
-	if err := s.turn.lock(ctx); err != nil {
-		return err
-	}
-	defer s.turn.unlock()
-	s.searches++
-	defer s.trim()
-	f()
-	return nil
-}
-
-// block returns the up-to-date index of the part of f that begins at start.
-func (s *Store) block(f *file, start int64) (*block, error) {
-	id := blockID{f.id, start}
-	b := s.blocks[id]
-	if b == nil || !b.describes(f) {
-		b = newBlock(id, s.cfg.Limits.BlockBytes, f)
-		s.blocks[id] = b
-	}
-	b.lastUsed = s.searches
-	return b, b.update(f)
-}
-
-// weight returns how much a block counts against Limits.Alerts: its number of entries, but
-// at least a minimum, because even an empty block costs memory and a system call.
-func (b *block) weight() int { return max(len(b.entries), min(int(b.end-b.start)/1024, 256)) }
-
-// trim drops the least recently used blocks above the limit, and restarts the idle timer
-// that drops all blocks.
-func (s *Store) trim() {
-	room := s.cfg.Limits.Alerts * 3 / 2
-	for _, b := range slices.SortedFunc(maps.Values(s.blocks), func(a, b *block) int { return cmp.Compare(b.lastUsed, a.lastUsed) }) {
-		if room -= b.weight(); room < 0 && b.lastUsed != s.searches {
-			delete(s.blocks, b.blockID)
+		offsets := make([]int64, n)
+		for i := range offsets {
+			offsets[i] = hits[i].Position.Offset
 		}
+		err := r.each(ctx, s.dir(at.Archive), at.file(), offsets, isPatient, func(i int, line []byte) {
+			// The user's permissions were checked against the index, so check that it was right.
+			if row, ok := r.row(line, hits[i].Position, withJSON); ok && row.Agent == hits[i].Agent && row.Time.Equal(hits[i].Time) {
+				rows[row.Position] = &row
+			}
+		})
+		isLost := slices.ContainsFunc(hits[:n], func(h *Row) bool { return rows[h.Position] == nil })
+		if isLost && !errors.Is(err, errNotIndexed) && ctx.Err() == nil {
+			if err == nil || errors.Is(err, fs.ErrNotExist) {
+				err = alertindex.ErrChanged
+			}
+			p.cantRead(s.dir(at.Archive), at.file(), err)
+		}
+		hits = hits[n:]
 	}
-	if s.idle != nil {
-		s.idle.Reset(idleTime)
-		return
-	}
-	s.idle = time.AfterFunc(idleTime, func() {
-		s.turn <- struct{}{}
-		defer s.turn.unlock()
-		clear(s.blocks)
-		s.visible.clear()
-		s.decompressed.clear()
-	})
+	s.addGroups(ctx, p, slices.Collect(maps.Values(rows)))
+	return rows
 }
 
-func (s *Store) addGroups(ctx context.Context, rows []Row) error {
-	if len(rows) == 0 {
-		return nil
+func (s *Store) addGroups(ctx context.Context, p *problems, rows []*Row) {
+	var ids []agent.ID
+	for _, row := range rows {
+		ids = append(ids, row.Agent)
 	}
-	ids := make([]agent.ID, len(rows))
-	for i := range rows {
-		ids[i] = rows[i].Agent
+	slices.Sort(ids)
+	groups, err := s.cfg.Agents.GroupsOf(ctx, slices.Compact(ids))
+	if err != nil && ctx.Err() == nil {
+		p.report("It can’t look up the agents’ groups: %v.", err)
 	}
-	groups, err := s.cfg.Agents.GroupsOf(ctx, ids)
-	for i := range rows {
-		rows[i].Groups = groups[rows[i].Agent]
+	for _, row := range rows {
+		row.Groups = groups[row.Agent]
 	}
-	return err
 }
 
 // alert returns the alert at a position. It returns nil if there is none, and also if p
 // doesn't permit it, so that a user can't find out where hidden alerts are.
-func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (*Alert, error) {
+func (s *Store) alert(ctx context.Context, p rbac.Permissions, at Position) (a *Alert, err error) {
 	visible, err := s.visibleTo(ctx, p, "")
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.read(ctx, at)
+	var r lineReader
+	d := s.dir(at.Archive)
+	err = r.each(ctx, d, at.file(), []int64{at.Offset}, true, func(_ int, line []byte) { a = r.alert(line, at) })
 	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, io.EOF):
-		return nil, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case err != nil:
-		return nil, fault.New(fault.Unspecified, cantRead(at.file(), err))
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return nil, fault.New(fault.Unspecified, "It can’t read "+d.Name(at.file())+": "+reason(err)+".")
 	case a == nil || visible != nil && !visible(a.Agent):
 		return nil, nil
 	}
-	rows := []Row{a.Row}
-	err = s.addGroups(ctx, rows)
-	a.Row = rows[0]
+	groups, err := s.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
+	a.Groups = groups[a.Agent]
 	return a, err
-}
-
-// read returns the alert whose line starts at a position, or nil.
-func (s *Store) read(ctx context.Context, at Position) (*Alert, error) {
-	f, err := openFile(s.cfg.Dir, at.file())
-	if err != nil {
-		return nil, err
-	}
-	defer f.close()
-	var line []byte
-	switch {
-	case f.tooLarge():
-		err = errTooLarge
-	case f.compressed:
-		line, err = s.decompressed.get(ctx, at.String(), func(ctx context.Context) (line []byte, err error) {
-			if ended := s.inTurn(ctx, true, func() { line, err = f.wholeLineAt(at.Offset) }); ended != nil {
-				return nil, ended
-			}
-			return line, err
-		})
-	default:
-		line, err = f.wholeLineAt(at.Offset)
-	}
-	if e, ok := readEntry(line); ok {
-		return readAlert(line, e, at), nil
-	}
-	return nil, err
 }

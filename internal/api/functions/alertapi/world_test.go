@@ -2,10 +2,10 @@ package alertapi
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,11 +14,13 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/fault"
+	"testudo/internal/platform/blockgzip"
 	"testudo/internal/testkit/check"
 )
 
@@ -40,7 +42,7 @@ func (a testAlert) line() string {
 	log = []byte(strings.NewReplacer(`\u003c`, "<", `\u003e`, ">").Replace(string(log))) // the analysis doesn't escape < and >
 	line := fmt.Sprintf(`{"timestamp":%q,"rule":{"level":%d,"description":%q,"id":"%d","firedtimes":1,"mail":false,"groups":["syslog","sshd"]},`+
 		`"agent":{"id":"%s","name":"Web-%[5]s"},"manager":{"name":"m"},"id":"1.0","full_log":%s,"decoder":{}`,
-		time.Now().Add(-a.age).Format(timeLayout), a.level, a.name, a.rule, a.agent, log)
+		time.Now().Add(-a.age).Format("2006-01-02T15:04:05.000-0700"), a.level, a.name, a.rule, a.agent, log)
 	if a.data != "" {
 		line += `,"data":` + a.data
 	}
@@ -88,10 +90,16 @@ type testNode struct {
 	silent  bool         // the node never answers
 }
 
-// daysAgo returns the ID of the first alerts file of the day n days ago.
-func daysAgo(n int) fileID { return fileID{day: dayOf(time.Now().AddDate(0, 0, -n))} }
+type fileID = alertindex.FileID
 
-func (n *testNode) path(id fileID) string { return filepath.Join(n.cfg.Dir, id.name()) }
+func at(id fileID, offset int64) Position {
+	return Position{Day: id.Day, Number: id.Number, Offset: offset}
+}
+
+// daysAgo returns the ID of the first alerts file of the day n days ago.
+func daysAgo(n int) fileID { return fileID{Day: alertindex.DayOf(time.Now().AddDate(0, 0, -n))} }
+
+func (n *testNode) path(id fileID) string { return filepath.Join(n.cfg.Home, n.dir(false).Name(id)) }
 
 // write appends text to a file.
 func (n *testNode) write(id fileID, text string) {
@@ -118,13 +126,20 @@ func (n *testNode) compress(id fileID) {
 	n.t.Helper()
 	plain, err := os.ReadFile(n.path(id))
 	check.Must(n.t, err)
-	var packed bytes.Buffer
-	z := gzip.NewWriter(&packed)
-	_, err = z.Write(plain)
+	packed, err := io.ReadAll(blockgzip.Compress(bytes.NewReader(plain)))
 	check.Must(n.t, err)
-	check.Must(n.t, z.Close())
-	check.Must(n.t, os.WriteFile(n.path(id)+".gz", packed.Bytes(), 0o600))
+	check.Must(n.t, os.WriteFile(n.path(id)+".gz", packed, 0o600))
 	check.Must(n.t, os.Remove(n.path(id)))
+}
+
+// index does the work of the node's indexer.
+func (n *testNode) index() {
+	n.t.Helper()
+	x := alertindex.Indexer{Home: n.cfg.Home, Pacer: &alertindex.Pacer{}}
+	for isDone, err := false, error(nil); !isDone; {
+		isDone, err = x.Round(n.t.Context())
+		check.Must(n.t, err)
+	}
 }
 
 // world is a test cluster that calls its nodes' functions directly, without a network. The
@@ -138,10 +153,11 @@ type world struct {
 	searches int // calls of the search function
 }
 
-func newWorld(t testing.TB, limits Limits, names ...string) *world {
+func newWorld(t testing.TB, names ...string) *world {
 	w := &world{t: t}
 	for _, name := range names {
-		store := NewStore(StoreConfig{Dir: t.TempDir(), Agents: oddAndEven{}, Limits: limits})
+		store := NewStore(StoreConfig{Home: t.TempDir(), Node: name, Agents: oddAndEven{}})
+		t.Cleanup(func() { check.Must(t, store.Close()) })
 		w.nodes = append(w.nodes, &testNode{t: t, Node: Node{Name: name, Connected: true, Testudo: true}, Store: store})
 	}
 	w.Cluster = NewCluster(ClusterConfig{Node: names[0], Calls: w})
@@ -161,40 +177,51 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 	if n.failure != nil {
 		return dapi.Answer{Outcome: result.Outcome{Err: n.failure}}
 	}
-	if r.Function.Name == searchFunction {
+	if r.Function.Name == findFunction {
 		w.mu.Lock()
 		w.searches++
 		w.mu.Unlock()
 	}
-	functions := Functions{n.Store, func() (list []Node) {
+	functions := Functions{Store: n.Store, Nodes: func() (list []Node) {
 		for _, n := range w.nodes {
 			list = append(list, n.Node)
 		}
 		return list
 	}}.Functions()
 	f := functions[slices.IndexFunc(functions, func(f dapi.Function) bool { return f.Name == r.Function.Name })]
-	answer, err := f.Run(ctx, &dapi.Call{Permissions: r.Permissions}, args.JSON())
+	answer, err := f.Run(ctx, &dapi.Call{User: r.User, Permissions: r.Permissions}, args.JSON())
 	if err != nil {
 		return dapi.Answer{Outcome: result.Outcome{Err: fault.From(err)}}
 	}
 	return dapi.Answer{Outcome: result.Outcome{Result: answer}}
 }
 
-// find searches the last three days, bypassing the Cluster's cache.
-func (w *world) find(who User, f Filter, rows int, cursor string) *Result {
+// ask returns the finished result of a query. It bypasses the caches of earlier results.
+func (w *world) ask(who User, q Query) *Result {
 	w.t.Helper()
-	w.results.clear()
-	r, err := w.Search(w.t.Context(), who, Query{Filter: f, Span: 72 * time.Hour, Step: time.Hour, Rows: rows}, cursor)
+	w.results.results, w.Cluster.nodes.results = nil, nil
+	for _, n := range w.nodes {
+		n.jobs.mu.Lock()
+		clear(n.jobs.byKey)
+		n.jobs.mu.Unlock()
+	}
+	r, err := w.Finish(w.t.Context(), who, q, nil)
 	check.Must(w.t, err)
 	return r
 }
 
-// allPages follows Result.Older to the end, and returns the names of the alerts.
-func (w *world) allPages(f Filter, rows int) (all []string) {
+// find searches and counts the last three days.
+func (w *world) find(who User, text string, rows int, cursor string) *Result {
 	w.t.Helper()
-	for cursor := ""; ; {
-		r := w.find(admin, f, rows, cursor)
-		if all, cursor = append(all, names(r)...), r.Older; cursor == "" {
+	return w.ask(who, Query{Text: text, Since: "72h", Bars: 73, Rows: rows, Cursor: cursor})
+}
+
+// allPages follows Result.Older to the end, and returns the names of the alerts.
+func (w *world) allPages(who User, q Query) (all []string) {
+	w.t.Helper()
+	for {
+		r := w.ask(who, q)
+		if all, q.Cursor = append(all, names(r)...), r.Older; q.Cursor == "" {
 			return all
 		}
 	}

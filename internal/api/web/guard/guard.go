@@ -77,6 +77,8 @@ type pageCall struct {
 var pageCalls = map[string]pageCall{
 	"testudo.files.await":      {dapi.LocalMaster, []string{"paths"}, asUser},
 	"testudo.alerts.get_nodes": {dapi.LocalMaster, nil, asUser},
+	"testudo.alerts.find":      {dapi.DistributedMaster, []string{"node_id", "request"}, asSearcher},
+	"testudo.alerts.follow":    {dapi.DistributedMaster, []string{"node_id", "request"}, asSearcher},
 	"testudo.alerts.search":    {dapi.DistributedMaster, []string{"node_id", "request"}, asSearcher},
 	"testudo.alerts.get_alert": {dapi.DistributedMaster, []string{"node_id", "position"}, asSearcher},
 	"testudo.survey.cluster":   {dapi.LocalMaster, nil, asSurveyor},

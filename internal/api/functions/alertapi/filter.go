@@ -1,0 +1,233 @@
+package alertapi
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/installation/agent"
+)
+
+// filter selects the alerts of this node that match a query, and that the user may read.
+type filter struct {
+	dir          alertindex.Dir
+	node         string
+	query        *alertquery.Expr
+	since, until time.Time // zero if unlimited
+	level        int
+
+	visible func(agent.ID) bool            // nil if all agents are visible
+	members map[string]func(agent.ID) bool // of the groups that the query names
+}
+
+// newFilter returns the filter of a valid query. It ignores q.Level, which counts need to do.
+func (s *Store) newFilter(ctx context.Context, p rbac.Permissions, q *Query) (f *filter, err error) {
+	f = &filter{dir: s.dir(q.Archives), node: s.cfg.Node, members: map[string]func(agent.ID) bool{}}
+	if f.query, err = alertquery.Parse(q.Text); err != nil {
+		return nil, err
+	}
+	if f.since, f.until, err = alertquery.Period(q.Since, q.Until, orNow(q.Now)); err != nil {
+		return nil, err
+	}
+	f.visible, err = s.visibleTo(ctx, p, "")
+	f.query.Conditions(func(e *alertquery.Expr) {
+		if e.Op == alertquery.InGroup && err == nil {
+			f.members[e.Parts[0]], err = s.visibleTo(ctx, p, e.Parts[0])
+		}
+	})
+	return f, err
+}
+
+// period returns the first and the last millisecond that match.
+func (f *filter) period() (first, last int64) {
+	first, last = math.MinInt64, math.MaxInt64
+	if !f.since.IsZero() {
+		first = f.since.UnixMilli()
+	}
+	if !f.until.IsZero() {
+		last = f.until.UnixMilli() - 1
+	}
+	return first, last
+}
+
+func (f *filter) overlaps(e *alertindex.Extent) bool {
+	first, last := f.period()
+	return e.Newest >= first && e.Oldest <= last || e.Oldest > e.Newest // the latter has only damaged lines
+}
+
+// scanner applies a filter to one block after the other. Each goroutine needs its own.
+type scanner struct {
+	*filter
+	reader  alertindex.Reader
+	matcher *alertquery.Matcher
+
+	// The current block.
+	file      *alertindex.File
+	extent    alertindex.Extent
+	block     *alertindex.Block
+	hasText   bool
+	rows      []int // those that match, the last one first
+	isDamaged bool
+
+	isVisible agentSet
+	passes    []agentSet         // for each test that depends only on the agent's ID
+	truths    []alertquery.Truth // by kind or by source
+	digits    []byte
+}
+
+func newScanner(f *filter) *scanner {
+	s := &scanner{filter: f, matcher: alertquery.NewMatcher(f.query), isVisible: agentSet{test: f.visible}}
+	s.passes = make([]agentSet, len(s.matcher.Tests))
+	for i := range s.passes {
+		if t := &s.matcher.Tests[i]; t.Op == alertquery.InGroup {
+			s.passes[i].test = f.members[t.Parts[0]]
+		} else if t.Field == alertquery.AgentID {
+			s.passes[i].test = func(id agent.ID) bool { return t.Passes([]byte(id.String())) }
+		}
+	}
+	return s
+}
+
+// agentSet remembers the answers of a slow test.
+type agentSet struct {
+	test    func(agent.ID) bool // nil accepts all
+	answers []alertquery.Truth  // by ID; Maybe if not asked yet
+}
+
+func (s *agentSet) has(id agent.ID) bool {
+	const maxRemembered = 1 << 18
+	if s.test == nil || id >= maxRemembered {
+		return s.test == nil || s.test(id)
+	}
+	for int(id) >= len(s.answers) {
+		s.answers = append(s.answers, alertquery.Maybe)
+	}
+	if s.answers[id] == alertquery.Maybe {
+		s.answers[id] = alertquery.Known(s.test(id))
+	}
+	return s.answers[id] == alertquery.Yes
+}
+
+// match finds the matching rows of a block. If hasText is set, s.reader has just read the block
+// from a stream; otherwise it is one of f.Blocks.
+func (s *scanner) match(f *alertindex.File, e alertindex.Extent, hasText bool) (err error) {
+	s.file, s.extent, s.hasText, s.rows, s.isDamaged = f, e, hasText, s.rows[:0], false
+	if hasText {
+		s.block = s.reader.Build(&s.extent)
+	} else if s.block, err = s.reader.Load(f, e); err != nil {
+		return err
+	}
+	b := s.block
+	first, last := s.period()
+	for row, truth := range slices.Backward(s.matcher.Rows(b.Rows(), s.fill)) {
+		kind := b.Kind(row)
+		if kind == alertindex.Damaged {
+			s.isDamaged = s.isDamaged || s.overlaps(&s.extent)
+			continue
+		}
+		if truth == alertquery.No {
+			continue
+		}
+		if t := b.Time(row); t < first || t > last || s.visible != nil && !s.isVisible.has(b.Agent(b.Source(row))) {
+			continue
+		}
+		if s.level > 0 {
+			if _, level := b.Rule(kind); level < s.level {
+				continue
+			}
+		}
+		if truth == alertquery.Maybe {
+			if err := s.readText(); err != nil {
+				return err
+			}
+			if !s.matcher.Line(row, s.line(row)) {
+				continue
+			}
+		}
+		s.rows = append(s.rows, row)
+	}
+	return nil
+}
+
+func (s *scanner) readText() (err error) {
+	if !s.hasText {
+		err = s.reader.ReadText(s.file, &s.extent)
+		s.hasText = err == nil
+	}
+	return err
+}
+
+// line returns the text of a row. It needs readText.
+func (s *scanner) line(row int) []byte {
+	return s.reader.Text()[s.block.Offset(row):s.block.Offset(row+1)]
+}
+
+// fill sets what the index knows about a test.
+func (s *scanner) fill(test int, rows []alertquery.Truth) {
+	t, b := &s.matcher.Tests[test], s.block
+	s.truths = s.truths[:0]
+	switch {
+	case t.Op == alertquery.OnNode:
+		alertquery.Fill(rows, alertquery.Known(t.Parts[0] == s.node))
+	case t.Field == alertquery.RuleID || t.Field == alertquery.RuleLevel:
+		for kind := range b.Kinds() {
+			text := s.kindText(t.Field, kind)
+			s.truths = append(s.truths, alertquery.Known(text != nil && t.Passes(text)))
+		}
+		for row := range rows {
+			rows[row] = s.truths[b.Kind(row)]
+		}
+	case t.Field == alertquery.AgentName:
+		for source := range b.Sources() {
+			s.truths = append(s.truths, alertquery.Known(len(b.Name(source)) > 0 && t.Passes(b.Name(source))))
+		}
+		for row := range rows {
+			rows[row] = s.truths[b.Source(row)]
+		}
+	case t.Field == alertquery.AgentID || t.Op == alertquery.InGroup:
+		for row := range rows {
+			rows[row] = alertquery.Known(s.passes[test].has(b.Agent(b.Source(row))))
+		}
+	case b.MayHave(t.Required):
+		alertquery.Fill(rows, alertquery.Maybe)
+	default:
+		alertquery.Fill(rows, alertquery.No)
+	}
+}
+
+// kindText returns the rule or the level of a kind, or nil if it has none.
+func (s *scanner) kindText(field string, kind int) []byte {
+	n, level := s.block.Rule(kind)
+	if field == alertquery.RuleLevel {
+		n = level
+	}
+	if n == alertindex.Absent {
+		return nil
+	}
+	s.digits = strconv.AppendInt(s.digits[:0], int64(n), 10)
+	return s.digits
+}
+
+// hit is a matching line.
+type hit struct {
+	time        int64
+	at          Position
+	size        int
+	rule, level int
+	agent       agent.ID
+}
+
+func (s *scanner) hit(row int) hit {
+	b := s.block
+	rule, level := b.Rule(b.Kind(row))
+	return hit{b.Time(row), s.position(row), b.Offset(row+1) - b.Offset(row), max(rule, 0), max(level, 0), b.Agent(b.Source(row))}
+}
+
+func (s *scanner) position(row int) Position {
+	return Position{Day: s.file.ID.Day, Number: s.file.ID.Number, Offset: s.extent.Start + int64(s.block.Offset(row)), Archive: s.dir.Archives}
+}

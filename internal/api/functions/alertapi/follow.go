@@ -1,0 +1,224 @@
+package alertapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/platform/blockgzip"
+)
+
+const maxFollowCursor = 256 << 10
+
+// followCursor is the content of Feed.Cursor. It holds places in the files instead of a time,
+// because alerts that have waited are written after newer ones.
+type followCursor struct {
+	Start time.Time              `json:"s"` // where a node begins that hasn't answered yet
+	Nodes map[string]followPlace `json:"n"`
+}
+
+type followPlace struct {
+	At    Position  `json:"at"`             // the first line that isn't read yet
+	Since time.Time `json:"since,omitzero"` // until the node has caught up, older alerts are left out
+}
+
+type followRequest struct {
+	Query
+	From  followPlace `json:"from"`
+	AtEnd bool        `json:"at_end"` // only ask where the files end
+}
+
+type followReply struct {
+	Rows     []Row    `json:"rows"`
+	Next     Position `json:"next"`
+	More     bool     `json:"more"`
+	Problems []string `json:"problems"`
+}
+
+// Follow returns the alerts that the nodes have written since the call that returned cursor.
+// Without a cursor it begins at q.Since, or else at present. It uses only the Text, Level,
+// Archives, Since and Rows of q. Each node sends about q.Rows rows at most, or 1,000 if that is 0.
+func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) (feed *Feed, err error) {
+	q = Query{Text: q.Text, Level: q.Level, Archives: q.Archives, Since: q.Since, Rows: cmp.Or(q.Rows, 1000)}
+	if err := q.Validate(); err != nil {
+		return nil, err
+	}
+	if who.Permissions, err = Narrow(who.Permissions); err != nil {
+		return nil, err
+	}
+	since, _, _ := alertquery.Period(cmp.Or(q.Since, "now"), "", orNow(time.Time{})) // the query is valid
+	places, atEnd := followCursor{Start: since, Nodes: map[string]followPlace{}}, cursor == "" && q.Since == ""
+	if q.Since = ""; cursor != "" {
+		text, err := base64.RawURLEncoding.DecodeString(cursor)
+		if len(cursor) > maxFollowCursor || err != nil || json.Unmarshal(text, &places) != nil || places.Nodes == nil {
+			return nil, ErrCursor
+		}
+	}
+	nodes, unknown := c.listNodes(ctx, who)
+	replies, errs := make([]followReply, len(nodes)), make([]error, len(nodes))
+	var wg sync.WaitGroup
+	for i, n := range nodes {
+		if _, ok := places.Nodes[n.Name]; !ok {
+			places.Nodes[n.Name] = followPlace{Since: places.Start}
+		}
+		r := followRequest{q, places.Nodes[n.Name], atEnd}
+		wg.Go(func() { replies[i], errs[i] = ask[followReply](ctx, c, who, n, followFunction, "request", r) })
+	}
+	wg.Wait()
+	feed = &Feed{}
+	for i, n := range nodes {
+		if errs[i] != nil {
+			feed.Gaps = append(feed.Gaps, Gap{Node: n.Name, Reason: errs[i].Error()})
+		} else {
+			places.Nodes[n.Name] = feed.add(n.Name, places.Nodes[n.Name], &replies[i])
+		}
+	}
+	if unknown != nil {
+		feed.Gaps = append(feed.Gaps, Gap{Reason: unknown.Error()})
+	}
+	slices.SortStableFunc(feed.Rows, func(a, b Row) int { return a.Time.Compare(b.Time) })
+	text, err := json.Marshal(places)
+	feed.Cursor = base64.RawURLEncoding.EncodeToString(text)
+	return feed, cmp.Or(err, ctx.Err())
+}
+
+// add takes a node's reply, and returns the node's new place.
+func (f *Feed) add(node string, from followPlace, r *followReply) followPlace {
+	for _, row := range r.Rows {
+		row.Node = node
+		f.Rows = append(f.Rows, row)
+	}
+	if len(r.Problems) > 0 {
+		f.Gaps = append(f.Gaps, Gap{Node: node, Partial: true, Reason: strings.Join(r.Problems, " ")})
+	}
+	if f.More = f.More || r.More; !r.More {
+		from.Since = time.Time{}
+	}
+	return followPlace{r.Next, from.Since}
+}
+
+// follower reads a node's files forwards.
+type follower struct {
+	*followRequest
+	followReply
+	scan     *scan
+	scanner  *scanner
+	lines    lineReader
+	room     int // in bytes
+	deadline time.Time
+}
+
+// fileEnd is the offset after a compressed file, which can't grow.
+const fileEnd = math.MaxInt64
+
+func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest) (*followReply, error) {
+	selected, err := s.newFilter(ctx, p, &r.Query)
+	if err != nil {
+		return nil, err
+	}
+	selected.since, selected.level = r.From.Since, r.Level
+	f := &follower{followRequest: r, scan: s.newScan(selected, nil), scanner: newScanner(selected), room: maxReplyText, deadline: time.Now().Add(pollTime)}
+	f.Next = r.From.At
+	s.checkOutput(&f.scan.problems, selected.dir)
+	files := f.scan.listing.Files
+	if r.AtEnd {
+		files = files[max(len(files)-1, 0):]
+	}
+	for _, id := range files {
+		if order := id.Compare(f.Next.file()); order > 0 && !f.More {
+			f.Next = Position{Day: id.Day, Number: id.Number}
+		} else if order != 0 || f.More || f.Next.Offset == fileEnd {
+			continue
+		}
+		if err := f.readFile(ctx, id); err != nil {
+			f.scan.cantRead(selected.dir, id, err)
+		}
+	}
+	rows := make([]*Row, len(f.followReply.Rows))
+	for i := range rows {
+		rows[i] = &f.followReply.Rows[i]
+	}
+	s.addGroups(ctx, &f.scan.problems, rows)
+	f.Problems = f.scan.all()
+	return &f.followReply, ctx.Err()
+}
+
+// readFile reads a file from f.Next, until it ends or the reply is full.
+func (f *follower) readFile(ctx context.Context, id alertindex.FileID) error {
+	file, err := f.scan.filter.dir.Open(id)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	switch {
+	case file.Compressed && (f.AtEnd || endsBefore(file, f.scan.floor.Load())):
+		f.Next.Offset = fileEnd
+		return nil
+	case f.AtEnd:
+		f.Next.Offset = max(file.Stored-blockgzip.BlockSize, 0)
+	case !file.Compressed && file.Stored < f.Next.Offset:
+		f.scan.report("%s has become shorter, so it is read again from its start.", f.scan.filter.dir.Name(id))
+		f.Next.Offset = 0
+	}
+	if file.Compressed || file.Stored-f.Next.Offset > 4*blockgzip.BlockSize {
+		file.ReadIndex()
+	}
+	since := time.Now()
+	for _, e := range file.Blocks {
+		if e.End() > f.Next.Offset && !f.More {
+			f.readBlock(ctx, file, e, false, &since)
+		}
+	}
+	for rest := file.From(f.Next.Offset, isGrowing(f.scan.listing, file)); !f.More && !file.IsIndexed() && err == nil; {
+		var e alertindex.Extent
+		if e, err = rest.Next(&f.scanner.reader); err == nil && e.End() > f.Next.Offset {
+			f.readBlock(ctx, file, e, true, &since)
+		}
+	}
+	if file.Compressed && !f.More {
+		f.Next.Offset = fileEnd
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alertindex.Extent, hasText bool, since *time.Time) {
+	from, s := f.Next.Offset, f.scanner
+	if f.Next.Offset = e.End(); f.AtEnd || !hasText && !s.overlaps(&e) {
+		return
+	}
+	err := s.match(file, e, hasText)
+	if err == nil && len(s.rows) > 0 {
+		err = s.readText()
+	}
+	if f.scan.check(s, err); err != nil {
+		return
+	}
+	for _, row := range slices.Backward(s.rows) {
+		at := s.position(row)
+		if at.Offset < from {
+			continue
+		}
+		if f.More = len(f.followReply.Rows) >= f.Query.Rows || f.room <= 0; f.More {
+			f.Next.Offset = at.Offset
+			return
+		}
+		described, _ := f.lines.row(s.line(row), at, true) // the block has only records as rows
+		f.followReply.Rows, f.room = append(f.followReply.Rows, described), f.room-len(described.JSON)
+	}
+	f.scan.pacer.Rest(ctx, since)
+	f.More = ctx.Err() != nil || time.Now().After(f.deadline)
+}

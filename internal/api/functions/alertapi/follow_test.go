@@ -1,0 +1,66 @@
+package alertapi
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/testkit/check"
+)
+
+// tail follows a query as a client does.
+type tail struct {
+	w      *world
+	q      Query
+	cursor string
+}
+
+func (f *tail) expect(want string) (gaps []Gap) {
+	t := f.w.t
+	t.Helper()
+	var got []string
+	for more := true; more; {
+		feed, err := f.w.Follow(t.Context(), admin, f.q, f.cursor)
+		check.Must(t, err)
+		got, gaps = append(got, names(&Result{Rows: feed.Rows})...), feed.Gaps
+		f.cursor, more = feed.Cursor, feed.More
+	}
+	if strings.Join(got, " ") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	return gaps
+}
+
+func TestFollow_ShowsEachNewAlertOnce(t *testing.T) {
+	w := newWorld(t, "a")
+	n, f := w.nodes[0], tail{w: w, q: Query{Text: "not skipped", Rows: 2}}
+	n.raise(daysAgo(1), testAlert{name: "before"})
+	f.expect("")
+	line := testAlert{name: "torn"}.line()
+	n.raise(daysAgo(1), testAlert{name: "late", age: 5 * time.Hour}, testAlert{name: "skipped"})
+	n.write(daysAgo(1), line[:50])
+	f.expect("late")
+	n.write(daysAgo(1), line[50:])
+	n.raise(daysAgo(1), testAlert{name: "x"}, testAlert{name: "y"})
+	n.raise(daysAgo(0), testAlert{name: "z"})
+	n.compress(daysAgo(1))
+	n.index()
+	f.expect("torn x y z")
+	if gaps := f.expect(""); gaps != nil {
+		t.Errorf("got the gaps %v", gaps)
+	}
+}
+
+func TestFollow_NodeThatReturnsCatchesUp(t *testing.T) {
+	w := newWorld(t, "a", "b")
+	b, f := w.nodes[1], tail{w: w}
+	b.raise(daysAgo(0), testAlert{name: "before", age: time.Hour})
+	b.Connected = false
+	if gaps := f.expect(""); len(gaps) != 1 {
+		t.Errorf("got the gaps %v", gaps)
+	}
+	b.raise(daysAgo(0), testAlert{name: "meanwhile"})
+	b.Connected, w.Cluster.nodes.results = true, nil
+	f.expect("meanwhile")
+	(&tail{w: w, q: Query{Since: "2h"}}).expect("before meanwhile")
+}

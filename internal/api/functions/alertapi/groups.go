@@ -1,0 +1,233 @@
+package alertapi
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"testudo/internal/installation/agent"
+)
+
+const (
+	// maxCountedGroups bounds the groups that a node counts. Beyond it, it forgets the half
+	// that least deserves a look.
+	maxCountedGroups = 100_000
+
+	// A rule is rare if it has at most rareCount of the matches, and less than one in rareShare.
+	rareCount, rareShare = 10, 100
+
+	// groupsOfOneRule is how many groups of a rule come before those of the other rules, so that
+	// a rule that fires everywhere can't fill the list.
+	groupsOfOneRule = 3
+)
+
+type groupKey struct {
+	Rule  int32    `json:"rule"`
+	Agent agent.ID `json:"agent"`
+}
+
+func (g *Group) key() groupKey { return groupKey{int32(g.Rule), g.Agent} }
+
+// groupCounter counts the groups on one node.
+type groupCounter struct {
+	groups       map[groupKey]*countedGroup
+	rules        map[int]int // the number of matches of each rule
+	hasForgotten bool
+}
+
+type countedGroup struct {
+	count, level int
+	first        int64
+	latest       hit
+	bars         [GroupBars]uint32
+}
+
+func (c *groupCounter) add(s *scanner, a axis) {
+	if c.groups == nil {
+		c.groups, c.rules = map[groupKey]*countedGroup{}, map[int]int{}
+	}
+	b := s.block
+	perKind := make([]int, b.Kinds())
+	for _, row := range s.rows {
+		kind, ms := b.Kind(row), b.Time(row)
+		rule, level := b.Rule(kind)
+		key := groupKey{int32(max(rule, 0)), b.Agent(b.Source(row))}
+		g := c.groups[key]
+		if g == nil {
+			g = &countedGroup{first: ms, latest: s.hit(row)}
+			c.groups[key] = g
+		} else if ms > g.latest.time || ms == g.latest.time && s.position(row).compare(g.latest.at) > 0 {
+			g.latest = s.hit(row)
+		}
+		g.count, g.level, g.first = g.count+1, max(g.level, level), min(g.first, ms)
+		g.bars[a.index(ms)]++
+		perKind[kind]++
+	}
+	for kind, n := range perKind {
+		if rule, _ := b.Rule(kind); n > 0 {
+			c.rules[max(rule, 0)] += n
+		}
+	}
+	if len(c.groups) > maxCountedGroups {
+		for _, g := range c.ranked(time.Time{}, nil)[maxCountedGroups/2:] {
+			delete(c.groups, g.key)
+		}
+		c.hasForgotten = true
+	}
+}
+
+// rank is what decides the place of a group in a list.
+type rank struct {
+	key           groupKey
+	level         int
+	last          int64
+	isRare, isNew bool
+	isCrowded     bool // groupsOfOneRule others of its rule come before it
+}
+
+func (c *groupCounter) ranked(weekStart time.Time, past *history) []rank {
+	isRare := rareRules(c.rules)
+	list := make([]rank, 0, len(c.groups))
+	for key, g := range c.groups {
+		isNew := past != nil && len(past.pairs) > 0 && g.first >= weekStart.UnixMilli() && !past.has(key)
+		list = append(list, rank{key: key, level: g.level, last: g.latest.time, isRare: isRare(int(key.Rule)), isNew: isNew})
+	}
+	sortRanks(list)
+	return list
+}
+
+func rareRules(counts map[int]int) func(rule int) bool {
+	total := 0
+	for _, n := range counts {
+		total += n
+	}
+	return func(rule int) bool { return counts[rule] <= rareCount && counts[rule]*rareShare < total }
+}
+
+// sortRanks puts the groups that are high, rare or new first, in this order of importance.
+func sortRanks(list []rank) {
+	score := func(r *rank) (n int) {
+		for _, holds := range [...]bool{r.level >= High || r.isRare || r.isNew, !r.isCrowded, r.level >= High, r.isRare, r.isNew} {
+			if n *= 2; holds {
+				n++
+			}
+		}
+		return n
+	}
+	compare := func(a, b rank) int {
+		return cmp.Or(score(&b)-score(&a), b.level-a.level, cmp.Compare(b.last, a.last), cmp.Compare(a.key.Rule, b.key.Rule), cmp.Compare(a.key.Agent, b.key.Agent))
+	}
+	slices.SortFunc(list, compare)
+	seen := map[int32]int{}
+	for i := range list {
+		seen[list[i].key.Rule]++
+		list[i].isCrowded = seen[list[i].key.Rule] > groupsOfOneRule
+	}
+	slices.SortFunc(list, compare)
+}
+
+// nodeGroups is a node's part of Result.Groups.
+type nodeGroups struct {
+	List      []nodeGroup `json:"list"` // the first ones, and the wanted ones even if their count is 0
+	More      bool        `json:"more"`
+	Forgotten bool        `json:"forgotten"` // there were too many, so counts may be too low
+	Rules     map[int]int `json:"rules"`     // the number of matches of each rule
+
+	KnowsPast bool `json:"knows_past"` // nodeGroup.InPast is valid
+	HasPast   bool `json:"has_past"`   // the node has any alerts from the time before the week
+}
+
+type nodeGroup struct {
+	Group
+	InPast bool `json:"in_past"` // the rule fired on the agent in the time before the week
+}
+
+func (c *groupCounter) report(r *request, wanted []groupKey, past *history) nodeGroups {
+	out := nodeGroups{Forgotten: c.hasForgotten, Rules: maps.Clone(c.rules), KnowsPast: past != nil, HasPast: past != nil && len(past.pairs) > 0}
+	listed := map[groupKey]bool{}
+	list := func(key groupKey) {
+		g := nodeGroup{Group{Rule: int(key.Rule), Agent: key.Agent}, past.has(key)}
+		if own := c.groups[key]; own != nil {
+			g.Level, g.Count, g.Latest = own.level, own.count, own.latest.row()
+			g.First, g.Last = time.UnixMilli(own.first).UTC(), g.Latest.Time
+			for i, n := range own.bars {
+				g.Bars[i] = int(n)
+			}
+		}
+		if !listed[key] {
+			listed[key], out.List = true, append(out.List, g)
+		}
+	}
+	ranks := c.ranked(r.weekStart(), past)
+	for _, g := range ranks[:min(len(ranks), r.Groups)] {
+		list(g.key)
+	}
+	for _, key := range wanted {
+		list(key)
+	}
+	out.More = len(ranks) > r.Groups
+	return out
+}
+
+// mergeGroups adds up the nodes' groups, and returns the first ones. It also returns the groups
+// that the nodes should be asked about, because one of them hasn't listed them. isWhole says
+// that no node is missing.
+func mergeGroups(r *request, parts []nodeGroups, isWhole bool) (groups []Group, more bool, wanted []groupKey) {
+	type sum struct {
+		nodeGroup
+		nodes int
+	}
+	sums, rules := map[groupKey]*sum{}, map[int]int{}
+	knowsPast, hasPast := isWhole, false
+	for _, p := range parts {
+		knowsPast, hasPast, more = knowsPast && p.KnowsPast, hasPast || p.HasPast, more || p.More
+		for rule, n := range p.Rules {
+			rules[rule] += n
+		}
+		for _, g := range p.List {
+			s := sums[g.key()]
+			if s == nil {
+				s = &sum{}
+				sums[g.key()] = s
+			}
+			s.add(&g.Group)
+			s.nodes, s.InPast = s.nodes+1, s.InPast || g.InPast
+		}
+	}
+	isRare := rareRules(rules)
+	var ranks []rank
+	for key, s := range sums {
+		s.Rare, s.New = isRare(s.Rule), knowsPast && hasPast && !s.InPast && !s.First.Before(r.weekStart())
+		if s.Count > 0 {
+			ranks = append(ranks, rank{key: key, level: s.Level, last: s.Last.UnixMilli(), isRare: s.Rare, isNew: s.New})
+		}
+	}
+	sortRanks(ranks)
+	for i, place := range ranks {
+		s := sums[place.key]
+		if i < r.Groups {
+			groups = append(groups, s.Group)
+		}
+		if s.nodes < len(parts) && (more || hasPast) && len(wanted) < maxWanted {
+			wanted = append(wanted, place.key)
+		}
+	}
+	return groups, more || len(ranks) > r.Groups, wanted
+}
+
+func (g *Group) add(other *Group) {
+	if other.Count == 0 {
+		return
+	}
+	if g.Count == 0 || other.First.Before(g.First) {
+		g.First = other.First
+	}
+	if g.Count == 0 || other.Last.After(g.Last) {
+		g.Last, g.Latest = other.Last, other.Latest
+	}
+	g.Rule, g.Agent, g.Level, g.Count = other.Rule, other.Agent, max(g.Level, other.Level), g.Count+other.Count
+	for i, n := range other.Bars {
+		g.Bars[i] += n
+	}
+}

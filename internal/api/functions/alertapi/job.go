@@ -1,0 +1,229 @@
+package alertapi
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertindex"
+)
+
+// job is a search on this node.
+type job struct {
+	store  *Store
+	user   string
+	tally  *tally
+	scan   *scan
+	size   func() int64 // of the scan; computed when somebody needs the progress
+	cancel context.CancelFunc
+	done   chan struct{} // closed when the search has ended
+
+	mu      sync.Mutex
+	started time.Time // moved ahead by each pause
+	paused  time.Time // zero while the job works
+	took    time.Duration
+	waiters int
+	lease   time.Time     // without waiters, the job pauses at this time
+	resumed chan struct{} // closed to end a pause
+	past    *history
+	oldest  time.Time
+	pruned  bool
+	rows    map[Position]*Row // the described rows
+}
+
+// leaseTime is how long a job goes on after a request, in expectation of the next one.
+const leaseTime = 2 * time.Second
+
+func (s *Store) newJob(user string, r *request, f *filter) *job {
+	j := &job{store: s, user: user, tally: newTally(r, s.cfg.Node), done: make(chan struct{}), started: time.Now(), rows: map[Position]*Row{}}
+	if !r.readsAll() {
+		f.level = r.Level
+	}
+	if c := j.tally.cursor; c != nil && (f.until.IsZero() || c.Time.Before(f.until)) {
+		f.until = c.Time.Add(time.Millisecond)
+	}
+	j.scan = s.newScan(f, func(sc *scanner) error {
+		floor, err := j.tally.add(sc)
+		if !r.readsAll() && floor > j.scan.floor.Load() {
+			j.scan.floor.Store(floor) // if a lower floor wins a race, that only costs time
+		}
+		return err
+	})
+	if j.scan.wait = j.waitWhilePaused; s.onJob != nil {
+		s.onJob(j)
+	}
+	return j
+}
+
+func (j *job) run(ctx context.Context) {
+	defer close(j.done)
+	r := j.tally.request
+	j.checkFiles()
+	if r.Rows > 0 || r.readsAll() {
+		j.scan.run(ctx)
+	}
+	if r.Groups > 0 {
+		past := j.store.history(ctx, r)
+		j.mu.Lock()
+		j.past = past
+		j.mu.Unlock()
+	}
+	j.describe(ctx, j.tally.fill(&reply{}, &wanted{}, j.past), true) // takes too long for a request if a file has no index
+	j.mu.Lock()
+	j.took = time.Since(j.started)
+	j.mu.Unlock()
+}
+
+// checkFiles finds out which part of the period the node has files for.
+func (j *job) checkFiles() {
+	f, listing := j.scan.filter, j.scan.listing
+	j.store.checkOutput(&j.scan.problems, f.dir)
+	if len(listing.Files) == 0 {
+		return
+	}
+	first := listing.Files[0]
+	date := first.Date()
+	oldest, pruned := time.Date(date.Year(), date.Month(), date.Day(), 0, 0, 0, 0, time.Local).UTC(), false
+	if f.since.Before(oldest.Add(2 * day)) {
+		keep := j.store.cfg.RetentionDays(f.dir.Archives)
+		pruned = listing.IsPruned() || keep > 0 && time.Since(oldest) >= time.Duration(keep)*day
+		if t, ok := firstTime(f.dir, first); ok && t.After(oldest.Add(-week)) && (!pruned || t.Before(oldest)) {
+			oldest = t
+		}
+	}
+	since := slices.MaxFunc([]time.Time{f.since, oldest.Add(day)}, time.Time.Compare)
+	if days := listing.Deleted(since, f.until); len(days) == 1 {
+		j.scan.report("The files of %s in %s were deleted.", days[0].Format(time.DateOnly), f.dir)
+	} else if len(days) > 1 {
+		j.scan.report("The files of %d days from %s to %s in %s were deleted.", len(days), days[0].Format(time.DateOnly), days[len(days)-1].Format(time.DateOnly), f.dir)
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.oldest, j.pruned = oldest, pruned
+}
+
+// firstTime returns the oldest time in the first block of a file.
+func firstTime(d alertindex.Dir, id alertindex.FileID) (time.Time, bool) {
+	f, err := d.Open(id)
+	if err != nil {
+		return time.Time{}, false // the scan reports it
+	}
+	defer f.Close()
+	if f.ReadIndex(); len(f.Blocks) > 0 {
+		return time.UnixMilli(f.Blocks[0].Oldest).UTC(), f.Blocks[0].Oldest <= f.Blocks[0].Newest
+	}
+	var r alertindex.Reader
+	e, err := f.Rest(false).Next(&r)
+	r.Build(&e)
+	return time.UnixMilli(e.Oldest).UTC(), err == nil && e.Oldest <= e.Newest
+}
+
+func (j *job) waitWhilePaused(ctx context.Context) {
+	j.mu.Lock()
+	if j.resumed == nil && j.isLeft() {
+		j.paused, j.resumed = time.Now(), make(chan struct{})
+	}
+	resumed := j.resumed
+	j.mu.Unlock()
+	if resumed != nil {
+		select {
+		case <-resumed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// isLeft reports whether nobody waits for the job. The caller holds j.mu.
+func (j *job) isLeft() bool { return j.waiters == 0 && !time.Now().Before(j.lease) }
+
+func (j *job) join() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.waiters++; j.resumed != nil {
+		close(j.resumed)
+		j.started, j.resumed = j.started.Add(time.Since(j.paused)), nil
+	}
+}
+
+// leave ends a request. If its caller has given up, the job pauses at once.
+func (j *job) leave(ctx context.Context) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.waiters, j.lease = j.waiters-1, time.Now(); ctx.Err() == nil {
+		j.lease = j.lease.Add(leaseTime)
+	}
+}
+
+func (j *job) isDone() bool {
+	select {
+	case <-j.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// reply returns what the job has found so far.
+func (j *job) reply(ctx context.Context, w wanted) *reply {
+	r := &reply{Done: j.isDone(), Progress: 1}
+	j.mu.Lock()
+	past := j.past
+	if r.Took, r.Oldest, r.Pruned = j.took, j.oldest, j.pruned; !r.Done {
+		r.Took = time.Since(j.started)
+	}
+	j.mu.Unlock()
+	if !r.Done {
+		r.Progress = min(float64(j.scan.done.Load())/float64(max(j.size(), 1)), 0.99)
+	}
+	if visible := j.scan.filter.visible; visible != nil {
+		w.Groups = slices.DeleteFunc(slices.Clone(w.Groups), func(key groupKey) bool { return !visible(key.Agent) })
+	}
+	lost := j.describe(ctx, j.tally.fill(r, &w, past), false)
+	r.Rows = slices.DeleteFunc(r.Rows, func(row Row) bool { return lost[row.Position] })
+	for _, top := range r.Top {
+		for i, v := range top.Values {
+			if v.example != nil {
+				top.Values[i].Label = v.example.Description
+			}
+		}
+	}
+	for i := range r.Groups.List {
+		r.Groups.List[i].Latest.JSON = ""
+	}
+	r.Problems = j.scan.all()
+	return r
+}
+
+// describe completes rows from their lines, and returns the positions that it couldn't read.
+// Unless isPatient is set, it leaves out compressed files without an index.
+func (j *job) describe(ctx context.Context, rows []*Row, isPatient bool) (lost map[Position]bool) {
+	known, unread := map[Position]*Row{}, map[Position]*Row{}
+	j.mu.Lock()
+	for _, row := range rows {
+		if old := j.rows[row.Position]; old != nil {
+			known[row.Position] = old
+		} else {
+			unread[row.Position] = row
+		}
+	}
+	j.mu.Unlock()
+	read := j.store.readRows(ctx, &j.scan.problems, slices.Collect(maps.Values(unread)), j.tally.JSON, isPatient)
+	maps.Copy(known, read)
+	j.mu.Lock()
+	if len(j.rows) > 4*len(rows) { // the newest alerts have changed often
+		clear(j.rows)
+	}
+	maps.Copy(j.rows, known)
+	j.mu.Unlock()
+	lost = map[Position]bool{}
+	for _, row := range rows {
+		if described := known[row.Position]; described != nil {
+			*row = *described
+		} else {
+			lost[row.Position] = true
+		}
+	}
+	return lost
+}

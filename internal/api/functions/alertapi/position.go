@@ -1,0 +1,88 @@
+package alertapi
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertindex"
+)
+
+// Position is the place of an alert in the files of a node. It stays valid when the file
+// is compressed.
+type Position struct {
+	Day     int   `json:"day"`    // such as 20260514
+	Number  int   `json:"number"` // the file's sequence number within its day, from 0
+	Offset  int64 `json:"offset"` // in bytes of the uncompressed file
+	Archive bool  `json:"archive,omitempty"`
+}
+
+func (p Position) file() alertindex.FileID { return alertindex.FileID{Day: p.Day, Number: p.Number} }
+
+func (p Position) compare(other Position) int {
+	return cmp.Or(p.file().Compare(other.file()), cmp.Compare(p.Offset, other.Offset))
+}
+
+// String returns the form that ParsePosition reads, such as "20260514-0-4711". That of an
+// archived event begins with "a".
+func (p Position) String() string {
+	text := fmt.Sprintf("%d-%d-%d", p.Day, p.Number, p.Offset)
+	if p.Archive {
+		return "a" + text
+	}
+	return text
+}
+
+var (
+	errPosition  = errors.New("not the position of an alert")
+	positionForm = regexp.MustCompile(`^(a?)(\d{1,8})-(\d{1,9})-(\d{1,18})$`)
+)
+
+// ParsePosition is the inverse of Position.String.
+func ParsePosition(text string) (Position, error) {
+	m := positionForm.FindStringSubmatch(text)
+	if m == nil {
+		return Position{}, errPosition
+	}
+	number := func(digits string) int64 { n, _ := strconv.ParseInt(digits, 10, 64); return n } // the pattern admits only digits
+	p := Position{Day: int(number(m[2])), Number: int(number(m[3])), Offset: number(m[4]), Archive: m[1] != ""}
+	if p.String() != text {
+		return Position{}, errPosition
+	}
+	return p, nil
+}
+
+// compareRows orders rows as a Result lists them: the newest first, and those of one
+// millisecond by node and position.
+func compareRows(a, b *Row) int {
+	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Node, b.Node), b.Position.compare(a.Position))
+}
+
+// ErrCursor is returned for an invalid cursor. Valid cursors come from Result.Older and Feed.Cursor.
+var ErrCursor = errors.New("the cursor is damaged; start again without one")
+
+func cursorAfter(r *Row) string {
+	return fmt.Sprintf("%d~%s~%s", r.Time.UnixMilli(), r.Position, r.Node)
+}
+
+// parseCursor returns the time, the node and the position of the row that a cursor follows. It
+// returns nil for an empty cursor.
+func parseCursor(cursor string) (*Row, error) {
+	if cursor == "" {
+		return nil, nil
+	}
+	parts := strings.SplitN(cursor, "~", 3)
+	if len(parts) < 3 {
+		return nil, ErrCursor
+	}
+	ms, timeErr := strconv.ParseInt(parts[0], 10, 56)
+	at, err := ParsePosition(parts[1])
+	if timeErr != nil || err != nil {
+		return nil, ErrCursor
+	}
+	return &Row{Time: time.UnixMilli(ms).UTC(), Position: at, Node: parts[2]}, nil
+}

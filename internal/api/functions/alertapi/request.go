@@ -1,0 +1,117 @@
+package alertapi
+
+import (
+	"errors"
+	"slices"
+	"time"
+)
+
+// maxWanted bounds the groups, and the values of each field, that a request asks for by name.
+const maxWanted = 4000
+
+// request is a Query for one node. Its Now is set.
+type request struct {
+	Query
+	Chart     axis `json:"chart,omitzero"`      // of Result.Bars
+	GroupAxis axis `json:"group_axis,omitzero"` // of Group.Bars
+
+	// Wanted doesn't change the search. It only adds to the reply.
+	Wanted wanted `json:"wanted,omitzero"`
+
+	before *Position // if set, only earlier lines match, and rows are in the order of the files
+}
+
+// wanted lists what other nodes have reported, so that the sums over all nodes are exact.
+type wanted struct {
+	Groups []groupKey `json:"groups,omitempty"`
+	Values [][]string `json:"values,omitempty"` // for each of Query.Top
+}
+
+func (w *wanted) isEmpty() bool {
+	return len(w.Groups) == 0 && !slices.ContainsFunc(w.Values, func(values []string) bool { return len(values) > 0 })
+}
+
+// setAxes lets the charts cover the times from first to last.
+func (r *request) setAxes(first, last time.Time) {
+	if r.Bars > 0 {
+		r.Chart = roundAxis(first, last, r.Bars)
+	}
+	if r.Groups > 0 {
+		r.GroupAxis = axis{first.UnixMilli(), (last.UnixMilli()-first.UnixMilli())/GroupBars + 1, GroupBars}
+	}
+}
+
+func (r *request) validate() error {
+	isValid := !r.Now.IsZero() && r.Chart.isValid(MaxBars) && r.GroupAxis.isValid(GroupBars) && (r.Groups == 0 || r.GroupAxis.Count > 0) &&
+		len(r.Wanted.Groups) <= maxWanted && len(r.Wanted.Values) <= len(r.Top)
+	for _, values := range r.Wanted.Values {
+		isValid = isValid && len(values) <= maxWanted
+	}
+	if !isValid {
+		return errors.New("the request exceeds a limit")
+	}
+	return r.Validate()
+}
+
+// axis divides a period into equal intervals. Its times are in milliseconds.
+type axis struct {
+	Start int64 `json:"start"`
+	Step  int64 `json:"step"`
+	Count int   `json:"count"`
+}
+
+func (a axis) isValid(limit int) bool {
+	return a.Count == 0 || a.Count > 0 && a.Count <= limit && a.Step > 0
+}
+
+// index returns the interval of a time. The last one also takes the alerts of a node whose
+// clock is ahead.
+func (a axis) index(ms int64) int { return int(min(max((ms-a.Start)/a.Step, 0), int64(a.Count-1))) }
+
+var roundSteps = []time.Duration{
+	time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second,
+	time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute,
+	time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, week,
+}
+
+const (
+	day  = 24 * time.Hour
+	week = 7 * day
+)
+
+// roundAxis covers the times from first to last with at most limit intervals of a round length.
+func roundAxis(first, last time.Time, limit int) axis {
+	for i, step := 0, time.Duration(0); ; i++ {
+		if i < len(roundSteps) {
+			step = roundSteps[i]
+		} else {
+			step *= 2
+		}
+		a := axis{Start: first.Truncate(step).UnixMilli(), Step: step.Milliseconds()}
+		if a.Count = int((last.UnixMilli()-a.Start)/a.Step) + 1; a.Count <= limit || step > 5000*week {
+			a.Count = min(a.Count, limit)
+			return a
+		}
+	}
+}
+
+// reply is a node's answer to a request.
+type reply struct {
+	Done     bool          `json:"done"`
+	Progress float64       `json:"progress"`
+	Took     time.Duration `json:"took"`
+
+	Oldest time.Time `json:"oldest,omitzero"`  // the start of the node's records; zero if it has none
+	Pruned bool      `json:"pruned,omitempty"` // it had earlier records, which were deleted
+
+	Rows     []Row  `json:"rows"` // in the order of compareRows
+	More     bool   `json:"more"` // further rows follow
+	Counts   Counts `json:"counts"`
+	AnyLevel Counts `json:"any_level"`
+	Bars     []Bar  `json:"bars"`
+
+	Top    []nodeTop  `json:"top"`
+	Groups nodeGroups `json:"groups"`
+
+	Problems []string `json:"problems"` // sentences about files that weren't fully searched
+}

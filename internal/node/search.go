@@ -1,0 +1,33 @@
+package node
+
+import (
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/installation/config"
+	"testudo/internal/platform/logging"
+)
+
+// addAlertStore builds the search in this node's alerts, and the task that indexes them. Both
+// only use the log files, so they also work with an external analysis engine.
+func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, isAnalysisBehind func() bool) {
+	analyses, pacer := b.plan.Embeds(config.AnalysisService), &alertindex.Pacer{}
+	if analyses {
+		pacer.IsBehind = isAnalysisBehind
+	}
+	s.alerts = alertapi.NewStore(alertapi.StoreConfig{
+		Home: b.cfg.Home, Node: b.cfg.Cluster.NodeName, Agents: agents, Pacer: pacer,
+		IsOff: func(archives bool) bool {
+			a := &b.current().Analysis
+			return analyses && (archives && !a.JSONArchives || !archives && !a.JSONAlerts)
+		},
+		RetentionDays: func(archives bool) int {
+			if archives {
+				return b.current().Testudo.Retention.ArchiveDays
+			}
+			return b.current().Testudo.Retention.AlertDays
+		},
+	})
+	s.onClose(s.alerts.Close)
+	indexer := &alertindex.Indexer{Home: b.cfg.Home, Pacer: pacer, Log: b.log.With(logging.Task("Search")), Health: b.health}
+	s.run("index of alerts", indexer.Run)
+}
