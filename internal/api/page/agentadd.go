@@ -61,7 +61,7 @@ func (h *Handler) addAgent(r *request) (content, error) {
 		p.Problem = "The group doesn’t exist, or you may not read it. Choose another."
 	default:
 		for _, note := range setup.Notes {
-			p.Notes = append(p.Notes, sentence(note))
+			p.Notes = append(p.Notes, sentence(strings.ReplaceAll(note, "this machine", "the machine of "+h.cfg.Node)))
 		}
 		if p.HasPassword = setup.Password != ""; p.HasPassword && o.HidePassword {
 			p.Placeholder = agentsetup.Placeholder

@@ -25,6 +25,9 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/agents/{id}/{report}", section: "Agents", serve: h.agentReport},
 		{pattern: "GET /page/agents/{id}/policies/{policy}", section: "Agents", serve: h.agentChecks},
 
+		{pattern: "GET /page/silence/{node}/{position}", section: "Alerts", serve: h.silence},
+		{pattern: "POST /page/silence/{node}/{position}", section: "Alerts", maxForm: maxForm, serve: h.silence},
+
 		{pattern: "GET /page/", serve: notFound},
 	}
 }

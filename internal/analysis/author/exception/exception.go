@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
@@ -23,15 +24,12 @@ const MaxReason = 300
 type Value struct {
 	Key       string // "agent", or the path of a field in the alert, such as "data.srcip"
 	Text      string
-	Terms     []Term // select the alerts that have the value
+	Query     string // selects the alerts that have the value, in the language of package alertquery
 	Suggested bool
 	Unusable  string // why a rule can't test the value, or ""
 
 	condition string // lines of XML or YAML
 }
-
-// Term is a field of alerts.json with its exact value.
-type Term struct{ Field, Value string }
 
 // Affected is another rule that no longer sees the events that an exception covers.
 type Affected struct {
@@ -123,7 +121,7 @@ var plainName = regexp.MustCompile(`^[A-Za-z][\w.-]*$`)
 
 // fieldValue returns the Value of a field, without its condition.
 func fieldValue(f explain.Field) Value {
-	v := Value{Key: f.Path, Text: f.Value, Terms: []Term{{f.Path, f.Value}}}
+	v := Value{Key: f.Path, Text: f.Value, Query: alertquery.Term(f.Path, f.Value)}
 	switch {
 	case f.IsList:
 		v.Unusable = "it is a list"
@@ -137,5 +135,5 @@ func fieldValue(f explain.Field) Value {
 
 // locationValue returns the Value for the file or device from which a node itself got the event.
 func locationValue(a *explain.Recorded) Value {
-	return Value{Key: "location", Text: a.Location, Terms: []Term{{"agent.id", event.NodeID}, {"location", a.Location}}}
+	return Value{Key: "location", Text: a.Location, Query: alertquery.All(alertquery.Term(alertquery.AgentID, event.NodeID), alertquery.Term("location", a.Location))}
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/sigma"
@@ -54,7 +55,9 @@ func (x *Exception) prepareFilter() error {
 		x.affectSigma(r)
 	}
 	if c.Event.AgentID != event.NodeID {
-		x.Values = append(x.Values, Value{Key: "agent", Text: c.Agent.Name, Terms: []Term{{"agent.id", c.Agent.ID}}, condition: test("_agent", c.Agent.ID)})
+		x.Values = append(x.Values, Value{
+			Key: "agent", Text: c.Agent.Name, Query: alertquery.Term(alertquery.AgentID, c.Agent.ID), condition: test("_agent", c.Agent.ID),
+		})
 	} else {
 		v := locationValue(c.Recorded)
 		v.condition = test("_agent", event.NodeID) + test("_location", c.Location)

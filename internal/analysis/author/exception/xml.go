@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/rule"
@@ -69,6 +70,9 @@ func (x *Exception) prepareRule() error {
 		if v.Unusable == "" {
 			v.condition, v.Unusable = fieldCondition(c.Event, f)
 		}
+		if f.Name == "srcuser" || f.Name == "dstuser" { // <user> takes srcuser only in place of a missing dstuser
+			v.Query = fmt.Sprintf("(%s or %s not data.dstuser:*)", alertquery.Term("data.dstuser", f.Value), alertquery.Term("data.srcuser", f.Value))
+		}
 		x.Values = append(x.Values, v)
 	}
 	for i := range x.Values {
@@ -110,20 +114,21 @@ func (x *Exception) addOrigin() {
 	a, e := x.cause.Recorded, x.cause.Event
 	if e.AgentID != event.NodeID {
 		x.Values = append(x.Values, Value{
-			Key: "agent", Text: a.Agent.Name, Terms: []Term{{"agent.name", a.Agent.Name}},
+			Key: "agent", Text: a.Agent.Name, Query: alertquery.Term(alertquery.AgentName, a.Agent.Name),
 			condition: element("location", "", "^"+literal("("+a.Agent.Name+")")),
 		})
 		return
 	}
 	v := locationValue(a)
 	if d := a.Agentless; d != nil {
-		v.Text, v.Terms = e.Location, []Term{{"agentless.script", d.Script}, {"agentless.user", d.User}, {"agentless.host", d.Host}, {"location", a.Location}}
+		v.Text, v.Query = e.Location, alertquery.All(alertquery.Term("location", a.Location),
+			alertquery.Term("agentless.script", d.Script), alertquery.Term("agentless.user", d.User), alertquery.Term("agentless.host", d.Host))
 	}
 	v.condition = element("location", "", exactly(e.Location))
 	x.Values = append(x.Values, v)
 	if host := a.Predecoder.Hostname; host != "" && host == e.Hostname {
 		x.Values = append(x.Values, Value{
-			Key: "predecoder.hostname", Text: host, Terms: []Term{{"predecoder.hostname", host}}, condition: element("hostname", "", exactly(host)),
+			Key: "predecoder.hostname", Text: host, Query: alertquery.Term("predecoder.hostname", host), condition: element("hostname", "", exactly(host)),
 		})
 	}
 }

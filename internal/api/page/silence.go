@@ -1,0 +1,229 @@
+package page
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/author/exception"
+	"testudo/internal/analysis/author/explain"
+	"testudo/internal/analysis/rules/rule"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/installation/fault"
+	"testudo/internal/installation/layout"
+)
+
+const (
+	rulesUpdate = "rules:update"
+	// maxClaims bounds the ids that one save tries while other users take them.
+	maxClaims = 100
+)
+
+// silencePage is the data of silence.html.
+type silencePage struct {
+	AlertPath, Title string
+	Rule             int
+	Outcome          *silenceOutcome // if set, there is nothing to draft, and the fields below are empty
+
+	Suggested, Others []silenceChoice
+	Unusable          []exception.Value
+	Reason, Problem   string
+	Ticked            string // the keys of the values in Draft, to notice that the ticks have changed since
+
+	Draft    exception.File
+	Count    *silenceCount
+	IsSigma  bool
+	Counts   bool
+	Affected []ruleRow
+	Hidden   int // affected rules that the user may not read
+}
+
+// silenceChoice is the checkbox of one value.
+type silenceChoice struct {
+	exception.Value
+	Checked bool
+}
+
+// Label names the value for people.
+func (c silenceChoice) Label() string {
+	return cmp.Or(map[string]string{
+		"agent": "Agent", "location": "Log file or device", "predecoder.hostname": "Host name in the log", "data.srcip": "Source address",
+		"data.srcuser": "User", "data.dstuser": "Target user", "syscheck.path": "File",
+	}[c.Key], strings.TrimPrefix(c.Key, "data."))
+}
+
+// silenceOutcome says why an alert needs no exception, or what has become of one.
+type silenceOutcome struct {
+	Title, Text string
+	File        string // of the saved exception
+	By          int    // the rule to look at, or 0
+}
+
+// silence drafts an exception for an alert, and saves it. A POST with the field "save" saves;
+// any other one only updates the draft.
+func (h *Handler) silence(r *request) (content, error) {
+	if !r.who.Permissions.Allows(rulesUpdate, "*:*:*") {
+		return content{}, &problem{http.StatusForbidden, "You may not silence alerts.", denied("", rulesUpdate).Text}
+	}
+	set, err := h.readableRuleset(r)
+	if err != nil {
+		return content{}, err
+	}
+	p := new(silencePage)
+	cause, err := h.silencedAlert(r, set, p)
+	if err != nil {
+		return content{}, err
+	}
+	c := content{template: "silence", title: "Silence alerts", data: p, still: true}
+	if saved := r.URL.Query().Get("saved"); r.Method == http.MethodGet && saved != "" {
+		p.Outcome, c.still = h.savedOutcome(r, set, cause, path.Base(saved))
+		return c, nil
+	}
+	x, err := exception.New(set, cause)
+	if err != nil {
+		p.Outcome = &silenceOutcome{Title: "This alert can’t be silenced from here.", Text: sentence(err.Error())}
+		if cause.Instead != nil || !cause.Matches && cause.Chain != nil {
+			p.Outcome.Title, p.Outcome.Text, p.Outcome.By = "Such an event no longer raises this alert.", disagreement(cause), cause.Rule.ID
+		}
+		if cause.Instead != nil && cause.Instead.Ignore > 0 {
+			p.Outcome.Title, p.Outcome.By = "Silence the alerts of the child rule instead.", cause.Instead.ID
+		}
+		return c, nil
+	}
+	chosen := p.read(r, x)
+	if p.Draft, err = x.Draft(chosen, cmp.Or(p.Reason, "YOUR REASON"), r.who.User, x.NextID(0)); err != nil {
+		p.Problem = sentence(err.Error())
+		return c, nil
+	}
+	if r.PostForm.Has("save") && p.Problem == "" {
+		name, err := h.saveException(r, x, chosen, p.Reason)
+		if refusal, ok := errors.AsType[*problem](err); ok {
+			p.Problem = refusal.Title + " " + refusal.Text
+		} else {
+			return content{redirect: r.URL.EscapedPath() + "?saved=" + url.QueryEscape(name)}, err
+		}
+	}
+	p.Count = h.countSilenced(r, p.Rule, chosen)
+	return c, nil
+}
+
+// silencedAlert explains the alert that the request's path names, and fills in the head of p.
+func (h *Handler) silencedAlert(r *request, set *ruleset.Ruleset, p *silencePage) (*explain.Cause, error) {
+	node := r.PathValue("node")
+	at, err := alertapi.ParsePosition(r.PathValue("position"))
+	if err != nil {
+		return nil, errNoAlert
+	}
+	a, err := h.cfg.Alerts.Alert(r.Context(), r.searcher(), node, at)
+	if errors.Is(err, alertapi.ErrNoAlert) {
+		return nil, errNoAlert
+	}
+	if err != nil {
+		return nil, &problem{http.StatusServiceUnavailable, "This alert is on " + node + ", which can’t show it at present.", err.Error()}
+	}
+	cause, err := explain.Alert(set, a.JSON)
+	if err != nil {
+		return nil, &problem{http.StatusUnprocessableEntity, "This alert can’t be silenced from here.", sentence(err.Error())}
+	}
+	if chain := cause.Chain; chain != nil && !r.mayReadRules(chain[len(chain)-1].File) {
+		return nil, denied("this alert’s rule", rulesRead)
+	}
+	p.AlertPath, p.Title = alertsPath+"/"+url.PathEscape(node)+"/"+at.String(), alertTitle(&a.Row)
+	p.Rule, p.IsSigma = cause.Rule.ID, cause.Sigma != nil
+	return cause, nil
+}
+
+// read fills in the form, and returns the ticked values.
+func (p *silencePage) read(r *request, x *exception.Exception) (chosen []exception.Value) {
+	var keys []string
+	for _, v := range x.Values {
+		choice := silenceChoice{v, v.Suggested}
+		if r.Method == http.MethodPost {
+			choice.Checked = slices.Contains(r.PostForm["value"], v.Key)
+		}
+		if choice.Checked {
+			chosen, keys = append(chosen, v), append(keys, v.Key)
+		}
+		switch {
+		case v.Unusable != "":
+			p.Unusable = append(p.Unusable, v)
+		case choice.Checked || v.Suggested || len(x.Values) <= 8:
+			p.Suggested = append(p.Suggested, choice)
+		default:
+			p.Others = append(p.Others, choice)
+		}
+	}
+	for _, a := range x.Affected {
+		p.Affected = append(p.Affected, ruleRow{Rule: a.Rule, File: a.File})
+	}
+	p.Affected = r.readableRules(p.Affected)
+	p.Counts, p.Hidden = x.Counts, len(x.Affected)-len(p.Affected)
+	p.Reason, p.Ticked = strings.TrimSpace(r.PostFormValue("reason")), strings.Join(keys, " ")
+	switch {
+	case !r.PostForm.Has("save"):
+	case r.PostForm.Get("ticked") != p.Ticked:
+		p.Problem = "Nothing was saved yet, because you changed the values. Check the new draft and its count, and save again."
+	case p.Reason == "":
+		p.Problem = "Nothing was saved yet. Give a reason, so that others know why these alerts are missing."
+	}
+	return chosen
+}
+
+// saveException uploads the exception as a new file, and returns its name. It never overwrites a
+// file. The master stores uploads one by one, so the name of a file claims its rule's id.
+func (h *Handler) saveException(r *request, x *exception.Exception, chosen []exception.Value, reason string) (string, error) {
+	for id, tries := x.NextID(0), 0; id != 0 && tries < maxClaims; id, tries = x.NextID(id), tries+1 {
+		f, err := x.Draft(chosen, reason, r.who.User, id)
+		if err != nil {
+			return "", err
+		}
+		var answer affected[json.RawMessage]
+		if err := h.cfg.API.Do(r.Context(), r.who, http.MethodPut, "/rules/files/"+f.Name, []byte(f.Text), &answer); err != nil {
+			return "", err
+		}
+		switch failed := answer.Data.Failed; {
+		case len(failed) == 0:
+			return f.Name, nil
+		case fault.Code(failed[0].Error.Code) != fault.UploadExists:
+			return "", &problem{http.StatusConflict, "Nothing was saved.", sentence(failed[0].Error.Message)}
+		case ruleset.IsSigma(f.Name):
+			return "", &problem{http.StatusConflict, "Nothing was saved.", "The same filter is in " + f.Name + " already."}
+		}
+	}
+	return "", &problem{http.StatusConflict, "Nothing was saved, because no free rule ID was found.",
+		"Check that this node loads the exceptions in " + layout.RulesDir + "; 'testudo doctor' says if it can’t."}
+}
+
+// savedOutcome tests the alert's event against the ruleset in use. isFinal is false while that
+// lacks the saved file.
+func (h *Handler) savedOutcome(r *request, set *ruleset.Ruleset, c *explain.Cause, name string) (_ *silenceOutcome, isFinal bool) {
+	o := &silenceOutcome{File: layout.RulesDir + "/" + name, By: c.Rule.ID}
+	isSaved := func(file string) bool { return path.Base(file) == name }
+	isLoaded := slices.ContainsFunc(set.Rules.Rules, func(x *rule.Rule) bool { return isSaved(x.File) }) ||
+		slices.ContainsFunc(set.Sigma.Rules, func(s *sigma.Rule) bool { return slices.ContainsFunc(s.Filters, isSaved) })
+	switch {
+	case isLoaded && (c.Instead != nil || !c.Matches):
+		o.Title, o.Text = "Such an event no longer raises this alert.", h.cfg.Node+" has loaded the exception, and has tested the alert’s event against it."
+	case isLoaded:
+		o.Title, o.Text = "The exception is in use, but doesn’t cover this alert.", "The rule or its decoder may have changed meanwhile."
+	case h.hasRuleFile(r, name):
+		o.Title, o.Text = "The exception is saved.", h.cfg.Node+" hasn’t loaded it yet. That takes a few seconds; if it takes longer, Rules says why."
+	default:
+		o.Title, o.Text, o.File = "There is no such exception.", "Its file may have been deleted, or ossec.conf may exclude it.", ""
+	}
+	return o, isLoaded
+}
+
+// hasRuleFile reports whether the master has a rule file, or the user can't find that out.
+func (h *Handler) hasRuleFile(r *request, name string) bool {
+	var answer affected[json.RawMessage]
+	err := h.get(r, "/rules/files/"+url.PathEscape(name), &answer)
+	return fault.Has(err, fault.PermissionDenied) || err == nil && len(answer.Data.Failed) == 0
+}

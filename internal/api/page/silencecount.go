@@ -1,0 +1,71 @@
+package page
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/author/exception"
+	"testudo/internal/api/functions/alertapi"
+)
+
+const (
+	silencePeriod = "7d"
+	// countTime bounds the wait for a draft's numbers. The draft then shows what was found so far.
+	countTime = 8 * time.Second
+)
+
+// silenceCount says how many of the last week's alerts an exception would have removed.
+type silenceCount struct {
+	Covered string // such as "at least 3 alerts"
+	OfRule  string // the number of all alerts of the rule; "" if unknown
+	Gaps    []string
+	Problem string // why nothing was counted
+}
+
+func (h *Handler) countSilenced(r *request, id int, chosen []exception.Value) *silenceCount {
+	ofRule := alertquery.Term(alertquery.RuleID, strconv.Itoa(id))
+	terms := []string{ofRule}
+	for _, v := range chosen {
+		terms = append(terms, v.Query)
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), countTime)
+	defer cancel()
+	q := alertapi.Query{Text: alertquery.All(terms...), Since: silencePeriod, Count: true}
+	var partial *alertapi.Result
+	found, err := h.cfg.Alerts.Finish(ctx, r.searcher(), q, func(sofar *alertapi.Result) { partial = sofar })
+	if err != nil && ctx.Err() != nil && partial != nil {
+		found, err = partial, nil
+	}
+	if err != nil {
+		return &silenceCount{Problem: sentence(err.Error())}
+	}
+	c := &silenceCount{
+		Covered: count(found.Counts.Total(), "alert", "alerts"), Gaps: gapsOfCount(r, found),
+	}
+	if !found.Complete() {
+		c.Covered = "at least " + c.Covered
+		return c
+	}
+	q.Text, q.Now = ofRule, found.Now
+	if all, err := h.cfg.Alerts.Finish(ctx, r.searcher(), q, nil); err == nil && all.Complete() {
+		c.OfRule = number(all.Counts.Total())
+	}
+	return c
+}
+
+// gapsOfCount says which alerts a count leaves out.
+func gapsOfCount(r *request, found *alertapi.Result) (gaps []string) {
+	if !found.Done {
+		gaps = append(gaps, "The nodes haven’t searched the whole week yet. Update the draft to count again.")
+	}
+	for _, gap := range found.Gaps {
+		gaps = append(gaps, "Alerts of "+cmp.Or(gap.Node, "the other nodes")+" are missing. "+gap.Reason)
+	}
+	if !r.who.Permissions.AllowsAll(agentRead, "agent:id") {
+		gaps = append(gaps, "This counts only the agents that you may see, but the exception also applies to others that have these values.")
+	}
+	return append(gaps, found.Notes...)
+}
