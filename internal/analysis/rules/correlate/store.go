@@ -182,8 +182,13 @@ func (s *Store) CloseNext(now time.Time, delay time.Duration) (Outcome, bool) {
 	var due *table
 	end := now.Add(-delay).UnixNano()
 	for _, t := range s.tables {
-		if w := t.front(now); w != nil && !t.rule.Slides() && w.oldest+int64(t.rule.Span) < end {
-			due, end = t, w.oldest+int64(t.rule.Span)
+		w := t.front(now)
+		if w == nil || t.rule.Slides() {
+			continue
+		}
+		// The id decides between windows that end together, so that the map's order doesn't.
+		if ends := w.oldest + int64(t.rule.Span); ends < end || ends == end && due != nil && t.rule.ID < due.rule.ID {
+			due, end = t, ends
 		}
 	}
 	if due != nil {
