@@ -5,6 +5,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/installation/layout"
 )
 
 // SyslogPrefix is the prefix of the fields that come from RFC 5424 structured data. An
@@ -46,7 +47,7 @@ func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner
 	// If a decoder already matches, keep the old header. The exception is a shipped decoder
 	// on a line that is certainly syslog, because that decoder may have matched text that
 	// an attacker chose.
-	if before != nil && (!h.IsCertain || !strings.HasPrefix(before.file, "ruleset/")) {
+	if before != nil && (!h.IsCertain || !isShipped(before.file)) {
 		return false
 	}
 	scanner.Scan(h.Log, found)
@@ -58,6 +59,12 @@ func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner
 	}
 	scanner.Scan(e.Log, found)
 	return false
+}
+
+// isShipped reports whether a decoder file is below the home's ruleset/. The tools for rules name
+// it by a path that includes the home.
+func isShipped(file string) bool {
+	return strings.HasPrefix(file, "ruleset/") || strings.Contains(file, "/"+layout.ShippedDecodersDir+"/")
 }
 
 // addParameters adds the fields "syslog.msgid" and "syslog.ID.NAME". It joins the values of
