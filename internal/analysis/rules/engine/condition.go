@@ -15,7 +15,7 @@ func (w *Worker) matches(r *rule.Rule) (held int, matched bool) {
 			return i, false
 		}
 	}
-	if r.Counts != nil && !w.count(r.Counts) {
+	if r.Counts != nil && (w.postpones() || !w.count(r.Counts)) {
 		w.earlier = w.earlier[:0] // on failure, drop all collected logs, including those of a parent rule
 		return len(r.Conditions), false
 	}
@@ -39,9 +39,9 @@ func (w *Worker) holds(r *rule.Rule, c *rule.Condition) bool {
 		return c.Days.Has(e.Received.Weekday())
 	case rule.Diff:
 		e.BuildText()
-		return w.differs(r)
+		return !w.postpones() && w.differs(r)
 	case rule.FirstSeen:
-		return w.firstSeen()
+		return !w.postpones() && w.firstSeen()
 	}
 	text, ok := w.text(c.Subject)
 	if !ok {

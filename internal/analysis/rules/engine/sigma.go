@@ -47,9 +47,14 @@ func (w *Worker) Sigma(e *event.Event) []Finding {
 	if w.matcher == nil {
 		return nil
 	}
+	return w.findingsOf(e, w.matcher.Match(e))
+}
+
+// findingsOf returns the findings of an event's matches, and of the correlations that they complete.
+func (w *Worker) findingsOf(e *event.Event, matches []sigma.Match) []Finding {
 	w.findings = w.findings[:0]
 	var counted []sigmaMatch
-	for _, m := range w.matcher.Match(e) {
+	for _, m := range matches {
 		w.note(m.Rule, e, nil)
 		if m.Rule.Feeds != nil {
 			counted = append(counted, sigmaMatch{m.Rule.Key, m.Fields})

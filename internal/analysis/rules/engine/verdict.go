@@ -101,3 +101,19 @@ func (w *Worker) describe(r *rule.Rule) string {
 	w.scratch = text
 	return string(text)
 }
+
+// GaveUpRule is the rule of the alert that is raised when a pattern search gives up at its
+// limit (see match.GaveUp). It is built in, so that it works with every ruleset. Neither
+// Wazuh's ruleset nor Testudo's uses its id.
+var GaveUpRule = &event.Rule{
+	ID: 12, Level: 10, Groups: "testudo,search_limit,", AlwaysLog: true, NoCounter: true,
+	Description: "A pattern gave up on an event, which may hide an attack.",
+}
+
+// GaveUpVerdict returns the verdict of the further alert about an event that has a GaveUp.
+func GaveUpVerdict(e *event.Event) *event.Verdict {
+	return &event.Verdict{
+		Rule:        GaveUpRule,
+		Description: "A pattern of " + strings.Join(e.GaveUp, ", ") + " gave up on an event of agent " + e.AgentID + ", which may hide an attack.",
+	}
+}

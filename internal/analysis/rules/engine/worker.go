@@ -45,6 +45,7 @@ type Worker struct {
 
 	noIndex  bool      // try all children, without the indexes
 	recorder *recorder // nil outside of Explain
+	prepared *Prepared // nil outside of Prepare
 }
 
 // maxAccumulated is the number of ids that a worker's accumulator remembers.
@@ -81,15 +82,21 @@ func (w *Worker) Process(e *event.Event) event.Verdict {
 	w.decoders.DecodeLine(e, w.rules.scanners[rule.Log], &w.found)
 	w.scanned = true
 	w.accumulate(e)
-	if w.engine.options.DropFirewall && IsIncompleteFirewall(e) {
+	if w.drops(e) {
 		return event.Verdict{Dropped: true}
 	}
 	return w.evaluate(e)
 }
 
+func (w *Worker) drops(e *event.Event) bool {
+	return w.engine.options.DropFirewall && IsIncompleteFirewall(e)
+}
+
+func accumulates(e *event.Event) bool { return e.Decoder != nil && e.Decoder.Accumulate }
+
 // accumulate fills in the fields that the event's decoder carries over from earlier events.
 func (w *Worker) accumulate(e *event.Event) {
-	if e.Decoder == nil || !e.Decoder.Accumulate {
+	if !accumulates(e) {
 		return
 	}
 	a, store := w.accumulator, ownStore
@@ -139,16 +146,29 @@ func (w *Worker) evaluate(e *event.Event) event.Verdict {
 			return w.conclude(r, 0)
 		}
 	}
+	return w.settle(w.walk())
+}
+
+// walk returns the rule that fires for the current event, or nil.
+func (w *Worker) walk() *rule.Rule {
 	category := w.category()
 	for _, root := range w.rules.roots {
 		if root.rule.Category != category {
 			continue
 		}
 		if fired := w.try(root); fired != nil {
-			return w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1))
+			return fired
 		}
 	}
-	return w.verdict()
+	return nil
+}
+
+// settle counts a result of walk, and returns its verdict.
+func (w *Worker) settle(fired *rule.Rule) event.Verdict {
+	if fired == nil {
+		return w.verdict()
+	}
+	return w.conclude(fired, w.rules.tallies[fired.Index].hits.Add(1))
 }
 
 // category returns the type of the event's decoder, which selects the root rules to
