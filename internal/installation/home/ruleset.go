@@ -109,3 +109,14 @@ func shippedRuleset() ([]starterFile, error) {
 	}
 	return files, nil
 }
+
+// ShippedFiles returns the contents of Testudo's decoders, rules and test files, by their paths
+// in a home.
+func ShippedFiles() (map[string][]byte, error) {
+	files, err := shippedRuleset()
+	contents := make(map[string][]byte, len(files))
+	for _, f := range files {
+		contents[f.path] = f.content
+	}
+	return contents, err
+}

@@ -18,9 +18,9 @@ import (
 func Lines(r io.Reader, limit int) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		in, end, err := openStream(r)
+		var line []byte
 		for err == nil {
-			var line []byte
-			line, err = readLine(in, end, limit+len(byteOrderMark))
+			line, err = readLine(line[:0], in, end, limit+len(byteOrderMark))
 			if len(line) == 0 || err != nil && !errors.Is(err, io.EOF) {
 				break
 			}
@@ -64,9 +64,9 @@ func peekLine(in *bufio.Reader) ([]byte, error) {
 	}
 }
 
-// readLine reads up to and including the next occurrence of the byte end. It returns at
-// most the first limit bytes and discards the rest.
-func readLine(in *bufio.Reader, end byte, limit int) (line []byte, err error) {
+// readLine reads up to and including the next occurrence of the byte end. It appends at
+// most the first limit bytes to line, which is empty, and discards the rest.
+func readLine(line []byte, in *bufio.Reader, end byte, limit int) ([]byte, error) {
 	for {
 		part, err := in.ReadSlice(end)
 		line = append(line, part[:min(len(part), limit-len(line))]...)

@@ -60,16 +60,31 @@ func Open(home string, s ruleset.Settings, paths []string) (*Workspace, error) {
 	if err := w.findInstalledTests(); err != nil {
 		return nil, err
 	}
+	return w, w.selectPaths(paths)
+}
+
+// OpenShipped is like Open, but for the ruleset that is built into the program. All files in
+// paths are drafts.
+func OpenShipped(paths []string) (*Workspace, error) {
+	source, err := ruleset.Shipped()
+	if err != nil {
+		return nil, err
+	}
+	w := &Workspace{Source: source, names: make(map[string]string), places: make(map[string]string)}
+	return w, w.selectPaths(paths)
+}
+
+func (w *Workspace) selectPaths(paths []string) error {
 	if len(paths) > 0 {
 		w.selected = make(map[string]bool)
 	}
 	for _, path := range paths {
 		if err := w.selectPath(filepath.Clean(path)); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	slices.SortStableFunc(source.Sigma, func(a, b ruleset.File) int { return ruleset.CompareSigma(w.places[a.Name], w.places[b.Name]) })
-	return w, nil
+	slices.SortStableFunc(w.Source.Sigma, func(a, b ruleset.File) int { return ruleset.CompareSigma(w.places[a.Name], w.places[b.Name]) })
+	return nil
 }
 
 // Selected reports whether a file is selected. If Open was given no paths, all files

@@ -89,6 +89,12 @@ func formatJSON(line string, labels []config.Label) (text string, ok bool) {
 	return text, true
 }
 
+// CompactJSON returns a line as a section of the format "json" without labels sends it.
+func CompactJSON(line string) string {
+	text, _ := formatJSON(line, nil)
+	return text
+}
+
 // compact removes the white space between the tokens of valid JSON.
 func compact(text string) string {
 	var b strings.Builder

@@ -18,6 +18,13 @@ type group struct {
 // auditTime is how long an auditd event waits for further records before it is sent.
 const auditTime = 500 * time.Millisecond
 
+// AuditID returns the id that the records of one auditd event share, or "".
+func AuditID(record string) string {
+	_, id, _ := strings.Cut(record, "msg=audit(")
+	id, _, _ = strings.Cut(id, "):")
+	return id
+}
+
 // groupTime returns how long an incomplete event waits for more lines; 0 means for ever.
 func (s *section) groupTime() time.Duration {
 	if s.Format == config.FormatAudit {
@@ -32,8 +39,7 @@ func (t *tail) add(s *sender, line string, offset int64, after position) {
 	g := &t.group
 	switch t.section.Format {
 	case config.FormatAudit:
-		_, id, _ := strings.Cut(line, "msg=audit(")
-		if id, _, _ = strings.Cut(id, "):"); id != g.id || id == "" {
+		if id := AuditID(line); id != g.id || id == "" {
 			t.sendGroup(s)
 			g.id = strings.Clone(id)
 		}

@@ -167,13 +167,23 @@ func (j *journal) read(ctx context.Context, s *sender, args ...string) error {
 	return err
 }
 
-// send formats a journal entry as a syslog line, and submits it for the first section whose
-// filters accept it.
+// send submits a journal entry for the first section whose filters accept it.
 func (j *journal) send(s *sender, entry cjson.Value) {
 	at := slices.IndexFunc(j.sections, func(s *section) bool { return s.acceptsEntry(entry) })
-	message, ok := fieldOf(entry, "MESSAGE")
-	if at < 0 || !ok {
+	if at < 0 {
 		return
+	}
+	if line, ok := JournalLine(entry, j.c.host); ok {
+		s.send(j.sections[at], j.out, s.withoutNUL(j.out, line))
+	}
+}
+
+// JournalLine formats an entry of "journalctl -o json" as a syslog line. It returns false if the
+// entry has no message. host stands in for a missing host name.
+func JournalLine(entry cjson.Value, host string) (line string, ok bool) {
+	message, ok := fieldOf(entry, "MESSAGE")
+	if !ok {
+		return "", false
 	}
 	first := func(standard string, names ...string) string {
 		for _, name := range names {
@@ -189,7 +199,7 @@ func (j *journal) send(s *sender, entry cjson.Value) {
 	}
 	micros, _ := strconv.ParseInt(first("", "__REALTIME_TIMESTAMP"), 10, 64)
 	stamp := time.UnixMicro(micros).UTC().Format("Jan 02 15:04:05") // UTC, as in Wazuh
-	s.send(j.sections[at], j.out, s.withoutNUL(j.out, stamp+" "+first(j.c.host, "_HOSTNAME")+" "+program+": "+message))
+	return stamp + " " + first(host, "_HOSTNAME") + " " + program + ": " + message, true
 }
 
 func (s *section) acceptsEntry(entry cjson.Value) bool {

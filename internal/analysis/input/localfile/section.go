@@ -164,5 +164,10 @@ func (s *sender) withoutNUL(o *outlet, text string) string {
 		return text
 	}
 	s.c.note(o, hasNUL)
+	return ReplaceNUL(text)
+}
+
+// ReplaceNUL drops the NUL bytes at the end of text, and replaces the others with spaces.
+func ReplaceNUL(text string) string {
 	return strings.ReplaceAll(strings.TrimRight(text, "\x00"), "\x00", " ")
 }

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
 )
@@ -27,6 +28,7 @@ type Decoder struct {
 	win     win
 	values  values
 	buffer  buffer
+	fields  *decoder.JSONFields // nil until Restore is called
 }
 
 // message holds the two parts of an agent's message.
@@ -60,6 +62,16 @@ func (d *Decoder) Decode(_ context.Context, e *event.Event) (toRules bool, err e
 	e.Decoder, e.Windows = &d.info, &d.values
 	e.DeferText(&d.win)
 	return true, err
+}
+
+// Restore decodes an event whose log is the JSON object "win", as archives have it. The event gets
+// the decoder and the fields that Decode gave it.
+func (d *Decoder) Restore(e *event.Event) {
+	if d.fields == nil {
+		d.fields = decoder.NewJSONFields()
+	}
+	d.fields.Read(e)
+	e.Decoder = &d.info
 }
 
 // splitUsual is the fast path of splitAny, for a message exactly as agents write it. It

@@ -4,9 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
+	"path"
+	"slices"
 	"strings"
 	"syscall"
+
+	homes "testudo/internal/installation/home"
+	"testudo/internal/installation/layout"
 )
 
 // Source is an uncompiled ruleset: its files in load order, and the options that affect
@@ -46,6 +52,22 @@ func Read(home string, s Settings) (*Source, error) {
 		Rules: readFiles(home, rules, os.ReadFile), Sigma: readFiles(home, sigma, readSigma),
 		DefaultTimeframe: s.DefaultTimeframe, DecoderOrderSize: s.DecoderOrderSize, Dialect: s.Dialect(),
 	}, nil
+}
+
+// Shipped returns the decoders and rules that are built into the program.
+func Shipped() (*Source, error) {
+	files, err := homes.ShippedFiles()
+	s := new(Source)
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		switch f := (File{Name: name, Text: files[name]}); {
+		case path.Ext(name) != ".xml":
+		case path.Dir(name) == layout.ShippedDecodersDir:
+			s.Decoders = append(s.Decoders, f)
+		default:
+			s.Rules = append(s.Rules, f)
+		}
+	}
+	return s, err
 }
 
 func readFiles(home string, names []string, read func(string) ([]byte, error)) []File {
