@@ -189,6 +189,9 @@ func (c *apiCallCmd) target() (*contract.Operation, string, error) {
 		if slices.Contains(values, "") {
 			return nil, "", fmt.Errorf("the parameter %q needs the form NAME=VALUE, with a value", name)
 		}
+		if p := op.Param(name); len(values) > 1 && p != nil && p.Type != contract.Array { // the node would keep only the last
+			return nil, "", fmt.Errorf("the parameter %q is given twice, but takes only one value", name)
+		}
 	}
 	return op, (&url.URL{Path: path, RawQuery: query.Encode()}).RequestURI(), nil
 }

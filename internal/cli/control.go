@@ -130,13 +130,13 @@ func (a *controlArgs) set(name, flag string, values []string) (left []string, er
 		a.debug = true
 		return values, nil
 	case "node":
-		a.nodes = append([]string{}, values...)
+		a.nodes = append(append([]string{}, a.nodes...), values...)
 		return nil, nil
 	case "state":
-		a.states = append([]string{}, values...)
+		a.states = append(append([]string{}, a.states...), values...)
 		return nil, nil
 	case "home":
-		if len(values) != 1 {
+		if len(values) != 1 || a.home != "" {
 			return nil, usageError{text: "argument --home: expected one argument"}
 		}
 		a.home = values[0]

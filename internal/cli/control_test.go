@@ -14,6 +14,7 @@ func TestParseControl(t *testing.T) {
 		"--list-nodes -fn":            {action: "list", nodes: []string{}},
 		"-fn w1 w2 -l":                {action: "list", nodes: []string{"w1", "w2"}},
 		"--filter-node=w1 -l":         {action: "list", nodes: []string{"w1"}},
+		"-l -fn w1 -fn w2":            {action: "list", nodes: []string{"w1", "w2"}},
 		"--list-a -fs active -d":      {action: "agents", states: []string{"active"}, debug: true},
 		"-a -fs active pending -fn m": {action: "agents", states: []string{"active", "pending"}, nodes: []string{"m"}},
 		"-i":                          {action: "health"},
