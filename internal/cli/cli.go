@@ -68,6 +68,7 @@ type root struct {
 	Enroll enrollCmd `cmd:"" group:"Agents" help:"Request an agent key from a node, as an agent would."`
 
 	Logtest logtestCmd `cmd:"" group:"Rules" help:"Show which decoder and rule match a log line."`
+	Replay  replayCmd  `cmd:"" group:"Rules" help:"Show which alerts old logs would have raised."`
 	Ruleset rulesetCmd `cmd:"" group:"Rules" help:"Check and test rules and decoders."`
 
 	Demo     demoCmd     `cmd:"" group:"Try and measure" help:"Run a demonstration cluster on this machine."`
@@ -159,6 +160,9 @@ func (e *env) parse(grammar any, options ...kong.Option) (*kong.Context, error) 
 			return nil, usageOf(parseErr.Context, usageError{text: withSuggestion(parseErr)})
 		}
 		return nil, usageError{text: err.Error()}
+	}
+	if f := repeatedFlag(run); f != nil {
+		return nil, usageOf(run, usageError{text: "--" + f.Name + " is given twice, but takes only one value"})
 	}
 	return run, nil
 }

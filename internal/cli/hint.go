@@ -29,6 +29,7 @@ type hints struct {
 	program  string // the program's path, quoted for a shell
 	home     string // the home's path, quoted for a shell; "" if --home isn't needed
 	isWorker func() bool
+	dir      string // like home, but never ""
 }
 
 // completeHints wraps e.out and e.err so that commands suggested in messages get the
@@ -50,15 +51,15 @@ func (e *env) completeHints(run *kong.Context) {
 	})}
 	e.hints.setHome(dir)
 	e.err = hintWriter{e.err, e.hints.completer(false)}
-	if name := run.Selected().Name; name != "logtest" && name != "call" { // these print log lines and files, which must not be rewritten
+	if name := run.Selected().Name; name != "logtest" && name != "replay" && name != "call" { // these print log lines and files, which must not be rewritten
 		e.out = hintWriter{e.out, e.hints.completer(value("--json") == true)}
 	}
 }
 
 // setHome selects the home that suggested commands refer to.
 func (h *hints) setHome(dir string) {
-	if h.home = ""; !isImplied(dir) {
-		h.home = escapeArg(dir)
+	if h.home, h.dir = "", escapeArg(dir); !isImplied(dir) {
+		h.home = h.dir
 	}
 }
 
@@ -99,8 +100,12 @@ func (h *hints) complete(text string) string {
 			return hint
 		}
 		verb, rest := findVerb(h.root, strings.Fields(command))
-		if h.home != "" && findFlag(verb, "--home") != nil && !slices.Contains(rest, "--home") && !slices.Contains(rest, "--help") {
-			command += " --home " + h.home
+		home := h.home
+		if verb.Name == "replay" { // it has no default home
+			home = h.dir
+		}
+		if home != "" && findFlag(verb, "--home") != nil && !slices.Contains(rest, "--home") && !slices.Contains(rest, "--help") {
+			command += " --home " + home
 		}
 		return "'" + h.program + " " + command + "'" + place
 	})
@@ -116,7 +121,7 @@ func (h *hints) completer(inJSON bool) func(string) string {
 		quoted, _ := json.Marshal(text) // never fails for a string
 		return string(quoted[1 : len(quoted)-1])
 	}
-	return (&hints{h.root, escape(h.program), escape(h.home), h.isWorker}).complete
+	return (&hints{h.root, escape(h.program), escape(h.home), h.isWorker, escape(h.dir)}).complete
 }
 
 // hintWriter is an io.Writer that adds the program path and --home to the commands

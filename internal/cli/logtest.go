@@ -19,28 +19,35 @@ import (
 // logtestCmd shows which decoder and rule match a log line (docs/writing-rules.md#try-a-log-line).
 type logtestCmd struct {
 	homeFlag
-	Line     string `arg:"" optional:"" help:"The log line or Windows event. If neither it nor --file is given, lines come from standard input or a prompt."`
-	File     string `short:"f" placeholder:"FILE" help:"Analyse every line of this file; - is standard input."`
-	Location string `default:"/var/log/test" placeholder:"FILE" help:"Name of the log file that the line is from. Default: /var/log/test."`
-	Explain  bool   `short:"e" help:"Show which decoders and rules were tried, which condition failed, and why the rule won."`
-	All      bool   `help:"Like --explain, but show every failed match instead of only the closest."`
-	Rule     string `placeholder:"ID" help:"Explain why this rule did or didn't fire. A Sigma rule can also be given by its UUID or name."`
-	Source   string `enum:"auto,node,files" default:"auto" help:"Ruleset to use: node (the running node's), files (load it from disk), or auto (files if no node answers)."`
-	JSON     bool   `name:"json" help:"Print the answers as JSON, one per line."`
+	Line     string   `arg:"" optional:"" help:"The log line or Windows event. If neither it nor --file is given, lines come from standard input or a prompt."`
+	File     []string `short:"f" sep:"none" placeholder:"FILE" help:"Analyse every line of this file; - is standard input. Repeatable."`
+	Location string   `default:"/var/log/test" placeholder:"FILE" help:"Name of the log file that the line is from. Default: /var/log/test."`
+	Explain  bool     `short:"e" help:"Show which decoders and rules were tried, which condition failed, and why the rule won."`
+	All      bool     `help:"Like --explain, but show every failed match instead of only the closest."`
+	Rule     string   `placeholder:"ID" help:"Explain why this rule did or didn't fire. A Sigma rule can also be given by its UUID or name."`
+	Source   string   `enum:"auto,node,files" default:"auto" help:"Ruleset to use: node (the running node's), files (load it from disk), or auto (files if no node answers)."`
+	JSON     bool     `name:"json" help:"Print the answers as JSON, one per line."`
 }
 
 // Run analyses all lines in one session, so that frequency rules can count them.
 func (c *logtestCmd) Run(e *env) error {
-	if c.Line != "" && c.File != "" {
+	if c.Line != "" && c.File != nil {
 		return usageError{text: "give a log line or --file, not both"}
 	}
-	in := os.Stdin
-	if c.File != "" && c.File != "-" {
-		var err error
-		if in, err = os.Open(c.File); err != nil {
-			return err
+	inputs := []io.Reader{os.Stdin}
+	if c.File != nil {
+		inputs = nil
+	}
+	for _, path := range c.File {
+		in := os.Stdin
+		if path != "-" {
+			var err error
+			if in, err = os.Open(path); err != nil {
+				return err
+			}
+			defer in.Close()
 		}
-		defer in.Close()
+		inputs = append(inputs, in)
 	}
 	s, err := c.open(e)
 	if err != nil {
@@ -53,21 +60,43 @@ func (c *logtestCmd) Run(e *env) error {
 			return err
 		}
 		return s.finish()
-	case c.File == "" && term.IsTerminal(int(in.Fd())):
-		return s.prompt(in)
+	case c.File == nil && term.IsTerminal(int(os.Stdin.Fd())):
+		return s.prompt(os.Stdin)
 	}
-	return s.tryAll(in)
+	return s.tryAll(inputs...)
 }
 
-// tryAll analyses each non-blank line of in. If the server rejects a line, it continues
-// with the next.
-func (s *logtestSession) tryAll(in io.Reader) (result error) {
+// tryAll analyses the lines of the inputs, one input after the other. Several inputs
+// are those of s.File.
+func (s *logtestSession) tryAll(inputs ...io.Reader) (result error) {
+	for i, in := range inputs {
+		prefix := ""
+		if len(inputs) > 1 {
+			prefix = s.File[i] + ": "
+		}
+		if prefix != "" && !s.JSON {
+			if err := s.print(strings.Repeat("\n", min(i, 1)) + "file     " + printable(s.File[i]) + "\n"); err != nil {
+				return err
+			}
+		}
+		if isWhole, err := s.tryLines(in, prefix); err != nil {
+			return err
+		} else if !isWhole {
+			result = codeError(exitFailed)
+		}
+	}
+	return cmp.Or(s.finish(), result)
+}
+
+// tryLines analyses each non-blank line of in, and reports whether it could. If the server rejects
+// a line, it prints a note that begins with prefix, and continues with the next.
+func (s *logtestSession) tryLines(in io.Reader, prefix string) (isWhole bool, err error) {
 	input := s.interruptible(in)
 	defer input.Close()
-	number, first := 0, 0
+	number, first, isWhole := 0, 0, true
 	for line, err := range textfile.Lines(input, logtest.MaxLine+1) {
 		if err = errors.Join(err, s.ctx.Err()); err != nil {
-			return err
+			return false, err
 		}
 		if number++; s.partial == "" {
 			first = number
@@ -76,17 +105,17 @@ func (s *logtestSession) tryAll(in io.Reader) (result error) {
 			continue
 		}
 		if err := s.try(line, first); errors.Is(err, errLineRefused) {
-			s.note("line %d: %v", first, err)
-			result = codeError(exitFailed)
+			s.note("%sline %d: %v", prefix, first, err)
+			isWhole = false
 		} else if err != nil {
-			return err
+			return false, err
 		}
 	}
 	if s.partial != "" {
-		s.note("line %d: the Windows event wasn't analysed: it has no </Event>", first)
-		result = codeError(exitFailed)
+		s.note("%sline %d: the Windows event wasn't analysed: it has no </Event>", prefix, first)
+		s.partial, isWhole = "", false
 	}
-	return cmp.Or(s.finish(), result)
+	return isWhole, nil
 }
 
 // gather joins the lines of a Windows event's XML, and returns "" until it has the last one. It
@@ -115,6 +144,6 @@ func (e *env) interruptible(in io.Reader) io.ReadCloser {
 }
 
 // note prints a status message to standard error.
-func (s *logtestSession) note(format string, args ...any) {
-	fmt.Fprintln(s.err, printable(fmt.Sprintf(format, args...)))
+func (e *env) note(format string, args ...any) {
+	fmt.Fprintln(e.err, printable(fmt.Sprintf(format, args...)))
 }

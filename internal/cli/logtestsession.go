@@ -9,11 +9,13 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/author/logtest"
+	"testudo/internal/analysis/author/replay"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
@@ -30,7 +32,8 @@ type logtestSession struct {
 	logtestCmd
 	dir     string
 	client  *logtest.Client
-	partial string // the first lines of a Windows event; see gather
+	partial string      // the first lines of a Windows event; see gather
+	span    replay.Span // of the lines since the last finish
 }
 
 // open starts a session with the running node or with the ruleset files, and prints
@@ -93,9 +96,14 @@ func (s *logtestSession) settings() (logtest.Settings, error) {
 // reset ends the server's session, so that the next line starts a new one.
 func (s *logtestSession) reset() { s.client.Reset(s.ctx) }
 
-// finish is like reset, but prints the correlations that fire at the end of their windows.
+// finish is like reset, but prints the correlations that fire at the end of their windows. It
+// warns if the lines' times would have mattered.
 func (s *logtestSession) finish() error {
-	s.partial = ""
+	if span := s.span.Duration().Truncate(time.Second); span > 0 {
+		defer s.note("WARNING: The time stamps of these lines span %v, but logtest takes all lines as arriving now. "+
+			"To see what would have fired at their own times, run 'testudo replay FILE'.", span)
+	}
+	s.partial, s.span = "", replay.Span{}
 	a, err := s.client.End(s.ctx)
 	switch {
 	case err != nil || a.Data.Sigma == nil:
@@ -116,6 +124,7 @@ func (s *logtestSession) try(line string, number int) error {
 	if strings.Contains(line, "\x00") {
 		return fmt.Errorf("%w: it has a NUL byte, so the input is compressed, binary or partly UTF-16", errLineRefused)
 	}
+	s.span.Add(line)
 	a, err := s.ask(line)
 	if err != nil {
 		return err
@@ -126,7 +135,7 @@ func (s *logtestSession) try(line string, number int) error {
 	if err := answerError(a); err != nil {
 		return err
 	}
-	s.noteWarnings(a)
+	s.noteWarnings(warningsOf(a))
 	return s.print(s.text(a, line, number))
 }
 

@@ -16,16 +16,21 @@ import (
 // missing produces dozens.
 const maxWarnings = 3
 
-func (s *logtestSession) noteWarnings(a *logtest.Answer) {
+func warningsOf(a *logtest.Answer) []string {
 	warnings := messages(a, "WARNING: ")
 	if x := a.Data.Explanation; x != nil {
 		warnings = append(warnings, x.Warnings...)
 	}
+	return warnings
+}
+
+// noteWarnings prints the first warnings about a ruleset, and the number of the others.
+func (e *env) noteWarnings(warnings []string) {
 	for _, warning := range warnings[:min(len(warnings), maxWarnings)] {
-		s.note("WARNING: %s", warning)
+		e.note("WARNING: %s", warning)
 	}
 	if more := len(warnings) - maxWarnings; more > 0 {
-		s.note("%s; see 'testudo ruleset check'", plural(more, "more warning"))
+		e.note("%s; see 'testudo ruleset check'", plural(more, "more warning"))
 	}
 }
 

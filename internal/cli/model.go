@@ -62,3 +62,18 @@ func findFlag(verb *kong.Node, word string) *kong.Flag {
 // takesValue reports whether f takes the next argument as its value. It returns false
 // if f is nil.
 func takesValue(f *kong.Flag) bool { return f != nil && !f.IsBool() && !f.IsCounter() }
+
+// repeatedFlag returns a flag that takes one value and is given several, or nil. The parser would
+// silently keep the last.
+func repeatedFlag(run *kong.Context) *kong.Flag {
+	given := map[*kong.Flag]bool{}
+	for _, step := range run.Path {
+		if f := step.Flag; takesValue(f) && !f.IsCumulative() && !step.Resolved {
+			if given[f] {
+				return f
+			}
+			given[f] = true
+		}
+	}
+	return nil
+}

@@ -1,0 +1,169 @@
+package replay
+
+import (
+	"cmp"
+	"container/heap"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"sync"
+	"time"
+)
+
+// source reads one input, gives each record a time, and sorts the records as far as its window allows.
+type source struct {
+	Input
+	index  int
+	clock  clock
+	window int           // a record can move ahead of this many bytes of earlier lines
+	chunks chan []record // the sorted records
+
+	held      []record
+	heldBytes int
+	previous  int64 // the time of the last record read
+	released  int64 // the latest time that was passed on
+	lines     int
+	records   int
+	timed     int // records with a stamp
+	forward   int // stamps that are later than the one before
+	backward  int
+
+	mu      sync.Mutex
+	remarks [remarkCount]occurrences
+	damage  string // why reading ended early
+}
+
+// recordBytes is the memory of a held record, without its text.
+const recordBytes = 64
+
+// read passes all records to s.chunks. If ctx ends, it passes those that it has read.
+func (s *source) read(ctx context.Context, progress func(int64)) {
+	defer close(s.chunks)
+	defer s.Content.Close()
+	defer context.AfterFunc(ctx, func() { s.Content.Close() })()
+	s.previous = s.Written.UnixNano()
+	p := splitter{emit: s.add}
+	in, err := unpack(metered{ctx, s.Content, progress})
+	if err == nil {
+		err = p.split(in)
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
+		err = errors.New("the file is truncated")
+	}
+	if err != nil && ctx.Err() == nil {
+		if s.damage = err.Error(); s.remarks[unread].count == 0 {
+			s.remark(unread, p.lines+1)
+		}
+	}
+	s.lines = p.lines
+	s.release(0)
+}
+
+func (s *source) add(r record) error {
+	if r.isCut {
+		s.remark(hugeLine, r.line)
+	}
+	s.records++
+	r.source, r.at = s, s.previous
+	if found, ok := r.stamp(); ok {
+		at, err := s.clock.time(found)
+		if err != nil {
+			s.remark(unread, r.line)
+			return err
+		}
+		r.at, r.isTimed = at.UnixNano(), true
+		s.noteStamp(&r, found.year == 0)
+	}
+	s.previous, s.held = r.at, append(s.held, r)
+	if s.heldBytes += recordBytes + len(r.text); s.heldBytes > s.window+s.window/2 {
+		s.release(s.window)
+	}
+	return nil
+}
+
+// noteStamp compares the time of a record with those before it.
+func (s *source) noteStamp(r *record, lacksYear bool) {
+	switch s.timed++; {
+	case s.timed == 1: // the lines before the first stamp stay in front of it
+		for i := range s.held {
+			s.held[i].at = r.at
+		}
+	case r.at > s.previous:
+		s.forward++
+	case r.at < s.previous:
+		s.backward++
+		s.remark(disordered, r.line)
+	}
+	late := time.Duration(s.released - r.at)
+	if late > 0 && (late > archiveLateness || r.form != archiveJSON && r.form != archiveText) {
+		s.remark(tooLate, r.line)
+	}
+	if lacksYear && s.clock.start.IsZero() && s.clock.last > s.clock.written+maxAhead {
+		s.remark(inFuture, r.line)
+	}
+}
+
+// archiveLateness is the disorder that an archive has because the node's workers write in batches.
+// The node has seen the events in that order too.
+const archiveLateness = 10 * time.Second
+
+// release passes on the earliest records, until at most keep bytes are held.
+func (s *source) release(keep int) {
+	if s.backward > 0 {
+		slices.SortStableFunc(s.held, func(a, b record) int { return cmp.Compare(a.at, b.at) })
+	}
+	n := 0
+	for ; s.heldBytes > keep; n++ {
+		s.heldBytes -= recordBytes + len(s.held[n].text)
+	}
+	if n > 0 {
+		s.released = max(s.released, s.held[n-1].at)
+		s.chunks <- slices.Clone(s.held[:n])
+		s.held = slices.Delete(s.held, 0, n)
+	}
+	if keep == 0 {
+		s.held = nil
+	}
+}
+
+// merge passes the records of all sources to emit, the earliest first. Of records with the same
+// time, those of the first source come first.
+func merge(sources []*source, emit func(record)) {
+	var open heads
+	for _, s := range sources {
+		if chunk, ok := <-s.chunks; ok {
+			open = append(open, chunk)
+		}
+	}
+	for heap.Init(&open); len(open) > 0; {
+		r := open[0][0]
+		emit(r)
+		if open[0] = open[0][1:]; len(open[0]) == 0 {
+			open[0] = <-r.source.chunks
+		}
+		if len(open[0]) == 0 {
+			heap.Pop(&open)
+		} else {
+			heap.Fix(&open, 0)
+		}
+	}
+}
+
+// heads is a heap of chunks, ordered by their first records.
+type heads [][]record
+
+func (h *heads) Len() int      { return len(*h) }
+func (h *heads) Swap(i, j int) { (*h)[i], (*h)[j] = (*h)[j], (*h)[i] }
+func (h *heads) Push(x any)    { *h = append(*h, x.([]record)) }
+
+func (h *heads) Less(i, j int) bool {
+	a, b := &(*h)[i][0], &(*h)[j][0]
+	return a.at < b.at || a.at == b.at && a.source.index < b.source.index
+}
+
+func (h *heads) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
+}
