@@ -85,7 +85,8 @@ func (f *agentFlags) remoteAccess(ctx context.Context, cluster apiclient.Cluster
 // findAmong is like find, for the agents that a user of the API may read.
 func (f byFlag) findAmong(all []agentreader.Agent, word string) (agent.Key, error) {
 	id, notID := agent.ParseID(word)
-	var names, matches []string
+	names := make([]string, 0, len(all))
+	var matches []string
 	var found agent.Key
 	for _, a := range all {
 		if names = append(names, a.Name); f.By != keyadmin.ByName && notID == nil && a.ID == id.String() || f.By != keyadmin.ByID && a.Name == word {

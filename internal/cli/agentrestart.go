@@ -67,7 +67,7 @@ func (c *agentRestartCmd) Run(e *env) error {
 }
 
 func (c *agentRestartCmd) report(e *env, outcomes []*restartOutcome) (err error) {
-	var rows [][]string
+	rows := make([][]string, 0, len(outcomes))
 	failed := 0
 	for _, o := range outcomes {
 		text := "told to restart"

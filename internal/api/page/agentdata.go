@@ -15,8 +15,8 @@ import (
 // This file holds the code that the views of an agent's reports share.
 
 // Tabs returns the views of an agent. current is the last part of a view's path.
-func (a agentItem) Tabs(current string) []tab {
-	tabs := []tab{{link{"Summary", a.Path()}, current == ""}}
+func (a agentItem) Tabs(current string) (tabs []tab) {
+	tabs = append(tabs, tab{link{"Summary", a.Path()}, current == ""})
 	for _, name := range []string{"system", "packages", "ports", "policies", "files"} {
 		tabs = append(tabs, tab{link{capitalise(name), a.Path() + "/" + name}, name == current})
 	}

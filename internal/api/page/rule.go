@@ -47,7 +47,7 @@ func (h *Handler) rule(r *request) (content, error) {
 	if !r.mayReadRules(p.File) {
 		return content{}, denied("this rule", rulesRead)
 	}
-	p.Relatives = slices.DeleteFunc(p.Relatives, func(some relatives) bool { return some.Rules == nil })
+	p.Relatives = slices.DeleteFunc(p.Relatives, func(some relatives) bool { return len(some.Rules) == 0 })
 	for i := range p.Relatives {
 		some := &p.Relatives[i]
 		all := len(some.Rules)
@@ -100,7 +100,8 @@ func xmlRelatives(tree *rule.Tree, of *rule.Rule) []relatives {
 }
 
 func sigmaRelatives(of *sigma.Rule) []relatives {
-	var counted, counters []ruleRow
+	var counted []ruleRow
+	counters := make([]ruleRow, 0, len(of.Feeds))
 	if c := of.Correlation; c != nil {
 		for _, input := range c.Inputs {
 			counted = append(counted, sigmaRow(input))

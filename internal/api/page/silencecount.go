@@ -27,7 +27,7 @@ type silenceCount struct {
 
 func (h *Handler) countSilenced(r *request, id int, chosen []exception.Value) *silenceCount {
 	ofRule := alertquery.Term(alertquery.RuleID, strconv.Itoa(id))
-	terms := []string{ofRule}
+	terms := append(make([]string, 0, 1+len(chosen)), ofRule)
 	for _, v := range chosen {
 		terms = append(terms, v.Query)
 	}

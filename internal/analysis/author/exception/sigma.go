@@ -36,7 +36,7 @@ func (x *Exception) filterFile(title, conditions string) File {
 func (x *Exception) prepareFilter() error {
 	c := x.cause
 	x.Counts = c.Sigma.Correlation != nil
-	var names []string
+	names := make([]string, 0, 2*len(c.Fields))
 	for _, f := range c.Fields {
 		names = append(names, sigmaNames(f)...)
 	}

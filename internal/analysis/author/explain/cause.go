@@ -223,7 +223,7 @@ func (t *review) countCheck(r *rule.Rule) Check {
 	case c.Pattern != nil:
 		what = "logs that match " + quote(c.Pattern.String())
 	}
-	parts := []string{fmt.Sprintf("come within %d s", c.Timeframe)}
+	parts := append(make([]string, 0, 1+len(c.Same)+len(c.Different)), fmt.Sprintf("come within %d s", c.Timeframe))
 	for _, s := range c.Same {
 		part := "with the same " + t.Tree.SubjectName(s)
 		if value, ok := t.Worker.Value(s); ok {
