@@ -175,7 +175,7 @@ func testSilenceForm(t *testing.T, o *office, admin *visitor) {
 	o.raised(sshFailure("ann", "203.0.113.70"), sshFailure("Bob", scanner), sshFailure("bob", scanner), sshFailure("bob", scanner))
 	path := o.silencePath(admin, "5710")
 	draft := admin.get(path)
-	expect(t, draft, 200, "would have removed 2 alerts of the rule’s 4.", "<if_sid>5710</if_sid>", "<srcip>203.0.113.7</srcip>", `^bob\z`, "no longer see the silenced events", "5712, level")
+	expect(t, draft, 200, "would have removed 2 alerts. The rule raised 4 in all.", "<if_sid>5710</if_sid>", "<srcip>203.0.113.7</srcip>", `^bob\z`, "no longer see the silenced events", "5712, level")
 
 	wider := saving(draft, "our scanner")
 	wider["value"] = []string{"data.srcip"}
