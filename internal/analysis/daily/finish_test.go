@@ -1,6 +1,7 @@
 package daily
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/platform/blockgzip"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/filelimit"
 )
@@ -242,5 +244,28 @@ func TestVerify(t *testing.T) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestFinishDays_CutsLargeOldFilesIntoBlocks(t *testing.T) {
+	const old, damaged = december + "10.json.gz", december + "11.json.gz"
+	text := strings.Repeat("an alert\n", blockgzip.BlockSize/3)
+	w := newWorker(t, files{old: text, damaged: text})
+	written := time.Date(2026, 12, 11, 0, 0, 0, 0, time.UTC)
+	before, err := os.ReadFile(w.path(damaged))
+	check.Must(t, err)
+	before[len(before)-8]++ // its checksum
+	check.Must(t, errors.Join(os.WriteFile(w.path(damaged), before, 0o600), os.Chtimes(w.path(old), written, written)))
+
+	check.Must(t, runRound(t, w.finishDays, today))
+	packed, err := os.ReadFile(w.path(old))
+	check.Must(t, err)
+	info, err := os.Stat(w.path(old))
+	check.Must(t, err)
+	if blockgzip.NeedsBlocks(bytes.NewReader(packed), info.Size()) || read(t, w, old) != text || !info.ModTime().Equal(written) {
+		t.Error("the file has no blocks, another text or another time")
+	}
+	if after, _ := os.ReadFile(w.path(damaged)); !bytes.Equal(after, before) {
+		t.Error("the damaged file was replaced")
 	}
 }

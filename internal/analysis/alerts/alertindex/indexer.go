@@ -39,14 +39,14 @@ type Indexer struct {
 
 	reader  Reader
 	record  []byte
-	checked map[string]check // by the file's name
+	checked map[string]lastLook // by the file's name
 	failing logging.Recurring
 
 	listTime time.Duration // of the last round; long if the files are rotated often
 }
 
-// check is the outcome of the last look at a file.
-type check struct {
+// lastLook is the outcome of the last look at a file.
+type lastLook struct {
 	at    time.Time
 	index string // the name of its index; empty if it has none
 	err   error
@@ -75,14 +75,14 @@ func (x *Indexer) Run(ctx context.Context) error {
 // are gone. It reports whether it got to all files.
 func (x *Indexer) Round(ctx context.Context) (isDone bool, err error) {
 	last := x.checked
-	x.checked, x.listTime = map[string]check{}, 0
+	x.checked, x.listTime = map[string]lastLook{}, 0
 	alertsDone, alertsErr := x.update(ctx, Dir{Home: x.Home}, last)
 	archivesDone, archivesErr := x.update(ctx, Dir{Home: x.Home, Archives: true}, last)
 	x.reader, x.record = Reader{}, nil // an idle node needs no buffers
 	return alertsDone && archivesDone, cmp.Or(alertsErr, archivesErr)
 }
 
-func (x *Indexer) update(ctx context.Context, d Dir, last map[string]check) (isDone bool, failure error) {
+func (x *Indexer) update(ctx context.Context, d Dir, last map[string]lastLook) (isDone bool, failure error) {
 	start := time.Now()
 	listing, listErr := d.List() // searches report the failure
 	x.listTime += min(time.Since(start), time.Second/10)
@@ -102,7 +102,7 @@ func (x *Indexer) update(ctx context.Context, d Dir, last map[string]check) (isD
 		case ctx.Err() != nil || time.Now().After(end):
 			isDone = false
 		default:
-			c = check{at: time.Now()}
+			c = lastLook{at: time.Now()}
 			c.index, c.err = x.index(ctx, d, id, isNewest)
 		}
 		if x.checked[name] = c; !errors.Is(c.err, errUnreadable) { // searches report such a file

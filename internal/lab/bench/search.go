@@ -1,0 +1,253 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/localsock"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/call/result"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/installation/fault"
+	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/poll"
+	"testudo/internal/platform/screen"
+)
+
+// SearchOptions configures Search.
+type SearchOptions struct {
+	Alerts []int         // the sizes to measure, ascending
+	Time   time.Duration // duration of each load on the analysis
+	Dir    string        // directory in which the node is installed; "" for a temporary one
+
+	Progress func(text string) // may be nil
+}
+
+// SearchReport is the result of Search.
+type SearchReport struct {
+	Machine    Machine     `json:"machine"`
+	AlertBytes int         `json:"alert_bytes"` // mean size of an alert in the files
+	Runs       []SearchRun `json:"runs"`
+
+	// Events a second that the analysis takes at full load, without and with constant scans.
+	Alone     Figure `json:"events_alone"`
+	WithScans Figure `json:"events_with_scans"`
+}
+
+// SearchRun describes the searches among one number of alerts.
+type SearchRun struct {
+	Alerts     int               `json:"alerts"`
+	IndexCPU   float64           `json:"index_cpu_us"` // for each alert, including its decompression
+	IndexBytes float64           `json:"index_bytes"`  // for each alert
+	MS         map[string]Figure `json:"ms"`           // by search
+	PeakRSS    int64             `json:"peak_rss"`     // during the searches
+}
+
+// timedSearch is a query, with the number of matches that it must count.
+type timedSearch struct {
+	name  string
+	query alertapi.Query
+	want  func(h *searchHistory) int // nil if any number above 0 is right
+}
+
+var (
+	everyAlert = func(h *searchHistory) int { return h.alerts }
+	fullScan   = alertapi.Query{Text: "*" + rareWord[1:] + "*", Rows: 50, Count: true}
+
+	timedSearches = []timedSearch{
+		{"counts over time", alertapi.Query{Bars: 100}, everyAlert},
+		{"top rules", alertapi.Query{Top: []string{"rule"}, Values: 10}, everyAlert},
+		{"a rare word", alertapi.Query{Text: rareWord, Rows: 50, Count: true}, func(h *searchHistory) int { return h.days }},
+		{"groups, as on the page", alertapi.Query{Bars: 100, Groups: 50}, everyAlert},
+		{"scan: part of a word", fullScan, func(h *searchHistory) int { return h.days }},
+		{"scan: two common words", alertapi.Query{Text: "failed root", Rows: 50, Count: true}, nil},
+		{"scan: top addresses", alertapi.Query{Top: []string{"data.srcip"}, Values: 10}, everyAlert},
+	}
+)
+
+// searchBench is the state of one call of Search.
+type searchBench struct {
+	node    *fleet.Node
+	history searchHistory
+}
+
+// Search measures searches on one node. The node analyses some events, and varied copies of
+// their alerts become the compressed files of earlier days. Search fails if an answer is
+// incomplete or has a wrong count.
+func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
+	o.Progress = orDiscard(o.Progress)
+	o.Progress("starting a node")
+	f, err := startEventNode(ctx, o.Dir, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	b, r := &searchBench{node: f.Master()}, &SearchReport{Machine: thisMachine()}
+	messages, err := eventMessages(indexerMix, searchAgents)
+	if err == nil {
+		r.AlertBytes, err = b.history.sample(ctx, b.node.Home, messages)
+	}
+	for _, alerts := range o.Alerts {
+		run := SearchRun{Alerts: alerts, MS: map[string]Figure{}}
+		if o.Progress(fmt.Sprintf("writing and indexing %d alerts", alerts)); err == nil {
+			err = b.grow(ctx, &run)
+		}
+		if o.Progress("searching"); err == nil {
+			err = b.searchAll(ctx, &run)
+		}
+		if r.Runs = append(r.Runs, run); err != nil {
+			return nil, err
+		}
+	}
+	o.Progress("events at full load, with and without scans")
+	return r, b.disturb(ctx, r, messages, o.Time)
+}
+
+// grow adds days while the node is stopped, and measures how it indexes them.
+func (b *searchBench) grow(ctx context.Context, run *SearchRun) error {
+	added := run.Alerts - b.history.alerts
+	if err := errors.Join(b.node.Stop(ctx), b.history.grow(ctx, run.Alerts), b.node.Start(), b.node.WaitReady(ctx)); err != nil {
+		return err
+	}
+	before, err := b.node.Usage()
+	if err == nil {
+		err = poll.Until(ctx, 200*time.Millisecond, func() (bool, error) {
+			_, err := b.node.Usage() // fails if the node has ended
+			return b.history.isIndexed(), err
+		})
+	}
+	after, usageErr := b.node.Usage()
+	run.IndexCPU, run.IndexBytes = micros(after.CPU-before.CPU)/float64(added), float64(b.history.indexSize())/float64(run.Alerts)
+	return errors.Join(err, usageErr, b.node.ResetPeak())
+}
+
+func (b *searchBench) searchAll(ctx context.Context, run *SearchRun) error {
+	for _, s := range timedSearches {
+		var ms Samples
+		for began := time.Now(); len(ms) < 9 && time.Since(began) < 5*time.Second; {
+			start := time.Now()
+			n, err := b.count(ctx, s.query)
+			if err == nil && (n == 0 || s.want != nil && n != s.want(&b.history)) {
+				err = fmt.Errorf("it counts %d alerts", n)
+			}
+			if err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
+			ms = append(ms, time.Since(start).Seconds()*1000)
+		}
+		run.MS[s.name] = figure(ms)
+	}
+	usage, err := b.node.Usage()
+	run.PeakRSS = usage.PeakRSS
+	return err
+}
+
+// count runs a search over the earlier days. Each call has its own Cluster and its own time, so
+// that no answer is reused.
+func (b *searchBench) count(ctx context.Context, q alertapi.Query) (int, error) {
+	time.Sleep(time.Until(time.Now().Truncate(time.Millisecond).Add(time.Millisecond)))
+	q.Since, q.Until = b.history.start().Format(time.RFC3339), b.history.end.Format(time.RFC3339)
+	cluster := alertapi.NewCluster(alertapi.ClusterConfig{Node: b.node.Name, Calls: b})
+	found, err := cluster.Finish(ctx, alertapi.User{Permissions: rbac.All()}, q, nil)
+	if err != nil {
+		return 0, err
+	}
+	if !found.Complete() {
+		return 0, fmt.Errorf("the answer has gaps: %v", found.Gaps)
+	}
+	return found.Counts.Total(), nil
+}
+
+// Call implements dapi.Caller with the node's local socket.
+func (b *searchBench) Call(ctx context.Context, r *dapi.Request) (a dapi.Answer) {
+	text, err := localsock.Ask(ctx, b.node.LocalSocket(), localsock.ClientOptions{}, "dapi", r.JSON())
+	if err == nil {
+		a.Outcome, err = result.Decode(text, result.Limits{})
+	}
+	if err != nil {
+		a.Err = fault.From(err)
+	}
+	return a
+}
+
+// disturb measures the analysis at full load, in turns without and with two users who scan.
+func (b *searchBench) disturb(ctx context.Context, r *SearchReport, messages [][]byte, d time.Duration) error {
+	target, err := newEventTarget(ctx, b.node.Home)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = target.close() }() // a datagram socket has nothing to flush
+	load := eventBench{target: target, messages: messages, time: d}
+	var rates [2]Samples
+	for turn := range 10 {
+		searching, cancel := context.WithCancel(ctx)
+		var users errgroup.Group
+		for i := range 2 * (turn % 2) {
+			users.Go(func() (err error) {
+				for q := fullScan; err == nil; {
+					q.Rows = 50 + i
+					_, err = b.count(searching, q)
+				}
+				return err
+			})
+		}
+		run, err := load.run(ctx, 0, nil)
+		cancel()
+		if failure := users.Wait(); err != nil || failure != nil && !errors.Is(failure, context.Canceled) {
+			return errors.Join(err, failure)
+		}
+		rates[turn%2] = append(rates[turn%2], run.PerSecond)
+		if err := b.waitUntilIdle(ctx); err != nil {
+			return err
+		}
+	}
+	r.Alone, r.WithScans = figure(rates[0]), figure(rates[1])
+	return nil
+}
+
+// waitUntilIdle waits for the node to index the new alerts, and to stop the cancelled scans.
+func (b *searchBench) waitUntilIdle(ctx context.Context) error {
+	const interval = 500 * time.Millisecond
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	last := time.Duration(0)
+	err := poll.Until(ctx, interval, func() (isIdle bool, err error) {
+		usage, err := b.node.Usage()
+		isIdle, last = usage.CPU-last < interval/10, usage.CPU
+		return isIdle, err
+	})
+	if err != nil {
+		return fmt.Errorf("wait for the cancelled searches to stop: %w", err)
+	}
+	return nil
+}
+
+// Table renders the report for a terminal of the given width.
+func (r *SearchReport) Table(width int) string {
+	titles := []string{"alerts"}
+	var rows [][]string
+	add := func(name string, cell func(run *SearchRun) string) {
+		row := []string{name}
+		for i := range r.Runs {
+			row = append(row, cell(&r.Runs[i]))
+		}
+		rows = append(rows, row)
+	}
+	add("", func(run *SearchRun) string { return fmt.Sprint(run.Alerts) })
+	for _, s := range timedSearches {
+		add(s.name, func(run *SearchRun) string { return fmt.Sprintf("%.0fms", run.MS[s.name].Median) })
+	}
+	add("peak memory", func(run *SearchRun) string { return screen.Size(run.PeakRSS) })
+	add("indexing, CPU an alert", func(run *SearchRun) string { return fmt.Sprintf("%.1fus", run.IndexCPU) })
+	add("index, bytes an alert", func(run *SearchRun) string { return fmt.Sprintf("%.0f", run.IndexBytes) })
+	return screen.Table(tableColumns(1, slices.Concat(titles, rows[0][1:])...), rows[1:], width) +
+		fmt.Sprintf("Alerts have %d bytes on average, and come from %d agents. Every count was checked.\n", r.AlertBytes, searchAgents) +
+		fmt.Sprintf("At full load the analysis takes %.0f events a second alone, and %.0f during scans (%+.0f%%).\n",
+			r.Alone.Median, r.WithScans.Median, 100*(r.WithScans.Median/r.Alone.Median-1))
+}

@@ -1,0 +1,155 @@
+package bench
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/installation/layout"
+	"testudo/internal/platform/blockgzip"
+)
+
+const (
+	searchAgents = 1000
+	alertsPerDay = 2_000_000
+	rareWord     = "xylophone" // one alert of each day has it
+)
+
+// searchHistory writes the alerts of the days before yesterday.
+type searchHistory struct {
+	dir          alertindex.Dir
+	end          time.Time  // the midnight after the newest day
+	samples      [][][]byte // real alerts, cut around the values that each copy replaces
+	days, alerts int
+}
+
+// replaced matches an alert's time, its id and its addresses.
+var replaced = regexp.MustCompile(`^\{"timestamp":"[^"]*"|"id":"\d{10,}\.\d+"|\b\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}\b`)
+
+// sample has the node analyse messages, and returns the mean size of their alerts.
+func (h *searchHistory) sample(ctx context.Context, home string, messages [][]byte) (size int, err error) {
+	h.dir, h.end = alertindex.Dir{Home: home}, time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -2)
+	t, err := newEventTarget(ctx, home)
+	if err != nil {
+		return 0, err
+	}
+	for _, message := range messages {
+		err = errors.Join(err, t.send(ctx, message))
+	}
+	_, settleErr := t.settle(ctx, len(messages))
+	text, readErr := os.ReadFile(filepath.Join(home, layout.AlertsJSON))
+	if err = errors.Join(err, settleErr, readErr, t.close()); err != nil {
+		return 0, err
+	}
+	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
+		var pieces [][]byte // text and replaced value in turn
+		at := 0
+		for _, m := range replaced.FindAllIndex(line, -1) {
+			pieces, at = append(pieces, line[at:m[0]], line[m[0]:m[1]]), m[1]
+		}
+		h.samples, size = append(h.samples, append(pieces, line[at:])), size+len(line)
+	}
+	if len(h.samples) == 0 {
+		return 0, errors.New("the events have raised no alert")
+	}
+	return size / len(h.samples), nil
+}
+
+func (h *searchHistory) start() time.Time { return h.end.AddDate(0, 0, -h.days) }
+
+func (h *searchHistory) file(day time.Time) alertindex.FileID {
+	return alertindex.FileID{Day: alertindex.DayOf(day)}
+}
+
+// grow adds earlier days until there are this many alerts.
+func (h *searchHistory) grow(ctx context.Context, alerts int) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(runtime.GOMAXPROCS(0))
+	for h.alerts < alerts {
+		count := min(alerts-h.alerts, alertsPerDay)
+		h.days, h.alerts = h.days+1, h.alerts+count
+		day := h.start()
+		g.Go(func() error { return h.writeDay(ctx, day, count) })
+	}
+	return g.Wait()
+}
+
+func (h *searchHistory) writeDay(ctx context.Context, day time.Time, count int) error {
+	name := filepath.Join(h.dir.Home, h.dir.Name(h.file(day))+".gz")
+	if err := os.MkdirAll(filepath.Dir(name), 0o750); err != nil {
+		return err
+	}
+	file, err := os.Create(name)
+	if err != nil {
+		return err
+	}
+	text, in := io.Pipe()
+	var g errgroup.Group
+	g.Go(func() error { return in.CloseWithError(h.writeAlerts(ctx, in, day, count)) })
+	_, err = io.Copy(file, blockgzip.Compress(text))
+	return errors.Join(err, text.Close(), g.Wait(), file.Close())
+}
+
+// writeAlerts writes copies of random samples. Half of them get one of 100 addresses, and the
+// others one of 50,000.
+func (h *searchHistory) writeAlerts(ctx context.Context, to io.Writer, day time.Time, count int) error {
+	w, random := bufio.NewWriterSize(to, 64<<10), rand.New(rand.NewPCG(uint64(day.Unix()), 1)) //nolint:gosec // test data
+	var line, address []byte
+	for i := 0; i < count && ctx.Err() == nil; i++ {
+		at := day.Add(24 * time.Hour / time.Duration(count) * time.Duration(i))
+		n := uint32(random.IntN([]int{100, 50_000}[i%2])) * 2654435761
+		line, address = line[:0], fmt.Appendf(address[:0], "%d.%d.%d.%d", n>>24, n>>16&255, n>>8&255, n&255)
+		for j, piece := range h.samples[random.IntN(len(h.samples))] {
+			switch {
+			case j%2 == 0:
+				line = append(line, piece...)
+			case piece[0] == '{':
+				line = append(at.AppendFormat(append(line, `{"timestamp":"`...), "2006-01-02T15:04:05.000-0700"), '"')
+			case piece[0] == '"':
+				line = fmt.Appendf(line, `"id":"%d.%d"`, at.Unix(), 400*i)
+			default:
+				line = append(line, address...)
+			}
+		}
+		if i == count/2 {
+			line = bytes.Replace(line, []byte(`"location":"`), []byte(`"location":"`+rareWord+" "), 1)
+		}
+		if _, err := w.Write(line); err != nil {
+			return err
+		}
+	}
+	return errors.Join(w.Flush(), ctx.Err())
+}
+
+// isIndexed reports whether the oldest day, which the node takes last, has its index.
+func (h *searchHistory) isIndexed() bool {
+	f, err := h.dir.Open(h.file(h.start()))
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	f.ReadIndex()
+	return f.IsIndexed()
+}
+
+func (h *searchHistory) indexSize() (size int64) {
+	names, _ := filepath.Glob(filepath.Join(h.dir.Home, layout.AlertsDir, ".index/*.gz.index")) // the pattern is valid
+	for _, name := range names {
+		if info, err := os.Stat(name); err == nil {
+			size += info.Size()
+		}
+	}
+	return size
+}
