@@ -20,7 +20,7 @@ type Span struct {
 // Inflater reads single blocks. Its zero value is ready, and it reuses its buffers.
 type Inflater struct {
 	packed  []byte
-	in      bytes.Reader
+	in      bytes.Buffer
 	inflate io.Reader
 }
 
@@ -35,7 +35,7 @@ func (z *Inflater) Block(buffer []byte, file io.ReaderAt, at Span) ([]byte, erro
 	if _, err := file.ReadAt(z.packed, at.Offset); err != nil {
 		return buffer[:0], err
 	}
-	z.in.Reset(append(z.packed, lastBlock...))
+	z.in = *bytes.NewBuffer(append(z.packed, lastBlock...))
 	if z.inflate == nil {
 		z.inflate = flate.NewReader(&z.in)
 	} else if err := z.inflate.(flate.Resetter).Reset(&z.in, nil); err != nil {

@@ -26,9 +26,13 @@ type Matcher struct {
 	Tests []Test // the query's conditions
 
 	root   node
-	row    []Truth // for each test, in the line that is being matched
 	known  []*node // for each test
 	walker Walker
+
+	// The line that is being matched, and for each test its truth and its next needle.
+	line     string
+	row      []Truth
+	needleAt []int
 }
 
 // node is an Expr, with its truth for each row.
@@ -43,7 +47,7 @@ type node struct {
 func NewMatcher(query *Expr) *Matcher {
 	m := &Matcher{}
 	m.compile(&m.root, query)
-	m.row = make([]Truth, len(m.Tests))
+	m.row, m.needleAt = make([]Truth, len(m.Tests)), make([]int, len(m.Tests))
 	return m
 }
 
@@ -112,16 +116,10 @@ func (n *node) truth(tests []Truth) Truth {
 
 // Line decides a row for which Rows has returned Maybe.
 func (m *Matcher) Line(row int, line []byte) bool {
-	m.walker.Fields = m.walker.Fields[:0]
+	m.line, m.walker.Fields = view(line), m.walker.Fields[:0]
 	for i := range m.Tests {
-		t := &m.Tests[i]
-		if m.row[i] = m.known[i].rows[row]; m.row[i] != Maybe {
-			continue
-		}
-		if t.needle != nil && !t.needle.In(view(line)) {
-			m.row[i] = No
-		} else {
-			m.walker.Fields = append(m.walker.Fields, t.Field) // the empty field is the start of every path
+		if m.row[i] = m.known[i].rows[row]; m.row[i] == Maybe && m.findNeedle(i, 0) {
+			m.walker.Fields = append(m.walker.Fields, m.Tests[i].Field) // the empty field is the start of every path
 		}
 	}
 	if m.root.truth(m.row) == Maybe {
@@ -133,13 +131,33 @@ func (m *Matcher) Line(row int, line []byte) bool {
 	return m.root.truth(m.row) == Yes
 }
 
+// findNeedle looks for the needle of a test from an offset of the line. Without one, no further
+// value can pass.
+func (m *Matcher) findNeedle(test, from int) bool {
+	at := 0
+	if needle := m.Tests[test].needle; needle != nil {
+		at = needle.Index(m.line[from:])
+	}
+	if m.needleAt[test] = from + at; at < 0 {
+		m.row[test] = No
+	}
+	return at >= 0
+}
+
 // visit tests a value, and reports whether the query is still in doubt.
 func (m *Matcher) visit(path, value []byte) bool {
+	end := m.walker.in.Offset()
 	for i := range m.Tests {
-		if t := &m.Tests[i]; m.row[i] == Maybe && t.concerns(view(path)) && t.Passes(value) {
-			if m.row[i] = Yes; m.root.truth(m.row) != Maybe {
-				return false
-			}
+		if m.row[i] != Maybe || end <= m.needleAt[i] {
+			continue
+		}
+		if t := &m.Tests[i]; t.concerns(view(path)) && t.Passes(value) {
+			m.row[i] = Yes
+		} else if m.findNeedle(i, end) {
+			continue
+		}
+		if m.root.truth(m.row) != Maybe {
+			return false
 		}
 	}
 	return true

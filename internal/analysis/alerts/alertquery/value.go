@@ -108,7 +108,7 @@ func containsWords(text string, parts []string) bool {
 
 // isAddress reports whether text is an address in t's network, with or without a port.
 func (t *Test) isAddress(text string) bool {
-	if len(text) < len("::") || !strings.ContainsAny(text, ".:") {
+	if strings.Count(text, ":") < 2 && strings.Count(text, ".") != 3 { // an error would allocate
 		return false
 	}
 	a, err := netip.ParseAddr(text)
@@ -124,12 +124,15 @@ func (t *Test) isAddress(text string) bool {
 
 // containsAddress reports whether an address in t's network stands anywhere in text.
 func (t *Test) containsAddress(text string) bool {
-	characters, separator := "0123456789abcdefABCDEF:.", ":"
-	if t.Prefix.Addr().Is4() {
-		characters, separator = "0123456789.", "."
+	is4, separator, least := t.Prefix.Addr().Is4(), ":", 2
+	if is4 {
+		separator, least = ".", 3
 	}
-	for run := range strings.FieldsFuncSeq(text, func(r rune) bool { return !strings.ContainsRune(characters, r) }) {
-		if run = strings.Trim(run, "."); strings.Count(run, separator) < 2 {
+	isOutside := func(r rune) bool {
+		return (r < '0' || r > '9') && r != '.' && (is4 || r != ':' && (r|' ' < 'a' || r|' ' > 'f'))
+	}
+	for run := range strings.FieldsFuncSeq(text, isOutside) {
+		if run = strings.Trim(run, "."); strings.Count(run, separator) < least {
 			continue
 		}
 		// The address may be followed by a port or a colon, and may follow a label, as in "IPv6:::1".

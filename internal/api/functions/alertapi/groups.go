@@ -83,7 +83,7 @@ type rank struct {
 	level         int
 	last          int64
 	isRare, isNew bool
-	isCrowded     bool // groupsOfOneRule others of its rule come before it
+	score         int // higher comes first
 }
 
 func (c *groupCounter) ranked(weekStart time.Time, past *history) []rank {
@@ -107,24 +107,30 @@ func rareRules(counts map[int]int) func(rule int) bool {
 
 // sortRanks puts the groups that are high, rare or new first, in this order of importance.
 func sortRanks(list []rank) {
-	score := func(r *rank) (n int) {
-		for _, holds := range [...]bool{r.level >= High || r.isRare || r.isNew, !r.isCrowded, r.level >= High, r.isRare, r.isNew} {
-			if n *= 2; holds {
-				n++
-			}
-		}
-		return n
-	}
+	const isNew, isRare, isHigh, isAmongFirst, isNotable = 1 << 8, 1 << 9, 1 << 10, 1 << 11, 1 << 12 // above any level
 	compare := func(a, b rank) int {
-		return cmp.Or(score(&b)-score(&a), b.level-a.level, cmp.Compare(b.last, a.last), cmp.Compare(a.key.Rule, b.key.Rule), cmp.Compare(a.key.Agent, b.key.Agent))
+		if a.score != b.score {
+			return b.score - a.score
+		}
+		return cmp.Or(cmp.Compare(b.last, a.last), cmp.Compare(a.key.Rule, b.key.Rule), cmp.Compare(a.key.Agent, b.key.Agent))
+	}
+	for i, r := range list {
+		list[i].score = min(r.level, isNew-1) | when(r.level >= High, isNotable|isHigh) | when(r.isRare, isNotable|isRare) | when(r.isNew, isNotable|isNew)
 	}
 	slices.SortFunc(list, compare)
 	seen := map[int32]int{}
-	for i := range list {
-		seen[list[i].key.Rule]++
-		list[i].isCrowded = seen[list[i].key.Rule] > groupsOfOneRule
+	for i, r := range list {
+		seen[r.key.Rule]++
+		list[i].score |= when(seen[r.key.Rule] <= groupsOfOneRule, isAmongFirst)
 	}
 	slices.SortFunc(list, compare)
+}
+
+func when(holds bool, bits int) int {
+	if holds {
+		return bits
+	}
+	return 0
 }
 
 // nodeGroups is a node's part of Result.Groups.
