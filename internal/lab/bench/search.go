@@ -233,7 +233,7 @@ func (r *SearchReport) Table(width int) string {
 	titles := []string{"alerts"}
 	var rows [][]string
 	add := func(name string, cell func(run *SearchRun) string) {
-		row := []string{name}
+		row := append(make([]string, 0, 1+len(r.Runs)), name)
 		for i := range r.Runs {
 			row = append(row, cell(&r.Runs[i]))
 		}

@@ -38,9 +38,11 @@ func NewCutter(r io.Reader) *Cutter { return &Cutter{bufio.NewReader(r)} }
 // another error, it also returns the text that it could read.
 func (c *Cutter) Next(buffer []byte) (block []byte, err error) {
 	block = buffer[:0]
-	for n := 0; err == nil && len(block) < BlockSize; block = block[:len(block)+n] {
+	for err == nil && len(block) < BlockSize {
+		var n int
 		block = slices.Grow(block, 1+len(block)/2) // a short text needs no whole block of memory
 		n, err = c.in.Read(block[len(block):min(cap(block), BlockSize)])
+		block = block[:len(block)+n]
 	}
 	for err == nil && block[len(block)-1] != '\n' && len(block) < maxBlock {
 		var next byte

@@ -6,9 +6,8 @@ import (
 	"math"
 	"math/bits"
 
-	"github.com/cespare/xxhash/v2"
-
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/platform/sums"
 )
 
 // Build returns the table of the block whose text r has read last, and sets the times of its
@@ -94,7 +93,7 @@ func (b *builder) sourceOf(rec *Record) uint64 {
 }
 
 func (b *builder) addWords(path, value []byte) {
-	if !alertquery.IsSearched(string(path)) || !b.values.add(xxhash.Sum64(value)) {
+	if !alertquery.IsSearched(string(path)) || !b.values.add(sums.Hash(value)) {
 		return
 	}
 	b.hashes = alertquery.AppendWords(b.hashes[:0], value)

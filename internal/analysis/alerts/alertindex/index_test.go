@@ -43,7 +43,7 @@ func blocks(first, count int) string {
 
 type fixture struct {
 	*testing.T
-	Dir
+	dir     Dir
 	indexer Indexer
 }
 
@@ -54,7 +54,7 @@ func newFixture(t *testing.T) *fixture {
 	return &fixture{t, Dir{Home: home}, Indexer{Home: home, Pacer: &Pacer{}, Log: slog.New(slog.DiscardHandler)}}
 }
 
-func (f *fixture) file(id FileID) string { return f.path(f.Dir.Name(id)) }
+func (f *fixture) file(id FileID) string { return f.dir.path(f.dir.Name(id)) }
 
 func (f *fixture) write(id FileID, text string) {
 	check.Must(f, os.MkdirAll(filepath.Dir(f.file(id)), 0o750))
@@ -66,9 +66,11 @@ func (f *fixture) write(id FileID, text string) {
 
 func (f *fixture) round() {
 	f.Helper()
-	for isDone, err := false, error(nil); !isDone; {
-		isDone, err = f.indexer.Round(f.Context())
-		check.Must(f, err)
+	for {
+		isDone, err := f.indexer.Round(f.Context())
+		if check.Must(f, err); isDone {
+			return
+		}
 	}
 }
 
@@ -76,7 +78,7 @@ func (f *fixture) round() {
 // a star for a block without an index.
 func (f *fixture) expect(id FileID, want string) {
 	f.Helper()
-	file, err := f.Open(id)
+	file, err := f.dir.Open(id)
 	check.Must(f, err)
 	defer file.Close()
 	file.ReadIndex()
@@ -117,7 +119,7 @@ func (f *fixture) expect(id FileID, want string) {
 }
 
 func (f *fixture) indexes() []string {
-	names, _ := filepath.Glob(filepath.Join(f.Home, f.String(), indexDir, "*"))
+	names, _ := filepath.Glob(filepath.Join(f.dir.Home, f.dir.String(), indexDir, "*"))
 	return names
 }
 
@@ -200,7 +202,7 @@ func TestIndex_TextThatWasEditedIsNoticed(t *testing.T) {
 	f.write(today, blocks(0, 2))
 	f.round()
 	check.Must(t, os.WriteFile(f.file(today), []byte(blocks(4, 1)+blocks(2, 1)), 0o600))
-	file, err := f.Open(today)
+	file, err := f.dir.Open(today)
 	check.Must(t, err)
 	defer file.Close()
 	if file.ReadIndex(); !errors.Is(new(Reader).ReadText(file, &file.Blocks[0]), ErrChanged) {
@@ -227,7 +229,7 @@ func TestIndexer_RaisesAConditionWhileItCannotWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		f.write(today, blocks(0, 1))
-		obstacle := filepath.Join(f.Home, f.String(), indexDir)
+		obstacle := filepath.Join(f.dir.Home, f.dir.String(), indexDir)
 		check.Must(t, os.WriteFile(obstacle, nil, 0o600))
 		f.indexer.Health = status.NewBoard()
 		go func() { _ = f.indexer.Run(t.Context()) }()

@@ -160,7 +160,7 @@ func (f *File) openIndex() (*os.File, error) {
 		return nil, err
 	}
 	f.dropIndex()
-	out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640) //nolint:gosec // the mode of the alerts
+	out, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {
 		return nil, err
 	}

@@ -59,6 +59,11 @@ func Paths(name string) ([]string, error) {
 	top, below, isNested := strings.Cut(name, ".")
 	known, exists := members[top]
 	member, _, _ := strings.Cut(below, ".")
+	for _, common := range []string{"level", "description", "groups", "mitre"} { // rules choose further names, but none like these
+		if top == "rule" && member != common && spelling.Distance(member, common, 2) <= 2 {
+			return nil, fmt.Errorf("alerts have no field %q; did you mean rule.%s?", name, common+below[len(member):])
+		}
+	}
 	switch {
 	case exists && known == nil && !isNested, member != "" && (slices.Contains(known, "*") || slices.Contains(known, member)):
 		return []string{name}, nil

@@ -67,6 +67,7 @@ func TestMistakesAreShownAtTheirPlace(t *testing.T) {
 		`data.srcip‹=›1.2.3.4`:    "Write a colon",
 		`‹dstport›:22`:            "did you mean data.dstport?",
 		`‹rul.id›:5`:              "did you mean rule.id?",
+		`‹rule.group›:sshd`:       "did you mean rule.groups?",
 		`‹agent.nme›:x`:           "agent has id, name",
 		`‹data›:x`:                "name one",
 		`‹http›://example.com`:    "quotes",

@@ -110,8 +110,8 @@ func (f *Feed) add(node string, from followPlace, r *followReply) followPlace {
 
 // follower reads a node's files forwards.
 type follower struct {
-	*followRequest
 	followReply
+	request  *followRequest
 	scan     *scan
 	scanner  *scanner
 	lines    lineReader
@@ -128,7 +128,7 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 		return nil, err
 	}
 	selected.since, selected.level = r.From.Since, r.Level
-	f := &follower{followRequest: r, scan: s.newScan(selected, nil), scanner: newScanner(selected), room: maxReplyText, deadline: time.Now().Add(pollTime)}
+	f := &follower{request: r, scan: s.newScan(selected, nil), scanner: newScanner(selected), room: maxReplyText, deadline: time.Now().Add(pollTime)}
 	f.Next = r.From.At
 	s.checkOutput(&f.scan.problems, selected.dir)
 	files := f.scan.listing.Files
@@ -145,9 +145,9 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 			f.scan.cantRead(selected.dir, id, err)
 		}
 	}
-	rows := make([]*Row, len(f.followReply.Rows))
+	rows := make([]*Row, len(f.Rows))
 	for i := range rows {
-		rows[i] = &f.followReply.Rows[i]
+		rows[i] = &f.Rows[i]
 	}
 	s.addGroups(ctx, &f.scan.problems, rows)
 	f.Problems = f.scan.all()
@@ -162,10 +162,10 @@ func (f *follower) readFile(ctx context.Context, id alertindex.FileID) error {
 	}
 	defer file.Close()
 	switch {
-	case file.Compressed && (f.AtEnd || endsBefore(file, f.scan.floor.Load())):
+	case file.Compressed && (f.request.AtEnd || endsBefore(file, f.scan.floor.Load())):
 		f.Next.Offset = fileEnd
 		return nil
-	case f.AtEnd:
+	case f.request.AtEnd:
 		f.Next.Offset = max(file.Stored-blockgzip.BlockSize, 0)
 	case !file.Compressed && file.Stored < f.Next.Offset:
 		f.scan.report("%s has become shorter, so it is read again from its start.", f.scan.filter.dir.Name(id))
@@ -197,7 +197,7 @@ func (f *follower) readFile(ctx context.Context, id alertindex.FileID) error {
 
 func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alertindex.Extent, hasText bool, since *time.Time) {
 	from, s := f.Next.Offset, f.scanner
-	if f.Next.Offset = e.End(); f.AtEnd || !hasText && !s.overlaps(&e) {
+	if f.Next.Offset = e.End(); f.request.AtEnd || !hasText && !s.overlaps(&e) {
 		return
 	}
 	err := s.match(file, e, hasText)
@@ -212,12 +212,12 @@ func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alert
 		if at.Offset < from {
 			continue
 		}
-		if f.More = len(f.followReply.Rows) >= f.Query.Rows || f.room <= 0; f.More {
+		if f.More = len(f.Rows) >= f.request.Rows || f.room <= 0; f.More {
 			f.Next.Offset = at.Offset
 			return
 		}
 		described, _ := f.lines.row(s.line(row), at, true) // the block has only records as rows
-		f.followReply.Rows, f.room = append(f.followReply.Rows, described), f.room-len(described.JSON)
+		f.Rows, f.room = append(f.Rows, described), f.room-len(described.JSON)
 	}
 	f.scan.pacer.Rest(ctx, since)
 	f.More = ctx.Err() != nil || time.Now().After(f.deadline)

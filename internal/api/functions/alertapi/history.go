@@ -13,7 +13,8 @@ import (
 const (
 	pastDays = 30 // how far before its week a group must be absent to be new
 
-	// A node doesn't know its history if that has more groups, or more text without an index.
+	// A node doesn't know its history if that has more groups, more text without an index, or
+	// a file that can't be read.
 	maxPastGroups = 500_000
 	maxUnindexed  = 64 << 20
 )
@@ -61,8 +62,8 @@ func (s *Store) history(ctx context.Context, r *request) *history {
 		if _, unindexed := scan.size(ctx); unindexed > maxUnindexed {
 			return nil, errNotIndexed
 		}
-		if scan.run(ctx); len(h.pairs) > maxPastGroups || ctx.Err() != nil {
-			return nil, nil
+		if scan.run(ctx); len(h.pairs) > maxPastGroups || len(scan.all()) > 0 || ctx.Err() != nil {
+			return nil, ctx.Err()
 		}
 		return h, nil
 	})

@@ -39,7 +39,7 @@ var (
 // raiseSamples writes random alerts to files of three days: a compressed one, a plain one, and
 // one that is larger than its index.
 func raiseSamples(w *world, perFile int) (all []sample) {
-	random := rand.New(rand.NewPCG(1, 2)) //nolint:gosec // test data
+	random := rand.New(rand.NewPCG(1, 2))
 	pick := func(list []string) string { return list[random.IntN(len(list))] }
 	for _, n := range w.nodes {
 		for daysBack := 2; daysBack >= 0; daysBack-- {

@@ -121,7 +121,7 @@ func (s *Store) readRows(ctx context.Context, p *problems, hits []*Row, withJSON
 }
 
 func (s *Store) addGroups(ctx context.Context, p *problems, rows []*Row) {
-	var ids []agent.ID
+	ids := make([]agent.ID, 0, len(rows))
 	for _, row := range rows {
 		ids = append(ids, row.Agent)
 	}

@@ -8,9 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cespare/xxhash/v2"
-
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/platform/sums"
 )
 
 // Limits on the different values that a node counts for one field. Beyond them it forgets the
@@ -105,7 +104,7 @@ func appendValue(dst, value []byte) []byte {
 	if len(value) <= MaxText {
 		return append(dst, value...)
 	}
-	return fmt.Appendf(dst, "%s [%016x]", shorten(value, MaxText), xxhash.Sum64(value))
+	return fmt.Appendf(dst, "%s [%016x]", shorten(value, MaxText), sums.Hash(value))
 }
 
 func (c *topCounter) entry(value []byte) *counted {
@@ -259,13 +258,13 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 	for _, p := range parts {
 		below, lost, top.Missing = below+p.Below, lost+p.Lost, top.Missing+p.Missing
 	}
-	sums := map[string]*sum{}
+	totals := map[string]*sum{}
 	for _, p := range parts {
 		for _, v := range p.Values {
-			s := sums[v.Value.Value]
+			s := totals[v.Value.Value]
 			if s == nil {
 				s = &sum{Value{Value: v.Value.Value, Cut: len(v.Value.Value) > MaxText}, below}
-				sums[v.Value.Value] = s
+				totals[v.Value.Value] = s
 			}
 			s.Count, s.Label, s.doubt = s.Count+v.Count, cmp.Or(s.Label, v.Label), s.doubt-p.Below
 		}
@@ -276,7 +275,7 @@ func mergeTop(field string, limit int, parts []nodeTop) (top Top, wanted []strin
 			top.Uncertain = max(top.Uncertain, n+unknown)
 		}
 	}
-	for i, s := range slices.SortedFunc(maps.Values(sums), func(a, b *sum) int { return compareValues(a.Value, b.Value) }) {
+	for i, s := range slices.SortedFunc(maps.Values(totals), func(a, b *sum) int { return compareValues(a.Value, b.Value) }) {
 		isListed := i < limit && s.Count > 0
 		if isListed {
 			if top.Values, top.Uncertain = append(top.Values, s.Value), max(top.Uncertain, s.doubt); i == limit-1 {

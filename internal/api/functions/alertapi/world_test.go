@@ -136,9 +136,11 @@ func (n *testNode) compress(id fileID) {
 func (n *testNode) index() {
 	n.t.Helper()
 	x := alertindex.Indexer{Home: n.cfg.Home, Pacer: &alertindex.Pacer{}}
-	for isDone, err := false, error(nil); !isDone; {
-		isDone, err = x.Round(n.t.Context())
-		check.Must(n.t, err)
+	for {
+		isDone, err := x.Round(n.t.Context())
+		if check.Must(n.t, err); isDone {
+			return
+		}
 	}
 }
 
