@@ -56,6 +56,10 @@ tags:
     description: Commands that agents run on request.
   - name: Agents
     description: Registering, listing, grouping, restarting and upgrading agents.
+  - name: Alerts
+    description: >-
+      The alerts and archived events of all nodes, limited to the agents that the user may read.
+      Only Testudo has these operations.
   - name: Groups
     description: Groups of agents, and the files that their agents receive.
   - name: Ciscat
@@ -7098,6 +7102,178 @@ paths:
           arguments:
             events: {from-body: events}
 
+  /alerts:
+    get:
+      operationId: listAlerts
+      tags: [Alerts]
+      summary: List alerts
+      description: >-
+        Returns the matching alerts, the newest first. If there are more, `cursor` leads to the next
+        page. A page of very large alerts has fewer than `limit`.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/alerts_query"
+        - $ref: "#/components/parameters/alerts_since"
+        - $ref: "#/components/parameters/alerts_until"
+        - $ref: "#/components/parameters/alerts_archives"
+        - $ref: "#/components/parameters/alerts_limit"
+        - $ref: "#/components/parameters/alerts_cursor"
+        - $ref: "#/components/parameters/alerts_progress"
+        - $ref: "#/components/parameters/alerts_now"
+      responses:
+        "200": {$ref: "#/components/responses/AlertListAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [3021, 4000]
+
+  /alerts/counts:
+    get:
+      operationId: countAlerts
+      tags: [Alerts]
+      summary: Count alerts over time
+      description: >-
+        Counts the matching alerts by level, and in intervals of a round length.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/alerts_query"
+        - $ref: "#/components/parameters/alerts_since"
+        - $ref: "#/components/parameters/alerts_until"
+        - $ref: "#/components/parameters/alerts_archives"
+        - $ref: "#/components/parameters/alerts_intervals"
+        - $ref: "#/components/parameters/alerts_progress"
+        - $ref: "#/components/parameters/alerts_now"
+      responses:
+        "200": {$ref: "#/components/responses/AlertCountsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [3021, 4000]
+
+  /alerts/top:
+    get:
+      operationId: listTopAlertValues
+      tags: [Alerts]
+      summary: List the most frequent values of fields
+      description: >-
+        Counts the values of fields in the matching alerts. An alert counts once for each different
+        value that it has.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/alerts_query"
+        - $ref: "#/components/parameters/alerts_since"
+        - $ref: "#/components/parameters/alerts_until"
+        - $ref: "#/components/parameters/alerts_archives"
+        - $ref: "#/components/parameters/alerts_fields"
+        - $ref: "#/components/parameters/alerts_top_limit"
+        - $ref: "#/components/parameters/alerts_progress"
+        - $ref: "#/components/parameters/alerts_now"
+      responses:
+        "200": {$ref: "#/components/responses/AlertTopAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [3021, 4000]
+
+  /alerts/groups:
+    get:
+      operationId: groupAlerts
+      tags: [Alerts]
+      summary: Group alerts by rule and agent
+      description: >-
+        Summarises the matching alerts of each rule on each agent. The groups that most deserve a
+        look come first.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/alerts_query"
+        - $ref: "#/components/parameters/alerts_since"
+        - $ref: "#/components/parameters/alerts_until"
+        - $ref: "#/components/parameters/alerts_archives"
+        - $ref: "#/components/parameters/alerts_top_limit"
+        - $ref: "#/components/parameters/alerts_progress"
+        - $ref: "#/components/parameters/alerts_now"
+      responses:
+        "200": {$ref: "#/components/responses/AlertGroupsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [3021, 4000]
+
+  /alerts/follow:
+    get:
+      operationId: followAlerts
+      tags: [Alerts]
+      summary: Follow new alerts
+      description: >-
+        Returns the matching alerts that the nodes have written since the request that returned
+        `cursor`, the oldest first. A cursor doesn't expire and is valid on every node, so no alert is
+        lost or repeated. The alerts of a missing node follow when it is back. Every request counts
+        against the rate limit: use `wait`, and pause between requests unless `more` is true.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/alerts_query"
+        - $ref: "#/components/parameters/alerts_follow_since"
+        - $ref: "#/components/parameters/alerts_archives"
+        - $ref: "#/components/parameters/alerts_follow_limit"
+        - $ref: "#/components/parameters/alerts_follow_cursor"
+        - $ref: "#/components/parameters/alerts_wait"
+      responses:
+        "200": {$ref: "#/components/responses/AlertFeedAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [4000]
+
+  /alerts/{reference}:
+    get:
+      operationId: getAlert
+      tags: [Alerts]
+      summary: Get an alert
+      description: >-
+        Returns one alert. An alert of an agent that the user may not read is reported as missing. If
+        several alerts have the given `id`, the status is 400, and the error lists their references.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/alerts_reference"
+        - $ref: "#/components/parameters/alerts_id_archives"
+      responses:
+        "200": {$ref: "#/components/responses/AlertAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        "503": {$ref: "#/components/responses/SearchUnavailable"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [3021, 4000]
+
 components:
   securitySchemes:
     token:
@@ -7161,6 +7337,120 @@ components:
       required: true
       explode: false
       schema: {type: array, items: {type: string, format: numbers_or_all, minLength: 3}}
+    alerts_archives:
+      name: archives
+      in: query
+      description: >-
+        Search the archived events instead of the alerts.
+      schema: {type: boolean, default: false}
+    alerts_cursor:
+      name: cursor
+      in: query
+      description: >-
+        The `cursor` of the previous page. Repeat `query`, `since`, `until` and `archives` unchanged.
+        A relative period such as `24h` stays what it was for the first page.
+      schema: {type: string}
+    alerts_fields:
+      name: fields
+      in: query
+      description: >-
+        At most 8 fields, such as `srcip`, `agent` or `data.url`. The default is `rule`.
+      explode: false
+      schema: {type: array, items: {type: string}}
+    alerts_follow_cursor:
+      name: cursor
+      in: query
+      description: >-
+        The `cursor` of the previous answer. Repeat `query` and `archives` unchanged.
+      schema: {type: string}
+    alerts_follow_limit:
+      name: limit
+      in: query
+      description: >-
+        The maximum number of alerts from each node.
+      schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}
+    alerts_follow_since:
+      name: since
+      in: query
+      description: >-
+        Where to begin without a cursor, such as `10m` or `2026-05-14T09:30Z`. The default is the
+        present.
+      schema: {type: string}
+    alerts_id_archives:
+      name: archives
+      in: query
+      description: >-
+        Look for an `id` among the archived events instead of the alerts.
+      schema: {type: boolean, default: false}
+    alerts_intervals:
+      name: intervals
+      in: query
+      description: >-
+        The maximum number of intervals.
+      schema: {type: integer, minimum: 2, maximum: 500, default: 48}
+    alerts_limit:
+      name: limit
+      in: query
+      description: >-
+        The maximum number of alerts on this page.
+      schema: {type: integer, minimum: 1, maximum: 10000, default: 100}
+    alerts_now:
+      name: now
+      in: query
+      description: >-
+        The `now` of an earlier answer. It continues that search, and is the time from which `24h`
+        counts back.
+      schema: {type: string}
+    alerts_progress:
+      name: progress
+      in: query
+      description: >-
+        Answer after about a second, even if the search isn't done. The answer then has no results,
+        and `done` is false. Repeat the request at once with its `now`; a search stops when nobody
+        repeats it.
+      schema: {type: boolean, default: false}
+    alerts_query:
+      name: query
+      in: query
+      description: >-
+        Only alerts that match, such as `srcip:203.0.113.0/24 level:>=7 not user:backup`. All words
+        and `"quoted phrases"` must occur, as whole words; `*` stands for any text. `field:value`
+        takes any field, and networks and ranges such as `7..11`. Combine conditions with `or`, `not`
+        and brackets. For a mistake the status is 400, and `mistake` has its place.
+      schema: {type: string}
+    alerts_reference:
+      name: reference
+      in: path
+      description: >-
+        The `reference` of a listed alert, or the alert's own `id`, such as `1797629512.123`.
+      required: true
+      schema: {type: string, maxLength: 4096}
+    alerts_since:
+      name: since
+      in: query
+      description: >-
+        The start of the period: a time before now such as `90m` or `7d`, a date, a time such as
+        `2026-05-14T09:30Z`, or `all`. Without an offset it is in UTC. The default is 24 hours before
+        the end.
+      schema: {type: string}
+    alerts_top_limit:
+      name: limit
+      in: query
+      description: >-
+        The maximum number of groups, or of values of each field.
+      schema: {type: integer, minimum: 1, maximum: 1000, default: 10}
+    alerts_until:
+      name: until
+      in: query
+      description: >-
+        The end of the period, in the forms of `since`. A date includes that day.
+      schema: {type: string}
+    alerts_wait:
+      name: wait
+      in: query
+      description: >-
+        How many seconds to wait for an alert if there is none yet.
+      schema: {type: integer, minimum: 0, maximum: 30, default: 0}
     architecture:
       name: architecture
       in: query
@@ -7799,6 +8089,12 @@ components:
 
     InternalError:
       description: The node failed, ran out of time (error 3021), or lost a node that it needed.
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+
+    SearchUnavailable:
+      description: The alert's node, or a file that may hold it, can't be searched at present.
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -8722,6 +9018,72 @@ components:
                 properties:
                   data: {$ref: "#/components/schemas/AgentSummary"}
 
+    AlertListAnswer:
+      description: A page of alerts. `error` is 2 unless `data.complete` is true.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AlertList"}
+
+    AlertCountsAnswer:
+      description: The counts. `error` is 2 unless `data.complete` is true.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AlertCounts"}
+
+    AlertTopAnswer:
+      description: The values. `error` is 2 unless `data.complete` is true.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AlertTop"}
+
+    AlertGroupsAnswer:
+      description: The groups. `error` is 2 unless `data.complete` is true.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AlertGroups"}
+
+    AlertFeedAnswer:
+      description: The new alerts. `error` is 2 unless `data.complete` is true.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AlertFeed"}
+
+    AlertAnswer:
+      description: The alert. `error` is 2 unless `data.complete` is true.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AlertDetails"}
+
     OverviewAnswer:
       description: The counts.
       content:
@@ -8922,6 +9284,7 @@ components:
         error:
           description: The error number. Violations of this contract and failed logins have none.
           type: integer
+        mistake: {$ref: "#/components/schemas/QueryMistake"}
         dapi_errors:
           description: The error on each node, by node name.
           type: object
@@ -8930,6 +9293,242 @@ components:
             properties:
               error: {type: string}
               logfile: {type: string}
+
+    QueryMistake:
+      description: The place of a mistake in the parameter `query`.
+      type: object
+      required: [column, length, reason]
+      properties:
+        column:
+          description: The number of the first wrong character, from 1.
+          type: integer
+        length:
+          description: The number of wrong characters; 0 if something is missing there.
+          type: integer
+        reason:
+          description: What is wrong, and what to do.
+          type: string
+
+    Alert:
+      description: An alert or an archived event, with a summary.
+      type: object
+      required: [reference, node, time, level, rule_id, description, hint, agent_id, agent_name, alert]
+      properties:
+        reference:
+          description: An opaque text for `GET /alerts/{reference}`. Escape it in the path.
+          type: string
+        node:
+          description: The node that raised the alert.
+          type: string
+        time: {type: string, format: date-time}
+        level: {type: integer}
+        rule_id:
+          description: 0 for an archived event that no rule matched.
+          type: integer
+        description:
+          description: The rule's description; a long one is shortened.
+          type: string
+        hint:
+          description: The most informative value, such as a path or an address; a long one is shortened.
+          type: string
+        agent_id: {type: string}
+        agent_name: {type: string}
+        alert:
+          description: >-
+            The whole alert, as in `alerts.json`. A line that isn't valid JSON is the text of the
+            only member, `unparsed`.
+          type: object
+          additionalProperties: true
+
+    AlertGap:
+      description: Alerts that are missing from an answer.
+      type: object
+      required: [reason]
+      properties:
+        node:
+          description: The node that has them. If it is absent, all other nodes are missing.
+          type: string
+        partial:
+          description: Only some of the node's alerts are missing.
+          type: boolean
+        reason: {type: string}
+
+    AlertCoverage:
+      description: What an answer about alerts covers.
+      type: object
+      required: [complete, gaps, notes]
+      properties:
+        complete:
+          description: The search is done, and has no gaps.
+          type: boolean
+        gaps: {type: array, items: {$ref: "#/components/schemas/AlertGap"}}
+        notes:
+          description: Sentences to show with the answer.
+          type: array
+          items: {type: string}
+
+    AlertSearch:
+      description: The state and the period of a search.
+      allOf:
+        - $ref: "#/components/schemas/AlertCoverage"
+        - required: [done, progress, now]
+          properties:
+            done:
+              description: False only with the parameter `progress`. The results are absent until it is true.
+              type: boolean
+            progress:
+              description: How far the slowest node is, from 0 to 1.
+              type: number
+            now:
+              description: The value for the parameter `now`.
+              type: string
+            since:
+              description: The start of the period; absent if it has none.
+              type: string
+              format: date-time
+            until:
+              description: The first time after the period; absent if it has no end.
+              type: string
+              format: date-time
+            oldest:
+              description: The day from which the nodes have files; absent if they have none.
+              type: string
+              format: date-time
+
+    AlertList:
+      description: A page of alerts.
+      allOf:
+        - $ref: "#/components/schemas/AlertSearch"
+        - properties:
+            items: {type: array, items: {$ref: "#/components/schemas/Alert"}}
+            cursor:
+              description: Leads to the next page; absent on the last one.
+              type: string
+
+    AlertTotals:
+      description: The numbers of matching alerts.
+      type: object
+      required: [all, low, medium, high]
+      properties:
+        all: {type: integer}
+        low: {description: Below level 7., type: integer}
+        medium: {description: Levels 7 to 11., type: integer}
+        high: {description: Level 12 and above., type: integer}
+
+    AlertInterval:
+      description: The numbers of matching alerts in one interval.
+      type: object
+      required: [start, all, high]
+      properties:
+        start: {type: string, format: date-time}
+        all: {type: integer}
+        high: {description: Level 12 and above., type: integer}
+
+    AlertCounts:
+      description: Counts over time. The first and the last interval count only their part of the period.
+      allOf:
+        - $ref: "#/components/schemas/AlertSearch"
+        - properties:
+            totals: {$ref: "#/components/schemas/AlertTotals"}
+            interval_seconds: {type: integer}
+            intervals: {type: array, items: {$ref: "#/components/schemas/AlertInterval"}}
+
+    AlertValue:
+      description: A value of a field, and the number of matching alerts that have it.
+      type: object
+      required: [value, count]
+      properties:
+        value: {type: string}
+        count: {type: integer}
+        label:
+          description: The description of a rule, or the name of an agent.
+          type: string
+        cut:
+          description: The text has over 1,024 bytes, so `value` is its start and a checksum.
+          type: boolean
+
+    AlertField:
+      description: The most frequent values of a field.
+      type: object
+      required: [field, values, missing, more, uncertain]
+      properties:
+        field: {type: string}
+        values: {type: array, items: {$ref: "#/components/schemas/AlertValue"}}
+        missing:
+          description: The number of matching alerts without this field.
+          type: integer
+        more:
+          description: The field has further values.
+          type: boolean
+        uncertain:
+          description: >-
+            0 if the list is exact. Otherwise the field has too many different values: a count may
+            be too low by this much, and a value with up to this many alerts may be absent.
+          type: integer
+
+    AlertTop:
+      description: The most frequent values of each requested field.
+      allOf:
+        - $ref: "#/components/schemas/AlertSearch"
+        - properties:
+            totals: {$ref: "#/components/schemas/AlertTotals"}
+            fields: {type: array, items: {$ref: "#/components/schemas/AlertField"}}
+
+    AlertGroup:
+      description: The matching alerts of one rule on one agent.
+      type: object
+      required: [rule_id, agent_id, level, count, first, last, rare, new, latest]
+      properties:
+        rule_id: {type: integer}
+        agent_id: {type: string}
+        level: {description: The highest level., type: integer}
+        count: {type: integer}
+        first: {type: string, format: date-time}
+        last: {type: string, format: date-time}
+        rare:
+          description: The rule has at most 10 of the matching alerts, and under 1 %.
+          type: boolean
+        new:
+          description: The group began in the period's last week, and had no alert in the 30 days before that week.
+          type: boolean
+        latest:
+          description: The `reference` of its newest alert.
+          type: string
+        description: {description: The rule's description., type: string}
+        agent_name: {type: string}
+
+    AlertGroups:
+      description: Groups of alerts.
+      allOf:
+        - $ref: "#/components/schemas/AlertSearch"
+        - properties:
+            totals: {$ref: "#/components/schemas/AlertTotals"}
+            groups: {type: array, items: {$ref: "#/components/schemas/AlertGroup"}}
+            more:
+              description: There are further groups.
+              type: boolean
+
+    AlertFeed:
+      description: New alerts.
+      allOf:
+        - $ref: "#/components/schemas/AlertCoverage"
+        - required: [items, cursor]
+          properties:
+            items: {type: array, items: {$ref: "#/components/schemas/Alert"}}
+            cursor:
+              description: Continues after these alerts.
+              type: string
+            more:
+              description: Further alerts are waiting already.
+              type: boolean
+
+    AlertDetails:
+      description: One alert. If it was found by its `id` and there are gaps, a missing alert may have the same `id`.
+      allOf:
+        - $ref: "#/components/schemas/AlertCoverage"
+        - required: [item]
+          properties:
+            item: {$ref: "#/components/schemas/Alert"}
 
     NodeSync:
       description: Whether a node has a change. Answers have these only with `wait_for_sync`.
@@ -10139,7 +10738,7 @@ x-action-catalogue:
     description: Register agents
     resources: ["*:*"]
   agent:read:
-    description: Read agents, their keys, configuration and statistics
+    description: Read agents, their keys, configuration, statistics and alerts
     resources: ["agent:id", "agent:group"]
   agent:delete:
     description: Remove agents

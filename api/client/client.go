@@ -227,7 +227,7 @@ func (c *Client) roundTrip(r *http.Request) ([]byte, error) {
 		return nil, fmt.Errorf("read the answer: %w", err)
 	}
 	if response.StatusCode != http.StatusOK {
-		return nil, errorOf(response.StatusCode, body)
+		return nil, errorOf(response, body)
 	}
 	return body, nil
 }

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -193,6 +194,7 @@ func TestErrors(t *testing.T) {
 		case "/agents":
 			http.Error(w, `{"title": "Permission Denied", "detail": "No", "remediation": "Ask", "error": 4000}`, http.StatusForbidden)
 		case "/groups":
+			w.Header().Set("Retry-After", "7")
 			http.Error(w, "<html>", http.StatusBadGateway)
 		case "/rules":
 			http.Redirect(w, r, "/agents", http.StatusFound)
@@ -209,7 +211,7 @@ func TestErrors(t *testing.T) {
 	}
 	for err, want := range map[error]*Error{
 		denied:                          {Status: 403, Code: 4000, Message: "No", Remediation: "Ask"},
-		proxy:                           {Status: 502, Message: "Bad Gateway"},
+		proxy:                           {Status: 502, Message: "Bad Gateway", RetryAfter: 7 * time.Second},
 		redirected:                      {Status: 302, Message: "Found"},
 		Failure(users.Data.FailedItems): {Status: 200, Code: 5001, Message: "Unknown", IDs: []string{"1000000", "x"}},
 	} {

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // Error is the failure of a request, or of some of its items.
@@ -16,6 +18,9 @@ type Error struct {
 	Message     string
 	Remediation string   // what to do about it, if the node says so
 	IDs         []string // the failed items
+
+	Mistake    QueryMistake  // the place of a mistake in a query for alerts; else zero
+	RetryAfter time.Duration // how long to wait after exceeding a rate limit; else 0
 }
 
 // maxShownIDs is the number of failed items that an error message names.
@@ -36,10 +41,14 @@ func (e *Error) Error() string {
 }
 
 // errorOf converts an answer that has a status other than 200.
-func errorOf(status int, body []byte) *Error {
+func errorOf(response *http.Response, body []byte) *Error {
 	var p Problem
-	_ = json.Unmarshal(body, &p) // a proxy's error page isn't JSON; the status describes it
-	return &Error{Status: status, Code: p.Error, Message: cmp.Or(p.Detail, p.Title, http.StatusText(status)), Remediation: p.Remediation}
+	_ = json.Unmarshal(body, &p)                                                // a proxy's error page isn't JSON; the status describes it
+	seconds, _ := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16) // 0 without the header
+	return &Error{
+		Status: response.StatusCode, Code: p.Error, Message: cmp.Or(p.Detail, p.Title, http.StatusText(response.StatusCode)), Remediation: p.Remediation,
+		Mistake: p.Mistake, RetryAfter: time.Duration(seconds) * time.Second,
+	}
 }
 
 // Failure returns an error that wraps an [*Error] for each of an answer's failed items,

@@ -4,6 +4,7 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"time"
 )
 
@@ -150,6 +151,317 @@ type AgentSummary struct {
 		Pending        int `json:"pending,omitempty,omitzero"`
 		Total          int `json:"total,omitempty,omitzero"`
 	} `json:"connection,omitempty,omitzero"`
+}
+
+// Alert An alert or an archived event, with a summary.
+type Alert struct {
+	AgentID   string `json:"agent_id"`
+	AgentName string `json:"agent_name"`
+
+	// Alert The whole alert, as in `alerts.json`. A line that isn't valid JSON is the text of the only member, `unparsed`.
+	Alert json.RawMessage `json:"alert"`
+
+	// Description The rule's description; a long one is shortened.
+	Description string `json:"description"`
+
+	// Hint The most informative value, such as a path or an address; a long one is shortened.
+	Hint  string `json:"hint"`
+	Level int    `json:"level"`
+
+	// Node The node that raised the alert.
+	Node string `json:"node"`
+
+	// Reference An opaque text for `GET /alerts/{reference}`. Escape it in the path.
+	Reference string `json:"reference"`
+
+	// RuleID 0 for an archived event that no rule matched.
+	RuleID int       `json:"rule_id"`
+	Time   time.Time `json:"time"`
+}
+
+// AlertCounts Counts over time. The first and the last interval count only their part of the period.
+type AlertCounts struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool `json:"complete"`
+
+	// Done False only with the parameter `progress`. The results are absent until it is true.
+	Done            bool            `json:"done"`
+	Gaps            []AlertGap      `json:"gaps"`
+	IntervalSeconds int             `json:"interval_seconds,omitempty,omitzero"`
+	Intervals       []AlertInterval `json:"intervals,omitempty,omitzero"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+
+	// Now The value for the parameter `now`.
+	Now string `json:"now"`
+
+	// Oldest The day from which the nodes have files; absent if they have none.
+	Oldest time.Time `json:"oldest,omitempty,omitzero"`
+
+	// Progress How far the slowest node is, from 0 to 1.
+	Progress float64 `json:"progress"`
+
+	// Since The start of the period; absent if it has none.
+	Since time.Time `json:"since,omitempty,omitzero"`
+
+	// Totals The numbers of matching alerts.
+	Totals AlertTotals `json:"totals,omitempty,omitzero"`
+
+	// Until The first time after the period; absent if it has no end.
+	Until time.Time `json:"until,omitempty,omitzero"`
+}
+
+// AlertCoverage What an answer about alerts covers.
+type AlertCoverage struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool       `json:"complete"`
+	Gaps     []AlertGap `json:"gaps"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+}
+
+// AlertDetails One alert. If it was found by its `id` and there are gaps, a missing alert may have the same `id`.
+type AlertDetails struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool       `json:"complete"`
+	Gaps     []AlertGap `json:"gaps"`
+
+	// Item An alert or an archived event, with a summary.
+	Item Alert `json:"item"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+}
+
+// AlertFeed New alerts.
+type AlertFeed struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool `json:"complete"`
+
+	// Cursor Continues after these alerts.
+	Cursor string     `json:"cursor"`
+	Gaps   []AlertGap `json:"gaps"`
+	Items  []Alert    `json:"items"`
+
+	// More Further alerts are waiting already.
+	More bool `json:"more,omitempty,omitzero"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+}
+
+// AlertField The most frequent values of a field.
+type AlertField struct {
+	Field string `json:"field"`
+
+	// Missing The number of matching alerts without this field.
+	Missing int `json:"missing"`
+
+	// More The field has further values.
+	More bool `json:"more"`
+
+	// Uncertain 0 if the list is exact. Otherwise the field has too many different values: a count may be too low by this much, and a value with up to this many alerts may be absent.
+	Uncertain int          `json:"uncertain"`
+	Values    []AlertValue `json:"values"`
+}
+
+// AlertGap Alerts that are missing from an answer.
+type AlertGap struct {
+	// Node The node that has them. If it is absent, all other nodes are missing.
+	Node string `json:"node,omitempty,omitzero"`
+
+	// Partial Only some of the node's alerts are missing.
+	Partial bool   `json:"partial,omitempty,omitzero"`
+	Reason  string `json:"reason"`
+}
+
+// AlertGroup The matching alerts of one rule on one agent.
+type AlertGroup struct {
+	AgentID   string `json:"agent_id"`
+	AgentName string `json:"agent_name,omitempty,omitzero"`
+	Count     int    `json:"count"`
+
+	// Description The rule's description.
+	Description string    `json:"description,omitempty,omitzero"`
+	First       time.Time `json:"first"`
+	Last        time.Time `json:"last"`
+
+	// Latest The `reference` of its newest alert.
+	Latest string `json:"latest"`
+
+	// Level The highest level.
+	Level int `json:"level"`
+
+	// New The group began in the period's last week, and had no alert in the 30 days before that week.
+	New bool `json:"new"`
+
+	// Rare The rule has at most 10 of the matching alerts, and under 1 %.
+	Rare   bool `json:"rare"`
+	RuleID int  `json:"rule_id"`
+}
+
+// AlertGroups Groups of alerts.
+type AlertGroups struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool `json:"complete"`
+
+	// Done False only with the parameter `progress`. The results are absent until it is true.
+	Done   bool         `json:"done"`
+	Gaps   []AlertGap   `json:"gaps"`
+	Groups []AlertGroup `json:"groups,omitempty,omitzero"`
+
+	// More There are further groups.
+	More bool `json:"more,omitempty,omitzero"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+
+	// Now The value for the parameter `now`.
+	Now string `json:"now"`
+
+	// Oldest The day from which the nodes have files; absent if they have none.
+	Oldest time.Time `json:"oldest,omitempty,omitzero"`
+
+	// Progress How far the slowest node is, from 0 to 1.
+	Progress float64 `json:"progress"`
+
+	// Since The start of the period; absent if it has none.
+	Since time.Time `json:"since,omitempty,omitzero"`
+
+	// Totals The numbers of matching alerts.
+	Totals AlertTotals `json:"totals,omitempty,omitzero"`
+
+	// Until The first time after the period; absent if it has no end.
+	Until time.Time `json:"until,omitempty,omitzero"`
+}
+
+// AlertInterval The numbers of matching alerts in one interval.
+type AlertInterval struct {
+	All int `json:"all"`
+
+	// High Level 12 and above.
+	High  int       `json:"high"`
+	Start time.Time `json:"start"`
+}
+
+// AlertList A page of alerts.
+type AlertList struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool `json:"complete"`
+
+	// Cursor Leads to the next page; absent on the last one.
+	Cursor string `json:"cursor,omitempty,omitzero"`
+
+	// Done False only with the parameter `progress`. The results are absent until it is true.
+	Done  bool       `json:"done"`
+	Gaps  []AlertGap `json:"gaps"`
+	Items []Alert    `json:"items,omitempty,omitzero"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+
+	// Now The value for the parameter `now`.
+	Now string `json:"now"`
+
+	// Oldest The day from which the nodes have files; absent if they have none.
+	Oldest time.Time `json:"oldest,omitempty,omitzero"`
+
+	// Progress How far the slowest node is, from 0 to 1.
+	Progress float64 `json:"progress"`
+
+	// Since The start of the period; absent if it has none.
+	Since time.Time `json:"since,omitempty,omitzero"`
+
+	// Until The first time after the period; absent if it has no end.
+	Until time.Time `json:"until,omitempty,omitzero"`
+}
+
+// AlertSearch The state and the period of a search.
+type AlertSearch struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool `json:"complete"`
+
+	// Done False only with the parameter `progress`. The results are absent until it is true.
+	Done bool       `json:"done"`
+	Gaps []AlertGap `json:"gaps"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+
+	// Now The value for the parameter `now`.
+	Now string `json:"now"`
+
+	// Oldest The day from which the nodes have files; absent if they have none.
+	Oldest time.Time `json:"oldest,omitempty,omitzero"`
+
+	// Progress How far the slowest node is, from 0 to 1.
+	Progress float64 `json:"progress"`
+
+	// Since The start of the period; absent if it has none.
+	Since time.Time `json:"since,omitempty,omitzero"`
+
+	// Until The first time after the period; absent if it has no end.
+	Until time.Time `json:"until,omitempty,omitzero"`
+}
+
+// AlertTop The most frequent values of each requested field.
+type AlertTop struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool `json:"complete"`
+
+	// Done False only with the parameter `progress`. The results are absent until it is true.
+	Done   bool         `json:"done"`
+	Fields []AlertField `json:"fields,omitempty,omitzero"`
+	Gaps   []AlertGap   `json:"gaps"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+
+	// Now The value for the parameter `now`.
+	Now string `json:"now"`
+
+	// Oldest The day from which the nodes have files; absent if they have none.
+	Oldest time.Time `json:"oldest,omitempty,omitzero"`
+
+	// Progress How far the slowest node is, from 0 to 1.
+	Progress float64 `json:"progress"`
+
+	// Since The start of the period; absent if it has none.
+	Since time.Time `json:"since,omitempty,omitzero"`
+
+	// Totals The numbers of matching alerts.
+	Totals AlertTotals `json:"totals,omitempty,omitzero"`
+
+	// Until The first time after the period; absent if it has no end.
+	Until time.Time `json:"until,omitempty,omitzero"`
+}
+
+// AlertTotals The numbers of matching alerts.
+type AlertTotals struct {
+	All int `json:"all"`
+
+	// High Level 12 and above.
+	High int `json:"high"`
+
+	// Low Below level 7.
+	Low int `json:"low"`
+
+	// Medium Levels 7 to 11.
+	Medium int `json:"medium"`
+}
+
+// AlertValue A value of a field, and the number of matching alerts that have it.
+type AlertValue struct {
+	Count int `json:"count"`
+
+	// Cut The text has over 1,024 bytes, so `value` is its start and a checksum.
+	Cut bool `json:"cut,omitempty,omitzero"`
+
+	// Label The description of a rule, or the name of an agent.
+	Label string `json:"label,omitempty,omitzero"`
+	Value string `json:"value"`
 }
 
 // CiscatResult The totals of a CIS-CAT scan.
@@ -693,6 +1005,9 @@ type Problem struct {
 	// Error The error number. Violations of this contract and failed logins have none.
 	Error int `json:"error,omitempty,omitzero"`
 
+	// Mistake The place of a mistake in the parameter `query`.
+	Mistake QueryMistake `json:"mistake,omitempty,omitzero"`
+
 	// Remediation What to do about it.
 	Remediation string `json:"remediation,omitempty,omitzero"`
 
@@ -734,6 +1049,18 @@ type Process struct {
 	Tty       int    `json:"tty,omitempty,omitzero"`
 	Utime     int    `json:"utime,omitempty,omitzero"`
 	VMSize    int    `json:"vm_size,omitempty,omitzero"`
+}
+
+// QueryMistake The place of a mistake in the parameter `query`.
+type QueryMistake struct {
+	// Column The number of the first wrong character, from 1.
+	Column int `json:"column"`
+
+	// Length The number of wrong characters; 0 if something is missing there.
+	Length int `json:"length"`
+
+	// Reason What is wrong, and what to do.
+	Reason string `json:"reason"`
 }
 
 // Reload A node that has reloaded its ruleset.
@@ -1136,6 +1463,78 @@ type AgentsAnswer struct {
 		TotalAffectedItems int `json:"total_affected_items"`
 		TotalFailedItems   int `json:"total_failed_items"`
 	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// AlertAnswer defines model for AlertAnswer.
+type AlertAnswer struct {
+	// Data One alert. If it was found by its `id` and there are gaps, a missing alert may have the same `id`.
+	Data AlertDetails `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// AlertCountsAnswer defines model for AlertCountsAnswer.
+type AlertCountsAnswer struct {
+	// Data Counts over time. The first and the last interval count only their part of the period.
+	Data AlertCounts `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// AlertFeedAnswer defines model for AlertFeedAnswer.
+type AlertFeedAnswer struct {
+	// Data New alerts.
+	Data AlertFeed `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// AlertGroupsAnswer defines model for AlertGroupsAnswer.
+type AlertGroupsAnswer struct {
+	// Data Groups of alerts.
+	Data AlertGroups `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// AlertListAnswer defines model for AlertListAnswer.
+type AlertListAnswer struct {
+	// Data A page of alerts.
+	Data AlertList `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// AlertTopAnswer defines model for AlertTopAnswer.
+type AlertTopAnswer struct {
+	// Data The most frequent values of each requested field.
+	Data AlertTop `json:"data"`
 
 	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
 	Error int `json:"error"`
@@ -2575,6 +2974,114 @@ type RestartAgentParams struct {
 type GetAgentComponentStatsParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
 	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// ListAlertsParams holds the query of [Client.ListAlerts].
+type ListAlertsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Only alerts that match, such as `srcip:203.0.113.0/24 level:>=7 not user:backup`. All words and `"quoted phrases"` must occur, as whole words; `*` stands for any text. `field:value` takes any field, and networks and ranges such as `7..11`. Combine conditions with `or`, `not` and brackets. For a mistake the status is 400, and `mistake` has its place.
+	Query string `query:"query"`
+	// The start of the period: a time before now such as `90m` or `7d`, a date, a time such as `2026-05-14T09:30Z`, or `all`. Without an offset it is in UTC. The default is 24 hours before the end.
+	Since string `query:"since"`
+	// The end of the period, in the forms of `since`. A date includes that day.
+	Until string `query:"until"`
+	// Search the archived events instead of the alerts.
+	Archives bool `query:"archives"`
+	// The maximum number of alerts on this page.
+	Limit int `query:"limit"`
+	// The `cursor` of the previous page. Repeat `query`, `since`, `until` and `archives` unchanged. A relative period such as `24h` stays what it was for the first page.
+	Cursor string `query:"cursor"`
+	// Answer after about a second, even if the search isn't done. The answer then has no results, and `done` is false. Repeat the request at once with its `now`; a search stops when nobody repeats it.
+	Progress bool `query:"progress"`
+	// The `now` of an earlier answer. It continues that search, and is the time from which `24h` counts back.
+	Now string `query:"now"`
+}
+
+// CountAlertsParams holds the query of [Client.CountAlerts].
+type CountAlertsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Only alerts that match, such as `srcip:203.0.113.0/24 level:>=7 not user:backup`. All words and `"quoted phrases"` must occur, as whole words; `*` stands for any text. `field:value` takes any field, and networks and ranges such as `7..11`. Combine conditions with `or`, `not` and brackets. For a mistake the status is 400, and `mistake` has its place.
+	Query string `query:"query"`
+	// The start of the period: a time before now such as `90m` or `7d`, a date, a time such as `2026-05-14T09:30Z`, or `all`. Without an offset it is in UTC. The default is 24 hours before the end.
+	Since string `query:"since"`
+	// The end of the period, in the forms of `since`. A date includes that day.
+	Until string `query:"until"`
+	// Search the archived events instead of the alerts.
+	Archives bool `query:"archives"`
+	// The maximum number of intervals.
+	Intervals *int `query:"intervals"`
+	// Answer after about a second, even if the search isn't done. The answer then has no results, and `done` is false. Repeat the request at once with its `now`; a search stops when nobody repeats it.
+	Progress bool `query:"progress"`
+	// The `now` of an earlier answer. It continues that search, and is the time from which `24h` counts back.
+	Now string `query:"now"`
+}
+
+// FollowAlertsParams holds the query of [Client.FollowAlerts].
+type FollowAlertsParams struct {
+	// Only alerts that match, such as `srcip:203.0.113.0/24 level:>=7 not user:backup`. All words and `"quoted phrases"` must occur, as whole words; `*` stands for any text. `field:value` takes any field, and networks and ranges such as `7..11`. Combine conditions with `or`, `not` and brackets. For a mistake the status is 400, and `mistake` has its place.
+	Query string `query:"query"`
+	// Where to begin without a cursor, such as `10m` or `2026-05-14T09:30Z`. The default is the present.
+	Since string `query:"since"`
+	// Search the archived events instead of the alerts.
+	Archives bool `query:"archives"`
+	// The maximum number of alerts from each node.
+	Limit int `query:"limit"`
+	// The `cursor` of the previous answer. Repeat `query` and `archives` unchanged.
+	Cursor string `query:"cursor"`
+	// How many seconds to wait for an alert if there is none yet.
+	Wait *int `query:"wait"`
+}
+
+// GroupAlertsParams holds the query of [Client.GroupAlerts].
+type GroupAlertsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Only alerts that match, such as `srcip:203.0.113.0/24 level:>=7 not user:backup`. All words and `"quoted phrases"` must occur, as whole words; `*` stands for any text. `field:value` takes any field, and networks and ranges such as `7..11`. Combine conditions with `or`, `not` and brackets. For a mistake the status is 400, and `mistake` has its place.
+	Query string `query:"query"`
+	// The start of the period: a time before now such as `90m` or `7d`, a date, a time such as `2026-05-14T09:30Z`, or `all`. Without an offset it is in UTC. The default is 24 hours before the end.
+	Since string `query:"since"`
+	// The end of the period, in the forms of `since`. A date includes that day.
+	Until string `query:"until"`
+	// Search the archived events instead of the alerts.
+	Archives bool `query:"archives"`
+	// The maximum number of groups, or of values of each field.
+	Limit int `query:"limit"`
+	// Answer after about a second, even if the search isn't done. The answer then has no results, and `done` is false. Repeat the request at once with its `now`; a search stops when nobody repeats it.
+	Progress bool `query:"progress"`
+	// The `now` of an earlier answer. It continues that search, and is the time from which `24h` counts back.
+	Now string `query:"now"`
+}
+
+// ListTopAlertValuesParams holds the query of [Client.ListTopAlertValues].
+type ListTopAlertValuesParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Only alerts that match, such as `srcip:203.0.113.0/24 level:>=7 not user:backup`. All words and `"quoted phrases"` must occur, as whole words; `*` stands for any text. `field:value` takes any field, and networks and ranges such as `7..11`. Combine conditions with `or`, `not` and brackets. For a mistake the status is 400, and `mistake` has its place.
+	Query string `query:"query"`
+	// The start of the period: a time before now such as `90m` or `7d`, a date, a time such as `2026-05-14T09:30Z`, or `all`. Without an offset it is in UTC. The default is 24 hours before the end.
+	Since string `query:"since"`
+	// The end of the period, in the forms of `since`. A date includes that day.
+	Until string `query:"until"`
+	// Search the archived events instead of the alerts.
+	Archives bool `query:"archives"`
+	// At most 8 fields, such as `srcip`, `agent` or `data.url`. The default is `rule`.
+	Fields []string `query:"fields"`
+	// The maximum number of groups, or of values of each field.
+	Limit int `query:"limit"`
+	// Answer after about a second, even if the search isn't done. The answer then has no results, and `done` is false. Repeat the request at once with its `now`; a search stops when nobody repeats it.
+	Progress bool `query:"progress"`
+	// The `now` of an earlier answer. It continues that search, and is the time from which `24h` counts back.
+	Now string `query:"now"`
+}
+
+// GetAlertParams holds the query of [Client.GetAlert].
+type GetAlertParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Look for an `id` among the archived events instead of the alerts.
+	Archives bool `query:"archives"`
 }
 
 // ListCiscatResultsParams holds the query of [Client.ListCiscatResults].
@@ -4889,6 +5396,48 @@ func (c *Client) RestartAgent(ctx context.Context, agentID string, params *Resta
 // Asks an active agent of version 4.2.0 or later for the counters of one of its components.
 func (c *Client) GetAgentComponentStats(ctx context.Context, agentID string, component string, params *GetAgentComponentStatsParams) (*ObjectsAnswer, error) {
 	return call[ObjectsAnswer](ctx, c, request{method: "GET", path: "/agents/{agent_id}/stats/{component}", pathValues: []string{agentID, component}, params: params})
+}
+
+// ListAlerts calls GET /alerts: list alerts.
+//
+// Returns the matching alerts, the newest first. If there are more, `cursor` leads to the next page. A page of very large alerts has fewer than `limit`.
+func (c *Client) ListAlerts(ctx context.Context, params *ListAlertsParams) (*AlertListAnswer, error) {
+	return call[AlertListAnswer](ctx, c, request{method: "GET", path: "/alerts", params: params})
+}
+
+// CountAlerts calls GET /alerts/counts: count alerts over time.
+//
+// Counts the matching alerts by level, and in intervals of a round length.
+func (c *Client) CountAlerts(ctx context.Context, params *CountAlertsParams) (*AlertCountsAnswer, error) {
+	return call[AlertCountsAnswer](ctx, c, request{method: "GET", path: "/alerts/counts", params: params})
+}
+
+// FollowAlerts calls GET /alerts/follow: follow new alerts.
+//
+// Returns the matching alerts that the nodes have written since the request that returned `cursor`, the oldest first. A cursor doesn't expire and is valid on every node, so no alert is lost or repeated. The alerts of a missing node follow when it is back. Every request counts against the rate limit: use `wait`, and pause between requests unless `more` is true.
+func (c *Client) FollowAlerts(ctx context.Context, params *FollowAlertsParams) (*AlertFeedAnswer, error) {
+	return call[AlertFeedAnswer](ctx, c, request{method: "GET", path: "/alerts/follow", params: params})
+}
+
+// GroupAlerts calls GET /alerts/groups: group alerts by rule and agent.
+//
+// Summarises the matching alerts of each rule on each agent. The groups that most deserve a look come first.
+func (c *Client) GroupAlerts(ctx context.Context, params *GroupAlertsParams) (*AlertGroupsAnswer, error) {
+	return call[AlertGroupsAnswer](ctx, c, request{method: "GET", path: "/alerts/groups", params: params})
+}
+
+// ListTopAlertValues calls GET /alerts/top: list the most frequent values of fields.
+//
+// Counts the values of fields in the matching alerts. An alert counts once for each different value that it has.
+func (c *Client) ListTopAlertValues(ctx context.Context, params *ListTopAlertValuesParams) (*AlertTopAnswer, error) {
+	return call[AlertTopAnswer](ctx, c, request{method: "GET", path: "/alerts/top", params: params})
+}
+
+// GetAlert calls GET /alerts/{reference}: get an alert.
+//
+// Returns one alert. An alert of an agent that the user may not read is reported as missing. If several alerts have the given `id`, the status is 400, and the error lists their references.
+func (c *Client) GetAlert(ctx context.Context, reference string, params *GetAlertParams) (*AlertAnswer, error) {
+	return call[AlertAnswer](ctx, c, request{method: "GET", path: "/alerts/{reference}", pathValues: []string{reference}, params: params})
 }
 
 // ListCiscatResults calls GET /ciscat/{agent_id}/results: list an agent's CIS-CAT results.

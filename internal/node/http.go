@@ -9,6 +9,7 @@ import (
 	"testudo/internal/api/access/audit"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/page"
 	"testudo/internal/api/web/httpapi"
 	"testudo/internal/api/web/operation"
@@ -55,19 +56,21 @@ func reportAPILogs(b *base, err error) {
 // httpAPI serves the HTTP API and the operators' page.
 type httpAPI struct {
 	service
-	server *httpapi.Server // nil if the node doesn't serve the API
+	server *httpapi.Server      // nil if the node doesn't serve the API
+	alerts *alertsearch.Service // never nil, because the local socket uses it too
 }
 
 // newHTTPAPI opens the port of the HTTP API.
 func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch, events *analysis) *httpAPI {
 	s, cfg := &httpAPI{service: service{stage: stageHTTP}}, b.cfg
-	if audit.trail == nil {
+	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
+	alerts := alertapi.NewCluster(alertapi.ClusterConfig{Node: name, Calls: calls, Alone: !cfg.DistributedAPI && !b.isAlone(), WazuhMaster: roles.masterIsWazuh})
+	if s.alerts = alertsearch.New(alerts); audit.trail == nil {
 		return s
 	}
-	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
 	dir, _ := filepath.Abs(cfg.Home) // ignore the error: Abs fails only if the home can't be opened either
 	operations := operation.New(operation.Config{
-		Calls: calls, Tokens: tokens, Audit: audit.trail, Log: b.taskLog("API"), Node: name, Home: dir, Cluster: !b.isAlone(),
+		Calls: calls, Tokens: tokens, Alerts: s.alerts, Audit: audit.trail, Log: b.taskLog("API"), Node: name, Home: dir, Cluster: !b.isAlone(),
 		Nodes: roles.nodeNames, TestudoMaster: roles.masterIsTestudo, IsMaster: b.isMaster.Load,
 		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(), Release: b.releases.presented,
 	})
@@ -79,7 +82,7 @@ func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Serv
 		Analysis: rules, Settings: b.current,
 		Node: name, Cluster: cfg.Cluster.Name, Version: buildinfo.Version(), Secret: cfg.Cluster.Key.Reveal(),
 		MastersSecret: tokens.PageSecret, Survey: roles, Auth: tokens, API: operations, Audit: audit.trail, Log: b.taskLog("API"),
-		Alerts: alertapi.NewCluster(alertapi.ClusterConfig{Node: name, Calls: calls, Alone: !cfg.DistributedAPI, WazuhMaster: roles.masterIsWazuh}),
+		Alerts: alerts,
 	})
 	server, err := httpapi.New(ctx, httpapi.Config{
 		Dir: cfg.Home, Home: b.home, Node: name, UID: b.uid, GID: b.gid, Settings: cfg.API, Limits: httpapi.DefaultLimits(),

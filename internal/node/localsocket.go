@@ -18,11 +18,11 @@ type localSocket struct {
 }
 
 // newLocalSocket opens the socket for local programs.
-func newLocalSocket(b *base, election *election, functions *apiFunctions, roles *roleSwitch) (*localSocket, error) {
+func newLocalSocket(b *base, election *election, functions *apiFunctions, roles *roleSwitch, alerts query) (*localSocket, error) {
 	s, set := &localSocket{service: service{stage: stageLocalSocket}}, b.cfg.Testudo.Local
 	commands := func(r *role) localsock.Commands {
 		c := roles.localCommands(r)
-		c.Status, c.Masters = b.metrics.MarshalJSON, election.controller.Handle
+		c.Status, c.Masters, c.Alerts = b.metrics.MarshalJSON, election.controller.Handle, alerts
 		return c
 	}
 	server := localsock.NewServer(localsock.Options{

@@ -166,7 +166,9 @@ func (n *Node) buildCluster(ctx context.Context) (err error) {
 	if n.add(n.runner); err != nil {
 		return err
 	}
-	n.local, err = newLocalSocket(b, n.election, n.functions, roles)
+	n.local, err = newLocalSocket(b, n.election, n.functions, roles, func(ctx context.Context, request []byte) ([]byte, error) {
+		return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
+	})
 	n.add(n.local)
 	return err
 }

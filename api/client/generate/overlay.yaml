@@ -13,3 +13,6 @@ actions:
   - description: The revision is a number or a string, and client.go decodes both.
     target: $.components.schemas.Info.properties.revision
     update: {x-go-type: Revision}
+  - description: An alert stays as it was written, and callers decode the members that they need.
+    target: $.components.schemas.Alert.properties.alert
+    update: {x-go-type: json.RawMessage}

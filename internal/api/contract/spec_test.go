@@ -78,9 +78,9 @@ func TestTable_MatchesWazuh(t *testing.T) {
 	if err := json.Unmarshal(recording.Read(t, "spec/api-operations.json"), &spec); err != nil {
 		t.Fatal(err)
 	}
-	const addedLater = 10 // operations of the releases after 4.7.5
-	if len(All()) != len(spec)+addedLater {
-		t.Errorf("got %d operations, want %d", len(All()), len(spec)+addedLater)
+	const addedLater, ofAlerts = 10, 6 // operations of the releases after 4.7.5, and Testudo's own
+	if want := len(spec) + addedLater + ofAlerts; len(All()) != want {
+		t.Errorf("got %d operations, want %d", len(All()), want)
 	}
 	options := cmp.Options{
 		cmpopts.EquateEmpty(),

@@ -39,6 +39,8 @@ type Commands struct {
 	History, Restart func(ctx context.Context, payload []byte) ([]byte, error)
 	// Balance drains nodes and spreads agents. Its answer also follows in a control_res message.
 	Balance func(ctx context.Context, payload []byte) ([]byte, error)
+	// Alerts runs an alertsearch.Request. Its answer also follows in a control_res message.
+	Alerts func(ctx context.Context, payload []byte) ([]byte, error)
 	// DAPI handles a request to the distributed API. It passes the answer, in one or
 	// more pieces, to the "take" callback, which sends it to the client.
 	DAPI func(ctx context.Context, client string, request []byte, take func(answer ...[]byte) error) error
@@ -75,6 +77,7 @@ const (
 	cmdHistory  = "t_history"
 	cmdRestart  = "t_restart"
 	cmdBalance  = "t_balance"
+	cmdAlerts   = "t_alerts"
 	cmdDAPI     = "dapi"
 	cmdForward  = "dapi_fwd"
 	cmdSync     = "sendsync"

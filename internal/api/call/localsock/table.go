@@ -75,6 +75,9 @@ func (h *Commands) table() map[string]route {
 	if h.Balance != nil {
 		t[cmdBalance] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Balance) }}
 	}
+	if h.Alerts != nil {
+		t[cmdAlerts] = route{keeps: true, answer: func(c *conn, f wire.Frame) { c.relay(f, h.Alerts) }}
+	}
 	if h.DAPI != nil {
 		t[cmdDAPI] = route{answer: h.dapi, keeps: true}
 	}

@@ -42,7 +42,7 @@ func newFakeCluster(change ...func(*Config)) *fakeCluster {
 		"get_agents_in_group":        affected(`{"id": "001"}`, `{"id": "002"}`),
 		"get_node_ruleset_integrity": plain(`{"etc/rules/a.xml": "0123"}`),
 	}}
-	cfg := Config{Calls: c, Tokens: c, Node: "w1", Home: testHome, Cluster: true, Experimental: true}
+	cfg := Config{Calls: c, Tokens: c, Alerts: &fakeAlerts{}, Node: "w1", Home: testHome, Cluster: true, Experimental: true}
 	cfg.Nodes = func(context.Context) ([]string, error) {
 		c.nodeLists++
 		return []string{"m", "w1"}, nil

@@ -30,6 +30,7 @@ type Tokens interface {
 type Config struct {
 	Calls  dapi.Caller
 	Tokens Tokens
+	Alerts Alerts
 	Audit  *audit.Log // may be nil
 	Log    *slog.Logger
 

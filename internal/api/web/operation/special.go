@@ -11,12 +11,19 @@ import (
 	"time"
 
 	"testudo/internal/api/call/result"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/jsontext"
 )
 
 // specials holds the handlers of the operations that need more than a single function call.
 var specials = map[string]func(*Runner, context.Context, *request) (*Answer, error){
 	"GET /":                                    (*Runner).info,
+	"GET /alerts":                              searchAlerts(alertsearch.List),
+	"GET /alerts/counts":                       searchAlerts(alertsearch.Counts),
+	"GET /alerts/top":                          searchAlerts(alertsearch.Top),
+	"GET /alerts/groups":                       searchAlerts(alertsearch.Groups),
+	"GET /alerts/follow":                       searchAlerts(alertsearch.Follow),
+	"GET /alerts/{reference}":                  searchAlerts(alertsearch.Get),
 	"GET /agents/stats/distinct":               (*Runner).distinctAgents,
 	"PUT /agents/group/{group_id}/restart":     (*Runner).restartGroup,
 	"GET /groups/{group_id}/files/{file_name}": (*Runner).groupFile,

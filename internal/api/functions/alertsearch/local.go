@@ -1,0 +1,65 @@
+package alertsearch
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/installation/fault"
+)
+
+// Command is the command of the local socket that takes a Request and returns a Reply.
+const Command = "t_alerts"
+
+// Reply is the answer to Command. One of its members is set.
+type Reply struct {
+	Answer  *Answer  `json:"answer,omitempty"`
+	Refusal *Refusal `json:"refusal,omitempty"`
+}
+
+// Operator returns the user who has access to a node's socket or files, and so to all alerts.
+func Operator() alertapi.User { return alertapi.User{Name: "(local)", Permissions: rbac.All()} }
+
+// Handle answers Command.
+func (s *Service) Handle(ctx context.Context, payload []byte) ([]byte, error) {
+	var r Request
+	if err := json.Unmarshal(payload, &r); err != nil {
+		return nil, fmt.Errorf("read the request: %w", err)
+	}
+	a, err := s.Run(ctx, Operator(), r)
+	refusal, isRefused := errors.AsType[*Refusal](err)
+	if err != nil && !isRefused {
+		return nil, err
+	}
+	return Encode(Reply{a, refusal}, "")
+}
+
+// OfStore returns a Service that searches only the files of one node, which needn't be running.
+// whyAlone says why other nodes are missing; it is empty if there are none.
+func OfStore(store *alertapi.Store, node, whyAlone string) *Service {
+	own := alertapi.Functions{Store: store, Nodes: func() []alertapi.Node { return []alertapi.Node{{Name: node, Connected: true, Testudo: true}} }}
+	s := &Service{cluster: alertapi.NewCluster(alertapi.ClusterConfig{Node: node, Calls: directCalls(own.Functions())}), node: node}
+	if whyAlone != "" {
+		s.unasked = []alertapi.Gap{{Reason: whyAlone}}
+	}
+	return s
+}
+
+// directCalls runs functions in this process.
+type directCalls []dapi.Function
+
+// Call implements dapi.Caller.
+func (functions directCalls) Call(ctx context.Context, r *dapi.Request) (a dapi.Answer) {
+	err := fmt.Errorf("there is no function %s", r.Function.Key())
+	for _, f := range functions {
+		if f.Key() == r.Function.Key() {
+			a.Result, err = f.Run(ctx, &dapi.Call{User: r.User, Permissions: r.Permissions}, r.Args.JSON())
+		}
+	}
+	a.Err = fault.From(err)
+	return a
+}

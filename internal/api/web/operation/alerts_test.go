@@ -1,0 +1,79 @@
+package operation
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"reflect"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/api/contract"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/testkit/sample"
+)
+
+// fakeAlerts records the last request, and answers it after a delay.
+type fakeAlerts struct {
+	request alertsearch.Request
+	answer  alertsearch.Answer
+	delay   time.Duration
+}
+
+func (f *fakeAlerts) Run(ctx context.Context, _ alertapi.User, r alertsearch.Request) (*alertsearch.Answer, error) {
+	f.request = r
+	select {
+	case <-time.After(f.delay):
+		return &f.answer, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func TestAlerts_UseEveryParameter(t *testing.T) {
+	alerts := &fakeAlerts{}
+	c := newFakeCluster(func(cfg *Config) { cfg.Alerts = alerts })
+	sent := func(s sample.Request) alertsearch.Request {
+		c.ask(t, admin, s.Line(), "")
+		return alerts.request
+	}
+	for _, op := range contract.All() {
+		for _, p := range op.Params {
+			if op.Tag != "Alerts" || p.In == contract.InPath || p.Name == "pretty" || p.Name == "wait_for_complete" {
+				continue
+			}
+			s := sample.Of(op, testHome, true)
+			full := sent(s)
+			if s.Query.Del(p.Name); reflect.DeepEqual(sent(s), full) {
+				t.Errorf("%s ignores %s", op, p.Name)
+			}
+		}
+	}
+}
+
+func TestAlerts_NeverPassForWholeUnlessTheyAre(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const alert = `{"data":{"__wazuh_datetime__":"<b>"}}`
+		alerts := &fakeAlerts{delay: time.Minute}
+		c := newFakeCluster(func(cfg *Config) { cfg.Alerts = alerts })
+		for _, test := range []struct {
+			query  string
+			answer alertsearch.Answer
+			status int
+			want   string
+		}{
+			{"", alertsearch.Answer{}, http.StatusInternalServerError, `Add wait_for_complete=true, or search a shorter period.", "error": 3021}`},
+			{"progress=true", alertsearch.Answer{Search: &alertsearch.Search{Now: "T"}}, http.StatusOK, `repeat the request with now=T","error":2}`},
+			{"wait_for_complete=true", alertsearch.Answer{}, http.StatusOK, `see data.gaps","error":2}`},
+			{"wait_for_complete=true", alertsearch.Answer{Complete: true, Items: []alertsearch.Item{{Alert: json.RawMessage(alert)}}}, http.StatusOK, alert + `}]},"error":0}`},
+		} {
+			alerts.answer = test.answer
+			if a := c.ask(t, admin, "GET /alerts?"+test.query, ""); a.Status != test.status || !strings.Contains(string(a.Bytes()), test.want) {
+				t.Errorf("%s: got %d %s, want %d %s", test.query, a.Status, a.Bytes(), test.status, test.want)
+			}
+		}
+	})
+}

@@ -1,0 +1,56 @@
+package apiclient
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"testudo/api/client"
+	"testudo/internal/api/functions/alertsearch"
+)
+
+// Alerts is like [ctl.Client.Alerts], but a refusal is a *client.Error.
+func (c Cluster) Alerts(ctx context.Context, r alertsearch.Request) (*alertsearch.Answer, error) {
+	path := "/alerts/" + string(r.Operation)
+	switch r.Operation {
+	case alertsearch.List:
+		path = "/alerts"
+	case alertsearch.Get:
+		path = "/alerts/" + url.PathEscape(r.Reference)
+	default:
+	}
+	query := url.Values{}
+	for name, value := range map[string]string{
+		"query": r.Query, "since": r.Since, "until": r.Until, "cursor": r.Cursor, "now": r.Now, "fields": strings.Join(r.Fields, ","),
+	} {
+		if value != "" {
+			query.Set(name, value)
+		}
+	}
+	for name, value := range map[string]int{"limit": r.Limit, "intervals": r.Intervals, "wait": r.Wait} {
+		if value != 0 {
+			query.Set(name, strconv.Itoa(value))
+		}
+	}
+	for name, value := range map[string]bool{"archives": r.Archives, "progress": r.Progress, "wait_for_complete": r.Operation == alertsearch.Get} {
+		if value {
+			query.Set(name, "true")
+		}
+	}
+	body, err := c.API.Do(ctx, http.MethodGet, path+"?"+query.Encode(), "", nil)
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Status == http.StatusNotFound && strings.HasPrefix(e.Message, "404") {
+		return nil, fmt.Errorf("the node runs Wazuh or an older Testudo, whose API has no alerts: %w", err)
+	} else if err != nil {
+		return nil, err
+	}
+	var answer struct{ Data alertsearch.Answer }
+	if err := json.Unmarshal(body, &answer); err != nil {
+		return nil, fmt.Errorf("read the answer to GET %s: %w", path, err)
+	}
+	return &answer.Data, nil
+}
