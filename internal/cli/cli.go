@@ -55,7 +55,7 @@ type root struct {
 	Doctor doctorCmd `cmd:"" group:"Node" help:"Check a node and its home for problems, and suggest fixes. The exit code is 1 for warnings, 2 for errors."`
 	Execd  execdCmd  `cmd:"" group:"Node" help:"Run active responses in a separate process, which can be root."`
 	DB     dbCmd     `cmd:"" group:"Node" name:"db" help:"Back up, restore and check a node's agent database."`
-	Alerts alertsCmd `cmd:"" group:"Node" help:"Test the delivery of alerts, and verify old ones."`
+	Alerts alertsCmd `cmd:"" group:"Node" help:"Search and follow alerts, test their delivery, and verify old ones."`
 
 	Ctl     ctlCmd     `cmd:"" group:"Cluster" help:"Show the cluster's health, and invite and manage its nodes."`
 	Config  configCmd  `cmd:"" group:"Cluster" help:"Show and undo changes of settings, rules and groups' files."`

@@ -32,6 +32,9 @@ type hints struct {
 	dir      string // like home, but never ""
 }
 
+// verbatimVerbs print log lines and files, which must not be rewritten.
+var verbatimVerbs = []string{"logtest", "replay", "api call", "alerts list", "alerts top", "alerts show", "alerts follow"}
+
 // completeHints wraps e.out and e.err so that commands suggested in messages get the
 // program path and --home. It does nothing if the selected command has no --home flag.
 func (e *env) completeHints(run *kong.Context) {
@@ -51,7 +54,7 @@ func (e *env) completeHints(run *kong.Context) {
 	})}
 	e.hints.setHome(dir)
 	e.err = hintWriter{e.err, e.hints.completer(false)}
-	if name := run.Selected().Name; name != "logtest" && name != "replay" && name != "call" { // these print log lines and files, which must not be rewritten
+	if !slices.Contains(verbatimVerbs, run.Selected().Path()) {
 		e.out = hintWriter{e.out, e.hints.completer(value("--json") == true)}
 	}
 }

@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"testudo/api/client"
+	"testudo/internal/agents/db/agentreader"
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/fault"
+	"testudo/internal/ops/apiclient"
+	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/lifecycle"
+)
+
+// alertSource answers requests about alerts: through the HTTP API, through a node's local
+// socket, or from a home's files.
+type alertSource func(context.Context, alertsearch.Request) (*alertsearch.Answer, error)
+
+// withAlerts calls run with the source that the flags select.
+func (f *clusterFlags) withAlerts(e *env, run func(alertSource) error) error {
+	if f.isRemote() {
+		return f.withCluster(e, f.homeFlag, func(cluster apiclient.Cluster) error { return run(withinRateLimit(e, cluster.Alerts)) })
+	}
+	node, dir, err := f.client()
+	if err != nil {
+		return err
+	}
+	cfg, _ := config.Load(config.LoadOptions{Home: dir}) // ignore the problems: they don't change where the alerts are
+	store := homeStore(dir, cfg)
+	defer store.Close()
+	fromFiles := func(ctx context.Context, r alertsearch.Request, whyAlone string) (*alertsearch.Answer, error) {
+		if !cfg.Cluster.Present || cfg.Cluster.Disabled {
+			whyAlone = ""
+		}
+		return alertsearch.OfStore(store, cfg.Cluster.NodeName, whyAlone).Run(ctx, alertsearch.Operator(), r)
+	}
+	isJoined := isJoinedWorker(dir)
+	return run(func(ctx context.Context, r alertsearch.Request) (*alertsearch.Answer, error) {
+		if isJoined { // its master would refuse the request
+			return fromFiles(ctx, r, "A joined worker gets them only for a user: log in with --url, or run this on the master.")
+		}
+		switch a, err := node.Alerts(ctx, r); { // decide for each request, because the node may stop or start meanwhile
+		case fault.Has(err, fault.NotRunning):
+			return fromFiles(ctx, r, "This node isn't running, so only its files were searched. Start it, or ask another node with --url.")
+		case errors.Is(err, ctl.ErrTooOld):
+			return fromFiles(ctx, r, "This node runs Wazuh or an older Testudo, so only its files were searched. Ask another node with --url.")
+		default:
+			return a, withRemedy(err, dir)
+		}
+	})
+}
+
+// withinRateLimit returns a source that waits while the user has exceeded the API's rate limit.
+func withinRateLimit(e *env, source alertSource) alertSource {
+	return func(ctx context.Context, r alertsearch.Request) (*alertsearch.Answer, error) {
+		for {
+			a, err := source(ctx, r)
+			refusal, ok := errors.AsType[*client.Error](err)
+			if !ok || refusal.Status != http.StatusTooManyRequests {
+				return a, err
+			}
+			pause := max(refusal.RetryAfter, time.Second)
+			fmt.Fprintf(e.err, "testudo: the API limits this user's requests (max_request_per_minute); continuing in %v\n", pause)
+			if !lifecycle.Sleep(ctx, pause) {
+				return nil, ctx.Err()
+			}
+		}
+	}
+}
+
+// refusalStatus returns the HTTP status with which a source has refused a request, or else 0.
+func refusalStatus(err error) int {
+	if refusal, ok := errors.AsType[*alertsearch.Refusal](err); ok {
+		return refusal.Status
+	}
+	if refusal, ok := errors.AsType[*client.Error](err); ok {
+		return refusal.Status
+	}
+	return 0
+}
+
+// homeStore returns a store that reads the files of a home. It writes nothing.
+func homeStore(dir string, cfg *config.Config) *alertapi.Store {
+	return alertapi.NewStore(alertapi.StoreConfig{
+		Home: dir, Node: cfg.Cluster.NodeName, Agents: homeAgents(dir),
+		IsOff: func(archives bool) bool {
+			return archives && !cfg.Analysis.JSONArchives || !archives && !cfg.Analysis.JSONAlerts
+		},
+		RetentionDays: func(archives bool) int {
+			if archives {
+				return cfg.Testudo.Retention.ArchiveDays
+			}
+			return cfg.Testudo.Retention.AlertDays
+		},
+	})
+}
+
+// homeAgents implements alertapi.Agents with the database of a home, for a user who may read
+// all agents.
+type homeAgents string
+
+// Visible implements alertapi.Agents.
+func (dir homeAgents) Visible(ctx context.Context, _ rbac.Permissions, group string) (func(agent.ID) bool, error) {
+	if group == "" {
+		return nil, nil
+	}
+	reader, err := openAgents(ctx, string(dir))
+	if err != nil {
+		return nil, err
+	}
+	defer reader.Close()
+	members := map[agent.ID]bool{}
+	_, err = reader.List(ctx, agentreader.Filter{Group: group}, func(a agentreader.Agent) error {
+		id, err := agent.ParseID(a.ID)
+		members[id] = true
+		return err
+	})
+	return func(id agent.ID) bool { return members[id] }, err
+}
+
+// GroupsOf implements alertapi.Agents. It looks nothing up, because no command shows groups.
+func (homeAgents) GroupsOf(context.Context, []agent.ID) (map[agent.ID][]string, error) {
+	return nil, nil
+}
