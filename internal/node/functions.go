@@ -28,8 +28,9 @@ type apiFunctions struct {
 	service
 	parts    []functions.Part
 	manager  *managerapi.API
-	alerts   *alertapi.Store // this node's alerts, which the pages of all nodes search
-	executor dapi.Fallback   // runs the functions that the node lacks; nil unless one is configured
+	alerts   *alertapi.Store   // this node's alerts, which the pages of all nodes search
+	indexed  *alertapi.Indexer // the alerts that no node has, from OpenSearch
+	executor dapi.Fallback     // runs the functions that the node lacks; nil unless one is configured
 
 	// survey samples this node's state for the operators' page. A node without the HTTP API
 	// needs it too, because other nodes query it. surveyOf adapts it to a role.

@@ -61,10 +61,12 @@ type httpAPI struct {
 }
 
 // newHTTPAPI opens the port of the HTTP API.
-func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch, events *analysis) *httpAPI {
+func newHTTPAPI(ctx context.Context, b *base, audit *auditLog, tokens *auth.Service, roles *roleSwitch, events *analysis, indexed *alertapi.Indexer) *httpAPI {
 	s, cfg := &httpAPI{service: service{stage: stageHTTP}}, b.cfg
 	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
-	alerts := alertapi.NewCluster(alertapi.ClusterConfig{Node: name, Calls: calls, Alone: !cfg.DistributedAPI && !b.isAlone(), WazuhMaster: roles.masterIsWazuh})
+	alerts := alertapi.NewCluster(alertapi.ClusterConfig{
+		Node: name, Calls: calls, Alone: !cfg.DistributedAPI && !b.isAlone(), WazuhMaster: roles.masterIsWazuh, Indexer: indexed,
+	})
 	if s.alerts = alertsearch.New(alerts); audit.trail == nil {
 		return s
 	}

@@ -212,7 +212,7 @@ func (n *Node) buildEvents(ctx context.Context) (err error) {
 // of services that are stopping.
 func (n *Node) buildOperations(ctx context.Context) error {
 	b, roles := n.base, &n.roles
-	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles, n.analysis)
+	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles, n.analysis, n.functions.indexed)
 	n.add(n.http)
 	n.add(newMetrics(ctx, b, n.files, n.election, n.functions, roles, n.takesAgents))
 	keeper, err := newUpkeep(ctx, b, n.provided, n.sockets)

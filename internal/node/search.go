@@ -1,6 +1,8 @@
 package node
 
 import (
+	"os"
+
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/installation/config"
@@ -28,6 +30,11 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, isAnalysis
 		},
 	})
 	s.onClose(s.alerts.Close)
+	host, _ := os.Hostname() // without it the analysis doesn't start, so no alert has it
+	s.indexed = alertapi.NewIndexer(alertapi.IndexerConfig{
+		Settings: func() *config.Indexer { return &b.current().Indexer }, Store: s.alerts, Cluster: b.cfg.Cluster.Name, Host: host,
+	})
+	s.onClose(s.indexed.Close)
 	indexer := &alertindex.Indexer{Home: b.cfg.Home, Pacer: pacer, Log: b.log.With(logging.Task("Search")), Health: b.health}
 	s.run("index of alerts", indexer.Run)
 }

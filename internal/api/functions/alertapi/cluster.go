@@ -42,6 +42,7 @@ type ClusterConfig struct {
 	Calls       dapi.Caller
 	Alone       bool        // the distributed API is off, so every request runs on this node
 	WazuhMaster func() bool // reports whether this node is the worker of a Wazuh master; may be nil
+	Indexer     *Indexer    // supplies what the nodes can't; may be nil
 }
 
 // Cluster searches the alerts of all nodes. It is safe for concurrent use. Users with the
@@ -80,7 +81,7 @@ func (c *Cluster) Search(ctx context.Context, who User, q Query) (found *Result,
 	}
 	found, err = c.results.get(ctx, string(key), func(ctx context.Context) (*Result, error) {
 		q.Now = orNow(q.Now)
-		found := c.search(ctx, who, &request{Query: q})
+		found := c.search(ctx, who, q)
 		if !found.Done {
 			return found, errUnfinished
 		}
@@ -106,8 +107,45 @@ func (c *Cluster) Finish(ctx context.Context, who User, q Query, progress func(*
 	}
 }
 
-func (c *Cluster) search(ctx context.Context, who User, r *request) *Result {
-	nodes, unknown := c.listNodes(ctx, who)
+// round holds the answers of the nodes to one request.
+type round struct {
+	*request
+	cluster *Cluster
+	who     User
+	parts   []part
+	unknown error // why further nodes couldn't be asked; may be nil
+
+	axesFrom, axesTo time.Time // what the charts cover
+}
+
+func (c *Cluster) search(ctx context.Context, who User, q Query) *Result {
+	in := c.cfg.Indexer.indices(q.Archives)
+	key, _ := json.Marshal([]any{who.Permissions.JSON(), q}) // Search has encoded both
+	if in != nil {
+		if found := c.cfg.Indexer.flights.wait(ctx, string(key)); found != nil {
+			return found
+		}
+	}
+	r := &round{request: &request{Query: q, Handover: in != nil}, cluster: c, who: who}
+	if !r.askFirst(ctx) {
+		return &Result{Now: r.Now}
+	}
+	found, more := merge(r.request, r.parts, r.unknown)
+	if f := newFallback(r, in); found.Done && in != nil && f.isNeeded() {
+		found.Done, found.Progress, found.Older = false, 0.99, ""
+		return c.cfg.Indexer.flights.start(ctx, string(key), found, f.finish)
+	}
+	if r.Wanted = more; found.Done && !more.isEmpty() {
+		r.askAgain(ctx)
+		found, _ = merge(r.request, r.parts, r.unknown)
+	}
+	return found
+}
+
+// askFirst sets the axes and asks all nodes. It returns false if the axes aren't known yet.
+func (r *round) askFirst(ctx context.Context) bool {
+	var nodes []Node
+	nodes, r.unknown = r.cluster.listNodes(ctx, r.who)
 	since, until, _ := alertquery.Period(r.Since, r.Until, r.Now) // the query is valid
 	if first, last := since, r.Now; r.Bars > 0 || r.Groups > 0 {
 		if !until.IsZero() {
@@ -115,27 +153,31 @@ func (c *Cluster) search(ctx context.Context, who User, r *request) *Result {
 		}
 		if first.IsZero() { // the charts begin with the oldest alert
 			ends := &request{Query: Query{Archives: r.Archives, Now: r.Now}}
-			found, _ := merge(ends, c.askAll(ctx, who, nodes, ends), nil)
+			found, _ := merge(ends, r.cluster.askAll(ctx, r.who, nodes, ends), nil)
 			if !found.Done {
-				return &Result{Now: r.Now}
+				return false
 			}
 			first = cmp.Or(found.Oldest, last)
 		}
-		r.setAxes(slices.MinFunc([]time.Time{first, last}, time.Time.Compare), last)
+		r.axesFrom, r.axesTo = slices.MinFunc([]time.Time{first, last}, time.Time.Compare), last
+		r.setAxes(r.axesFrom, r.axesTo)
 	}
-	parts := c.askAll(ctx, who, nodes, r)
-	found, more := merge(r, parts, unknown)
-	if r.Wanted = more; found.Done && !more.isEmpty() {
-		var answered []Node
-		parts = slices.DeleteFunc(parts, func(p part) bool { // don't wait for a silent node again
-			if p.err == nil {
-				answered = append(answered, p.node)
-			}
-			return p.err == nil
-		})
-		found, _ = merge(r, append(parts, c.askAll(ctx, who, answered, r)...), unknown)
-	}
-	return found
+	r.parts = r.cluster.askAll(ctx, r.who, nodes, r.request)
+	return true
+}
+
+// askAgain repeats the request, and reports whether the nodes are done. It doesn't wait for a
+// silent node again.
+func (r *round) askAgain(ctx context.Context) (isDone bool) {
+	var answered []Node
+	r.parts = slices.DeleteFunc(r.parts, func(p part) bool {
+		if p.err == nil {
+			answered = append(answered, p.node)
+		}
+		return p.err == nil
+	})
+	r.parts = append(r.parts, r.cluster.askAll(ctx, r.who, answered, r.request)...)
+	return !slices.ContainsFunc(r.parts, func(p part) bool { return p.err == nil && !p.Done })
 }
 
 func (c *Cluster) askAll(ctx context.Context, who User, nodes []Node, r *request) []part {
@@ -156,6 +198,11 @@ func (c *Cluster) askAll(ctx context.Context, who User, nodes []Node, r *request
 func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position) (a *Alert, err error) {
 	if who.Permissions, err = Narrow(who.Permissions); err != nil {
 		return nil, err
+	}
+	if in := c.cfg.Indexer.indices(at.Archive); at.Document != "" && in != nil {
+		return in.alert(ctx, who, node, at)
+	} else if at.Document != "" {
+		return nil, ErrNoAlert
 	}
 	nodes, unknown := c.listNodes(ctx, who)
 	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == node })

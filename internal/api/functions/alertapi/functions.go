@@ -66,7 +66,7 @@ func (f Functions) find(ctx context.Context, c *dapi.Call, args requestArgs[requ
 	if err := args.Request.validate(); err != nil {
 		return nil, invalid(findFunction, err)
 	}
-	r, err := f.Store.search(ctx, c.User, c.Permissions, &args.Request, pollTime)
+	r, err := f.Store.find(ctx, c.User, c.Permissions, args.Request)
 	if err != nil {
 		return nil, err
 	}

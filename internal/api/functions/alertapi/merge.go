@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 )
 
-// part is one node's answer.
+// part is the answer of one node, or that of the indexer, which has no name.
 type part struct {
 	node Node
 	reply
@@ -34,7 +34,9 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 			out.Gaps = append(out.Gaps, Gap{Node: p.node.Name, Reason: p.err.Error()})
 			continue
 		}
-		p.nameRows()
+		if p.node.Name != "" {
+			p.nameRows()
+		}
 		out.add(p)
 		groups = append(groups, p.Groups)
 		for field, top := range p.Top[:min(len(p.Top), len(tops))] {
@@ -79,7 +81,7 @@ func (r *Result) add(p *part) {
 	}
 	problems := p.Problems
 	if p.Pruned && !r.Since.IsZero() && r.Since.Before(p.Oldest) {
-		problems = append(problems, fmt.Sprintf("Its files before %s were deleted.", p.Oldest.UTC().Format("2006-01-02 15:04 UTC")))
+		problems = append(problems, fmt.Sprintf("Its files before %s were deleted.", minute(p.Oldest)))
 	}
 	if len(problems) > 0 {
 		r.Gaps = append(r.Gaps, Gap{Node: p.node.Name, Partial: true, Reason: strings.Join(problems, " ")})

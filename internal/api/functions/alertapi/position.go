@@ -2,6 +2,7 @@ package alertapi
 
 import (
 	"cmp"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"regexp"
@@ -12,25 +13,32 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 )
 
-// Position is the place of an alert in the files of a node. It stays valid when the file
-// is compressed.
+// Position is the place of an alert in the files of a node, or in the indexer. It stays valid
+// when the file is compressed.
 type Position struct {
 	Day     int   `json:"day"`    // such as 20260514
 	Number  int   `json:"number"` // the file's sequence number within its day, from 0
 	Offset  int64 `json:"offset"` // in bytes of the uncompressed file
 	Archive bool  `json:"archive,omitempty"`
+
+	// Document is the alert's id in the indexer, or empty. With it, Day is in UTC, and Number and
+	// Offset are 0. It names no index, so it can't lead outside those of the alerts.
+	Document string `json:"document,omitempty"`
 }
 
 func (p Position) file() alertindex.FileID { return alertindex.FileID{Day: p.Day, Number: p.Number} }
 
 func (p Position) compare(other Position) int {
-	return cmp.Or(p.file().Compare(other.file()), cmp.Compare(p.Offset, other.Offset))
+	return cmp.Or(p.file().Compare(other.file()), cmp.Compare(p.Offset, other.Offset), cmp.Compare(p.Document, other.Document))
 }
 
-// String returns the form that ParsePosition reads, such as "20260514-0-4711". That of an
-// archived event begins with "a".
+// String returns the form that ParsePosition reads, such as "20260514-0-4711", or
+// "20260514-x" and a document's id in base64. That of an archived event begins with "a".
 func (p Position) String() string {
 	text := fmt.Sprintf("%d-%d-%d", p.Day, p.Number, p.Offset)
+	if p.Document != "" {
+		text = fmt.Sprintf("%d-x%s", p.Day, base64.RawURLEncoding.EncodeToString([]byte(p.Document)))
+	}
 	if p.Archive {
 		return "a" + text
 	}
@@ -39,7 +47,7 @@ func (p Position) String() string {
 
 var (
 	errPosition  = errors.New("not the position of an alert")
-	positionForm = regexp.MustCompile(`^(a?)(\d{1,8})-(\d{1,9})-(\d{1,18})$`)
+	positionForm = regexp.MustCompile(`^(a?)(\d{1,8})-(?:(\d{1,9})-(\d{1,18})|x([\w-]{2,683}))$`) // an id has at most 512 bytes
 )
 
 // ParsePosition is the inverse of Position.String.
@@ -49,7 +57,8 @@ func ParsePosition(text string) (Position, error) {
 		return Position{}, errPosition
 	}
 	number := func(digits string) int64 { n, _ := strconv.ParseInt(digits, 10, 64); return n } // the pattern admits only digits
-	p := Position{Day: int(number(m[2])), Number: int(number(m[3])), Offset: number(m[4]), Archive: m[1] != ""}
+	id, _ := base64.RawURLEncoding.DecodeString(m[5])                                          // String shows a failure
+	p := Position{Day: int(number(m[2])), Number: int(number(m[3])), Offset: number(m[4]), Archive: m[1] != "", Document: string(id)}
 	if p.String() != text {
 		return Position{}, errPosition
 	}
@@ -59,6 +68,11 @@ func ParsePosition(text string) (Position, error) {
 // compareRows orders rows as a Result lists them: the newest first, and those of one
 // millisecond by node and position.
 func compareRows(a, b *Row) int {
+	// Only a cursor b can be of a node's files while a is of the indexer, or the reverse: the node has
+	// died or returned between two pages. Repeating its alerts of that millisecond loses none.
+	if a.Time.Equal(b.Time) && a.Node == b.Node && (a.Position.Document == "") != (b.Position.Document == "") {
+		return 1
+	}
 	return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Node, b.Node), b.Position.compare(a.Position))
 }
 

@@ -15,6 +15,9 @@ type request struct {
 	Chart     axis `json:"chart,omitzero"`      // of Result.Bars
 	GroupAxis axis `json:"group_axis,omitzero"` // of Group.Bars
 
+	// Handover says that the indexer supplies the alerts before reply.Oldest; see Store.find.
+	Handover bool `json:"handover,omitempty"`
+
 	// Wanted doesn't change the search. It only adds to the reply.
 	Wanted wanted `json:"wanted,omitzero"`
 

@@ -1,0 +1,83 @@
+package alertapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+)
+
+// Fields of the indexer's documents.
+const (
+	timeField = "timestamp"
+	nodeName  = "cluster.node"
+)
+
+// maxIndexedNodes bounds the present and former nodes whose alerts are found in the indexer.
+const maxIndexedNodes = 1000
+
+// census says what the indexer has of each node, whatever the query and the user.
+type census struct {
+	nodes   map[string]holding
+	reduced holding // the fallback documents, whose fields are incomplete
+	problems
+}
+
+// holding is the time of the first and of the last of some documents. Both are zero if there are none.
+type holding struct{ first, last time.Time }
+
+var holdingAggs = object{"first": object{"min": object{"field": timeField}}, "last": object{"max": object{"field": timeField}}}
+
+func holdingOf(bucket tree) holding {
+	if bucket.count() == 0 {
+		return holding{}
+	}
+	return holding{time.UnixMilli(bucket.at("first").number("value")).UTC(), time.UnixMilli(bucket.at("last").number("value")).UTC()}
+}
+
+// census sends the same request each time, so the indexer answers from its cache for every index
+// that hasn't changed.
+func (in *indices) census(ctx context.Context) (*census, error) {
+	return in.censuses.get(ctx, "", func(ctx context.Context) (*census, error) {
+		c := &census{nodes: map[string]holding{}}
+		found, err := in.aggregate(ctx, &c.problems, allOf(), object{
+			"nodes":   object{"terms": object{"field": nodeName, "missing": in.Store.cfg.Node, "size": maxIndexedNodes}, "aggs": holdingAggs},
+			"reduced": object{"filter": anyOf(exists("testudo.error"), exists("message")), "aggs": holdingAggs},
+		})
+		for _, b := range found.buckets("nodes") {
+			c.nodes[b.text("key")] = holdingOf(b)
+		}
+		if found.at("nodes").number("sum_other_doc_count") > 0 {
+			c.report("The indexer has alerts of more than %d nodes; those with the fewest aren’t searched.", maxIndexedNodes)
+		}
+		c.reduced = holdingOf(found.at("reduced"))
+		return c, err
+	})
+}
+
+// fieldTypes holds the types of each field. If the indices differ, each type lists its indices.
+type fieldTypes map[string]map[string]struct{ Indices []string }
+
+func (in *indices) fields(ctx context.Context) (fieldTypes, error) {
+	return in.mappings.get(ctx, "", func(ctx context.Context) (fieldTypes, error) {
+		var answer struct{ Fields fieldTypes }
+		err := in.client.Do(ctx, http.MethodGet, in.path("_field_caps?fields=*"), nil, &answer)
+		return answer.Fields, err
+	})
+}
+
+// is reports whether any index gives a field this type.
+func (f fieldTypes) is(field, kind string) bool {
+	_, ok := f[field][kind]
+	return ok
+}
+
+// isNested reports whether a field lies in an object of the type nested, which hides it from
+// plain queries.
+func (f fieldTypes) isNested(field string) bool {
+	for i, c := range field + "." {
+		if c == '.' && f.is(field[:i], "nested") {
+			return true
+		}
+	}
+	return false
+}

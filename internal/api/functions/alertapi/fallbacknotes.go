@@ -1,0 +1,115 @@
+package alertapi
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+
+// fails adds sentences to the gap of a node.
+func (p *part) fails(reason string) {
+	if p.err != nil {
+		p.err = sentence(p.err.Error() + " " + reason)
+	} else {
+		p.Problems = append(slices.Clip(p.Problems), reason)
+	}
+}
+
+// blame adds the indexer's failure to each node whose answer lacks something.
+func (f *fallback) blame(failure string) {
+	for i := range f.parts {
+		switch p := &f.parts[i]; {
+		case p.err != nil:
+			p.fails(failure)
+		case p.Oldest.IsZero():
+			p.fails("It has no files, so only the indexer can have its alerts. " + failure)
+		case f.lacks(*p):
+			p.Pruned = false // merge needn't repeat it
+			p.fails(fmt.Sprintf("It has no files before %s. %s", minute(p.Oldest), failure))
+		}
+	}
+	if f.unknown != nil {
+		f.unknown = sentence(f.unknown.Error() + " " + failure)
+	}
+}
+
+// account replaces the gaps that the indexer fills by notes, and reports what it lacks too. s is
+// nil if the indexer supplies nothing.
+func (f *fallback) account(s *indexerSearch) {
+	trouble := func(isSupplied bool) string {
+		problems := f.census.all()
+		if isSupplied {
+			problems = append(problems, s.all()...)
+		}
+		return strings.Join(slices.Compact(slices.Sorted(slices.Values(problems))), " ")
+	}
+	f.accountForOthers(trouble(s != nil))
+	for i := range f.parts {
+		if p := &f.parts[i]; f.lacks(*p) {
+			_, isSupplied := f.before[p.node.Name]
+			if f.accountFor(p); trouble(isSupplied) != "" {
+				p.fails(trouble(isSupplied))
+			}
+		}
+	}
+	if s == nil {
+		return
+	}
+	f.notes = append(f.notes, s.notes.all()...)
+	if r := f.census.reduced; f.Text+strings.Join(f.Top, "") != "" && !r.first.IsZero() && isBefore(r.first, f.until) && !r.last.Before(f.since) {
+		f.notes = append(f.notes, "The indexer may have alerts of this period in a reduced form. Search for their words, because some of their fields are missing.")
+	}
+}
+
+// accountFor handles a node of the cluster whose answer lacks something.
+func (f *fallback) accountFor(p *part) {
+	name, held, wasPruned := p.node.Name, f.census.nodes[p.node.Name], p.Pruned
+	limit, isSupplied := f.before[name]
+	beginsLate := !f.since.IsZero() && f.since.Before(held.first)
+	switch p.Pruned = false; {
+	case !isSupplied && p.err != nil:
+		p.fails("The indexer has none of its alerts of this period.")
+	case !isSupplied && wasPruned:
+		p.fails(fmt.Sprintf("Its files before %s were deleted, and the indexer doesn’t have those alerts.", minute(p.Oldest)))
+	case !isSupplied:
+	case p.err != nil:
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. %v The newest one there is of %s; later ones that it hasn’t delivered are missing.", name, p.err, minute(held.last)))
+		if *p = (part{node: p.node, reply: reply{Done: true, Progress: 1}}); beginsLate {
+			p.fails(fmt.Sprintf("The indexer has none of its alerts before %s.", minute(held.first)))
+		}
+	case limit.IsZero():
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer, because it has no files.", name))
+	default:
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s before %s come from the indexer.", name, minute(limit)))
+		if wasPruned && beginsLate {
+			p.fails(fmt.Sprintf("Its older files were deleted, and the indexer has none of its alerts before %s.", minute(held.first)))
+		}
+	}
+}
+
+// accountForOthers handles the nodes that only the indexer knows.
+func (f *fallback) accountForOthers(trouble string) {
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(f.before)), func(name string) bool { return f.partOf(name) != nil })
+	names := shorten([]byte(strings.Join(others, ", ")), maxDescription)
+	switch {
+	case len(others) == 0 && f.unknown != nil:
+		f.unknown = sentence(strings.TrimSpace(f.unknown.Error() + " The indexer has no other node’s alerts of this period. " + trouble))
+		return
+	case len(others) == 0:
+		return
+	case f.unknown != nil:
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of %s come from the indexer. Alerts that these or further nodes haven’t delivered are missing. %v", names, f.unknown))
+		f.unknown = nil
+	case f.before[others[0]].IsZero():
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of former nodes (%s) come from the indexer.", names))
+	default:
+		f.notes = append(f.notes, fmt.Sprintf("The alerts of former nodes (%s) come from the indexer, but only those before %s.", names, minute(f.before[others[0]])))
+	}
+	if trouble != "" {
+		f.gaps = append(f.gaps, Gap{Node: names, Partial: true, Reason: trouble})
+	}
+}

@@ -1,0 +1,112 @@
+package alertapi
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+
+	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/installation/agent"
+)
+
+// groupsPerRead keeps the clauses that select groups below the indexer's limit.
+const groupsPerRead = 100
+
+var groupFields = []string{alertquery.RuleID, alertquery.AgentID}
+
+// groupKeyOf returns the group of a bucket. A missing rule or agent is 0.
+func groupKeyOf(bucket tree) groupKey {
+	rule, _ := strconv.ParseInt(bucket.at("key").text(alertquery.RuleID), 10, 32)
+	id, _ := agent.ParseID(bucket.at("key").text(alertquery.AgentID))
+	return groupKey{int32(rule), id}
+}
+
+// countGroups fills s.groups with all that ranks the groups.
+func (s *indexerSearch) countGroups(ctx context.Context, _ *reply) error {
+	if s.Groups == 0 {
+		return nil
+	}
+	c := &s.groups
+	c.groups, c.rules = map[groupKey]*countedGroup{}, map[int]int{}
+	aggs := object{"level": object{"max": object{"field": alertquery.RuleLevel}}}
+	maps.Copy(aggs, holdingAggs)
+	isCut, err := s.eachBucket(ctx, s.matches(), groupFields, aggs, bucketsPerPage, maxCountedGroups, func(b tree) {
+		key, first, last := groupKeyOf(b), b.at("first").number("value"), b.at("last").number("value")
+		if c.groups[key] == nil {
+			c.groups[key] = &countedGroup{first: first}
+		}
+		g := c.groups[key]
+		g.count, g.level = g.count+b.count(), max(g.level, int(b.at("level").number("value")))
+		g.first, g.latest.time = min(g.first, first), max(g.latest.time, last)
+		c.rules[int(key.Rule)] += b.count()
+	})
+	if isCut {
+		s.report("The indexer has more than %d groups, and the others aren’t listed. Narrow the search.", maxCountedGroups)
+	}
+	return err
+}
+
+// addGroups lists the first and the wanted groups. It keeps those that r has already.
+func (s *indexerSearch) addGroups(ctx context.Context, r *reply) error {
+	if s.Groups == 0 {
+		return nil
+	}
+	known := r.Groups.List // the new list begins with these
+	r.Groups = s.groups.report(s.request, s.Wanted.Groups, nil)
+	var fresh []*Group
+	for i := copy(r.Groups.List, known); i < len(r.Groups.List); i++ {
+		if g := &r.Groups.List[i].Group; g.Count > 0 {
+			fresh = append(fresh, g)
+		}
+	}
+	for batch := range slices.Chunk(fresh, groupsPerRead) {
+		if err := s.describeGroups(ctx, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// describeGroups adds the bars and the newest match to groups.
+func (s *indexerSearch) describeGroups(ctx context.Context, groups []*Group) error {
+	byKey, agents := map[groupKey]*Group{}, map[int][]string{}
+	for _, g := range groups {
+		byKey[g.key()], agents[g.Rule] = g, append(agents[g.Rule], g.Agent.String())
+	}
+	var clauses []object
+	for rule, ids := range agents {
+		clauses = append(clauses, allOf(oneOf(alertquery.RuleID, []string{strconv.Itoa(rule)}, "0"), oneOf(alertquery.AgentID, ids, agent.Manager.String())))
+	}
+	aggs := object{
+		"bars":   object{"histogram": histogram(s.GroupAxis)},
+		"latest": object{"top_hits": object{"size": 1, "sort": newestFirst, "_source": []string{nodeName}}},
+	}
+	var places []Row
+	_, err := s.eachBucket(ctx, allOf(s.matches(), anyOf(clauses...)), groupFields, aggs, 4*groupsPerRead, 4*groupsPerRead, func(b tree) {
+		g := byKey[groupKeyOf(b)]
+		if g == nil {
+			return
+		}
+		for _, bar := range b.buckets("bars") {
+			g.Bars[s.GroupAxis.index(bar.number("key"))] += bar.count()
+		}
+		for _, h := range b.at("latest").at("hits").list("hits") {
+			if sort, _ := h["sort"].([]any); len(sort) > 0 {
+				ms, _ := sort[0].(float64)
+				places = append(places, s.place(h.text("_id"), int64(ms), h.at("_source").at("cluster").text("node")))
+			}
+		}
+	})
+	if err != nil || len(places) == 0 {
+		return err
+	}
+	slices.SortFunc(places, byTime)
+	rows, err := s.read(ctx, places, false)
+	for _, row := range rows {
+		if g := byKey[groupKey{int32(row.Rule), row.Agent}]; g != nil {
+			g.Latest = row
+		}
+	}
+	return err
+}
