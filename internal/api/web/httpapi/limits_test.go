@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/netip"
 	"os"
 	"strconv"
@@ -149,6 +150,33 @@ func TestSlowReader(t *testing.T) {
 			}
 		})
 	}
+}
+
+// deadlineRecorder is a ResponseWriter that keeps its write deadline.
+type deadlineRecorder struct {
+	httptest.ResponseRecorder
+	deadline time.Time
+}
+
+func (r *deadlineRecorder) SetWriteDeadline(t time.Time) error {
+	r.deadline = t
+	return nil
+}
+
+func TestPauseOfAHandlerIsNotTheClientsFault(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var client deadlineRecorder
+		w := newWriter(&client, &Limits{StallTime: 15 * time.Second, MinRate: 1000})
+		w.WriteHeader(http.StatusOK)
+		time.Sleep(5 * time.Second)
+		if err := http.NewResponseController(w).Flush(); err != nil || !client.deadline.IsZero() {
+			t.Errorf("after a flush the deadline is %v: %v", client.deadline, err)
+		}
+		time.Sleep(time.Hour)
+		if _, err := io.WriteString(w, "more"); err != nil || time.Until(client.deadline) != 10*time.Second {
+			t.Errorf("after the pause %v are left: %v", time.Until(client.deadline), err)
+		}
+	})
 }
 
 func TestHeaderLimits(t *testing.T) {

@@ -62,7 +62,8 @@ type writer struct {
 	status  int       // 0 until the header is written
 	start   time.Time // when the header was written
 	written int64
-	renewed int64 // the value of written when the deadline was last set
+	renewed int64     // the value of written when the deadline was last set
+	paused  time.Time // when FlushError lifted the deadline; zero while it is set
 }
 
 func newWriter(w http.ResponseWriter, limits *Limits) *writer {
@@ -82,7 +83,7 @@ func (w *writer) WriteHeader(status int) {
 
 // Write fails if the client reads too slowly.
 func (w *writer) Write(p []byte) (n int, err error) {
-	w.WriteHeader(http.StatusOK)
+	w.resume()
 	for n < len(p) && err == nil {
 		if w.written-w.renewed >= pieceBytes {
 			w.renew()
@@ -104,8 +105,28 @@ func (w *writer) renew() {
 // handler, not a goroutine of net/http, so the request keeps counting against
 // Limits.Requests.
 func (w *writer) flush() {
-	w.WriteHeader(http.StatusOK)
+	w.resume()
 	_ = w.control.Flush() // ignore the error: the client may have disconnected
+}
+
+// FlushError sends the buffered output of a handler that streams its answer, for
+// http.ResponseController. The time until the handler writes again doesn't count against the
+// client.
+func (w *writer) FlushError() error {
+	w.resume()
+	if err := w.control.Flush(); err != nil {
+		return err
+	}
+	w.paused = time.Now()
+	return w.control.SetWriteDeadline(time.Time{})
+}
+
+// resume starts the write deadline, or continues it after FlushError.
+func (w *writer) resume() {
+	if w.WriteHeader(http.StatusOK); !w.paused.IsZero() {
+		w.start, w.paused = w.start.Add(time.Since(w.paused)), time.Time{}
+		w.renew()
+	}
 }
 
 // Unwrap returns the underlying writer, for http.ResponseController.
