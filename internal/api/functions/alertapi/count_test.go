@@ -88,7 +88,7 @@ func TestGroups_HighRareAndNewComeFirst(t *testing.T) {
 	b.raise(daysAgo(20), testAlert{age: 20 * day, rule: 2, agent: 1}) // the agent was on another node then
 
 	q := Query{Since: "24h", Groups: 8}
-	want := "noise/0×110, noise/1×110, noise/2×110, break-in/2×1 rare new, fresh/1×20 new, noise/3×110, noise/4×110, usual/1×20"
+	want := "noise/0×110, break-in/2×1 rare new, fresh/1×20 new, noise/1×110, noise/2×110, noise/3×110, noise/4×110, usual/1×20"
 	r := w.ask(admin, q)
 	if got := describeGroups(r); got != want || r.MoreGroups || r.Groups[0].Bars[GroupBars-1] != 110 {
 		t.Errorf("got  %s\nwant %s\nin %+v", got, want, r.Groups[0])

@@ -17,9 +17,9 @@ const (
 	// A rule is rare if it has at most rareCount of the matches, and less than one in rareShare.
 	rareCount, rareShare = 10, 100
 
-	// groupsOfOneRule is how many groups of a rule come before those of the other rules, so that
-	// a rule that fires everywhere can't fill the list.
-	groupsOfOneRule = 3
+	// groupsOfRareRule is how many groups of a rare rule come before those of the other rules.
+	// Any other rule gets one, so that a few rules that fire everywhere can't fill the screen.
+	groupsOfRareRule = 3
 )
 
 type groupKey struct {
@@ -121,7 +121,8 @@ func sortRanks(list []rank) {
 	seen := map[int32]int{}
 	for i, r := range list {
 		seen[r.key.Rule]++
-		list[i].score |= when(seen[r.key.Rule] <= groupsOfOneRule, isAmongFirst)
+		n := seen[r.key.Rule]
+		list[i].score |= when(n == 1 || r.isRare && n <= groupsOfRareRule, isAmongFirst)
 	}
 	slices.SortFunc(list, compare)
 }
